@@ -130,7 +130,7 @@ is(join(' ', glob "$backup/pg_leader.saved/*"),
 # leader cannot commit anything before it is back.
 #
 
-# What the plan says, as rejoin_plan.h numbers the steps.
+# What the plan says, as rejoin_steps.h numbers the steps.
 sub step_of
 {
 	my ($id) = @_;

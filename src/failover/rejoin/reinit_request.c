@@ -15,6 +15,7 @@
 #include "common/server_files.h"
 #include "failover/rejoin/reinit_request.h"
 #include "failover/rejoin/rejoin_plan.h"
+#include "failover/rejoin/rejoin_rules.h"
 #include "guc_values.h"
 #include "storage/fd.h"
 
@@ -60,19 +61,8 @@ reinit_request_take(void)
 
 	if (!read_request(&plan))
 		return;
-	if (rejoin_plan_read(&former))
-	{
-		if (former.step != STEP_DONE && former.step != STEP_FAILED)
-			return;
-
-		/*
-		 * If the data was last repaired by a rewind, it may not be consistent
-		 * yet, and so cannot be fallen back on if the clone fails.
-		 */
-		plan.is_lost = former.step == STEP_DONE && former.is_lost;
-		plan.is_foreign = former.step == STEP_FAILED && former.is_foreign;
-		plan.bound = former.bound;
-	}
+	if (rejoin_plan_read(&former) && !rejoin_rules_take_request(&former, &plan))
+		return;
 	ereport(LOG,
 			(errmsg("node %d was asked to clone the primary", guc_node_id)));
 	rejoin_plan_write(&plan);

@@ -18,6 +18,7 @@
 #include "failover/rejoin/rejoin_counts.h"
 #include "failover/rejoin/rejoin_files.h"
 #include "failover/rejoin/rejoin_loss.h"
+#include "failover/rejoin/rejoin_rules.h"
 #include "failover/rejoin/rejoin_save.h"
 #include "failover/rejoin/rejoin_tools.h"
 #include "failover/server/note_text.h"
@@ -30,12 +31,6 @@
 #include "port/clock.h"
 #include "postmaster/postmaster.h"
 #include "process/program.h"
-
-/*
- * A rewind or a clone may fail this many times while its source is available.  Then a clone replaces the
- * rewind, or the rejoin fails.
- */
-#define ATTEMPTS			2
 
 /*
  * A transient error of the source, such as a lack of connections, is no reason to clone a whole database
@@ -115,31 +110,6 @@ pause_for(int seconds)
  * ----------
  */
 
-/*
- * Returns whether the server from which data would be copied has all WAL that this node has confirmed,
- * and all that it knows to be committed.  This is the same test by which the node would vote for that
- * server.
- */
-static bool
-is_far_enough(const RejoinPlan *plan, const RejoinSource *source)
-{
-	RaftPosition committed = progress_read_committed();
-
-	return raft_compare_positions(&source->position, &plan->bound) >= 0 &&
-		raft_compare_positions(&source->position, &committed) >= 0;
-}
-
-/*
- * Returns whether the server from which data would be copied is a primary, of the leader's term that
- * the plan names or a later one.  A primary of an earlier term does not count, as it is about to
- * become a standby.
- */
-static bool
-is_primary(const RejoinPlan *plan, const RejoinSource *source)
-{
-	return source->is_primary && source->position.timeline >= plan->leader_term;
-}
-
 /* Returns the ID of the node that is asked first for its data, which is the leader if the plan's ID is valid. */
 static int
 first_node(const RejoinPlan *plan)
@@ -193,11 +163,10 @@ find_source(RejoinPlan *plan, bool is_logged, RejoinSource *best)
 						 errdetail_internal("%s", error)));
 			continue;
 		}
-		if (!is_found || is_primary(plan, &source) ||
-			raft_compare_positions(&source.position, &best->position) > 0)
+		if (rejoin_rules_is_better(plan, &source, is_found ? best : NULL))
 			*best = source;
 		is_found = true;
-		if (is_primary(plan, best))
+		if (rejoin_rules_is_primary(plan, best))
 			break;
 	}
 	return is_found;
@@ -226,7 +195,7 @@ await_source(RejoinPlan *plan, uint64 patience_ns, RejoinSource *source)
 		bool		is_logged = logged_ns == 0 || now_ns - logged_ns >= REPORT_INTERVAL_NS;
 		bool		is_found = find_source(plan, is_logged, source);
 
-		if (is_found && is_primary(plan, source))
+		if (is_found && rejoin_rules_is_primary(plan, source))
 		{
 			no_primary_since_ns = 0;
 			return true;
@@ -235,10 +204,11 @@ await_source(RejoinPlan *plan, uint64 patience_ns, RejoinSource *source)
 			no_primary_since_ns = now_ns;
 		if (clock_now_ns() - no_primary_since_ns >= patience_ns)
 		{
-			if (!plan->is_lost)
-				return false;
-			if (is_found && is_far_enough(plan, source))
-				return true;
+			RaftPosition committed = progress_read_committed();
+			RejoinSearch search = rejoin_rules_without_primary(plan, is_found ? source : NULL, &committed);
+
+			if (search != SEARCH_GOES_ON)
+				return search == SEARCH_TAKES_STANDBY;
 		}
 		if (is_logged)
 		{
@@ -263,8 +233,7 @@ is_still_there(const RejoinSource *source)
 {
 	RejoinSource again = *source;
 
-	return rejoin_source_identify(&again) == NULL && again.is_primary == source->is_primary &&
-		again.position.timeline == source->position.timeline;
+	return rejoin_source_identify(&again) == NULL && rejoin_rules_is_unchanged(source, &again);
 }
 
 /*
@@ -280,12 +249,12 @@ may_replace(RejoinPlan *plan, List *history, bool is_final)
 	RejoinLoss	loss;
 
 	plan->obstacle = OBSTACLE_NONE;
-	if (plan->is_overwritten)
+	if (!rejoin_rules_protects_data(plan))
 		return true;
 	rejoin_loss_assess(plan->timeline, plan->is_foreign, history, &loss);
 	plan->fork = loss.fork;
 	plan->acknowledged = loss.acknowledged;
-	if (loss.is_acknowledged && !rejoin_plan_may_discard(plan))
+	if (rejoin_rules_refuses_loss(loss.is_acknowledged, rejoin_plan_may_discard(plan)))
 	{
 		plan->obstacle = OBSTACLE_ACKNOWLEDGED;
 		ereport(WARNING,
@@ -345,7 +314,7 @@ prepare_rewind(RejoinPlan *plan)
 		is_rewind_ruled_out(plan, rejoin_files_check_rewind()) ||
 		is_rewind_ruled_out(plan, archive_held_evacuate()))
 		return STEP_COPY;
-	for (int failures = 0; failures < ATTEMPTS;)
+	for (int failures = 0; failures < REJOIN_ATTEMPTS;)
 	{
 		RejoinSource source;
 
@@ -365,7 +334,7 @@ prepare_rewind(RejoinPlan *plan)
 			return STEP_REWINDING;
 		}
 		failures += is_still_there(&source);
-		if (failures == ATTEMPTS && source.is_busy && plan->round <= BUSY_ROUNDS)
+		if (failures == REJOIN_ATTEMPTS && source.is_busy && plan->round <= BUSY_ROUNDS)
 			return STEP_FAILED;
 		pause_for(1);
 	}
@@ -409,12 +378,12 @@ rewind_data(RejoinPlan *plan)
 	rejoin_files_set_aside();
 	if (is_rewind_ruled_out(plan, rejoin_tools_recover(REJOIN_FORMER, plan->timeline, plan->fork)))
 		return STEP_COPY;
-	for (int failures = 0; failures < ATTEMPTS;)
+	for (int failures = 0; failures < REJOIN_ATTEMPTS;)
 	{
 		RejoinSource source;
 		bool		is_untouched;
 
-		if (!await_source(plan, REWIND_PATIENCE_NS, &source) || !is_primary(plan, &source) ||
+		if (!await_source(plan, REWIND_PATIENCE_NS, &source) || !rejoin_rules_is_primary(plan, &source) ||
 			!may_replace(plan, source.history, true))
 			break;
 
@@ -474,14 +443,15 @@ is_clone_ruled_out(RejoinPlan *plan, const char *error)
 static bool
 find_near_standby(RejoinPlan *plan, const RejoinSource *primary, RejoinSource *standby)
 {
+	RaftPosition committed = progress_read_committed();
+
 	memset(&plan->primary_at, 0, sizeof(plan->primary_at));
-	if (plan->avoids_standbys || !is_primary(plan, primary))
+	if (plan->avoids_standbys || !rejoin_rules_is_primary(plan, primary))
 		return false;
 	for (int id = 0; id < nodes->membership.count; id++)
 	{
 		if (id != primary->node_id && address_source(plan, id, standby) && rejoin_source_is_near(standby, primary) &&
-			rejoin_source_identify(standby) == NULL && !standby->is_primary &&
-			standby->position.timeline == primary->position.timeline && is_far_enough(plan, standby))
+			rejoin_source_identify(standby) == NULL && rejoin_rules_may_stand_in(plan, standby, primary, &committed))
 		{
 			plan->primary_at = primary->position;
 			return true;
@@ -499,7 +469,7 @@ has_room(RejoinPlan *plan, RejoinCopy *copy)
 {
 	if (rejoin_tools_prepare_copy(copy, &plan->shortage))
 		return true;
-	if (plan->is_overwritten)
+	if (!rejoin_rules_protects_data(plan))
 	{
 		ereport(LOG,
 				(errmsg("node %d makes room for a base backup by removing the data that its rewind has left unusable",
@@ -540,7 +510,7 @@ take_copy(RejoinPlan *plan, RejoinSource *source, const RejoinSource *primary)
 		return false;
 	ereport(LOG,
 			(errmsg("node %d takes a base backup of node %d", guc_node_id, source->node_id),
-			 is_primary(plan, source) ? 0 :
+			 rejoin_rules_is_primary(plan, source) ? 0 :
 			 primary != NULL ? errdetail("This standby is in the same zone, and keeps up with the primary.") :
 			 errdetail("No primary answers, and this standby has all WAL that this node has confirmed.")));
 	if (!has_failed(plan, rejoin_tools_copy(&copy)) && may_replace(plan, copy.history, true))
@@ -552,14 +522,13 @@ take_copy(RejoinPlan *plan, RejoinSource *source, const RejoinSource *primary)
 
 /*
  * Takes a base backup, with retries, and returns the next step.  A server that still has its old data gives up
- * after a few failures, or after one that was costly, so that it starts with that data and can show the failure
- * in its note.  A server without usable data can only go on trying.
+ * soon.  A server without usable data can only go on trying.
  */
 static RejoinStep
 clone_data(RejoinPlan *plan)
 {
 	int64		wasted_at_start_s = plan->wasted_s;
-	int			failures = 0;
+	RejoinCopyFacts facts = {0};
 	int			pause_s = 1;
 
 	rejoin_files_prepare_copy(NIL);
@@ -568,36 +537,37 @@ clone_data(RejoinPlan *plan)
 		int64		wasted_so_far_s = plan->wasted_s;
 		RejoinSource source;
 		RejoinSource standby;
-		bool		is_near;
 		int			cost_s = 0;
 
 		plan->obstacle = OBSTACLE_NONE;
 		if (!await_source(plan, PATIENCE_NS, &source))
 			return STEP_FAILED;
-		is_near = find_near_standby(plan, &source, &standby);
-		if (is_near ? take_copy(plan, &standby, &source) : take_copy(plan, &source, NULL))
+		facts.is_stand_in = find_near_standby(plan, &source, &standby);
+		if (facts.is_stand_in ? take_copy(plan, &standby, &source) : take_copy(plan, &source, NULL))
 			return STEP_CLEAR;
-		if (!plan->is_lost && plan->obstacle != OBSTACLE_NONE)
+		if (rejoin_rules_ends_at_obstacle(plan))
 			return STEP_FAILED;
-
-		/*
-		 * The loss of a source says nothing about the next one, nor a
-		 * standby's failure about the primary.  So neither counts.
-		 */
-		if (!is_still_there(&source))
+		facts.is_source_there = is_still_there(&source);
+		facts.wasted_s = plan->wasted_s - wasted_so_far_s;
+		switch (rejoin_rules_after_copy(plan, &facts))
 		{
-			plan->wasted_s = wasted_so_far_s;
-			pause_s = 1;
+			case COPY_LOST_ITS_SOURCE:
+				plan->wasted_s = wasted_so_far_s;
+				pause_s = 1;
+				break;
+			case COPY_AVOIDS_STANDBYS:
+				plan->wasted_s = wasted_so_far_s;
+				plan->avoids_standbys = true;
+				break;
+			case COPY_IS_THE_ONLY_WAY:
+				cost_s = Min(clone_rules_pause_s(plan->wasted_s - wasted_at_start_s), SECS_PER_HOUR);
+				break;
+			case COPY_IS_REPEATED:
+				facts.failures++;
+				break;
+			case COPY_IS_GIVEN_UP:
+				return STEP_FAILED;
 		}
-		else if (is_near && plan->obstacle == OBSTACLE_NONE)
-		{
-			plan->wasted_s = wasted_so_far_s;
-			plan->avoids_standbys = true;
-		}
-		else if (plan->is_lost)
-			cost_s = Min(clone_rules_pause_s(plan->wasted_s - wasted_at_start_s), SECS_PER_HOUR);
-		else if (++failures == ATTEMPTS || plan->wasted_s - wasted_so_far_s >= CLONE_COSTLY_S)
-			return STEP_FAILED;
 		if (plan->is_lost)
 		{
 			rejoin_counts_add(OUTCOME_FAILED);
@@ -628,7 +598,7 @@ carry_out_step(RejoinPlan *plan)
 	restart_tell_state(is_rewind ? SERVER_REWINDING : SERVER_CLONING);
 	if (plan->step <= STEP_COPY)
 		(void) transition_make(SET_OF(plan->step == STEP_COPY ? ON_CLONE : ON_REWIND));
-	if (!plan->is_lost && plan->step <= STEP_COPY &&
+	if (rejoin_rules_must_hold_wal(plan) &&
 		has_failed(plan, archive_held_collect(plan->is_foreign ? HELD_OF_FOREIGN_DATA : HELD_AT_REJOIN)))
 		go_on_with(plan, STEP_FAILED);
 	switch (plan->step)
@@ -667,7 +637,7 @@ rejoin_carry_out(const MemberList *members)
 	RejoinPlan	plan;
 
 	rejoin_counts_load();
-	if (!rejoin_plan_read(&plan) || plan.step == STEP_DONE || plan.step == STEP_FAILED)
+	if (!rejoin_plan_read(&plan) || !rejoin_rules_is_under_way(&plan))
 	{
 		(void) archive_held_collect(HELD_AT_START);
 		return false;
@@ -681,7 +651,7 @@ rejoin_carry_out(const MemberList *members)
 					guc_node_id, plan.leader_id)));
 	if (plan.timeline == 0)
 		plan.timeline = timelines_of_data();
-	while (plan.step != STEP_DONE && plan.step != STEP_FAILED)
+	while (rejoin_rules_is_under_way(&plan))
 		carry_out_step(&plan);
 
 	/*

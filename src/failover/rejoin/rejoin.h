@@ -11,6 +11,8 @@
  *
  * Where it is decided
  *
+ * The rules are pure functions (rejoin_rules.h), for which these places collect the facts.
+ *
  * 1. Whether anything is needed.  The walreceiver finds that its data has diverged or is
  * 	  too old (stream/divergence.c), or the failover worker that something other than
  * 	  pg_leader has written it (data/data_check.c).

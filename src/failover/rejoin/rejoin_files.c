@@ -20,10 +20,10 @@
 #include "common/file_utils.h"
 #include "common/mount_point.h"
 #include "common/relpath.h"
-#include "failover/archive/archive_held.h"
 #include "failover/files/file_obstacles.h"
 #include "failover/files/tablespace_place.h"
 #include "failover/rejoin/rejoin_files.h"
+#include "failover/rejoin/rejoin_rules.h"
 #include "failover/wal/timelines.h"
 #include "miscadmin.h"
 #include "storage/copydir.h"
@@ -182,16 +182,45 @@ list_names(const char *directory)
 
 static void move_content(const char *from, const char *to, DatabasePart part, const char *spared);
 
-/*
- * Moves one entry of a directory into another one.  That may have a directory of this name already, which has stayed
- * for the foreign files in it.  The two are merged then, and a foreign file is never replaced.
- */
+/* Moves one entry of a directory into another one, which has an entry of that name already. */
+static void
+move_onto(const char *from, const char *to, DatabasePart parent, const char *name)
+{
+	char	   *source = psprintf("%s/%s", from, name);
+	char	   *target = psprintf("%s/%s", to, name);
+	DatabasePart part = database_walk_classify(parent, to, name);
+	const RejoinClashFacts facts = {
+		.is_source_foreign = database_walk_classify(parent, from, name) == PART_FOREIGN,
+		.is_source_directory = is_directory(source),
+		.is_target_foreign = part == PART_FOREIGN,
+		.is_target_directory = is_directory(target)
+	};
+
+	switch (rejoin_rules_clash(&facts))
+	{
+		case CLASH_LEAVES_BOTH:
+			break;
+		case CLASH_MERGES:
+			move_content(source, target, part, "");
+			break;
+		case CLASH_RENAMES_TARGET:
+			keep_elsewhere(target, false);
+			move(source, target);
+			break;
+		case CLASH_REPLACES_TARGET:
+			move(source, target);
+			break;
+	}
+	pfree(source);
+	pfree(target);
+}
+
+/* Moves one entry of a directory into another one. */
 static void
 move_entry(const char *from, const char *to, DatabasePart parent, const char *name)
 {
 	char	   *source = psprintf("%s/%s", from, name);
 	char	   *target = psprintf("%s/%s", to, name);
-	DatabasePart part = database_walk_classify(parent, to, name);
 
 	/*
 	 * A directory has to be writable to get another parent.  In a base
@@ -201,17 +230,8 @@ move_entry(const char *from, const char *to, DatabasePart parent, const char *na
 		(void) chmod(source, pg_dir_create_mode);
 	if (!exists(target))
 		move(source, target);
-	else if (database_walk_classify(parent, from, name) != PART_FOREIGN)
-	{
-		if (is_directory(source) && is_directory(target))
-			move_content(source, target, part, "");
-		else
-		{
-			if (part == PART_FOREIGN || is_directory(source) || is_directory(target))
-				keep_elsewhere(target, false);
-			move(source, target);
-		}
-	}
+	else
+		move_onto(from, to, parent, name);
 	pfree(source);
 	pfree(target);
 }
@@ -229,7 +249,7 @@ move_content(const char *from, const char *to, DatabasePart part, const char *sp
 	{
 		const char *name = lfirst(cell);
 
-		if (strcmp(name, spared) != 0 && !has_prefix(name, LEFT_PREFIX))
+		if (rejoin_rules_may_move(name, spared))
 			move_entry(from, to, part, name);
 	}
 	sync_directory(to);
@@ -238,27 +258,29 @@ move_content(const char *from, const char *to, DatabasePart part, const char *sp
 
 static void remove_content(const char *directory, DatabasePart part, const char *spared);
 
-/*
- * Removes a part of the database, except for the foreign files and volumes in it, and their directories.  The
- * directory of a slot cannot stay, because the server would take it for a slot, or remove it.
- */
+/* Removes a part of the database, except for the foreign files and volumes in it, and their directories. */
 static void
 remove_part(const char *path, DatabasePart part)
 {
+	RejoinPartFacts facts = {.part = part};
+	RejoinRemoval removal;
+
 	if (database_walk_part(path, part, ODD_FOR_MOVE) == NULL)
+	{
 		remove_path(path);
-	else if (!is_directory(path) || mount_point_is(path))
 		return;
-	else if (part == PART_SLOT || access(path, W_OK | X_OK) != 0)
+	}
+	facts.is_directory = is_directory(path);
+	facts.is_mount_point = mount_point_is(path);
+	facts.is_writable = access(path, W_OK | X_OK) == 0;
+	removal = rejoin_rules_removal(&facts);
+	if (removal == REMOVAL_BY_RENAME)
 		keep_elsewhere(path, part == PART_SLOT);
-	else
+	else if (removal == REMOVAL_OF_OWN_ENTRIES)
 		remove_content(path, part, "");
 }
 
-/*
- * Durably removes the entries of a directory that belong to the database.  The entry named "spared" stays.  So does
- * the directory of WAL segments that are preserved until they are archived, as it belongs to the node.
- */
+/* Durably removes the entries of a directory that belong to the database.  The entry named "spared" stays. */
 static void
 remove_content(const char *directory, DatabasePart part, const char *spared)
 {
@@ -270,7 +292,7 @@ remove_content(const char *directory, DatabasePart part, const char *spared)
 		char	   *path = psprintf("%s/%s", directory, name);
 		DatabasePart own = database_walk_classify(part, directory, name);
 
-		if (own != PART_FOREIGN && strcmp(name, spared) != 0 && strcmp(name, HELD_DIRECTORY_NAME) != 0)
+		if (rejoin_rules_may_remove(name, own, spared))
 			remove_part(path, own);
 		pfree(path);
 	}

@@ -16,6 +16,7 @@
 #include "common/clone_room.h"
 #include "common/server_files.h"
 #include "failover/rejoin/rejoin_plan.h"
+#include "failover/rejoin/rejoin_rules.h"
 #include "failover/wal/timelines.h"
 #include "failover/wal/wal_history.h"
 #include "guc_values.h"
@@ -26,20 +27,6 @@
 
 #define PLAN_FORMAT			1
 #define PLAN_MAX_LENGTH		(MARKER_MAX_LENGTH - 128)
-
-/*
- * The pause after a failed rejoin grows by PAUSE_STEP_S with each round, up to PAUSE_MAX_S, because each round
- * restarts this server, and may make the primary write checkpoints.  It is longer if failed copies have been
- * costly; see clone_rules_pause_s().
- */
-#define PAUSE_STEP_S		5
-#define PAUSE_MAX_S			60
-
-/*
- * While a volume is too full for a clone, a rejoin is still tried after this many such pauses, as the database
- * may have shrunk.
- */
-#define NO_ROOM_PAUSES		10
 
 /* In the plan's file, this precedes the fields that version 0.4 lacks, which takes them for part of the error. */
 #define CLONE_FIELDS_MARK	" +"
@@ -233,7 +220,7 @@ describe_retry(const RejoinPlan *plan)
 	time_t		due = (time_t) ((uint64) plan->failed_s + pause_s);
 	struct tm	parts;
 
-	if (pause_s <= PAUSE_MAX_S || gmtime_r(&due, &parts) == NULL)
+	if (pause_s <= REJOIN_PAUSE_MAX_S || gmtime_r(&due, &parts) == NULL)
 		return "Its rejoin has failed, and will be retried";
 	return psprintf("Its rejoin has failed, and will be retried at %02d:%02d UTC", parts.tm_hour, parts.tm_min);
 }
@@ -284,51 +271,29 @@ rejoin_plan_obstacle(uint64 leader_term)
  * ----------
  */
 
-/*
- * Returns whether so many seconds have passed since a rewind or clone has failed.  If the clock was set back
- * to before the failure, they count as passed.
- */
-static bool
-has_paused(const RejoinPlan *plan, int64 pause_s)
-{
-	int64		now_s = (int64) time(NULL);
-
-	return now_s < plan->failed_s || now_s - pause_s >= plan->failed_s;
-}
-
 bool
 rejoin_plan_may_begin(uint64 leader_term)
 {
 	RejoinPlan	plan;
-	int64		pause_s;
+	RejoinRetryFacts facts = {.now_s = (int64) time(NULL),.checks_room = guc_clone_check_room};
+	RejoinRetry retry;
 
 	if (!guc_rejoin || is_paused())
 		return false;
 	if (!rejoin_plan_read(&plan) || !has_failed(&plan, leader_term))
 		return true;
-	if (plan.obstacle == OBSTACLE_ACKNOWLEDGED)
-		return rejoin_plan_may_discard(&plan);
-	pause_s = Min((int64) plan.round * PAUSE_STEP_S, PAUSE_MAX_S);
-	if (!has_paused(&plan, Max(pause_s, clone_rules_pause_s(plan.wasted_s))))
-		return false;
-	return plan.obstacle != OBSTACLE_NO_ROOM || !guc_clone_check_room ||
-		has_paused(&plan, NO_ROOM_PAUSES * pause_s) || clone_room_has_appeared(&plan.shortage);
+	facts.may_discard = rejoin_plan_may_discard(&plan);
+	retry = rejoin_rules_retry(&plan, &facts);
+	return retry == RETRY_NOW || (retry == RETRY_IF_ROOM && clone_room_has_appeared(&plan.shortage));
 }
 
-/*
- * Returns whether the plan is that of a rewind that has ended, but whose data is not yet consistent on
- * the source's timeline.  Until then the data may have pages of any age, and can neither be rewound
- * again nor be kept.
- */
 static bool
 is_rewind_unfinished(const RejoinPlan *plan)
 {
 	TimeLineID	replayed;
 
-	if (plan->step != STEP_DONE || !plan->is_lost)
-		return false;
 	(void) GetXLogReplayRecPtr(&replayed);
-	return !HotStandbyActive() || replayed < plan->leader_term;
+	return rejoin_rules_is_rewind_unfinished(plan, HotStandbyActive(), replayed);
 }
 
 void
@@ -350,7 +315,7 @@ rejoin_plan_make(RejoinNeed need, int32 leader_id, uint64 leader_term)
 		ereport(LOG,
 				(errmsg("node %d still cannot follow its leader after a rewind, and takes a base backup",
 						guc_node_id)));
-	plan.step = need == REJOIN_DIVERGED && !plan.is_lost ? STEP_REWIND : STEP_COPY;
+	plan.step = rejoin_rules_first_step(need, plan.is_lost);
 	if (has_former && former.leader_term == leader_term)
 	{
 		plan.round = Min(former.round, PG_INT32_MAX - 1) + 1;

@@ -22,6 +22,7 @@
 #include "failover/files/leftovers.h"
 #include "failover/guard/standby_limits.h"
 #include "failover/rejoin/rejoin_files.h"
+#include "failover/rejoin/rejoin_rules.h"
 #include "failover/rejoin/rejoin_tools.h"
 #include "failover/wal/wal_end.h"
 #include "failover/wal/wal_files.h"
@@ -228,61 +229,34 @@ limit_shared_memory(Program *postgres)
 
 /*
  * Returns the end of the database's WAL if pg_rewind can work on the database without a replay of that WAL.
- * Returns InvalidXLogRecPtr if the database has to be recovered first.
- *
- * pg_rewind insists on a clean shutdown only to learn where the target's WAL ends.  The data files need not be
- * up to date: it copies each page that has changed since the last common checkpoint, and recovery then begins
- * at that checkpoint.  So the files only need all changes before that checkpoint, which is certain if the
- * control file names the last checkpoint in the WAL.  That holds for a former primary, whereas a standby's
- * restartpoint is often older.
+ * Returns InvalidXLogRecPtr if the database has to be recovered first.  "fork" is where the source's history parts
+ * from that WAL.
  */
 static XLogRecPtr
-find_end_without_replay(const char *directory, const ControlFileData *control, TimeLineID timeline)
+find_end_without_replay(const char *directory, const ControlFileData *control, TimeLineID timeline, XLogRecPtr fork)
 {
+	bool		has_backup_label = access(psprintf("%s/" BACKUP_LABEL_FILE, directory), F_OK) == 0;
 	List	   *history;
 	WalScan		scan;
 
-	/*
-	 * The last checkpoint must be on the database's timeline, because
-	 * pg_rewind of PostgreSQL 15 takes the target's timeline from there.
-	 */
-	if (control->state != DB_IN_ARCHIVE_RECOVERY ||
-		control->checkPointCopy.ThisTimeLineID != timeline || control->minRecoveryPointTLI > timeline)
+	if (!rejoin_rules_may_omit_replay(control, timeline, has_backup_label) ||
+		(history = wal_history_read(XLOGDIR, timeline)) == NIL)
 		return InvalidXLogRecPtr;
-
-	/*
-	 * A backup that is not consistent yet has pages that are newer than its
-	 * WAL, so it has to be recovered.
-	 */
-	if (!XLogRecPtrIsInvalid(control->backupStartPoint) || control->backupEndRequired ||
-		access(psprintf("%s/" BACKUP_LABEL_FILE, directory), F_OK) == 0)
-		return InvalidXLogRecPtr;
-	if ((history = wal_history_read(XLOGDIR, timeline)) == NIL)
-		return InvalidXLogRecPtr;
-
-	/*
-	 * The end of WAL is unknown if a file cannot be read.  WAL that ends
-	 * before minRecoveryPoint is damaged.
-	 */
 	scan = wal_scan_records(history, control->checkPoint, HISTORY_NO_END);
-	if (scan.has_failed || scan.end < control->minRecoveryPoint)
-		return InvalidXLogRecPtr;
-	return scan.checkpoints == 1 ? scan.end : InvalidXLogRecPtr;
+	return rejoin_rules_end_without_replay(control, &scan, fork);
 }
 
 /*
  * Tries to mark the database as shut down without replaying its WAL, by recording the end of WAL in
- * the control file as a standby's shutdown does.  Returns whether it has.  It does not if the WAL ends
- * at or before "fork", where the source's history parts from it: pg_rewind would then do nothing,
- * whereas recovery adds a checkpoint record beyond the fork.
+ * the control file as a standby's shutdown does.  Returns whether it has.
  */
 static bool
 close_without_replay(const char *directory, ControlFileData *control, TimeLineID timeline,
 					 XLogRecPtr fork)
 {
-	XLogRecPtr	end = find_end_without_replay(directory, control, timeline);
+	XLogRecPtr	end = find_end_without_replay(directory, control, timeline, fork);
 
-	if (end <= fork)
+	if (XLogRecPtrIsInvalid(end))
 		return false;
 	control->state = DB_SHUTDOWNED_IN_RECOVERY;
 	control->minRecoveryPoint = end;
@@ -306,9 +280,7 @@ rejoin_tools_recover(const char *directory, TimeLineID timeline, XLogRecPtr fork
 	Program		postgres;
 	Output		output = {0};
 
-	if (is_sound && (control->state == DB_SHUTDOWNED ||
-					 control->state == DB_SHUTDOWNED_IN_RECOVERY ||
-					 close_without_replay(directory, control, timeline, fork)))
+	if (is_sound && (rejoin_rules_is_shut_down(control) || close_without_replay(directory, control, timeline, fork)))
 		return NULL;
 	ereport(LOG,
 			(errmsg("replaying WAL in single-user mode to prepare for pg_rewind")));
@@ -397,24 +369,21 @@ rejoin_tools_rewind(const char *directory, RejoinSource *source, bool *is_untouc
 	return error;
 }
 
-/*
- * Returns whether the base backup in the given directory has this server's system identifier, and logs if not.
- * A node's address can lead to another database, and pg_basebackup copies whichever it finds.
- */
+/* Returns whether the base backup in the given directory has this server's system identifier, and logs if not. */
 static bool
 is_same_database(const char *directory)
 {
 	bool		is_own_sound;
 	bool		is_copy_sound;
-	uint64		own = get_controlfile(DataDir, &is_own_sound)->system_identifier;
-	uint64		copy = get_controlfile(directory, &is_copy_sound)->system_identifier;
+	const ControlFileData *own = get_controlfile(DataDir, &is_own_sound);
+	const ControlFileData *copy = get_controlfile(directory, &is_copy_sound);
 
-	if (is_own_sound && is_copy_sound && own == copy)
+	if (rejoin_rules_is_same_database(is_own_sound ? own : NULL, is_copy_sound ? copy : NULL))
 		return true;
 	ereport(LOG,
 			(errmsg("discarding the base backup because it is not of this database system"),
 			 errdetail("Its system identifier is " UINT64_FORMAT ", and this server's is " UINT64_FORMAT ".",
-					   copy, own),
+					   copy->system_identifier, own->system_identifier),
 			 errhint("Check which server answers at the leader's host and port.")));
 	return false;
 }

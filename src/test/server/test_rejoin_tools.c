@@ -38,11 +38,11 @@ test_failure_is_not_the_end(void **state)
 	ControlFileData control = {.state = DB_IN_ARCHIVE_RECOVERY,.checkPoint = PAGE(4)};
 
 	control.checkPointCopy.ThisTimeLineID = 1;
-	assert_int_equal(find_end_without_replay(".", &control, 1), PAGE(10));
+	assert_int_equal(find_end_without_replay(".", &control, 1, 0), PAGE(10));
 	for (int fault = 0; fault < WAL_FAULTS; fault++)
 	{
 		wal_break(8, fault);
-		assert_int_equal(find_end_without_replay(".", &control, 1), InvalidXLogRecPtr);
+		assert_int_equal(find_end_without_replay(".", &control, 1, 0), InvalidXLogRecPtr);
 		wal_repair(8);
 	}
 }
@@ -63,7 +63,7 @@ former_primary(void)
 	do { \
 		ControlFileData changed = former_primary(); \
 		changed.field = (value); \
-		assert_int_equal(find_end_without_replay(".", &changed, 1), end); \
+		assert_int_equal(find_end_without_replay(".", &changed, 1, 0), end); \
 	} while (0)
 
 static void
