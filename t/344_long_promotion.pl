@@ -53,7 +53,7 @@ sub wait_for_long_copy
 		'a base backup to outlast the promotion timeout');
 }
 
-# A timeout this short can expire just as the first standby confirms, which ends the session.
+# A session that has begun before the leader accepts writes may be read-only.
 sub wait_for_commit
 {
 	return $database->wait_for(

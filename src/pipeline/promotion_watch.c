@@ -183,14 +183,13 @@ alone_refuses_standbys(const Drive *drive, uint64 now_ns)
 
 /*
  * Should this promoted leader resign, because its standbys have been unable to
- * log in for pg_leader.stall_timeout?  It has acknowledged no commit yet, so a
- * successor needs none of its timeline's WAL.
+ * log in for pg_leader.stall_timeout?  If two nodes refuse them, the second one
+ * stays: each of the two has a later timeline than all others, so they would be
+ * promoted in turn for ever.
  */
 static bool
 must_give_way(const Drive *drive, uint64 now_ns)
 {
-	const RaftPosition nothing = {0, 0};
-
 	if (guc_stall_timeout_ms == 0 || RecoveryInProgress() || !alone_refuses_standbys(drive, now_ns))
 	{
 		promotion.refusing_ns = 0;
@@ -199,7 +198,7 @@ must_give_way(const Drive *drive, uint64 now_ns)
 	if (promotion.refusing_ns == 0)
 		promotion.refusing_ns = now_ns;
 	return now_ns - promotion.refusing_ns >= database_stall_timeout_ns(&drive->view) &&
-		raft_is_replaceable(drive->node, &nothing);
+		raft_is_worth_another_promotion(drive->node);
 }
 
 /* Resigns because the standbys cannot log in. */

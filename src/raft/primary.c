@@ -178,12 +178,15 @@ primary_mark_data(RaftNode *node)
 }
 
 /*
- * Notes whether the sender of a heartbeat has been promoted in vain, that is, has accepted no writes for half
- * of the time that it has.  A promotion that a crash has interrupted says nothing about the standbys.
+ * Notes whether the sender of a heartbeat has been promoted in vain, that is, has accepted no writes for an
+ * election timeout.  No leader gives up on its standbys sooner, so a shorter promotion was interrupted by a
+ * crash, and says nothing about them.
  */
 static void
 watch_promotion(RaftNode *node, const RaftMessage *heartbeat)
 {
+	uint64_t	heard_ns;
+
 	if (heartbeat->data_state == RAFT_DATA_PRIMARY)
 		node->saw_vain_promotion = false;
 	if (heartbeat->data_state != RAFT_DATA_PROMOTING)
@@ -193,7 +196,8 @@ watch_promotion(RaftNode *node, const RaftMessage *heartbeat)
 		node->promotion_term = heartbeat->subject_term;
 		node->promotion_heard_ns = node->now_ns;
 	}
-	if (node->now_ns - node->promotion_heard_ns >= node->config.promotion_timeout_ns / 2)
+	heard_ns = node->now_ns - node->promotion_heard_ns;
+	if (heard_ns >= node->config.timings.election_timeout_min_ns || heard_ns >= node->config.promotion_timeout_ns / 2)
 		node->saw_vain_promotion = true;
 }
 
@@ -431,6 +435,7 @@ primary_begin_leadership(RaftNode *node)
 	if (!node->config.failover)
 		return;
 	node->writable_by_ns = node->now_ns + node->config.promotion_timeout_ns;
+	node->has_only_waited = false;
 	node->was_in_transfer |= node->is_named_successor;
 }
 
@@ -496,15 +501,13 @@ primary_deadline(const RaftNode *node)
 }
 
 /*
- * Might another leader find the standbys that this one lacks?
- *
  * Each promotion leaves a timeline and a WAL segment that no checkpoint removes while nothing is
  * written, so promotions that go on for ever fill the disks.  If two leaders in a row find no
  * standbys, the cause lies with the standbys.  And if the others cannot elect without this node, it
  * would be elected again after its restart, since it has the latest timeline.
  */
-static bool
-is_worth_another_promotion(const RaftNode *node)
+bool
+raft_is_worth_another_promotion(const RaftNode *node)
 {
 	static const RaftPosition nothing = {0, 0};
 
@@ -524,7 +527,7 @@ can_only_wait(const RaftNode *node)
 	int32_t		copies = 0;
 
 	if (!node->config.waits_for_standbys || node->data.position.timeline != node->wanted.term ||
-		is_worth_another_promotion(node))
+		raft_is_worth_another_promotion(node))
 		return false;
 	for (int32_t i = 0; i < node->config.node_count; i++)
 	{
@@ -540,16 +543,19 @@ can_only_wait(const RaftNode *node)
 /*
  * Makes a leader resign if it has not become writable in time, since it keeps other nodes from
  * accepting writes.  It then comes last in the order of successors, and delays its next campaign.
- * A leader that only lacks standbys, as any other would, gets more time instead.
+ * A leader that only lacks standbys, as any other would, gets more time instead.  It does so once
+ * more when that has ceased to be true, because the standbys may have come back only a moment ago.
  */
 void
 primary_expire(RaftNode *node)
 {
 	const RaftTimings *timings = &node->config.timings;
+	bool		had_only_waited = node->has_only_waited && node->config.limits_promotions;
 
 	if (node->now_ns < primary_deadline(node))
 		return;
-	if (can_only_wait(node))
+	node->has_only_waited = can_only_wait(node);
+	if (node->has_only_waited || had_only_waited)
 	{
 		node->writable_by_ns = node->now_ns + node->config.promotion_timeout_ns;
 		return;

@@ -1121,6 +1121,12 @@ extern bool raft_is_stalled(const RaftNode *node, uint64_t timeout_ns,
 extern bool raft_is_replaceable(const RaftNode *node, const RaftPosition *needed);
 
 /*
+ * Might another leader find the standbys that this promoted one lacks?  If not, it must not resign for their
+ * lack, however it has learned of that.
+ */
+extern bool raft_is_worth_another_promotion(const RaftNode *node);
+
+/*
  * For an elected standby that still has own_backlog bytes to replay, returns
  * the node to which it should transfer leadership now so that writes resume
  * sooner, or RAFT_NO_NODE.  "is_stuck" means that its replay has stopped, so

@@ -311,6 +311,8 @@ struct RaftNode
 	RaftMessage waiting;
 	uint64_t	writable_by_ns; /* a leader resigns unless it accepts writes
 								 * by then */
+	bool		has_only_waited;	/* that time was last extended for lack of
+									 * standbys */
 	uint64_t	promotion_term; /* the last term whose leader was heard while
 								 * it was promoted */
 	uint64_t	promotion_heard_ns; /* when it was first heard so */

@@ -174,7 +174,12 @@ test_leader_without_successor_waits_for_standbys(void **state)
 
 	/* That standby alone could not be elected. */
 	core_hear_standbys(&core, 50 * core.config.promotion_timeout_ns, 1, &stuck);
-	core_hear_standbys(&core, MS(800), 2, &stuck);
+
+	/*
+	 * The other one returns just before the time is up, and gets time to
+	 * connect.
+	 */
+	core_hear_standbys(&core, MS(800) + core.config.promotion_timeout_ns, 2, &stuck);
 	assert_int_equal(core_view(&core).role, RAFT_LEADER);
 	core_run_until(&core, core.now_ns + MS(300));
 	assert_int_equal(core_view(&core).role_reason, RAFT_REASON_NOT_WRITABLE);
@@ -210,7 +215,7 @@ test_vain_promotion_is_repeated_only_once(void **state)
 	Core		core;
 
 	(void) state;
-	succeed(&core, SECONDS(16), RAFT_DATA_PROMOTING);
+	succeed(&core, 2 * TIMEOUT_MIN_NS, RAFT_DATA_PROMOTING);
 	core_hear_standbys(&core, 50 * core.config.promotion_timeout_ns, 2, &stuck);
 	assert_int_equal(core_view(&core).role, RAFT_LEADER);
 	core_free(&core);
@@ -218,7 +223,7 @@ test_vain_promotion_is_repeated_only_once(void **state)
 	/* The predecessor has accepted writes after all, or has crashed early. */
 	for (int i = 0; i < 2; i++)
 	{
-		succeed(&core, SECONDS(i == 0 ? 16 : 14), i == 0 ? RAFT_DATA_PRIMARY : RAFT_DATA_PROMOTING);
+		succeed(&core, i == 0 ? 2 * TIMEOUT_MIN_NS : TIMEOUT_MIN_NS, i == 0 ? RAFT_DATA_PRIMARY : RAFT_DATA_PROMOTING);
 		core_hear_standbys(&core, core.config.promotion_timeout_ns - MS(200), 2, &stuck);
 		core_run_until(&core, core.now_ns + MS(300));
 		assert_int_equal(core_view(&core).role_reason, RAFT_REASON_NOT_WRITABLE);
