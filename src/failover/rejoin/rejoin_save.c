@@ -61,21 +61,36 @@ remove_incomplete(void)
 	return access(INCOMPLETE, F_OK) != 0 || rmtree(INCOMPLETE, true);
 }
 
+/* Returns the size of a file, or 0 if it has none. */
 static int64
-count_segments(const char *path)
+size_of(const char *path)
+{
+	struct stat file;
+
+	return lstat(path, &file) == 0 && S_ISREG(file.st_mode) ? file.st_size : 0;
+}
+
+/* Returns the size of all files in a directory of saved WAL. */
+static int64
+measure_directory(const char *path)
 {
 	DIR		   *directory = AllocateDir(path);
 	struct dirent *entry;
-	int64		count = 0;
+	int64		bytes = 0;
 
 	while ((entry = ReadDirExtended(directory, path, LOG)) != NULL)
-		count += IsXLogFileName(entry->d_name);
+	{
+		char		file[MAXPGPATH];
+
+		join_path_components(file, path, entry->d_name);
+		bytes += IsXLogFileName(entry->d_name) ? wal_segment_size : size_of(file);
+	}
 	FreeDir(directory);
-	return count;
+	return bytes;
 }
 
 /*
- * Removes the oldest directories of saved WAL until at most "allowed" segments are left.  Returns false if it
+ * Removes the oldest directories of saved WAL until at most "allowed" bytes are left.  Returns false if it
  * cannot.
  */
 static bool
@@ -86,7 +101,7 @@ make_room(int64 allowed)
 		DIR		   *directory = AllocateDir(REJOIN_SAVED);
 		struct dirent *entry;
 		char	   *oldest = NULL;
-		int64		count = 0;
+		int64		bytes = 0;
 
 		while ((entry = ReadDirExtended(directory, REJOIN_SAVED, LOG)) != NULL)
 		{
@@ -94,12 +109,12 @@ make_room(int64 allowed)
 
 			if (strncmp(entry->d_name, NAME_PREFIX, strlen(NAME_PREFIX)) != 0)
 				continue;
-			count += count_segments(path);
+			bytes += measure_directory(path);
 			if (oldest == NULL || strcmp(path, oldest) < 0)
 				oldest = path;
 		}
 		FreeDir(directory);
-		if (count <= allowed)
+		if (bytes <= allowed)
 			return true;
 		ereport(LOG,
 				(errmsg("removing saved WAL in \"%s\" to stay within pg_leader.max_saved_wal_size",
@@ -135,7 +150,7 @@ copy_content(int from, int to)
 
 /*
  * Copies a file of pg_wal into INCOMPLETE, the temporary directory in which discarded WAL is being
- * saved.  Logs a failure, and returns false.  A history file that does not exist is skipped.
+ * saved.  Logs a failure, and returns false.
  */
 static bool
 copy_wal_file(const char *name)
@@ -146,7 +161,7 @@ copy_wal_file(const char *name)
 	bool		is_copied;
 
 	if (from < 0)
-		return (errno == ENOENT && IsTLHistoryFileName(name)) || fail("open file", path);
+		return fail("open file", path);
 	to = OpenTransientFile(psprintf(INCOMPLETE "/%s", name), O_WRONLY | O_CREAT | O_EXCL | PG_BINARY);
 	is_copied = (to >= 0 && copy_content(from, to)) || fail("save file", path);
 	if (to >= 0)
@@ -156,22 +171,16 @@ copy_wal_file(const char *name)
 }
 
 /*
- * Copies the history files and the listed segments into a new directory, which gets the name "path" only when
- * it is complete.  Logs a failure, and returns false.
+ * Copies the listed segments, and the history file unless that is NULL, into a new directory, which gets the name
+ * "path" only when it is complete.  Logs a failure, and returns false.
  */
 static bool
-copy_wal(List *history, const XLogSegNo *segments, int count, const char *path)
+copy_wal(List *history, const XLogSegNo *segments, int count, const char *history_file, const char *path)
 {
 	if (MakePGDirectory(INCOMPLETE) != 0)
 		return fail("create directory", INCOMPLETE);
-	for (int i = 0; i < list_length(history); i++)
-	{
-		char		name[MAXFNAMELEN];
-
-		TLHistoryFileName(name, ((const TimeLineHistoryEntry *) list_nth(history, i))->tli);
-		if (!copy_wal_file(name))
-			return false;
-	}
+	if (history_file != NULL && !copy_wal_file(history_file))
+		return false;
 	for (int i = 0; i < count; i++)
 	{
 		if (!copy_wal_file(wal_files_name(history, segments[i])))
@@ -183,17 +192,28 @@ copy_wal(List *history, const XLogSegNo *segments, int count, const char *path)
 
 /*
  * Durably saves the listed segments in the directory "path", unless that exists already.  It first removes
- * older saved WAL, so that at most "limit" segments are kept in all.  Returns false if it cannot.
+ * older saved WAL, so that at most "limit" bytes are kept in all.  Returns false if it cannot.
+ *
+ * The last history file repeats all earlier ones, so only that is saved.  The commits can be listed without it, so
+ * it does not take the place of a segment.
  */
 static bool
 store(List *history, const XLogSegNo *segments, int count, int64 limit,
 	  const char *path)
 {
+	int64		room = limit - (int64) count * wal_segment_size;
+	char		name[MAXFNAMELEN];
+	int64		history_size;
+
+	TLHistoryFileName(name, wal_history_timeline(history));
+	history_size = size_of(psprintf(XLOGDIR "/%s", name));
+	if (history_size > room)
+		history_size = 0;
 	if (MakePGDirectory(REJOIN_SAVED) != 0 && errno != EEXIST)
 		return fail("create directory", REJOIN_SAVED);
 	if (access(path, F_OK) != 0 &&
-		!(remove_incomplete() && make_room(limit - count) &&
-		  (count == 0 || copy_wal(history, segments, count, path))))
+		!(remove_incomplete() && make_room(room - history_size) &&
+		  (count == 0 || copy_wal(history, segments, count, history_size > 0 ? name : NULL, path))))
 	{
 		(void) remove_incomplete();
 		return false;
@@ -259,10 +279,10 @@ static bool
 save(const RejoinLoss *loss, XLogRecPtr from, const char *path)
 {
 	List	   *history = loss->history;
-	int64		limit = (int64) guc_max_saved_wal_mb * 1024 * 1024 / wal_segment_size;
+	int64		limit = (int64) guc_max_saved_wal_mb * 1024 * 1024;
 	XLogSegNo  *segments;
 	int			total = loss->has_own_wal ? wal_scan_segments(history, from, &segments) : 0;
-	int			count = (int) Min(total, limit);
+	int			count = (int) Min(total, limit / wal_segment_size);
 	uint64		all_commits;
 	uint64		commits;
 	bool		has_unread_wal;

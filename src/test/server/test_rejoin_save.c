@@ -240,6 +240,27 @@ test_oldest_make_room(void **state)
 	assert_true(files_exist(REJOIN_SAVED "/mine/000000010000000000000001"));
 }
 
+/* After thousands of timelines, the history files can be larger than the segments. */
+static void
+test_history_counts_toward_the_limit(void **state)
+{
+	files_write_history(2, "1\t0/100\n");
+	files_write_history(3, "1\t0/100\n2\t0/200\n");
+	loss.history = wal_history_read(XLOGDIR, 3);
+	guc_max_saved_wal_mb = 4;
+	save();
+	assert_string_equal(saved("*.history"), "1\t0/100\n2\t0/200\n");
+
+	now_s++;
+	save();
+	assert_string_equal(saved_segments(), "34");
+
+	now_s++;
+	guc_max_saved_wal_mb = 2;
+	save();
+	assert_string_equal(saved("*"), "34");
+}
+
 static void
 test_more_than_the_limit(void **state)
 {
@@ -323,6 +344,7 @@ main(void)
 		TEST(test_file_that_cannot_be_read_is_not_saved),
 		TEST(test_nothing_beyond_the_fork),
 		TEST(test_oldest_make_room),
+		TEST(test_history_counts_toward_the_limit),
 		TEST(test_more_than_the_limit),
 		TEST(test_full_disk_matters_only_for_commits),
 		TEST(test_unreadable_wal_may_have_commits),
