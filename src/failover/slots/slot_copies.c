@@ -59,6 +59,7 @@ typedef struct ReplayTask
 {
 	const char *bytes;
 	size_t		size;
+	bool		is_packed;
 	XLogRecPtr	end;
 } ReplayTask;
 
@@ -399,7 +400,9 @@ replay_list(void *argument)
 	const ReplayTask *task = argument;
 	const SlotList *stored;
 	SlotList	list;
-	const char *problem = slot_list_decode(task->bytes, task->size, &list);
+	size_t		size = task->size;
+	const char *bytes = task->is_packed ? slot_list_unpack(task->bytes, &size) : task->bytes;
+	const char *problem = slot_list_decode(bytes, size, &list);
 
 	if (problem != NULL)
 	{
@@ -464,7 +467,7 @@ redo_message(XLogReaderState *record)
 {
 	ReplayTask	task = {.end = record->EndRecPtr};
 
-	task.bytes = slot_log_payload(record, &task.size);
+	task.bytes = slot_log_payload(record, &task.size, &task.is_packed);
 	if (task.bytes != NULL)
 		attempt_in_replay(replay_list, &task);
 }

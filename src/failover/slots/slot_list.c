@@ -8,10 +8,14 @@
  */
 #include "postgres.h"
 
+#include "common/pg_lzcompress.h"
 #include "failover/slots/slot_list.h"
 #include "port/checksum.h"
 
 #define LIST_VERSION		1
+
+/* No byte that pglz writes stands for more than so many. */
+#define MOST_EXPANSION		128
 
 #define NAME_CHARACTERS		"abcdefghijklmnopqrstuvwxyz0123456789_"
 
@@ -112,6 +116,39 @@ slot_list_decode(const char *bytes, size_t size, SlotList *list)
 	list->cluster_id = header.cluster_id;
 	list->count = (int) header.count;
 	return NULL;
+}
+
+bool
+slot_list_pack(StringInfo bytes)
+{
+	int32		length = bytes->len;
+	char	   *packed = palloc(PGLZ_MAX_OUTPUT(length));
+	int32		packed_length = pglz_compress(bytes->data, length, packed, PGLZ_strategy_default);
+
+	if (packed_length < 0)
+		return false;
+	resetStringInfo(bytes);
+	appendBinaryStringInfo(bytes, (const char *) &length, sizeof(length));
+	appendBinaryStringInfo(bytes, packed, packed_length);
+	return true;
+}
+
+const char *
+slot_list_unpack(const char *bytes, size_t *size)
+{
+	size_t		packed_length = *size - Min(*size, sizeof(int32));
+	int32		length = 0;
+	char	   *list;
+
+	*size = 0;
+	if (packed_length > 0)
+		memcpy(&length, bytes, sizeof(length));
+	if (length <= 0 || (size_t) length / MOST_EXPANSION > packed_length)
+		return bytes;
+	list = palloc(length);
+	if (pglz_decompress(bytes + sizeof(length), (int32) packed_length, list, length, true) == length)
+		*size = length;
+	return list;
 }
 
 ListedSlot *

@@ -6,7 +6,8 @@
  *
  * Version 1 of the format is in the server's byte order: a header, then each SlotEntry followed by its
  * snapshot, then a CRC-32C of all that.  A later version has to keep the header's first field, which
- * is the version.
+ * is the version.  A packed list is the length of all that in four bytes, followed by its compression
+ * with pglz.
  *
  *-------------------------------------------------------------------------
  */
@@ -61,7 +62,7 @@ typedef enum SlotListKind
 {
 	SLOT_LIST_COMPLETE = 1,		/* all slots; one that is not listed has been
 								 * dropped */
-	SLOT_LIST_POSITIONS = 2		/* only new positions for the slots of the
+	SLOT_LIST_POSITIONS = 2		/* only new positions for some slots of the
 								 * last complete list, without snapshots */
 } SlotListKind;
 
@@ -89,6 +90,12 @@ extern void slot_list_encode(const SlotList *list, StringInfo bytes);
  * what is wrong, and the list is empty.  The snapshots of the list point into the bytes.
  */
 extern const char *slot_list_decode(const char *bytes, size_t size, SlotList *list);
+
+/* Replaces an encoded list by its packed form.  Returns false, and changes nothing, if that would save little. */
+extern bool slot_list_pack(StringInfo bytes);
+
+/* Returns the encoded list that was packed into *size bytes, and sets *size to its length, or to 0 if it is damaged. */
+extern const char *slot_list_unpack(const char *bytes, size_t *size);
 
 /* Returns the slot of that name in the list, or NULL if there is none. */
 extern ListedSlot *slot_list_find(const SlotList *list, const char *name);

@@ -12,20 +12,32 @@
 #include "failover/slots/slot_log.h"
 #include "failover/slots/slot_mark.h"
 #include "failover/slots/slot_plugins.h"
+#include "failover/slots/slot_rules.h"
 #include "failover/slots/slot_store.h"
 #include "failover/slots/slot_table.h"
 #include "failover/wal/wal_message.h"
 #include "guc_values.h"
 #include "internals/server_slot.h"
+#include "port/clock.h"
 #include "shared/members.h"
 
 #define MESSAGE_PREFIX		"pg_leader slots"
+
+/* A compressed list has a prefix of its own, so that standbys before version 0.6 ignore it. */
+#define PACKED_PREFIX		"pg_leader packed slots"
+
+/* True if this process has written a compressed list since its last complete one. */
+static bool has_packed = false;
 
 /* ----------
  * The record
  * ----------
  */
 
+/*
+ * Writes a list to WAL, and returns the end of its record.  A long list of positions consists mostly of zeros and
+ * repetitions, so it is compressed.
+ */
 static XLogRecPtr
 insert_record(const SlotList *list)
 {
@@ -33,13 +45,21 @@ insert_record(const SlotList *list)
 
 	initStringInfo(&bytes);
 	slot_list_encode(list, &bytes);
+	if (list->kind == SLOT_LIST_POSITIONS && bytes.len > SLOT_SHORT_LIST_BYTES && slot_list_pack(&bytes))
+	{
+		has_packed = true;
+		return wal_message_insert(PACKED_PREFIX, bytes.data, bytes.len);
+	}
 	return wal_message_insert(MESSAGE_PREFIX, bytes.data, bytes.len);
 }
 
 const char *
-slot_log_payload(XLogReaderState *record, size_t *size)
+slot_log_payload(XLogReaderState *record, size_t *size, bool *is_packed)
 {
-	return wal_message_payload(record, MESSAGE_PREFIX, size);
+	const char *packed = wal_message_payload(record, PACKED_PREFIX, size);
+
+	*is_packed = packed != NULL;
+	return *is_packed ? packed : wal_message_payload(record, MESSAGE_PREFIX, size);
 }
 
 /* ----------
@@ -116,6 +136,7 @@ log_and_store(SlotList *list)
 	list->lsn = insert_record(list);
 	XLogFlush(list->lsn);
 	slot_store_write(list);
+	has_packed = false;
 }
 
 /*
@@ -191,76 +212,15 @@ withdraw(void *argument)
  * ----------
  */
 
-/* Returns the position that a slot's consumer has confirmed. */
-static XLogRecPtr
-position_of(const SlotEntry *entry)
-{
-	return slot_is_logical(entry) ? entry->confirmed_flush : entry->restart_lsn;
-}
-
-static void
-copy_positions(SlotEntry *to, const SlotEntry *from)
-{
-	to->confirmed_flush = from->confirmed_flush;
-	to->xmin = from->xmin;
-	if (!slot_is_logical(from))
-		to->restart_lsn = from->restart_lsn;
-}
-
 /*
- * Returns whether both lists have the same slots, which differ at most in the fields that
- * copy_positions() copies.
- */
-static bool
-differs_in_positions_only(const SlotList *present, const SlotList *logged)
-{
-	for (int i = 0; i < present->count; i++)
-	{
-		const SlotEntry *entry = &present->slots[i].entry;
-		const ListedSlot *before = slot_list_find(logged, NameStr(entry->name));
-		SlotEntry	moved;
-
-		if (before == NULL)
-			return false;
-		moved = before->entry;
-		moved.flags &= ~SLOT_NEW;
-		moved.snapshot_size = 0;
-		copy_positions(&moved, entry);
-		if (memcmp(&moved, entry, sizeof(moved)) != 0)
-			return false;
-	}
-	return present->count == logged->count;
-}
-
-/*
- * Returns whether a slot has moved in a way that is worth writing to WAL for the standbys.  An advance does not
- * count if the logged position was already past the last important record.  Consumers also confirm the records
- * with these positions, and if that counted, an idle cluster would never stop writing them.
- */
-static bool
-has_moved(const SlotEntry *entry, const SlotEntry *before, XLogRecPtr last_important)
-{
-	return entry->xmin != before->xmin || position_of(entry) < position_of(before) ||
-		(position_of(entry) > position_of(before) && position_of(before) <= last_important);
-}
-
-/*
- * Writes to WAL a list with only the slots' positions, if any slot has moved.  "logged" is this process's cached
- * copy of the stored list; the new positions are written into it, but not into the file.
+ * Writes to WAL the positions of the slots that have moved.  "logged" is this process's cached copy of the stored
+ * list; the new positions are written into it, but not into the file.
  */
 static void
 log_positions(SlotList *present, SlotList *logged)
 {
-	XLogRecPtr	last_important = GetLastImportantRecPtr();
-	bool		is_due = false;
-
-	for (int i = 0; i < present->count; i++)
-	{
-		const SlotEntry *entry = &present->slots[i].entry;
-
-		is_due |= has_moved(entry, &slot_list_find(logged, NameStr(entry->name))->entry, last_important);
-	}
-	if (!is_due)
+	slot_rules_keep_moved(present, logged, GetLastImportantRecPtr());
+	if (present->count == 0)
 		return;
 	present->kind = SLOT_LIST_POSITIONS;
 	present->timeline = logged->timeline;
@@ -269,18 +229,41 @@ log_positions(SlotList *present, SlotList *logged)
 	{
 		const SlotEntry *entry = &present->slots[i].entry;
 
-		copy_positions(&slot_list_find(logged, NameStr(entry->name))->entry, entry);
+		slot_rules_copy_positions(&slot_list_find(logged, NameStr(entry->name))->entry, entry);
 	}
+}
+
+/* Returns whether the present slots need a complete list now. */
+static bool
+needs_complete_list(const SlotList *present, const SlotList *logged)
+{
+	static uint64 advanced_ns = 0;
+	static XLogRecPtr advanced_from = InvalidXLogRecPtr;
+	SlotDifference change = slot_rules_compare(present, logged);
+
+	if (change == SLOTS_CHANGED || precedes_checkpoint(logged) ||
+		logged->cluster_id != members_current()->membership.cluster_id)
+		return true;
+	if (change == SLOTS_UNCHANGED)
+		return false;
+	if (advanced_from != logged->lsn)
+	{
+		advanced_from = logged->lsn;
+		advanced_ns = clock_now_ns();
+	}
+	return slot_rules_is_list_due(logged, (clock_now_ns() - advanced_ns) / CLOCK_NS_PER_MS,
+								  GetXLogInsertRecPtr() - logged->lsn);
 }
 
 /*
  * Writes a complete list of the replication slots to WAL if one is due, and otherwise their positions if these
  * have moved.  It does nothing if the lock is taken: the session that holds it is logging a complete list
- * already, and may be waiting for the disk.
+ * already, and may be waiting for the disk.  "argument" points to the "is_last" of slot_log_changes().
  */
 static void
 log_what_is_due(void *argument)
 {
+	bool		is_last = *(const bool *) argument;
 	SlotList	present;
 	SlotList   *logged;
 
@@ -288,18 +271,24 @@ log_what_is_due(void *argument)
 		return;
 	present = read_slots();
 	logged = slot_store_read();
-	if (precedes_checkpoint(logged) || logged->cluster_id != members_current()->membership.cluster_id ||
-		!differs_in_positions_only(&present, logged))
+	if (needs_complete_list(&present, logged))
 		(void) log_complete();
 	else
 		log_positions(&present, logged);
+
+	/*
+	 * The successor may be of a version that has ignored the compressed
+	 * lists.
+	 */
+	if (is_last && has_packed)
+		(void) log_complete();
 	LWLockRelease(slot_store->lock);
 }
 
 const char *
-slot_log_changes(void)
+slot_log_changes(bool is_last)
 {
-	const ErrorData *error = server_slot_attempt(guc_failover_slots ? log_what_is_due : withdraw, NULL);
+	const ErrorData *error = server_slot_attempt(guc_failover_slots ? log_what_is_due : withdraw, &is_last);
 	SlotEntry	hold;
 
 	if (error == NULL)

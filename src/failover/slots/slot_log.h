@@ -19,9 +19,10 @@
 /*
  * Writes the list of slots to WAL if it has changed or has to be repeated.  If
  * pg_leader.failover_slots is off, it withdraws the slots that were logged before.  Returns a sentence
- * for the node's note if that fails, and otherwise "".  For the failover worker.
+ * for the node's note if that fails, and otherwise "".  "is_last" says that this server is about to
+ * hand over or to stop.  For the failover worker.
  */
-extern const char *slot_log_changes(void);
+extern const char *slot_log_changes(bool is_last);
 
 /*
  * Writes a complete list of slots to WAL at once, flushes it, and returns the end of its record.
@@ -31,8 +32,8 @@ extern XLogRecPtr slot_log_now(void);
 
 /*
  * Returns the encoded list of slots in a record of RM_LOGICALMSG_ID, and sets *size to its length.
- * Returns NULL if the record is some other message.
+ * Sets *is_packed to whether it needs slot_list_unpack().  Returns NULL if the record is some other message.
  */
-extern const char *slot_log_payload(XLogReaderState *record, size_t *size);
+extern const char *slot_log_payload(XLogReaderState *record, size_t *size, bool *is_packed);
 
 #endif							/* PG_LEADER_SLOT_LOG_H */

@@ -153,8 +153,8 @@ report(NoteTopic topic, FindingCode code, const char *sentence)
 				 errdetail_internal("%s", sentence)));
 }
 
-void
-slots_settle(void)
+static void
+settle(bool is_last)
 {
 	bool		is_standby = RecoveryInProgress();
 	const char *problem;
@@ -162,12 +162,18 @@ slots_settle(void)
 
 	if (is_standby)
 		(void) server_slot_attempt(drop_synced_slots, NULL);
-	problem = is_standby ? slot_copies_check() : slot_log_changes();
+	problem = is_standby ? slot_copies_check() : slot_log_changes(is_last);
 	report(NOTE_SLOT_COPIES, is_standby ? FINDING_SLOT_NOT_COPIED : FINDING_SLOTS_NOT_LOGGED, problem);
 	peer_status_set_lack(&shared_state->failover.status_table, guc_node_id, LACKS_SLOT_COPY,
 						 is_standby && problem[0] != '\0');
 	(void) server_slot_attempt(find_unused_slots, &unused);
 	report(NOTE_UNUSED_SLOTS, FINDING_SLOT_UNUSED, unused);
+}
+
+void
+slots_settle(void)
+{
+	settle(true);
 }
 
 long
@@ -187,7 +193,7 @@ slots_watch(void)
 		return LOOK_INTERVAL_MS;
 	if (now_ns >= due_ns)
 	{
-		slots_settle();
+		settle(false);
 		due_ns = clock_next_multiple_ns(now_ns, LOOK_INTERVAL_MS * CLOCK_NS_PER_MS);
 	}
 	return (long) ((due_ns - now_ns) / CLOCK_NS_PER_MS) + 1;

@@ -10,7 +10,8 @@
  *
  * On the primary, the failover worker logs a list of the slots as a logical message of no database
  * (slot_log.h; slot_list.h has the format).  A complete list, with each logical slot's snapshot file,
- * is logged when more than positions have changed, and after each checkpoint.  A session that creates
+ * is logged when more than positions have changed, and after each checkpoint; otherwise, only the
+ * positions of the slots that have moved are (slot_rules.h).  A session that creates
  * or drops a slot logs the list itself, and waits for a majority before it answers (slot_sessions.h).
  * The primary keeps the catalog rows that the last list needs until the next one is logged, so any prefix
  * of the WAL has valid slots.
@@ -45,17 +46,14 @@ extern void slots_request(void);
 extern void slots_prepare(void);
 
 /*
- * Calls slots_settle() twice a second, unless the server is in a state in which it must not.  The
+ * Logs the slots on a primary, or checks the copies on a standby, and updates the node's note.  It does
+ * that twice a second, unless the server is in a state in which it must not.  The
  * failover worker calls this in each iteration of its loop.  Returns the milliseconds until the next
  * call is due.
  */
 extern long slots_watch(void);
 
-/*
- * Logs the slots on a primary, or checks the copies on a standby, and updates the node's note.  The
- * failover worker also calls this directly before a promotion, and before a primary hands over or
- * stops.
- */
+/* Does the same at once, before a promotion, and before a primary hands over or stops. */
 extern void slots_settle(void);
 
 #endif							/* PG_LEADER_SLOTS_H */
