@@ -18,6 +18,8 @@
  *	unjoined_timeline	walreceiver			ticker
  *	is_consistent		failover worker		ticker, walreceiver
  *	without_quorum		ticker				any
+ *	stranding			failover worker		backends
+ *	wal_keep_mb			failover worker		checkpointer
  *	wal_probes			ticker and failover worker, in turns
  *	followers, incarnations	walsenders		any
  *	proofs_made			walreceiver			walreceiver
@@ -97,6 +99,14 @@ typedef struct CommitPace
 	pg_atomic_uint64 paced_commits;
 	pg_atomic_uint64 paced_ns;
 } CommitPace;
+
+/* A promoted leader is "stranded" when it has long waited for standbys to confirm its first record. */
+typedef enum Stranding
+{
+	STRANDED_NOT = 0,
+	STRANDED_IN_DOUBT,			/* it has commits that a failover might lose */
+	STRANDED_READABLE			/* a quorum has had all of its commits */
+} Stranding;
 
 typedef struct FailoverState
 {
@@ -246,6 +256,15 @@ typedef struct FailoverState
 	 * none.
 	 */
 	pg_atomic_uint64 doubt;
+
+	/* A Stranding, which means nothing once the server has GATE_OPEN. */
+	pg_atomic_uint32 stranding;
+
+	/*
+	 * The value that wal_keep_size is to have in the checkpointer; -1: that
+	 * of the configuration.
+	 */
+	pg_atomic_uint32 wal_keep_mb;
 
 	CommitPace	pace;
 } FailoverState;

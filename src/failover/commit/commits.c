@@ -144,19 +144,13 @@ raise_doubt(XLogRecPtr end)
 		;
 }
 
-/* Returns whether every commit that is visible on this server is safe from being lost by a failover. */
+/* Returns whether every commit that this server has made visible since its promotion is safe. */
 static bool
-is_certain(void)
+has_no_doubt(void)
 {
 	FailoverState *failover = &shared_state->failover;
 	uint64		doubt = pg_atomic_read_u64(&failover->doubt);
 
-	/*
-	 * The data that a new primary has inherited is safe only once the first
-	 * record of its timeline is committed.
-	 */
-	if (!lifecycle_has(GATE_OPEN))
-		return false;
 	if (doubt == 0 || !guc_commit_quorum)
 		return true;
 	if (!is_settled(doubt))
@@ -168,6 +162,41 @@ is_certain(void)
 	 */
 	(void) pg_atomic_compare_exchange_u64(&failover->doubt, &doubt, 0);
 	return true;
+}
+
+/*
+ * Returns whether every commit that is visible on this server is safe from being lost by a failover, and every
+ * transaction that it shows as aborted stays so.  For the data that a new primary has inherited, that takes the
+ * commit of the first record of its timeline.
+ */
+static bool
+is_certain(void)
+{
+	return lifecycle_has(GATE_OPEN) && has_no_doubt();
+}
+
+bool
+commits_is_stranded(void)
+{
+	return !lifecycle_has(GATE_OPEN) && pg_atomic_read_u32(&shared_state->failover.stranding) != STRANDED_NOT;
+}
+
+/*
+ * Like is_certain(), but only for what is visible.  A later leader may have commits that a stranded one lacks, so
+ * what is read from that is stale.
+ */
+static bool
+is_readable(void)
+{
+	return (lifecycle_has(GATE_OPEN) ||
+			(guc_stale_reads && pg_atomic_read_u32(&shared_state->failover.stranding) == STRANDED_READABLE)) &&
+		has_no_doubt();
+}
+
+static bool
+is_readable_or_stranded(void)
+{
+	return commits_is_stranded() || is_readable();
 }
 
 static bool
@@ -208,6 +237,19 @@ commits_await_certainty(void)
 {
 	await(is_certain);
 	has_read = true;
+}
+
+bool
+commits_await_reading(void)
+{
+	while (!is_readable())
+	{
+		if (commits_is_stranded())
+			return false;
+		await(is_readable_or_stranded);
+	}
+	has_read = true;
+	return true;
 }
 
 void
@@ -349,7 +391,7 @@ end_reading(void)
 	if (MyBackendType != B_BG_WORKER)
 	{
 		if (has_read)
-			commits_await_certainty();
+			await(is_readable);
 		return;
 	}
 	if (RecoveryInProgress())
@@ -493,7 +535,7 @@ handle_message(ErrorData *message)
 		return false;
 	}
 	if (has_read && message->elevel == ERROR && message->output_to_client &&
-		message->sqlerrcode != ERRCODE_QUERY_CANCELED && !is_certain())
+		message->sqlerrcode != ERRCODE_QUERY_CANCELED && !is_readable())
 	{
 		message->output_to_client = false;
 		disconnect();

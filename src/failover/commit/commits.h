@@ -23,6 +23,15 @@ extern void commits_install(void);
 extern void commits_await_certainty(void);
 
 /*
+ * The same for a statement that only reads.  This does not wait on a stranded leader, and returns false if the
+ * data cannot be shown there.
+ */
+extern bool commits_await_reading(void);
+
+/* Returns whether this server is a promoted leader that has long waited for a quorum for its first record. */
+extern bool commits_is_stranded(void);
+
+/*
  * Notes that a statement of this transaction writes, so that its commit waits for the lease even if it leaves no
  * WAL, as with an unlogged or a foreign table, a sequence or NOTIFY.
  */

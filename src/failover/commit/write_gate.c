@@ -120,6 +120,13 @@ is_gated(void)
 	return (MyBackendType == B_BACKEND || MyBackendType == B_WAL_SENDER) && !RecoveryInProgress();
 }
 
+/* Returns whether clients that look for a server which accepts writes should pass this one over. */
+static bool
+turns_sessions_away(void)
+{
+	return lifecycle_write_status() == WRITES_REFUSED || lifecycle_has(GATE_ENDING) || commits_is_stranded();
+}
+
 /*
  * Lets a session that was made read-only at its start write, once the server accepts writes.  That includes the
  * current transaction if this is its first statement, because no statement can have asked for it to be read-only.
@@ -129,7 +136,7 @@ is_gated(void)
 static void
 end_turning_away(bool has_snapshot)
 {
-	if (lifecycle_write_status() == WRITES_REFUSED || lifecycle_has(GATE_ENDING) || IsInParallelMode())
+	if (turns_sessions_away() || IsInParallelMode())
 	{
 		began_turned_away = true;
 		return;
@@ -152,12 +159,34 @@ has_given_up(void)
 }
 
 /*
+ * Waits until the commits that a statement could see are safe.  That can take hours on a stranded leader, so a
+ * query of users' data is answered or refused at once there.  A write waits, as it would only add to WAL that no
+ * other node has.
+ */
+static void
+await_safe_data(Reach reach, bool writes)
+{
+	bool		only_reads = !writes && reach < REACH_OUTCOMES;
+
+	if (only_reads && commits_await_reading())
+		return;
+	if (only_reads && reach == REACH_DATA)
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("cannot read data because too few standbys follow this server"),
+				 guc_stale_reads ? errdetail("A failover might still lose its last commits.") :
+				 errdetail("Another node may have later commits, and pg_leader.stale_reads is off."),
+				 errhint("Read from a standby.  \"pg_leaderctl list\" shows why the standbys do not follow.")));
+	commits_await_certainty();
+}
+
+/*
  * Checks a statement on a primary before it runs.  Depending on what the statement can reveal, this refuses
  * it, or waits until the commits that it could see are safe.  The transaction is made read-only if the server has
  * given up, or if the session has not seen it accept writes yet.
  */
 static void
-pass_gate(Reach reach)
+pass_gate(Reach reach, bool writes)
 {
 	if (!is_gated())
 		return;
@@ -168,7 +197,7 @@ pass_gate(Reach reach)
 	if (reach >= REACH_COMMAND)
 		commits_await_abandoned(reach < REACH_OUTCOMES);
 	if (reach >= REACH_CATALOGS)
-		commits_await_certainty();
+		await_safe_data(reach, writes);
 	if (was_turned_away)
 		end_turning_away(true);
 	if (has_given_up() || (was_turned_away && lifecycle_write_status() == WRITES_REFUSED))
@@ -229,6 +258,13 @@ reach_of_plan(const PlannedStmt *statement)
 	return reach;
 }
 
+/* Returns whether a plan writes or locks rows. */
+static bool
+plan_writes(const PlannedStmt *statement)
+{
+	return statement->commandType != CMD_SELECT || statement->hasModifyingCTE || statement->rowMarks != NIL;
+}
+
 /* Returns what a utility command can reveal to its client. */
 static Reach
 reach_of_utility(const Node *statement)
@@ -285,7 +321,7 @@ static void
 check_function(Oid function)
 {
 	if (reads_data(function))
-		pass_gate(REACH_OUTCOMES);
+		pass_gate(REACH_OUTCOMES, false);
 	else if ((function == F_NEXTVAL || function == F_SETVAL_REGCLASS_INT8 || function == F_SETVAL_REGCLASS_INT8_BOOL ||
 			  function == F_PG_NOTIFY) && is_gated())
 	{
@@ -306,7 +342,7 @@ static void
 check_plan(const PlannedStmt *statement)
 {
 	if (reach_of_plan(statement) == REACH_DATA)
-		pass_gate(REACH_DATA);
+		pass_gate(REACH_DATA, plan_writes(statement));
 }
 
 /*
@@ -317,12 +353,11 @@ static void
 start_executor(const QueryDesc *query, int flags)
 {
 	const PlannedStmt *statement = query->plannedstmt;
-	bool		writes = (flags & EXEC_FLAG_EXPLAIN_ONLY) == 0 && is_gated() &&
-	(statement->commandType != CMD_SELECT || statement->hasModifyingCTE || statement->rowMarks != NIL);
+	bool		writes = (flags & EXEC_FLAG_EXPLAIN_ONLY) == 0 && is_gated() && plan_writes(statement);
 
 	if (writes)
 		dismissal_check_write();
-	pass_gate(reach_of_plan(statement));
+	pass_gate(reach_of_plan(statement), writes);
 	if (writes)
 		note_write();
 }
@@ -375,7 +410,7 @@ process_utility(Node *statement, const UtilityCall *call)
 	 * be able to end.
 	 */
 	if (!IsA(statement, TransactionStmt))
-		pass_gate(reach_of_utility(statement));
+		pass_gate(reach_of_utility(statement), writes);
 	else if (was_turned_away && is_gated())
 	{
 		is_chained = castNode(TransactionStmt, statement)->chain;
@@ -421,8 +456,7 @@ finish_startup(XactEvent event, void *arg)
 	if (!is_starting || event != XACT_EVENT_PRE_COMMIT)
 		return;
 	is_starting = false;
-	if (DefaultXactReadOnly || RecoveryInProgress() ||
-		(lifecycle_write_status() != WRITES_REFUSED && !lifecycle_has(GATE_ENDING)))
+	if (DefaultXactReadOnly || RecoveryInProgress() || !turns_sessions_away())
 		return;
 	was_turned_away = true;
 

@@ -26,9 +26,11 @@
 #include "failover/slots/slots.h"
 #include "failover/vacuum/renewal.h"
 #include "failover/wal/position.h"
+#include "failover/wal/progress.h"
 #include "failover/wal/spare_segment.h"
 #include "failover/wal/timelines.h"
 #include "failover/wal/wal_files.h"
+#include "failover/wal/wal_scan.h"
 #include "failover/wal/wal_tail.h"
 #include "guc_values.h"
 #include "internals/process_table.h"
@@ -52,6 +54,9 @@
  * has to be rewound first.
  */
 #define ALONE_NS				(1 * CLOCK_NS_PER_S)
+
+/* After this time without a quorum, a new primary no longer lets its clients wait. */
+#define STRANDED_NS				(10 * CLOCK_NS_PER_S)
 
 /* How long a restart waits for a promotion that is under way. */
 #define PROMOTION_WAIT_NS		(10 * CLOCK_NS_PER_S)
@@ -252,6 +257,30 @@ flush_for_rewound(const Turn *turn)
 		(void) LogStandbySnapshot();
 }
 
+/*
+ * Tells the sessions and the log, once, that this new primary is stranded, and whether its data can be read.
+ * "own_lsn" is the end of its first record.
+ */
+static void
+declare_stranded(TimeLineID timeline, XLogRecPtr own_lsn)
+{
+	pg_atomic_uint32 *stranding = &shared_state->failover.stranding;
+	RaftPosition committed;
+	bool		is_readable;
+
+	if (pg_atomic_read_u32(stranding) != STRANDED_NOT)
+		return;
+	committed = progress_read_committed();
+	is_readable = wal_scan_has_no_commit_after(wal_history_read(XLOGDIR, timeline), &committed, own_lsn);
+	pg_atomic_write_u32(stranding, is_readable ? STRANDED_READABLE : STRANDED_IN_DOUBT);
+	shared_state_announce_change();
+	ereport(LOG,
+			(errmsg("node %d accepts no writes until enough standbys follow it", guc_node_id),
+			 is_readable ? errdetail("New sessions are read-only.") :
+			 errdetail("It refuses queries too, because a failover might still lose its last commits."),
+			 errhint("\"pg_leaderctl list\" shows why the standbys do not follow.")));
+}
+
 long
 promote_open(const Turn *turn)
 {
@@ -281,7 +310,10 @@ promote_open(const Turn *turn)
 		}
 		if (has_checkpoint)
 			flush_for_rewound(turn);
-		return TURN_URGENT_MS;
+		if (turn->now_ns - turn->life.since_ns <= STRANDED_NS)
+			return TURN_URGENT_MS;
+		declare_stranded(timeline, own_lsn);
+		return TURN_WATCH_MS;
 	}
 	primary_changes_add(&turn->published.raft, timeline);
 	(void) transition_make(SET_OF(ON_QUORUM));

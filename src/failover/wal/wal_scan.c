@@ -1,9 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * wal_scan.c
- *		Scans the WAL in pg_wal of a server that is down.
- *
- * Runs in the postmaster.
+ *		Scans the WAL in pg_wal that is no longer being written.
  *
  *-------------------------------------------------------------------------
  */
@@ -76,6 +74,36 @@ wal_scan_records(List *history, XLogRecPtr from, XLogRecPtr to)
 	if (scan.has_failed)
 		wal_reader_report_failure(&reader, LOG);
 	return scan;
+}
+
+bool
+wal_scan_has_no_commit_after(List *history, const RaftPosition *position, XLogRecPtr to)
+{
+	const TimeLineHistoryEntry *entry = wal_history_find(history, (TimeLineID) position->timeline);
+	WalReader	reader = {.history = history};
+	XLogRecPtr	after;
+	XLogRecPtr	end = InvalidXLogRecPtr;
+
+	if (entry == NULL || position->lsn == InvalidXLogRecPtr)
+		return false;
+	after = Min(position->lsn, wal_history_end(history, entry));
+
+	/*
+	 * Begin earlier, so as to read a record that spans the position.  If the
+	 * first record ends after it nevertheless, such a record may have been
+	 * skipped.
+	 */
+	if (wal_reader_find(&reader, after - 1 - XLogSegmentOffset(after - 1, wal_segment_size)))
+	{
+		while (end < to && wal_reader_next(&reader))
+		{
+			if (reader.record->EndRecPtr > after && (end == InvalidXLogRecPtr || is_commit(reader.record)))
+				break;
+			end = reader.record->EndRecPtr;
+		}
+	}
+	wal_reader_close(&reader);
+	return end >= to;
 }
 
 /*

@@ -1,9 +1,9 @@
 /*-------------------------------------------------------------------------
  *
  * wal_scan.h
- *		Scans the WAL in pg_wal of a server that is down.
+ *		Scans the WAL in pg_wal that is no longer being written.
  *
- * Postmaster only, before recovery.
+ * For the postmaster before recovery, and for a new primary's failover worker.
  *
  *-------------------------------------------------------------------------
  */
@@ -11,6 +11,7 @@
 #define PG_LEADER_WAL_SCAN_H
 
 #include "failover/wal/wal_history.h"
+#include "raft/raft.h"
 
 /* What wal_scan_records() has found. */
 typedef struct WalScan
@@ -37,6 +38,12 @@ typedef struct WalScan
  * or before "to" are counted.  A file that cannot be read is logged.
  */
 extern WalScan wal_scan_records(List *history, XLogRecPtr from, XLogRecPtr to);
+
+/*
+ * Returns whether it is certain that no commit of a history ends after "position", and at or before "to".  The
+ * position can be within a record.  The result is false if it is not on that history, or if the WAL cannot be read.
+ */
+extern bool wal_scan_has_no_commit_after(List *history, const RaftPosition *position, XLogRecPtr to);
 
 /*
  * Lists the segments of a history that have WAL from the given position on, or that may have some

@@ -77,12 +77,45 @@ test_short_segment_is_listed_if_it_has_a_header(void **state)
 	assert_int_equal(count_segments(), 1);
 }
 
+static bool
+has_no_commit(uint64 timeline, XLogRecPtr after, XLogRecPtr to)
+{
+	RaftPosition position = {timeline, after};
+
+	return wal_scan_has_no_commit_after(wal_history_parse(1, ""), &position, to);
+}
+
+/* A new primary that overlooked a commit here would show what a failover can lose. */
+static void
+test_commits_after_a_position(void **state)
+{
+	wal_write(10, RM_XLOG_ID, XLOG_END_OF_RECOVERY, 1);
+	assert_true(has_no_commit(1, PAGE(10), PAGE(11)));
+	assert_false(has_no_commit(1, PAGE(10) - 8, PAGE(11)));
+	assert_false(has_no_commit(1, PAGE(9), PAGE(11)));
+	assert_false(has_no_commit(1, PAGE(10), PAGE(12)));
+	assert_false(has_no_commit(2, PAGE(10), PAGE(11)));
+	assert_false(has_no_commit(1, 0, PAGE(11)));
+
+	/*
+	 * The position is the beginning of a segment, or within a record from the
+	 * previous one.
+	 */
+	wal_write(8, RM_XLOG_ID, XLOG_NOOP, 1);
+	wal_write(9, RM_XLOG_ID, XLOG_NOOP, 1);
+	assert_true(has_no_commit(1, PAGE(8), PAGE(11)));
+	assert_false(has_no_commit(1, PAGE(8) + 8, PAGE(11)));
+	assert_int_equal(remove(wal_path(PAGE(4))), 0);
+	assert_false(has_no_commit(1, PAGE(8), PAGE(11)));
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(test_end_of_wal_is_no_failure),
 		TEST(test_failure_is_not_the_end),
+		TEST(test_commits_after_a_position),
 		TEST(test_recycled_segment_is_not_listed),
 		TEST(test_short_segment_is_listed_if_it_has_a_header),
 	};
