@@ -217,4 +217,35 @@ ok(has_segment($primary, $needed), '... but keeps what only it has');
 kill 'CONT', @stopped;
 $database->ask_primary('INSERT INTO written VALUES (4)');
 
+# PostgreSQL itself enforces the first limit.
+$database->reload_with($primary, 'max_wal_size = 1GB');
+foreach my $limit ('max_slot_wal_keep_size = 2MB',
+	"max_slot_wal_keep_size = -1\npg_leader.member_wal_keep_size = 0")
+{
+	my $name = $limit =~ /(\S+) = \w+$/ && $1;
+
+	$database->wait_for_standbys($primary);
+	$database->reload_with($primary, $limit);
+	$needed  = $database->current_segment;
+	@stopped = stop_walsenders();
+	foreach (1 .. 5)
+	{
+		$database->ask($primary, $_)
+		  foreach q{SELECT pg_logical_emit_message(false, '', '')},
+		  'SELECT pg_switch_wal()';
+	}
+	remove_unkept_wal_of_primary();
+	ok(has_segment($primary, $needed),
+		"WAL that no majority has is kept in spite of $name");
+	kill 'CONT', @stopped;
+	ok( $database->wait_for(
+			sub {
+				$database->wait_for_standbys($primary);
+				$database->ask($primary, 'CHECKPOINT');
+				!has_segment($primary, $needed);
+			},
+			"$needed to be removed"),
+		'... until a majority has it');
+}
+
 done_testing();

@@ -110,10 +110,11 @@ $database->wait_for(
 	'the former primary to learn that its files are archived');
 expect(
 	sub {
-		$database->value($third, 'SELECT count(*) FROM pg_replication_slots')
-		  == 0;
+		$database->value($third,
+			q{SELECT pg_current_wal_lsn() - restart_lsn < 2 * pg_size_bytes(current_setting('wal_segment_size'))}
+			  . ' FROM pg_replication_slots') eq 't';
 	},
-	'the primary to drop its slot');
+	'the primary to keep only what a majority may need');
 
 # A clone fetches the WAL that is not archived, here of three timelines.  A
 # walsender refuses segments below any that was removed, such as a fork's leftover.

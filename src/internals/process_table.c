@@ -70,3 +70,18 @@ process_table_has_wal_writer(void)
 	return ProcGlobal->walwriterLatch != NULL;
 #endif
 }
+
+/* The checkpointer announces itself in the same way. */
+pid_t
+process_table_checkpointer(void)
+{
+#if PG_VERSION_NUM >= 180000
+	ProcNumber	number = ProcGlobal->checkpointerProc;
+
+	return number != INVALID_PROC_NUMBER ? GetPGProcByNumber(number)->pid : 0;
+#else
+	const Latch *latch = ProcGlobal->checkpointerLatch;
+
+	return latch != NULL ? latch->owner_pid : 0;
+#endif
+}

@@ -57,4 +57,7 @@ extern int	process_table_own_index(void);
 /* Has the WAL writer started? */
 extern bool process_table_has_wal_writer(void);
 
+/* Returns the process ID of the checkpointer, or 0 if it has not started. */
+extern pid_t process_table_checkpointer(void);
+
 #endif							/* PG_LEADER_PROCESS_TABLE_H */

@@ -20,7 +20,8 @@
  *    shared memory does overflow.
  *
  *	postmaster				this file			point 1; any process renews
- *												synchronous_standby_names
+ *												synchronous_standby_names, and the
+ *												checkpointer wal_keep_size
  *	postmaster, launcher,	start_check.c,		point 2
  *	failover worker,		essentials.c,
  *	backends				start_guard.c
@@ -36,6 +37,7 @@
  */
 #include "postgres.h"
 
+#include <signal.h>
 #include <unistd.h>
 
 #include "access/xlog.h"
@@ -46,10 +48,12 @@
 #include "failover/peer/member_name.h"
 #include "guc_values.h"
 #include "internals/compat.h"
+#include "internals/process_table.h"
 #include "internals/setting_hook.h"
 #include "miscadmin.h"
 #include "replication/walsender.h"
 #include "shared/members.h"
+#include "shared/shared_state.h"
 #include "utils/guc.h"
 
 /* The smallest number of nodes of which a majority is left when one is down. */
@@ -283,6 +287,36 @@ server_settings_set_quorum(bool is_wanted)
 	override_setting("synchronous_standby_names",
 					 is_wanted ? make_standby_names(commit_queue_is_managed() ? RAFT_MAX_NODES : standbys_needed()) :
 					 "");
+}
+
+/*
+ * Only the checkpointer removes WAL, so only its setting is overridden, and it alone is told to reload.  An override
+ * cannot be withdrawn, so from then on the configured value is passed on in the same way.
+ */
+void
+server_settings_keep_wal(int megabytes)
+{
+	pg_atomic_uint32 *shared = &shared_state->failover.wal_keep_mb;
+	int			present = (int) pg_atomic_read_u32(shared);
+	int			wanted = Max(megabytes, wal_keep_size_mb);
+	pid_t		checkpointer = process_table_checkpointer();
+
+	if (wanted == (present < 0 ? wal_keep_size_mb : present) || checkpointer == 0)
+		return;
+	pg_atomic_write_u32(shared, (uint32) wanted);
+	(void) kill(checkpointer, SIGHUP);
+}
+
+void
+server_settings_note_reload(void)
+{
+	int			megabytes;
+
+	if (!is_installed || MyBackendType != B_CHECKPOINTER)
+		return;
+	megabytes = (int) pg_atomic_read_u32(&shared_state->failover.wal_keep_mb);
+	if (megabytes >= 0)
+		override_setting("wal_keep_size", psprintf("%dMB", megabytes));
 }
 
 /* Overrides the settings that pg_leader controls, and gives some others better defaults. */

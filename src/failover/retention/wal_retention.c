@@ -15,6 +15,7 @@
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
 #include "access/xlogrecovery.h"
+#include "failover/commit/server_settings.h"
 #include "failover/retention/wal_retention.h"
 #include "failover/server/walsenders.h"
 #include "failover/slots/slot_table.h"
@@ -24,6 +25,7 @@
 #include "internals/control_file.h"
 #include "internals/server_slot.h"
 #include "port/clock.h"
+#include "port/pg_bitutils.h"
 #include "shared/lifecycle_state.h"
 #include "shared/members.h"
 #include "shared/shared_state.h"
@@ -76,6 +78,13 @@ typedef struct Wal
 	XLogSegNo	last;
 
 	/*
+	 * The numbers of the segment files in pg_wal up to "last", in descending
+	 * order, one for each timeline.
+	 */
+	XLogSegNo  *files;
+	int			file_count;
+
+	/*
 	 * The oldest segment that may be kept according to the free disk space,
 	 * to max_slot_wal_keep_size, and to pg_leader.member_wal_keep_size.
 	 */
@@ -101,6 +110,20 @@ first_within(const Wal *wal, uint64 bytes)
 	return wal->last - Min(wal->last, bytes / wal_segment_size);
 }
 
+/*
+ * Like first_within(), but counts the files.  Each promotion leaves a second file of its segment, so the WAL can
+ * take more space than its length.
+ */
+static XLogSegNo
+first_that_fits(const Wal *wal, uint64 bytes)
+{
+	uint64		too_many = bytes / wal_segment_size + 1;
+
+	if (too_many >= (uint64) wal->file_count)
+		return first_within(wal, bytes);
+	return Max(first_within(wal, bytes), Min(wal->files[too_many] + 1, wal->last));
+}
+
 /* ----------
  * This server
  * ----------
@@ -119,9 +142,18 @@ read_redo_point(void)
 	return redo;
 }
 
+static int
+compare_newest_first(const void *one, const void *other)
+{
+	XLogSegNo	a = *(const XLogSegNo *) one;
+	XLogSegNo	b = *(const XLogSegNo *) other;
+
+	return (a < b) - (a > b);
+}
+
 /*
- * Sets wal->oldest to the oldest segment in pg_wal, and wal->by_space to the oldest segment for which the disk
- * has room.
+ * Lists the segments in pg_wal, and sets wal->oldest to the oldest one, and wal->by_space to the oldest segment for
+ * which the disk has room.
  */
 static void
 measure_disk(Wal *wal)
@@ -129,21 +161,32 @@ measure_disk(Wal *wal)
 	DIR		   *directory = AllocateDir(XLOGDIR);
 	struct dirent *entry;
 	uint64		used = 0;
+	int			capacity = 64;
 
+	wal->files = palloc(capacity * sizeof(XLogSegNo));
 	wal->oldest = wal->last;
 	while ((entry = ReadDir(directory, XLOGDIR)) != NULL)
 	{
 		TimeLineID	timeline;
 		XLogSegNo	segment;
 
-		if (!IsXLogFileName(entry->d_name))
+		if (!IsXLogFileName(entry->d_name) && !IsPartialXLogFileName(entry->d_name))
 			continue;
 		XLogFromFileName(entry->d_name, &timeline, &segment, wal_segment_size);
-		wal->oldest = Min(wal->oldest, segment);
+		if (IsXLogFileName(entry->d_name))
+			wal->oldest = Min(wal->oldest, segment);
 		used += wal_segment_size;
+		if (wal->file_count == capacity)
+		{
+			capacity *= 2;
+			wal->files = repalloc(wal->files, capacity * sizeof(XLogSegNo));
+		}
+		if (segment <= wal->last)
+			wal->files[wal->file_count++] = segment;
 	}
 	FreeDir(directory);
-	wal->by_space = first_within(wal, wal_files_room(XLOGDIR, used));
+	qsort(wal->files, wal->file_count, sizeof(XLogSegNo), compare_newest_first);
+	wal->by_space = first_that_fits(wal, wal_files_room(XLOGDIR, used));
 }
 
 /* Returns the present snapshot of this server's WAL. */
@@ -159,7 +202,7 @@ read_wal(bool is_primary)
 	measure_disk(&wal);
 	if (max_slot_wal_keep_size_mb >= 0)
 		wal.by_slot_limit = first_within(&wal, max_slot_wal_keep_size_mb * BYTES_PER_MB);
-	wal.by_member_limit = first_within(&wal, guc_member_wal_keep_mb * BYTES_PER_MB);
+	wal.by_member_limit = first_that_fits(&wal, guc_member_wal_keep_mb * BYTES_PER_MB);
 	return wal;
 }
 
@@ -298,6 +341,25 @@ first_for_quorum(const Wal *wal, bool is_primary, int32 leader_id)
 	 * beginning, which may be in the previous segment.
 	 */
 	return segment_of(committed.lsn - Min(committed.lsn, (uint64) wal_segment_size));
+}
+
+/*
+ * Returns how many megabytes of WAL checkpoints have to keep by other means than the slot, so that the segment
+ * "for_quorum" stays, or 0.  That is needed if there is no slot, or if PostgreSQL would soon cut the slot short
+ * at max_slot_wal_keep_size.  The size allows for the WAL to double before the next look, and is a power of two so
+ * that it rarely changes.
+ */
+static int
+size_for_quorum(const Wal *wal, XLogSegNo for_quorum, bool has_slot)
+{
+	uint64		megabytes;
+
+	if (for_quorum == NO_SEGMENT || for_quorum + 1 >= wal->last || (has_slot && max_slot_wal_keep_size_mb < 0))
+		return 0;
+	megabytes = pg_nextpower2_64(2 * (wal->last - for_quorum) * (wal_segment_size / BYTES_PER_MB));
+	if (has_slot && megabytes <= (uint64) max_slot_wal_keep_size_mb)
+		return 0;
+	return (int) Min(megabytes, PG_INT32_MAX);
 }
 
 /* ----------
@@ -463,18 +525,21 @@ keep_wal(bool is_primary)
 	Wal			wal = read_wal(is_primary);
 	PublishedState *published = palloc(sizeof(*published));
 	bool		is_read = shared_state_read(published);
-	bool		is_for_members = update_members(&wal, published, is_read) && guc_member_wal_keep_mb > 0;
+	bool		has_members = update_members(&wal, published, is_read);
+	bool		is_for_members = has_members && guc_member_wal_keep_mb > 0;
+	bool		has_slot = false;
 	XLogSegNo	for_quorum = NO_SEGMENT;
 	XLogSegNo	first = XLogArchivingActive() && unarchived != 0 ? unarchived : NO_SEGMENT;
 	const char *note = "";
 
+	if (has_members)
+		for_quorum = first_for_quorum(&wal, is_primary, is_read ? published->raft.leader_id : RAFT_NO_NODE);
 	if (is_for_members)
 	{
 		XLogSegNo	for_members = first_for_members(&wal);
 		XLogSegNo	for_streams = is_primary ? first_for_streams() : NO_SEGMENT;
 
-		for_quorum = first_for_quorum(&wal, is_primary, is_read ? published->raft.leader_id : RAFT_NO_NODE);
-		first = Min(first, Min(for_members, Min(for_streams, for_quorum)));
+		first = Min(first, Min(for_members, for_streams));
 	}
 
 	/*
@@ -485,23 +550,29 @@ keep_wal(bool is_primary)
 	if (members_count() == 0 && guc_member_wal_keep_mb > 0)
 		first = Min(first, wal.by_member_limit);
 	first_allowed = Max(wal.by_space, wal.by_slot_limit);
+
+	/*
+	 * Without a quorum for commits, the primary goes on by itself, and its
+	 * disk comes first.
+	 */
+	if (!guc_commit_quorum)
+		for_quorum = NO_SEGMENT;
+	first = Min(first, for_quorum);
 	if (first == NO_SEGMENT)
 		(void) set_slot(InvalidXLogRecPtr);
 	else
 	{
-		/*
-		 * Without a quorum for commits, the primary goes on by itself, and
-		 * its disk comes first.
-		 */
-		XLogSegNo	limit = guc_commit_quorum ? Max(Min(wal.by_space, for_quorum), wal.by_slot_limit) : first_allowed;
+		XLogSegNo	limit = Max(Min(wal.by_space, for_quorum), wal.by_slot_limit);
 
 		first = Max(Min(first, wal.last), Max(limit, wal.oldest));
-		if (!set_slot(first * wal_segment_size))
+		has_slot = set_slot(first * wal_segment_size);
+		if (!has_slot)
 			note = "It keeps no WAL for other nodes beyond wal_keep_size, because it has no replication slot: "
 				"the server log says why.";
 		else if (is_for_members && is_primary)
-			note = report_members(&wal, first);
+			note = report_members(&wal, Min(first, for_quorum));
 	}
+	server_settings_keep_wal(size_for_quorum(&wal, for_quorum, has_slot));
 	failover_note_set(NOTE_KEPT_WAL, note);
 }
 

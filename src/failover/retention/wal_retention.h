@@ -7,11 +7,11 @@
  *
  *	- from the REDO point of the last checkpoint that a member has received, because
  *	  pg_rewind goes back that far; up to pg_leader.member_wal_keep_size;
- *	- on a primary, beyond that limit, what a streaming member or the majority has
- *	  yet to receive;
+ *	- on a primary, beyond that limit, what a streaming member has yet to receive;
  *	- on a standby, what the primary has not archived.
  *
- * Free disk space and max_slot_wal_keep_size limit all of these.
+ * Free disk space and max_slot_wal_keep_size limit all of these.  No limit applies to the WAL
+ * that no majority has yet, since nothing can be committed until the standbys have received it.
  *
  * Failover worker only.
  *
