@@ -35,6 +35,18 @@ is_deeply(
 	[ grep { $page !~ /<a id="$_">/ } $list =~ /^FINDING\(\w+, "(\w+)"/mg ],
 	[], 'each code has an anchor in the manual');
 
+my $discards =
+  qr/--force|force a new|new cluster from|--replace-data|allow_discard|reinit|pg_drop_|rebuild the/;
+is_deeply(
+	[
+		map    { /\A\w+, "(\w+)"/ }
+		  grep { /\A(.*?)(?<!Do not )$discards/s && $1 !~ /\bdiscard\b/ }
+		  split /^FINDING\(/m,
+		$list =~ s/"\n\t\t"//gr =~ s/rebuild the affected indexes//r
+	],
+	[],
+	'a remedy that discards data says so before it names the command');
+
 # The phrases that pg_leaderctl replaces in a container have to follow the wording of the remedies.
 my $literal  = qr/"((?:[^"\\]|\\.)*)"/;
 my %replaced = slurp_file("$top/src/bin/check/check_remedies.c") =~

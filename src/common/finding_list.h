@@ -77,15 +77,17 @@ FINDING(FINDING_NO_LEADER, "no_leader", "note", SEVERITY_WARNING,
 FINDING(FINDING_ISOLATED, "isolated", "note", SEVERITY_WARNING,
 		"Check the network (UDP), and the other nodes.  Do not force a new cluster while they have a leader.")
 FINDING(FINDING_NO_MAJORITY, "no_majority", "note", SEVERITY_WARNING,
-		"Start the nodes that are down.  If they are permanently lost, force a new cluster.")
+		"Start the nodes that are down.  If they are permanently lost, discard any commits that only they have, "
+		"and force a new cluster.")
 FINDING(FINDING_NODES_RESTORED, "nodes_restored", "note", SEVERITY_WARNING,
-		"Start all nodes that you have.  If no leader is elected then, make sure that the originals cannot run, "
-		"and run \"pg_leaderctl init --force --yes\" on any node.")
+		"Start all nodes that you have.  If no leader is elected then, make sure that the originals cannot run.  "
+		"To discard any commits that only they have, run \"pg_leaderctl init --force --yes\" on any node.")
 FINDING(FINDING_PAUSED, "paused", "pause", SEVERITY_CRITICAL,
 		"Run \"pg_leaderctl resume\", unless a major upgrade is unfinished.")
 FINDING(FINDING_CLUSTER_GIVEN_UP, "cluster_given_up", "note", SEVERITY_WARNING,
 		"Run \"pg_leaderctl join FILE\" with the new cluster's join file.  "
-		"If this node has commits that are missing there, save them first, and add --replace-data.")
+		"If this node has commits that are missing there, which that would discard, "
+		"save them first, and add --replace-data.")
 FINDING(FINDING_FORCE_WAITING, "force_waiting", "note", SEVERITY_WARNING,
 		"Stop the named node if it cannot write its state file.")
 
@@ -184,7 +186,9 @@ FINDING(FINDING_STREAM_FAILED, "stream_failed", "note", SEVERITY_WARNING,
 FINDING(FINDING_REJOIN_FAILED, "rejoin_failed", "note", SEVERITY_WARNING,
 		"Remove the cause; the rejoin is then retried automatically.")
 FINDING(FINDING_REJOIN_REFUSED, "rejoin_refused", "note", SEVERITY_WARNING,
-		"Make a new cluster from this node, or accept the loss with pg_leader.allow_discard.")
+		"Compare this node's data with the primary's, and save what you need.  To discard what only this node has, "
+		"set pg_leader.allow_discard.  To discard the primary's later commits instead, "
+		"make a new cluster from this node.")
 FINDING(FINDING_NO_ROOM_FOR_CLONE, "no_room_for_clone", "note", SEVERITY_WARNING,
 		"Enlarge that volume, or free space on it; the clone then begins automatically.  Otherwise stop the server, "
 		"delete its data, and run \"pg_leaderctl join\".  If the file system compresses the data, turn "
@@ -213,7 +217,7 @@ FINDING(FINDING_SLOT_LACKS_WAL, "slot_lacks_wal", "note", SEVERITY_WARNING,
 FINDING(FINDING_SLOT_UNUSED, "slot_unused", "note", SEVERITY_WARNING,
 		"Drop the slot if no consumer needs it.")
 FINDING(FINDING_NO_SLOT_FOR_CLONE, "no_slot_for_clone", "clone", SEVERITY_WARNING,
-		"Drop a replication slot, or raise max_replication_slots on all nodes and restart them.")
+		"Drop a replication slot that no consumer needs, or raise max_replication_slots on all nodes and restart them.")
 
 /* What this host lacks */
 FINDING(FINDING_LOCALE_MISSING, "locale_missing", "locale", SEVERITY_CRITICAL,
@@ -228,7 +232,8 @@ FINDING(FINDING_LIBRARY_MISSING, "library_missing", "library", SEVERITY_CRITICAL
 FINDING(FINDING_TABLESPACE_UNUSABLE, "tablespace_unusable", "tablespace", SEVERITY_CRITICAL,
 		"Mount its volume, as with \"mount --all\", or correct the owner and mode of the directory.")
 FINDING(FINDING_DATABASE_UNUSABLE, "database_unusable", "library", SEVERITY_WARNING,
-		"Repair what the error names on this host.  If the data is damaged, run pg_leaderctl reinit there.")
+		"Repair what the error names on this host.  To discard its copy of the data if that is damaged, "
+		"run pg_leaderctl reinit there.")
 FINDING(FINDING_DATABASE_NOT_CHECKED, "database_not_checked", "library", SEVERITY_WARNING,
 		"Correct the database's setting, end the session that locks its catalogs, or raise max_worker_processes.")
 FINDING(FINDING_PROGRAM_MISSING, "program_missing", "files", SEVERITY_WARNING,
@@ -272,7 +277,8 @@ FINDING(FINDING_LEADER_MISSING, "leader_missing", "leader", SEVERITY_CRITICAL,
 		"If this lasts more than a few seconds, start the nodes that are down with \"pg_ctl start\", "
 		"and see the notes.")
 FINDING(FINDING_SEVERAL_PRIMARIES, "several_primaries", "leader", SEVERITY_CRITICAL,
-		"\"pg_leaderctl status\" names them.  Stop all but one with \"pg_ctl stop\", and rebuild the others from it.")
+		"\"pg_leaderctl status\" names them.  Stop all but one with \"pg_ctl stop\".  "
+		"Save the commits that only the others have, and then discard their data, and rebuild them from it.")
 FINDING(FINDING_NO_SUCCESSOR, "no_successor", "quorum", SEVERITY_CRITICAL,
 		"On one of them, run \"ALTER SYSTEM SET pg_leader.priority = 100\", and then \"SELECT pg_reload_conf()\".")
 FINDING(FINDING_ZONE_NEEDED, "zone_needed", "zone", SEVERITY_WARNING,
@@ -331,7 +337,7 @@ FINDING(FINDING_ARCHIVE_BACKLOG, "archive_backlog", "archive", SEVERITY_WARNING,
 FINDING(FINDING_RESTORE_COMMAND_MISSING, "restore_command_missing", "archive", SEVERITY_WARNING,
 		"Set restore_command with \"pg_leaderctl config set\", so that the two files can be compared.")
 FINDING(FINDING_SLOT_HOLDS_WAL, "slot_holds_wal", "slot", SEVERITY_WARNING,
-		"Let its consumer catch up, or drop it with pg_drop_replication_slot().")
+		"Let its consumer catch up.  To discard the changes that it has not received, call pg_drop_replication_slot().")
 FINDING(FINDING_SLOT_STAYS_BEHIND, "slot_stays_behind", "slot", SEVERITY_NOTICE,
 		"Turn on pg_leader.failover_slots on all nodes.")
 

@@ -139,7 +139,7 @@ server_log_recovery_hint(const char *first, int node_id, const RaftMembership *m
 	if (membership_is_stored(membership))
 		return errhint("%sThe leader readmits the node automatically, first as a replica.  "
 					   "If no leader can be elected without its vote, call pg_leader_init() with force on the node "
-					   "that has the newest data.",
+					   "that has the newest data, which may lose commits.",
 					   first);
 	if (node_count == 1)
 		return errhint("%sFind out how the state file was lost.  "

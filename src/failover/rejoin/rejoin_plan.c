@@ -177,7 +177,7 @@ char *
 rejoin_plan_describe_commits(const RejoinPlan *plan)
 {
 	if (plan->acknowledged == 0)
-		return pstrdup("committed WAL that cannot be read");
+		return pstrdup("WAL that it cannot read, and that may have commits");
 	return psprintf(UINT64_FORMAT " acknowledged commit%s", plan->acknowledged,
 					plan->acknowledged == 1 ? "" : "s");
 }
@@ -258,9 +258,11 @@ rejoin_plan_obstacle(uint64 leader_term)
 	else
 	{
 		note.code = FINDING_REJOIN_REFUSED;
-		note.text = psprintf("It keeps its data because the leader lacks %s", rejoin_plan_describe_commits(&plan));
-		note.detail = psprintf("make a new cluster from this node, "
-							   "or set pg_leader.allow_discard = '%s' to accept the loss.",
+		if (plan.acknowledged == 0)
+			note.text = "It keeps its data because it cannot read its WAL to see if the leader lacks a commit";
+		else
+			note.text = psprintf("It keeps its data because the leader lacks %s", rejoin_plan_describe_commits(&plan));
+		note.detail = psprintf("to discard what only this node has, set pg_leader.allow_discard = '%s'.",
 							   rejoin_plan_name_fork(&plan));
 	}
 	return note;
