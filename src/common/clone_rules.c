@@ -83,6 +83,12 @@ clone_rules_pause_s(int64 wasted_s)
 }
 
 int64
+clone_rules_add_waste(int64 wasted_s, int64 busy_s)
+{
+	return Min(wasted_s + (busy_s >= CLONE_COSTLY_S ? busy_s : Max(busy_s, wasted_s / 4 + 1)), PG_INT32_MAX);
+}
+
+int64
 clone_rules_seconds_left(int64 copied_bytes, int64 total_bytes, int64 elapsed_s)
 {
 	if (copied_bytes <= 0 || total_bytes < copied_bytes || elapsed_s <= 0)

@@ -70,6 +70,12 @@ extern char *clone_rules_describe_shortage(const CloneShortage *shortage);
  */
 extern int	clone_rules_pause_s(int64 wasted_s);
 
+/*
+ * Returns that total after another copy has failed, which has read for "busy_s".  Each base backup costs its source a
+ * WAL segment, however soon it fails.  So a brief one adds at least a quarter, and attempts become rare.
+ */
+extern int64 clone_rules_add_waste(int64 wasted_s, int64 busy_s);
+
 /* Returns how many more seconds a copy will take at its average speed so far, or -1 if that is not known. */
 extern int64 clone_rules_seconds_left(int64 copied_bytes, int64 total_bytes, int64 elapsed_s);
 

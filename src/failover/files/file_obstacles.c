@@ -185,6 +185,7 @@ check_function(Oid function)
 	static bool has_passed = false;
 	struct stat guard;
 	char	   *obstacle;
+	char	   *of_clone;
 
 	if (function != F_PG_READ_BINARY_FILE_TEXT_INT8_INT8_BOOL ||
 		has_passed || strcmp(application_name, REJOIN_APPLICATION_NAME) != 0)
@@ -199,6 +200,15 @@ check_function(Oid function)
 				(errcode(ERRCODE_LOCK_NOT_AVAILABLE),
 				 errmsg("could not serve a rewind while a base backup overlaps another backup")));
 	obstacle = file_obstacles_rewind_source();
+
+	/*
+	 * By this SQLSTATE the other node knows that a base backup would fail
+	 * too.
+	 */
+	if (obstacle != NULL && (of_clone = file_obstacles_clone_source()) != NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_IO_ERROR),
+				 errmsg("cannot be the source of a rewind or a clone because %s", of_clone)));
 	if (obstacle != NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),

@@ -263,8 +263,8 @@ may_replace(RejoinPlan *plan, List *history, bool is_final)
 				 errdetail("The leader's timeline %u forks from this server's timeline %u at %X/%X, "
 						   "but a majority of the nodes had WAL beyond that position.",
 						   wal_history_timeline(history), plan->timeline, LSN_FORMAT_ARGS(loss.fork)),
-				 errhint("Make a new cluster from this node's data, "
-						 "or set pg_leader.allow_discard = '%s' on this node to accept the loss.",
+				 errhint("To discard what only this node has, set pg_leader.allow_discard = '%s' on it.  "
+						 "To discard the leader's later commits instead, make a new cluster from this node.",
 						 rejoin_plan_name_fork(plan))));
 		return false;
 	}
@@ -505,6 +505,8 @@ take_copy(RejoinPlan *plan, RejoinSource *source, const RejoinSource *primary)
 		!may_replace(plan, source->history, false))
 		return false;
 	rejoin_source_survey(source);
+	if (is_clone_ruled_out(plan, source->obstacle))
+		return false;
 	rejoin_files_prepare_copy(source->places);
 	if (!has_room(plan, &copy))
 		return false;
@@ -515,7 +517,8 @@ take_copy(RejoinPlan *plan, RejoinSource *source, const RejoinSource *primary)
 			 errdetail("No primary answers, and this standby has all WAL that this node has confirmed.")));
 	if (!has_failed(plan, rejoin_tools_copy(&copy)) && may_replace(plan, copy.history, true))
 		return true;
-	plan->wasted_s += copy.busy_s;
+	if (copy.has_begun || copy.busy_s > 0)
+		plan->wasted_s = clone_rules_add_waste(plan->wasted_s, copy.busy_s);
 	rejoin_files_prepare_copy(source->places);
 	return false;
 }

@@ -61,6 +61,11 @@
 #define KNOWS_NAME_QUERY \
 	"SELECT FROM pg_settings WHERE name = 'pg_leader.clone_max_rate'"
 
+/* The source answers this by checking its own files, and has an SQLSTATE for those that no base backup can read. */
+#define OBSTACLE_QUERY \
+	"SELECT pg_read_binary_file('PG_VERSION', 0, 0, true)"
+#define OBSTACLE_SQLSTATE	"58030"
+
 #define CONTROL_QUERY \
 	"SELECT encode(pg_read_binary_file('" XLOG_CONTROL_FILE "'), 'hex')"
 
@@ -310,6 +315,21 @@ ask_sizes(Client *session, const RejoinSource *source)
 	return clone_room_read_sizes(NULL);
 }
 
+/*
+ * Returns why a base backup of the connected server would fail, or NULL if no reason is known.  Even a base backup
+ * that fails makes its source begin a new WAL segment, so retrying it would fill pg_wal and the archive.
+ */
+static char *
+ask_obstacle(Client *session, const RejoinSource *source)
+{
+	const char *sqlstate;
+
+	if (session->error != NULL || ask(session, OBSTACLE_QUERY, rejoin_source_timeout_s(source)))
+		return NULL;
+	sqlstate = PQresultErrorField(session->result, PG_DIAG_SQLSTATE);
+	return sqlstate != NULL && strcmp(sqlstate, OBSTACLE_SQLSTATE) == 0 ? pstrdup(session->error) : NULL;
+}
+
 void
 rejoin_source_survey(RejoinSource *source)
 {
@@ -326,6 +346,7 @@ rejoin_source_survey(RejoinSource *source)
 									source->conninfo, guc_node_id);
 	if (guc_clone_check_room)
 		source->sizes = ask_sizes(&session, source);
+	source->obstacle = ask_obstacle(&session, source);
 	(void) client_close(&session);
 }
 

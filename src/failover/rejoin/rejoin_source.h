@@ -42,6 +42,7 @@ typedef struct RejoinSource
 
 	/* Set by rejoin_source_survey(). */
 	CloneSizes	sizes;
+	char	   *obstacle;		/* why a base backup would fail, or NULL */
 } RejoinSource;
 
 /* Returns for how many seconds the source may send nothing before it is given up. */

@@ -31,6 +31,10 @@
  */
 #define RETRY_NS			CLOCK_NS_PER_S
 
+/* The pause then grows with a fraction of the time for which the attempts have failed, up to a limit. */
+#define RETRY_DIVISOR		20
+#define LONGEST_RETRY_NS	(10 * CLOCK_NS_PER_S)
+
 /* A leader that has removed WAL which this standby needs is asked again at least this often. */
 #define TOO_OLD_RETRY_NS	(60 * CLOCK_NS_PER_S)
 
@@ -168,14 +172,15 @@ retry_delay_ms(const StreamSource *source, uint64 began_ns)
 {
 	PeerStatusTable *status_table = &shared_state->failover.status_table;
 	uint64		last_ns = pg_atomic_read_u64(&status_table->last_refused_ns);
+	uint64		failing_ns = last_ns - pg_atomic_read_u64(&status_table->first_refused_ns);
+	uint64		pause_ns = Min(Max(failing_ns / RETRY_DIVISOR, RETRY_NS), LONGEST_RETRY_NS);
 
 	if (pg_atomic_read_u64(&status_table->connected_term) == source->term &&
 		published.peers[source->node_id].last_heard_ns < began_ns)
 		return HEARTBEAT_LOOK_MS;
-	if (pg_atomic_read_u64(&status_table->refused_term) != source->term ||
-		last_ns - pg_atomic_read_u64(&status_table->first_refused_ns) < RETRY_NS)
+	if (pg_atomic_read_u64(&status_table->refused_term) != source->term || failing_ns < RETRY_NS)
 		return too_old_delay_ms(source);
-	return (long) (clock_elapsed_ns(clock_now_ns(), last_ns + RETRY_NS) / CLOCK_NS_PER_MS);
+	return (long) (clock_elapsed_ns(clock_now_ns(), last_ns + pause_ns) / CLOCK_NS_PER_MS);
 }
 
 void

@@ -96,6 +96,14 @@ test_pause(void **state)
 	assert_int_equal(clone_rules_pause_s(0), 0);
 	assert_int_equal(clone_rules_pause_s(3600), 7200);
 	assert_int_equal(clone_rules_pause_s(PG_INT64_MAX), 6 * 3600);
+
+	/* Copies that fail at once reach the longest pause within 50 attempts. */
+	for (int64 wasted_s = 0, attempts = 0; clone_rules_pause_s(wasted_s) < 6 * 3600; attempts++)
+	{
+		assert_in_range(attempts, 0, 50);
+		wasted_s = clone_rules_add_waste(wasted_s, 0);
+	}
+	assert_int_equal(clone_rules_add_waste(100, 3600), 3700);
 }
 
 static void
