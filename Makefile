@@ -68,6 +68,7 @@
 #:                        BENCH=name for one file of bench/, whose head says more; BASE=commit
 #:   make bench BENCH=size   how long a database in use accepts no writes, beside pg_promote()
 #:                        and Patroni; ROUNDS=7, CASES, FAULTS, SYSTEMS, BASE=commit
+#:   make bench BENCH=crowd   a switchover with 2,000 connections, and with seven nodes; ROUNDS=7
 #:   make bench BENCH=rejoin   how long a rewind takes; ROUNDS=7, BASE=commit
 #:   make bench BENCH=upgrade   what a major upgrade costs, beside pg_upgrade; ROUNDS=3, TO=18
 #:   make bench BENCH=sick   how long clients suffer from a slow disk, a lossy link or a cut-off
@@ -301,7 +302,7 @@ ifeq ($(BENCH),peers)
 		$(DEV)/test/bench.sh $(or $(ROUNDS),7) size
 else
 	@$(DEV)/test/bench.sh \
-		$(or $(ROUNDS),$(if $(filter sick upgrade,$(BENCH)),3),$(if $(filter size rejoin,$(BENCH)),7,20)) $(BENCH)
+		$(or $(ROUNDS),$(if $(filter sick upgrade,$(BENCH)),3),$(if $(filter size crowd rejoin,$(BENCH)),7,20)) $(BENCH)
 endif
 
 check-all:

@@ -49,6 +49,7 @@ use PgLeaderBench;
 use PgLeader::Cluster;
 use PgLeaderPatroni;
 use PostgreSQL::Test::Utils;
+use Time::HiRes qw(sleep);
 
 sub _conf
 {
@@ -236,6 +237,19 @@ END
 	return;
 }
 
+# The standby is promoted when the shutdown has ended, as it then has all WAL.
+sub _stop_and_promote
+{
+	my ($database, $primary) = @_;
+	my $file    = $database->node($primary)->data_dir . '/postmaster.pid';
+	my $standby = $database->open_session(1 - $primary, 'SELECT');
+
+	_signal('INT')->($database, $primary);
+	sleep 0.001 while -e $file;
+	$standby->query('SELECT pg_promote(false)') // die $standby->error;
+	return;
+}
+
 #
 # Peers
 #
@@ -299,11 +313,16 @@ sub all
 		},
 		pg_leader_bounded =>
 		  _pg_leader({ %default, max_replay_lag => '500ms' }),
+		pg_leader_seven   => _pg_leader(\%default, nodes => 7),
 		pg_leader_nine    => _pg_leader(\%default, nodes => 9),
 		pg_leader_fastest => _pg_leader(\%fastest),
 		floor             => {
 			make   => \&_make_floor,
-			faults => { kill => [ \&_promote, \&_kill_remains ] },
+			faults => {
+				kill => [ \&_promote, \&_kill_remains ],
+				stop =>
+				  [ \&_stop_and_promote, sub { $_[0]->wait_for_end($_[1]) } ]
+			},
 			settle => \&_settle_floor,
 			end    => sub { $_[0]->stop_all('immediate') }
 		},

@@ -7,7 +7,7 @@
 #	FAULTS		kill stop switchover by default, and for "empty" host; also backend and
 #				immediate
 #	SYSTEMS		pg_leader pg_leader_bounded pg_leader_nine floor patroni by default, and base
-#				if there is a BASE; also pg_leader_fastest, patroni_default,
+#				if there is a BASE; also pg_leader_seven, pg_leader_fastest, patroni_default,
 #				pg_auto_failover and pg_auto_failover_default
 #
 # pg_leader_bounded has max_replay_lag = 500ms.  pg_leader_nine, with nine nodes, and

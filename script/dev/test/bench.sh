@@ -2,7 +2,7 @@
 # bench.sh [ROUNDS [NAME...]]
 #
 # The benchmarks bench/NAME.pl, with ROUNDS (20) rounds each; without a name, all but
-# the long ones, "size", "rejoin", "sick" and "upgrade".  If BASE names a commit, "size",
+# the long ones, "size", "crowd", "rejoin", "sick" and "upgrade".  If BASE names a commit, "size",
 # "rejoin", "pgbench" and "idle" compare with it.
 # The head of each file says which other variables it reads.
 set -euo pipefail
@@ -20,7 +20,7 @@ names=("$@")
 if [ ${#names[@]} -eq 0 ]; then
 	for file in bench/*.pl; do
 		case $file in
-			bench/size.pl | bench/rejoin.pl | bench/sick.pl | bench/upgrade.pl) ;;
+			bench/size.pl | bench/crowd.pl | bench/rejoin.pl | bench/sick.pl | bench/upgrade.pl) ;;
 			*) names+=("$(basename "$file" .pl)") ;;
 		esac
 	done
