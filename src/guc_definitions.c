@@ -418,7 +418,7 @@ define_identity(void)
 							   "Only the server's user may have access to the file.",
 							   &guc_secret_file,
 							   "",
-							   PGC_POSTMASTER, GUC_SUPERUSER_ONLY,
+							   PGC_SIGHUP, GUC_SUPERUSER_ONLY,
 							   NULL, NULL, NULL);
 	DefineCustomBoolVariable("pg_leader.allow_unauthenticated",
 							 "Allows communication with nodes on other hosts without a secret.",

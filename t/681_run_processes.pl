@@ -55,7 +55,15 @@ foreach my $layout (qw(first init shared))
 }
 my ($first, $init, $shared) = @nodes;
 
-sub data        { return $_[0]{variables}{PGDATA} }
+# As with the official image, one container has its volume at PGDATA.
+$init->{variables}{PGDATA} = $init->{volume};
+
+sub data
+{
+	return $_[0]{variables}{PGDATA}
+	  . ($_[0] == $init ? '/pg_leader.data' : '');
+}
+
 sub pid_file    { return data($_[0]) . '/postmaster.pid' }
 sub socket_file { return "$_[0]{variables}{PGHOST}/.s.PGSQL.$port" }
 sub lock_files  { return (pid_file($_[0]), socket_file($_[0]) . '.lock') }
@@ -184,6 +192,18 @@ foreach my $node (@nodes)
 
 start($_) foreach @nodes;
 await_primary();
+is( sql($init, 'SHOW data_directory; SHOW pg_leader.secret_file'),
+	data($init) . "\n" . data($init) . '.pg_leader/secret',
+	'an empty volume at PGDATA gets the secret beside the data');
+is(($init->execute(@$_))[0], 0, "... and @$_ finds the server")
+  foreach [qw(pg_ctl status)], [qw(pg_leaderctl list)];
+{
+	local $shared->{variables}{PGDATA} = $shared->{volume};
+	like(
+		join(' ', $shared->execute(qw(pg_leaderctl run))),
+		qr/\A1 .*no place for the secret/,
+		'a volume at PGDATA that has files is refused');
+}
 foreach my $node (@nodes)
 {
 	my $postmaster = postmaster($node);

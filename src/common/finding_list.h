@@ -322,6 +322,9 @@ FINDING(FINDING_CONFIGURATION_ERROR, "configuration_error", "configuration", SEV
 		"Correct it: pg_file_settings shows the error.")
 FINDING(FINDING_INITIAL_STATE_NEW, "initial_state_new", "initial_state", SEVERITY_WARNING,
 		"Remove the setting.  No restart is needed.")
+FINDING(FINDING_SECRET_EXPOSED, "secret_exposed", "secret", SEVERITY_WARNING,
+		"Run \"pg_leaderctl init\" on that host, which moves the secret without a restart.  "
+		"Then change the password and the secret.")
 FINDING(FINDING_COMMITS_UNPROTECTED, "commits_unprotected", "commit_quorum", SEVERITY_CRITICAL,
 		"On that node, run \"ALTER SYSTEM SET pg_leader.commit_quorum = on\", and then \"SELECT pg_reload_conf()\".")
 FINDING(FINDING_TOO_FEW_WORKERS, "too_few_workers", "workers", SEVERITY_WARNING,

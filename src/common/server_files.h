@@ -83,6 +83,9 @@
 #define NODE_SECRET_FILE		"secret"
 #define NODE_STATE				"state"
 
+/* The name under which versions before 0.6 could make the node directory inside the data directory. */
+#define INNER_NODE_DIRECTORY	"pg_leader.node"
+
 /*
  * An environment variable of a server that pg_leaderctl runs only to test a configuration.  It lists settings
  * that have to exist, separated by spaces.
@@ -128,6 +131,7 @@
 #define STATE_PROGRESS_NAME		"progress"
 #define STATE_DATABASE_NAME		"database"
 #define STATE_REJOINS_NAME		"rejoins"
+#define STATE_REQUIRE_AUTH_NAME	"require_auth"
 #define STATE_RENEWAL_PREFIX	"renewal."	/* followed by two OIDs */
 #define STATE_RENEWAL_OWED_NAME	STATE_RENEWAL_PREFIX "owed"
 

@@ -11,8 +11,12 @@
  */
 #include "postgres.h"
 
+#include <unistd.h>
+
 #include "access/xlog.h"
+#include "common/exposure.h"
 #include "common/finding.h"
+#include "common/server_files.h"
 #include "executor/spi.h"
 #include "failover/archive/archive_command.h"
 #include "failover/files/file_obstacles.h"
@@ -172,6 +176,46 @@ check_configuration(Findings *findings, const PublishedState *state)
 	if ((place = find_file_error()) != NULL)
 		findings_add(findings, FINDING_CONFIGURATION_ERROR, FINDING_NO_NODE,
 					 psprintf("%s has an error, so the server might not restart", place));
+}
+
+/*
+ * Adds a finding if the nodes' role or a base backup can read the secret, or a copy that an interrupted move has
+ * left.  It is only a notice until the extension is updated, so that an upgrade raises no alarm before its end.
+ */
+static void
+check_secret(Findings *findings)
+{
+	static const char *const copies[] = {NODE_SECRET_FILE, NODE_JOIN_FILE};
+	char	   *path = is_absolute_path(guc_secret_file) ? pstrdup(guc_secret_file) :
+	psprintf("%s/%s", DataDir, guc_secret_file);
+	const char *exposure;
+	Finding    *finding;
+
+	if (guc_secret_file[0] == '\0')
+		return;
+	canonicalize_path(path);
+	exposure = exposure_of(path, DataDir, GetConfigOption("log_directory", false, false));
+	for (int i = 0; i < lengthof(copies) && exposure == NULL; i++)
+	{
+		path = psprintf("%s/" INNER_NODE_DIRECTORY "/%s", DataDir, copies[i]);
+		if (access(path, F_OK) == 0)
+			exposure = exposure_of(path, DataDir, "");
+	}
+	if (exposure == NULL)
+		return;
+	finding = findings_add(findings, FINDING_SECRET_EXPOSED, FINDING_NO_NODE,
+						   psprintf("the nodes' role or a base backup can read the secret, as \"%s\" %s", path, exposure));
+	if (sql_functions_is_before(6))
+		finding->severity = SEVERITY_NOTICE;
+
+	/* Only a node that pg_leaderctl has set up has a join file. */
+	if (access(psprintf("%.*s/" NODE_JOIN_FILE, (int) (last_dir_separator(path) - path), path), F_OK) != 0 &&
+		strstr(path, "/" INNER_NODE_DIRECTORY "/") == NULL)
+		finding->remedy = "Copy the file to a place that they cannot read, name the copy in pg_leader.secret_file, "
+			"reload, and remove the original.  Then change the secret.";
+	else if (guc_witness)
+		finding->remedy = "Repeat its \"pg_leaderctl join\", which moves the secret without a restart.  "
+			"Then change the password and the secret.";
 }
 
 /*
@@ -480,6 +524,7 @@ check_server(FunctionCallInfo fcinfo, const char *plugins, bool with_code)
 	if (guc_failover && guc_rejoin && !membership_is_only(&members_current()->membership, guc_node_id))
 		check_files(&findings);
 	check_configuration(&findings, state);
+	check_secret(&findings);
 	check_worker_slots(&findings);
 	if (guc_failover)
 		sql_assessment_await(&findings, deadline_ns);

@@ -21,12 +21,23 @@ my ($from, $to) = ($PgLeader::Major::from, $PgLeader::Major::to);
 my $folder = File::Spec->rel2abs(PostgreSQL::Test::Utils::tempdir());
 mkdir "$folder/$_" foreach qw(archive space);
 
-# The first node has its node directory inside its data directory.
+# The first node has its node directory inside its data directory, as version 0.5 could choose.
+# That is accepted only if there is a secret already.
 {
 	no warnings qw(redefine once);
 	*PgLeader::Cluster::node_directory = sub {
 		$_[0]->node($_[1])->data_dir
 		  . ($_[1] == 0 ? '/pg_leader.node' : '.pg_leader');
+	};
+
+	my $options_of = PgLeader::Cluster->can('setup_options');
+	*PgLeader::Cluster::setup_options = sub {
+		my @options = $options_of->(@_);
+		my $secret  = $_[0]->node_directory($_[1]) . '/secret';
+
+		append_to_file($secret, '') if $_[1] == 0;
+		chmod 0600, $secret;
+		return @options;
 	};
 }
 

@@ -36,6 +36,8 @@ static const char *const in_container[][2] = {
 	{"save them first, and add --replace-data", "save them first.  It joins when it is started with an empty volume"},
 	{"stop the server, delete its data, and run \"pg_leaderctl join\"", "start its container with an empty volume"},
 	{"  If pg_leader.failover is on, \"pg_leaderctl leave\" on its host makes it an ordinary standby.", ""},
+	{"Run \"pg_leaderctl init\" on that host, which moves the secret without a restart", "Give it an empty volume"},
+	{"Repeat its \"pg_leaderctl join\", which moves the secret without a restart", "Give it an empty volume"},
 	{"run pg_leaderctl reinit there", "start its container with an empty volume"}
 };
 

@@ -23,13 +23,16 @@
 
 #include "bin/lib/directory.h"
 #include "bin/lib/files.h"
+#include "bin/lib/path.h"
 #include "bin/lib/steps.h"
 #include "bin/output/say.h"
 #include "bin/run/run.h"
 #include "bin/server/container.h"
 #include "bin/server/identity.h"
 #include "bin/server/lock_files.h"
+#include "bin/server/node_directory.h"
 #include "bin/server/postmaster.h"
+#include "bin/setup/new_data.h"
 #include "common/file_perm.h"
 
 #define OPEN_DIRECTORIES	8
@@ -162,6 +165,44 @@ ctl_run_volume_clear_data(const Run *run)
 		remove_stale(path);
 }
 
+/*
+ * If there is no place for a new node's secrets but the data directory, makes a subdirectory of it the data
+ * directory, and returns true.  Ends the program if there is data already.
+ */
+static bool
+nest_data(const CtlLocal *local)
+{
+	const char *inner = ctl_local_data_file(local, INNER_NODE_DIRECTORY);
+
+	if (strcmp(local->node_directory, inner) != 0 || ctl_file_exists(inner) || !ctl_file_exists(local->data_directory))
+		return false;
+	if (!ctl_new_data_has_room(local))
+		ctl_fail(psprintf("the volume has files in \"%s\", and no place for the secret outside of that",
+						  local->data_directory), "In the data directory, a base backup would contain the secret.",
+				 "Mount the volume one level above PGDATA, or move the files into its subdirectory \""
+				 NESTED_DATA_DIRECTORY "\".");
+	ctl_directory_make(ctl_local_data_file(local, NESTED_DATA_DIRECTORY));
+	return true;
+}
+
+/*
+ * If the data lies in a subdirectory of PGDATA, writes a postgresql.conf above it that names it, so that pg_ctl
+ * finds the server.  The server and its children get the real PGDATA.
+ */
+static void
+point_to_nested_data(const CtlLocal *local)
+{
+	const char *volume = ctl_path_parent(local->data_directory);
+	const char *path = ctl_path(volume, "postgresql.conf");
+
+	if (strcmp(ctl_node_directory_unnest(volume), local->data_directory) != 0)
+		return;
+	setenv("PGDATA", local->data_directory, 1);
+	if (!ctl_file_exists(path) && !strpbrk(volume, "'\\"))
+		ctl_file_write(path, psprintf("# This file is only for pg_ctl.  The server's own is in this directory:\n"
+									  "data_directory = '%s'\n", local->data_directory));
+}
+
 void
 ctl_run_volume_take(Run *run)
 {
@@ -175,10 +216,16 @@ ctl_run_volume_take(Run *run)
 	}
 	if (access(psprintf("%s/.", local->data_directory), R_OK | W_OK) != 0 && errno != ENOENT)
 		pg_fatal("cannot use data directory \"%s\": %m", local->data_directory);
+	if (nest_data(local))
+	{
+		local = run->local = ctl_local_find(&run->options);
+		run->options.directory = local->data_directory;
+	}
 	ctl_directory_make(local->node_directory);
 	run->lock = ctl_container_lock_volume(local->node_directory, local->data_directory);
 	correct_modes(local->node_directory);
 	correct_modes(local->data_directory);
+	point_to_nested_data(local);
 	ctl_run_volume_clear_data(run);
 	ctl_run_volume_clear_sockets(run);
 }

@@ -25,6 +25,7 @@
 #include "bin/lib/user.h"
 #include "bin/output/say.h"
 #include "bin/run/run.h"
+#include "bin/server/node_directory.h"
 #include "common/mount_point.h"
 
 /*
@@ -260,6 +261,7 @@ ctl_volume_owner_prepare(const Run *run)
 
 	if (!data_directory)
 		return;
+	data_directory = ctl_node_directory_unnest(data_directory);
 	beside = psprintf("%s.pg_leader", data_directory);
 	if (geteuid() == 0)
 	{

@@ -8,13 +8,16 @@
 #include "postgres_fe.h"
 
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <signal.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
+#include "bin/lib/user.h"
 #include "bin/server/container.h"
 #include "common/logging.h"
 #include "common/server_files.h"
@@ -174,4 +177,24 @@ bool
 ctl_container_ends_with_server(const char *node_directory, pid_t postmaster)
 {
 	return is_served_by_run(node_directory) || (postmaster != 0 && is_command_of_container(postmaster));
+}
+
+/* Returns whether the file system of a path is one that a reboot or a new container does not keep. */
+static bool
+is_transient(const char *path)
+{
+	struct statfs found;
+
+	return statfs(path, &found) == 0 &&
+		(found.f_type == TMPFS_MAGIC || found.f_type == RAMFS_MAGIC || found.f_type == OVERLAYFS_SUPER_MAGIC);
+}
+
+bool
+ctl_container_lasts_like(const char *directory, const char *model)
+{
+	if (ctl_user_is_in_container())
+		return false;
+	return is_transient(model) ||
+		!(is_transient(directory) || ctl_file_exists("/.dockerenv") || ctl_file_exists("/run/.containerenv") ||
+		  getenv("KUBERNETES_SERVICE_HOST"));
 }

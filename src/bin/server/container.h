@@ -56,4 +56,10 @@ extern bool ctl_container_has_server(const char *node_directory, const char *sta
 /* Returns false if the process is not running, or is known not to be a PostgreSQL server. */
 extern bool ctl_container_may_be_server(pid_t process);
 
+/*
+ * Returns whether the files in "directory" can be trusted to last as long as those in "model", which may be on
+ * another file system.  That is not so in memory, nor in a container, which loses all but its own volumes.
+ */
+extern bool ctl_container_lasts_like(const char *directory, const char *model);
+
 #endif							/* CTL_CONTAINER_H */

@@ -15,10 +15,10 @@
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
 #include "bin/server/local.h"
+#include "bin/server/node_directory.h"
 #include "bin/server/owner.h"
 #include "common/file_perm.h"
 #include "common/logging.h"
-#include "common/mount_point.h"
 
 #define DEBIAN_CONFIG_ROOT	"/etc/postgresql"
 
@@ -137,7 +137,7 @@ find_directories(CtlLocal *local, const CtlLocalOptions *options)
 		directory = ctl_path(debian_root(), local->cluster);
 	if (!directory)
 		refuse_choice("could not tell which server is meant");
-	local->config_directory = ctl_path_resolve(directory);
+	local->config_directory = ctl_node_directory_unnest(ctl_path_resolve(directory));
 	local->data_directory = ctl_local_data_directory_of(local->config_directory);
 }
 
@@ -161,24 +161,6 @@ configured_node_directory(CtlLocal *local)
 	 */
 	local->has_copied_configuration = owner && strcmp(owner, local->data_directory) != 0 && ctl_file_exists(owner);
 	return owner && !local->has_copied_configuration ? directory : NULL;
-}
-
-/*
- * Returns the default directory for the node's secrets and state: one that exists already, or else
- * DATA_DIRECTORY.pg_leader.  It goes inside the data directory if the parent is not writable, or if the data
- * directory is a mount point, since files beside a mount point may not persist, as in a container.
- */
-static char *
-choose_node_directory(const CtlLocal *local)
-{
-	char	   *outer = psprintf("%s.pg_leader", local->data_directory);
-	char	   *inner = ctl_local_data_file(local, INNER_NODE_DIRECTORY);
-	char	   *parent = ctl_path_parent(local->data_directory);
-
-	if (ctl_file_exists(outer) || !ctl_file_exists(local->data_directory))
-		return outer;
-	return ctl_file_exists(inner) || mount_point_is(local->data_directory) || access(parent, W_OK) != 0 ?
-		inner : outer;
 }
 
 /* ----------
@@ -246,11 +228,8 @@ ctl_local_examine(CtlLocal *local, const CtlLocalOptions *options)
 	local->version = version ? (int) strtol(version, NULL, 10) : 0;
 	if (stat(local->data_directory, &found) == 0 && (found.st_mode & PG_MODE_MASK_GROUP) == 0)
 		SetDataDirectoryCreatePerm(found.st_mode);
-	local->node_directory = local->configured_node_directory = configured_node_directory(local);
-	if (options->node_directory)
-		local->node_directory = ctl_path_resolve(options->node_directory);
-	if (!local->node_directory)
-		local->node_directory = choose_node_directory(local);
+	local->configured_node_directory = configured_node_directory(local);
+	local->node_directory = ctl_node_directory_choose(local, options);
 	local->log_file = local->cluster ?
 		ctl_path(local->config_directory, "log") : ctl_local_node_file(local, "server.log");
 	if (local->cluster && !ctl_file_exists(local->log_file))

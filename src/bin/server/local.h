@@ -14,12 +14,6 @@
 #include "common/server_files.h"
 
 /*
- * The name of the node directory, which holds a node's secrets and state, if it has to be inside the data
- * directory.
- */
-#define INNER_NODE_DIRECTORY	"pg_leader.node"
-
-/*
  * The work directory of "upgrade" in the data directory, whose name backups and rewinds skip, and the file that
  * exists while an upgrade is unfinished.
  */

@@ -177,6 +177,7 @@ ctl_inherit_files_of_source(const CtlLocal *local, const CtlPrimary *primary)
 	static const char *const of_host[] = {"ssl_cert_file", "ssl_key_file"};
 	const char *directory = data_directory_of(local, primary);
 	const char *conninfo = ctl_primary_get(primary, "setting", "primary_conninfo");
+	const char *secret_file = ctl_primary_get(primary, "setting", "pg_leader.secret_file");
 	SimpleStringList names = {0};
 
 	for (int row = 0; row < PQntuples(primary->configuration); row++)
@@ -189,6 +190,11 @@ ctl_inherit_files_of_source(const CtlLocal *local, const CtlPrimary *primary)
 					 ctl_tls_path(of_host[i], ctl_primary_get(primary, "setting", of_host[i]), directory));
 	add_if_below(&names, directory, conninfo ? ctl_conninfo_get(conninfo, "sslkey") : NULL);
 	add_if_below(&names, directory, conninfo ? ctl_conninfo_get(conninfo, "sslcert") : NULL);
+
+	/* The source may still have its secrets in its data directory. */
+	add_if_below(&names, directory, secret_file);
+	add_if_below(&names, directory, secret_file ? psprintf("%s/../" NODE_JOIN_FILE, secret_file) : NULL);
+	add_if_below(&names, directory, secret_file ? psprintf("%s/../" NODE_PASSWORD_FILE, secret_file) : NULL);
 	return names;
 }
 

@@ -37,6 +37,7 @@
 #include "bin/setup/new_data.h"
 #include "bin/setup/patroni.h"
 #include "bin/setup/recovery.h"
+#include "bin/setup/secret_move.h"
 #include "bin/setup/setup.h"
 #include "common/shared_config.h"
 
@@ -462,8 +463,7 @@ finish(const CtlSetup *setup, PGconn *connection, bool has_new_password, bool ke
 		ctl_say("%s answers health checks and metrics by HTTP, without a login", setup->http_address);
 	ctl_say("node %d at %s %s", setup->node_id, ctl_address_join(setup->host, setup->udp_port),
 			ctl_sql_is(status, "is_primary") ? "is the primary" : "belongs to a cluster");
-	if (path_is_prefix_of_path(local->data_directory, local->node_directory))
-		pg_log_warning("base backups will contain the secrets in \"%s\"", local->node_directory);
+	ctl_secret_move(setup, connection);
 	ctl_say("\nTo add a node, copy this secret file to its host, and run \"pg_leaderctl join FILE\" there:\n    %s",
 			ctl_local_node_file(local, NODE_JOIN_FILE));
 }

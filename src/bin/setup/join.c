@@ -35,6 +35,7 @@
 #include "bin/setup/name.h"
 #include "bin/setup/patroni.h"
 #include "bin/setup/recovery.h"
+#include "bin/setup/secret_move.h"
 #include "bin/setup/setup.h"
 #include "bin/setup/udp_check.h"
 #include "common/file_perm.h"
@@ -626,6 +627,7 @@ ctl_commands_join(Ctl *ctl)
 	ctl_setup_end(setup, connection);
 	ctl_name_store(setup, connection, join.primary->connection,
 				   !setup->is_update && !self && !ctl_join_is_entered(&join));
+	ctl_secret_move(setup, connection);
 	if (join.awaits_third)
 		ctl_say("node %d has joined, and becomes a %s when a third node has joined; until then there is no failover",
 				setup->node_id, join.role);

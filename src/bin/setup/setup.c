@@ -30,6 +30,7 @@
 #include "bin/server/trial.h"
 #include "bin/server/unit.h"
 #include "bin/setup/new_data.h"
+#include "bin/setup/secret_move.h"
 #include "bin/setup/setup.h"
 #include "common/cluster_name.h"
 #include "pqexpbuffer.h"
@@ -45,9 +46,6 @@
 #define DEFAULT_WORKERS		8
 #define DEFAULT_SENDERS		10
 #define DEFAULT_SLOTS		10
-
-/* A file in the node directory that records the value of --auto-restart, so that a later run need not repeat it. */
-#define AUTO_RESTART_FILE	"auto_restart"
 
 /*
  * Fails if the server is running as a node although its postgresql.conf no longer includes pg_leader.conf.
@@ -638,7 +636,7 @@ plan_private(const CtlLocal *local, const char *name, const char *bytes, size_t 
 
 /*
  * Plans to write the file with the cluster's secret.  A node that was set up by hand has that file elsewhere
- * than in the node directory, its usual place, and only a restart could change that.  It gets a link in the
+ * than in the node directory, its usual place.  It gets a link in the
  * node directory instead of a copy, since with a copy an operator might rotate the wrong file.
  */
 static void
@@ -761,6 +759,7 @@ ctl_setup_verify(CtlSetup *setup, const char *control)
 		pg_log_warning("the nodes demand TLS, so pg_leaderctl on their hosts cannot log in at this witness until it "
 					   "has a certificate");
 	check_given_places(setup);
+	ctl_secret_move_plan(setup);
 	setup->admission = ctl_access_plan(local, setup->file, setup->options);
 	plan_auto_restart(setup);
 	ctl_trial_run(local, control, &setup->options->settings);

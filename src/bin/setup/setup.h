@@ -23,6 +23,9 @@
 /* A file in the node directory that exists from the first change of "join" until the server runs as a node. */
 #define JOINING_FILE		"joining"
 
+/* A file in the node directory that records the value of --auto-restart, so that a later run need not repeat it. */
+#define AUTO_RESTART_FILE	"auto_restart"
+
 #define HTTP_SETTING	"pg_leader.http_address"
 
 /* What "init" and "join" have found out and chosen about the node that they set up. */
@@ -40,6 +43,8 @@ typedef struct CtlSetup
 	bool		is_witness;
 	const char *state_directory;	/* the value of pg_leader.state_directory */
 	const char *admission;		/* the sentence from ctl_access_plan(), or
+								 * NULL */
+	const char *safe_directory; /* where exposed secrets are to be moved, or
 								 * NULL */
 
 	/* These are set for a node that is set up already. */

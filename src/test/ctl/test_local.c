@@ -17,9 +17,11 @@
 #include "bin/server/changes.h"
 #include "bin/server/owner.h"
 #include "bin/server/unit.h"
+#include "common/exposure.h"
 #include "host_fixture.h"
 
 #define OWNER		"node/" NODE_OWNER_FILE
+#define INNER		"data/" INNER_NODE_DIRECTORY
 
 static const char *const server[] = {"+data/PG_VERSION=15", "+data/postgresql.conf", NULL};
 
@@ -34,6 +36,7 @@ find(void)
 	const CtlLocalOptions options = {.directory = on_host("data")};
 
 	setenv("PG_CLUSTER_CONF_ROOT", on_host("etc"), 1);
+	setenv("HOME", on_host("home"), 1);
 	return ctl_local_find_to_read(&options);
 }
 
@@ -59,13 +62,71 @@ test_node_directory_of_another_server_is_not_used(void **state)
 		{"done: <data.pg_leader>copy", {"configured", "owner=source", "+source/"}},
 		{"done: <node>own", {"configured", "owner=moved"}},
 		{"done: <data.pg_leader>own", {"configured", "-" OWNER}},
-		{"done: <data.pg_leader>own"},
-		{"done: <data/" INNER_NODE_DIRECTORY ">", {"^data"}},
-		{"done: <data/" INNER_NODE_DIRECTORY ">", {"+data/" INNER_NODE_DIRECTORY "/"}},
-		{"done: <data.pg_leader>", {"^data", "+data.pg_leader/"}}
+		{"done: <data.pg_leader>own"}
 	};
 
 	RUN_CASES(tell_node_directory, server, NULL, cases);
+}
+
+/* The fact "container" says that nothing outside the data's volume lasts. */
+bool
+ctl_container_lasts_like(const char *directory, const char *model)
+{
+	return !holds("container");
+}
+
+static void
+test_new_node_directory_is_out_of_reach(void **state)
+{
+	static const Case cases[] = {
+		{"done: <data.pg_leader>", {"^data"}},
+		{"done: <data.pg_leader>", {"container"}},
+		{"done: <data.pg_leader>", {"^data", "container", "+data.pg_leader/"}},
+		{"done: <" INNER ">", {"^data", "container", "+home/"}},
+		{"done: <home/pg_leader.nodes/*-data>", {"+home/", "@data/link=data.pg_leader"}},
+		{"done: <" INNER ">", {"@data/link=data.pg_leader"}},
+		{"done: <" INNER ">", {"+home/", "@data/link=data.pg_leader", "@data/other=home"}},
+		{"done: <data/pg_leader.data.pg_leader>", {"^data", "container", "-data/PG_VERSION", "+data/pg_leader.data/"}},
+		{"done: <data.pg_leader>", {"+data/pg_leader.data/"}},
+
+		/* One that is in use stays so, until a move has copied all secrets. */
+		{"done: <" INNER ">", {"+" INNER "/pgpass"}},
+		{"done: <" INNER ">", {"+" INNER "/pgpass", "+data.pg_leader/" NODE_OWNER_FILE}},
+		{"done: <data.pg_leader>", {"+" INNER "/pgpass", "+data.pg_leader/pgpass"}},
+		{"done: <data.pg_leader>", {"+" INNER "/state/"}}
+	};
+
+	RUN_CASES(tell_node_directory, server, NULL, cases);
+}
+
+static CtlExit
+tell_exposure(Ctl *ctl)
+{
+	const char *exposure = exposure_of(on_host(fact("path", "node/secret")), on_host("data"),
+									   holds("log") ? on_host(fact("log", NULL)) : "log");
+
+	printf("%s", exposure ? exposure : "safe");
+	return CTL_YES;
+}
+
+static void
+test_exposure(void **state)
+{
+	static const Case cases[] = {
+		{"done: safe", {"+node/secret", "+wal/", "@data/pg_wal=wal", "log=log"}},
+		{"done: safe", {"path=data.pg_leader/secret"}},
+		{"done: is within the data", {"path=data/new/secret"}},
+		{"done: is within the data", {"+data/inner/", "@node=data/inner"}},
+		{"done: is within the data", {"+data/secret", "+node/", "@node/secret=data/secret"}},
+		{"done: is within log_directory", {"log=node"}},
+		{"done: is within log_directory", {"+node/", "@log=node", "log=log"}},
+		{"done: can be reached *log/link", {"+node/", "+log/", "@log/link=node", "log=log"}},
+		{"done: can be reached *pg_wal", {"+node/", "@data/pg_wal=node"}},
+		{"done: can be reached *pg_tblspc/1", {"+node/", "+data/pg_tblspc/", "@data/pg_tblspc/1=node"}},
+		{"done: can be reached *data/link", {"+node/secret", "@data/link=node/secret"}}
+	};
+
+	RUN_CASES(tell_exposure, server, NULL, cases);
 }
 
 /* The fact "hidden" keeps this process from seeing the working directory of any process, as in a container. */
@@ -358,6 +419,8 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(test_node_directory_of_another_server_is_not_used),
+		TEST(test_new_node_directory_is_out_of_reach),
+		TEST(test_exposure),
 		TEST(test_server_is_stopped_and_stays_so),
 		TEST(test_server_is_started),
 		TEST(test_command_has_the_server_to_itself),

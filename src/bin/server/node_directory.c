@@ -1,0 +1,129 @@
+/*-------------------------------------------------------------------------
+ *
+ * node_directory.c
+ *		Chooses the node directory, which holds a node's secrets and state.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <netdb.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "bin/lib/directory.h"
+#include "bin/lib/files.h"
+#include "bin/lib/path.h"
+#include "bin/server/container.h"
+#include "bin/server/node_directory.h"
+#include "common/exposure.h"
+#include "common/mount_point.h"
+
+/* The directory in the user's home for the node directories that cannot lie beside their data. */
+#define HOME_NODES		"pg_leader.nodes"
+
+const char *
+ctl_node_directory_exposure(const CtlLocal *local, const char *path)
+{
+	return exposure_of(path, local->data_directory, ctl_editor_get(ctl_local_editor(local), "log_directory", ""));
+}
+
+static char *
+place_beside(const CtlLocal *local)
+{
+	return psprintf("%s.pg_leader", local->data_directory);
+}
+
+/*
+ * Returns the place in the user's home directory, or NULL if the user has none.  Its name includes that of the
+ * host, because several hosts may share a home directory.
+ */
+static char *
+place_at_home(const CtlLocal *local)
+{
+	char		home[MAXPGPATH];
+	char		host_name[NI_MAXHOST] = "";
+	struct stat found;
+	char	   *name;
+
+	if (!get_home_path(home) || !is_absolute_path(home) || stat(home, &found) != 0 || found.st_uid != geteuid())
+		return NULL;
+	(void) gethostname(host_name, sizeof(host_name) - 1);
+	name = psprintf("%s%s", host_name, local->data_directory);
+	for (char *slash = name; (slash = strchr(slash, '/')) != NULL;)
+		*slash = '-';
+	return psprintf("%s/" HOME_NODES "/%s", ctl_path_resolve(home), name);
+}
+
+char *
+ctl_node_directory_find_place(const CtlLocal *local)
+{
+	char	   *beside = place_beside(local);
+	char	   *at_home = place_at_home(local);
+	const char *data = local->data_directory;
+
+	if (!ctl_node_directory_exposure(local, beside) &&
+		(ctl_file_exists(beside) || !ctl_file_exists(data) ||
+		 (access(ctl_path_parent(data), W_OK) == 0 &&
+		  (!mount_point_is(data) || ctl_container_lasts_like(ctl_path_parent(data), data)))))
+		return beside;
+	return at_home && ctl_directory_is_writable(at_home) && !ctl_node_directory_exposure(local, at_home) &&
+		ctl_container_lasts_like(ctl_path_parent(ctl_path_parent(at_home)), data) ? at_home : NULL;
+}
+
+static bool
+has_file(const char *directory, const char *name)
+{
+	return directory && ctl_file_exists(ctl_path(directory, name));
+}
+
+/*
+ * Returns the default node directory that is in use, if the configuration names none; or NULL.  A move of the
+ * secrets copies the password file last, so that shows which directory is complete.
+ */
+static char *
+find_existing(const CtlLocal *local)
+{
+	char	   *inner = ctl_local_data_file(local, INNER_NODE_DIRECTORY);
+	char	   *outer[] = {place_beside(local), place_at_home(local)};
+	bool		uses_inner = has_file(inner, NODE_PASSWORD_FILE) || has_file(inner, NODE_SECRET_FILE);
+
+	for (size_t i = 0; i < lengthof(outer); i++)
+	{
+		if (has_file(outer[i], NODE_PASSWORD_FILE) || (!uses_inner && has_file(outer[i], NODE_OWNER_FILE)))
+			return outer[i];
+	}
+	return uses_inner ? inner : NULL;
+}
+
+/*
+ * Returns whether the option --node-directory names the place to which the secrets of a node are to be moved from
+ * "present", and not a directory that is to be used at once, as for a backup or for new data.
+ */
+static bool
+names_destination(const CtlLocal *local, const CtlLocalOptions *options, const char *present)
+{
+	return has_file(present, NODE_SECRET_FILE) && !options->force && !options->replace_data &&
+		!local->has_copied_configuration && !has_file(local->data_directory, "backup_label") &&
+		(local->configured_node_directory || !has_file(options->node_directory, NODE_PASSWORD_FILE)) &&
+		ctl_node_directory_exposure(local, present) != NULL;
+}
+
+char *
+ctl_node_directory_choose(const CtlLocal *local, const CtlLocalOptions *options)
+{
+	char	   *chosen = local->configured_node_directory ? local->configured_node_directory : find_existing(local);
+
+	if (options->node_directory && !names_destination(local, options, chosen))
+		return ctl_path_resolve(options->node_directory);
+	if (!chosen)
+		chosen = ctl_node_directory_find_place(local);
+	return chosen ? chosen : ctl_local_data_file(local, INNER_NODE_DIRECTORY);
+}
+
+char *
+ctl_node_directory_unnest(const char *directory)
+{
+	return has_file(directory, NESTED_DATA_DIRECTORY) && !has_file(directory, "PG_VERSION") ?
+		ctl_path(directory, NESTED_DATA_DIRECTORY) : pg_strdup(directory);
+}

@@ -1,0 +1,106 @@
+/*-------------------------------------------------------------------------
+ *
+ * exposure.c
+ *		Tells whether a server gives a file away to the roles that may copy its data.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef FRONTEND
+#include "postgres.h"
+#else
+#include "postgres_fe.h"
+#endif
+
+#include <dirent.h>
+#include <limits.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "common/exposure.h"
+
+/* Links are looked for this deep in the data directory, which covers pg_tblspc, but not the files of the tables. */
+#define LINK_LEVELS		2
+
+/* How many links that lead to nothing yet are followed in a row. */
+#define MOST_DANGLING	8
+
+static char *
+resolve_at_most(const char *path, int links)
+{
+	char		buffer[PATH_MAX] = "";
+	const char *slash = strrchr(path, '/');
+	char	   *parent;
+
+	if (realpath(path, buffer) != NULL)
+		return pstrdup(buffer);
+	if (slash == NULL || slash == path)
+		return pstrdup(path);
+	parent = resolve_at_most(pnstrdup(path, slash - path), links);
+	memset(buffer, 0, sizeof(buffer));
+	if (links == 0 || readlink(path, buffer, sizeof(buffer) - 1) <= 0)
+		return psprintf("%s%s", parent, slash);
+	return resolve_at_most(is_absolute_path(buffer) ? buffer : psprintf("%s/%s", parent, buffer), links - 1);
+}
+
+/* Returns the path without symbolic links.  It need not exist. */
+static char *
+resolve(const char *path)
+{
+	char	   *resolved = resolve_at_most(path, MOST_DANGLING);
+
+	canonicalize_path(resolved);
+	return resolved;
+}
+
+static bool
+is_within(const char *directory, const char *path)
+{
+	return strcmp(directory, "/") == 0 || path_is_prefix_of_path(directory, path);
+}
+
+/* Returns a symbolic link in the directory, at most "levels" deep, by which "target" can be reached; or NULL. */
+static char *
+find_link(const char *directory, const char *target, int levels)
+{
+	DIR		   *entries = opendir(directory);
+	const struct dirent *entry;
+	char	   *found = NULL;
+
+	while (entries != NULL && found == NULL && (entry = readdir(entries)) != NULL)
+	{
+		char	   *path;
+		struct stat file;
+
+		if (entry->d_type == DT_REG || strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0)
+			continue;
+		path = psprintf("%s/%s", directory, entry->d_name);
+		if (lstat(path, &file) == 0 && S_ISLNK(file.st_mode) && is_within(resolve(path), target))
+			found = path;
+		else if (levels > 1)
+			found = find_link(path, target, levels - 1);
+	}
+	if (entries != NULL)
+		closedir(entries);
+	return found;
+}
+
+const char *
+exposure_of(const char *path, const char *data_directory, const char *log_directory)
+{
+	const char *real = resolve(path);
+	const char *link;
+
+	if (is_within(data_directory, path) || is_within(resolve(data_directory), real))
+		return "is within the data directory";
+	link = find_link(data_directory, real, LINK_LEVELS);
+
+	/* PostgreSQL gives no access to a relative one beyond the data directory. */
+	if (is_absolute_path(log_directory))
+	{
+		if (is_within(log_directory, path) || is_within(resolve(log_directory), real))
+			return "is within log_directory";
+		if (link == NULL)
+			link = find_link(log_directory, real, 1);
+	}
+	return link != NULL ? psprintf("can be reached through the symbolic link \"%s\"", link) : NULL;
+}
