@@ -13,8 +13,10 @@
 
 #include <ctype.h>
 #include <fnmatch.h>
+#include <unistd.h>
 
 #include "common/connstr.h"
+#include "common/server_files.h"
 
 /*
  * What connstr_change() returns for a string that cannot be parsed.  libpq rejects this one too, but
@@ -184,4 +186,21 @@ connstr_change(const char *connstr, const ConnstrItem *items, char **password)
 	}
 	PQconninfoFree(options);
 	return string.data;
+}
+
+bool
+connstr_knows_require_auth(void)
+{
+	return PQlibVersion() >= 160000;
+}
+
+const char *
+connstr_require_auth(const char *connstr, const char *state_directory)
+{
+	const char *own = connstr_value(connstr, "require_auth");
+
+	if (own != NULL || !connstr_knows_require_auth() || connstr_value(connstr, "service") != NULL ||
+		getenv("PGSERVICE") != NULL || getenv("PGREQUIREAUTH") != NULL)
+		return own;
+	return access(psprintf("%s/" STATE_REQUIRE_AUTH_NAME, state_directory), F_OK) == 0 ? "!password" : NULL;
 }

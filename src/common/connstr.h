@@ -70,4 +70,14 @@ extern char *connstr_select(const char *connstr, const char *const *keywords, bo
  */
 extern char *connstr_change(const char *connstr, const ConnstrItem *items, char **password);
 
+/* Returns whether the libpq of this process has the parameter require_auth, which is so from version 16 on. */
+extern bool connstr_knows_require_auth(void);
+
+/*
+ * Returns the value of require_auth for a login of the node that has this state directory, or NULL for none.  The
+ * user's own value comes first.  Otherwise it forbids a password in clear, if failover/peer/clear_password.h has
+ * found that no node asks for that.  A service may have a value too, so nothing is added to a string with one.
+ */
+extern const char *connstr_require_auth(const char *connstr, const char *state_directory);
+
 #endif							/* PG_LEADER_CONNSTR_H */

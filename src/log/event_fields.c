@@ -456,7 +456,8 @@ static const EventField later_message_fields[] = {
 	NAMED("others_heard", RaftMessage, restart.others_heard, FIELD_UINT8, NULL),
 	NAMED("misses_peer", RaftMessage, restart.misses_peer, FIELD_BOOL, NULL),
 	NAMED("settings_digest", RaftMessage, of_leader.settings_digest, FIELD_SESSION, NULL),
-	NAMED("restored", RaftMessage, is_restored, FIELD_BOOL, NULL)
+	NAMED("restored", RaftMessage, is_restored, FIELD_BOOL, NULL),
+	FIELD(RaftMessage, clear_password, FIELD_UINT8, NULL)
 };
 
 static const EventField member_init_fields[] = {

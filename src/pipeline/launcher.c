@@ -44,6 +44,7 @@
 
 #include "failover/guard/standby_signal.h"
 #include "failover/guard/start_guard.h"
+#include "failover/peer/clear_password.h"
 #include "failover/server/dismissal.h"
 #include "guc_values.h"
 #include "miscadmin.h"
@@ -531,7 +532,7 @@ next_deadline(uint64 now_ns)
 }
 
 /*
- * Runs the periodic checks of the configuration files, standby.signal and the nodes' names, and
+ * Runs the periodic checks of the configuration files, standby.signal, the nodes' names and their logins, and
  * sleeps until the latch is set, the socket of addresses.c is readable, or work is due.
  */
 static void
@@ -548,6 +549,7 @@ wait_for_something(uint64 now_ns)
 		long		signal_ms = standby_signal_watch();
 		long		names_ms = guc_witness ? name_watch(now_ns) : files_ms;
 
+		clear_password_watch();
 		files_ms = Min(Min(files_ms, signal_ms), names_ms);
 		timeout_ms = timeout_ms < 0 ? files_ms : Min(timeout_ms, files_ms);
 	}

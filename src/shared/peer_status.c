@@ -43,6 +43,7 @@ peer_status_init(PeerStatusTable *status_table)
 		pg_atomic_init_u64(&status_table->archived[i], 0);
 		pg_atomic_init_u32(&status_table->rooms[i], RAFT_ROOM_UNTOLD);
 		pg_atomic_init_u32(&status_table->misfits[i], RAFT_MISFIT_UNTOLD);
+		pg_atomic_init_u32(&status_table->clear_passwords[i], RAFT_CLEAR_PENDING);
 		pg_atomic_init_u32(&status_table->slow_sessions[i], false);
 	}
 	pg_atomic_init_u64(&status_table->own_settings, 0);
@@ -78,6 +79,18 @@ peer_status_write(PeerStatusTable *status_table, int32 node_id, PeerStatus statu
 {
 	status.conditions |= CONDITION_REPORTED;
 	pg_atomic_write_u32(&status_table->statuses[node_id], pack(status));
+}
+
+RaftClearPassword
+peer_status_clear_password(PeerStatusTable *status_table, int32 node_id)
+{
+	return (RaftClearPassword) pg_atomic_read_u32(&status_table->clear_passwords[node_id]);
+}
+
+void
+peer_status_set_clear_password(PeerStatusTable *status_table, int32 node_id, RaftClearPassword report)
+{
+	pg_atomic_write_u32(&status_table->clear_passwords[node_id], report);
 }
 
 uint8
@@ -171,6 +184,7 @@ peer_status_tell(PeerStatusTable *status_table, RaftMessage *message)
 
 	message->conditions = own.conditions | CONDITION_REPORTED;
 	message->refused_by = own.refused_by;
+	message->clear_password = (uint8) peer_status_clear_password(status_table, message->from);
 	if (message->known_leader_term != 0 &&
 		message->known_leader_term == pg_atomic_read_u64(&status_table->refused_term))
 		message->conditions |= CONDITION_NO_STREAM;
@@ -271,6 +285,8 @@ peer_status_learn(PeerStatusTable *status_table, const RaftMessage *message)
 	 */
 	if (message->stranger || message->type == RAFT_MESSAGE_TERM_REPORT)
 		return false;
+	if (message->clear_password != RAFT_CLEAR_PENDING)
+		peer_status_set_clear_password(status_table, message->from, (RaftClearPassword) message->clear_password);
 	has_news = pg_atomic_exchange_u32(&status_table->statuses[message->from], pack(status)) != pack(status);
 	if (message->type == RAFT_MESSAGE_HEARTBEAT)
 		return learn_heartbeat(status_table, message) || has_news;

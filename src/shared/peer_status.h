@@ -65,6 +65,8 @@ typedef struct PeerStatusTable
 	pg_atomic_uint64 archived[RAFT_MAX_NODES];
 	pg_atomic_uint32 rooms[RAFT_MAX_NODES];
 	pg_atomic_uint32 misfits[RAFT_MAX_NODES];
+	pg_atomic_uint32 clear_passwords[RAFT_MAX_NODES];	/* the launcher writes
+														 * this node's */
 	pg_atomic_uint32 slow_sessions[RAFT_MAX_NODES]; /* only for this node; set
 													 * by the ticker */
 
@@ -153,6 +155,10 @@ extern bool peer_status_set_slow_sessions(PeerStatusTable *status_table, int32 n
  * election.
  */
 extern RaftMisfit peer_status_leader_misfit(PeerStatusTable *status_table);
+
+/* Returns whether a node may ask for the nodes' password in clear, by its last report; RAFT_CLEAR_PENDING if none. */
+extern RaftClearPassword peer_status_clear_password(PeerStatusTable *status_table, int32 node_id);
+extern void peer_status_set_clear_password(PeerStatusTable *status_table, int32 node_id, RaftClearPassword report);
 
 /* Fills in the status fields of an outgoing message.  Ticker only. */
 extern void peer_status_tell(PeerStatusTable *status_table, RaftMessage *message);

@@ -61,6 +61,10 @@
 #define OFFSET_TAG					(OFFSET_FORMER_GENERATION + 8)
 #define OFFSET_END					(OFFSET_TAG + WIRE_TAG_SIZE)
 
+/* The parts of the byte at OFFSET_PROVES_STREAMS. */
+#define CLEAR_PASSWORD_SHIFT		6
+#define PROOFS_MASK					((1 << CLEAR_PASSWORD_SHIFT) - 1)
+
 /* Version 2 of the layout has these further fields where version 1 has its tag.  The tag follows them. */
 #define OFFSET_CLUSTER_ID			OFFSET_TAG
 #define OFFSET_INCARNATION			(OFFSET_CLUSTER_ID + 8)
@@ -600,7 +604,9 @@ wire_encode(const WireConfig *config, const RaftMessage *message,
 	put_number(d + OFFSET_POSITION, 8, message->position.timeline);
 	put_number(d + OFFSET_POSITION + 8, 8, message->position.lsn);
 	d[OFFSET_DATA_STATE] = (uint8_t) message->data_state;
-	d[OFFSET_PROVES_STREAMS] = message->proves_streams;
+	d[OFFSET_PROVES_STREAMS] = message->proves_streams & PROOFS_MASK;
+	if (d[OFFSET_PROVES_STREAMS] != 0)
+		d[OFFSET_PROVES_STREAMS] |= (uint8_t) (message->clear_password << CLEAR_PASSWORD_SHIFT);
 	if (message->type != RAFT_MESSAGE_TERM_REPORT)
 	{
 		d[OFFSET_CONDITIONS] = message->conditions;
@@ -731,7 +737,9 @@ wire_decode_body(const WireConfig *config,
 	decoded.position.timeline = get_number(d + OFFSET_POSITION, 8);
 	decoded.position.lsn = get_number(d + OFFSET_POSITION + 8, 8);
 	decoded.data_state = (RaftDataState) d[OFFSET_DATA_STATE];
-	decoded.proves_streams = d[OFFSET_PROVES_STREAMS];
+	decoded.proves_streams = d[OFFSET_PROVES_STREAMS] & PROOFS_MASK;
+	if (decoded.proves_streams != 0)
+		decoded.clear_password = d[OFFSET_PROVES_STREAMS] >> CLEAR_PASSWORD_SHIFT;
 	if (decoded.type != RAFT_MESSAGE_TERM_REPORT)
 	{
 		decoded.conditions = d[OFFSET_CONDITIONS];

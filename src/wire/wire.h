@@ -53,8 +53,9 @@
  *	160		8		position: LSN
  *	168		1		data state, RaftDataState; versions without failover write
  *					zero, and ignore it
- *	169		1		proves streams: PROOFS_... of failover/peer/member_name.h; versions
- *					that know only one kind take any but zero for it
+ *	169		1		bits 0-5: proves streams, PROOFS_... of failover/peer/member_name.h;
+ *					unless these are zero, bits 6-7: clear_password.  Earlier versions
+ *					take any value that they do not know for their newest kind of proof
  *	170		1		TERM_REPORT: wal_origin; HEARTBEAT: login_target; ACK:
  *					login_answer in bits 0-5, lacks_slot_copy in 6,
  *					lacks_slot_wal in 7

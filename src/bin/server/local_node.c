@@ -69,6 +69,14 @@ note_server(HostNode *node, const char *server)
 		strlcat(node->servers, psprintf("%s ", server), sizeof(node->servers));
 }
 
+static const char *
+state_directory_of(const CtlLocal *local)
+{
+	const CtlEditor *editor = ctl_local_editor(local);
+
+	return ctl_local_data_file(local, ctl_editor_get(editor, "pg_leader.state_directory", "pg_leader"));
+}
+
 /*
  * Adds the other members to node->servers, from the stored member list numbered "file", which is 0 or 1.  A
  * node stores its membership in two such files.  The list is not verified.  It may be outdated or damaged, but
@@ -77,8 +85,7 @@ note_server(HostNode *node, const char *server)
 static void
 note_members(HostNode *node, const CtlLocal *local, int file)
 {
-	const char *directory = ctl_local_data_file(local, ctl_editor_get(ctl_local_editor(local),
-																	  "pg_leader.state_directory", "pg_leader"));
+	const char *directory = state_directory_of(local);
 	size_t		length = 0;
 	const uint8 *bytes = (uint8 *) ctl_file_read(psprintf("%s/" STATE_MEMBERS_PREFIX "%d", directory, file), &length);
 	size_t		at = MEMBER_LIST_HEADER_SIZE;
@@ -112,6 +119,7 @@ describe(const CtlLocalOptions *options, bool is_named, HostNode *node)
 	const CtlJoinFile *file = ctl_node_secrets_read(local);
 	const char *tls = ctl_editor_get_boolean(editor, "pg_leader.witness", false) ?
 	file->tls : ctl_editor_get(editor, "primary_conninfo", NULL);
+	const char *required;
 	int			port;
 
 	node->node_id = ctl_identity_node_id(local);
@@ -144,6 +152,13 @@ describe(const CtlLocalOptions *options, bool is_named, HostNode *node)
 			sizeof(node->secret_file));
 	strlcpy(node->host, ctl_postmaster_host(local), sizeof(node->host));
 	strlcpy(node->address, ctl_address_split(file->servers.head->val, &port), sizeof(node->address));
+
+	/*
+	 * Only a running server keeps track of how the other nodes ask for the
+	 * password.
+	 */
+	if (node->is_running && (required = connstr_require_auth("", state_directory_of(local))) != NULL)
+		tls = connstr_add(tls, "require_auth", required);
 	if (strlcpy(node->login,
 				connstr_add(psprintf("%s user=" NODE_ROLE " dbname=postgres", tls), "password", file->password),
 				sizeof(node->login)) >= sizeof(node->login))

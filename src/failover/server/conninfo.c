@@ -11,6 +11,7 @@
 
 #include "common/session_settings.h"
 #include "failover/server/conninfo.h"
+#include "guc_values.h"
 #include "internals/compat.h"
 #include "lib/stringinfo.h"
 
@@ -50,6 +51,7 @@ conninfo_for_stream(const char *conninfo, const char *host, const char *address,
 		{"hostaddr", address},
 		{"port", psprintf("%d", port)},
 		{"application_name", name},
+		{"require_auth", connstr_require_auth(conninfo, guc_state_directory)},
 		{NULL}
 	};
 
@@ -95,6 +97,7 @@ conninfo_for_rejoin(const char *conninfo, const char *host, int port, bool is_re
 		{"application_name", REJOIN_APPLICATION_NAME},
 		{"options", make_options(conninfo)},
 		{"target_session_attrs", "any"},
+		{"require_auth", connstr_require_auth(conninfo, guc_state_directory)},
 		{"connect_timeout", "5",.is_default = true},
 		{"keepalives_idle", "2",.is_default = true},
 		{"keepalives_interval", "1",.is_default = true},
