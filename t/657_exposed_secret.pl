@@ -90,7 +90,7 @@ refuses_ok(
 	'a node directory that the server could read is refused');
 unlink "$data/linked";
 set_up_ok($first, 'init');
-is(finding(), '', 'a new node has no finding');
+is_now(finding(), '', 'a new node has no finding');
 my $secret   = slurp_file("$beside/secret");
 my $password = slurp_file("$beside/pgpass");
 
@@ -105,7 +105,8 @@ my @starts =
   map { $_->safe_psql('postgres', 'SELECT pg_postmaster_start_time()') }
   $first, $second;
 
-is( sql(    "BEGIN; ALTER EXTENSION pg_leader UPDATE TO '0.5';"
+is_now(
+	sql(    "BEGIN; ALTER EXTENSION pg_leader UPDATE TO '0.5';"
 		  . " SELECT severity FROM pg_leader_check() WHERE check_name = 'secret'"
 	),
 	'notice',
@@ -165,14 +166,14 @@ foreach my $step ($begin - 1 .. @$steps)
 rename "$beside/secret", "$data/by_hand" or die $!;
 edit($first, qr/\Q$beside\E\/secret/, 'by_hand');
 use_secret_file('by_hand');
-like(
+like_now(
 	sql("SELECT remedy FROM pg_leader_check() WHERE check_name = 'secret'"),
 	qr/name the copy in pg_leader.secret_file/,
 	'a secret file in the data directory is reported');
 set_up_ok($first, 'init');
 ok( is_moved($first, $beside) && !-l "$beside/secret" && !-e "$data/by_hand",
 	'... and moved');
-is(finding(), '', '... which ends the finding');
+is_now(finding(), '', '... which ends the finding');
 
 # --- The cluster has not noticed
 

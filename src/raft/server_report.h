@@ -39,7 +39,7 @@ typedef enum RaftClearPassword
 	RAFT_CLEAR_PENDING,			/* not known yet */
 	RAFT_CLEAR_NEVER,
 	RAFT_CLEAR_POSSIBLE
-}			RaftClearPassword;
+} RaftClearPassword;
 
 /* What a leader asks the other nodes to find out about their own servers. */
 typedef enum RaftQuestion

@@ -204,7 +204,8 @@ check_secret(Findings *findings)
 	if (exposure == NULL)
 		return;
 	finding = findings_add(findings, FINDING_SECRET_EXPOSED, FINDING_NO_NODE,
-						   psprintf("the nodes' role or a base backup can read the secret, as \"%s\" %s", path, exposure));
+						   psprintf("the nodes' role or a base backup can read the secret, as \"%s\" %s",
+									path, exposure));
 	if (sql_functions_is_before(6))
 		finding->severity = SEVERITY_NOTICE;
 

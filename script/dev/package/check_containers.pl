@@ -149,8 +149,9 @@ sub answer_to
 sub database_in
 {
 	my ($node) = @_;
-	return ($node->execute('pg_controldata') =~ /identifier: *(\d+)/)[0]
-	  // die;
+	my $command = 'pg_controldata "$PGDATA/pg_leader.data" || pg_controldata';
+
+	return ($node->execute($command) =~ /identifier: *(\d+)/)[0] // die;
 }
 
 sub acknowledged

@@ -289,8 +289,8 @@ ctl_secret_move(const CtlSetup *setup, PGconn *connection)
 		warn_of_exposure(exposure, "Remove that link.");
 	ctl_say("the secrets are now in \"%s\"", local->node_directory);
 	pg_log_warning("earlier base backups may contain the secret, and role \"%s\" may have read it", NODE_ROLE);
-	pg_log_warning_hint("When no node exposes it any longer, change the password of that role, and then the secret with "
-						"\"pg_leaderctl secret\", as the manual's page \"Security\" describes.");
+	pg_log_warning_hint("When no node exposes it any longer, change the password of that role, and then the secret "
+						"with \"pg_leaderctl secret\", as the manual's page \"Security\" describes.");
 	ctl_file_remove(ctl_local_node_file(local, ORIGINALS_FILE));
 	ctl_steps_set_unfinished(NULL);
 }

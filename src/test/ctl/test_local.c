@@ -17,6 +17,7 @@
 #include "bin/server/changes.h"
 #include "bin/server/owner.h"
 #include "bin/server/unit.h"
+#include "bin/setup/secret_move.h"
 #include "common/exposure.h"
 #include "host_fixture.h"
 
@@ -116,8 +117,8 @@ test_exposure(void **state)
 		{"done: safe", {"+node/secret", "+wal/", "@data/pg_wal=wal", "log=log"}},
 		{"done: safe", {"path=data.pg_leader/secret"}},
 		{"done: is within the data", {"path=data/new/secret"}},
-		{"done: is within the data", {"+data/inner/", "@node=data/inner"}},
-		{"done: is within the data", {"+data/secret", "+node/", "@node/secret=data/secret"}},
+		{"done: is within the data", {"+data/inner/", "@link=data/inner", "path=link/secret"}},
+		{"done: is within the data", {"+data/secret", "@link=data/secret", "path=link"}},
 		{"done: is within log_directory", {"log=node"}},
 		{"done: is within log_directory", {"+node/", "@log=node", "log=log"}},
 		{"done: can be reached *log/link", {"+node/", "+log/", "@log/link=node", "log=log"}},
@@ -127,6 +128,37 @@ test_exposure(void **state)
 	};
 
 	RUN_CASES(tell_exposure, server, NULL, cases);
+}
+
+static CtlExit
+plan_secrets(Ctl *ctl)
+{
+	const CtlLocalOptions options = {.node_directory = holds("option") ? on_host(fact("option", NULL)) : NULL};
+	CtlSetup	setup = {.ctl = ctl,.options = &options,.local = find(),.is_update = holds("update")};
+
+	ctl_local_examine(setup.local, &options);
+	ctl_secret_move_plan(&setup);
+	printf("<%s>", setup.safe_directory ? within_host(setup.safe_directory) : "stays");
+	return CTL_YES;
+}
+
+static void
+test_only_a_new_node_is_refused_an_exposed_place(void **state)
+{
+	static const Case cases[] = {
+		{"done: <stays>", {"option=other"}},
+		{"refused: *is within the data directory*--node-directory", {"option=data/other"}},
+		{"refused: *is within the data directory*--node-directory", {"^data", "container"}},
+		{"done: <stays>", {"^data", "container", "+" INNER "/secret"}},
+		{"done: <data.pg_leader>", {"^data", "+" INNER "/secret"}},
+		{"done: <stays>", {"+" INNER "/secret", "option=" INNER}},
+		{"done: <stays>", {"+" INNER "/secret", "#" INNER "/" RUN_LOCK_FILE}},
+		{"done: <other>", {"+" INNER "/secret", "option=other"}},
+		{"refused: *is within the data directory", {"+" INNER "/secret", "option=data/other"}},
+		{"done: <data.pg_leader>", {"update", "%pg_leader.secret_file = 'by_hand'"}}
+	};
+
+	RUN_CASES(plan_secrets, server, NULL, cases);
 }
 
 /* The fact "hidden" keeps this process from seeing the working directory of any process, as in a container. */
@@ -421,6 +453,7 @@ main(void)
 		TEST(test_node_directory_of_another_server_is_not_used),
 		TEST(test_new_node_directory_is_out_of_reach),
 		TEST(test_exposure),
+		TEST(test_only_a_new_node_is_refused_an_exposed_place),
 		TEST(test_server_is_stopped_and_stays_so),
 		TEST(test_server_is_started),
 		TEST(test_command_has_the_server_to_itself),

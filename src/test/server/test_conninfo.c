@@ -75,10 +75,10 @@ PQlibVersion(void)
 static bool
 requires_auth(const char *conninfo)
 {
-	bool		of_stream = strstr(conninfo_for_stream(conninfo, "db", "", 1, "name"), "require_auth='!password'") != NULL;
+	const char *refusal = "require_auth='!password'";
+	bool		of_stream = strstr(conninfo_for_stream(conninfo, "db", "", 1, "name"), refusal) != NULL;
 
-	assert_int_equal(strstr(conninfo_for_rejoin(conninfo, "db", 1, false), "require_auth='!password'") != NULL,
-					 of_stream);
+	assert_int_equal(strstr(conninfo_for_rejoin(conninfo, "db", 1, false), refusal) != NULL, of_stream);
 	return of_stream;
 }
 
