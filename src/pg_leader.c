@@ -14,6 +14,7 @@
 
 #include "common/server_files.h"
 #include "common/start_lock.h"
+#include "failover/commit/node_role.h"
 #include "failover/commit/witness.h"
 #include "failover/data/origin.h"
 #include "failover/files/tablespace_place.h"
@@ -150,6 +151,8 @@ _PG_init(void)
 	shared_state_install_hooks();
 	state_preload_install_hook();
 	guc_rules_check_later();
+	if (guc_failover || guc_witness)
+		node_role_install();
 	if (guc_failover)
 	{
 		sql_config_store_install();

@@ -88,7 +88,8 @@ init_fails(
 	[qw(--force --yes)],
 	'runs, but this node cannot reach it',
 	'nor with force, while a server of its cluster runs');
-$first->safe_psql('postgres', 'ALTER ROLE pgleader NOLOGIN');
+$first->safe_psql('postgres',
+	q{UPDATE pg_authid SET rolcanlogin = false WHERE rolname = 'pgleader'});
 init_fails(
 	[qw(--force --yes)],
 	'runs, but this node cannot reach it',

@@ -32,6 +32,17 @@ sub restarts_ok
 	return;
 }
 
+# A witness has its own copy of the nodes' role.
+like(
+	($cluster->error(2, 'ALTER ROLE pgleader NOLOGIN'))[0],
+	qr/cannot set NOLOGIN/,
+	'a witness protects the role of the nodes');
+$cluster->ask(2, q{ALTER ROLE pgleader PASSWORD 'other'});
+typed_ok(
+	$cluster, 2, ['repair-login'], 0,
+	qr/can log in here/,
+	'... and repairs it, so that the commands below reach it');
+
 restarts_ok(['--pending'], 0, qr/no node waits/, '', 'nothing is pending');
 typed_ok(
 	$cluster, 2, [qw(config set max_connections=15)],

@@ -173,16 +173,21 @@ FINDING(FINDING_VOLUME_SLOW, "volume_slow", "note", SEVERITY_WARNING,
 		"If no backup or other load explains it, check that volume, and make a switchover.")
 FINDING(FINDING_RESOURCE_EXHAUSTED, "resource_exhausted", "note", SEVERITY_WARNING,
 		"See the server log for the resource, and end the sessions that hold it.")
+FINDING(FINDING_CONNECTIONS_EXHAUSTED, "connections_exhausted", "note", SEVERITY_WARNING,
+		"End some sessions, or run \"pg_leaderctl config set max_connections=N\" and "
+		"\"pg_leaderctl restart --pending\".")
 FINDING(FINDING_SWITCHOVER_WAITING, "switchover_waiting", "note", SEVERITY_WARNING,
 		"See the findings of the successor.")
 FINDING(FINDING_RESTART_IN_PROGRESS, "restart_in_progress", "note", SEVERITY_WARNING,
 		"Wait.  If the node does not return, see its server log.")
 FINDING(FINDING_LOGIN_FAILED, "login_failed", "note", SEVERITY_WARNING,
-		"Correct what the error names.  This node logs in with its primary_conninfo.")
+		"Correct what the error names.  This node logs in with its primary_conninfo.  "
+		"If role pgleader was changed, run \"pg_leaderctl repair-login\" on the leader's host.")
 FINDING(FINDING_NOT_FOLLOWING, "not_following", "note", SEVERITY_WARNING,
 		"Do what the finding says, if anything.  The server log has more.")
 FINDING(FINDING_STREAM_FAILED, "stream_failed", "note", SEVERITY_WARNING,
-		"Correct what the error names.  \"pg_leaderctl check\" tries that login, and gives a remedy for its error.")
+		"Correct what the error names.  \"pg_leaderctl check\" tries that login, and gives a remedy for its error.  "
+		"If no node can log in as pgleader, run \"pg_leaderctl repair-login\" on the leader's host.")
 FINDING(FINDING_REJOIN_FAILED, "rejoin_failed", "note", SEVERITY_WARNING,
 		"Remove the cause; the rejoin is then retried automatically.")
 FINDING(FINDING_REJOIN_REFUSED, "rejoin_refused", "note", SEVERITY_WARNING,

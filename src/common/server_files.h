@@ -113,6 +113,15 @@
  */
 #define CLIENT_VERSION_SETTING	"pg_leaderctl.version"
 
+/*
+ * The role as which the nodes log in at each other.  It is not "pg_leader", as names that begin with "pg_" are
+ * reserved.
+ */
+#define NODE_ROLE	"pgleader"
+
+/* A setting by which "pg_leaderctl repair-login" marks its change of that role (failover/commit/node_role.c). */
+#define REPAIR_LOGIN_SETTING	"pg_leaderctl.repair_login"
+
 /* Offsets of the fields of the state file that pg_leaderctl reads; see state/state_record.h. */
 #define STATE_SLOT_SPACING		4096
 #define STATE_AT_NODE_ID		12

@@ -173,6 +173,12 @@ session_hook_run_utility(const UtilityCall *call)
 							 call->environment, call->receiver, call->completion);
 }
 
+bool
+session_hook_is_top_level(const UtilityCall *call)
+{
+	return call->context == PROCESS_UTILITY_TOPLEVEL;
+}
+
 static void
 process_utility(PlannedStmt *statement, const char *text, bool read_only_tree, ProcessUtilityContext context,
 				ParamListInfo parameters, QueryEnvironment *environment, DestReceiver *receiver,

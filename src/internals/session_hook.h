@@ -54,4 +54,7 @@ extern void session_hook_before_function(FunctionCallback callback);
 extern void session_hook_around_utility(UtilityWrapper wrapper);
 extern void session_hook_run_utility(const UtilityCall *call);
 
+/* Has the client sent this command itself, rather than a function or another command? */
+extern bool session_hook_is_top_level(const UtilityCall *call);
+
 #endif							/* PG_LEADER_SESSION_HOOK_H */

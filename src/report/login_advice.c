@@ -7,6 +7,7 @@
  */
 #include "postgres.h"
 
+#include "common/finding.h"
 #include "report/login_advice.h"
 
 const char *
@@ -50,15 +51,17 @@ login_advice(LoginFailure failure, int port)
 			return pstrdup("Admit this node for replication in pg_hba.conf of that node, "
 						   "and run \"SELECT pg_reload_conf()\" there.");
 		case LOGIN_FAILURE_ROLE:
-			return pstrdup("On the primary, let the role of primary_conninfo log in: run \"ALTER ROLE NAME LOGIN\".");
+			return pstrdup("Run \"pg_leaderctl repair-login\" on the leader's host.  If primary_conninfo has a role of "
+						   "your own, run \"ALTER ROLE NAME LOGIN\" on the primary instead.");
 		case LOGIN_FAILURE_PASSWORD:
-			return pstrdup("Correct this node's password file: run \"pg_leaderctl join FILE\" here, with the primary's "
-						   "join file.  If the role's password has expired, renew it on the primary.");
+			return pstrdup("If only this node fails, correct its password file: run \"pg_leaderctl join FILE\" here, "
+						   "with another node's join file.  If the role's password was changed or has expired, run "
+						   "\"pg_leaderctl repair-login\" on the leader's host.");
 		case LOGIN_FAILURE_CERTIFICATE:
 		case LOGIN_FAILURE_TLS:
 			return pstrdup("Check the certificates of both nodes, and the TLS parameters in "
 						   "primary_conninfo on this node.");
 		default:
-			return pstrdup("Correct what the error names.  This node logs in with its primary_conninfo.");
+			return pstrdup(finding_kinds[FINDING_LOGIN_FAILED].remedy);
 	}
 }

@@ -24,8 +24,23 @@
 /* The rule that enforces TLS.  Without it, a later rule for all users might admit the role without TLS. */
 #define REJECTION		"hostnossl  replication,all  " NODE_ROLE "  all  reject\n"
 
+/*
+ * The statements that turn off the logging of those that follow.  The server gets only the password's verifier,
+ * but that should not appear in its log either.
+ */
+#define NO_LOGGING \
+"SET log_statement = none", "SET log_min_duration_statement = -1", \
+"SET log_min_duration_sample = -1", "SET log_min_error_statement = panic"
+
+/* An expression for the options of ALTER ROLE that lift the limits which keep the role from logging in. */
+#define LIFTED_LIMITS \
+"(SELECT concat(CASE WHEN rolconnlimit = 0 THEN ' CONNECTION LIMIT -1' END," \
+" CASE WHEN rolvaliduntil < now() THEN ' VALID UNTIL ''infinity''' END) FROM pg_authid" \
+" WHERE rolname = '" NODE_ROLE "')"
+
+/* Creates the role, or else lifts those limits, which a dump may have brought before the server became a node. */
 #define CREATE_ROLE \
-"DO $$BEGIN IF to_regrole('" NODE_ROLE "') IS NULL THEN CREATE ROLE " NODE_ROLE "; END IF; END$$"
+"DO $$BEGIN EXECUTE coalesce('ALTER ROLE " NODE_ROLE "' || " LIFTED_LIMITS ", 'CREATE ROLE " NODE_ROLE "'); END$$"
 
 #define GRANT_REWIND \
 "GRANT EXECUTE ON FUNCTION pg_ls_dir(text, boolean, boolean), pg_stat_file(text, boolean)," \
@@ -63,26 +78,47 @@ typedef struct HbaSummary
 	bool		demands_tls;	/* a line demands TLS of some other client */
 } HbaSummary;
 
+/* Returns the options that let the role log in for replication, with that password unless it is NULL. */
+static char *
+make_login_options(PGconn *connection, const char *password)
+{
+	const char *verifier = password ? PQencryptPasswordConn(connection, password, NODE_ROLE, "scram-sha-256") : NULL;
+
+	if (password && !verifier)
+		pg_fatal("could not encrypt the password: %s", PQerrorMessage(connection));
+	return psprintf("REPLICATION LOGIN%s", verifier ? psprintf(" PASSWORD '%s'", verifier) : "");
+}
+
 const char **
 ctl_access_role_statements(PGconn *connection, const char *password)
 {
-	const char *verifier = password ? PQencryptPasswordConn(connection, password, NODE_ROLE, "scram-sha-256") : NULL;
 	const char *const statements[] = {
-		/*
-		 * Turn off the logging of statements first.  The server gets only the
-		 * password's verifier, but that should not appear in its log either.
-		 */
-		"SET log_statement = none", "SET log_min_duration_statement = -1",
-		"SET log_min_duration_sample = -1", "SET log_min_error_statement = panic",
-		CREATE_ROLE,
-		psprintf("ALTER ROLE " NODE_ROLE " REPLICATION LOGIN%s", verifier ? psprintf(" PASSWORD '%s'", verifier) : ""),
+		NO_LOGGING, CREATE_ROLE, psprintf("ALTER ROLE " NODE_ROLE " %s", make_login_options(connection, password)),
 		"GRANT CONNECT ON DATABASE postgres TO " NODE_ROLE, "GRANT pg_monitor TO " NODE_ROLE, GRANT_REWIND, GRANT_JOIN,
 		NULL
 	};
 
-	if (password && !verifier)
-		pg_fatal("could not encrypt the password: %s", PQerrorMessage(connection));
 	return memcpy(pg_malloc(sizeof(statements)), statements, sizeof(statements));
+}
+
+bool
+ctl_access_repair_role(PGconn *connection, const char *password)
+{
+	static const char *const preparations[] = {
+		NO_LOGGING, "SET lock_timeout = '10s'", "SET " REPAIR_LOGIN_SETTING " = on", NULL
+	};
+	const PGresult *limits = ctl_sql_try(connection, "SELECT " LIFTED_LIMITS " AS options", NULL);
+
+	for (const char *const *statement = preparations; *statement; statement++)
+	{
+		if (!limits || !ctl_sql_try(connection, *statement, NULL))
+			return false;
+	}
+	return ctl_sql_try(connection, psprintf("%s ROLE " NODE_ROLE " %s%s",
+											PQgetisnull(limits, 0, 0) ? "CREATE" : "ALTER",
+											make_login_options(connection, password), ctl_sql_text(limits, "options")),
+					   NULL) &&
+		ctl_sql_try(connection, "RESET " REPAIR_LOGIN_SETTING, NULL);
 }
 
 /*

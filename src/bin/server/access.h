@@ -19,6 +19,12 @@
 extern const char **ctl_access_role_statements(PGconn *connection, const char *password);
 
 /*
+ * Lets the nodes' role log in with that password, by the statement that a leader commits without a quorum
+ * (failover/commit/node_role.c).  Returns false on an error, which is then that of ctl_sql_try().
+ */
+extern bool ctl_access_repair_role(PGconn *connection, const char *password);
+
+/*
  * Plans the lines of pg_hba.conf that admit the nodes' role from the networks of the join file.  The settings
  * must have been planned already.  Existing lines keep their networks unless --allow is given, and their demand
  * for TLS unless --sslmode is.  The lines also demand TLS if the join file or any other line does.

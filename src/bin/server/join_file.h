@@ -12,13 +12,8 @@
 #ifndef CTL_JOIN_FILE_H
 #define CTL_JOIN_FILE_H
 
+#include "common/server_files.h"
 #include "fe_utils/simple_list.h"
-
-/*
- * The role as which the nodes log in at each other.  It is not "pg_leader", as names that begin with "pg_" are
- * reserved.
- */
-#define NODE_ROLE	"pgleader"
 
 typedef struct CtlJoinFile
 {

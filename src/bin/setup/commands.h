@@ -72,6 +72,9 @@ extern CtlExit ctl_commands_join(Ctl *ctl);
 extern CtlExit ctl_commands_reinit(Ctl *ctl);
 extern CtlExit ctl_commands_leave(Ctl *ctl);
 
+/* This command changes no file, and so has none of the four stages; see repair_login.c. */
+extern CtlExit ctl_commands_repair_login(Ctl *ctl);
+
 /*
  * Variants of init and join for "run".  The first takes the secret and the password from "secrets", and leaves
  * the server running privately, without TCP (server/local.h).  The second stops before the restart in step 6,

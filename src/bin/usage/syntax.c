@@ -116,6 +116,12 @@ const CtlCommand ctl_syntax_commands[] = {
 		"It needs --yes if writes would stop.  If the primary is not found, name it with -h and -p."
 	},
 	{
+		"repair-login", ctl_commands_repair_login, CTL_SCOPE_HOST, CTL_OPERAND_NONE, "", "",
+		"let the nodes log in at each other again",
+		"Run it on the host of the leader.  It gives role \"pgleader\" the password of that node's password file, "
+		"even while no commit is possible."
+	},
+	{
 		"leave", ctl_commands_leave, CTL_SCOPE_HOST, CTL_OPERAND_NONE, "", "yes host port",
 		"return a server of this host to plain streaming replication",
 		"It needs --yes to end failover.  If the primary is not found, name it with -h and -p."

@@ -43,6 +43,7 @@
  *	transactions
  *	backends			write_gate.c	before a statement: whether it may write, and read
  *						witness.c		takes the place of write_gate.c on a witness
+ *						node_role.c		the one statement that is committed without a quorum
  *	backends, workers	dismissal.c		ends the connections that a former primary cannot serve
  *	walsenders			standby_auth.c	admits a member, and acts on its reports
  *						member_name.c	the name and its proof, which the walreceiver makes
@@ -112,6 +113,9 @@ static bool means_to_write = false;
 
 /* True in a background worker that has called commits_exempt_worker(). */
 static bool is_exempt = false;
+
+/* True from commits_exempt_transaction() to the end of the transaction. */
+static bool is_transaction_exempt = false;
 
 /* True if the current transaction may have read stored data. */
 static bool has_read = false;
@@ -230,6 +234,17 @@ void
 commits_exempt_worker(void)
 {
 	is_exempt = true;
+}
+
+bool
+commits_exempt_transaction(void)
+{
+	if (has_read || means_to_write || TransactionIdIsValid(GetTopTransactionIdIfAny()))
+		return false;
+	(void) set_config_option("synchronous_commit", "local", PGC_USERSET, PGC_S_SESSION, GUC_ACTION_LOCAL, true, 0,
+							 false);
+	is_transaction_exempt = true;
+	return true;
 }
 
 void
@@ -622,9 +637,10 @@ begin_end(bool prepares)
 	/*
 	 * Autovacuum acknowledges nothing to any client, and has to keep working
 	 * while no standby is connected.  The same holds for pg_leader's own
-	 * workers that have declared themselves exempt.
+	 * workers that have declared themselves exempt, and for the repair of the
+	 * nodes' role.
 	 */
-	if (MyBackendType == B_AUTOVAC_WORKER || is_exempt)
+	if (MyBackendType == B_AUTOVAC_WORKER || is_exempt || is_transaction_exempt)
 		return;
 
 	/*
@@ -663,7 +679,7 @@ handle_event(XactEvent event, void *arg)
 			begin_end(true);
 			break;
 		case XACT_EVENT_COMMIT:
-			has_read = means_to_write = false;
+			has_read = means_to_write = is_transaction_exempt = false;
 
 			/*
 			 * Mark the session as one that needs the primary, so that it is
@@ -695,7 +711,7 @@ handle_event(XactEvent event, void *arg)
 		case XACT_EVENT_ABORT:
 
 			/* An error has ended any hold on interrupts. */
-			has_read = means_to_write = holds_interrupts = false;
+			has_read = means_to_write = is_transaction_exempt = holds_interrupts = false;
 			end_guard();
 			end_abandoned();
 			break;

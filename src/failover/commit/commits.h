@@ -50,6 +50,12 @@ extern void commits_await_brief_lapse(void);
 extern void commits_exempt_worker(void);
 
 /*
+ * Does the same for the current transaction of a backend, and returns true.  Returns false instead if the
+ * transaction has read or written anything.  The caller has to ensure that it ends after one statement.
+ */
+extern bool commits_exempt_transaction(void);
+
+/*
  * Waits until all abandoned commits have become visible.  A commit is abandoned when its wait for the
  * standbys is interrupted and its client is disconnected.  Such a client is going to check whether its commit
  * took effect.  Besides, each further commit would occupy another process that cannot be ended.

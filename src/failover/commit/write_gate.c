@@ -22,6 +22,7 @@
 #include "catalog/pg_tablespace.h"
 #include "executor/executor.h"
 #include "failover/commit/commits.h"
+#include "failover/commit/node_role.h"
 #include "failover/commit/standby_auth.h"
 #include "failover/commit/write_gate.h"
 #include "failover/server/dismissal.h"
@@ -402,6 +403,11 @@ process_utility(Node *statement, const UtilityCall *call)
 	bool		ends_prepared = is_second_phase(statement) && !RecoveryInProgress();
 	bool		writes = is_gated() && needs_primary(statement);
 
+	if (writes && node_role_is_repair(statement))
+	{
+		node_role_repair(call);
+		return;
+	}
 	if (writes)
 		dismissal_check_write();
 

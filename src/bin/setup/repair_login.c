@@ -1,0 +1,205 @@
+/*-------------------------------------------------------------------------
+ *
+ * repair_login.c
+ *		"pg_leaderctl repair-login": lets the nodes log in at each other again.
+ *
+ * On the leader, the nodes' role gets the password that this node uses.  The server commits that statement without
+ * a quorum, since no standby may be able to confirm it (failover/commit/node_role.c).  When commits are possible
+ * again, the role's privileges are renewed.  Those are ordinary commits, so they also show that the repair will
+ * survive a failover.  If the server restarts meanwhile, the command begins again.
+ *
+ * A witness has its own role, which is repaired in the same way.  A standby cannot reach a leader that rejects its
+ * login, so there the command only tells whether the repair is needed, and where.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/cluster/view.h"
+#include "bin/lib/clock.h"
+#include "bin/lib/conninfo.h"
+#include "bin/lib/steps.h"
+#include "bin/output/say.h"
+#include "bin/server/access.h"
+#include "bin/server/identity.h"
+#include "bin/server/node_secrets.h"
+#include "bin/server/postmaster.h"
+#include "bin/server/superuser.h"
+#include "bin/server/tls.h"
+#include "bin/setup/commands.h"
+
+/* The default time limit, which allows for an election, a promotion, and a standby's next attempt to log in. */
+#define LIMIT_US			INT64CONST(120000000)
+
+#define READ_ONLY			"25006"
+#define LOCK_NOT_AVAILABLE	"55P03"
+
+/* The standbys are counted because a primary accepts writes even if their commits would wait. */
+#define STATUS_QUERY \
+"SELECT s.is_leader, s.leader_id, s.leader_host, s.leader_port, s.note," \
+" s.server_state = 'primary' AND coalesce(s.copies, 1) <= 1 + (SELECT count(*) FROM pg_stat_replication" \
+"  WHERE state = 'streaming' AND starts_with(application_name, 'pg_leader_')) AS can_commit," \
+" pg_leader_version() ~ '^0[.][1-5]$' AS is_old FROM pg_leader_status s"
+
+typedef struct Repair
+{
+	const Ctl  *ctl;
+	const CtlLocal *local;
+	const char *conninfo;		/* this node's primary_conninfo */
+	const char *password;
+	bool		is_witness;
+	PGconn	   *connection;		/* to the local server, or NULL */
+	bool		is_made;		/* the role was repaired in that session */
+	const char *obstacle;		/* what the command is waiting for */
+} Repair;
+
+/*
+ * Tries this standby's login at the leader.  Returns true if it works, and false if that cannot be told yet.  Fails
+ * if the leader rejects it.
+ */
+static bool
+try_from_standby(Repair *repair, const PGresult *status)
+{
+	const char *directory = repair->local->data_directory;
+	const char *host = ctl_sql_text(status, "leader_host");
+	int			port = ctl_sql_integer(status, "leader_port");
+	int			leader_id = ctl_sql_integer(status, "leader_id");
+	PGconn	   *leader;
+	char	   *error;
+
+	repair->obstacle = psprintf("No node has become the primary.  %s", ctl_sql_text(status, "note"));
+	if (port == 0 || ctl_sql_is(status, "is_leader"))
+		return false;
+	leader = ctl_sql_connect(host, port, NULL, NODE_ROLE, repair->password,
+							 ctl_tls_resolve(ctl_tls_override("", repair->conninfo), directory, directory), &error);
+	if (leader)
+	{
+		PQfinish(leader);
+		ctl_say("this node can log in at the leader, node %d; nothing was changed", leader_id);
+		return true;
+	}
+	if (ctl_sql_login_failure() >= LOGIN_FAILURE_REFUSED)
+		ctl_fail(psprintf("this node is not the leader, and cannot log in at node %d, which is", leader_id), error,
+				 psprintf("Run the command on host %s.  If only this node fails, run \"pg_leaderctl join FILE\" here, "
+						  "with the leader's join file.", host));
+	repair->obstacle = error;
+	return false;
+}
+
+/* Repairs the role.  Returns false if that has to be tried again, and fails if it cannot be done. */
+static bool
+repair_role(Repair *repair, const PGresult *status)
+{
+	const char *sqlstate;
+
+	if (!repair->is_witness && ctl_sql_is(status, "is_old") && !ctl_sql_is(status, "can_commit"))
+		ctl_fail("the server runs a version of pg_leader that cannot make the repair without a quorum", NULL,
+				 "Restart the server, so that it loads the installed version.");
+	if (ctl_access_repair_role(repair->connection, repair->password))
+	{
+		ctl_say("role \"" NODE_ROLE "\" can log in here with the password of this node");
+		return true;
+	}
+	repair->obstacle = ctl_answer_error(repair->connection);
+	sqlstate = ctl_sql_error_field(PG_DIAG_SQLSTATE);
+	if (PQstatus(repair->connection) == CONNECTION_OK && strcmp(sqlstate, READ_ONLY) != 0)
+		ctl_fail("could not repair role \"" NODE_ROLE "\"", repair->obstacle,
+				 strcmp(sqlstate, LOCK_NOT_AVAILABLE) != 0 ? NULL :
+				 "Another transaction has changed the role.  End it.  If its commit is waiting for the standbys, "
+				 "restart this server, and run the command on the host of the next leader.");
+	return false;
+}
+
+/* Renews the role's privileges.  Returns false if the connection is lost, and fails after any other error. */
+static bool
+renew_privileges(Repair *repair)
+{
+	for (const char **statement = ctl_access_role_statements(repair->connection, NULL); *statement; statement++)
+	{
+		if (ctl_sql_try(repair->connection, *statement, NULL))
+			continue;
+		repair->obstacle = ctl_answer_error(repair->connection);
+		if (PQstatus(repair->connection) == CONNECTION_OK &&
+			strcmp(ctl_sql_error_field(PG_DIAG_SQLSTATE), READ_ONLY) != 0)
+			ctl_fail("could not renew the privileges of role \"" NODE_ROLE "\"", repair->obstacle, NULL);
+		return false;
+	}
+	ctl_say("the repair is committed");
+	return true;
+}
+
+/*
+ * Takes the steps that are possible now, and returns whether the work is done.  The leader can do without the
+ * extension, which a restore may have dropped with its database.
+ */
+static bool
+advance(Repair *repair)
+{
+	const PGresult *server = ctl_sql_try(repair->connection, "SELECT pg_is_in_recovery() AS is_standby", NULL);
+	const PGresult *status = ctl_sql_try(repair->connection, STATUS_QUERY, NULL);
+
+	if (!server || PQstatus(repair->connection) != CONNECTION_OK)
+		return false;
+	if (ctl_sql_is(server, "is_standby") && !status)
+		ctl_fail("this node is not the primary", NULL, "Run the command on the host of the leader.");
+	if (ctl_sql_is(server, "is_standby"))
+		return try_from_standby(repair, status);
+	if (repair->ctl->dry_run)
+	{
+		ctl_say("nothing was changed; without --dry-run, the command would give role \"" NODE_ROLE "\" the password "
+				"of this node, and renew its privileges");
+		return true;
+	}
+	if (!repair->is_made && !(repair->is_made = repair_role(repair, status)))
+		return false;
+	if (repair->is_witness)
+		return true;
+	repair->obstacle = psprintf("No commit is possible yet.  %s", ctl_sql_text(status, "note"));
+	return (!status || ctl_sql_is(status, "can_commit")) && renew_privileges(repair);
+}
+
+CtlExit
+ctl_commands_repair_login(Ctl *ctl)
+{
+	const CtlLocal *local = ctl_local_find_to_read(ctl->local);
+	const CtlEditor *editor = ctl_local_editor(local);
+	int64		end_us = ctl_clock_now_us() + (ctl->timeout_us >= 0 ? ctl->timeout_us : LIMIT_US);
+	Repair		repair = {
+		.ctl = ctl,
+		.local = local,
+		.conninfo = ctl_editor_get(editor, "primary_conninfo", ""),
+		.is_witness = ctl_editor_get_boolean(editor, "pg_leader.witness", false),
+		.obstacle = "The connection to this node's server was lost."
+	};
+
+	repair.password = ctl_conninfo_get(repair.conninfo, "password");
+	if (repair.is_witness || repair.password[0] == '\0')
+		repair.password = ctl_node_secrets_read(local)->password;
+	if (ctl_identity_node_id(local) < 0 || !repair.password || repair.password[0] == '\0' ||
+		(!repair.is_witness && strcmp(ctl_conninfo_get(repair.conninfo, "user"), NODE_ROLE) != 0))
+		ctl_fail(psprintf("the server in \"%s\" is not a node that logs in as \"" NODE_ROLE "\" with a password",
+						  local->data_directory), NULL,
+				 "\"pg_leaderctl join FILE\" sets up a node, and renews its password file.");
+	if (!ctl_postmaster_is_running(local))
+		ctl_fail("the server is not running", NULL, "Start it, and run the command on the host of the leader.");
+
+	for (;;)
+	{
+		if (PQstatus(repair.connection) != CONNECTION_OK)
+		{
+			PQfinish(repair.connection);
+			repair.connection = ctl_superuser_connect(local);
+			repair.is_made = false;
+		}
+		if (advance(&repair))
+			break;
+		if (ctl_clock_now_us() >= end_us)
+			ctl_fail(repair.is_made ? "the repair is made here, but no quorum has confirmed it" :
+					 "could not repair the login in time", repair.obstacle,
+					 "\"pg_leaderctl list\" on the other hosts shows what their nodes lack.  One that has another "
+					 "password needs \"pg_leaderctl join FILE\", with the leader's join file.");
+		ctl_steps_pause();
+	}
+	PQfinish(repair.connection);
+	return CTL_YES;
+}
