@@ -149,7 +149,7 @@ repairs_ok(
 	'a repair that no standby has confirmed is no success');
 
 foreach my $statement (
-	'SELECT * FROM written',
+	q{SELECT pg_xact_status('3')},
 	'INSERT INTO written VALUES (2)',
 	'ALTER ROLE app LOGIN',
 	'ALTER ROLE pgleader LOGIN SUPERUSER')

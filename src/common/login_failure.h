@@ -63,6 +63,18 @@ typedef enum LoginFailure
 
 #define LOGIN_FAILURE_IS_LASTING(failure)	((failure) >= LOGIN_FAILURE_REFUSED && (failure) != LOGIN_FAILURE_TLS)
 
+/*
+ * A server that has no free connection may still admit a walsender with replication=database, which can run SQL, has
+ * its own limit, and is subject to the same lines of pg_hba.conf.  This tells whether the failure of such a login shows
+ * that an ordinary one would be rejected too.  Other failures do not, since the role may merely lack REPLICATION.
+ */
+#define LOGIN_FAILURE_REJECTS_CLIENT(failure) \
+(LOGIN_FAILURE_IS_LASTING(failure) && (failure) != LOGIN_FAILURE_REFUSED)
+
+/* How often a login is tried at a server that has room for neither kind of session, and the pause in between. */
+#define LOGIN_ATTEMPTS_IF_FULL		5
+#define LOGIN_PAUSE_IF_FULL_US		80000
+
 /* Makes libpq include the SQLSTATE in the errors of a login.  Returns its argument, which may be NULL. */
 extern PGconn *login_begin(PGconn *connection);
 

@@ -47,6 +47,7 @@
 
 #define TEXT_SIZE			1024
 #define TIMEOUT_MAX_MS		(24 * 3600 * 1000)
+#define MOST_TIMEOUTS		2
 
 /*
  * Finds the line that sets pg_leader.initial_state to "new".  This reads the files instead of the
@@ -358,8 +359,9 @@ advise_on_login(LoginFailure failure, int port)
 
 /*
  * Adds a finding if pg_rewind could not log in at node probe->node_id, or lacks privileges there.
+ * Returns why the login has failed, if it has.
  */
-static void
+static LoginFailure
 check_rewind_login(Findings *findings, const PeerProbe *probe)
 {
 	int			peer = probe->node_id;
@@ -369,7 +371,9 @@ check_rewind_login(Findings *findings, const PeerProbe *probe)
 	if (result.error != NULL)
 		add_with_remedy(findings, FINDING_REWIND_LOGIN, peer,
 						psprintf("pg_rewind could not log in at node %d: %s", peer, result.error),
-						result.failure == LOGIN_FAILURE_SLOW ? advise_on_login(result.failure, probe->port) :
+						result.failure == LOGIN_FAILURE_SLOW || result.failure == LOGIN_FAILURE_FULL ||
+						result.failure == LOGIN_FAILURE_EXHAUSTED || result.failure == LOGIN_FAILURE_NOT_READY ?
+						advise_on_login(result.failure, probe->port) :
 						psprintf("Admit the role of primary_conninfo to database \"postgres\", "
 								 "in pg_hba.conf of node %d and in this node's password file.",
 								 peer));
@@ -384,13 +388,14 @@ check_rewind_login(Findings *findings, const PeerProbe *probe)
 								 peer, result.role),
 						psprintf("On the primary, in database \"postgres\": GRANT EXECUTE ON FUNCTION %s TO %s;",
 								 result.missing, quote_identifier(result.role)));
+	return result.failure;
 }
 
 /*
  * Tries this node's logins at a peer, for streaming and for pg_rewind, and adds a finding if one
- * fails.
+ * fails.  Returns why it has failed, or LOGIN_FAILURE_NONE.
  */
-static void
+static LoginFailure
 check_login(Findings *findings, const PublishedState *state, int peer, int timeout_ms)
 {
 	PeerProbe	probe;
@@ -402,7 +407,7 @@ check_login(Findings *findings, const PublishedState *state, int peer, int timeo
 		add_unknown(findings, "login", peer,
 					psprintf("could not check the login at node %d, which has not told its port", peer),
 					"Start that node, and open its UDP port in the firewall.");
-		return;
+		return LOGIN_FAILURE_NONE;
 	}
 	probe.timeout_ms = timeout_ms;
 	probe.wants_limits = false;
@@ -416,7 +421,8 @@ check_login(Findings *findings, const PublishedState *state, int peer, int timeo
 						psprintf("it could not stream from node %d: %s", peer, result.error),
 						advise_on_login(result.failure, probe.port));
 	else if (guc_rejoin)
-		check_rewind_login(findings, &probe);
+		return check_rewind_login(findings, &probe);
+	return result.failure;
 }
 
 /*
@@ -432,24 +438,31 @@ may_become_primary(int peer)
 
 /*
  * Tries the logins at all nodes that may become the primary, one after the other.  The loop passes
- * over the node IDs twice, so that reachable nodes come first.  No login begins after one and a
- * half timeouts, however many nodes hang.
+ * over the node IDs twice, so that reachable nodes come first.  It begins after this node's own ID,
+ * so that the checks of all nodes do not compete for the walsenders of one.
+ *
+ * Each node that answers gets its time, however many there are.  But no login begins after
+ * MOST_TIMEOUTS nodes have not answered in time.
  */
 static void
 check_logins(Findings *findings, const PublishedState *state, int timeout_ms)
 {
 	uint64		start_ns = clock_now_ns();
-	uint64		end_ns = start_ns + timeout_ms * CLOCK_NS_PER_MS * 3 / 2;
+	int			timeouts = 0;
 
 	for (int turn = 0; turn < 2 * RAFT_MAX_NODES; turn++)
 	{
-		int			peer = turn % RAFT_MAX_NODES;
+		int			peer = (guc_node_id + turn) % RAFT_MAX_NODES;
 
 		if (!may_become_primary(peer) ||
-			diagnosis_reachable(&state->raft, &state->peers[peer], start_ns) != (turn == peer))
+			diagnosis_reachable(&state->raft, &state->peers[peer], start_ns) != (turn < RAFT_MAX_NODES))
 			continue;
-		if (clock_now_ns() < end_ns)
-			check_login(findings, state, peer, timeout_ms);
+		if (timeouts < MOST_TIMEOUTS)
+		{
+			LoginFailure failure = check_login(findings, state, peer, timeout_ms);
+
+			timeouts += failure == LOGIN_FAILURE_TIMEOUT || failure == LOGIN_FAILURE_SLOW;
+		}
 		else
 			add_unknown(findings, "login", peer,
 						psprintf("could not check the login at node %d, as the time was up", peer),
@@ -497,8 +510,8 @@ put_finding(SqlRow *row, const Finding *finding, bool with_code)
 
 /*
  * Runs all checks, and returns their findings as the function's rows.  The check of this host's
- * files, libraries and collations runs in the background during the other checks.  Its deadline is
- * the time that the logins may take at worst.
+ * files, libraries and collations runs in the background during the other checks.  It gets three and
+ * a half timeouts, or as long as the logins take.
  */
 static void
 check_server(FunctionCallInfo fcinfo, const char *plugins, bool with_code)

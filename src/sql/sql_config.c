@@ -417,8 +417,14 @@ static void
 verify(const ConfigRequest *request, const SharedConfig *config, List *names)
 {
 	ConfigFiles files = sql_config_files_of(config);
-	const char *obstacle = config_fetch_find_obstacle();
+	bool		is_full;
+	const char *obstacle = config_fetch_find_obstacle(&is_full);
 
+	if (is_full)
+		ereport(ERROR,
+				(errcode(ERRCODE_TOO_MANY_CONNECTIONS),
+				 errmsg("node %d has neither a connection nor a walsender free to distribute the change", guc_node_id),
+				 errhint("End a session or a replication connection there, and try again.")));
 	if (obstacle != NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),

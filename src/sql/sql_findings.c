@@ -15,9 +15,11 @@
 #include "failover/compare/compare.h"
 #include "failover/consumers/consumer_gate.h"
 #include "failover/fit/assessment.h"
+#include "failover/server/dismissal.h"
 #include "funcapi.h"
 #include "guc_values.h"
 #include "internals/server_slot.h"
+#include "miscadmin.h"
 #include "port/clock.h"
 #include "report/diagnosis.h"
 #include "report/login_advice.h"
@@ -239,6 +241,31 @@ sql_findings_add_clone_slot(Findings *findings)
 						  server_slot_capacity()));
 }
 
+/* Returns the value of an integer setting, or 0 if this version of PostgreSQL lacks it. */
+static int
+get_integer(const char *name)
+{
+	const char *value = GetConfigOption(name, true, false);
+
+	return value != NULL ? (int) strtol(value, NULL, 10) : 0;
+}
+
+/*
+ * Adds a finding if only reserved connections are left, or none.  The session that asks does not count, so that
+ * it does not cause the finding.
+ */
+static void
+add_exhausted_connections(Findings *findings)
+{
+	int			reserved = get_integer("superuser_reserved_connections") + get_integer("reserved_connections");
+	int			used = dismissal_count_other_clients();
+
+	if (used >= MaxConnections - reserved)
+		findings_add(findings, FINDING_CONNECTIONS_EXHAUSTED, guc_node_id,
+					 psprintf("its connections are exhausted: %d are in use, max_connections is %d, and %d of those "
+							  "are reserved", used, MaxConnections, reserved));
+}
+
 /*
  * Collects all findings of this node, which are the problems that it knows of itself and its
  * cluster, with nodes named only by their IDs.
@@ -296,6 +323,7 @@ gather(const PublishedState *state, bool live, uint64 now_ns)
 		replay_lag_describe(&findings, state, now_ns);
 		compare_describe(&findings);
 		assessment_describe(&findings);
+		add_exhausted_connections(&findings);
 
 		/*
 		 * Having no replication slots at all is taken as deliberate, and only

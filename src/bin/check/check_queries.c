@@ -312,7 +312,12 @@ is_repeated(const CtlCheck *check, const Finding *finding)
 	for (int i = 0; i < check->finding_count; i++)
 	{
 		const Finding *other = &check->findings[i].record;
+		int			server = check->findings[i].server;
 
+		/* A full server turns pg_rewind away, whichever node tries it. */
+		if (finding->code == FINDING_REWIND_LOGIN && other->code == FINDING_CONNECTIONS_EXHAUSTED &&
+			server != CTL_NONE && check->servers[server].node_id == finding->node_id)
+			return true;
 		if (other->code != finding->code)
 			continue;
 		if (finding->code == FINDING_NOT_LISTENING && other->node_id == finding->node_id)
@@ -456,13 +461,14 @@ find_plugins(CtlCheck *check)
 /*
  * Calls pg_leader_probe() on each member, or pg_leader_check() where only that
  * is available.  These functions may take three and a half times their timeout
- * argument, so our own limit is a little longer than that.
+ * argument, or twice that timeout for each other node, so our own limit is a
+ * little longer than that.
  */
 static void
 call_functions(CtlCheck *check)
 {
 	const char *timeout = ctl_check_text(check, INT64_FORMAT " * interval '1 us'", check->ctl->limit_us * 2 / 3);
-	int64		limit_us = check->ctl->limit_us * 5 / 2;
+	int64		limit_us = check->ctl->limit_us * Max(15, 8 * (check->member_count - 1) + 1) / 6;
 
 	call_probes(check, ctl_check_text(check, "SELECT " FUNCTION_COLUMNS ", code FROM pg_leader_probe(%s, %s)",
 									  timeout, find_plugins(check)),

@@ -149,6 +149,10 @@ ctl_check_add_failure(CtlCheck *check, const char *name, int server)
 	else if (is_plain)
 		remedy = "Run the command on the host of a node, or name a node with -h.  To make this server a node, run "
 			"\"pg_leaderctl init\" or \"pg_leaderctl join FILE\".";
+	else if (node->server->login && node->server->is_found &&
+			 (node->failure == LOGIN_FAILURE_PASSWORD || node->failure == LOGIN_FAILURE_ROLE))
+		remedy = "If role pgleader was changed, run \"pg_leaderctl repair-login\" on the leader's host.  If only this "
+			"node has a wrong password file, run \"pg_leaderctl join FILE\" here, with another node's join file.";
 	else if (node->state == CTL_UNREACHABLE)
 		remedy = remedy_for_connection(node->failure);
 	else if (!remedy)
@@ -175,6 +179,11 @@ ctl_check_add_failure(CtlCheck *check, const char *name, int server)
 	{
 		finding->code = FINDING_RESOURCE_EXHAUSTED;
 		finding->text = "no session can start, as the others have used up a resource such as the lock table";
+	}
+	if (node->state == CTL_UNREACHABLE && node->failure == LOGIN_FAILURE_FULL)
+	{
+		finding->code = FINDING_CONNECTIONS_EXHAUSTED;
+		finding->text = "could not check, as its connections are exhausted";
 	}
 }
 

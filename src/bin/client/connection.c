@@ -10,14 +10,107 @@
 
 #include <poll.h>
 #include <signal.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "bin/client/connection.h"
 #include "bin/client/session.h"
+#include "bin/lib/clock.h"
 #include "bin/process/child.h"
 
 #define CANCEL_INTERVAL_US	100000
+
+/* A connection whose login has succeeded. */
+typedef struct OpenSession
+{
+	struct OpenSession *next;
+	PGconn	   *connection;
+	const CtlServer *server;
+	const CtlServer *route;
+	bool		limits_transactions;
+	pid_t		owner;			/* the process that has opened it */
+	int			users;			/* the number of nodes that have it */
+	bool		is_cut;			/* one of them has given it up while it was
+								 * busy */
+} OpenSession;
+
+static OpenSession *sessions = NULL;
+
+/* Returns the link that points to the connection's entry in "sessions", or the final one, which is NULL. */
+static OpenSession **
+find_session(const PGconn *connection)
+{
+	OpenSession **link = &sessions;
+
+	while (*link && (*link)->connection != connection)
+		link = &(*link)->next;
+	return link;
+}
+
+static void
+add_session(const CtlNode *node)
+{
+	OpenSession *session = pg_malloc(sizeof(OpenSession));
+
+	*session = (OpenSession)
+	{
+		sessions, node->connection, node->server, node->route, node->limits_transactions, getpid(), 1
+	};
+	sessions = session;
+}
+
+/*
+ * Gives up one node's use of a connection, and closes it if that was the last.  A connection that is not idle is of
+ * no use to the other nodes, and its statement has to end, so its socket is shut down at once.
+ */
+static void
+leave_session(PGconn *connection)
+{
+	OpenSession **link = find_session(connection);
+	OpenSession *session = *link;
+
+	if (session && --session->users > 0)
+	{
+		session->is_cut |= PQtransactionStatus(connection) != PQTRANS_IDLE;
+		if (session->is_cut)
+			(void) shutdown(PQsocket(connection), SHUT_RDWR);
+		return;
+	}
+	if (session)
+		*link = session->next;
+	pg_free(session);
+	PQfinish(connection);
+}
+
+/* Lets the node share an idle session at its server, and returns true, if this process has one. */
+static bool
+share_session(CtlNode *node)
+{
+	for (OpenSession *session = sessions; session && !node->tests_login; session = session->next)
+	{
+		if (session->server != node->server || session->owner != getpid() || session->is_cut ||
+			PQtransactionStatus(session->connection) != PQTRANS_IDLE)
+			continue;
+		ctl_connection_end(node);
+		session->users++;
+		node->connection = session->connection;
+		node->route = session->route;
+		node->version = PQserverVersion(session->connection);
+		node->limits_transactions = session->limits_transactions;
+		node->is_guest = true;
+		return true;
+	}
+	return false;
+}
+
+bool
+ctl_connection_is_open(const CtlNode *node)
+{
+	const OpenSession *session = *find_session(node->connection);
+
+	return session && !session->is_cut && PQstatus(node->connection) == CONNECTION_OK;
+}
 
 /*
  * Starts a child process that cancels the node's query, since PQcancel() can
@@ -62,10 +155,10 @@ ctl_connection_end(CtlNode *node)
 {
 	ctl_connection_stop_canceling(node);
 	ctl_resolver_end(&node->resolver);
-	PQfinish(node->connection);
+	leave_session(node->connection);
 	node->connection = NULL;
 	ctl_connection_forget_extension(node);
-	node->reused = false;
+	node->reused = node->is_guest = false;
 }
 
 void
@@ -122,15 +215,44 @@ ctl_connection_give_up(CtlNode *node, const char *message)
 static void take_route(const CtlServers *servers, CtlNode *node, const CtlServer *route);
 
 /*
- * Decides what to try after a failed login.  A server may have several
- * "routes", which are alternative ways to connect to it.  The same route is
- * retried without startup options if the server is a connection pooler that
- * rejects them (unless the caller needs a session of its own), or with
- * transaction_timeout turned off if that setting ended the login.  Otherwise
- * the next route is tried.  If none is left, the node becomes unreachable
- * with the error of the first route.
+ * Records why the present route has failed, and tries the next.  If none is
+ * left, the node becomes unreachable with the error of the first route.  But
+ * a route that has found the server full might have worked, so its error
+ * takes precedence.
  */
 static void
+leave_route(const CtlServers *servers, CtlNode *node, LoginFailure failure)
+{
+	bool		is_full = failure == LOGIN_FAILURE_FULL;
+
+	if (!node->first_failure || (is_full && !node->was_full))
+	{
+		pg_free(node->first_failure);
+		node->first_failure = is_full ? pg_strdup(node->full_error) :
+			login_failure_text(PQerrorMessage(node->connection));
+		node->first_cause = failure;
+	}
+	node->was_full |= is_full;
+	node->as_walsender = false;
+	node->full_count = 0;
+	if (node->route->route)
+		take_route(servers, node, node->route->route);
+	else
+	{
+		ctl_connection_give_up(node, node->first_failure);
+		node->failure = node->first_cause;
+	}
+}
+
+/*
+ * Decides what to try after a failed login.  The same route is retried without
+ * startup options if the server is a connection pooler that rejects them
+ * (unless the caller needs a session of its own), or with transaction_timeout
+ * turned off if that setting ended the login.  connection.h says what is done
+ * if the server is full.  Otherwise the next route is tried.  Returns true if
+ * the node now shares another's session.
+ */
+static bool
 handle_failed_login(const CtlServers *servers, CtlNode *node)
 {
 	LoginFailure failure = login_failure_of(node->connection);
@@ -148,21 +270,27 @@ handle_failed_login(const CtlServers *servers, CtlNode *node)
 		node->limits_transactions = true;
 		take_route(servers, node, node->route);
 	}
+	else if (failure == LOGIN_FAILURE_FULL && !node->as_walsender)
+	{
+		if (!node->is_pooler && share_session(node))
+			return true;
+		pg_free(node->full_error);
+		node->full_error = login_failure_text(PQerrorMessage(node->connection));
+		node->as_walsender = true;
+		take_route(servers, node, node->route);
+	}
+	else if (!node->as_walsender || LOGIN_FAILURE_REJECTS_CLIENT(failure))
+		leave_route(servers, node, failure);
+	else if (++node->full_count == LOGIN_ATTEMPTS_IF_FULL)
+		leave_route(servers, node, LOGIN_FAILURE_FULL);
 	else
 	{
-		if (!node->first_failure)
-		{
-			node->first_failure = login_failure_text(PQerrorMessage(node->connection));
-			node->first_cause = failure;
-		}
-		if (node->route->route)
-			take_route(servers, node, node->route->route);
-		else
-		{
-			ctl_connection_give_up(node, node->first_failure);
-			node->failure = node->first_cause;
-		}
+		ctl_connection_end(node);
+		node->as_walsender = false;
+		node->state = CTL_PAUSING;
+		node->resume_us = ctl_clock_now_us() + LOGIN_PAUSE_IF_FULL_US;
 	}
+	return false;
 }
 
 /*
@@ -174,11 +302,12 @@ connect_to(const CtlServers *servers, CtlNode *node, const char *hostaddr)
 {
 	node->connection = ctl_servers_connect(servers, node->route, hostaddr, node->is_pooler ? NULL :
 										   node->limits_transactions ?
-										   CTL_SESSION_OPTIONS CTL_NO_TRANSACTION_TIMEOUT : CTL_SESSION_OPTIONS);
+										   CTL_SESSION_OPTIONS CTL_NO_TRANSACTION_TIMEOUT : CTL_SESSION_OPTIONS,
+										   node->as_walsender);
 	if (!node->connection)
 		ctl_connection_give_up(node, "out of memory");
 	else if (PQstatus(node->connection) == CONNECTION_BAD)
-		handle_failed_login(servers, node);
+		(void) handle_failed_login(servers, node);
 	else
 	{
 		(void) login_begin(node->connection);
@@ -211,6 +340,8 @@ ctl_connection_begin(const CtlServers *servers, CtlNode *node)
 {
 	pg_free(node->first_failure);
 	node->first_failure = NULL;
+	node->was_full = node->as_walsender = false;
+	node->full_count = 0;
 	take_route(servers, node, node->server->route ? node->server->route : node->server);
 }
 
@@ -229,12 +360,13 @@ continue_to_connect(const CtlServers *servers, CtlNode *node)
 		case PGRES_POLLING_OK:
 			login_end(node->connection);
 			node->version = PQserverVersion(node->connection);
+			add_session(node);
 			if (PQsetnonblocking(node->connection, 1) == 0)
 				return true;
 			ctl_connection_give_up(node, PQerrorMessage(node->connection));
 			break;
 		default:
-			handle_failed_login(servers, node);
+			return handle_failed_login(servers, node);
 	}
 	return false;
 }
@@ -244,6 +376,11 @@ ctl_connection_continue(const CtlServers *servers, CtlNode *node)
 {
 	const char *text;
 
+	if (node->state == CTL_PAUSING)
+	{
+		take_route(servers, node, node->route);
+		return false;
+	}
 	if (node->state != CTL_RESOLVING)
 		return node->state == CTL_CONNECTING && continue_to_connect(servers, node);
 	switch (ctl_resolver_continue(&node->resolver, &text))

@@ -9,6 +9,14 @@
  * the socket.  Host names are resolved by child processes, and not even the
  * closing of a connection blocks.
  *
+ * A command may have several CtlNodes for one server, each with its session.
+ * If the server is full, one session has to do.  A node whose login finds no
+ * free connection therefore shares an idle session that this process has at
+ * that server.  If there is none, it logs in as a walsender, since the nodes'
+ * role may not use the connections that are reserved for superusers.  If that
+ * fails too, it tries again a few times, because each client that the server
+ * turns away holds a reserved connection for a moment.
+ *
  *-------------------------------------------------------------------------
  */
 #ifndef CTL_CONNECTION_H
@@ -24,7 +32,8 @@
 typedef enum CtlState
 {
 	CTL_IDLE,					/* not queried, or its answer was not awaited */
-	CTL_RESOLVING,				/* this and the next two: query in progress */
+	CTL_RESOLVING,				/* this and the next three: query in progress */
+	CTL_PAUSING,				/* between two logins at a full server */
 	CTL_CONNECTING,
 	CTL_ASKING,
 	CTL_ANSWERED,				/* CtlNode.result has the rows */
@@ -54,12 +63,23 @@ typedef struct CtlNode
 								 * no connection is tried */
 	bool		changes_session;	/* set by a caller whose query changes the
 									 * session, and so must not reach a pooler */
+	bool		tests_login;	/* set by a caller who needs a new login, and
+								 * so cannot share a session */
+	bool		was_full;		/* a route was given up because the server had
+								 * no connection for it */
 
 	/* The remaining fields are private to query.c and connection.c. */
 	const CtlServer *route;		/* the route that is in use */
 	char	   *first_failure;	/* error message of the first route that
 								 * failed */
 	LoginFailure first_cause;	/* the kind of that failure */
+	char	   *full_error;		/* the error with which a full server has
+								 * refused this route */
+	bool		as_walsender;	/* the present login is that of a walsender */
+	int			full_count;		/* how often this route has found no room */
+	int64		resume_us;		/* when CTL_PAUSING ends */
+	bool		is_guest;		/* the session was opened by another node, and
+								 * this one has not used it yet */
 	int			version;		/* the server's PostgreSQL version number */
 	bool		is_pooler;		/* the server rejects startup options, as a
 								 * connection pooler does */
@@ -93,10 +113,13 @@ typedef struct CtlNode
 extern void ctl_connection_begin(const CtlServers *servers, CtlNode *node);
 
 /*
- * Continues the lookup or the login when its socket is ready.  Returns true if
- * the login is complete, so that a query can be sent.
+ * Continues the lookup or the login when its socket is ready, or its pause is
+ * over.  Returns true if the login is complete, so that a query can be sent.
  */
 extern bool ctl_connection_continue(const CtlServers *servers, CtlNode *node);
+
+/* Has the node a connection that is not known to be lost? */
+extern bool ctl_connection_is_open(const CtlNode *node);
 
 /*
  * Sends cancel requests for the node's query until
@@ -114,7 +137,10 @@ extern void ctl_connection_forget_extension(CtlNode *node);
  */
 extern void ctl_connection_move(CtlNode *from, CtlNode *to);
 
-/* Closes the node's connection, and ends the child processes that work for it. */
+/*
+ * Closes the node's connection, unless it is idle and another node shares it,
+ * and ends the child processes that work for the node.
+ */
 extern void ctl_connection_end(CtlNode *node);
 
 /* Closes the connection, and marks the node CTL_UNREACHABLE with the given message. */

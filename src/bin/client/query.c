@@ -89,7 +89,7 @@ static const char *const own_name =
 static bool
 is_under_way(const CtlNode *node)
 {
-	return node->state == CTL_RESOLVING || node->state == CTL_CONNECTING ||
+	return node->state == CTL_RESOLVING || node->state == CTL_PAUSING || node->state == CTL_CONNECTING ||
 		node->state == CTL_ASKING;
 }
 
@@ -133,16 +133,16 @@ may_time_out(const CtlNode *node)
 
 /*
  * Handles a connection that was lost during a query.  Connects again if the
- * connection was a reused one, since the server may merely have been restarted
- * in between, or if transaction_timeout may have ended the session.  Otherwise
- * the node becomes unreachable with the given message.
+ * connection was a reused one or another node's, since the server may merely
+ * have been restarted in between, or if transaction_timeout may have ended the
+ * session.  Otherwise the node becomes unreachable with the given message.
  */
 static void
 handle_disconnect(const CtlServers *servers, CtlNode *node, const char *message)
 {
 	PQclear(node->result);
 	node->result = NULL;
-	if (node->reused || may_time_out(node))
+	if (node->reused || node->is_guest || may_time_out(node))
 	{
 		node->limits_transactions |= may_time_out(node);
 		forget_answer(node);
@@ -375,6 +375,7 @@ static void
 conclude(const CtlServers *servers, CtlNode *node)
 {
 	ctl_connection_stop_canceling(node);
+	node->is_guest = false;
 	if (!node->message && (node->looks_up || !node->extension))
 		send_query(servers, node);
 	else if (!node->message)
@@ -443,7 +444,7 @@ start(const CtlServers *servers, CtlNode *node, const char *query,
 	node->sent = false;
 	if (node->known_failure)
 		ctl_connection_give_up(node, node->known_failure);
-	else if (node->connection && PQstatus(node->connection) == CONNECTION_OK)
+	else if (ctl_connection_is_open(node))
 	{
 		/*
 		 * Give libpq the node's address again, since the array that holds the
@@ -497,12 +498,16 @@ go_on(const CtlServers *servers, CtlNode *node)
 	if (node->state == CTL_ASKING)
 		continue_to_ask(servers, node);
 	else if (ctl_connection_continue(servers, node))
+	{
+		/* The connection may be another node's. */
+		(void) PQsetNoticeReceiver(node->connection, receive_notice, node);
 		send_query(servers, node);
+	}
 }
 
 /*
- * Waits until a descriptor of some node is ready, but not beyond until_us, and
- * advances the nodes that are ready.
+ * Waits until a descriptor of some node is ready or its pause is over, but not
+ * beyond until_us, and advances the nodes that are ready.
  */
 static void
 wait_and_go_on(const CtlServers *servers, CtlNode *nodes, int count, int64 until_us)
@@ -522,6 +527,8 @@ wait_and_go_on(const CtlServers *servers, CtlNode *nodes, int count, int64 until
 		awaited[awaited_count] = awaited_of(&nodes[i]);
 		awaited_nodes[awaited_count] = &nodes[i];
 		awaited_count += awaited[awaited_count].fd >= 0;
+		if (nodes[i].state == CTL_PAUSING)
+			until_us = Min(until_us, nodes[i].resume_us);
 	}
 
 	left_us = Max(0, until_us - ctl_clock_now_us());
@@ -532,6 +539,11 @@ wait_and_go_on(const CtlServers *servers, CtlNode *nodes, int count, int64 until
 			if (awaited[i].revents != 0)
 				go_on(servers, awaited_nodes[i]);
 		}
+	}
+	for (i = 0; i < count; i++)
+	{
+		if (nodes[i].state == CTL_PAUSING && ctl_clock_now_us() >= nodes[i].resume_us)
+			go_on(servers, &nodes[i]);
 	}
 	pg_free(awaited);
 	pg_free(awaited_nodes);
@@ -571,6 +583,7 @@ end_question(CtlNode *node, int64 limit_us)
 {
 	static const char *const missing[] = {
 		[CTL_RESOLVING] = "address of the host not found",
+		[CTL_PAUSING] = "no free connection",
 		[CTL_CONNECTING] = "no connection",
 		[CTL_ASKING] = "no answer",
 	};
@@ -830,6 +843,7 @@ ctl_query_end(CtlNode *nodes, int count)
 		ctl_connection_end(&nodes[i]);
 		forget_answer(&nodes[i]);
 		pg_free(nodes[i].first_failure);
-		nodes[i].first_failure = NULL;
+		pg_free(nodes[i].full_error);
+		nodes[i].first_failure = nodes[i].full_error = NULL;
 	}
 }

@@ -421,7 +421,7 @@ ctl_servers_poll(const CtlServer *server, PGconn *connection)
 
 PGconn *
 ctl_servers_connect(const CtlServers *servers, const CtlServer *server,
-					const char *hostaddr, const char *options)
+					const char *hostaddr, const char *options, bool as_walsender)
 {
 	PQconninfoOption *login = server->login ? PQconninfoParse(server->login, NULL) : NULL;
 	char	   *all_options = options ? psprintf("%s %s", options, servers->session_options) : NULL;
@@ -436,8 +436,8 @@ ctl_servers_connect(const CtlServers *servers, const CtlServer *server,
 
 	for (option = servers->options; option->keyword; option++)
 		count++;
-	keywords = pg_malloc0((2 * count + 8) * sizeof(char *));
-	values = pg_malloc0((2 * count + 8) * sizeof(char *));
+	keywords = pg_malloc0((2 * count + 9) * sizeof(char *));
+	values = pg_malloc0((2 * count + 9) * sizeof(char *));
 	count = 0;
 
 #define ADD(keyword, value) \
@@ -459,6 +459,8 @@ ctl_servers_connect(const CtlServers *servers, const CtlServer *server,
 	for (option = login; option && option->keyword; option++)
 		ADD(option->keyword, option->val);
 	ADD("options", all_options);
+	if (as_walsender)
+		ADD("replication", "database");
 
 	if (hostaddr && server->host)
 	{

@@ -85,11 +85,12 @@ extern CtlServers *ctl_servers_read(const CtlConnectionArguments *arguments,
  * Starts a non-blocking connection to one server.  hostaddr is the
  * comma-separated list of addresses that its host was resolved to, or NULL if
  * there was nothing to resolve.  "options", which may be NULL, are put before
- * the user's startup options.
+ * the user's startup options.  With "as_walsender", the session is that of a
+ * walsender which can run SQL.
  */
 extern PGconn *ctl_servers_connect(const CtlServers *servers,
 								   const CtlServer *server,
-								   const char *hostaddr, const char *options);
+								   const char *hostaddr, const char *options, bool as_walsender);
 
 /*
  * Calls PQconnectPoll() for a connection of ctl_servers_connect(), as the OS

@@ -7,12 +7,15 @@
  */
 #include "postgres_fe.h"
 
+#include <ctype.h>
+
 #include "bin/client/connection.h"
 #include "bin/client/extension.h"
 #include "bin/client/session.h"
 #include "bin/client/sql.h"
 #include "bin/lib/steps.h"
 #include "common/connstr.h"
+#include "pqexpbuffer.h"
 
 #define PARAMETERS_MAX	8
 
@@ -72,8 +75,9 @@ open_with(const char *conninfo, const char *options)
 	return connection;
 }
 
-PGconn *
-ctl_sql_open(const char *conninfo)
+/* Logs in, and does so again with transaction_timeout turned off if the session has that setting. */
+static PGconn *
+open_once(const char *conninfo)
 {
 	PGconn	   *connection = open_with(conninfo, SESSION_OPTIONS);
 
@@ -84,6 +88,42 @@ ctl_sql_open(const char *conninfo)
 	}
 	last_login_failure = ctl_answer_is_overdue(connection) ? LOGIN_FAILURE_TIMEOUT : login_failure_of(connection);
 	return connection;
+}
+
+static bool
+is_walsender(PGconn *connection)
+{
+	PQconninfoOption *options = PQconninfo(connection);
+	bool		is_set = options && connstr_option(options, "replication") != NULL;
+
+	PQconninfoFree(options);
+	return is_set;
+}
+
+PGconn *
+ctl_sql_open(const char *conninfo)
+{
+	for (int attempt = 1;; attempt++)
+	{
+		PGconn	   *connection = open_once(conninfo);
+
+		if (last_login_failure == LOGIN_FAILURE_FULL && !is_walsender(connection))
+		{
+			PGconn	   *walsender = open_once(psprintf("%s replication=database", conninfo));
+
+			if (last_login_failure == LOGIN_FAILURE_NONE || LOGIN_FAILURE_REJECTS_CLIENT(last_login_failure))
+			{
+				PQfinish(connection);
+				return walsender;
+			}
+			PQfinish(walsender);
+			last_login_failure = LOGIN_FAILURE_FULL;
+		}
+		if (last_login_failure != LOGIN_FAILURE_FULL || attempt == LOGIN_ATTEMPTS_IF_FULL)
+			return connection;
+		PQfinish(connection);
+		pg_usleep(LOGIN_PAUSE_IF_FULL_US);
+	}
 }
 
 LoginFailure
@@ -126,11 +166,43 @@ ctl_sql_connect(const char *host, int port, const char *database, const char *us
 	return connection;
 }
 
+/*
+ * Sends a statement to a walsender, which does not support the protocol for parameters.  So each $N is replaced by
+ * a literal.  Returns whether the statement was sent.
+ */
+static bool
+send_with_literals(PGconn *connection, const char *statement, int count, const char *const *parameters)
+{
+	PQExpBuffer text = createPQExpBuffer();
+	bool		is_sent = true;
+
+	for (const char *place = statement; *place != '\0' && is_sent; place++)
+	{
+		int			index = *place == '$' && isdigit((unsigned char) place[1]) ? place[1] - '1' : -1;
+		char	   *literal;
+
+		if (index < 0 || index >= count)
+			appendPQExpBufferChar(text, *place);
+		else if ((literal = PQescapeLiteral(connection, parameters[index], strlen(parameters[index]))) == NULL)
+			is_sent = false;
+		else
+		{
+			appendPQExpBufferStr(text, literal);
+			PQfreemem(literal);
+			place++;
+		}
+	}
+	is_sent = is_sent && PQsendQuery(connection, text->data);
+	destroyPQExpBuffer(text);
+	return is_sent;
+}
+
 /* Adapts the statement to the schema and the version of the installed extension, and runs it once. */
 static PGresult *
 execute_once(PGconn *connection, const char *statement, int count, const char *const *parameters)
 {
 	char	   *qualified = NULL;
+	bool		is_sent;
 	PGresult   *result;
 
 	/*
@@ -153,8 +225,9 @@ execute_once(PGconn *connection, const char *statement, int count, const char *c
 		statement = qualified = ctl_extension_qualify(connection, result, statement);
 		PQclear(result);
 	}
-	result = PQsendQueryParams(connection, statement, count, NULL, parameters, NULL, NULL, 0) ?
-		ctl_answer_take(connection) : NULL;
+	is_sent = is_walsender(connection) ? send_with_literals(connection, statement, count, parameters) :
+		PQsendQueryParams(connection, statement, count, NULL, parameters, NULL, NULL, 0);
+	result = is_sent ? ctl_answer_take(connection) : NULL;
 	pg_free(qualified);
 	return result;
 }

@@ -244,8 +244,7 @@ ctl_survey_call(const Ctl *ctl, const CtlNode *node, const char *statement, int6
 
 	call->server = node->server;
 	ctl_query_act(ctl->servers, call, statement, Max(end_us, ctl_clock_now_us() + ctl->limit_us));
-	PQfinish(call->connection);
-	call->connection = NULL;
+	ctl_connection_end(call);
 	return call;
 }
 

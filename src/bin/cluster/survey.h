@@ -72,8 +72,8 @@ extern int64 ctl_survey_deadline(const Ctl *ctl, int default_s);
 extern CtlNode *ctl_survey_read(const Ctl *ctl, const CtlNode *node, const char *query);
 
 /*
- * Runs a statement on the node's server, in a separate session.  Returns a new
- * CtlNode with the result or the error.
+ * Runs a statement on the node's server, in a separate session if the server
+ * has room for one.  Returns a new CtlNode with the result or the error.
  */
 extern CtlNode *ctl_survey_call(const Ctl *ctl, const CtlNode *node, const char *statement, int64 end_us);
 

@@ -7,7 +7,7 @@
  */
 #include "postgres_fe.h"
 
-#include "bin/client/answer.h"
+#include "bin/client/sql.h"
 #include "bin/lib/steps.h"
 #include "bin/server/join_file.h"
 #include "bin/server/login_error.h"
@@ -27,10 +27,13 @@ ctl_login_error_report(const char *server, LoginFailure failure, const char *err
 				 " ADDRESS scram-sha-256\" on every node, and reload.");
 	if (failure == LOGIN_FAILURE_PASSWORD)
 		ctl_fail(psprintf("server %s does not accept the password in the join file", server), error,
-				 "Run \"pg_leaderctl init\" on a node to renew its join file, and copy that.");
+				 "Run \"pg_leaderctl init\" on a node to renew its join file, and copy that.  "
+				 "If the role was changed by mistake, run \"pg_leaderctl repair-login\" on the leader's host.");
 	if (failure == LOGIN_FAILURE_ROLE)
 		ctl_fail(psprintf("server %s does not let role \"" NODE_ROLE "\" log in", server), error,
-				 "Run \"pg_leaderctl init\" on the primary to renew the role.");
+				 "Run \"pg_leaderctl repair-login\" on the leader's host.");
+	if (failure == LOGIN_FAILURE_FULL)
+		ctl_fail(psprintf("server %s has no free connection", server), error, CTL_FULL_HINT);
 	if (failure == LOGIN_FAILURE_TIMEOUT)
 		ctl_fail(psprintf("server %s does not answer", server), error, CTL_SILENCE_HINT);
 	ctl_fail(psprintf("could not connect to server %s", server), error,

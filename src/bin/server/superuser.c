@@ -51,6 +51,7 @@ ctl_superuser_connect(const CtlLocal *local)
 		refusals = PQpingParams(keywords, values, false) == PQPING_OK ? refusals + 1 : 0;
 		if (refusals == 2 || ctl_clock_now_us() >= end_us)
 			ctl_fail("could not connect to the local server", error,
+					 ctl_sql_login_failure() == LOGIN_FAILURE_FULL ? CTL_FULL_HINT :
 					 "The command needs a superuser in the database \"postgres\".  "
 					 "Name one with -U, and put any password in a password file.");
 		ctl_steps_pause();

@@ -75,7 +75,6 @@ ctl_concealed_call(const Ctl *ctl, const CtlNode *node, const char *statement, c
 		ctl_query_act(ctl->servers, call,
 					  psprintf("%.*s%s%s; COMMIT", (int) (place - statement), statement, express(text, call),
 							   place + strlen(CTL_CONCEALED)), end_us);
-	PQfinish(call->connection);
-	call->connection = NULL;
+	ctl_connection_end(call);
 	return call;
 }

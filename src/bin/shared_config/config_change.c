@@ -55,6 +55,7 @@ typedef struct ConfigChange
 {
 	const char *changes;		/* a JSON object */
 	const char *signature;
+	bool		has_rules;		/* it changes pg_hba.conf */
 	bool		is_proposal;
 	int64		version;		/* the configuration's version, once the
 								 * change is committed */
@@ -381,18 +382,30 @@ await_verdicts(Ctl *ctl, const ConfigChange *change, int64 end_us)
  * as before the change of the configuration, and otherwise the reason.  The
  * loss of superuser rights counts too, as the login may have fallen back on
  * another role.
+ *
+ * A server that has no room for the session has rejected nobody.  But new
+ * rules of pg_hba.conf are too dangerous to be confirmed without a test.
  */
 static const char *
 try_login(const Ctl *ctl, const ConfigChange *change, const CtlNode *node)
 {
-	const CtlNode *login = ctl_survey_call(ctl, node,
-										   "SELECT current_setting('is_superuser')::boolean AS is_superuser", 0);
+	CtlNode		login = {.server = node->server,.tests_login = true};
+	const char *name = ctl_survey_name(ctl, node);
+	const char *reason = NULL;
 
-	if (login->state != CTL_ANSWERED)
-		return login->message;
-	if (change->was_superuser[node - ctl->nodes] && !ctl_survey_is(login, "is_superuser"))
-		return "the superuser is refused";
-	return NULL;
+	ctl_query_act(ctl->servers, &login, "SELECT current_setting('is_superuser')::boolean AS is_superuser",
+				  ctl_clock_now_us() + ctl->limit_us);
+	if (login.state != CTL_ANSWERED ||
+		(change->was_superuser[node - ctl->nodes] && !ctl_survey_is(&login, "is_superuser")))
+	{
+		if (!login.was_full)
+			reason = psprintf("its author could no longer log in at %s: %s", name,
+							  login.state != CTL_ANSWERED ? login.message : "the superuser is refused");
+		else if (change->has_rules)
+			reason = psprintf("%s had neither a connection nor a walsender free to test it", name);
+	}
+	ctl_query_end(&login, 1);
+	return reason;
 }
 
 /*
@@ -418,7 +431,7 @@ find_objection(Ctl *ctl, const ConfigChange *change)
 		 */
 		ctl_survey_ask(ctl);
 		if (node->state == CTL_ANSWERED && (reason = try_login(ctl, change, node)) != NULL)
-			return psprintf("its author could no longer log in at %s: %s", ctl_survey_name(ctl, node), reason);
+			return reason;
 	}
 	return is_interrupted ? "its command was interrupted" : NULL;
 }
@@ -532,6 +545,7 @@ ctl_commands_change_config(Ctl *ctl, const char *changes, SimpleStringList *name
 	int64		end_us;
 	bool		is_settled;
 
+	change.has_rules = strstr(changes, "\"" SHARED_HBA_NAME "\"") != NULL;
 	verify_and_commit(ctl, &change, names);
 	if (ctl->dry_run)
 	{

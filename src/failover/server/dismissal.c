@@ -239,6 +239,16 @@ dismissal_admit(void)
 	pg_atomic_write_u32(&own->pid, MyProcPid);
 }
 
+int
+dismissal_count_other_clients(void)
+{
+	int			count = 0;
+
+	for (int i = 0; i < MaxConnections; i++)
+		count += &dismissal->connections[i] != own && pg_atomic_read_u32(&dismissal->connections[i].pid) != 0;
+	return count;
+}
+
 void
 dismissal_mark(void)
 {

@@ -39,6 +39,12 @@ extern void dismissal_admit(void);
 extern void dismissal_forget(void);
 
 /*
+ * Returns how many other processes have a registered connection that counts against max_connections.  It takes no
+ * lock.
+ */
+extern int	dismissal_count_other_clients(void);
+
+/*
  * Marks this session as one that needs the current primary, for instance because it writes.  The mark lasts
  * until the session ends.  A marked session is disconnected as soon as dismissal is due.
  */

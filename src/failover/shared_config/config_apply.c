@@ -54,6 +54,8 @@ static const char *const login_names[LOGINS] = {
 /* How far a test login gets. */
 typedef enum Admission
 {
+	ADMISSION_NO_ROOM,			/* the server is full, which says nothing
+								 * about the login */
 	ADMISSION_NONE,
 	ADMISSION_BY_PASSWORD,		/* the server asks for a password, which is
 								 * not known here */
@@ -66,11 +68,11 @@ typedef enum Admission
  */
 
 /*
- * Begins a connection to this server as psql on this host would: through the first socket directory,
- * as "role" or else as the operating system user, and with the server's defaults for the session.
+ * Returns a string that connects to this server as psql on this host would: through the first socket
+ * directory, as "role" or else as the operating system user, and with the server's defaults for the session.
  */
-static Client
-begin_as_administrator(const char *role)
+static char *
+administrator_login(const char *role)
 {
 	List	   *sockets = NIL;
 	bool		has_socket = SplitDirectoriesString(pstrdup(GetConfigOption("unix_socket_directories", false, false)),
@@ -80,7 +82,7 @@ begin_as_administrator(const char *role)
 		{"dbname", "postgres"}, {"user", role}, {NULL}
 	};
 
-	return config_fetch_connect(connstr_change("", items, NULL));
+	return connstr_change("", items, NULL);
 }
 
 /*
@@ -90,13 +92,17 @@ begin_as_administrator(const char *role)
 static Admission
 try_login(const SyncTask *task, const Fetched *fetched, Login login, const char **error)
 {
-	Client		client = login < LOGIN_AS_OWNER ?
-	config_fetch_connect_as_node(task->own_host, PostPortNumber, login == LOGIN_FOR_REPLICATION) :
-	begin_as_administrator(login == LOGIN_AS_SUPERUSER ? fetched->superuser : NULL);
+	const char *conninfo = login < LOGIN_AS_OWNER ?
+	config_fetch_node_login(task->own_host, PostPortNumber, login == LOGIN_FOR_REPLICATION) :
+	administrator_login(login == LOGIN_AS_SUPERUSER ? fetched->superuser : NULL);
+	Client		client;
 	Admission	admission = ADMISSION_NONE;
 
-	if (client_log_in(&client) && client_ask(&client, login == LOGIN_FOR_REPLICATION ? "IDENTIFY_SYSTEM" : "SELECT"))
+	if (config_fetch_enter(&client, conninfo) &&
+		client_ask(&client, login == LOGIN_FOR_REPLICATION ? "IDENTIFY_SYSTEM" : "SELECT"))
 		admission = ADMISSION_FULL;
+	else if (client.failure == LOGIN_FAILURE_FULL)
+		admission = ADMISSION_NO_ROOM;
 	else if (PQconnectionNeedsPassword(client.connection))
 		admission = ADMISSION_BY_PASSWORD;
 	*error = client_close(&client);
@@ -105,7 +111,8 @@ try_login(const SyncTask *task, const Fetched *fetched, Login login, const char 
 
 /*
  * Tries each kind of login after a reload of changed configuration files.  Returns NULL if each gets
- * as far as it did "before", and otherwise a message about the first that does not.
+ * as far as it did "before", and otherwise a message about the first that does not.  *is_certain is
+ * set to false if that one has merely found the server full.
  *
  * A new request for a password is acceptable for the administrator's logins in two cases, since the
  * administrator may know a password that is not known here.  The author of an unconfirmed change
@@ -113,9 +120,10 @@ try_login(const SyncTask *task, const Fetched *fetched, Login login, const char 
  * already.
  */
 static const char *
-find_lockout(const SyncTask *task, const Fetched *fetched, const Admission *before)
+find_lockout(const SyncTask *task, const Fetched *fetched, const Admission *before, bool *is_certain)
 {
 	const char *error = NULL;
+	Admission	reached;
 
 	for (Login login = 0; login < LOGINS; login++)
 	{
@@ -123,13 +131,15 @@ find_lockout(const SyncTask *task, const Fetched *fetched, const Admission *befo
 
 		if (login >= LOGIN_AS_OWNER && (fetched->expires_at_ns != 0 || !fetched->is_new))
 			needed = Min(needed, ADMISSION_BY_PASSWORD);
-		for (int attempt = 1; needed != ADMISSION_NONE && try_login(task, fetched, login, &error) < needed; attempt++)
+		for (int attempt = 1; needed > ADMISSION_NONE && (reached = try_login(task, fetched, login, &error)) < needed;
+			 attempt++)
 		{
 			const char *cause = strstr(error, "failed: ");
 
+			*is_certain = reached != ADMISSION_NO_ROOM;
 			if (attempt == LOGIN_ATTEMPTS)
-				return psprintf("%s could no longer log in: %s", login_names[login],
-								cause != NULL ? cause + strlen("failed: ") : error);
+				return psprintf(*is_certain ? "%s could no longer log in: %s" : "could not test the login of %s: %s",
+								login_names[login], cause != NULL ? cause + strlen("failed: ") : error);
 			pg_usleep(LOGIN_PAUSE_US);
 		}
 	}
@@ -169,6 +179,7 @@ static const char *
 install(const SyncTask *task, const Fetched *fetched, const ConfigFiles *files)
 {
 	Admission	before[LOGINS];
+	bool		is_certain = true;
 	const char *problem;
 
 	for (Login login = 0; login < LOGINS; login++)
@@ -179,16 +190,16 @@ install(const SyncTask *task, const Fetched *fetched, const ConfigFiles *files)
 	}
 	config_files_install(files);
 	reload();
-	if ((problem = find_lockout(task, fetched, before)) == NULL)
+	if ((problem = find_lockout(task, fetched, before, &is_certain)) == NULL)
 		return NULL;
 
 	/*
 	 * Restore the previous files and try again.  If the logins still fail,
-	 * the new files are not to blame: a server that is full, or is stopping,
-	 * refuses logins with any files.
+	 * the new files are not to blame: a server that is stopping refuses
+	 * logins with any files.
 	 */
 	take_back();
-	if (find_lockout(task, fetched, before) != NULL)
+	if (!is_certain || find_lockout(task, fetched, before, &is_certain) != NULL)
 		ereport(ERROR, (errmsg_internal("%s", problem)));
 	config_files_refuse(files, problem);
 	return problem;

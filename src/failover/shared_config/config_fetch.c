@@ -34,35 +34,64 @@
 " pg_get_userbyid(10), to_regprocedure(extnamespace::regnamespace || '.pg_leader_get_proposal()') IS NOT NULL" \
 " FROM pg_extension WHERE extname = 'pg_leader'"
 
-Client
-config_fetch_connect(const char *conninfo)
+/* Makes one attempt to log in, which replaces the connection in *client. */
+static bool
+try_to_enter(Client *client, const char *conninfo)
 {
 	const ConnstrItem items[] = {{"application_name", APPLICATION_NAME}, {"client_encoding", "UTF8"}, {NULL}};
-	Client		client = {
-		.connection = PQconnectStart(connstr_change(conninfo, items, NULL)),
-		.deadline_ns = clock_now_ns() + CONFIG_FETCH_LIMIT_NS,
-		.timeout_error = "the server did not answer in time"
-	};
 
-	return client;
+	(void) client_close(client);
+	memset(client, 0, sizeof(*client));
+	client->connection = PQconnectStart(connstr_change(conninfo, items, NULL));
+	client->deadline_ns = clock_now_ns() + CONFIG_FETCH_LIMIT_NS;
+	client->timeout_error = "the server did not answer in time";
+	return client_log_in(client);
 }
 
-Client
-config_fetch_connect_as_node(const char *host, int port, bool is_replication)
+static char *
+as_walsender(const char *conninfo)
 {
-	return config_fetch_connect(conninfo_for_rejoin(PrimaryConnInfo, host, port, is_replication));
+	return psprintf("%s replication=database", conninfo);
+}
+
+bool
+config_fetch_enter(Client *client, const char *conninfo)
+{
+	memset(client, 0, sizeof(*client));
+	for (int attempt = 1;; attempt++)
+	{
+		char	   *error;
+
+		if (try_to_enter(client, conninfo) || client->failure != LOGIN_FAILURE_FULL)
+			break;
+		error = client->error;
+		if (connstr_value(conninfo, "replication") == NULL &&
+			(try_to_enter(client, as_walsender(conninfo)) || LOGIN_FAILURE_REJECTS_CLIENT(client->failure)))
+			break;
+		client->error = error;
+		client->failure = LOGIN_FAILURE_FULL;
+		if (attempt == LOGIN_ATTEMPTS_IF_FULL)
+			break;
+		pg_usleep(LOGIN_PAUSE_IF_FULL_US);
+	}
+	return client->error == NULL;
+}
+
+char *
+config_fetch_node_login(const char *host, int port, bool is_replication)
+{
+	return conninfo_for_rejoin(PrimaryConnInfo, host, port, is_replication);
 }
 
 bool
 config_fetch_log_in(Client *client, const char *host, int port)
 {
-	*client = config_fetch_connect_as_node(host, port, false);
-	if (client_log_in(client) || client->failure == LOGIN_FAILURE_NO_RULE)
+	const char *conninfo = config_fetch_node_login(host, port, false);
+
+	if (config_fetch_enter(client, conninfo) || client->failure == LOGIN_FAILURE_NO_RULE ||
+		client->failure == LOGIN_FAILURE_FULL)
 		return client->error == NULL;
-	(void) client_close(client);
-	*client = config_fetch_connect(psprintf("%s replication=database",
-											conninfo_for_rejoin(PrimaryConnInfo, host, port, false)));
-	return client_log_in(client);
+	return try_to_enter(client, as_walsender(conninfo));
 }
 
 /*
@@ -134,7 +163,7 @@ config_fetch_read(Client *client, bool insists, Fetched *fetched)
 }
 
 const char *
-config_fetch_find_obstacle(void)
+config_fetch_find_obstacle(bool *is_full)
 {
 	Client	   *client = palloc0(sizeof(Client));
 	Fetched		fetched;
@@ -149,5 +178,6 @@ config_fetch_find_obstacle(void)
 		(void) client_close(client);
 	}
 	PG_END_TRY();
+	*is_full = client->failure == LOGIN_FAILURE_FULL;
 	return client->error;
 }

@@ -31,19 +31,24 @@ typedef struct Fetched
 								 * confirmed; 0: it needs no confirmation */
 } Fetched;
 
-/* Begins a connection with that connection string, which has CONFIG_FETCH_LIMIT_NS for all its answers. */
-extern Client config_fetch_connect(const char *conninfo);
+/*
+ * Logs in with that connection string, and returns whether that has succeeded.  The caller closes *client in
+ * either case.  The session has CONFIG_FETCH_LIMIT_NS for all its answers.
+ *
+ * A server without free connections is just the one that may need a change, so there the session is that of a
+ * walsender.  The failure is LOGIN_FAILURE_FULL only if that has repeatedly been impossible too.
+ */
+extern bool config_fetch_enter(Client *client, const char *conninfo);
 
-/* Begins such a connection with the login that the nodes use among each other. */
-extern Client config_fetch_connect_as_node(const char *host, int port, bool is_replication);
+/* Returns the connection string for the login that the nodes use among each other. */
+extern char *config_fetch_node_login(const char *host, int port, bool is_replication);
 
 /*
  * Logs in to a server in order to fetch the shared configuration, and returns whether that has
  * succeeded.  The caller closes *client in either case.
  *
  * If an ordinary login fails for another reason than a missing pg_hba.conf rule, it logs in as a
- * walsender, which can run SQL and does not count against max_connections.  A server without free
- * connections is just the one that may need a change.
+ * walsender, which can run SQL too.
  */
 extern bool config_fetch_log_in(Client *client, const char *host, int port);
 
@@ -56,8 +61,9 @@ extern bool config_fetch_read(Client *client, bool insists, Fetched *fetched);
 
 /*
  * Tries to fetch the shared configuration from this node's own server, as the nodes would if it were
- * the primary.  Returns why that fails, or NULL if it works.  For backends.
+ * the primary.  Returns why that fails, or NULL if it works.  Sets *is_full to whether the server had
+ * no room for the session.  For backends.
  */
-extern const char *config_fetch_find_obstacle(void);
+extern const char *config_fetch_find_obstacle(bool *is_full);
 
 #endif							/* PG_LEADER_CONFIG_FETCH_H */
