@@ -143,6 +143,9 @@ foreach my $id (@standbys)
 		"primary_conninfo = 'user=nobody'");
 	$database->reload($id);
 }
+
+# An administrator comes late enough to get a session that is read-only.
+$database->wait_for_log($leader, qr/accepts no writes until enough standbys/);
 repairs_ok(
 	$leader, ['--timeout=1'], 1,
 	qr/no quorum has confirmed it/,
