@@ -351,17 +351,6 @@ assign_commit_quorum(bool newval, void *extra)
 }
 
 /*
- * Check hook for pg_leader.failover.  PostgreSQL has no hook for a reload, but it calls this one at each, because
- * the setting is in the files of every member.
- */
-static bool
-check_failover(bool *newval, void **extra, GucSource source)
-{
-	server_settings_note_reload();
-	return true;
-}
-
-/*
  * Defines the settings that identify this node and its cluster, and say where the secret that signs
  * datagrams and the file with its term and vote are.
  */
@@ -568,7 +557,7 @@ define_failover(void)
 							 "It must be the same on every node.",
 							 &guc_failover,
 							 false,
-							 PGC_POSTMASTER, 0, check_failover, NULL, NULL);
+							 PGC_POSTMASTER, 0, NULL, NULL, NULL);
 	DefineCustomBoolVariable("pg_leader.witness",
 							 "Makes this server a witness, which votes in a cluster with failover but holds "
 							 "none of its data.",

@@ -215,6 +215,9 @@ hold(
 		my $session = $database->open_session($leader);
 		is($session->query('SHOW transaction_read_only')->[0][0],
 			'on', 'clients that write pass over a leader without standbys');
+		$session->query(q{SET statement_timeout = '100ms'});
+		$session->query('VACUUM written');
+		is($session->sqlstate, '57014', '... and VACUUM waits there');
 	},
 	remedy => sub {
 		ctl_answers(

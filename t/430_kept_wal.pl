@@ -248,4 +248,22 @@ foreach my $limit ('max_slot_wal_keep_size = 2MB',
 		'... until a majority has it');
 }
 
+# The standby that has confirmed the last commit is lost, and the other one lags.
+$database->reload_with($primary,
+	"max_slot_wal_keep_size = 2MB\npg_leader.member_wal_keep_size = 1GB");
+$database->wait_for_standbys($primary);
+($away, $slow) = standbys();
+$needed  = $database->current_segment;
+@stopped = $database->value($primary,
+	"SELECT pid FROM pg_stat_replication WHERE application_name LIKE 'pg_leader_$slow%'"
+);
+PgLeader::Process::suspend(@stopped);
+$database->ask($primary, $_)
+  foreach ('INSERT INTO written VALUES (5)', 'SELECT pg_switch_wal()') x 5;
+$database->stop('immediate', $away);
+remove_unkept_wal_of_primary();
+ok(has_segment($primary, $needed),
+	'WAL is kept for a standby that the next commit needs');
+kill 'CONT', @stopped;
+
 done_testing();

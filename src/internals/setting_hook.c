@@ -7,7 +7,10 @@
  */
 #include "postgres.h"
 
+#include <signal.h>
+
 #include "access/xact.h"
+#include "access/xlog.h"
 #include "access/xlogrecovery.h"
 #include "internals/expectation.h"
 #include "internals/setting_hook.h"
@@ -23,6 +26,10 @@
 
 static GucStringCheckHook server_name_check = NULL;
 static SettingCheck own_name_check = NULL;
+
+/* The user's wal_keep_size, and the lower bound of the value by which this process acts. */
+static int	configured_keep_mb;
+static volatile sig_atomic_t least_keep_mb = 0;
 
 /* Returns PostgreSQL's record of a setting, which has to exist and to be of that type. */
 static struct config_generic *
@@ -79,6 +86,31 @@ setting_hook_divert_restore_command(char **command)
 	*command = recoveryRestoreCommand;
 	setting->variable = command;
 	recoveryRestoreCommand = nothing;
+}
+
+static void
+assign_wal_keep_size(int megabytes, void *extra)
+{
+	wal_keep_size_mb = Max(megabytes, least_keep_mb);
+}
+
+void
+setting_hook_divert_wal_keep_size(void)
+{
+	struct config_int *setting = setting_as_int(find_record("wal_keep_size", PGC_INT));
+
+	expectation_check(setting->variable == &wal_keep_size_mb && setting->assign_hook == NULL,
+					  "setting wal_keep_size is only kept in the variable that checkpoints read");
+	configured_keep_mb = wal_keep_size_mb;
+	setting->variable = &configured_keep_mb;
+	setting->assign_hook = assign_wal_keep_size;
+}
+
+void
+setting_hook_raise_wal_keep_size(int megabytes)
+{
+	least_keep_mb = megabytes;
+	assign_wal_keep_size(configured_keep_mb, NULL);
 }
 
 /*

@@ -36,6 +36,13 @@ extern void setting_hook_stop_reporting(const char *name);
 extern void setting_hook_divert_restore_command(char **command);
 
 /*
+ * Lets the WAL that checkpoints keep exceed wal_keep_size, which SHOW and a reload do not notice.  After the first
+ * function, the second one sets a lower bound in megabytes for the calling process.  A signal handler may call it.
+ */
+extern void setting_hook_divert_wal_keep_size(void);
+extern void setting_hook_raise_wal_keep_size(int megabytes);
+
+/*
  * These two change the value by which the server acts, without a transaction and without being able to fail.  The
  * caller has to restore the session's value before SET or a reload can run.
  */

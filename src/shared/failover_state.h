@@ -260,10 +260,7 @@ typedef struct FailoverState
 	/* A Stranding, which means nothing once the server has GATE_OPEN. */
 	pg_atomic_uint32 stranding;
 
-	/*
-	 * The value that wal_keep_size is to have in the checkpointer; -1: that
-	 * of the configuration.
-	 */
+	/* How much WAL checkpoints keep even if wal_keep_size is less. */
 	pg_atomic_uint32 wal_keep_mb;
 
 	CommitPace	pace;

@@ -525,7 +525,7 @@ pg_leader_forget_state(PG_FUNCTION_ARGS)
 				 errmsg("pg_leader_forget_state() applies only to a cluster that is defined by pg_leader.cluster"),
 				 errdetail("With a stored membership, the leader readmits a node that has lost its state file."),
 				 errhint("If a majority of the nodes is permanently lost, call pg_leader_init() with force on the "
-						 "node that has the newest data.")));
+						 "node that has the newest data, which may lose commits.")));
 	if (shared_state_read(state) &&
 		diagnosis_blocks_bootstrap(&state->raft, state->peers, members_count()))
 		ereport(ERROR,

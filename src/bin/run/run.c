@@ -374,6 +374,7 @@ set_up(Run *run)
 	int			failures = 0;
 
 	ctl_run_options_announce(run);
+	ctl_new_data_share_failures();
 	if (run->self == run->nodes)
 		run->creation = choose_creation(run);
 	for (;;)

@@ -7,6 +7,7 @@
  */
 #include "postgres_fe.h"
 
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -650,27 +651,40 @@ copy_server(const CtlNewData *data, const CtlPrimary *source, const char *tls, c
 	return ctl_base_backup_run(ctl_installation_program(local, "pg_basebackup"), &command, source->connection, stall);
 }
 
+/* What the failed copies of this process and of its children count for; see clone_rules_add_waste(). */
+static int64 own_wasted_s = 0;
+static int64 *wasted_s = &own_wasted_s;
+
+void
+ctl_new_data_share_failures(void)
+{
+	wasted_s = mmap(NULL, sizeof(*wasted_s), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	if (wasted_s == MAP_FAILED)
+		pg_fatal("could not map shared memory: %m");
+}
+
 /*
- * Takes a base backup of the primary, or fails.  If the command would be repeated automatically, a costly
- * failure is followed by a pause, unless the primary has stalled or is lost.
+ * Takes a base backup of the primary, or fails.  If the command would be repeated automatically, costly
+ * failures are followed by a pause, unless the primary has stalled or is lost.
  */
 static void
 copy_primary(const CtlNewData *data, const CtlPrimary *primary, const char *tls)
 {
 	int64		began_us = ctl_clock_now_us();
-	int64		wasted_s;
 	const char *stall;
 
 	if (copy_server(data, primary, tls, &stall))
 		return;
-	wasted_s = (ctl_clock_now_us() - began_us) / 1000000;
-	if (data->is_unattended && wasted_s >= CLONE_COSTLY_S && !stall &&
-		ctl_sql_try(primary->connection, "SELECT", NULL))
+	if (data->is_unattended && !stall && ctl_sql_try(primary->connection, "SELECT", NULL))
 	{
-		int64		end_us = ctl_clock_now_us() + clone_rules_pause_s(wasted_s) * INT64CONST(1000000);
+		int64		failed_us = ctl_clock_now_us();
+		int			pause_s;
 
-		pg_log_warning("the clone has failed; waiting for %d s to spare the primary", clone_rules_pause_s(wasted_s));
-		while (ctl_clock_now_us() < end_us)
+		*wasted_s = clone_rules_add_waste(*wasted_s, (failed_us - began_us) / 1000000);
+		pause_s = *wasted_s >= CLONE_COSTLY_S ? clone_rules_pause_s(*wasted_s) : 0;
+		if (pause_s > 0)
+			pg_log_warning("the clone has failed; waiting for %d s to spare the primary", pause_s);
+		while (ctl_clock_now_us() < failed_us + pause_s * INT64CONST(1000000))
 			ctl_steps_pause();
 	}
 	ctl_fail("could not clone the primary", stall, stall ? CTL_SILENCE_HINT : NULL);

@@ -96,4 +96,7 @@ extern bool ctl_new_data_is_clone(const CtlLocal *local, const char *directory);
 extern bool ctl_new_data_is_interrupted(const CtlLocal *local);
 extern void ctl_new_data_resume(const CtlLocal *local);
 
+/* Lets the failed clones of this process's later children add up, so that each pauses for longer than the last. */
+extern void ctl_new_data_share_failures(void);
+
 #endif							/* CTL_NEW_DATA_H */

@@ -160,9 +160,10 @@ check_refusal(const CtlLocal *local, PGconn *connection, const char *note)
 	 * refusal may be newer than the caller's copy of that summary.
 	 */
 	status = ctl_sql_try(connection, "SELECT note FROM pg_leader_status", NULL);
-	ctl_fail("this server has acknowledged commits that the cluster lacks",
+	ctl_fail("this server keeps its data so as not to lose commits",
 			 status ? ctl_sql_text(status, "note") : note,
-			 "Save what you need of them.  Then run the command with --set for that setting, or with --replace-data.");
+			 "Save what you need.  To discard what only this server has, run the command with --set for that setting, "
+			 "or with --replace-data.");
 }
 
 PGconn *

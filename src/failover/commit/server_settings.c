@@ -50,6 +50,7 @@
 #include "internals/compat.h"
 #include "internals/process_table.h"
 #include "internals/setting_hook.h"
+#include "internals/signal_hook.h"
 #include "miscadmin.h"
 #include "replication/walsender.h"
 #include "shared/members.h"
@@ -66,6 +67,9 @@
  * exec() keeps both the environment and the ID, so a match identifies a restart in place.
  */
 #define CHECKED_VARIABLE		"PG_LEADER_CHECKED_PID"
+
+/* PostgreSQL has no use for this signal, and neither blocks it nor resets its handler. */
+#define KEEP_SIGNAL				SIGVTALRM
 
 static bool is_installed = false;
 
@@ -289,34 +293,26 @@ server_settings_set_quorum(bool is_wanted)
 					 "");
 }
 
+/* The handler of KEEP_SIGNAL, which every process inherits from the postmaster. */
+static void
+take_wal_keep_size(int signal_number)
+{
+	if (MyBackendType == B_CHECKPOINTER)
+		setting_hook_raise_wal_keep_size((int) pg_atomic_read_u32(&shared_state->failover.wal_keep_mb));
+}
+
 /*
- * Only the checkpointer removes WAL, so only its setting is overridden, and it alone is told to reload.  An override
- * cannot be withdrawn, so from then on the configured value is passed on in the same way.
+ * Only the checkpointer removes WAL, at the end of a checkpoint.  It may not reload its configuration during one,
+ * and does not while that has errors, so it gets the value by a signal of its own.
  */
 void
 server_settings_keep_wal(int megabytes)
 {
-	pg_atomic_uint32 *shared = &shared_state->failover.wal_keep_mb;
-	int			present = (int) pg_atomic_read_u32(shared);
-	int			wanted = Max(megabytes, wal_keep_size_mb);
+	uint32		former = pg_atomic_exchange_u32(&shared_state->failover.wal_keep_mb, (uint32) megabytes);
 	pid_t		checkpointer = process_table_checkpointer();
 
-	if (wanted == (present < 0 ? wal_keep_size_mb : present) || checkpointer == 0)
-		return;
-	pg_atomic_write_u32(shared, (uint32) wanted);
-	(void) kill(checkpointer, SIGHUP);
-}
-
-void
-server_settings_note_reload(void)
-{
-	int			megabytes;
-
-	if (!is_installed || MyBackendType != B_CHECKPOINTER)
-		return;
-	megabytes = (int) pg_atomic_read_u32(&shared_state->failover.wal_keep_mb);
-	if (megabytes >= 0)
-		override_setting("wal_keep_size", psprintf("%dMB", megabytes));
+	if ((megabytes != 0 || former != 0) && checkpointer != 0)
+		(void) kill(checkpointer, KEEP_SIGNAL);
 }
 
 /* Overrides the settings that pg_leader controls, and gives some others better defaults. */
@@ -368,6 +364,8 @@ set_up_server(void)
 	 * case no replication slot is free.
 	 */
 	suggest_setting("wal_keep_size", "1GB");
+	setting_hook_divert_wal_keep_size();
+	signal_hook_replace(KEEP_SIGNAL, take_wal_keep_size, SA_RESTART);
 }
 
 void

@@ -38,7 +38,4 @@ extern void server_settings_set_quorum(bool is_wanted);
  */
 extern void server_settings_keep_wal(int megabytes);
 
-/* Puts the result of that call into effect.  Each process calls this whenever it reads the configuration. */
-extern void server_settings_note_reload(void);
-
 #endif							/* PG_LEADER_SERVER_SETTINGS_H */

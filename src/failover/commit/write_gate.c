@@ -32,6 +32,7 @@
 #include "miscadmin.h"
 #include "replication/walsender.h"
 #include "shared/shared_state.h"
+#include "storage/lockdefs.h"
 #include "tcop/utility.h"
 #include "utils/fmgroids.h"
 #include "utils/guc.h"
@@ -393,6 +394,14 @@ needs_primary(Node *statement)
 		GetCommandLogLevel(statement) <= LOGSTMT_MOD;
 }
 
+/* Returns whether a utility command writes WAL, although a read-only transaction may run it. */
+static bool
+is_maintenance(const Node *statement)
+{
+	return IsA(statement, VacuumStmt) || IsA(statement, ReindexStmt) ||
+		(IsA(statement, LockStmt) && ((const LockStmt *) statement)->mode > RowExclusiveLock);
+}
+
 /*
  * Runs a utility command, once pass_gate() has had the chance to refuse or delay it.  COMMIT PREPARED and
  * ROLLBACK PREPARED also wait for a quorum here.
@@ -416,7 +425,7 @@ process_utility(Node *statement, const UtilityCall *call)
 	 * be able to end.
 	 */
 	if (!IsA(statement, TransactionStmt))
-		pass_gate(reach_of_utility(statement), writes);
+		pass_gate(reach_of_utility(statement), writes || is_maintenance(statement));
 	else if (was_turned_away && is_gated())
 	{
 		is_chained = castNode(TransactionStmt, statement)->chain;

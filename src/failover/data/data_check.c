@@ -493,7 +493,8 @@ report_foreign(const PublishedState *published)
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("data of node %d cannot be used by the cluster", guc_node_id),
 				 errdetail("%s", cause),
-				 errhint("%s  To keep this data instead, stop all nodes and make a new cluster from this server.",
+				 errhint("%s  To keep this data instead, and discard the commits that only the cluster has, "
+						 "stop all nodes and make a new cluster from this server.",
 						 remedy)));
 	is_logged = true;
 }

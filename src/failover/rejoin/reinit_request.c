@@ -73,8 +73,11 @@ static const char *
 describe_failure(const RejoinPlan *plan)
 {
 	if (plan->obstacle == OBSTACLE_ACKNOWLEDGED)
-		return psprintf("The primary lacks %s of this node.  To accept the loss, set pg_leader.allow_discard = '%s'.",
-						rejoin_plan_describe_commits(plan), rejoin_plan_name_fork(plan));
+		return psprintf("%s  To discard what only this node has, set pg_leader.allow_discard = '%s'.",
+						plan->acknowledged == 0 ?
+						"This node cannot read its WAL to see if the primary lacks a commit." :
+						psprintf("The primary lacks %s of this node.", rejoin_plan_describe_commits(plan)),
+						rejoin_plan_name_fork(plan));
 	if (plan->obstacle == OBSTACLE_NOT_SAVED)
 		return "The WAL that the clone would discard could not be saved.";
 	if (plan->obstacle == OBSTACLE_NO_ROOM)

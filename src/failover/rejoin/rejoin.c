@@ -331,6 +331,12 @@ prepare_rewind(RejoinPlan *plan)
 			if (!may_replace(plan, source.history, true))
 				return STEP_FAILED;
 			plan->is_lost = true;
+
+			/*
+			 * Earlier failures must not delay a clone that this node cannot
+			 * start without.
+			 */
+			plan->wasted_s = 0;
 			return STEP_REWINDING;
 		}
 		failures += is_still_there(&source);
@@ -517,8 +523,7 @@ take_copy(RejoinPlan *plan, RejoinSource *source, const RejoinSource *primary)
 			 errdetail("No primary answers, and this standby has all WAL that this node has confirmed.")));
 	if (!has_failed(plan, rejoin_tools_copy(&copy)) && may_replace(plan, copy.history, true))
 		return true;
-	if (copy.has_begun || copy.busy_s > 0)
-		plan->wasted_s = clone_rules_add_waste(plan->wasted_s, copy.busy_s);
+	plan->wasted_s = clone_rules_add_waste(plan->wasted_s, copy.busy_s);
 	rejoin_files_prepare_copy(source->places);
 	return false;
 }
@@ -530,7 +535,6 @@ take_copy(RejoinPlan *plan, RejoinSource *source, const RejoinSource *primary)
 static RejoinStep
 clone_data(RejoinPlan *plan)
 {
-	int64		wasted_at_start_s = plan->wasted_s;
 	RejoinCopyFacts facts = {0};
 	int			pause_s = 1;
 
@@ -563,7 +567,13 @@ clone_data(RejoinPlan *plan)
 				plan->avoids_standbys = true;
 				break;
 			case COPY_IS_THE_ONLY_WAY:
-				cost_s = Min(clone_rules_pause_s(plan->wasted_s - wasted_at_start_s), SECS_PER_HOUR);
+
+				/*
+				 * The count has to outlast the restart that ends a long
+				 * pause.
+				 */
+				rejoin_plan_write(plan);
+				cost_s = Min(clone_rules_pause_s(plan->wasted_s), SECS_PER_HOUR);
 				break;
 			case COPY_IS_REPEATED:
 				facts.failures++;

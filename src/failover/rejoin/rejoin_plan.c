@@ -241,7 +241,8 @@ rejoin_plan_obstacle(uint64 leader_term)
 	{
 		note.code = FINDING_REJOIN_FAILED;
 		note.text = "It cannot save the WAL that a rejoin would discard";
-		note.detail = "free some space in its data directory, or lower pg_leader.max_saved_wal_size.";
+		note.detail = "free some space in its data directory, or to discard its unconfirmed commits unsaved, "
+			"lower pg_leader.max_saved_wal_size.";
 	}
 	else if (plan.obstacle == OBSTACLE_NO_ROOM)
 	{

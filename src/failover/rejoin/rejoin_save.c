@@ -314,7 +314,8 @@ save(const RejoinLoss *loss, XLogRecPtr from, const char *path)
 						   has_unread_wal ? "  There may be more, as a part of it could not be read." : ""),
 				 !may_have_commits ? 0 :
 				 has_unread_wal ? errhint("Make the file readable that the log names above.") :
-				 errhint("Make room in the data directory, or lower pg_leader.max_saved_wal_size.")));
+				 errhint("Make room in the data directory.  To discard these commits without a copy, "
+						 "lower pg_leader.max_saved_wal_size.")));
 		return !may_have_commits;
 	}
 	if (count > 0)

@@ -73,7 +73,6 @@ typedef struct Output
 	char	   *error;			/* the first error message, or NULL */
 	uint64		progress_logged_ns; /* when progress was last logged; 0: never */
 	bool		has_rewind_begun;
-	bool		has_progress;	/* any progress was reported, even of 0 kB */
 	uint64		copied_kb;		/* the greatest progress that was reported */
 	uint64		copied_ns;		/* when that was; 0: never */
 	Client		watch;			/* the session at the watched primary */
@@ -98,7 +97,6 @@ log_line(Program *program, const char *line)
 	int			name_length = strlen(program->name);
 
 	line += strspn(line, " \t");
-	output->has_progress |= strstr(line, " kB (") != NULL;
 	if (strstr(line, " kB (") != NULL && strtou64(line, NULL, 10) > output->copied_kb)
 	{
 		output->copied_kb = strtou64(line, NULL, 10);
@@ -423,7 +421,6 @@ run_copy(Program *basebackup, RejoinCopy *copy)
 	error = run_client(basebackup, &copy->command.login, copy->source, &output);
 	if (copy->watched != NULL)
 		(void) client_close(&output.watch);
-	copy->has_begun = output.has_progress;
 	copy->busy_s = (int64) (clock_elapsed_ns(began_ns, output.copied_ns) / CLOCK_NS_PER_S);
 	if (error == NULL || !output.is_primary_lost)
 		return error;

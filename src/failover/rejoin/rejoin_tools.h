@@ -38,7 +38,6 @@ typedef struct RejoinCopy
 
 	/* Set by rejoin_tools_copy(). */
 	List	   *history;		/* on success, the backup's timeline history */
-	bool		has_begun;		/* the source has begun a base backup */
 	int64		busy_s;			/* the time until the last data arrived */
 } RejoinCopy;
 

@@ -15,6 +15,7 @@
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
 #include "access/xlogrecovery.h"
+#include "failover/commit/commits.h"
 #include "failover/commit/server_settings.h"
 #include "failover/retention/wal_retention.h"
 #include "failover/server/walsenders.h"
@@ -25,7 +26,6 @@
 #include "internals/control_file.h"
 #include "internals/server_slot.h"
 #include "port/clock.h"
-#include "port/pg_bitutils.h"
 #include "shared/lifecycle_state.h"
 #include "shared/members.h"
 #include "shared/shared_state.h"
@@ -142,11 +142,12 @@ read_redo_point(void)
 	return redo;
 }
 
+/* Compares two segment numbers, or two WAL positions. */
 static int
 compare_newest_first(const void *one, const void *other)
 {
-	XLogSegNo	a = *(const XLogSegNo *) one;
-	XLogSegNo	b = *(const XLogSegNo *) other;
+	uint64		a = *(const uint64 *) one;
+	uint64		b = *(const uint64 *) other;
 
 	return (a < b) - (a > b);
 }
@@ -314,6 +315,28 @@ first_for_streams(void)
 }
 
 /*
+ * On a primary, returns how far the slowest of the streaming voters that a commit needs has flushed, or
+ * PG_UINT64_MAX.  That is behind the committed position if the standby that has confirmed it is gone.
+ */
+static XLogRecPtr
+flushed_by_needed_stream(const Wal *wal)
+{
+	XLogRecPtr	flushed[RAFT_MAX_NODES];
+	int			count = 0;
+
+	for (int32 id = 0; id < members_count(); id++)
+	{
+		flushed[count] = walsenders_flushed_by(id);
+		if (!XLogRecPtrIsInvalid(flushed[count]) && segment_of(flushed[count]) >= wal->oldest &&
+			members_role(id) == RAFT_NODE_VOTER)
+			count++;
+	}
+	qsort(flushed, count, sizeof(XLogRecPtr), compare_newest_first);
+	count = Min(count, members_confirmations_needed());
+	return count > 0 ? flushed[count - 1] : PG_UINT64_MAX;
+}
+
+/*
  * Returns the oldest segment that the standbys may have to receive from this server before anything can
  * be committed again, or NO_SEGMENT.  It is kept even on a disk that is short of space.  A full disk
  * is cured by more space, but without this WAL no node could commit until a standby has been cloned.
@@ -326,7 +349,8 @@ first_for_quorum(const Wal *wal, bool is_primary, int32 leader_id)
 {
 	RaftPosition committed = {wal->timeline, walsenders_committed()};
 
-	if (!is_primary && (leader_id == RAFT_NO_NODE || leader_id == guc_node_id) &&
+	if (is_primary ? !lifecycle_has(GATE_OPEN) :
+		(leader_id == RAFT_NO_NODE || leader_id == guc_node_id) &&
 		failover_state_ack_target(&shared_state->failover).term == 0)
 		committed = progress_read_committed();
 	if (XLogRecPtrIsInvalid(committed.lsn) || !tliInHistory((TimeLineID) committed.timeline, wal->history))
@@ -335,6 +359,8 @@ first_for_quorum(const Wal *wal, bool is_primary, int32 leader_id)
 	/* If a part of that WAL is gone already, the rest helps nobody. */
 	if (segment_of(committed.lsn) < wal->oldest)
 		return NO_SEGMENT;
+	if (is_primary)
+		committed.lsn = Min(committed.lsn, flushed_by_needed_stream(wal));
 
 	/*
 	 * A standby that has stopped within a record asks for it again from its
@@ -346,8 +372,7 @@ first_for_quorum(const Wal *wal, bool is_primary, int32 leader_id)
 /*
  * Returns how many megabytes of WAL checkpoints have to keep by other means than the slot, so that the segment
  * "for_quorum" stays, or 0.  That is needed if there is no slot, or if PostgreSQL would soon cut the slot short
- * at max_slot_wal_keep_size.  The size allows for the WAL to double before the next look, and is a power of two so
- * that it rarely changes.
+ * at max_slot_wal_keep_size.  The size allows for the WAL to double before the next look.
  */
 static int
 size_for_quorum(const Wal *wal, XLogSegNo for_quorum, bool has_slot)
@@ -356,7 +381,7 @@ size_for_quorum(const Wal *wal, XLogSegNo for_quorum, bool has_slot)
 
 	if (for_quorum == NO_SEGMENT || for_quorum + 1 >= wal->last || (has_slot && max_slot_wal_keep_size_mb < 0))
 		return 0;
-	megabytes = pg_nextpower2_64(2 * (wal->last - for_quorum) * (wal_segment_size / BYTES_PER_MB));
+	megabytes = 2 * (wal->last - for_quorum) * (wal_segment_size / BYTES_PER_MB);
 	if (has_slot && megabytes <= (uint64) max_slot_wal_keep_size_mb)
 		return 0;
 	return (int) Min(megabytes, PG_INT32_MAX);
@@ -595,7 +620,7 @@ wal_retention_watch(void)
 	 * two roles, so that the choice of WAL to keep never delays a promotion.
 	 * The replication slot that keeps it stays where it is.
 	 */
-	if (is_primary ? !lifecycle_has(GATE_OPEN) :
+	if (is_primary ? !lifecycle_has(GATE_OPEN) && !commits_is_stranded() :
 		lifecycle_has(GATE_POSITION) && !lifecycle_has(GATE_RECEIVE))
 		return LOOK_INTERVAL_MS;
 	if (now_ns >= due_ns)

@@ -105,7 +105,7 @@ find_unused_slots(void *argument)
 				" turn on pg_leader.failover_slots here, too.";
 		if (is_forgotten(&list.slots[i].entry))
 			*sentence = psprintf("Inactive replication slot \"%s\" holds more WAL than max_wal_size on every node:"
-								 " drop it, or set max_slot_wal_keep_size.",
+								 " drop it, or set max_slot_wal_keep_size, if its consumer can do without that WAL.",
 								 name);
 	}
 }

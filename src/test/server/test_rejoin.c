@@ -351,7 +351,7 @@ test_old_data_stays_until_there_is_a_copy(void **state)
 	RejoinPlan	plan;
 
 	failures[COPY_PRIMARY] = 1000;
-	for (int round = 0; round < 20; round++)
+	for (int round = 0; round < 4; round++)
 		assert_string_equal(rejoin(REJOIN_TOO_OLD), "bb");
 	assert_int_equal(rejoin_plan_obstacle(TERM).code, FINDING_REJOIN_FAILED);
 	assert_non_null(strstr(rejoin_plan_obstacle(TERM).detail, "error of b"));
@@ -453,6 +453,19 @@ test_pause_grows_with_the_cost(void **state)
 	failures[COPY_PRIMARY] = 2;
 	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?RbbbXC");
 	assert_int_equal(pauses, 200 + 400);
+}
+
+/* Each of them costs the primary a WAL segment. */
+static void
+test_copies_that_fail_at_once_become_rare(void **state)
+{
+	failures[COPY_PRIMARY] = 1000;
+	for (int round = 0; round < 50; round++)
+		(void) rejoin(REJOIN_TOO_OLD);
+	pass_time(6 * 3600 - 100);
+	assert_false(rejoin_plan_may_begin(TERM));
+	pass_time(6 * 3600);
+	assert_true(rejoin_plan_may_begin(TERM));
 }
 
 static void
@@ -966,6 +979,7 @@ main(void)
 		TEST(test_nothing_is_copied_without_room),
 		TEST(test_only_spoiled_data_gives_way_to_a_copy),
 		TEST(test_pause_grows_with_the_cost),
+		TEST(test_copies_that_fail_at_once_become_rare),
 		TEST(test_lost_primary_costs_no_pause),
 		TEST(test_standby_of_the_zone_is_preferred),
 		TEST(test_copy_of_standby_ends_with_the_primary),
