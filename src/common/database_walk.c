@@ -45,6 +45,28 @@ join_path(const char *directory, const char *name)
 	return psprintf("%s%s%s", directory, directory[0] != '\0' ? "/" : "", name);
 }
 
+/* Returns the next entry of a directory, other than "." and "..", or NULL after the last. */
+static const struct dirent *
+next_entry(DIR *entries)
+{
+	const struct dirent *entry;
+
+	/* cppcheck-suppress readdirCalled; there is one thread */
+	while ((entry = readdir(entries)) != NULL)
+	{
+		if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0)
+			break;
+	}
+	return entry;
+}
+
+/* Returns whether an entry of a tablespace's location is this server's.  Servers of several versions can share it. */
+static bool
+is_own_space(const Walk *walk, const char *name)
+{
+	return strncmp(name, walk->space, strlen(walk->space)) == 0;
+}
+
 DatabasePart
 database_walk_classify(DatabasePart parent, const char *directory, const char *name)
 {
@@ -127,24 +149,18 @@ static char *
 walk_entries(const Walk *walk, const char *directory, DatabasePart parent, DatabaseOddity if_foreign)
 {
 	DIR		   *entries = opendir(directory);
-	struct dirent *entry;
+	const struct dirent *entry;
 	char	   *finding = NULL;
 
 	if (entries == NULL)
 		return NULL;
-	/* cppcheck-suppress readdirCalled; there is one thread */
-	while (finding == NULL && (entry = readdir(entries)) != NULL)
+	while (finding == NULL && (entry = next_entry(entries)) != NULL)
 	{
 		const char *name = entry->d_name;
-		DatabasePart part;
+		DatabasePart part = database_walk_classify(parent, directory, name);
 		char	   *path;
 
-		if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0)
-			continue;
-		part = database_walk_classify(parent, directory, name);
-
-		/* Servers of several versions can share the location of a tablespace. */
-		if (part == PART_DATABASES && walk->space != NULL && strncmp(name, walk->space, strlen(walk->space)) != 0)
+		if (part == PART_DATABASES && walk->space != NULL && !is_own_space(walk, name))
 			part = PART_FOREIGN;
 
 		/*
@@ -160,6 +176,26 @@ walk_entries(const Walk *walk, const char *directory, DatabasePart parent, Datab
 	}
 	closedir(entries);
 	return finding;
+}
+
+/* Returns the path of this server's directory in a tablespace's location.  It need not exist. */
+static char *
+find_own_space(const Walk *walk, const char *location)
+{
+	DIR		   *entries = opendir(location);
+	const struct dirent *entry;
+	char	   *path;
+
+	if (entries == NULL)
+		return join_path(location, walk->space);
+	while ((entry = next_entry(entries)) != NULL)
+	{
+		if (database_names_classify(PART_LOCATION, entry->d_name) == PART_DATABASES && is_own_space(walk, entry->d_name))
+			break;
+	}
+	path = join_path(location, entry != NULL ? entry->d_name : walk->space);
+	closedir(entries);
+	return path;
 }
 
 /* Walks the tablespace to which a link of pg_tblspc leads. */
@@ -182,7 +218,7 @@ walk_location(const Walk *walk, const char *link)
 	 * A location without this server's files need not be writable.  Its
 	 * volume may be lost, and a clone then puts the tablespace elsewhere.
 	 */
-	files = join_path(location, walk->space);
+	files = find_own_space(walk, location);
 	if (!is_absent(files) && (finding = check_writable(walk, location)) == NULL)
 		finding = check_writable(walk, files);
 	pfree(files);
@@ -246,20 +282,20 @@ static char *
 walk_host_files(const Walk *walk, const char *directory, bool is_data_directory)
 {
 	DIR		   *entries = opendir(directory[0] != '\0' ? directory : ".");
-	struct dirent *entry;
+	const struct dirent *entry;
 	char	   *finding = NULL;
 
 	if (entries == NULL)
 		return NULL;
-	/* cppcheck-suppress readdirCalled; there is one thread */
-	while (finding == NULL && (entry = readdir(entries)) != NULL)
+	while (finding == NULL && (entry = next_entry(entries)) != NULL)
 	{
-		const char *name = entry->d_name;
-		char	   *path = join_path(directory, name);
+		char	   *path;
 		struct stat found;
 
-		if (strcmp(name, ".") != 0 && strcmp(name, "..") != 0 &&
-			(!is_data_directory || is_of_host(name)) && lstat(path, &found) == 0 && S_ISDIR(found.st_mode))
+		if (entry->d_type == DT_REG || (is_data_directory && !is_of_host(entry->d_name)))
+			continue;
+		path = join_path(directory, entry->d_name);
+		if (lstat(path, &found) == 0 && S_ISDIR(found.st_mode))
 			finding = mount_point_is(path) ? report(walk, ODD_HOST_VOLUME, path) :
 				walk_host_files(walk, path, false);
 		pfree(path);

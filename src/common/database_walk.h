@@ -49,8 +49,7 @@ typedef enum DatabaseOddity
 /*
  * Walks all of a database, including pg_wal and the tablespaces.  Returns a clause that names the first finding of
  * the "wanted" kinds, or NULL.  "directory" is the data directory, or "" for the working directory.  In a tablespace's
- * location, only the entry whose name begins with "space" is this server's.  For ODD_READ_ONLY, that has to be its
- * whole name.
+ * location, only the entry whose name begins with "space" is this server's.
  */
 extern char *database_walk(const char *directory, const char *space, int wanted);
 

@@ -18,6 +18,14 @@
 
 static const char *const node[] = {A_NODE, RUNNING, "at start: -" REQUEST, NULL};
 
+int
+access(const char *path, int mode)
+{
+	errno = EROFS;
+	return (mode & W_OK) != 0 && strcmp(within_host(path), fact("read-only", "")) == 0 ? -1 :
+		faccessat(AT_FDCWD, path, mode, 0);
+}
+
 static void
 test_refusals(void **state)
 {
@@ -50,6 +58,24 @@ test_refusals(void **state)
 }
 
 static void
+test_clone_has_to_be_able_to_write(void **state)
+{
+	static const char *const tablespace[] = {
+		"+space/" TABLESPACE_VERSION_DIRECTORY "/5/7", "+space/PG_14_1/", "@data/pg_tblspc/9=space", NULL
+	};
+	static const Case cases[] = {
+		{CLONED},
+		{"refused: *pg_wal\" cannot be written", {"read-only=data/pg_wal", "~<hold"}},
+		{"refused: *space\" cannot be written", {"read-only=space", "~<hold"}},
+		{"refused: *cannot be written", {"read-only=space/" TABLESPACE_VERSION_DIRECTORY, "~<hold"}},
+		{CLONED, {"read-only=space/PG_14_1"}},
+		{CLONED, {"read-only=space", "-space/" TABLESPACE_VERSION_DIRECTORY}}
+	};
+
+	RUN_CASES(ctl_commands_reinit, node, tablespace, cases);
+}
+
+static void
 test_failures(void **state)
 {
 	static const Case cases[] = {
@@ -79,7 +105,10 @@ test_node_waits_for_its_turn(void **state)
 		{"refused: *waiting for another node*needs this node*Too few", {"needed", "--timeout=3"}},
 		{"refused: *waiting for another node*needs this node*has refused", {NO_GRANT, "--timeout=3"}},
 		{"failed: *this server is the primary", {"needed", "at look: no needed", "at look: " IS_PRIMARY, "~<hold"}},
-		{"failed: *this server is the primary", {"&grant=prepare_restart", "at grant: " IS_PRIMARY, "~<hold"}}
+		{"failed: *this server is the primary", {"&grant=prepare_restart", "at grant: " IS_PRIMARY, "~<hold"}},
+		{"refused: *needs this node", {"needed"}},
+		{"refused: *needs this node", {"needed", "?sum(backup_streamed) => progress=", "~waiting"}},
+		{CLONED, {NO_GRANT, "?sum(backup_streamed) => progress=", "own postgres is lost"}}
 	};
 
 	RUN_CASES(ctl_commands_reinit, node, busy, cases);
@@ -105,6 +134,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(test_refusals),
+		TEST(test_clone_has_to_be_able_to_write),
 		TEST(test_failures),
 		TEST(test_node_waits_for_its_turn),
 		TEST(test_request),
