@@ -21,7 +21,10 @@
 #include "bin/server/unit.h"
 #include "pqexpbuffer.h"
 
+/* A test has its own. */
+#ifndef UNIT_DIRECTORY
 #define UNIT_DIRECTORY	"/etc/systemd/system"
+#endif
 
 /* Debian's link to the pg_leaderctl of the newest PostgreSQL that is installed. */
 #define DEBIAN_LINK		"/usr/bin/pg_leaderctl"

@@ -3,7 +3,8 @@
  * cluster_fixture.h
  *		Stand-ins for the cluster of a host, and for the parts of "join", "reinit" and "leave" that only configure.
  *
- * The primary is node 0 on host "h0".  It is on timeline 3 of cluster 7, which has replaced cluster 6.
+ * The primary is node 0 on host "h0".  It is on timeline 3 of cluster 7, which has replaced cluster 6.  Its
+ * tablespace with OID 9 is in "$HOST/far9", and so on.
  *
  * For one source file of a program only.
  *
@@ -78,7 +79,7 @@ ctl_primary_find_for_standby(const Ctl *ctl, const CtlLocal *local, PGconn *own,
 PGconn *
 ctl_primary_connect(const CtlLocal *local, const CtlPrimary *primary)
 {
-	return TO_PRIMARY;
+	return holds("primary is down") ? NULL : TO_PRIMARY;
 }
 
 const char *
@@ -90,7 +91,7 @@ ctl_primary_show(const CtlPrimary *primary, const char *name)
 char *
 ctl_primary_read(const CtlPrimary *primary, const char *name, size_t *length)
 {
-	*length = CTL_CONTROL_SIZE;
+	*length = CTL_CONTROL_SIZE - holds("short control file");
 	return pg_malloc0(CTL_CONTROL_SIZE);
 }
 
@@ -117,7 +118,7 @@ ctl_address_of_socket(int fd)
 void
 ctl_setup_choose_address(CtlSetup *setup, const char *default_host)
 {
-	setup->host = "h1";
+	setup->host = fact("own host", "h1");
 	setup->pg_port = 5432;
 	setup->udp_port = (int) strtol(fact("--udp-port", "5433"), NULL, 10);
 }
@@ -191,7 +192,10 @@ ctl_setup_verify(CtlSetup *setup, const char *control)
 bool
 ctl_setup_raise_limits(CtlLocal *local, const CtlPrimary *primary, CtlEditor *editor, const char *path)
 {
-	return false;
+	if (primary || !holds("limits are too low"))
+		return false;
+	ctl_editor_set_in(editor, path, "max_connections", "200", 0);
+	return true;
 }
 
 PGconn *
@@ -244,7 +248,7 @@ ctl_base_backup_run(const char *program, const CloneCommand *command, PGconn *so
 			fill(value, "000000030000000000000009");
 			take_step(psprintf("@%s/pg_wal=%s", copy, value));
 		}
-		if ((value = after(*argument, "--tablespace-mapping=/space")) != NULL)
+		if ((value = after(*argument, expand("--tablespace-mapping=$HOST/far"))) != NULL)
 		{
 			fill(strchr(value, '=') + 1, TABLESPACE_VERSION_DIRECTORY "/5/2619");
 			take_step(psprintf("@%s/pg_tblspc/%s", copy, value));

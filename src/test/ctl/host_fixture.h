@@ -24,8 +24,9 @@
  *	!PATTERN			expects no such file
  *	~PATTERN			expects that no part of the outcome matches
  *
- * A later step overrides an earlier one.  The data directory is "data", and the node directory is "node".  The
- * server runs while it has a postmaster.pid.  With the fact "trace", each rename, removal and sync is printed.
+ * A later step overrides an earlier one.  "$HOST" stands for the path of the scratch directory.  The data directory
+ * is "data", and the node directory is "node".  The server runs while it has a postmaster.pid.  With the fact
+ * "trace", each rename, removal and sync is printed.
  *
  * A case that fails is repeated with --yes, and has to fail in the same way, unless it has the step "no --yes".  A
  * case of a whole command is also repeated with --dry-run, and must then change nothing.
@@ -114,6 +115,16 @@ on_host(const char *path)
 	return ctl_path(host, path);
 }
 
+/* Replaces each "$HOST" in a text by the path of the host. */
+static char *
+expand(const char *text)
+{
+	const char *found = strstr(text, "$HOST");
+
+	return found ? psprintf("%.*s%s%s", (int) (found - text), text, host, expand(found + strlen("$HOST"))) :
+		pg_strdup(text);
+}
+
 /* Returns what follows "prefix" in the text, or NULL if that begins otherwise. */
 static const char *
 after(const char *text, const char *prefix)
@@ -188,8 +199,9 @@ write_state(const char *text)
 }
 
 static void
-take_step(const char *step)
+take_step(const char *given)
 {
+	const char *step = expand(given);
 	const char *path = pnstrdup(step + 1, strcspn(step + 1, "="));
 	const char *value = strchr(step, '=') ? strchr(step, '=') + 1 : "";
 	uint64		identifier = strtou64(value, NULL, 10);
@@ -294,11 +306,18 @@ static void
 run_in_child(CtlExit (*command) (Ctl *ctl), int output)
 {
 	CtlLocalOptions options = {
-		.tls = "",
+		.tls = fact("--tls", ""),
 		.role = fact("--role", NULL),
 		.replaced_id = (int) strtol(fact("--replace", "-1"), NULL, 10),
 		.replace_data = holds("--replace-data"),
+		.replaced_name = fact("--replace-name", NULL),
 		.name = fact("--name", NULL),
+		.address = fact("--address", NULL),
+		.pg_port = (int) strtol(fact("--pg-port", "0"), NULL, 10),
+		.udp_port = (int) strtol(fact("--udp-port", "0"), NULL, 10),
+		.http_address = fact("--http-address", NULL),
+		.auto_restart = fact("--auto-restart", NULL),
+		.ports = fact("--port", NULL),
 		.hosts = fact("--host", NULL),
 		.force = holds("--force"),
 		.discard_unlogged = holds("--discard-unlogged"),
@@ -326,9 +345,11 @@ run_in_child(CtlExit (*command) (Ctl *ctl), int output)
 		assert_int_equal(chdir(on_host(fact("working directory", NULL))), 0);
 	if (holds("--set"))
 		simple_string_list_append(&options.settings, fact("--set", NULL));
+	if (holds("--allow"))
+		simple_string_list_append(&options.networks, fact("--allow", NULL));
 	if (holds("--tablespace-mapping"))
 		simple_string_list_append(&options.tablespace_mappings,
-								  psprintf("/space9=%s", on_host(fact("--tablespace-mapping", NULL))));
+								  psprintf("%s/far9=%s", host, on_host(fact("--tablespace-mapping", NULL))));
 	is_tracing = holds("trace");
 	exit(command(&ctl));
 }
@@ -591,7 +612,8 @@ ctl_local_find(const CtlLocalOptions *options)
 		local->configured_node_directory = local->node_directory;
 	local->log_file = ctl_local_node_file(local, "server.log");
 	local->has_copied_configuration = holds("copied configuration");
-	local->version = PG_MAJORVERSION_NUM;
+	local->version = PG_MAJORVERSION_NUM - holds("older version");
+	local->cluster = holds("Debian") ? "main" : NULL;
 	return local;
 }
 
@@ -601,6 +623,8 @@ ctl_local_examine(CtlLocal *local, const CtlLocalOptions *options)
 }
 #endif
 
+/* A program that defines REAL_TRIAL also finds the server's programs and options as the product does. */
+#ifndef REAL_TRIAL
 void
 ctl_installation_find(CtlLocal *local, int version)
 {
@@ -637,6 +661,7 @@ void
 ctl_trial_end(void)
 {
 }
+#endif
 
 #ifndef REAL_LOCAL_SERVER
 bool
@@ -654,7 +679,7 @@ ctl_postmaster_is_running(const CtlLocal *local)
 bool
 ctl_postmaster_is_starting(const CtlLocal *local)
 {
-	return false;
+	return holds("starting");
 }
 
 void

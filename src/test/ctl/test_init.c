@@ -58,6 +58,8 @@ ctl_node_secrets_read(const CtlLocal *local)
 	file->tls = "";
 	if (holds("listed"))
 		simple_string_list_append(&file->servers, fact("listed", NULL));
+	if (holds("no secret"))
+		file->secret = NULL;
 	if (holds("no password"))
 		file->password = NULL;
 	return file;
@@ -134,13 +136,6 @@ test_force_needs_all_running_servers_in_reach(void **state)
 static CtlExit
 force_restored(Ctl *ctl)
 {
-	CtlLocalOptions options = *ctl->local;
-
-	options.address = fact("--address", NULL);
-	options.udp_port = (int) strtol(fact("--udp-port", "0"), NULL, 10);
-	options.pg_port = (int) strtol(fact("--pg-port", "0"), NULL, 10);
-	options.tls = fact("--tls", "");
-	ctl->local = &options;
 	if (!ctl_force_restored(begin(ctl)))
 		puts("only this node");
 	return CTL_YES;
@@ -222,7 +217,12 @@ test_force_of_restored_nodes_has_to_apply(void **state)
 		{ONLY_THIS_NODE, {"--pg-port=6432"}},
 		{ONLY_THIS_NODE, {"--name=other"}},
 		{ONLY_THIS_NODE, {"--tls=sslmode=require"}},
-		{"done: *<force there>", {"--address=H1", "--udp-port=5433", "--pg-port=5432"}}
+		{"done: *<force there>", {"--address=H1", "--udp-port=5433", "--pg-port=5432"}},
+		{ONLY_THIS_NODE, {"--allow=10.0.0.0/8"}},
+		{ONLY_THIS_NODE, {"--http-address=8008"}},
+		{ONLY_THIS_NODE, {"--auto-restart=on"}},
+		{ONLY_THIS_NODE, {SETTLED("f", "t", "f", "7"), "~waiting for another"}},
+		{"refused: *could not ask the local server", {"?AS needs_force => error"}}
 	};
 
 	RUN_CASES(force_restored, node, restored, cases);
@@ -235,7 +235,9 @@ test_force_of_restored_nodes_has_to_apply(void **state)
 
 #define SELF(address, is_lost, is_alone) \
 	"?AS is_lost => address=" address ",is_primary=f,leader_host=,leader_port=,is_lost=" is_lost ",is_alone=" is_alone
+#define NO_LEADER		",leader_host=,leader_port="
 #define ROLE(nodes, is_lacking) "?AS lacks_role => membership_version=1,node_count=" nodes ",lacks_role=" is_lacking
+#define CONFIGURED		"%shared_preload_libraries = 'pg_leader'", "%pg_leader.node_id = 0"
 #define FIRST_NODE		"done: *as the first node"
 
 char *
@@ -289,7 +291,13 @@ test_server_has_to_be_new_to_clusters(void **state)
 		{"refused: *\"b\" has unlogged relations", {RUNNING, "?own b: *relpersistence = 'u' => name=t"}},
 		{FIRST_NODE, {RUNNING, "?own b: *relpersistence = 'u' => name=t", "--discard-unlogged"}},
 		{"refused: *\"a\" has unlogged", {RUNNING, "?own a: *'u' AND relkind IN ('r', 'S') => name=t", "--force"}},
-		{"refused: *could not check database", {RUNNING, "login fails"}}
+		{"refused: *could not check database", {RUNNING, "login fails"}},
+		{"refused: *this host has been part", {"+state/members.0", "%pg_leader.state_directory = '$HOST/state'"}},
+		{FIRST_NODE, {"+state/", "%pg_leader.state_directory = '$HOST/state'"}},
+		{FIRST_NODE, {"+state/members.0", "%pg_leader.state_directory = state", "working directory=."}},
+		{FIRST_NODE, {"+data/pg_leader.copy/complete/"}},
+		{FIRST_NODE, {"+data/pg_leader.copy/complete/", "+node/" CREATING_FILE, CONFIGURED}},
+		{"refused: *unfinished clone", {"+data/pg_leader.copy/complete/", CONFIGURED}}
 	};
 
 	RUN_CASES(ctl_commands_init, plain, NULL, cases);
@@ -330,7 +338,8 @@ test_first_node_begins_without_an_old_vote(void **state)
 		{
 			"refused: *could not start",
 			{"+data/patroni.dynamic.json", "?NOT active AND NOT temporary => slot_name=pg1", "start fails", "~<drop"}
-		}
+		},
+		{"done: *<creation", {"?init($1 => error", "at creation: own is lost"}}
 	};
 
 	RUN_CASES(ctl_commands_init, plain, NULL, cases);
@@ -360,7 +369,11 @@ test_node_is_forced_only_after_the_checks(void **state)
 		{"done: *<force", {"--force", "--yes", "=node/state/state"}},
 		{"refused: *not confirmed", {"--force", "no --yes"}},
 		{UNREACHED("h0"), {"--force", "--yes", "h0=running"}},
-		{"done: ", {"--force", SELF("h1:5433", "f", "t"), "~<creation"}}
+		{"done: ", {"--force", SELF("h1:5433", "f", "t"), "~<creation"}},
+		{"refused: *runs pg_leader in another way", {"no secret"}},
+		{"done: *<force", {SELF("h1:5433", "t", "f"), "--force", "--yes"}},
+		{"done: ", {"no password", SELF("h1:5433", "f", "t")}},
+		{"done: ", {"no password", "?AS is_lost => address=h1:5433,is_primary=t,is_lost=f,is_alone=f" NO_LEADER}}
 	};
 
 	RUN_CASES(ctl_commands_init, node, set_up, cases);
@@ -407,6 +420,70 @@ test_backup_does_not_harm_its_cluster(void **state)
 	RUN_CASES(ctl_commands_init, copy, NULL, of_copy);
 }
 
+/* Plays initdb and pg_resetwal. */
+bool
+ctl_program_run(const char *const *arguments, int flags, char **output)
+{
+	*output = pg_strdup("");
+	printf("<%s", arguments[0]);
+	for (const char *const *argument = arguments + 1; *argument; argument++)
+	{
+		printf(" %s", is_absolute_path(*argument) ? within_host(*argument) : *argument);
+		if (strcmp(*argument, "-D") == 0)
+		{
+			take_step(psprintf("+%s/PG_VERSION", argument[1]));
+			take_step(psprintf("+%s/pg_wal/", argument[1]));
+		}
+	}
+	puts(">");
+	return !holds(psprintf("%s fails", arguments[0]));
+}
+
+bool
+ctl_program_feed(const char *const *arguments, const char *input, char **output)
+{
+	return ctl_program_run(arguments, 0, output);
+}
+
+bool
+ctl_user_is_in_container(void)
+{
+	return holds("container");
+}
+
+const char *
+ctl_user_chosen_role(void)
+{
+	return "own";
+}
+
+const char *
+ctl_trial_database(const CtlLocal *local)
+{
+	return on_host("template");
+}
+
+#define INITDB	"<initdb --data-checksums --auth-local=peer --auth-host=scram-sha-256 -D data/pg_leader.copy/unfinished"
+
+/* The database gets its place only when it is whole. */
+static void
+test_new_database(void **state)
+{
+	static const char *const empty[] = {
+		"+data/", "+template/postgresql.conf", "+template/pg_hba.conf", "+template/pg_ident.conf",
+		"+template/postgresql.auto.conf", "+template/" CTL_CONTROL_FILE, NULL
+	};
+	static const Case cases[] = {
+		{"done: *" INITDB ">*<pg_resetwal -o 16384 *<postgres --single *exit_on_error=on*<start", {"=data/PG_VERSION"}},
+		{"done: *" INITDB " --auth-local=trust -U own>", {"container"}},
+		{"refused: *initdb failed", {"initdb fails"}},
+		{"refused: *could not prepare the new database", {"pg_resetwal fails"}},
+		{"refused: *could not prepare the new database", {"postgres fails"}}
+	};
+
+	RUN_CASES(ctl_commands_init, empty, NULL, cases);
+}
+
 int
 main(void)
 {
@@ -418,6 +495,7 @@ main(void)
 		TEST(test_first_node_begins_without_an_old_vote),
 		TEST(test_node_is_forced_only_after_the_checks),
 		TEST(test_backup_does_not_harm_its_cluster),
+		TEST(test_new_database),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

@@ -21,8 +21,9 @@
 #define CHECKPOINT		"Latest checkpoint location="
 #define UNUSED			"-data/standby.signal", STATE "shut down", "Latest checkpoint's NextOID=16384"
 #define FRESH			"+data/pg_leader.copy/complete/"
+#define AUTO_FILE		"data/postgresql.auto.conf"
 #define HELD			"+data/pg_wal/" HELD_DIRECTORY_NAME "/"
-#define TABLESPACE		"?SELECT oid, path FROM => oid=9,path=/space9", "?oid = $1::oid => path=/space9"
+#define TABLESPACE		"?SELECT oid, path FROM => oid=9,path=$HOST/far9", "?oid = $1::oid => path=$HOST/far9"
 
 static const char *const standby[] = {A_STANDBY, NULL};
 static const char *const node[] = {A_NODE, NULL};
@@ -52,7 +53,13 @@ test_contents_of_the_directory(void **state)
 		{"refused: *major upgrade*upgrade --undo", {UPGRADING, "-data/global"}},
 		{"refused: *major upgrade*upgrade --undo", {UPGRADING, "-data/global", "--replace-data"}},
 		{CLONE, {UPGRADING, "--replace-data"}},
-		{CLONE, {"-data/global", "--replace-data"}}
+		{CLONE, {"-data/global", "--replace-data"}},
+		{OWN_DATA, {"Debian"}},
+		{OWN_DATA, {"older version"}},
+		{"refused: *of another major version", {"Debian", "older version"}},
+		{"refused: *neither empty nor a data directory", {"-data", FRESH}},
+		{"refused: *neither empty nor a data directory", {"-data", "+data/" TABLESPACE_STAND_INS "/9/own"}},
+		{"refused: *could not read the control file", {"-data", "short control file"}}
 	};
 
 	RUN_CASES(ctl_commands_join, standby, dry_run, cases);
@@ -201,7 +208,8 @@ test_member_that_is_set_up(void **state)
 		{"refused: *is the primary", {"--replace-data", NODE(1, "is_leader=t,reachable=t")}},
 		{"refused: *needs this node", {"--replace-data", "needed=for a majority"}},
 		{CLONE, {"--replace-data", "needed=for commits"}},
-		{"refused: *server of a container", {"--replace-data", "in a container"}}
+		{"refused: *server of a container", {"--replace-data", "in a container"}},
+		{UPDATE, {"--role=voter"}}
 	};
 
 	RUN_CASES(ctl_commands_join, member, dry_run, cases);
@@ -233,7 +241,9 @@ test_member_that_is_replaced(void **state)
 		{"refused: *lost the connection", {"primary is lost"}},
 		{"refused: *in use by a server", {"#data/pg_leader/" STATE_LOCK_NAME}},
 		{"refused: *another pg_leaderctl", {"#node/"}},
-		{"refused: *belongs to the server in", {"+node/" NODE_OWNER_FILE "=/"}}
+		{"refused: *belongs to the server in", {"+node/" NODE_OWNER_FILE "=/"}},
+		{OWN_DATA, {LOST("lost", "far"), NODE(2, IS_DOWN), "--replace-name=lost"}},
+		{"refused: *has no node \"other\"", {LOST("lost", "far"), NODE(2, IS_DOWN), "--replace-name=other"}}
 	};
 
 	RUN_CASES(ctl_commands_join, standby, dry_run, cases);
@@ -288,14 +298,32 @@ test_undoing(void **state)
 			"failed: *has begun to replace its data",
 			{"start fails", "at start: +data/" REJOIN_PLAN_FILE, "at start: state=7 5 222", "=node/state/state"}
 		},
-		{"failed: *could not start", {"--replace-data", "start fails", "=data/base/1/1259=new"}}
+		{"failed: *could not start", {"--replace-data", "start fails", "=data/base/1/1259=new"}},
+		{"refused: *could not start", {"start fails", "limits are too low", "!" AUTO_FILE}},
+		{"refused: *could not start", {RUNNING, "start fails", "!" AUTO_FILE}},
+		{"failed: *keeps the primary's limits*<start", {RUNNING, "start fails", "limits are too low", "=" AUTO_FILE}},
+		{"refused: *could not clone", {RUNNING, "--replace-data", "clone fails", "limits are too low"}},
+		{"refused: *has failed", {RUNNING, "?pg_leader_add_node => error", "limits are too low", "~<stop"}}
 	};
 	static const Case of_node[] = {
 		{"failed: *<hold>*could not start", {RUNNING, "start fails", "!node/state/state"}}
 	};
 
+	/*
+	 * What the server has had before this start stays, and so does what it
+	 * has added to that.
+	 */
+	static const Case of_member[] = {
+		{
+			"failed: *could not start",
+			{"+node/" JOINING_FILE, RUNNING, "start fails", "at start: +node/state/members.1", "=node/state/members.1"}
+		},
+		{"refused: *could not start", {"+node/" JOINING_FILE, RUNNING, "start fails", "+data/" PRIMARY_CHANGES_FILE}}
+	};
+
 	RUN_CASES(ctl_commands_join, standby, NULL, cases);
 	RUN_CASES(ctl_commands_join, node, NULL, of_node);
+	RUN_CASES(ctl_commands_join, member, NULL, of_member);
 }
 
 static void
@@ -333,7 +361,9 @@ test_old_data_has_to_be_movable(void **state)
 		{"done: ", {HELD "000000020000000000000002"}},
 		{"done: ", {HELD "000000040000000000000002"}},
 		{"refused: *archive may lack", {HELD "000000040000000000000002", "control=43"}},
-		{"failed: *archive may lack", {"at hold: " HELD "000000030000000000000002", "=data/base/1/1259=old"}}
+		{"failed: *archive may lack", {"at hold: " HELD "000000030000000000000002", "=data/base/1/1259=old"}},
+		{"refused: *directory*is not empty", {"-data/pg_wal", "+wal/pg_wal/notes", "@data/pg_wal=wal", "~<hold"}},
+		{"done: ", {TABLESPACE, "+data/pg_tblspc/9/PG_15_1/5/7=old", "=data.old.*/pg_tblspc/9/PG_15_1/5/7"}}
 	};
 
 	RUN_CASES(ctl_commands_join, standby, replacing, cases);
@@ -349,7 +379,9 @@ test_volumes_of_another_server_stay(void **state)
 	};
 	static const Case cases[] = {
 		{"done: ", {"+source/postmaster.pid", "=wal/000000010000000000000001", "!wal.*"}},
-		{"done: ", {"!wal/000000010000000000000001", "=wal.old.*/000000010000000000000001"}}
+		{"done: ", {"!wal/000000010000000000000001", "=wal.old.*/000000010000000000000001"}},
+		{"done: ", {"+source/postmaster.pid", "-source/pg_wal", "=wal.old.*/000000010000000000000001"}},
+		{"done: ", {RUNNING, "working directory=data", "=wal.old.*/000000010000000000000001"}}
 	};
 	static const char *const with_tablespace[] = {
 		"--replace-data", TABLESPACE, "+space/PG_15_1/5/7", "@data/pg_tblspc/9=space", "+source/pg_tblspc/",
@@ -410,7 +442,17 @@ test_interrupted_replacement(void **state)
 		{"refused: *is missing", {"+data.replacing=.old\n\na\nb\nb\npg_wal\nc\nc\n", "+b.old/", "working directory=."}},
 		{"refused: *is damaged", {"+data.replacing=\n\n"}},
 		{"refused: *is damaged", {"+data.replacing=.old\n\npg_wal\n"}},
-		{"refused: *is missing*Mount its volume", {"+data.replacing=.old\n\npg_wal\n/nonexistent/a\n/nonexistent/a\n"}}
+		{"refused: *is missing*Mount its volume", {"+data.replacing=.old\n\npg_wal\n/nonexistent/a\n/nonexistent/a\n"}},
+		{"refused: *is damaged", {"+data.replacing=.old\nstate"}},
+		{"done: ", {"-data.old", "+data.replacing=.old\n\npg_wal\n$HOST/wal\n$HOST/wal\n", "+wal/", "=wal"}},
+		{
+			"failed: *neither empty nor",
+			{"+data/notes", "+data.replacing=.old\n\npg_wal\n$HOST/wal\n$HOST/wal\n", "+wal.old/", "=wal.old"}
+		},
+		{
+			"failed: *renamed the former data",
+			{"+data/pg_leader.copy/complete/PG_VERSION", "-data.old/state", "+data/state/state=own", "=data/state/state"}
+		}
 	};
 
 	RUN_CASES(ctl_commands_join, standby, interrupted, cases);
@@ -482,7 +524,9 @@ test_rebuilt_host_does_not_join_twice(void **state)
 		{"done: ", {MEMBERS MEMBER(2, "db", "far") "|" MEMBER(3, "db-3", "near"), "node 3 runs"}},
 		{LOST_BY("name"), {MEMBERS MEMBER(2, "db", "far") "|" MEMBER(3, "db-4", "near"), "node 3 runs"}},
 		{LOST_BY("name"), {MEMBERS MEMBER(2, "db", "far") "|" MEMBER(3, "a-3", "near"), "node 3 runs"}},
-		{LOST_BY("name"), {MEMBERS MEMBER(2, "db", "far") "|" MEMBER(3, "db-3", "near")}}
+		{LOST_BY("name"), {MEMBERS MEMBER(2, "db", "far") "|" MEMBER(3, "db-3", "near")}},
+		{"done: ", {MEMBERS MEMBER(2, "db", "far") "|" MEMBER(3, "a", "h1"), "node 3 runs"}},
+		{LOST_BY("name"), {MEMBERS MEMBER(2, "db", "far") "|" MEMBER(3, "a", "10.0.0.1"), "node 3 runs"}}
 	};
 
 	RUN_CASES(look_for_lost_node, cluster, NULL, cases);
@@ -552,7 +596,10 @@ test_places_of_a_clone(void **state)
 		{"done: ", {"at end of clone: +" WORK "/unfinished/pg_leader/state", "!data/pg_leader/state"}},
 		{"done: ", {"at end of clone: +" WORK "/unfinished/" INNER_NODE_DIRECTORY "/", "!data/" INNER_NODE_DIRECTORY}},
 		{"done: ", {"at end of clone: +" WORK "/unfinished/postgresql.auto.conf=a=1", "=data/postgresql.auto.conf="}},
-		{"done: ", {"=data/standby.signal"}}
+		{"done: ", {"=data/standby.signal"}},
+		{"done: ", {OWN_WAL, "--waldir=wal", "no --replace-data"}},
+		{"refused: *cannot take effect without a clone", {OWN_WAL, "--waldir=other", "no --replace-data"}},
+		{"done: ", {"+space/", "@data/pg_tblspc/9=space", "--tablespace-mapping=space", "no --replace-data"}}
 	};
 
 	RUN_CASES(ctl_commands_join, standby, replacing, cases);
@@ -581,7 +628,8 @@ test_only_an_unfinished_clone_is_removed(void **state)
 		{"done: ", {FRESH, "=wal/0*", "=" WORK}},
 		{"done: ", {FRESH "PG_VERSION", FRESH "base/1", "=wal/0*", "=data/PG_VERSION", "=data/base/1"}},
 		{"done: ", {FRESH, "end", "=wal/0*", "!" WORK}},
-		{"done: ", {"+data/PG_VERSION", "end", "=" WORK "/unfinished"}}
+		{"done: ", {"+data/PG_VERSION", "end", "=" WORK "/unfinished"}},
+		{"done: ", {"+data/" TABLESPACE_STAND_INS "/9/PG_15_1/5/7", "!data/*"}}
 	};
 
 	RUN_CASES(resume, interrupted, NULL, cases);
@@ -607,8 +655,8 @@ static void
 test_each_volume_counts(void **state)
 {
 	static const char *const volumes[] = {
-		"--replace-data", OWN_WAL, "?SELECT oid, path FROM => oid=8,path=/space8|oid=9,path=/space9",
-		"?oid = $1::oid <8> => path=/space8", "?oid = $1::oid <9> => path=/space9", "+a/PG_15_1/5/7=a",
+		"--replace-data", OWN_WAL, "?SELECT oid, path FROM => oid=8,path=$HOST/far8|oid=9,path=$HOST/far9",
+		"?oid = $1::oid <8> => path=$HOST/far8", "?oid = $1::oid <9> => path=$HOST/far9", "+a/PG_15_1/5/7=a",
 		"+b/PG_15_1/5/7=b", "@data/pg_tblspc/8=a", "@data/pg_tblspc/9=b", NULL
 	};
 	static const Case cases[] = {

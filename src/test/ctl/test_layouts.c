@@ -22,7 +22,7 @@
 static const char *const server[] = {
 	A_NODE, NODE(1, IS_DOWN), "-data/pg_wal", "+wal/000000010000000000000001=old", "+wal/archive_status/",
 	"@data/pg_wal=wal", "+" IN_SPACE "/5/2619=old", "@data/pg_tblspc/9=" SPACE, "Bytes per WAL segment=1",
-	"?FROM pg_tablespace* => oid=9,path=/space9", NULL
+	"?FROM pg_tablespace* => oid=9,path=$HOST/far9", NULL
 };
 
 /* Returns where the host has a path of the table. */
@@ -65,10 +65,10 @@ make_layout(const Layout *layout)
 	{
 		take_step(psprintf("+%s/" TABLESPACE_VERSION_DIRECTORY "/5/7=old", path));
 		take_step(psprintf("@data/pg_tblspc/7=%s", path));
-		take_step("?FROM pg_tablespace* => oid=9,path=/space9|oid=7,path=/space7");
+		take_step("?FROM pg_tablespace* => oid=9,path=$HOST/far9|oid=7,path=$HOST/far7");
 	}
-	take_step("?oid = $1::oid <7> => path=/space7");
-	take_step("?oid = $1::oid <9> => path=/space9");
+	take_step("?oid = $1::oid <7> => path=$HOST/far7");
+	take_step("?oid = $1::oid <9> => path=$HOST/far9");
 	take_step("?pg_ls_dir => " SIZE(0, DATA_BYTES) "|" SIZE(9, SPACE_BYTES) "|" SIZE(7, SECOND_BYTES));
 	take_step(psprintf("+%s=foreign", kept));
 	return kept;

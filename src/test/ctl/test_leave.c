@@ -16,6 +16,9 @@
 	"?own: SELECT server_state => server_state=" state ",node_role=" role ",leader_id=" leader ",lsn=,note="
 #define ONE_VOTER	"?WHERE wanted_role <> 'replica' => node_id=1"
 #define VOTERS		"?WHERE wanted_role <> 'replica' => node_id=0|node_id=1"
+#define UNHEARD		STATUS("streaming", "voter", "")
+#define OWN_ROW		"?address FROM pg_leader_nodes WHERE is_self => node_id=1,address=h1"
+#define IS_MEMBER	OWN_ROW, "?lower(address) = lower($2) => row="
 #define LEFT_FILE	"+data/pg_leader.conf=pg_leaderctl.leaving = 'standby'"
 #define COPY_OF_SLOT "+data/pg_replslot/copy/" SLOT_MARK_FILE "=" SLOT_COPY_MARK
 
@@ -24,6 +27,12 @@ static const char *const node[] = {
 	"?SELECT [*] FROM pg_leader_status => node_id=0,min_copies=1,membership_version=1",
 	"?SELECT node_id, reachable => node_id=2,reachable=t,wanted_role=voter", NULL
 };
+
+LoginFailure
+ctl_sql_login_failure(void)
+{
+	return holds("login is refused") ? LOGIN_FAILURE_PASSWORD : LOGIN_FAILURE_NOT_LISTENING;
+}
 
 void
 ctl_unit_plan_restart(bool is_wanted)
@@ -60,7 +69,16 @@ test_server_has_to_be_a_node(void **state)
 		},
 		{"refused: *archive may lack", {"+data/pg_wal/" HELD_DIRECTORY_NAME "/000000090000000000000001"}},
 		{"refused: *in use by a server", {STOPPED, "#node/state/" STATE_LOCK_NAME}},
-		{"refused: *archive may lack", {"+data/" HELD_IN_DATA "/000000010000000000000001"}}
+		{"refused: *archive may lack", {"+data/" HELD_IN_DATA "/000000010000000000000001"}},
+		{"done: *witness is stopped", {"%pg_leader.failover = off", "%pg_leader.witness = on", STATUS("", "replica", "0")}},
+		{"done: *nothing to do", {"+data/postgresql.conf", "-data/" TIMELINE_FILE}},
+		{
+			"done: *nothing to do",
+			{
+				"+data/postgresql.conf=include pg_leader.conf", "-data/" TIMELINE_FILE,
+				"+data/pg_leader.conf=# pg_leaderctl.leaving", "=data/pg_leader.conf"
+			}
+		}
 	};
 
 	RUN_CASES(ctl_commands_leave, node, NULL, cases);
@@ -96,7 +114,13 @@ test_primary(void **state)
 		{"refused: *ends automatic failover", {VOTERS, "no --yes"}},
 		{"refused: *changed the membership meanwhile*roles back", {VOTERS, "--yes"}},
 		{"failed: *is a standby", {"?AS is_standby => is_standby=t", "=data/" OWN_CONFIG_FILE}},
-		{"done: ", {COPY_OF_SLOT, "=data/pg_replslot/copy", "!data/pg_replslot/copy/" SLOT_MARK_FILE}}
+		{"done: ", {COPY_OF_SLOT, "=data/pg_replslot/copy", "!data/pg_replslot/copy/" SLOT_MARK_FILE}},
+		{"done: *would end failover", {VOTERS, "--dry-run", "~is down"}},
+		{"done: *node 2 is down", {VOTERS, "--dry-run", "?SELECT node_id, reachable => node_id=2,reachable=f"}},
+		{"refused: *no other primary was found", {"?pg_leader.state_directory => error"}},
+		{"refused: *no other primary was found", {"?SELECT node_id, reachable => error"}},
+		{"refused: *no other primary was found", {VOTERS, "&ask=<> 'replica'", "at ask: own is lost"}},
+		{"refused: *needs version 0.3", {"?SELECT server_state => error"}}
 	};
 
 	RUN_CASES(ctl_commands_leave, node, primary, cases);
@@ -122,7 +146,7 @@ test_standby(void **state)
 		{"refused: *does not hear the primary", {VOTERS, STATUS("streaming", "voter", ""), "--yes"}},
 		{"refused: *cannot leave before the primary", {VOTERS, "?has_function_privilege =>"}},
 		{"done: *plain standby", {VOTERS, STATUS("streaming", "removed", "")}},
-		{"done: *no longer a member", {VOTERS, "?address FROM pg_leader_nodes WHERE is_self => node_id=1,address=h1"}},
+		{"done: *no longer a member", {VOTERS, OWN_ROW}},
 		{"refused: *could not start", {"start fails"}},
 
 		/* Only pg_leader's own files go. */
@@ -134,7 +158,22 @@ test_standby(void **state)
 		{"done: ", {"+node/state/notes", "=node/state/notes", "!node/state/state"}},
 		{"done: ", {"+node/pgpass", "=node/pgpass", "+data/pg_leader.saved/wal", "=data/pg_leader.saved/wal"}},
 		{"done: *is in use, and is not removed", {"#node/state/" STATE_LOCK_NAME, "=node/state/state"}},
-		{"done: ", {"+node/state/" STATE_LOCK_NAME, "!node/state"}}
+		{"done: ", {"+node/state/" STATE_LOCK_NAME, "!node/state"}},
+		{"done: *plain standby", {"primary is lost", "at pause: no primary is lost"}},
+		{"refused: *needs version 0.3", {VOTERS, "?SELECT server_state => error"}},
+		{"refused: *ends automatic failover", {VOTERS, IS_MEMBER, "no --yes"}},
+		{"done: *no longer a member", {VOTERS, OWN_ROW, STATUS("streaming", "voter", "")}},
+		{"refused: *ends automatic", {VOTERS, UNHEARD, "at pause: " STATUS("streaming", "voter", "0"), "no --yes"}},
+		{"refused: *could not get an answer", {VOTERS, UNHEARD, "at pause: primary is lost"}},
+		{"refused: *no other primary was found", {VOTERS, UNHEARD, "at pause: own is lost"}},
+		{"refused: *no other primary was found", {VOTERS, "&ask=WHERE is_self", "at ask: own is lost"}},
+		{
+			"refused: *could not get an answer",
+			{VOTERS, "?has_function_privilege => error", "&ask=has_function_privilege", "at ask: primary is lost"}
+		},
+		{"done: *plain standby", {VOTERS, "?has_function_privilege =>", "&ask=has_function_priv", "at ask: plain primary"}},
+		{"refused: *could not get an answer", {VOTERS, "primary is down"}},
+		{"refused: *cannot leave before the primary", {VOTERS, "primary is down", "login is refused"}}
 	};
 
 	RUN_CASES(ctl_commands_leave, node, standby, cases);
@@ -191,6 +230,7 @@ ctl_answer_take(PGconn *connection)
 	return PQmakeEmptyPGresult(NULL, holds("timeline ends") ? PGRES_TUPLES_OK : PGRES_FATAL_ERROR);
 }
 
+#define REPLAYED(lsn, is_streaming)	"?pg_stat_wal_receiver => replayed=" lsn ",is_streaming=" is_streaming
 #define BEHIND(state, lsn) \
 	"?own: SELECT server_state => server_state=" state ",node_role=voter,leader_id=0,timeline=2,lsn=" lsn ",note="
 
@@ -212,7 +252,15 @@ test_standby_has_to_be_able_to_stream(void **state)
 		{"done: *plain standby", {BEHIND("streaming", "1/0"), "~<stream"}},
 		{"refused: *no other primary was found", {BEHIND("recovering", "")}},
 		{"refused: *no other primary was found", {"own is lost"}},
-		{"failed: *has left the cluster, but does not stream", {"?pg_stat_wal_receiver => replayed=0/1,is_streaming=f"}}
+		{"failed: *has left the cluster, but does not stream", {"?pg_stat_wal_receiver => replayed=0/1,is_streaming=f"}},
+		{"done: *plain standby", {REPLAYED("0/1", "f"), "at pause: at pause: at pause: " REPLAYED("0/1", "t")}},
+		{
+			"done: *plain standby",
+			{
+				"--timeout=1", REPLAYED("0/1", "f"), "at pause: " REPLAYED("0/2", "f"),
+				"at pause: at pause: " REPLAYED("0/2", "t")
+			}
+		}
 	};
 
 	RUN_CASES(ctl_commands_leave, node, standby, cases);
@@ -264,7 +312,12 @@ test_failover_ends_before_the_server_leaves(void **state)
 		{
 			"refused: *could not make",
 			{NO_DEMOTION, "at demote: ?own: *wanted_role <> 'replica' => node_id=2"}
-		}
+		},
+		{"refused: *could not connect to the primary", {"at trial: primary is down"}},
+		{"done: *<demote>", {"at trial: primary is down", "at search: at search: no primary is down", "at demote: " ONE_VOTER}},
+		{"refused: *could not make", {"at demote: primary is lost"}},
+		{"refused: *changed the membership", {"at demote: no primary"}},
+		{"done: ", {NO_DEMOTION, "at demote: no primary", "at pause: ?own: *wanted_role <> 'replica' => node_id=0"}}
 	};
 
 	RUN_CASES(ctl_commands_leave, node, standby, cases);

@@ -248,6 +248,8 @@ call(CtlLocal *local, const char *name)
 		ctl_changes_prepare(local, holds("--dry-run"));
 	else if (strcmp(name, "begin") == 0)
 		ctl_changes_begin(local, "test");
+	else if (strcmp(name, "check") == 0)
+		ctl_postmaster_check_running(local);
 	else if (strcmp(name, "look") == 0)
 		puts(ctl_postmaster_is_running(local) ? "running" : "down");
 	else if (strcmp(name, "appear") == 0)
@@ -271,6 +273,8 @@ control(Ctl *ctl)
 	signal(SIGHUP, SIG_IGN);
 	assert_int_equal(prctl(PR_SET_NAME, fact("program", "other")), 0);
 	local->unit = holds("unit") ? "unit" : NULL;
+	if (holds("configuration"))
+		local->config_directory = on_host(fact("configuration", NULL));
 	local->is_private = holds("private");
 	local->is_outside_cluster = holds("outside the cluster");
 	simple_string_list_append(&local->former_options, "--former");
@@ -353,7 +357,9 @@ test_server_is_started(void **state)
 
 		/* After a failure, the server is as it was found. */
 		{"refused: *<hold>*--former*<start>", {"calls=restore keep fail", "arguments", "=data/postmaster.pid"}},
-		{"refused: *<start>*<stop>", {"calls=restore start fail", "no process", "!data/postmaster.pid"}}
+		{"refused: *<start>*<stop>", {"calls=restore start fail", "no process", "!data/postmaster.pid"}},
+		{"done: free", {"calls=check"}},
+		{"refused: *the server has ended", {"calls=check", "no process"}}
 	};
 
 	RUN_CASES(control, server, running, cases);
@@ -362,7 +368,13 @@ test_server_is_started(void **state)
 bool
 ctl_unit_is_controlled(void)
 {
-	return false;
+	return holds("root");
+}
+
+void
+ctl_unit_check(void)
+{
+	event("unit check");
 }
 
 static void
@@ -381,7 +393,12 @@ test_command_has_the_server_to_itself(void **state)
 		{"refused: *another pg_leaderctl", {"#data.pg_leader/"}},
 		{"refused: *another pg_leaderctl", {"#data.pg_leader/", "calls=begin"}},
 		{"refused: *later step", {"-data.pg_leader", "calls=begin fail"}},
-		{"failed: *later step", {"calls=begin fail", "=data.pg_leader/" NODE_OWNER_FILE}}
+		{"failed: *later step", {"calls=begin fail", "=data.pg_leader/" NODE_OWNER_FILE}},
+		{"done: <unit check>", {"unit", "root"}},
+		{"done: ", {"+data.pg_leader/" NODE_OWNER_FILE "=$HOST/moved"}},
+		{"refused: *pg_ctl cannot start", {"configuration=a$b"}},
+		{"refused: *pg_ctl cannot start", {"configuration=a\\\\b"}},
+		{"done: ", {"configuration=a$b", "unit", "root"}}
 	};
 
 	RUN_CASES(control, server, stopped, cases);

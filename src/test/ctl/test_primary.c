@@ -110,7 +110,10 @@ test_primary_of_the_join_file(void **state)
 		{"refused: *invalid host or port", {"--host=h0,"}},
 
 		/* The server writes the file while it is read. */
-		{"done: *<8>", {"&read=pg_read_binary_file", "at read: at read: ?pg_read_binary_file => bytes=38"}}
+		{"done: *<8>", {"&read=pg_read_binary_file", "at read: at read: ?pg_read_binary_file => bytes=38"}},
+		{FOUND("h0"), {"--host=h0"}},
+		{"refused: *invalid host or port", {"--host=h0", "--port=x"}},
+		{FOUND("h0") "42 1 <>", {"?IDENTIFY_SYSTEM => systemid=42,timeline=1", "?TIMELINE_HISTORY => error"}}
 	};
 
 	RUN_CASES(find_for_join, cluster, NULL, cases);
@@ -175,7 +178,10 @@ test_primary_of_a_standby(void **state)
 
 		/* A plain standby must not pass for a member that confirms commits. */
 		{FOUND("h0") "*user=", {"%primary_conninfo = 'user=a application_name=pg_leader_1'", "~application_name"}},
-		{FOUND("h0") "*application_name=", {"%primary_conninfo = 'hostaddr=::1 application_name=own'", "~hostaddr"}}
+		{FOUND("h0") "*application_name=", {"%primary_conninfo = 'hostaddr=::1 application_name=own'", "~hostaddr"}},
+		{"refused: *option -p needs option -h", {"--port=5432"}},
+		{FOUND("h0"), {"--host=h0", "--port=5432"}},
+		{FOUND("h0"), {"--host=h0,"}}
 	};
 
 	RUN_CASES(find_for_standby, cluster, NULL, cases);

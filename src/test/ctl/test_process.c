@@ -173,12 +173,73 @@ test_only_finished_work_counts(void **state)
 	RUN_CASES(supervise, volume, NULL, cases);
 }
 
+/* The orphan ends by itself only when the command has ended, and has thus closed this pipe. */
+static int	to_orphan[2];
+static pid_t command_process;
+
+static void
+leave_orphan(Run *about)
+{
+	char		byte;
+
+	if (fork() != 0)
+		return;
+	close(to_orphan[1]);
+	_exit((int) read(to_orphan[0], &byte, 1));
+}
+
+/* The clock of the stand-ins does not wait for a process to end, so this does. */
+int
+kill(pid_t process, int signal)
+{
+	siginfo_t	ended;
+	const union sigval value = {0};
+	int			result = sigqueue(process, signal, value);
+
+	if (signal == SIGKILL && holds("orphan"))
+	{
+		(void) waitid(P_PID, process, &ended, WEXITED | WNOWAIT);
+		printf("<killed after %d s>", (int) (now_us / 1000000));
+	}
+	return result;
+}
+
+static void
+tell_children(void)
+{
+	if (getpid() == command_process)
+		puts(waitpid(-1, NULL, WNOHANG) < 0 ? "<none left>" : "<some left>");
+}
+
+static CtlExit
+end_with_orphan(Ctl *ctl)
+{
+	assert_int_equal(pipe(to_orphan), 0);
+	atexit(tell_children);
+	begin(ctl);
+	command_process = getpid();
+	return (CtlExit) ctl_run_process_work(&run, holds("orphan") ? leave_orphan : work);
+}
+
+/* A survivor would keep the lock on the volume. */
+static void
+test_no_descendant_outlives_the_command(void **state)
+{
+	static const Case cases[] = {
+		{"done: <none left>"},
+		{"done: <killed after 1 s><none left>", {"orphan"}}
+	};
+
+	RUN_CASES(end_with_orphan, volume, NULL, cases);
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(test_server_yields_to_an_upgrade),
 		TEST(test_only_finished_work_counts),
+		TEST(test_no_descendant_outlives_the_command),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

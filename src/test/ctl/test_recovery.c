@@ -16,6 +16,8 @@
 
 #define RECORD		"data/" RECOVERY_FILE
 #define SERVERS		"+data/" SERVER_LIST_FILE "=h0 5433 5432\nh1 5433 5432\n"
+#define RESTORED	"+data/pg_wal/archive_status/000000010000000000000007.done"
+#define SIX_PAUSES	"at pause: at pause: at pause: at pause: at pause: at pause: "
 #define ARCHIVES	"%archive_mode = on", "%archive_command = 'theirs'"
 
 static const char *const backup[] = {A_NODE, "+data/recovery.signal", "+data/pg_logical/", NULL};
@@ -139,7 +141,9 @@ test_cluster_of_the_host_has_to_be_down(void **state)
 		{"done: ", {"h2=running", "state=7 1 220"}},
 		{"refused: *could not verify*no answer from h2", {"h2=silent", "no --yes"}},
 		{"done: ", {"h2=silent", "--yes"}},
-		{"done: *warning: could not verify", {"h2=silent", "--dry-run"}}
+		{"done: *warning: could not verify", {"h2=silent", "--dry-run"}},
+		{"done: ", {"h3=running", "-node/state", "listed=h3:5432", "own host=h3"}},
+		{"done: ", {"h1=running", "-node/state", "listed=h1:5432", "own host=h3"}}
 	};
 
 	RUN_CASES(check, backup, NULL, cases);
@@ -228,7 +232,11 @@ test_replay(void **state)
 		{
 			"done: ",
 			{"-node/state", SERVERS, "h0=running", "?pg_subscription => row=", "%max_logical_replication_workers = 0"}
-		}
+		},
+		{"failed: *makes no progress*left running", {"starting"}},
+		{"done: ", {"starting", "at pause: at pause: no starting", "--timeout=3", RESTORED, "~replaying WAL"}},
+		{"done: ", {"starting", SIX_PAUSES "no starting"}},
+		{"failed: *replaying WAL segment 000000010000000000000007*no progress", {"starting", RESTORED, "--timeout=1"}}
 	};
 
 	RUN_CASES(recover, backup, NULL, cases);

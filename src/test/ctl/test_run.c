@@ -239,6 +239,7 @@ test_only_stale_lock_files_are_removed(void **state)
  */
 
 #define SECRET			"0123456789abcdef0123456789abcdef"
+#define JOIN_FILE		"format=1\ncluster_name=a\npassword=b\nserver=h0:1\nsecret=" SECRET SECRET
 #define SERVES			"done: *<serve"
 
 /* Sets the variables of the environment from the facts of the same names. */
@@ -270,7 +271,8 @@ ctl_node_secrets_read(const CtlLocal *local)
 
 	file->secret = fact("secret of the volume", SECRET);
 	file->secret_length = strlen(file->secret);
-	simple_string_list_append(&file->servers, fact("owner of the volume", "h1:5432"));
+	if (!holds("volume names no server"))
+		simple_string_list_append(&file->servers, fact("owner of the volume", "h1:5432"));
 	return file;
 }
 
@@ -380,8 +382,13 @@ static void
 test_environment(void **state)
 {
 	static const char *const member[] = {A_NODE, "+node/" RUN_PLEDGE_FILE "=" PLEDGE_MEMBER, NULL};
-	static const Case cases[] = {
+	const Case	cases[] = {
 		{"done: <options>\n<serve>"},
+		{"refused: *invalid or repeated", {"PG_LEADER_NODES=h1:5432,:5432"}},
+		{"refused: *invalid or repeated", {psprintf("PG_LEADER_NODES=h1:5432,%0*d:5432", HOST_MAX_BYTES + 1, 0)}},
+		{SERVES, {psprintf("PG_LEADER_NODES=h1:5432,%0*d:5432", HOST_MAX_BYTES, 0)}},
+		{SERVES, {"--set=work_mem=1"}},
+		{SERVES, {"+secret=" JOIN_FILE}},
 		{SERVES, {"PG_LEADER_NODES=H2, H1", "PGPORT=5432"}},
 		{"refused: *at least two", {"PG_LEADER_NODES=h1:5432"}},
 		{"refused: *at least two", {"no PG_LEADER_NODES"}},
@@ -413,7 +420,8 @@ test_environment(void **state)
 		{SERVES, {"+" LOCK_FILE "=78", "!" LOCK_FILE}},
 		{SERVES, {"at options: +" LOCK_FILE "=78", "!" LOCK_FILE}},
 		{SERVES, {UPGRADING, "-data/global", "~<options"}},
-		{SERVES, {"-node/" RUN_PLEDGE_FILE, "=node/" RUN_PLEDGE_FILE "=" PLEDGE_MEMBER}}
+		{SERVES, {"-node/" RUN_PLEDGE_FILE, "=node/" RUN_PLEDGE_FILE "=" PLEDGE_MEMBER}},
+		{SERVES, {"volume names no server"}}
 	};
 
 	RUN_CASES(run_command, member, container, cases);
@@ -467,6 +475,35 @@ test_creation(void **state)
 	RUN_CASES(run_command, empty, container, cases);
 }
 
+static CtlExit
+take_volume(Ctl *ctl)
+{
+	static const char *const paths[] = {"data", "data/base", "data/base/1/1259", "node", "node/secret", "other"};
+	struct stat found;
+
+	for (int i = 0; i < lengthof(paths); i++)
+		assert_int_equal(chmod(on_host(paths[i]), (mode_t) strtol(fact(paths[i], "770"), NULL, 8)), 0);
+	ctl_run_volume_take(begin(ctl));
+	for (int i = 0; i < lengthof(paths); i++)
+		printf("%o ", stat(on_host(paths[i]), &found) == 0 ? found.st_mode & ACCESSPERMS : 0);
+	return CTL_YES;
+}
+
+/* The modes are those of the data directory, two of its entries, the node directory, a secret, and a foreign file. */
+static void
+test_only_a_volume_that_is_too_open_is_made_private(void **state)
+{
+	static const char *const linked[] = {"+other", "@data/link=other", NULL};
+	static const Case cases[] = {
+		{"done: 700 700 700 700 700 770"},
+		{"done: 700 700 600 700 700 770", {"data=701", "data/base/1/1259=666"}},
+		{"done: 750 770 770 700 700 770", {"data=750"}},
+		{"done: 700 700 700 700 770 770", {"node=700"}}
+	};
+
+	RUN_CASES(take_volume, node, linked, cases);
+}
+
 int
 main(void)
 {
@@ -478,6 +515,7 @@ main(void)
 		TEST(test_only_stale_lock_files_are_removed),
 		TEST(test_environment),
 		TEST(test_creation),
+		TEST(test_only_a_volume_that_is_too_open_is_made_private),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

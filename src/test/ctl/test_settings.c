@@ -106,6 +106,10 @@ test_host_keeps_its_own_files_and_settings(void **state)
 static CtlExit
 change_file(Ctl *ctl)
 {
+	if (holds("directory"))
+		ctl_plan_directory(on_host("data/new"));
+	if (holds("link"))
+		ctl_plan_link(on_host("data/link"), on_host("other"));
 	if (holds("unlink"))
 		ctl_plan_unlink(on_host("data/file"));
 	ctl_plan_write(on_host("data/file"), "new");
@@ -130,7 +134,13 @@ test_planned_change_loses_nothing(void **state)
 		{"refused: *undone", {"fails", "-data/file"}},
 		{"done: ", {"-data/file", "+other=old", "@data/file=other", "=other=new"}},
 		{"done: ", {"-data/file", "+other=old", "@data/file=other", "unlink", "=other=old", "=data/file=new"}},
-		{"refused: *undone", {"-data/file", "+other=old", "@data/file=other", "unlink", "fails"}}
+		{"refused: *undone", {"-data/file", "+other=old", "@data/file=other", "unlink", "fails"}},
+		{"done: ", {"directory", "=data/new"}},
+		{"done: ", {"directory", "at planned: +data/new/", "=data/new"}},
+		{"refused: *undone", {"directory", "fails"}},
+		{"failed: *undone", {"directory", "fails", "at planned: +data/new/own", "=data/new/own"}},
+		{"refused: *undone", {"link", "+other=other", "+data/link=own", "fails"}},
+		{"refused: *undone", {"fails", "trace", "~<remove data/file>"}}
 	};
 
 	RUN_CASES(change_file, file, NULL, cases);
@@ -146,16 +156,17 @@ test_planned_change_loses_nothing(void **state)
 CtlJoinFile *
 ctl_node_secrets_read(const CtlLocal *local)
 {
-	static CtlJoinFile file = {.cluster_name = "test",.password = "word"};
+	static CtlJoinFile file = {.cluster_name = "test"};
 
 	file.secret = holds("secret is lost") ? NULL : "hush";
+	file.password = holds("password is lost") ? NULL : "word";
 	return &file;
 }
 
 const char *
 ctl_setup_socket_directory(void)
 {
-	return DEFAULT_PGSOCKET_DIR;
+	return fact("socket directory", DEFAULT_PGSOCKET_DIR);
 }
 
 void
@@ -209,7 +220,16 @@ test_only_the_effect_of_an_option_is_taken_back(void **state)
 		{"done: *<pg_leader>", {FORMER("shared_preload_libraries=pg_leader"), "name=shared_preload_libraries"}},
 		{"refused: *lacks the secret", {"secret is lost"}},
 		{"done: *has to finish a rejoin*<1>", {"+data/" REJOIN_PLAN_FILE}},
-		{"done: *to node/" RUN_OPTIONS_FILE ">*to data/postgresql.conf>*to node/" RUN_OPTIONS_FILE ">", {"trace"}}
+		{"done: *to node/" RUN_OPTIONS_FILE ">*to data/postgresql.conf>*to node/" RUN_OPTIONS_FILE ">", {"trace"}},
+		{"refused: *lacks the secret or the password", {"password is lost"}},
+		{"done: <trial>*<unset>", {"+data/" REJOIN_PLAN_FILE, "control=42"}},
+		{"done: <trial>*<1>", {"--set=geqo=off", "+node/" RUN_OPTIONS_FILE "=\n--http-address \n--tls \n"}},
+		{"done: <trial>*<1>", {"--set=work_mem=1", "socket directory=/tmp"}},
+		{"done: <1>", {"--set=work_mem=1", "socket directory=/tmp", "%unix_socket_directories = own"}},
+		{
+			"done: *<user=*",
+			{FORMER("primary_conninfo=port=5"), "%primary_conninfo = 'user=a port=5'", "name=primary_conninfo", "~port"}
+		}
 	};
 
 	RUN_CASES(apply_options, node, NULL, cases);
@@ -305,7 +325,8 @@ test_settings_of_a_node(void **state)
 		{"done: <30>", {"name=max_worker_processes", "max_worker_processes setting=30"}},
 		{"done: <30>", {"name=max_wal_senders", "max_wal_senders setting=30"}},
 		{"done: <1>", {"name=max_prepared_transactions", "max_prepared_xacts setting=1"}},
-		{"done: <65>", {"name=max_locks_per_transaction", "max_locks_per_xact setting=65"}}
+		{"done: <65>", {"name=max_locks_per_transaction", "max_locks_per_xact setting=65"}},
+		BECOMES("shared_preload_libraries", "a,", "a,pg_leader")
 	};
 
 	RUN_CASES(configure, plain, NULL, cases);
@@ -370,10 +391,33 @@ test_editor(void **state)
 		 * A backup lacks the files outside the data directory, but needs
 		 * these limits.
 		 */
-		{"done: <200>", {"configuration directory=etc", "name=max_connections", "set=200", "at end: -etc"}}
+		{"done: <200>", {"configuration directory=etc", "name=max_connections", "set=200", "at end: -etc"}},
+		{"refused: *nested too deeply", {"%include 'postgresql.conf'"}}
 	};
 
 	RUN_CASES(edit, plain, NULL, cases);
+}
+
+static CtlExit
+look_into_plan(Ctl *ctl)
+{
+	ctl_plan_empty(on_host("data"));
+	ctl_plan_write(on_host("data/planned"), "");
+	puts(ctl_plan_exists(on_host(fact("path", NULL))) ? "exists" : "is missing");
+	return CTL_YES;
+}
+
+static void
+test_replaced_directory_has_only_the_planned_files(void **state)
+{
+	static const char *const files[] = {"+data/file", "+other", NULL};
+	static const Case cases[] = {
+		{"done: exists", {"path=data/planned"}},
+		{"done: is missing", {"path=data/file"}},
+		{"done: exists", {"path=other"}}
+	};
+
+	RUN_CASES(look_into_plan, files, NULL, cases);
 }
 
 int
@@ -386,6 +430,7 @@ main(void)
 		TEST(test_only_the_effect_of_an_option_is_taken_back),
 		TEST(test_settings_of_a_node),
 		TEST(test_editor),
+		TEST(test_replaced_directory_has_only_the_planned_files),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

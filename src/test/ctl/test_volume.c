@@ -114,14 +114,17 @@ test_files_of_another_user_are_taken_over(void **state)
 		{"done: ", {"sticky"}},
 		{"done: ", {"$."}},
 		{"done: *to data/server.key>*to data>", {"+data/server.key=key", "$data/server.key", "=data/server.key=key"}},
-		{"refused: *does not give new files", {"all_squash"}}
+		{"refused: *does not give new files", {"all_squash"}},
+		{"done: ", {"@data/link=absent"}}
 	};
 	static const char *const own[] = {"+data/", NULL};
 	static const Case of_own[] = {
 		{"done: ready", {"=data"}},
 		{"done: ready", {"$data", "!data"}},
 		{"done: taking over", {"$data", "+data.new_owner/PG_VERSION", "=data/PG_VERSION"}},
-		{"done: taking over", {"+" BESIDE "/state/", "$" BESIDE "/state"}}
+		{"done: taking over", {"+" BESIDE "/state/", "$" BESIDE "/state"}},
+		{"done: taking over", {"+data.new_owner/PG_VERSION", "=data/PG_VERSION"}},
+		{"done: ready", {"-data", "+real/", "@data=real", "all_squash"}}
 	};
 
 	RUN_CASES(prepare, volume, NULL, cases);

@@ -124,6 +124,7 @@ test_names(void **state)
 	assert_true(clone_rules_is_named("pg_basebackup of node 2", "pg_basebackup"));
 	assert_false(clone_rules_is_named("pg_basebackup_nightly", "pg_basebackup"));
 	assert_false(clone_rules_is_named("pg_base", "pg_basebackup"));
+	assert_false(clone_rules_is_named("two", "one"));
 }
 
 static void

@@ -32,7 +32,8 @@ static int	now_s;
 /* The answers about node 2.  Each time the primary is asked, it takes the next letter; a blank is SQL's NULL. */
 static const char *vouches;
 static const char *standby_tags;
-static const char *own_tags;
+static const char *own_tags;	/* also what --set gives any other setting */
+static const char *configured;
 static int	standby_port;
 static bool standby_answers;
 
@@ -59,9 +60,29 @@ result_of(const char *value)
 	return result;
 }
 
+/* The parameters of the last query about a setting, and its answer. */
+static const char *asked_setting;
+static const char *chosen_value;
+
+static void
+note_setting(va_list parameters)
+{
+	const char *name = va_arg(parameters, const char *);
+
+	asked_setting = psprintf("%s=%s", name, va_arg(parameters, const char *));
+}
+
 PGresult *
 ctl_sql_try(PGconn *connection, const char *statement,...)
 {
+	va_list		parameters;
+
+	va_start(parameters, statement);
+	if (strstr(statement, CHOSEN_VALUE))
+		note_setting(parameters);
+	va_end(parameters);
+	if (strstr(statement, "::boolean IS FALSE AS is_off"))
+		return result_of(chosen_value);
 	if (strcmp(statement, PROGRESS_QUERY) == 0)
 		return result_of(progress_mark && progress_mark[0] == '+' ? psprintf("%d", now_s) : progress_mark);
 	if (strcmp(statement, psprintf(CLONE_VOUCH_QUERY, "0/30", 2)) == 0)
@@ -77,6 +98,15 @@ ctl_sql_try(PGconn *connection, const char *statement,...)
 PGresult *
 ctl_sql(PGconn *connection, const char *statement,...)
 {
+	va_list		parameters;
+
+	if (strcmp(statement, RATE_QUERY) == 0)
+	{
+		va_start(parameters, statement);
+		note_setting(parameters);
+		va_end(parameters);
+		return result_of(chosen_value);
+	}
 	assert_string_equal(statement, "SELECT pg_current_wal_flush_lsn() AS lsn");
 	return result_of("0/30");
 }
@@ -90,7 +120,13 @@ ctl_sql_text(const PGresult *rows, const char *column)
 bool
 ctl_sql_is(const PGresult *rows, const char *column)
 {
-	return sends_files;
+	return strcmp(column, "is_off") == 0 ? ctl_sql_text(rows, column)[0] == 't' : sends_files;
+}
+
+int
+ctl_sql_integer(const PGresult *rows, const char *column)
+{
+	return atoi(ctl_sql_text(rows, column));
 }
 
 int64
@@ -152,6 +188,7 @@ ctl_file_write_bytes(const char *path, const char *bytes, size_t length, mode_t 
 void
 ctl_file_remove(const char *path)
 {
+	assert_int_not_equal(service_mode, 0);
 	service_mode = 0;
 }
 
@@ -176,7 +213,7 @@ ctl_local_editor(const CtlLocal *local)
 const char *
 ctl_editor_get(const CtlEditor *editor, const char *name, const char *otherwise)
 {
-	return otherwise;
+	return configured ? configured : otherwise;
 }
 
 /* Node 1 does not stream. */
@@ -213,10 +250,10 @@ test_only_a_stalled_backup_is_terminated(void **state)
 		{NULL, true, true, LOOK_S}
 	};
 	static const char *none[] = {NULL};
-	const CloneCommand command = {.arguments = none,.login.service = "secret"};
 
 	for (size_t i = 0; i < lengthof(rows); i++)
 	{
+		const CloneCommand command = {.arguments = none,.login.service = i % 2 == 0 ? "secret" : NULL};
 		const char *stall;
 
 		progress_mark = rows[i].mark;
@@ -278,6 +315,8 @@ test_the_queries_have_their_conditions(void **state)
 		{CLONE_VOUCH_QUERY, "::pg_lsn <= ALL (ARRAY[flush_lsn, replay_lsn]))"},
 		{CLONE_VOUCH_QUERY, "WHERE application_name ~ '^pg_leader_%d(:|$)'"},
 		{CLONE_TAGS_QUERY, "WHERE pg_is_in_recovery() AND current_setting('pg_leader.node_id', true) = '%d'"},
+		{RATE_QUERY, "WHEN value ~ 'B' THEN pg_size_bytes(value) / 1024 ELSE value::numeric::bigint END AS rate"},
+		{CHOSEN_VALUE, "coalesce(nullif($2::text, ''), current_setting($1, true))"},
 		{PROGRESS_QUERY, "b.phase = 'streaming database files'"},
 		{PROGRESS_QUERY, "coalesce(sum(b.backup_streamed)::text, max(r.sent_lsn)::text)"},
 		{PROGRESS_QUERY, "= inet_client_addr() AND r.usename = session_user AND r.application_name !~ '^pg_leader'"}
@@ -287,6 +326,38 @@ test_the_queries_have_their_conditions(void **state)
 		assert_non_null(strstr(rows[i][0], rows[i][1]));
 }
 
+/* The primary interprets the host's own value, and uses its own if that is empty. */
+static void
+test_room_and_rate_follow_the_settings(void **state)
+{
+	static const struct
+	{
+		const char *given;
+		const char *configured;
+		const char *own;
+	}			rows[] = {{"1", "2", "1"}, {NULL, "2", "2"}, {NULL, NULL, ""}};
+	const CtlSetup setup = {0};
+	const CtlPrimary primary = {0};
+
+	for (size_t i = 0; i < lengthof(rows); i++)
+	{
+		own_tags = rows[i].given;
+		configured = rows[i].configured;
+		chosen_value = "64";
+		assert_int_equal(ctl_clone_max_rate_kb(&setup, &primary), 64);
+		assert_string_equal(asked_setting, psprintf("pg_leader.clone_max_rate=%s", rows[i].own));
+		chosen_value = "f";
+		assert_true(ctl_clone_checks_room(&setup, &primary));
+		assert_string_equal(asked_setting, psprintf("pg_leader.clone_check_room=%s", rows[i].own));
+	}
+	chosen_value = "t";
+	assert_false(ctl_clone_checks_room(&setup, &primary));
+
+	/* The query has failed. */
+	chosen_value = NULL;
+	assert_true(ctl_clone_checks_room(&setup, &primary));
+}
+
 int
 main(void)
 {
@@ -294,6 +365,7 @@ main(void)
 		cmocka_unit_test(test_only_a_stalled_backup_is_terminated),
 		cmocka_unit_test(test_the_primary_has_to_vouch_for_a_standby_of_the_zone),
 		cmocka_unit_test(test_the_queries_have_their_conditions),
+		cmocka_unit_test(test_room_and_rate_follow_the_settings),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

@@ -428,6 +428,7 @@ test_only_spoiled_data_gives_way_to_a_copy(void **state)
 	assert_string_equal(rejoin(REJOIN_DIVERGED), "");
 	failures[REWIND] = 1;
 	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?RDbXC");
+	assert_int_equal(outcomes[OUTCOME_FAILED], 1);
 }
 
 static void
@@ -836,6 +837,9 @@ test_request_of_reinit(void **state)
 
 	reinit_request_take();
 	assert_false(rejoin_plan_read(&plan));
+	files_write(REINIT_REQUEST_FILE, "");
+	reinit_request_take();
+	assert_true(rejoin_plan_read(&plan) && plan.step == STEP_COPY && plan.leader_term == 0);
 	for (int i = 0; i < lengthof(cases); i++)
 	{
 		files_write(REINIT_REQUEST_FILE, "1 8 5432\n");
@@ -858,6 +862,8 @@ test_answer_to_reinit(void **state)
 	static const RejoinPlan failed = {STEP_FAILED};
 
 	files_write(REINIT_REQUEST_FILE, "");
+	reinit_request_answer();
+	assert_true(files_exist(REINIT_REQUEST_FILE));
 	rejoin_plan_write(&rewound);
 	reinit_request_answer();
 	assert_true(files_exist(REINIT_REQUEST_FILE));
@@ -865,8 +871,11 @@ test_answer_to_reinit(void **state)
 	reinit_request_answer();
 	assert_false(files_exist(REINIT_REQUEST_FILE) || files_exist(REINIT_FAILURE_FILE));
 
-	files_write(REINIT_REQUEST_FILE, "");
 	rejoin_plan_write(&failed);
+	reinit_request_answer();
+	assert_false(files_exist(REINIT_FAILURE_FILE));
+
+	files_write(REINIT_REQUEST_FILE, "");
 	reinit_request_answer();
 	assert_true(!files_exist(REINIT_REQUEST_FILE) && files_exist(REINIT_FAILURE_FILE));
 }
@@ -954,6 +963,41 @@ test_damaged_plan(void **state)
 	files_write("pg_leader.rejoin", plan);
 	ASSERT_ERROR((void) rejoin_plan_may_begin(TERM), "is damaged");
 	ASSERT_ERROR((void) rejoin_carry_out(members_current()), "is damaged");
+	*step = '0' + STEP_FAILED + 1;
+	files_write("pg_leader.rejoin", plan);
+	ASSERT_ERROR((void) rejoin_carry_out(members_current()), "is damaged");
+}
+
+/* The history of term 9 forks where that of the refused leader did. */
+static void
+test_refusal_outlasts_a_term_only_for_the_same_fork(void **state)
+{
+	static const struct
+	{
+		bool		may_begin;
+		uint64		term;
+		RejoinPlan	plan;
+	}			rows[] = {
+		{false, 9, {STEP_FAILED,.timeline = 7,.obstacle = OBSTACLE_ACKNOWLEDGED}},
+		{true, 9, {STEP_FAILED,.timeline = 7,.obstacle = OBSTACLE_ACKNOWLEDGED,.is_foreign = true}},
+		{true, 9, {STEP_FAILED,.timeline = 6,.obstacle = OBSTACLE_ACKNOWLEDGED}},
+		{true, 9, {STEP_FAILED,.timeline = 7,.obstacle = OBSTACLE_NOT_SAVED}},
+		{true, TERM, {STEP_DONE,.timeline = 7,.obstacle = OBSTACLE_ACKNOWLEDGED}},
+		{true, 9, {STEP_DONE,.timeline = 7,.obstacle = OBSTACLE_ACKNOWLEDGED}}
+	};
+
+	files_write_history(9, "7\t0/A28\n");
+	for (int i = 0; i < lengthof(rows); i++)
+	{
+		RejoinPlan	plan = rows[i].plan;
+
+		plan.leader_term = TERM;
+		plan.fork = FORK;
+		plan.round = 10;
+		plan.failed_s = time(NULL);
+		rejoin_plan_write(&plan);
+		assert_int_equal(rejoin_plan_may_begin(rows[i].term), rows[i].may_begin);
+	}
 }
 
 #define TEST(function) \
@@ -1009,6 +1053,7 @@ main(void)
 		TEST(test_each_start_goes_on),
 		TEST(test_copied_plan_does_not_count),
 		TEST(test_damaged_plan),
+		TEST(test_refusal_outlasts_a_term_only_for_the_same_fork),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

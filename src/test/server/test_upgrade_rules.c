@@ -136,7 +136,8 @@ test_the_limit_on_subscriptions_and_the_room(void **state)
 
 /*
  * Returns the upgrade of node 0, in a cluster with a word for each node.  Its first letter is the role: "v" for a
- * voter, "r" for a replica and "w" for a witness.  Any others say that the node is down (d), is only heard (h), has
+ * voter, "r" for a replica and "w" for a witness.  Any others say that the node is down (d), is only heard (h),
+ * answers but is not heard (u), has
  * the new version (n), has no command at work (i), does not stream (s), has other checksums (c), or lags (l).
  */
 static Upgrade *
@@ -157,7 +158,7 @@ make_cluster(const char *words, bool is_dry_run)
 			.id = id,
 			.is_voter = word[0] == 'v',
 			.is_witness = word[0] == 'w',
-			.is_heard = !strchr(word, 'd'),
+			.is_heard = !strpbrk(word, "du"),
 			.version = strpbrk(word, "dh") ? 0 : strchr(word, 'n') ? 18 : 15,
 			.is_streaming = id != 0 && !strchr(word, 's'),
 			.is_ready = id != 0 && !strchr(word, 'i'),
@@ -196,6 +197,7 @@ test_the_primary_stops_only_when_the_others_can_follow(void **state)
 		{"v v vh", 2, "node 2 to accept the nodes' login"},
 		{"v v rn", 2, "\"pg_leaderctl upgrade --undo\" on node 2, which runs PostgreSQL 18"},
 		{"v v wni", 2, ""},
+		{"v v vui", 2, "\"pg_leaderctl upgrade\" on node 2"},
 		{"v v wi", 2, "\"pg_leaderctl upgrade\" on node 2"},
 		{"v v ri", 2, "\"pg_leaderctl upgrade\" on node 2"},
 		{"v vi vil", 3, "", true},

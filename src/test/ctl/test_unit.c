@@ -1,0 +1,166 @@
+/*-------------------------------------------------------------------------
+ *
+ * test_unit.c
+ *		Unit tests of how the commands change the systemd unit of a server, with a stand-in for systemctl.
+ *
+ * If this broke, a unit could lose the operator's own lines, or an upgraded cluster its drop-ins.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#define UNIT_DIRECTORY	"/proc/self/cwd/units"
+
+#include "bin/server/unit.c"
+#include "host_fixture.h"
+
+#define DROP_INS(version)	"units/postgresql@" version "-main.service.d"
+#define DROP_IN				DROP_INS("15") "/pg_leader.conf"
+#define RESTARTS			"shown=Restart=always"
+
+static const char *const debian[] = {"working directory=.", "+units/", NULL};
+
+/* Plays systemctl. */
+bool
+ctl_program_run(const char *const *arguments, int flags, char **output)
+{
+	*output = pg_strdup(fact("shown", "LoadState=loaded Restart=no"));
+	if (strcmp(arguments[1], "show") != 0)
+		fprintf(stderr, "<%s%s>", arguments[1], arguments[2] ? psprintf(" %s", arguments[3]) : "");
+	return !holds(psprintf("%s fails", arguments[1]));
+}
+
+bool
+ctl_directory_is_writable(const char *path)
+{
+	return !holds("read-only");
+}
+
+static void
+begin(void)
+{
+	setvbuf(stdout, NULL, _IONBF, 0);
+	if (!holds("not root"))
+		ctl_unit_begin(fact("unit", "postgresql@15-main"), "/etc/postgresql/15/main");
+}
+
+static CtlExit
+control(Ctl *ctl)
+{
+	begin();
+	ctl_unit_check();
+	(void) ctl_unit_stop();
+	(void) ctl_unit_start();
+	puts(ctl_unit_may_be_starting() ? "starting" : "started");
+	return CTL_YES;
+}
+
+static void
+test_unit_has_to_exist(void **state)
+{
+	static const Case cases[] = {
+		{"done: <stop a.service><reset-failed a.service><restart a.service>started", {"unit=a"}},
+		{"done: <stop a.service>", {"unit=a.service"}},
+		{"done: <stop a.b.service>", {"unit=a.b"}},
+		{"refused: *invalid name", {"unit=../a"}},
+		{"refused: *cannot use systemd unit", {"shown=LoadState=not-found", "~<stop"}},
+		{"done: *starting", {"shown=LoadState=loaded Type=simple MainPID=7"}},
+		{"done: *starting", {"shown=LoadState=loaded Type=exec MainPID=7"}},
+		{"done: *starting", {"shown=LoadState=loaded Type=idle MainPID=7"}},
+		{"done: *started", {"shown=LoadState=loaded Type=simple MainPID=0"}},
+		{"done: *started", {"shown=LoadState=loaded Type=forking MainPID=7"}}
+	};
+
+	RUN_CASES(control, debian, NULL, cases);
+}
+
+static void
+show_drop_in(const char *path)
+{
+	printf("<%s>", ctl_file_exists(path) ? ctl_file_read(path, NULL) : "none");
+}
+
+static CtlExit
+change(Ctl *ctl)
+{
+	if (holds("up to date"))
+		take_step(psprintf("+" DROP_IN "=%s", make_cleanup("/etc/postgresql/15/main")));
+	begin();
+	ctl_unit_plan_restart(!holds("unwanted"));
+	ctl_unit_apply();
+	if (holds("fails"))
+		pg_fatal("a later step has failed");
+	ctl_steps_keep();
+	show_drop_in(DROP_IN);
+	return CTL_YES;
+}
+
+static void
+test_only_the_own_drop_in_is_changed(void **state)
+{
+	static const Case cases[] = {
+		{"done: *<daemon-reload>*<# Written*Restart=on-abnormal*ExecStartPre=-*\"/etc/postgresql/15/main\"\n>"},
+		{"done: <none>", {"not root"}},
+		{"done: <none>", {"unwanted"}},
+		{"done: <none>", {"unwanted", "read-only"}},
+		{"done: *no longer restarts*<none>", {"unwanted", "+" DROP_IN, "!" DROP_INS("15")}},
+		{"done: *no longer removes*<none>", {"unwanted", RESTARTS, "+" DROP_IN}},
+		{"done: *<none>", {"unwanted", "+" DROP_IN, "+" DROP_INS("15") "/own.conf", "=" DROP_INS("15") "/own.conf"}},
+		{"refused: *cannot change file*--auto-restart=off", {"read-only"}},
+		{"refused: *cannot change file", {"read-only", "unwanted", "+" DROP_IN}},
+		{"refused: *could not change systemd unit", {"daemon-reload fails"}},
+		{"refused: *undone", {"fails"}},
+		{"refused: *undone", {"fails", "+" DROP_IN "=former"}},
+		{"refused: *undone", {"fails", "unwanted", "+" DROP_IN "=former"}},
+
+		/* The unit restarts its server already. */
+		{"done: *<# Written*Service]\nExecStartPre=", {RESTARTS, "~Restart="}},
+		{"done: *<[[]Service]\nown\nExecStartPre=", {RESTARTS, "+" DROP_IN "=[Service]\nown\n"}},
+		{"done: *<[[]Unit]\nown\n[[]Service]\nExecStartPre=", {RESTARTS, "+" DROP_IN "=[Unit]\nown\n"}},
+		{"done: *ExecStartPre=", {RESTARTS, "+" DROP_IN "=older " CTL_UNIT_CLEANUP_OPTION, "~older"}},
+		{"done: <ExecStartPre=", {RESTARTS, "up to date"}},
+		{"done: *warning: cannot change file*<none>", {RESTARTS, "read-only"}}
+	};
+
+	RUN_CASES(change, debian, NULL, cases);
+}
+
+static CtlExit
+move(Ctl *ctl)
+{
+	begin();
+	ctl_unit_move_drop_ins(15, 18);
+	if (ctl_unit_is_controlled())
+		(void) ctl_unit_stop();
+	show_drop_in(DROP_INS("18") "/pg_leader.conf");
+	return CTL_YES;
+}
+
+static void
+test_drop_ins_follow_an_upgrade(void **state)
+{
+	static const Case cases[] = {
+		{"done: <daemon-reload><stop postgresql@18-main.service><none>"},
+		{"done: *<none>", {"+" DROP_INS("15") "/own.conf=own", "=" DROP_INS("18") "/own.conf=own", "!" DROP_INS("15")}},
+		{"done: *<own\n*\"/etc/postgresql/18/main\"\n>", {"+" DROP_IN "=own\n15/main " CTL_UNIT_CLEANUP_OPTION, "~15/"}},
+		{"done: <none>", {"not root", "+" DROP_IN, "=" DROP_IN}},
+		{"refused: *could not change systemd unit", {"unit=own-main", "+" DROP_IN}},
+		{"refused: *could not change systemd unit", {"unit=postgresql@main"}},
+		{"refused: *could not change systemd unit", {"daemon-reload fails"}}
+	};
+
+	RUN_CASES(move, debian, NULL, cases);
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(test_unit_has_to_exist),
+		TEST(test_only_the_own_drop_in_is_changed),
+		TEST(test_drop_ins_follow_an_upgrade),
+	};
+
+	cmocka_set_message_output(CM_OUTPUT_TAP);
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
