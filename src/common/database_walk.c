@@ -190,7 +190,8 @@ find_own_space(const Walk *walk, const char *location)
 		return join_path(location, walk->space);
 	while ((entry = next_entry(entries)) != NULL)
 	{
-		if (database_names_classify(PART_LOCATION, entry->d_name) == PART_DATABASES && is_own_space(walk, entry->d_name))
+		if (database_names_classify(PART_LOCATION, entry->d_name) == PART_DATABASES &&
+			is_own_space(walk, entry->d_name))
 			break;
 	}
 	path = join_path(location, entry != NULL ? entry->d_name : walk->space);

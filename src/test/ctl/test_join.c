@@ -451,7 +451,7 @@ test_interrupted_replacement(void **state)
 		},
 		{
 			"failed: *renamed the former data",
-			{"+data/pg_leader.copy/complete/PG_VERSION", "-data.old/state", "+data/state/state=own", "=data/state/state"}
+			{FRESH "PG_VERSION", "-data.old/state", "+data/state/state=own", "=data/state/state"}
 		}
 	};
 

@@ -70,7 +70,10 @@ test_server_has_to_be_a_node(void **state)
 		{"refused: *archive may lack", {"+data/pg_wal/" HELD_DIRECTORY_NAME "/000000090000000000000001"}},
 		{"refused: *in use by a server", {STOPPED, "#node/state/" STATE_LOCK_NAME}},
 		{"refused: *archive may lack", {"+data/" HELD_IN_DATA "/000000010000000000000001"}},
-		{"done: *witness is stopped", {"%pg_leader.failover = off", "%pg_leader.witness = on", STATUS("", "replica", "0")}},
+		{
+			"done: *witness is stopped",
+			{"%pg_leader.failover = off", "%pg_leader.witness = on", STATUS("", "replica", "0")}
+		},
 		{"done: *nothing to do", {"+data/postgresql.conf", "-data/" TIMELINE_FILE}},
 		{
 			"done: *nothing to do",
@@ -171,7 +174,10 @@ test_standby(void **state)
 			"refused: *could not get an answer",
 			{VOTERS, "?has_function_privilege => error", "&ask=has_function_privilege", "at ask: primary is lost"}
 		},
-		{"done: *plain standby", {VOTERS, "?has_function_privilege =>", "&ask=has_function_priv", "at ask: plain primary"}},
+		{
+			"done: *plain standby",
+			{VOTERS, "?has_function_privilege =>", "&ask=has_function_priv", "at ask: plain primary"}
+		},
 		{"refused: *could not get an answer", {VOTERS, "primary is down"}},
 		{"refused: *cannot leave before the primary", {VOTERS, "primary is down", "login is refused"}}
 	};
@@ -252,7 +258,10 @@ test_standby_has_to_be_able_to_stream(void **state)
 		{"done: *plain standby", {BEHIND("streaming", "1/0"), "~<stream"}},
 		{"refused: *no other primary was found", {BEHIND("recovering", "")}},
 		{"refused: *no other primary was found", {"own is lost"}},
-		{"failed: *has left the cluster, but does not stream", {"?pg_stat_wal_receiver => replayed=0/1,is_streaming=f"}},
+		{
+			"failed: *has left the cluster, but does not stream",
+			{"?pg_stat_wal_receiver => replayed=0/1,is_streaming=f"}
+		},
 		{"done: *plain standby", {REPLAYED("0/1", "f"), "at pause: at pause: at pause: " REPLAYED("0/1", "t")}},
 		{
 			"done: *plain standby",
@@ -314,7 +323,10 @@ test_failover_ends_before_the_server_leaves(void **state)
 			{NO_DEMOTION, "at demote: ?own: *wanted_role <> 'replica' => node_id=2"}
 		},
 		{"refused: *could not connect to the primary", {"at trial: primary is down"}},
-		{"done: *<demote>", {"at trial: primary is down", "at search: at search: no primary is down", "at demote: " ONE_VOTER}},
+		{
+			"done: *<demote>",
+			{"at trial: primary is down", "at search: at search: no primary is down", "at demote: " ONE_VOTER}
+		},
 		{"refused: *could not make", {"at demote: primary is lost"}},
 		{"refused: *changed the membership", {"at demote: no primary"}},
 		{"done: ", {NO_DEMOTION, "at demote: no primary", "at pause: ?own: *wanted_role <> 'replica' => node_id=0"}}

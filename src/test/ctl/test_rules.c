@@ -46,6 +46,40 @@ test_witness_keeps_its_files(void **state)
 	assert_false(ctl_join_rules_keeps_files(&facts));
 }
 
+static void
+test_unused_server_keeps_its_files(void **state)
+{
+	const JoinFilesFacts facts = {DATA_UNUSED};
+
+	assert_true(ctl_join_rules_keeps_files(&facts));
+}
+
+/* The primary has skipped timeline 2, so it does not matter where that began. */
+static void
+test_member_may_come_from_a_side_branch(void **state)
+{
+	JoinNodeFacts facts = {
+		.own = {2, "1\t0/800\n"},.of_primary = {3, "1\t0/1000\n"},.owner = "7",.primarys_owner = "7"
+	};
+
+	assert_int_equal(ctl_join_rules_former_node(&facts), JOIN_ONLY_AS_STANDBY);
+	facts.is_member = true;
+	assert_int_equal(ctl_join_rules_former_node(&facts), JOIN_ALLOWED);
+}
+
+static void
+test_only_a_backup_is_not_the_member_that_runs(void **state)
+{
+	JoinSelfFacts facts = {
+		.has_same_port = true,.has_same_host = true,.has_version = true,.has_secret = true,.is_same_database = true,
+		.member_runs = true
+	};
+
+	assert_true(ctl_join_rules_is_self(&facts));
+	facts.is_plain_backup = true;
+	assert_false(ctl_join_rules_is_self(&facts));
+}
+
 int
 main(void)
 {
@@ -53,6 +87,9 @@ main(void)
 		cmocka_unit_test(test_directory_is_renamed_only_within_a_writable_parent),
 		cmocka_unit_test(test_signal_is_lacking_only_if_there_is_none),
 		cmocka_unit_test(test_witness_keeps_its_files),
+		cmocka_unit_test(test_unused_server_keeps_its_files),
+		cmocka_unit_test(test_member_may_come_from_a_side_branch),
+		cmocka_unit_test(test_only_a_backup_is_not_the_member_that_runs),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

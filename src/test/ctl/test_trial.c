@@ -134,9 +134,15 @@ test_server_has_to_be_able_to_start(void **state)
 		{WOULD_START, {SOCKETS("$HOST/absent"), "unit"}},
 
 		/* The trial reads the files as they will be. */
-		{WOULD_START "*>\nwork_mem = 1", {"planned=work_mem = 1", "shown=data/postgresql.conf", "=data/postgresql.conf="}},
+		{
+			WOULD_START "*>\nwork_mem = 1",
+			{"planned=work_mem = 1", "shown=data/postgresql.conf", "=data/postgresql.conf="}
+		},
 		{WOULD_START "*>\nrules", {"shown=data/pg_hba.conf"}},
-		{WOULD_START "*>\ninclude*/temporary/*/more", {"planned=include '$HOST/more'", "+more", "shown=data/postgresql.conf"}},
+		{
+			WOULD_START "*>\ninclude*/temporary/*/more",
+			{"planned=include '$HOST/more'", "+more", "shown=data/postgresql.conf"}
+		},
 		{WOULD_START "*secret_file=*/temporary/*", {"%pg_leader.secret_file = absent"}},
 		{WOULD_START, {"%pg_leader.secret_file = secret", "+data/secret", "~secret_file=*/temporary/*/secret"}}
 	};
@@ -311,7 +317,10 @@ test_server_has_to_use_the_files_that_are_edited(void **state)
 		{"refused: *started with config_file", {"options=--config_file=/data/postgresql.conf"}},
 		{"refused: *started with hba_file", {"options=-chba_file=$HOST/data/pg_ident.conf"}},
 		{"refused: *started with ident_file", {"options=--ident_file=$HOST/data/pg_hba.conf"}},
-		{"refused: *started with config_file", {"options=-D$HOST/etc", "+etc/postgresql.conf=data_directory = '../data'", "working directory=etc"}},
+		{
+			"refused: *started with config_file",
+			{"options=-D$HOST/etc", "+etc/postgresql.conf=data_directory = '../data'", "working directory=etc"}
+		},
 
 		/* The data directory is a copy of another server's. */
 		{"done: .", {"options=-D$HOST/source", "+source/postgresql.conf"}}

@@ -142,7 +142,10 @@ test_drop_ins_follow_an_upgrade(void **state)
 	static const Case cases[] = {
 		{"done: <daemon-reload><stop postgresql@18-main.service><none>"},
 		{"done: *<none>", {"+" DROP_INS("15") "/own.conf=own", "=" DROP_INS("18") "/own.conf=own", "!" DROP_INS("15")}},
-		{"done: *<own\n*\"/etc/postgresql/18/main\"\n>", {"+" DROP_IN "=own\n15/main " CTL_UNIT_CLEANUP_OPTION, "~15/"}},
+		{
+			"done: *<own\n*\"/etc/postgresql/18/main\"\n>",
+			{"+" DROP_IN "=own\n15/main " CTL_UNIT_CLEANUP_OPTION, "~15/"}
+		},
 		{"done: <none>", {"not root", "+" DROP_IN, "=" DROP_IN}},
 		{"refused: *could not change systemd unit", {"unit=own-main", "+" DROP_IN}},
 		{"refused: *could not change systemd unit", {"unit=postgresql@main"}},

@@ -381,6 +381,56 @@ test_run_starts_and_stops_the_server_of_a_container(void **state)
 	assert_unchanged(before);
 }
 
+static void
+test_a_node_directory_is_renamed_only_beside_its_data(void **state)
+{
+	static const char *const places[] = {"lib/15/main.pg_leader", "lib/15/main/node", "lib/15/other"};
+
+	for (size_t i = 0; i < lengthof(places); i++)
+	{
+		begin(PRIMARY);
+		world->is_debian = true;
+		world->mount_point = i == 0 ? places[i] : NULL;
+		put(psprintf("%s/state/", places[i]), NULL);
+		put(ctl_path(places[i], NODE_SECRET_FILE), "");
+		prepend(CONF, psprintf("pg_leader.state_directory='%s/state'", in_top(places[i])));
+		expect("", 0, "runs PostgreSQL 18");
+		assert_true(ctl_file_exists("lib/18/main/base"));
+		assert_true(ctl_file_exists(ctl_path(i == 1 ? "lib/18/main/node" : places[i], NODE_SECRET_FILE)));
+	}
+}
+
+static void
+test_a_shared_configuration_without_such_paths_is_no_obstacle(void **state)
+{
+	begin(PRIMARY);
+	world->is_debian = true;
+	put(DATA SHARED_CONFIG_FILE, "work_mem = 5");
+	expect("", 0, "runs PostgreSQL 18");
+}
+
+static void
+test_a_slot_that_is_drained_is_not_decoded(void **state)
+{
+	begin(PRIMARY);
+	set_answer(PRIMARY, "AS is_there", "is_there|t");
+	set_answer(PRIMARY, "peek", "|");
+	expect("", 0, "runs PostgreSQL 18");
+}
+
+static void
+test_a_reserve_that_was_not_allocated_is_removed(void **state)
+{
+	for (int lacks = 0; lacks <= 1; lacks++)
+	{
+		begin(PRIMARY);
+		world->lacks_fallocate = lacks;
+		world->fatal_event = "start-18";
+		expect("", KILLED, "");
+		assert_int_equal(ctl_file_exists(WORK WORK_RESERVE), !lacks);
+	}
+}
+
 /* ----------
  * Refusals
  * ----------
@@ -407,6 +457,8 @@ typedef struct UpgradeRefusal
 	int			server;			/* the one that gives this answer */
 	const char *manifest;		/* a line that is added to it */
 	const char *kit;			/* entries that are added to it */
+	const char *read_error;
+	const char *refused_database;
 	bool		is_elected;
 	bool		is_debian;
 } UpgradeRefusal;
@@ -420,6 +472,8 @@ arrange(const UpgradeRefusal *row)
 	world->read_only = row->read_only;
 	world->log_file = row->log_file;
 	world->sqlstate = row->sqlstate;
+	world->read_error = row->read_error;
+	world->refused_database = row->refused_database;
 	world->stop_control = row->stop_control;
 	world->stop_file = row->stop_file;
 	if (row->is_elected)
@@ -518,6 +572,10 @@ static void
 test_the_primary_refuses_to_lose_anything(void **state)
 {
 	static const UpgradeRefusal rows[] = {
+		{"could not connect to database \"shop\"",.refused_database = "0 shop"},
+		{"could not connect to database \"other\"",.refused_database = "0 other",
+		.answer = {"two_phase", SLOTS "|s p other f false f"}},
+		{"could not connect to a temporary server",.refused_database = "-1 postgres"},
 		{"a fixed list of nodes",.answer = {"AS is_fixed", "is_fixed voters|t 3"}},
 		{"cannot load library \"library\"",.server = TEMPORARY,.answer = {"LOAD", NULL}},
 		{"subscription \"s\" would lose its position",.answer = {"SELECT subname", "subname|s"}},
@@ -569,6 +627,9 @@ test_a_standby_refuses_a_kit_or_a_clone(void **state)
 		{"to replay", STANDBY,.is_elected = true,.server = STANDBY,.answer = {"AS is_ahead", POSITION "f t f f"}},
 		{"to replay", STANDBY,.is_elected = true,.server = STANDBY,.answer = {"AS is_ahead", NULL}},
 		{"gave up waiting", STANDBY,.is_elected = true,.manifest = "kit_bytes=1"},
+		{"could not read the result of pg_upgrade from node 0", STANDBY,.read_error = "58P01"},
+		{"gave up waiting", STANDBY,.read_error = "57014"},
+		{"invalid entry \"F \n\"", STANDBY,.kit = "F \n"},
 		{"is damaged", STANDBY,.manifest = "kit_checksum=1"},
 		{"invalid entry \"F ../x\"", STANDBY,.kit = "F ../x\n"},
 		{"invalid entry \"D pg_tblspc/16390/PG_15_1\"", STANDBY,.kit = "D pg_tblspc/16390/PG_15_1\n"},
@@ -657,6 +718,16 @@ test_other_troubles_leave_the_old_version(void **state)
 	world->fails_temporary = true;
 	expect("", 1, "a temporary server has failed");
 	assert_unchanged(before);
+
+	for (int has_ended = 0; has_ended <= 1; has_ended++)
+	{
+		begin(PRIMARY);
+		world->is_temporary_silent = true;
+		world->has_temporary_ended = has_ended;
+		expect("", 1, "could not start a temporary server");
+		assert_int_equal(world->now_us < START_LIMIT_US, has_ended);
+		assert_unchanged(before);
+	}
 
 	begin(PRIMARY);
 	world->fails_sync = true;
@@ -1006,6 +1077,15 @@ test_a_temporary_server_ends_before_its_files_go(void **state)
 		expect("--undo", 0, "no upgrade is under way");
 		assert_null(world->orphan);
 	}
+
+	begin(WITNESS);
+	world->fatal_event = "pg_upgrade";
+	expect("", KILLED, "");
+	world->orphan = WORK_SHADOW;
+	world->is_orphan_stuck = true;
+	world->now_us = 0;
+	expect("--undo", 1, "could not stop the temporary server");
+	assert_true(world->now_us >= END_LIMIT_US);
 }
 
 /* A repeated run knows only what the record has.  Each number differs, so that no field can stand for another. */
@@ -1068,6 +1148,34 @@ test_each_rename_can_be_undone_and_finished(void **state)
 	}
 }
 
+/* The former primary may have gone back while this standby was down, and so have left the cluster paused. */
+static void
+test_a_standby_ends_only_a_pause_that_it_has_seen_begin(void **state)
+{
+	for (int was_paused = 0; was_paused <= 1; was_paused++)
+	{
+		make_node(STANDBY);
+		world->is_paused = was_paused;
+		world->fatal_pause = 2;
+		expect("", KILLED, "");
+		world->is_paused = true;
+		expect("--undo", 0, "no upgrade is under way");
+		assert_int_equal(world->is_paused, was_paused);
+	}
+}
+
+static void
+test_only_a_running_node_learns_that_its_kit_may_go(void **state)
+{
+	begin(PRIMARY);
+	world->has_straggler = true;
+	expect("", 0, "does not run PostgreSQL 18 yet");
+	world->servers[PRIMARY].version = 0;
+	world->servers[STANDBY].version = 18;
+	expect("", 0, "already");
+	assert_true(ctl_file_exists(WORK WORK_KIT));
+}
+
 int
 main(void)
 {
@@ -1087,6 +1195,10 @@ main(void)
 		cmocka_unit_test(test_a_large_catalog_is_copied_and_packed_whole),
 		cmocka_unit_test(test_an_early_extension_is_dropped_only_in_the_shadow),
 		cmocka_unit_test(test_run_starts_and_stops_the_server_of_a_container),
+		cmocka_unit_test(test_a_node_directory_is_renamed_only_beside_its_data),
+		cmocka_unit_test(test_a_shared_configuration_without_such_paths_is_no_obstacle),
+		cmocka_unit_test(test_a_slot_that_is_drained_is_not_decoded),
+		cmocka_unit_test(test_a_reserve_that_was_not_allocated_is_removed),
 		cmocka_unit_test(test_a_server_or_a_layout_is_refused),
 		cmocka_unit_test(test_the_primary_refuses_to_lose_anything),
 		cmocka_unit_test(test_a_standby_refuses_a_kit_or_a_clone),
@@ -1105,6 +1217,8 @@ main(void)
 		cmocka_unit_test(test_a_temporary_server_ends_before_its_files_go),
 		cmocka_unit_test(test_the_record_has_every_field),
 		cmocka_unit_test(test_each_rename_can_be_undone_and_finished),
+		cmocka_unit_test(test_a_standby_ends_only_a_pause_that_it_has_seen_begin),
+		cmocka_unit_test(test_only_a_running_node_learns_that_its_kit_may_go),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

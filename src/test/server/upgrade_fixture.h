@@ -43,11 +43,13 @@ static bool is_read_only(const char *path, int mode);
 static int	examine(const char *path, struct stat *found);
 static int	measure_volume(const char *path, struct statvfs *volume);
 static int	send_signal(pid_t process, int signal);
-static int	temporary_status(void);
+static pid_t await_temporary(pid_t process, int *status);
+static bool lacks_fallocate(void);
 
 /* A server is no process.  A temporary one ends when it is waited for. */
 #define kill(process, signal)				send_signal(process, signal)
-#define waitpid(process, status, options)	(*(int *) (status) = temporary_status(), process)
+#define waitpid(process, status, options)	await_temporary(process, status)
+#define posix_fallocate(fd, offset, length) (lacks_fallocate() ? ENOSPC : posix_fallocate(fd, offset, length))
 #define access(path, mode)					(is_read_only(path, mode) ? -1 : access(path, mode))
 #define stat(path, found)					examine(path, found)
 #define statvfs(path, volume)				measure_volume(path, volume)
@@ -171,7 +173,8 @@ static struct
 	const char *fatal_name;		/* the command is killed before it renames a
 								 * file whose path ends so, */
 	const char *fatal_event;	/* or at this event, */
-	int			renames_left;	/* or when this has counted down to 0 */
+	int			renames_left;	/* or when this has counted down to 0, */
+	int			fatal_pause;	/* or at the pause with this number */
 	const char *broken[2];		/* a system call, and the end of the path on
 								 * which it fails */
 	int64		room;
@@ -186,6 +189,14 @@ static struct
 	bool		fails_temporary;	/* a temporary server crashes at its stop */
 	bool		fails_sync;		/* that of a whole file system */
 	bool		ignores_signal;
+	bool		lacks_fallocate;
+	bool		is_temporary_silent;	/* a temporary server never accepts
+										 * connections */
+	bool		has_temporary_ended;
+	bool		is_orphan_stuck;
+	const char *refused_database;	/* "SERVER NAME"; no session can be opened
+									 * there */
+	const char *read_error;		/* the SQLSTATE of each read of node 0's files */
 	int			unstartable;	/* a version that "run" cannot start */
 	const char *orphan;			/* the end of the directory in which a
 								 * temporary server still runs */
@@ -468,6 +479,12 @@ is_full(void)
 }
 
 static bool
+lacks_fallocate(void)
+{
+	return world->lacks_fallocate;
+}
+
+static bool
 is_read_only(const char *path, int mode)
 {
 	if ((mode & W_OK) == 0 || !world->read_only || !strstr(path, world->read_only))
@@ -729,16 +746,19 @@ send_signal(pid_t process, int signal)
 {
 	if (process == 0 || (process == SERVER_PID && (signal != SIGINT || !is_held())))
 		violate("a signal is not for a fast shutdown under the hold", strsignal(signal));
-	if (process == ORPHAN_PID)
+	if (process == ORPHAN_PID && !world->is_orphan_stuck)
 		world->orphan = NULL;
 	world->is_stopping |= process == SERVER_PID && !world->ignores_signal;
 	return 0;
 }
 
-static int
-temporary_status(void)
+/* Without "status", this only asks whether the server has ended. */
+static pid_t
+await_temporary(pid_t process, int *status)
 {
-	return world->fails_temporary;
+	if (status)
+		*status = world->fails_temporary;
+	return status || world->has_temporary_ended ? process : 0;
 }
 
 /* Takes one step of "run" and of its server, while the command pauses. */
@@ -983,6 +1003,8 @@ ctl_clock_now_us(void)
 void
 pg_usleep(long pause_us)
 {
+	if (--world->fatal_pause == 0)
+		_exit(KILLED);
 	world->now_us += 10 * pause_us;
 	if (world->is_supervised)
 		supervise();
@@ -1193,6 +1215,8 @@ make_session(int server, const char *database)
 	session->server = server;
 	session->version = server == TEMPORARY ? 18 : world->servers[server].version;
 	session->database = database;
+	if (world->refused_database && strcmp(world->refused_database, psprintf("%d %s", server, database)) == 0)
+		return NULL;
 	return session->version != 0 ? session : NULL;
 }
 
@@ -1359,6 +1383,8 @@ PQsendQueryParams(PGconn *session, const char *statement, int count, const Oid *
 
 	if (!text)
 		return false;
+	if (world->read_error && session->server == PRIMARY)
+		return (sent_result = PQmakeEmptyPGresult(NULL, PGRES_FATAL_ERROR)) != NULL;
 	text += strnlen(text, atoi(values[1]));
 	sent_result = make_result("bytes");
 	return PQsetvalue(sent_result, 0, 0, unconstify(char *, text), (int) strnlen(text, FETCH_BYTES));
@@ -1368,6 +1394,12 @@ PGresult *
 ctl_answer_take(PGconn *session)
 {
 	return sent_result;
+}
+
+char *
+PQresultErrorField(const PGresult *result, int code)
+{
+	return pg_strdup(world->read_error);
 }
 
 char *
@@ -1440,6 +1472,7 @@ PGconn *
 ctl_sql_connect(const char *host, int port, const char *database, const char *user, const char *password,
 				const char *tls, char **error)
 {
+	*error = NULL;
 	return make_session(TEMPORARY, database);
 }
 
@@ -1470,7 +1503,7 @@ PQescapeLiteral(PGconn *session, const char *text, size_t length)
 PGPing
 PQpingParams(const char *const *keywords, const char *const *values, int expands)
 {
-	return PQPING_OK;
+	return world->is_temporary_silent ? PQPING_REJECT : PQPING_OK;
 }
 
 /* ----------
@@ -1579,7 +1612,7 @@ run_command(const char *options)
 	if (!WIFEXITED(status) || strstr(said, "Sanitizer") || strstr(said, "runtime error") || world->violation[0] != '\0')
 		fail_run(world->violation);
 	world->fatal_name = world->fatal_event = NULL;
-	world->renames_left = 0;
+	world->renames_left = world->fatal_pause = 0;
 	return WEXITSTATUS(status);
 }
 
