@@ -93,7 +93,8 @@
 #:                        libFuzzer, for SECONDS=600 in all; TARGETS='wire state' for
 #:                        some of src/test/fuzz only
 #:   make mutants         break each rule of docs/internals/correctness.md, and check that a test fails;
-#:                        MUTANTS='name name' for some of src/test/mutants only
+#:                        MUTANTS='name name' for some of src/test/mutants only, or MUTANTS=guards for
+#:                        those that are derived from the guards of the code that deletes data
 #:   make replay          feed the core what algorithm logs of real servers say that it
 #:                        was given, and compare: LOG=file or LOG='file file ...'
 #:   make coverage        the lines of each folder that the unit, regression and TAP tests reach;
@@ -379,7 +380,8 @@ fuzz:
 
 mutants:
 	@$(DEV)/install_packages.sh check
-	@$(DEV)/test/mutants.sh $(MUTANTS)
+	$(if $(filter-out guards,$(or $(MUTANTS),all)),@$(DEV)/test/mutants.sh $(filter-out guards,$(MUTANTS)))
+	$(if $(filter guards,$(or $(MUTANTS),guards)),@$(DEV)/test/guards.pl run)
 
 replay:
 	@$(DEV)/install_packages.sh core

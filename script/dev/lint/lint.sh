@@ -325,7 +325,7 @@ check_versions()
 
 check_mutants()
 {
-	script/dev/test/mutate.pl check
+	script/dev/test/mutate.pl check && script/dev/test/guards.pl check
 }
 
 # Continuous integration runs on the newest PostgreSQL what this script prints.

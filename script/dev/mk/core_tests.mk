@@ -117,5 +117,6 @@ $(SERVER_TESTS): LIBRARIES := $(PG_LIBS)
 $(CTL_TESTS): %: %.o $(BUILD)/ctl.a
 $(CTL_TESTS): LIBRARIES := -lpgfeutils $(PG_LIBS)
 
-$(TESTS):
+# script/dev/test/guards.pl sets SWITCH to a further object.
+$(TESTS): $(SWITCH)
 	$(CC) $(CFLAGS) $(LDFLAGS) -o $@ $^ $(LIBRARIES) -lcmocka -lm

@@ -22,6 +22,7 @@ mutants_with = $(basename $(notdir $(shell grep -lE '^Test: $(1)' src/test/mutan
 mutants_without = $(filter-out $(call mutants_with,$(1)),$(call mutants_with,))
 $(call part,mutants/server,8,manual,make mutants MUTANTS='$(call mutants_with,src/test/server/)')
 $(call part,mutants/ctl,6,manual,make mutants MUTANTS='$(call mutants_with,src/test/ctl/)')
+$(call part,mutants/guards,15,manual,make mutants MUTANTS=guards)
 $(call part,mutants/simulator,15,manual,make mutants MUTANTS='$(call mutants_with,src/test/sim)')
 $(call part,mutants/tap,15,manual,make mutants MUTANTS='$(call mutants_with,t/)')
 $(call part,mutants/core,8,manual,make mutants MUTANTS='$(call mutants_without,(src/test/(server|ctl|sim)|t/))')
