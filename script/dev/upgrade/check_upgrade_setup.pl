@@ -250,10 +250,13 @@ sub compare_checks
 
 	return if !$shares_config;
 	checks_agree(0, "healthy, with $libraries libraries");
+
+	# From 0.5 on, the settings of applications' sessions are compared too.
+	my $of_sessions = $old_version eq '0.4' ? 0 : 1;
 	foreach my $case (
-		[ 0, 'search_path',             'other' ],
-		[ 1, 'pg_leader.commit_quorum', 'off' ],
-		[ 1, 'max_files_per_process',   500 ])
+		[ $of_sessions, 'search_path',             'other' ],
+		[ 1,            'pg_leader.commit_quorum', 'off' ],
+		[ 1,            'max_files_per_process',   500 ])
 	{
 		my ($expected, $name, $value) = @$case;
 
