@@ -7,6 +7,8 @@ CREATE ROLE regress_pg_leader_courier REPLICATION IN ROLE pg_monitor;
 CREATE ROLE regress_pg_leader_backup REPLICATION;
 GRANT EXECUTE ON FUNCTION pg_leader_alter_node TO regress_pg_leader_mover WITH GRANT OPTION;
 GRANT EXECUTE ON FUNCTION pg_leader_alter_config TO regress_pg_leader_courier;
+-- This grant has no effect in 0.5, and gets none by the update.
+GRANT EXECUTE ON FUNCTION pg_leader_note_zone_move TO regress_pg_leader_backup;
 
 CREATE VIEW regress_pg_leader_grants AS
 SELECT proname, CASE WHEN grantee = 0 THEN 'PUBLIC' ELSE grantee::regrole::text END AS grantee, is_grantable,

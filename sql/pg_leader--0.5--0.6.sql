@@ -15,13 +15,13 @@ DECLARE
 	heirs text[];
 BEGIN
 	FOR target IN
-		SELECT p.oid, p.oid::regprocedure AS name, p.proowner, f.former, f.model
+		SELECT p.oid, p.oid::regprocedure AS name, p.proowner, f.model
 		FROM pg_proc AS p, (VALUES
-			('pg_leader_propose_config(json, interval, boolean, text)'::regprocedure, 'PUBLIC',
+			('pg_leader_propose_config(json, interval, boolean, text)'::regprocedure,
 				'pg_leader_alter_config(json, boolean, text)'::regprocedure),
-			('pg_leader_confirm_config(bigint, text)', 'PUBLIC', 'pg_leader_alter_config(json, boolean, text)'),
-			('pg_leader_note_zone_move(text)', 'PUBLIC', 'pg_leader_alter_node(integer, text, text)'),
-			('pg_leader_run_note(text)', 'pg_monitor', NULL)) AS f (function, former, model)
+			('pg_leader_confirm_config(bigint, text)', 'pg_leader_alter_config(json, boolean, text)'),
+			('pg_leader_note_zone_move(text)', 'pg_leader_alter_node(integer, text, text)'),
+			('pg_leader_run_note(text)', NULL)) AS f (function, model)
 		WHERE p.oid = f.function::oid
 	LOOP
 		heirs := ARRAY(
@@ -31,7 +31,15 @@ BEGIN
 				  UNION
 				  SELECT oid, false FROM pg_roles WHERE target.model IS NULL AND rolreplication AND NOT rolsuper) AS r
 			WHERE grantee <> target.proowner AND has_function_privilege(grantee, target.oid, 'EXECUTE'::text));
-		EXECUTE pg_catalog.concat('REVOKE ALL ON FUNCTION ', target.name, ' FROM ', target.former);
+
+		-- Any other grant has had no effect, and must not get one now.
+		FOREACH heir IN ARRAY ARRAY(
+			SELECT DISTINCT CASE WHEN grantee = 0::oid THEN 'PUBLIC' ELSE grantee::regrole::text END
+			FROM pg_proc, aclexplode(coalesce(proacl, acldefault('f'::"char", proowner)))
+			WHERE oid = target.oid AND grantee <> proowner)
+		LOOP
+			EXECUTE pg_catalog.concat('REVOKE ALL ON FUNCTION ', target.name, ' FROM ', heir, ' CASCADE');
+		END LOOP;
 		FOREACH heir IN ARRAY heirs LOOP
 			EXECUTE pg_catalog.concat('GRANT EXECUTE ON FUNCTION ', target.name, ' TO ', heir);
 		END LOOP;

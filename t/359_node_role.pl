@@ -61,6 +61,17 @@ repairs_ok(
 	$primary, [], 0,
 	qr/repair is committed/,
 	'a repair while the standbys still stream');
+
+my ($stale) = $database->standbys($primary);
+my $passfile = $database->node_directory($stale) . '/pgpass';
+rename $passfile, "$passfile.right" or die "could not rename $passfile: $!";
+append_to_file($passfile, "*:*:*:pgleader:newer\n");
+chmod 0600, $passfile;
+repairs_ok(
+	$primary, [], 1,
+	qr/node $stale\b.* is streaming, but could not log in here again/,
+	'... is no success if one of them has another password');
+rename "$passfile.right", $passfile or die "could not restore $passfile: $!";
 my $role = $database->value($primary, ROLE);
 
 $database->ask($primary, q{ALTER ROLE app PASSWORD 'second'});

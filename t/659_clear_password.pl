@@ -120,4 +120,9 @@ pass('... and streams from it');
 use_method($first, 'scram-sha-256');
 ok(await_refusal($second, 1), '... and refuses again when that has ended');
 
+use_method($first, 'scram-sha256');
+ok(await_refusal($second, 0),
+	'a file with an error says nothing about the rules in force');
+use_method($first, 'scram-sha-256');
+
 done_testing();

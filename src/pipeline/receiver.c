@@ -571,6 +571,10 @@ pg_leader_receiver_main(Datum main_arg)
 			ConfigReloadPending = false;
 			ProcessConfigFile(PGC_SIGHUP);
 			auth_reload(guc_secret_file, LOG);
+			if (!auth_enabled() && guc_secret_file[0] != '\0')
+				ereport(LOG,
+						(errmsg("pg_leader.secret_file takes effect only after a restart"),
+						 errdetail("This server has started without a secret.")));
 		}
 		if (queues_flush(inbox) == QUEUE_DETACHED || queues_flush(lists) == QUEUE_DETACHED)
 			proc_exit(0);

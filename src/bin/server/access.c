@@ -30,7 +30,8 @@
  */
 #define NO_LOGGING \
 "SET log_statement = none", "SET log_min_duration_statement = -1", \
-"SET log_min_duration_sample = -1", "SET log_min_error_statement = panic"
+"SET log_min_duration_sample = -1", "SET log_min_error_statement = panic", \
+"SET log_transaction_sample_rate = 0"
 
 /* An expression for the options of ALTER ROLE that lift the limits which keep the role from logging in. */
 #define LIFTED_LIMITS \

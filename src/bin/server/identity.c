@@ -37,3 +37,11 @@ ctl_identity_udp_port(const CtlLocal *local)
 	}
 	return port;
 }
+
+const char *
+ctl_identity_state_directory(const CtlLocal *local)
+{
+	const CtlEditor *editor = ctl_local_editor(local);
+
+	return ctl_local_data_file(local, ctl_editor_get(editor, "pg_leader.state_directory", "pg_leader"));
+}

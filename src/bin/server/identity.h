@@ -19,4 +19,7 @@ extern int	ctl_identity_node_id(const CtlLocal *local);
 /* Returns the UDP port of the node, from pg_leader.port or its entry in pg_leader.cluster; 0 if it has none. */
 extern int	ctl_identity_udp_port(const CtlLocal *local);
 
+/* Returns the absolute path of the state directory that the server's configuration names. */
+extern const char *ctl_identity_state_directory(const CtlLocal *local);
+
 #endif							/* CTL_IDENTITY_H */

@@ -69,14 +69,6 @@ note_server(HostNode *node, const char *server)
 		strlcat(node->servers, psprintf("%s ", server), sizeof(node->servers));
 }
 
-static const char *
-state_directory_of(const CtlLocal *local)
-{
-	const CtlEditor *editor = ctl_local_editor(local);
-
-	return ctl_local_data_file(local, ctl_editor_get(editor, "pg_leader.state_directory", "pg_leader"));
-}
-
 /*
  * Adds the other members to node->servers, from the stored member list numbered "file", which is 0 or 1.  A
  * node stores its membership in two such files.  The list is not verified.  It may be outdated or damaged, but
@@ -85,7 +77,7 @@ state_directory_of(const CtlLocal *local)
 static void
 note_members(HostNode *node, const CtlLocal *local, int file)
 {
-	const char *directory = state_directory_of(local);
+	const char *directory = ctl_identity_state_directory(local);
 	size_t		length = 0;
 	const uint8 *bytes = (uint8 *) ctl_file_read(psprintf("%s/" STATE_MEMBERS_PREFIX "%d", directory, file), &length);
 	size_t		at = MEMBER_LIST_HEADER_SIZE;
@@ -119,6 +111,7 @@ describe(const CtlLocalOptions *options, bool is_named, HostNode *node)
 	const CtlJoinFile *file = ctl_node_secrets_read(local);
 	const char *tls = ctl_editor_get_boolean(editor, "pg_leader.witness", false) ?
 	file->tls : ctl_editor_get(editor, "primary_conninfo", NULL);
+	const char *conninfo = ctl_editor_get(editor, "primary_conninfo", "");
 	const char *required;
 	int			port;
 
@@ -157,7 +150,8 @@ describe(const CtlLocalOptions *options, bool is_named, HostNode *node)
 	 * Only a running server keeps track of how the other nodes ask for the
 	 * password.
 	 */
-	if (node->is_running && (required = connstr_require_auth("", state_directory_of(local))) != NULL)
+	if (node->is_running &&
+		(required = connstr_require_auth(conninfo, ctl_identity_state_directory(local))) != NULL)
 		tls = connstr_add(tls, "require_auth", required);
 	if (strlcpy(node->login,
 				connstr_add(psprintf("%s user=" NODE_ROLE " dbname=postgres", tls), "password", file->password),

@@ -10,10 +10,12 @@
 #include "bin/lib/address.h"
 #include "bin/lib/files.h"
 #include "bin/lib/steps.h"
+#include "bin/server/identity.h"
 #include "bin/server/plan.h"
 #include "bin/setup/former_servers.h"
 #include "bin/setup/found_data.h"
 #include "bin/setup/rules.h"
+#include "common/server_files.h"
 #include "common/shared_config.h"
 
 #define HOOK_SETTING	"pg_leader.on_leader_change"
@@ -60,6 +62,13 @@ ctl_former_servers_find(const CtlSetup *setup)
 	const char *owner = ctl_file_read(ctl_local_data_file(local, OWNER_FILE), NULL);
 	CtlFormerServers servers = {0};
 
+	/*
+	 * A node whose secrets were moved out of the data directory has left its
+	 * state there.
+	 */
+	if (!members.addresses.head && ctl_path_below(ctl_local_data_file(local, INNER_NODE_DIRECTORY),
+												  ctl_identity_state_directory(local)))
+		members = ctl_found_members(ctl_identity_state_directory(local));
 	servers.is_one_cluster = owner && members.addresses.head && strtou64(owner, NULL, 10) == members.cluster_id;
 	for (char *rest = pg_strdup(list); rest;)
 	{

@@ -6,7 +6,8 @@
  * On the leader, the nodes' role gets the password that this node uses.  The server commits that statement without
  * a quorum, since no standby may be able to confirm it (failover/commit/node_role.c).  When commits are possible
  * again, the role's privileges are renewed.  Those are ordinary commits, so they also show that the repair will
- * survive a failover.  If the server restarts meanwhile, the command begins again.
+ * survive a failover.  If the server restarts meanwhile, the command begins again.  A standby that has streamed all
+ * along has not logged in since the repair, so it is asked to try that.
  *
  * A witness has its own role, which is repaired in the same way.  A standby cannot reach a leader that rejects its
  * login, so there the command only tells whether the repair is needed, and where.
@@ -18,6 +19,7 @@
 #include "bin/cluster/view.h"
 #include "bin/lib/clock.h"
 #include "bin/lib/conninfo.h"
+#include "bin/lib/files.h"
 #include "bin/lib/steps.h"
 #include "bin/output/say.h"
 #include "bin/server/access.h"
@@ -27,6 +29,8 @@
 #include "bin/server/superuser.h"
 #include "bin/server/tls.h"
 #include "bin/setup/commands.h"
+#include "common/connstr.h"
+#include "common/server_files.h"
 
 /* The default time limit, which allows for an election, a promotion, and a standby's next attempt to log in. */
 #define LIMIT_US			INT64CONST(120000000)
@@ -41,6 +45,23 @@
 "  WHERE state = 'streaming' AND starts_with(application_name, 'pg_leader_')) AS can_commit," \
 " pg_leader_version() ~ '^0[.][1-5]$' AS is_old FROM pg_leader_status s"
 
+/* Without the extension, it is not known how many standbys a commit needs. */
+#define SERVER_QUERY \
+"SELECT pg_is_in_recovery() AS is_standby, current_setting('synchronous_standby_names') = '' OR" \
+" EXISTS (SELECT FROM pg_stat_replication WHERE state = 'streaming') AS can_commit"
+
+/* The standbys whose streams are older than this session. */
+#define UNTRIED_QUERY \
+"SELECT node_id, host, port FROM pg_leader_get_servers() WHERE EXISTS (SELECT FROM pg_stat_replication r," \
+" pg_stat_get_activity(pg_backend_pid()) own WHERE r.backend_start < own.backend_start" \
+" AND split_part(r.application_name, ' ', 1) = concat('pg_leader_', node_id))"
+
+#define REFUSAL_QUERY \
+"SELECT finding FROM pg_leader_check() WHERE check_name = 'login' AND peer = $1::integer"
+
+/* How long a standby may take to replay the repair, before which it rejects this command. */
+#define REPLAY_US			INT64CONST(5000000)
+
 typedef struct Repair
 {
 	const Ctl  *ctl;
@@ -53,6 +74,18 @@ typedef struct Repair
 	const char *obstacle;		/* what the command is waiting for */
 } Repair;
 
+/* Logs in at another node as this one does.  Returns NULL, and sets *error, if that fails. */
+static PGconn *
+log_in(const Repair *repair, const char *host, int port, const char *database, char **error)
+{
+	const char *directory = repair->local->data_directory;
+	const char *tls = ctl_tls_resolve(ctl_tls_override("", repair->conninfo), directory, directory);
+	const char *required = connstr_require_auth(repair->conninfo, ctl_identity_state_directory(repair->local));
+
+	return ctl_sql_connect(host, port, database, NODE_ROLE, repair->password,
+						   required ? connstr_add(tls, "require_auth", required) : tls, error);
+}
+
 /*
  * Tries this standby's login at the leader.  Returns true if it works, and false if that cannot be told yet.  Fails
  * if the leader rejects it.
@@ -60,7 +93,6 @@ typedef struct Repair
 static bool
 try_from_standby(Repair *repair, const PGresult *status)
 {
-	const char *directory = repair->local->data_directory;
 	const char *host = ctl_sql_text(status, "leader_host");
 	int			port = ctl_sql_integer(status, "leader_port");
 	int			leader_id = ctl_sql_integer(status, "leader_id");
@@ -70,8 +102,7 @@ try_from_standby(Repair *repair, const PGresult *status)
 	repair->obstacle = psprintf("No node has become the primary.  %s", ctl_sql_text(status, "note"));
 	if (port == 0 || ctl_sql_is(status, "is_leader"))
 		return false;
-	leader = ctl_sql_connect(host, port, NULL, NODE_ROLE, repair->password,
-							 ctl_tls_resolve(ctl_tls_override("", repair->conninfo), directory, directory), &error);
+	leader = log_in(repair, host, port, NULL, &error);
 	if (leader)
 	{
 		PQfinish(leader);
@@ -129,13 +160,48 @@ renew_privileges(Repair *repair)
 }
 
 /*
+ * Fails if a standby that is streaming could not log in again.  That is so if it was this node whose password was
+ * out of date.  A standby that cannot be asked causes only a warning.
+ */
+static void
+verify_standbys(const Repair *repair)
+{
+	const PGresult *standbys = ctl_sql_try(repair->connection, UNTRIED_QUERY, NULL);
+	int64		end_us = ctl_clock_now_us() + REPLAY_US;
+
+	for (int i = 0; i < PQntuples(standbys); i++)
+	{
+		const char *id = PQgetvalue(standbys, i, 0);
+		int			port = (int) strtol(PQgetvalue(standbys, i, 2), NULL, 10);
+		const PGresult *refusal = NULL;
+		PGconn	   *standby;
+		char	   *error;
+
+		while (!(standby = log_in(repair, PQgetvalue(standbys, i, 1), port, "postgres", &error)) &&
+			   ctl_clock_now_us() < end_us)
+			ctl_steps_pause();
+		if (standby)
+			refusal = ctl_sql_try(standby, REFUSAL_QUERY, psprintf("%d", ctl_identity_node_id(repair->local)), NULL);
+		PQfinish(standby);
+		if (!refusal)
+			pg_log_warning("could not ask node %s whether it can log in here", id);
+		else if (PQntuples(refusal) > 0)
+			ctl_fail(psprintf("node %s is streaming, but could not log in here again", id),
+					 ctl_sql_text(refusal, "finding"),
+					 "If the other nodes have the newer password, give it to the role with ALTER ROLE, and run "
+					 "\"pg_leaderctl join FILE\" here with their join file.  Otherwise, run that command on that node, "
+					 "with this node's join file.");
+	}
+}
+
+/*
  * Takes the steps that are possible now, and returns whether the work is done.  The leader can do without the
  * extension, which a restore may have dropped with its database.
  */
 static bool
 advance(Repair *repair)
 {
-	const PGresult *server = ctl_sql_try(repair->connection, "SELECT pg_is_in_recovery() AS is_standby", NULL);
+	const PGresult *server = ctl_sql_try(repair->connection, SERVER_QUERY, NULL);
 	const PGresult *status = ctl_sql_try(repair->connection, STATUS_QUERY, NULL);
 
 	if (!server || PQstatus(repair->connection) != CONNECTION_OK)
@@ -155,7 +221,22 @@ advance(Repair *repair)
 	if (repair->is_witness)
 		return true;
 	repair->obstacle = psprintf("No commit is possible yet.  %s", ctl_sql_text(status, "note"));
-	return (!status || ctl_sql_is(status, "can_commit")) && renew_privileges(repair);
+	if (!ctl_sql_is(status ? status : server, "can_commit") || !renew_privileges(repair))
+		return false;
+	verify_standbys(repair);
+	return true;
+}
+
+/* Returns whether this node takes its password from a file that differs from the one that the command reads. */
+static bool
+has_other_password_file(const Repair *repair)
+{
+	const char *name = ctl_conninfo_get(repair->conninfo, "passfile");
+	const char *used = name[0] != '\0' ? ctl_file_read(ctl_local_data_file(repair->local, name), NULL) : NULL;
+	const char *own = ctl_file_read(ctl_local_node_file(repair->local, NODE_PASSWORD_FILE), NULL);
+
+	return !repair->is_witness && ctl_conninfo_get(repair->conninfo, "password")[0] == '\0' &&
+		(!used || !own || strcmp(used, own) != 0);
 }
 
 CtlExit
@@ -179,6 +260,9 @@ ctl_commands_repair_login(Ctl *ctl)
 		(!repair.is_witness && strcmp(ctl_conninfo_get(repair.conninfo, "user"), NODE_ROLE) != 0))
 		ctl_fail(psprintf("the server in \"%s\" is not a node that logs in as \"" NODE_ROLE "\" with a password",
 						  local->data_directory), NULL,
+				 "\"pg_leaderctl join FILE\" sets up a node, and renews its password file.");
+	if (has_other_password_file(&repair))
+		ctl_fail("primary_conninfo does not name the password file of this node", NULL,
 				 "\"pg_leaderctl join FILE\" sets up a node, and renews its password file.");
 	if (!ctl_postmaster_is_running(local))
 		ctl_fail("the server is not running", NULL, "Start it, and run the command on the host of the leader.");

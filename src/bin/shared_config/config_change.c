@@ -49,7 +49,11 @@
 
 #define SQLSTATE_CHANGED_MEANWHILE	"40001"
 
-#define CAN_PROPOSE_QUERY	"SELECT " CTL_SINCE("0.5", "pg_leader_version() <> '0.4'", "false") " AS can_propose"
+/* A role that may only call pg_leader_alter_config() makes its change without a trial. */
+#define CAN_PROPOSE_QUERY \
+"SELECT " CTL_SINCE("0.5", "pg_leader_version() <> '0.4' AND " \
+					CTL_MAY_CALL("pg_leader_propose_config(json, interval, boolean, text)") " AND " \
+					CTL_MAY_CALL("pg_leader_confirm_config(bigint, text)"), "false") " AS can_propose"
 
 typedef struct ConfigChange
 {

@@ -169,7 +169,7 @@ static bool
 is_from_dump(const List *options)
 {
 	static const char *const attributes[] = {
-		"superuser", "inherit", "createrole", "createdb", "canlogin", "isreplication", NULL
+		"superuser", "inherit", "createrole", "createdb", "canlogin", "isreplication", "bypassrls", NULL
 	};
 	const char *password = new_password(options);
 

@@ -19,6 +19,7 @@
 #include "common/server_files.h"
 #include "failover/peer/clear_password.h"
 #include "guc_values.h"
+#include "internals/auth_files.h"
 #include "process/whole_file.h"
 #include "shared/members.h"
 #include "shared/shared_state.h"
@@ -28,7 +29,7 @@
 
 #define STATUS_TABLE	(&shared_state->failover.status_table)
 
-/* Reads this node's pg_hba.conf.  A file that cannot be read may have any rule. */
+/* Reads this node's pg_hba.conf.  If that has errors, the server keeps former rules, which are not known. */
 static RaftClearPassword
 judge_own_rules(void)
 {
@@ -36,7 +37,7 @@ judge_own_rules(void)
 	MemoryContext former = MemoryContextSwitchTo(context);
 	size_t		size = 0;
 	const char *bytes = access(HbaFileName, R_OK) == 0 ? whole_file_read(HbaFileName, &size) : NULL;
-	bool		may_ask = bytes == NULL ||
+	bool		may_ask = bytes == NULL || !auth_files_hba_is_valid() ||
 	hba_rules_may_ask_in_clear(hba_rules_parse(pnstrdup(bytes, size)), connstr_value(PrimaryConnInfo, "user"));
 
 	MemoryContextSwitchTo(former);
