@@ -9,6 +9,7 @@
 
 #include "bin/lib/address.h"
 #include "bin/lib/files.h"
+#include "bin/lib/path.h"
 #include "bin/lib/steps.h"
 #include "bin/server/identity.h"
 #include "bin/server/plan.h"
