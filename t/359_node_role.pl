@@ -62,16 +62,39 @@ repairs_ok(
 	qr/repair is committed/,
 	'a repair while the standbys still stream');
 
-my ($stale) = $database->standbys($primary);
-my $passfile = $database->node_directory($stale) . '/pgpass';
-rename $passfile, "$passfile.right" or die "could not rename $passfile: $!";
-append_to_file($passfile, "*:*:*:pgleader:newer\n");
-chmod 0600, $passfile;
+my @files =
+  map { $database->node_directory($_) . '/pgpass' }
+  $database->standbys($primary);
+
+sub give_newer_password
+{
+	my ($file) = @_;
+
+	rename $file, "$file.former" or die "could not rename $file: $!";
+	append_to_file($file, "*:*:*:pgleader:newer\n");
+	chmod 0600, $file;
+	return;
+}
+
+give_newer_password($files[0]);
 repairs_ok(
 	$primary, [], 1,
-	qr/node $stale\b.* is streaming, but could not log in here again/,
+	qr/is streaming, but could not log in here again/,
 	'... is no success if one of them has another password');
-rename "$passfile.right", $passfile or die "could not restore $passfile: $!";
+give_newer_password($files[1]);
+$database->ask($primary, q{ALTER ROLE pgleader PASSWORD 'newer'});
+$changed = $database->value($primary, ROLE);
+repairs_ok(
+	$primary, [], 1,
+	qr/so the role has its former password again/,
+	'... and is undone if all have');
+is_now($database->value($primary, ROLE), $changed, '... exactly');
+rename "$_.former", $_ or die "could not restore $_: $!" foreach @files;
+repairs_ok(
+	$primary, [qw(-U missing)], 1,
+	qr/role "missing" does not exist/,
+	'the command logs in as it is told');
+repairs_ok($primary, [], 0, qr/repair is committed/, 'a repair after that');
 my $role = $database->value($primary, ROLE);
 
 $database->ask($primary, q{ALTER ROLE app PASSWORD 'second'});
@@ -86,7 +109,6 @@ foreach my $statement (
 	'ALTER ROLE pgleader NOLOGIN',
 	'ALTER USER pgleader NOREPLICATION',
 	'ALTER ROLE pgleader CONNECTION LIMIT 0',
-	q{ALTER ROLE pgleader VALID UNTIL '2001-01-01'},
 	'ALTER ROLE pgleader PASSWORD NULL',
 	q{ALTER ROLE pgleader PASSWORD ''},
 	q{ALTER ROLE pgleader PASSWORD 'md5} . 'a' x 32 . q{'},
@@ -101,6 +123,10 @@ foreach my $statement (
 		"refused: $statement");
 }
 is_now($database->value($primary, ROLE), $role, 'none has changed the role');
+like(
+	messages_of($primary, q{ALTER ROLE pgleader VALID UNTIL '2001-01-01'}),
+	qr/WARNING:  the password of role "pgleader" has now expired/,
+	'an expiry causes a warning');
 
 is( messages_of(
 		$primary,

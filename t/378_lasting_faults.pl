@@ -365,15 +365,27 @@ sub resize
 	return;
 }
 
-# PostgreSQL ends a standby that cannot replay.  The primary has a little more room.
+# PostgreSQL ends a standby that has no room for replay, but not one that has none for more WAL.
+sub has_stopped_following
+{
+	my ($id) = @_;
+
+	return !is_alive($id)
+	  || $database->log_of($id, $from{$id}) =~
+	  /xlogtemp\S* No space left.*waiting for WAL to become available/s;
+}
+
+# The primary has more room, and stays.
+my $loader;
 hold(
 	'disks that rows have filled',
 	begin => sub {
+		$database->reload($primary, stall_timeout => 0);
 		$database->ask($primary, 'CREATE TABLE bulk (filler text)');
 		$database->wait_for_standbys($primary);
 		resize($_, size_of($disks[$_]) + ($_ == $primary ? 40 : 6) * 2**20)
 		  foreach $database->ids;
-		my $client = IPC::Run::start(
+		$loader = IPC::Run::start(
 			[
 				'psql',
 				'-d',
@@ -387,17 +399,20 @@ hold(
 			\my $output);
 		$database->wait_for(
 			sub {
-				!grep { is_alive($_) } $database->standbys($primary);
+				!grep { !has_stopped_following($_) }
+				  $database->standbys($primary);
 			},
-			'the standbys to end');
-		$database->wait_for_log($primary, qr/does not hold the lease/,
-			$from{$primary});
-		$client->finish;
-		$database->ask($primary, 'CHECKPOINT');
+			'the standbys to run out of room');
+		$database->wait_for_sql($primary,
+				q{SELECT count(*) = 0 FROM pg_stat_activity}
+			  . q{ WHERE query LIKE 'INSERT INTO bulk%' AND wait_event IS DISTINCT FROM 'SyncRep'}
+		);
+		$database->open_session($primary, 'CHECKPOINT');
 	},
 	remedy => sub {
 		resize($_, 200 * 2**20) foreach $database->ids;
 		$database->revive($_)   foreach $database->ids;
+		$loader->finish;
 	});
 
 done_testing();

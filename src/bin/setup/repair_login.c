@@ -56,6 +56,10 @@
 " pg_stat_get_activity(pg_backend_pid()) own WHERE r.backend_start < own.backend_start" \
 " AND split_part(r.application_name, ' ', 1) = concat('pg_leader_', node_id))"
 
+#define VERIFIER_QUERY \
+"SELECT quote_literal(rolpassword) AS verifier FROM pg_authid WHERE rolname = '" NODE_ROLE "'" \
+" AND rolpassword IS NOT NULL"
+
 #define REFUSAL_QUERY \
 "SELECT finding FROM pg_leader_check() WHERE check_name = 'login' AND peer = $1::integer"
 
@@ -70,6 +74,8 @@ typedef struct Repair
 	const char *password;
 	bool		is_witness;
 	PGconn	   *connection;		/* to the local server, or NULL */
+	const char *former;			/* the role's former verifier as a literal, or
+								 * NULL */
 	bool		is_made;		/* the role was repaired in that session */
 	const char *obstacle;		/* what the command is waiting for */
 } Repair;
@@ -121,11 +127,14 @@ try_from_standby(Repair *repair, const PGresult *status)
 static bool
 repair_role(Repair *repair, const PGresult *status)
 {
+	const PGresult *former;
 	const char *sqlstate;
 
 	if (!repair->is_witness && ctl_sql_is(status, "is_old") && !ctl_sql_is(status, "can_commit"))
 		ctl_fail("the server runs a version of pg_leader that cannot make the repair without a quorum", NULL,
 				 "Restart the server, so that it loads the installed version.");
+	if (!repair->former && (former = ctl_sql_try(repair->connection, VERIFIER_QUERY, NULL)) && PQntuples(former) > 0)
+		repair->former = ctl_sql_text(former, "verifier");
 	if (ctl_access_repair_role(repair->connection, repair->password))
 	{
 		ctl_say("role \"" NODE_ROLE "\" can log in here with the password of this node");
@@ -160,14 +169,17 @@ renew_privileges(Repair *repair)
 }
 
 /*
- * Fails if a standby that is streaming could not log in again.  That is so if it was this node whose password was
- * out of date.  A standby that cannot be asked causes only a warning.
+ * Fails if a standby that is streaming could not log in again.  If none of them could, it is this node whose password
+ * is out of date, and the role gets its former one back.  A standby that cannot be asked causes only a warning.
  */
 static void
 verify_standbys(const Repair *repair)
 {
 	const PGresult *standbys = ctl_sql_try(repair->connection, UNTRIED_QUERY, NULL);
 	int64		end_us = ctl_clock_now_us() + REPLAY_US;
+	const char *refused_id = NULL;
+	const char *reason = NULL;
+	int			refused = 0;
 
 	for (int i = 0; i < PQntuples(standbys); i++)
 	{
@@ -186,12 +198,21 @@ verify_standbys(const Repair *repair)
 		if (!refusal)
 			pg_log_warning("could not ask node %s whether it can log in here", id);
 		else if (PQntuples(refusal) > 0)
-			ctl_fail(psprintf("node %s is streaming, but could not log in here again", id),
-					 ctl_sql_text(refusal, "finding"),
-					 "If the other nodes have the newer password, give it to the role with ALTER ROLE, and run "
-					 "\"pg_leaderctl join FILE\" here with their join file.  Otherwise, run that command on that node, "
-					 "with this node's join file.");
+		{
+			refused++;
+			refused_id = id;
+			reason = ctl_sql_text(refusal, "finding");
+		}
 	}
+	if (refused == 0)
+		return;
+	if (refused == PQntuples(standbys) && repair->former &&
+		ctl_sql_try(repair->connection, psprintf("ALTER ROLE " NODE_ROLE " PASSWORD %s", repair->former), NULL))
+		ctl_fail("no standby could log in here after the repair, so the role has its former password again", reason,
+				 "If the standbys have the right password, run \"pg_leaderctl join FILE\" here, with the join file of "
+				 "one of them.");
+	ctl_fail(psprintf("node %s is streaming, but could not log in here again", refused_id), reason,
+			 "Run \"pg_leaderctl join FILE\" on that node, with this node's join file.");
 }
 
 /*
@@ -242,7 +263,7 @@ has_other_password_file(const Repair *repair)
 CtlExit
 ctl_commands_repair_login(Ctl *ctl)
 {
-	const CtlLocal *local = ctl_local_find_to_read(ctl->local);
+	const CtlLocal *local = ctl_local_find(ctl->local);
 	const CtlEditor *editor = ctl_local_editor(local);
 	int64		end_us = ctl_clock_now_us() + (ctl->timeout_us >= 0 ? ctl->timeout_us : LIMIT_US);
 	Repair		repair = {

@@ -185,7 +185,10 @@ turns_off(const List *options, const char *name)
 	return option != NULL && !defGetBoolean(option);
 }
 
-/* Raises an error if ALTER ROLE with these options would lock the role out, whatever the password files say. */
+/*
+ * Raises an error if ALTER ROLE with these options would lock the role out, whatever the password files say.  An
+ * expiry causes only a warning, since it is the way to revoke a password, and any date passes some day.
+ */
 static void
 check_options(const List *options, bool has_scram)
 {
@@ -203,7 +206,10 @@ check_options(const List *options, bool has_scram)
 		DatumGetTimestampTz(DirectFunctionCall3(timestamptz_in, CStringGetDatum(defGetString(end)),
 												ObjectIdGetDatum(InvalidOid), Int32GetDatum(-1))) <=
 		GetCurrentTimestamp())
-		refuse("let the password expire for");
+		ereport(WARNING,
+				(errmsg("the password of role \"%s\" has now expired", NODE_ROLE),
+				 errdetail("The nodes log in at each other as this role, so no standby can follow the next primary."),
+				 errhint("\"pg_leaderctl repair-login\" lifts the expiry.")));
 	if (password != NULL && password[0] == '\0')
 		refuse("remove the password of");
 	if (password != NULL && has_scram && is_md5(password))
