@@ -59,6 +59,8 @@ make_primary(void)
 	primary->history = "1\t0/1000\n2\t0/2000\n";
 	primary->owner = "7 8 9 6";
 	primary->connection = TO_PRIMARY;
+	if (holds("primary's WAL"))
+		primary->configuration = make_rows(psprintf("kind=path,name=pg_wal,value=%s", fact("primary's WAL", NULL)));
 	return primary;
 }
 

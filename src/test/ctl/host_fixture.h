@@ -17,6 +17,7 @@
  *	&EVENT=PATTERN		reports the event before a statement that matches is answered
  *	control=ID			writes a control file with that system identifier
  *	state=CLUSTER NODE ROLES	writes a state file, and a member list with a digit for each wanted role
+ *	wait=SECONDS		advances the clock
  *	NAME, NAME=VALUE	is a fact for the stand-ins, such as an option or a line of pg_controldata
  *	no NAME				withdraws that fact
  *	at EVENT: STEP		takes that step when a stand-in reports the event
@@ -25,8 +26,8 @@
  *	~PATTERN			expects that no part of the outcome matches
  *
  * A later step overrides an earlier one.  "$HOST" stands for the path of the scratch directory.  The data directory
- * is "data", and the node directory is "node".  The server runs while it has a postmaster.pid.  With the fact
- * "trace", each rename, removal and sync is printed.
+ * is "data", and the node directory is "node".  The server runs while it has a postmaster.pid, unless the fact
+ * "crashed" holds.  With the fact "trace", each rename, removal and sync is printed.
  *
  * A case that fails is repeated with --yes, and has to fail in the same way, unless it has the step "no --yes".  A
  * case of a whole command is also repeated with --dry-run, and must then change nothing.
@@ -225,6 +226,8 @@ take_step(const char *given)
 		write_bytes("data/" CTL_CONTROL_FILE, &identifier, sizeof(identifier), O_TRUNC);
 	else if (after(step, "state="))
 		write_state(value);
+	else if (after(step, "wait="))
+		now_us += strtol(value, NULL, 10) * INT64CONST(1000000);
 	if (step[0] == '^' && stat(on_host(path), &found) == 0)
 		mounts[mount_count++] = found.st_ino;
 }
@@ -673,7 +676,7 @@ ctl_container_ends_with_server(const char *node_directory, pid_t postmaster)
 bool
 ctl_postmaster_is_running(const CtlLocal *local)
 {
-	return ctl_file_exists(ctl_local_data_file(local, "postmaster.pid"));
+	return ctl_file_exists(ctl_local_data_file(local, "postmaster.pid")) && !holds("crashed");
 }
 
 bool

@@ -513,6 +513,7 @@ test_rebuilt_host_does_not_join_twice(void **state)
 
 		/* The member may be another server. */
 		{LOST_BY("address") "*--name", {MEMBERS MEMBER(2, "a", "h1"), OTHER_PORT}},
+		{LOST_BY("address"), {MEMBERS MEMBER(2, "a", "localhost"), OTHER_PORT, "own host=localhost"}},
 		{"done: ", {MEMBERS MEMBER(2, "a", "h1"), OTHER_PORT, "--name=b"}},
 		{LOST_BY("name"), {MEMBERS MEMBER(2, "DB", "far")}},
 		{LOST_BY("name"), {MEMBERS MEMBER(2, "h1", "far")}},
@@ -573,6 +574,8 @@ test_places_of_a_clone(void **state)
 {
 	static const Case cases[] = {
 		{"done: ", {"--waldir=wal", "=wal/000000030000000000000009"}},
+		{"done: ", {"primary's WAL=$HOST/wal", "=wal/000000030000000000000009"}},
+		{"done: *pg_wal will be in the data directory", {"primary's WAL=$HOST/absent/wal", "!absent"}},
 		{"refused: *WAL directory*is not empty", {"--waldir=wal", "+wal/000000010000000000000001"}},
 		{"refused: *is within the data directory", {"--waldir=data/wal"}},
 		{
@@ -610,7 +613,7 @@ resume(Ctl *ctl)
 {
 	const CtlLocal *local = ctl_local_find(ctl->local);
 
-	write_bytes(WORK "/tablespaces", on_host("wal"), strlen(on_host("wal")), O_TRUNC);
+	write_bytes(WORK "/tablespaces", on_host("wal"), holds("without places") ? 0 : strlen(on_host("wal")), O_TRUNC);
 	ctl_new_data_resume(local);
 	if (holds("end"))
 		ctl_new_data_end(local);
@@ -627,6 +630,7 @@ test_only_an_unfinished_clone_is_removed(void **state)
 		{"done: ", {"+data/PG_VERSION", "+data/standby.signal", "=wal/0*", "=data/standby.signal", "=" WORK}},
 		{"done: ", {FRESH, "=wal/0*", "=" WORK}},
 		{"done: ", {FRESH "PG_VERSION", FRESH "base/1", "=wal/0*", "=data/PG_VERSION", "=data/base/1"}},
+		{"done: ", {"without places", "+data/" TABLESPACE_STAND_INS "/9/own", "=data/" TABLESPACE_STAND_INS "/9/own"}},
 		{"done: ", {FRESH, "end", "=wal/0*", "!" WORK}},
 		{"done: ", {"+data/PG_VERSION", "end", "=" WORK "/unfinished"}},
 		{"done: ", {"+data/" TABLESPACE_STAND_INS "/9/PG_15_1/5/7", "!data/*"}}
@@ -695,6 +699,68 @@ test_source_of_a_clone(void **state)
 	RUN_CASES(ctl_commands_join, member, nearby, of_member);
 }
 
+/* A member may have voted in that start.  The list of slots of a former node is older than the command. */
+static void
+test_failed_start_leaves_a_former_node_its_files(void **state)
+{
+	static const char *const failing[] = {"start fails", NULL};
+	static const Case of_member[] = {
+		{
+			"failed: *start*undoing",
+			{"-data/" TIMELINE_FILE, "+node/" JOINING_FILE, "at start: +node/state/members.1", "=node/state/members.1"}
+		}
+	};
+	static const Case of_standby[] = {
+		{"refused: *start*undoing", {"at start: +data/" SLOT_LIST_FILE, "+data/pg_logical/"}},
+		{"refused: *start*undoing", {"+data/" TIMELINE_FILE "=3", "+data/" SLOT_LIST_FILE}}
+	};
+
+	RUN_CASES(ctl_commands_join, member, failing, of_member);
+	RUN_CASES(ctl_commands_join, standby, failing, of_standby);
+}
+
+static void
+tell_clock(void)
+{
+	printf("<%d s>", (int) (now_us / 1000000));
+}
+
+/* Makes as many attempts as the fact "attempts" says, each in a process of its own, as "run" does. */
+static CtlExit
+join_repeatedly(Ctl *ctl)
+{
+	ctl_new_data_share_failures();
+	for (int left = (int) strtol(fact("attempts", "1"), NULL, 10); left > 0; left--)
+	{
+		fflush(NULL);
+		if (fork() == 0)
+		{
+			if (left == 1)
+				atexit(tell_clock);
+			exit(holds("attended") ? ctl_commands_join(ctl) : join_for_run(ctl));
+		}
+		(void) wait(NULL);
+	}
+	return CTL_YES;
+}
+
+/* Clones that fail at once count as 1, 2, 3, 4, 6, 8 and then 11 wasted seconds. */
+static void
+test_failed_clones_of_run_become_rare(void **state)
+{
+	static const char *const failing[] = {"-data", "clone fails", NULL};
+	static const Case cases[] = {
+		{"done: *could not clone*<0 s>", {"attempts=6", "~to spare"}},
+		{"done: *waiting for 22 s to spare*could not clone*<22 s>", {"attempts=7", "~to spare*to spare"}},
+		{"done: *could not clone*<9 s>", {"at clone: wait=9", "~to spare"}},
+		{"done: *waiting for 20 s to spare*<30 s>", {"at clone: wait=10"}},
+		{"done: *could not clone*<10 s>", {"at clone: wait=10", "attended"}},
+		{"done: *could not clone*<10 s>", {"at clone: wait=10", "at clone: ?primary: SELECT => error"}}
+	};
+
+	RUN_CASES(join_repeatedly, standby, failing, cases);
+}
+
 int
 main(void)
 {
@@ -719,6 +785,8 @@ main(void)
 		TEST(test_only_the_former_slot_is_dropped),
 		TEST(test_each_volume_counts),
 		TEST(test_source_of_a_clone),
+		TEST(test_failed_start_leaves_a_former_node_its_files),
+		TEST(test_failed_clones_of_run_become_rare),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

@@ -116,6 +116,10 @@ test_primary(void **state)
 		{"refused: *would not start", {"trial fails", VOTERS, "--yes", "~_node(", "~<hold"}},
 		{"refused: *ends automatic failover", {VOTERS, "no --yes"}},
 		{"refused: *changed the membership meanwhile*roles back", {VOTERS, "--yes"}},
+		{
+			"refused: *could not make the other nodes replicas",
+			{VOTERS, "--yes", "&demote=_node(*'replica'::text", "at demote: own is lost", "~<demote>*<demote>"}
+		},
 		{"failed: *is a standby", {"?AS is_standby => is_standby=t", "=data/" OWN_CONFIG_FILE}},
 		{"done: ", {COPY_OF_SLOT, "=data/pg_replslot/copy", "!data/pg_replslot/copy/" SLOT_MARK_FILE}},
 		{"done: *would end failover", {VOTERS, "--dry-run", "~is down"}},
@@ -309,6 +313,13 @@ test_failover_ends_before_the_server_leaves(void **state)
 			{"at demote: " ONE_VOTER, "&ordered=NOT n.is_self AND wanted_role <> 'replica' ORDER BY reachable,"}
 		},
 		{"refused: *could not make", {COPIES("1", "0"), "?SELECT pg_leader_store_membership => error", "~<demote"}},
+		{"refused: *changed the membership", {"~<demote>*<demote>"}},
+		{"refused: *changed the membership*could not connect", {"at demote: primary is down", "~roles back"}},
+		{
+			"refused: *changed the membership*roles back",
+			{"at demote: primary is down", "at demote: at pause: no primary is down"}
+		},
+		{"refused: *could not make", {NO_DEMOTION, "at demote: at pause: plain primary"}},
 		{"refused: *could not start*roles back", {"at demote: " ONE_VOTER, "start fails"}},
 
 		/* The command on the primary's host has been faster. */

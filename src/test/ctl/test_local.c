@@ -155,6 +155,13 @@ test_only_a_new_node_is_refused_an_exposed_place(void **state)
 		{"done: <stays>", {"+" INNER "/secret", "#" INNER "/" RUN_LOCK_FILE}},
 		{"done: <other>", {"+" INNER "/secret", "option=other"}},
 		{"refused: *is within the data directory", {"+" INNER "/secret", "option=data/other"}},
+		{"done: <data.pg_leader>", {"+" INNER "/pgpass"}},
+		{"refused: *is within the data directory", {"^data", "container", "+" INNER "/pgpass"}},
+		{"refused: *is within the data directory", {"%pg_leader.secret_file = 'by_hand'"}},
+		{"done: <stays>", {"^data", "container", "#" INNER "/" RUN_LOCK_FILE}},
+		{"refused: *is within the data directory", {"option=data/other", "#data/other/" RUN_LOCK_FILE}},
+		{"refused: *belongs to the server in", {"+" INNER "/secret", "option=node", "+" OWNER "=/"}},
+		{"done: <stays>", {"+" INNER "/secret", "+data.pg_leader/" NODE_OWNER_FILE "=/"}},
 		{"done: <data.pg_leader>", {"update", "%pg_leader.secret_file = 'by_hand'"}}
 	};
 
@@ -388,6 +395,7 @@ test_command_has_the_server_to_itself(void **state)
 		{"refused: *in use by a server", {"#data/pg_leader/" STATE_LOCK_NAME}},
 		{"done: ", {"#data/pg_leader/" STATE_LOCK_NAME, "process", "working directory=data"}},
 		{"done: ", {"#node/state/" STATE_LOCK_NAME, "%pg_leader.state_directory = '../node/state'"}},
+		{"done: ", {"#data/pg_leader/" STATE_LOCK_NAME, "at pause: -data/pg_leader/" STATE_LOCK_NAME}},
 		{"refused: *only root can", {"unit"}},
 		{"done: *needs root", {"unit", "--dry-run"}},
 		{"refused: *another pg_leaderctl", {"#data.pg_leader/"}},
@@ -443,6 +451,8 @@ test_locks_of_a_container(void **state)
 static CtlExit
 remove_guard(Ctl *ctl)
 {
+	if (holds("socket"))
+		assert_int_equal(mknod(on_host("data/standby.signal"), S_IFSOCK | S_IRUSR, 0), 0);
 	puts(ctl_local_is_standby(find()) ? "standby" : "no standby");
 	ctl_local_remove_guard(find());
 	return CTL_YES;
@@ -456,11 +466,105 @@ test_only_a_guard_is_removed(void **state)
 		{"done: standby", {"+data/standby.signal", "=data/standby.signal"}},
 		{"done: standby", {"+data/standby.signal=own", "=data/standby.signal"}},
 		{"done: no standby", {"+data/standby.signal=" GUARD_MARK, "!data/standby.signal"}},
+		{"done: no standby", {"socket", "!data/standby.signal"}},
 		{"done: no standby", {"+other", "@data/standby.signal=other", "!data/standby.signal", "=other"}},
 		{"done: ", {"+data/" PROMOTION_FILE "=" GUARD_MARK, "!data/" PROMOTION_FILE}}
 	};
 
 	RUN_CASES(remove_guard, server, NULL, cases);
+}
+
+static CtlExit
+choose_server(Ctl *ctl)
+{
+	const CtlLocalOptions options = {.directory = fact("directory", NULL),.cluster = fact("--cluster", NULL)};
+	const CtlLocal *local;
+
+	unsetenv("PGDATA");
+	setenv("PG_CLUSTER_CONF_ROOT", on_host("etc"), 1);
+	setenv("HOME", on_host("home"), 1);
+	local = ctl_local_find_to_read(&options);
+	printf("<%s><%s>", local->cluster ? local->cluster : "", within_host(local->data_directory));
+	return CTL_YES;
+}
+
+static void
+test_server_has_to_be_named_clearly(void **state)
+{
+	static const char *const debian[] = {
+		"+etc/15/main/postgresql.conf=data_directory = '$HOST/main'", "+main/PG_VERSION=15", "working directory=.", NULL
+	};
+	static const Case cases[] = {
+		{"done: <15/main><main>"},
+		{"done: <><data>", {"directory=data"}},
+		{"done: <15/main><main>", {"directory=main"}},
+		{"done: <15/main><main>", {"directory=15/main"}},
+		{"done: <15/main><main>", {"--cluster=15-main", "+etc/15/other/postgresql.conf"}},
+		{"refused: *could not tell which", {"+etc/15/other/postgresql.conf"}},
+		{"refused: *cannot be used together", {"--cluster=15/main", "directory=main"}},
+		{"refused: *no Debian cluster", {"--cluster=15/other", "+etc/15/other/"}},
+		{"refused: *no Debian cluster", {"--cluster=old/main", "+etc/old/main/postgresql.conf"}}
+	};
+
+	RUN_CASES(choose_server, server, debian, cases);
+}
+
+static CtlExit
+move_secrets(Ctl *ctl)
+{
+	CtlSetup	setup = {.ctl = ctl,.options = ctl->local,.local = find(),.is_update = true};
+
+	ctl_secret_move_plan(&setup);
+	ctl_secret_move(&setup, TO_OWN);
+	printf("<%s>", ctl_editor_get(ctl_local_editor(setup.local), fact("name", "pg_leader.secret_file"), "unset"));
+	return CTL_YES;
+}
+
+#define BESIDE		"data.pg_leader"
+#define IN_USE(secret_file, conninfo)	"?AS secret_file => secret_file=$HOST/" secret_file ",conninfo=" conninfo
+#define OLD_LOGIN	"passfile=$HOST/" INNER "/pgpass"
+#define MOVED		"done: *the secrets are now in"
+#define NOT_YET		"failed: *does not use the secrets"
+#define KEPT		"=" INNER "/secret=hush", "=" INNER "/pgpass=word"
+
+static void
+test_secrets_are_removed_only_when_their_copies_are_in_use(void **state)
+{
+	static const char *const exposed[] = {
+		"+" INNER "/secret=hush", "+" INNER "/pgpass=word", "+" INNER "/" NODE_OWNER_FILE "=$HOST/data",
+		"%pg_leader.secret_file = '$HOST/" INNER "/secret'", "?context = 'sighup' => row=",
+		IN_USE(BESIDE "/secret", ""), NULL
+	};
+	static const Case cases[] = {
+		{MOVED "*<*/" BESIDE "/secret>", {"=" BESIDE "/secret=hush", "=" BESIDE "/pgpass=word", "!" INNER "/*"}},
+		{MOVED, {"!" BESIDE "/" NODE_JOIN_FILE, "!" BESIDE "/moved_from"}},
+		{MOVED, {"+" INNER "/state/state=vote", "=" INNER "/state/state=vote"}},
+		{MOVED "*<*" BESIDE "/pgpass*>", {"name=primary_conninfo", "%primary_conninfo = '" OLD_LOGIN "'"}},
+		{MOVED "*<passfile=/own>", {"name=primary_conninfo", "%primary_conninfo = 'passfile=/own'"}},
+		{MOVED, {IN_USE("other", "")}},
+		{MOVED, {IN_USE(INNER "/secret", ""), "at pause: " IN_USE(BESIDE "/secret", "")}},
+		{NOT_YET, {IN_USE(INNER "/secret", ""), KEPT}},
+		{NOT_YET, {IN_USE(BESIDE "/secret", OLD_LOGIN), KEPT}},
+		{"done: *Restart the server", {"?context = 'sighup' =>", KEPT, "!" BESIDE}},
+		{"done: *is within the data directory", {"^data", "container", KEPT, "~are now in"}}
+	};
+	static const char *const safe[] = {
+		"+node/secret=hush", "%pg_leader.secret_file = '$HOST/node/secret'", IN_USE("node/secret", ""),
+		"?context = 'sighup' => row=", NULL
+	};
+	static const Case of_safe[] = {
+		{"done: <*/node/secret>", {"~are now in"}},
+		{MOVED, {"%pg_leader.secret_file = own", "+data/own=a", "+" BESIDE "/", "!data/own", "=" BESIDE "/secret=a"}},
+		{MOVED, {"+" INNER "/secret", "!" INNER "/secret", "=node/secret=hush"}},
+
+		/* An interrupted run has listed these. */
+		{MOVED, {"+node/moved_from=$HOST/node/secret\n", "=node/secret=hush"}},
+		{MOVED, {"+node/moved_from=$HOST/own\n", "+own", "=own"}},
+		{MOVED, {"+node/moved_from=$HOST/data\n", "=data/PG_VERSION"}}
+	};
+
+	RUN_CASES(move_secrets, server, exposed, cases);
+	RUN_CASES(move_secrets, server, safe, of_safe);
 }
 
 int
@@ -476,6 +580,8 @@ main(void)
 		TEST(test_command_has_the_server_to_itself),
 		TEST(test_locks_of_a_container),
 		TEST(test_only_a_guard_is_removed),
+		TEST(test_server_has_to_be_named_clearly),
+		TEST(test_secrets_are_removed_only_when_their_copies_are_in_use),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

@@ -93,7 +93,7 @@ check(Ctl *ctl)
 		setup->local->configured_node_directory = NULL;
 	ctl_setup_check_cluster_name(setup, fact("settled", NULL));
 	ctl_setup_choose_tls(setup, fact("TLS of the cluster", NULL));
-	ctl_setup_choose_address(setup, "h1");
+	ctl_setup_choose_address(setup, fact("present address", "h1"));
 	ctl_http_choose_address(setup, NULL);
 	ctl_setup_check_networks(setup, TO_OWN);
 	ctl_name_check(setup, TO_OWN);
@@ -118,10 +118,11 @@ test_addresses(void **state)
 		{ALLOWED, {"--address=h2", "--set=pg_leader.listen_addresses=*"}},
 		{ALLOWED, {"--address=h2", "%pg_leader.listen_addresses = h1"}},
 		{ALLOWED, {"--set=pg_leader.listen_addresses=h1"}},
-		{ALLOWED, {"--set=pg_leader.listen_addresses="}},
+		{ALLOWED, {"--set=pg_leader.listen_addresses=", "loopback=localhost"}},
 		{"refused: *\"h2\" of pg_leader.listen_addresses", {"--set=pg_leader.listen_addresses=h2"}},
 		{"refused: *name different ports", {"--address=h1:1", "--udp-port=2"}},
 		{ALLOWED, {"--address=h1:1", "--udp-port=1"}},
+		{ALLOWED, {"present address=h1:1", "--udp-port=2"}},
 		{ALLOWED, {"--address=h1:1"}},
 		{ALLOWED, {"--address=h1", "--udp-port=2"}},
 		{"refused: *listen_addresses does not include", {"--set=listen_addresses=h2"}},
@@ -241,20 +242,20 @@ begin(Ctl *ctl)
 }
 
 #define OWN_FILE	"+data/" OWN_CONFIG_FILE "=pg_leader.node_id = 1"
-#define LOCK		"node/" NODE_STATE "/" STATE_LOCK_NAME
+#define STATE_LOCK	"node/" NODE_STATE "/" STATE_LOCK_NAME
 
 static void
 test_running_node_is_not_taken_for_a_plain_server(void **state)
 {
 	static const char *const lost[] = {"+data/postgresql.conf", OWN_FILE, RUNNING, NULL};
 	static const Case cases[] = {
-		{"refused: *has lost pg_leader", {"#" LOCK}},
-		{"done: ", {"+" LOCK}},
+		{"refused: *has lost pg_leader", {"#" STATE_LOCK}},
+		{"done: ", {"+" STATE_LOCK}},
 		{"done: "},
-		{"done: ", {"#" LOCK, "-data/" OWN_CONFIG_FILE}},
-		{"done: ", {"#" LOCK, "+data/" OWN_CONFIG_FILE "=work_mem = 1"}},
-		{"done: ", {"#" LOCK, "%include '" OWN_CONFIG_FILE "'"}},
-		{"done: ", {"#" LOCK, NODE}}
+		{"done: ", {"#" STATE_LOCK, "-data/" OWN_CONFIG_FILE}},
+		{"done: ", {"#" STATE_LOCK, "+data/" OWN_CONFIG_FILE "=work_mem = 1"}},
+		{"done: ", {"#" STATE_LOCK, "%include '" OWN_CONFIG_FILE "'"}},
+		{"done: ", {"#" STATE_LOCK, NODE}}
 	};
 
 	RUN_CASES(begin, lost, NULL, cases);
@@ -298,11 +299,34 @@ test_join_file_has_to_be_whole(void **state)
 		{DAMAGED, {"lacking=secret"}},
 		{DAMAGED, {"added=secret=00"}},
 		{DAMAGED, {"added=secret=x"}},
+		{DAMAGED, {"added=secret=000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1x"}},
 		{DAMAGED, {"added=server=h0"}},
 		{DAMAGED, {"added=tls='"}}
 	};
 
 	RUN_CASES(read_join_file, node, NULL, cases);
+}
+
+static CtlExit
+inherit_http_address(Ctl *ctl)
+{
+	CtlSetup	setup = {.options = ctl->local,.local = ctl_local_find(ctl->local),.host = "h1"};
+	CtlPrimary	primary = {.host = "h0",.configuration = make_rows("kind=setting,name=" HTTP_SETTING ",value=h0:8008")};
+
+	ctl_http_choose_address(&setup, &primary);
+	printf("<%s>", setup.http_address);
+	return CTL_YES;
+}
+
+static void
+test_inherited_address_for_http_is_checked(void **state)
+{
+	static const Case cases[] = {
+		{"done: <h1:8008>"},
+		{"refused: *cannot use TCP port 8008", {"port in use=8008"}}
+	};
+
+	RUN_CASES(inherit_http_address, node, NULL, cases);
 }
 
 int
@@ -316,6 +340,7 @@ main(void)
 		TEST(test_node_that_is_set_up_keeps_its_identity),
 		TEST(test_running_node_is_not_taken_for_a_plain_server),
 		TEST(test_join_file_has_to_be_whole),
+		TEST(test_inherited_address_for_http_is_checked),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

@@ -102,6 +102,20 @@ test_node_waits_for_its_turn(void **state)
 	static const Case cases[] = {
 		{"done: *waiting for another node*<hold>*is cloned", {"needed", "at look: no needed"}},
 		{"done: *waiting for another node*<hold>*is cloned", {NO_GRANT, "at look: ?pg_leader_prepare_restart =>"}},
+		{
+			"done: *waiting for another node*<hold>*is cloned",
+			{
+				"needed", "at look: at look: wait=200", "at look: at look: ?sum(backup_streamed) => progress=2",
+				"at look: at look: at look: wait=200", "at look: at look: at look: at look: no needed"
+			}
+		},
+		{
+			"refused: *waiting for another node*needs this node",
+			{
+				"needed", "at look: at look: wait=200", "at look: at look: at look: wait=200",
+				"at look: at look: at look: at look: no needed"
+			}
+		},
 		{"refused: *waiting for another node*needs this node*Too few", {"needed", "--timeout=3"}},
 		{"refused: *waiting for another node*needs this node*has refused", {NO_GRANT, "--timeout=3"}},
 		{"failed: *this server is the primary", {"needed", "at look: no needed", "at look: " IS_PRIMARY, "~<hold"}},

@@ -80,6 +80,17 @@ test_only_a_backup_is_not_the_member_that_runs(void **state)
 	assert_false(ctl_join_rules_is_self(&facts));
 }
 
+static void
+test_damaged_line_of_a_history_is_skipped(void **state)
+{
+	const JoinNodeFacts facts = {
+		.own = {2, "1\t0/800\n"},.of_primary = {3, "1\t0/1000\n2\tdamaged\n2\t0/2000\n"},.owner = "7",
+		.primarys_owner = "7"
+	};
+
+	assert_int_equal(ctl_join_rules_former_node(&facts), JOIN_FORMER_CLUSTER);
+}
+
 int
 main(void)
 {
@@ -90,6 +101,7 @@ main(void)
 		cmocka_unit_test(test_unused_server_keeps_its_files),
 		cmocka_unit_test(test_member_may_come_from_a_side_branch),
 		cmocka_unit_test(test_only_a_backup_is_not_the_member_that_runs),
+		cmocka_unit_test(test_damaged_line_of_a_history_is_skipped),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

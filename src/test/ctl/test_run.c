@@ -218,6 +218,7 @@ test_only_stale_lock_files_are_removed(void **state)
 	static const Case cases[] = {
 		{"done: ", {"+" PID_FILE "=78", "!" PID_FILE}},
 		{"done: ", {"+" PID_FILE "=77", "=" PID_FILE}},
+		{"done: ", {"+" PID_FILE "=77", "crashed", "!" PID_FILE}},
 		{"done: ", {"+" PID_FILE "=-77", "=" PID_FILE}},
 		{"done: ", {"+" PID_FILE "=78", "+data/postgresql.conf", "=" PID_FILE}},
 		{"done: ", {"+" PID_FILE "=78", "+data/postgresql.conf", "-data/PG_VERSION", "!" PID_FILE}},

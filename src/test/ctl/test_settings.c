@@ -49,7 +49,8 @@ test_identity(void **state)
 static const char *
 file_row(const char *kind, const char *path, const char *text)
 {
-	return psprintf("|kind=%s,name=%s,value=%s", kind, path, ctl_hex_encode(text, strlen(text)));
+	return psprintf("|kind=%s,name=%s,value=%s", kind, path,
+					holds("garbled") ? "xx" : ctl_hex_encode(text, strlen(text)));
 }
 
 /* The primary has its files in /p.  Its one setting is in postgresql.conf, and it has a further file of settings. */
@@ -84,6 +85,7 @@ test_host_keeps_its_own_files_and_settings(void **state)
 	static const char *const empty[] = {"+data/", NULL};
 	static const Case cases[] = {
 		{"done: <theirs>", {"=data/more.conf=geqo = off\n", "=data/pg_hba.conf=theirs", "!data/*.orig"}},
+		{"refused: *has sent an invalid file", {"garbled"}},
 		{"done: <theirs>", {"%work_mem = own"}},
 		{"done: ", {"+data/more.conf=# own\n", "=data/more.conf=# own\n"}},
 		{"done: ", {"further file=/p/" OWN_CONFIG_FILE, "!data/" OWN_CONFIG_FILE}},
@@ -420,6 +422,58 @@ test_replaced_directory_has_only_the_planned_files(void **state)
 	RUN_CASES(look_into_plan, files, NULL, cases);
 }
 
+static CtlExit
+look_for_own_file(Ctl *ctl)
+{
+	puts(ctl_editor_has_own_file(ctl_local_editor(ctl_local_find(ctl->local))) ? "yes" : "no");
+	return CTL_YES;
+}
+
+static void
+test_own_file_has_to_be_included_and_to_exist(void **state)
+{
+	static const char *const plain[] = {"+data/postgresql.conf", NULL};
+	static const Case cases[] = {
+		{"done: yes", {INCLUDED, "+" OWN_FILE "=geqo = off"}},
+		{"done: no", {"+" OWN_FILE "=geqo = off"}},
+		{"done: no", {"%include_if_exists '" OWN_CONFIG_FILE "'"}}
+	};
+
+	RUN_CASES(look_for_own_file, plain, NULL, cases);
+}
+
+/* Writes the secret "new" where the old one could be read by its group.  Tells what the usual file is then. */
+static CtlExit
+write_secret(Ctl *ctl)
+{
+	CtlJoinFile file = {.cluster_name = "test",.secret = "new",.secret_length = 3,.password = "word",.tls = ""};
+	CtlSetup	setup = {.local = ctl_local_find(ctl->local),.file = &file,.host = "h1",.is_update = holds("update")};
+	struct stat found;
+
+	(void) chmod(on_host("node/secret"), 0640);
+	ctl_setup_plan_secrets(&setup);
+	ctl_plan_apply(NULL);
+	ctl_steps_keep();
+	assert_int_equal(lstat(on_host("node/secret"), &found), 0);
+	printf("<%s>", S_ISLNK(found.st_mode) ? "link" : psprintf("%o", found.st_mode & 0777));
+	return CTL_YES;
+}
+
+static void
+test_only_an_update_writes_to_a_secret_elsewhere(void **state)
+{
+	static const char *const by_hand[] = {"%pg_leader.secret_file = '$HOST/other'", "+other=old", NULL};
+	static const Case cases[] = {
+		{"done: <600>", {"=node/secret=new", "=other=old"}},
+		{"done: <640>", {"+node/secret=old", "=node/secret=new"}},
+		{"done: <600>", {"@node/secret=other", "=node/secret=new", "=other=old"}},
+		{"done: <link>", {"update", "=other=new"}},
+		{"done: <link>", {"update", "@node/secret=other", "=other=new"}}
+	};
+
+	RUN_CASES(write_secret, by_hand, NULL, cases);
+}
+
 int
 main(void)
 {
@@ -431,6 +485,8 @@ main(void)
 		TEST(test_settings_of_a_node),
 		TEST(test_editor),
 		TEST(test_replaced_directory_has_only_the_planned_files),
+		TEST(test_own_file_has_to_be_included_and_to_exist),
+		TEST(test_only_an_update_writes_to_a_secret_elsewhere),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

@@ -138,6 +138,7 @@ test_server_has_to_be_able_to_start(void **state)
 			WOULD_START "*>\nwork_mem = 1",
 			{"planned=work_mem = 1", "shown=data/postgresql.conf", "=data/postgresql.conf="}
 		},
+		{WOULD_START, {"%include_dir 'empty'", "+data/empty/"}},
 		{WOULD_START "*>\nrules", {"shown=data/pg_hba.conf"}},
 		{
 			WOULD_START "*>\ninclude*/temporary/*/more",

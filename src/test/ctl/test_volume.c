@@ -62,6 +62,13 @@ access(const char *path, int mode)
 	return strcmp(within_host(path), fact("inaccessible", "")) == 0 ? -1 : faccessat(AT_FDCWD, path, mode, 0);
 }
 
+int
+mkdir(const char *path, mode_t mode)
+{
+	errno = ENOSPC;
+	return strcmp(within_host(path), fact("without room", "")) == 0 ? -1 : mkdirat(AT_FDCWD, path, mode);
+}
+
 static CtlExit
 prepare(Ctl *ctl)
 {
@@ -114,6 +121,7 @@ test_files_of_another_user_are_taken_over(void **state)
 		{"done: ", {"sticky"}},
 		{"done: ", {"$."}},
 		{"done: *to data/server.key>*to data>", {"+data/server.key=key", "$data/server.key", "=data/server.key=key"}},
+		{"refused: *could not create directory*new_owner*No space", {"without room=data.new_owner"}},
 		{"refused: *does not give new files", {"all_squash"}},
 		{"done: ", {"@data/link=absent"}}
 	};

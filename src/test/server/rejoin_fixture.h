@@ -69,6 +69,7 @@ static TimeLineID replayed_timeline;
 static char *holding_error;
 static HeldOccasion held_occasion;
 static bool is_source_busy;
+static char *source_obstacle;
 static int	near_id = -1;		/* the standby for which the primary vouches */
 static bool is_primary_watched;
 static int64 copy_s;			/* how long each copy takes */
@@ -174,6 +175,7 @@ rejoin_source_check_rewind(RejoinSource *source, XLogRecPtr fork)
 void
 rejoin_source_survey(RejoinSource *source)
 {
+	source->obstacle = source_obstacle;
 }
 
 bool

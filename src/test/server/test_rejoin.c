@@ -146,7 +146,7 @@ set_up(void **state)
 	near_id = advanced_id = -1;
 	copy_s = 0;
 	memset(&lack, 0, sizeof(lack));
-	guc_allow_discard = holding_error = NULL;
+	guc_allow_discard = holding_error = source_obstacle = NULL;
 	memset(successes, 0, sizeof(successes));
 	memset(failures, 0, sizeof(failures));
 	memset(outcomes, 0, sizeof(outcomes));
@@ -178,24 +178,54 @@ rejoin(RejoinNeed need)
 	return trace;
 }
 
+/* Replaces the plan's file by a copy, as if the whole directory had been copied. */
+static void
+copy_plan(void)
+{
+	char	   *text = pstrdup(files_read("pg_leader.rejoin"));
+
+	assert_int_equal(rename("pg_leader.rejoin", "kept"), 0);
+	files_write("pg_leader.rejoin", text);
+}
+
+/* Finishes the plan in a child, which then writes "next" unless that is NULL, and tries again. */
+static void
+finish_in_child(const RejoinPlan *next)
+{
+	pid_t		child = fork();
+
+	if (child == 0)
+	{
+		rejoin_plan_finish();
+		if (next != NULL)
+			rejoin_plan_write(next);
+		rejoin_plan_finish();
+		_exit(0);
+	}
+	assert_int_equal(waitpid(child, NULL, 0), child);
+}
+
 /* A process finishes a plan only once, so this test comes first, and tries each step in a child. */
 static void
 test_only_a_finished_plan_is_removed(void **state)
 {
+	static const RejoinPlan done = {STEP_DONE};
+
 	for (RejoinStep step = STEP_REWIND; step <= STEP_FAILED; step++)
 	{
 		const RejoinPlan plan = {step};
-		pid_t		child;
 
 		rejoin_plan_write(&plan);
-		if ((child = fork()) == 0)
-		{
-			rejoin_plan_finish();
-			_exit(0);
-		}
-		assert_int_equal(waitpid(child, NULL, 0), child);
+		finish_in_child(NULL);
 		assert_int_equal(files_exist("pg_leader.rejoin"), step != STEP_DONE);
 	}
+
+	/* Neither a later plan nor another server's is this process's to finish. */
+	finish_in_child(&done);
+	assert_true(files_exist("pg_leader.rejoin"));
+	copy_plan();
+	finish_in_child(NULL);
+	assert_true(files_exist("pg_leader.rejoin"));
 }
 
 static void
@@ -939,13 +969,16 @@ test_each_start_goes_on(void **state)
 static void
 test_copied_plan_does_not_count(void **state)
 {
-	char	   *plan;
+	static const RejoinPlan refused = {STEP_FAILED,.leader_term = TERM,.obstacle = OBSTACLE_ACKNOWLEDGED};
 
 	rejoin_plan_make(REJOIN_DIVERGED, LEADER, TERM);
-	plan = pstrdup(files_read("pg_leader.rejoin"));
-	assert_int_equal(rename("pg_leader.rejoin", "kept"), 0);
-	files_write("pg_leader.rejoin", plan);
+	copy_plan();
 	assert_false(rejoin_carry_out(members_current()));
+
+	rejoin_plan_write(&refused);
+	assert_false(rejoin_plan_may_begin(TERM));
+	copy_plan();
+	assert_true(rejoin_plan_may_begin(TERM));
 }
 
 /* Nobody knows at which step it was, so the data may be half of a database. */
@@ -998,6 +1031,72 @@ test_refusal_outlasts_a_term_only_for_the_same_fork(void **state)
 		rejoin_plan_write(&plan);
 		assert_int_equal(rejoin_plan_may_begin(rows[i].term), rows[i].may_begin);
 	}
+}
+
+static void
+test_refusal_ends_if_the_fork_cannot_be_compared(void **state)
+{
+	static const RejoinPlan refused = {
+		STEP_FAILED,.leader_term = TERM,.timeline = 7,.obstacle = OBSTACLE_ACKNOWLEDGED,.fork = FORK
+	};
+
+	rejoin_plan_write(&refused);
+	files_write_history(9, "7\t0/A28\n");
+	assert_false(rejoin_plan_may_begin(9));
+
+	/* The data has gone on to another timeline. */
+	files_write_control(8, 0);
+	assert_true(rejoin_plan_may_begin(9));
+	files_write_control(7, 0);
+
+	files_write_history(10, "damaged\n");
+	assert_true(rejoin_plan_may_begin(10));
+	files_write_history(7, "damaged\n");
+	assert_true(rejoin_plan_may_begin(9));
+}
+
+static void
+test_usable_data_without_members_starts(void **state)
+{
+	static const MemberList nobody;
+	RejoinPlan	plan = {STEP_COPY};
+
+	rejoin_plan_write(&plan);
+	assert_true(rejoin_carry_out(&nobody));
+	assert_true(rejoin_plan_read(&plan));
+	assert_int_equal(plan.step, STEP_FAILED);
+}
+
+static void
+test_obstacle_at_the_source_prevents_a_copy(void **state)
+{
+	source_obstacle = "an obstacle";
+	assert_string_equal(rejoin(REJOIN_TOO_OLD), "");
+	assert_string_equal(rejoin_plan_obstacle(TERM).detail, source_obstacle);
+}
+
+static void
+test_room_is_measured_again_without_the_spoiled_data(void **state)
+{
+	lack.needed_bytes = 1;
+	failures[REWIND] = 1;
+	ASSERT_ERROR((void) rejoin(REJOIN_DIVERGED), "restart");
+	assert_non_null(strchr(trace, DROP_FORMER));
+	assert_null(strchr(trace, COPY_PRIMARY));
+}
+
+/* The server restarts after an hour of pauses, which must not make the next pause short again. */
+static void
+test_cost_of_copies_for_lost_data_outlasts_a_restart(void **state)
+{
+	RejoinPlan	plan;
+
+	copy_s = 1000;
+	failures[COPY_PRIMARY] = 1000;
+	ASSERT_ERROR((void) clone_lost_data(), "restart");
+	assert_string_equal(trace, "bb");
+	assert_true(rejoin_plan_read(&plan));
+	assert_int_equal(plan.wasted_s, 2 * copy_s);
 }
 
 #define TEST(function) \
@@ -1054,6 +1153,11 @@ main(void)
 		TEST(test_copied_plan_does_not_count),
 		TEST(test_damaged_plan),
 		TEST(test_refusal_outlasts_a_term_only_for_the_same_fork),
+		TEST(test_refusal_ends_if_the_fork_cannot_be_compared),
+		TEST(test_usable_data_without_members_starts),
+		TEST(test_obstacle_at_the_source_prevents_a_copy),
+		TEST(test_room_is_measured_again_without_the_spoiled_data),
+		TEST(test_cost_of_copies_for_lost_data_outlasts_a_restart),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

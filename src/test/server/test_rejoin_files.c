@@ -941,6 +941,37 @@ test_held_segments_outlast_a_clone(void **state)
 	files_end();
 }
 
+static void
+test_tablespace_without_a_link_is_returned(void **state)
+{
+	make_server();
+	make("pg_tblspc/7/" TABLESPACE_VERSION_DIRECTORY "/5/7", "old");
+	rejoin_files_set_aside();
+	rejoin_files_return(REJOIN_FORMER);
+	assert_database("old");
+	assert_text("pg_tblspc/7/" TABLESPACE_VERSION_DIRECTORY "/5/7", "old");
+	files_end();
+}
+
+/* A directory has the name of a file of the database, and a file that of a directory. */
+static void
+test_entry_of_the_wrong_kind_gives_way(void **state)
+{
+	glob_t		found;
+
+	make_server();
+	make("pg_twophase/000002F0", "old");
+	rejoin_files_set_aside();
+	assert_int_equal(mkdir("backup_label", 0700), 0);
+	make("pg_twophase", "");
+	rejoin_files_return(REJOIN_FORMER);
+	assert_database("old");
+	assert_text("backup_label", "old");
+	assert_text("pg_twophase/000002F0", "old");
+	assert_int_equal(glob(LEFT_PREFIX "*", 0, NULL, &found), GLOB_NOMATCH);
+	files_end();
+}
+
 int
 main(void)
 {
@@ -970,6 +1001,8 @@ main(void)
 		cmocka_unit_test(test_rewind_gets_the_missing_tablespaces),
 		cmocka_unit_test(test_copy_lies_beside_the_old_data),
 		cmocka_unit_test(test_new_tablespaces_are_synced),
+		cmocka_unit_test(test_tablespace_without_a_link_is_returned),
+		cmocka_unit_test(test_entry_of_the_wrong_kind_gives_way),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

@@ -33,12 +33,19 @@
 /* Segments 1 to 4 exist, and have a commit each. */
 #define LAST_SEGMENT	4
 
+#define INCOMPLETE		REJOIN_SAVED "/pgsql_tmp_incomplete"
+
 int			wal_segment_size = MB;
 
 static RejoinLoss loss;
 static int64 now_s = 0;
 static int	commits_per_segment;
 static bool has_failing_file;
+
+/* The beginnings of the paths that cannot be created, renamed or removed as directories; NULL: there are none. */
+static const char *uncreatable;
+static const char *unmovable;
+static const char *unremovable;
 
 /* The server frees with a memory context what was allocated in it. */
 extern const char *__asan_default_options(void);
@@ -49,11 +56,37 @@ __asan_default_options(void)
 	return "detect_leaks=0";
 }
 
+static bool
+is_failing(const char *path, const char *beginning)
+{
+	errno = EIO;
+	return beginning != NULL && strncmp(path, beginning, strlen(beginning)) == 0;
+}
+
 int
 MakePGDirectory(const char *name)
 {
 	take_step();
-	return mkdir(name, 0700);
+	return is_failing(name, uncreatable) ? -1 : mkdir(name, 0700);
+}
+
+int
+rename(const char *from, const char *to)
+{
+	return is_failing(from, unmovable) ? -1 : renameat(AT_FDCWD, from, AT_FDCWD, to);
+}
+
+int
+rmdir(const char *path)
+{
+	return is_failing(path, unremovable) ? -1 : unlinkat(AT_FDCWD, path, AT_REMOVEDIR);
+}
+
+int
+close(int fd)
+{
+	assert_true(fd >= 0);
+	return (int) syscall(SYS_close, fd);
 }
 
 struct dirent *
@@ -102,6 +135,7 @@ set_up(void **state)
 	guc_max_saved_wal_mb = 1024;
 	commits_per_segment = 1;
 	has_failing_file = false;
+	uncreatable = unmovable = unremovable = NULL;
 	now_s++;
 	return 0;
 }
@@ -329,6 +363,114 @@ test_each_start_goes_on(void **state)
 	}
 }
 
+static int
+count_open_files(void)
+{
+	int			count = 0;
+
+	for (int fd = 0; fd < 256; fd++)
+		count += fcntl(fd, F_GETFD) >= 0;
+	return count;
+}
+
+/* The postmaster would pass an open file on to all its children. */
+static void
+test_no_file_stays_open(void **state)
+{
+	int			count = count_open_files();
+
+	save();
+	assert_int_equal(count_open_files(), count);
+}
+
+static void
+test_complete_copy_is_neither_repeated_nor_reported_again(void **state)
+{
+	save();
+	error.message[0] = '\0';
+	save();
+	assert_string_equal(error.message, "");
+
+	/* The source changes, and then changes back. */
+	loss.fork -= MB;
+	save();
+	loss.fork += MB;
+	save();
+	assert_string_equal(saved_segments(), "234" "34");
+}
+
+static void
+test_limit_of_zero_leaves_no_directory(void **state)
+{
+	guc_max_saved_wal_mb = 0;
+	save();
+	assert_int_equal(rmdir(REJOIN_SAVED), 0);
+}
+
+/* The oldest copy is neither the first nor the last entry of its directory. */
+static void
+test_age_of_a_copy_is_told_by_its_name(void **state)
+{
+	static const int delays_s[] = {2, 1, 3, 4};
+	int64		began_s = now_s;
+
+	guc_max_saved_wal_mb = 5;
+	for (int i = 0; i < lengthof(delays_s); i++)
+	{
+		now_s = began_s + delays_s[i];
+		loss.fork = (delays_s[i] == 1 ? 3 : 4) * MB;
+		save();
+	}
+	assert_string_equal(saved_segments(), "4" "4" "4");
+}
+
+static void
+test_each_failed_step_fails_the_copy(void **state)
+{
+	static const struct
+	{
+		const char **fault;
+		const char *path;
+	}			rows[] = {
+		{&uncreatable, REJOIN_SAVED},
+		{&uncreatable, INCOMPLETE},
+		{&files_unreadable, INCOMPLETE "/00000003.history"},
+		{&unmovable, INCOMPLETE}
+	};
+
+	for (int i = 0; i < lengthof(rows); i++)
+	{
+		bool		is_saved;
+
+		*rows[i].fault = rows[i].path;
+		is_saved = rejoin_save_wal(&loss, now_s);
+		*rows[i].fault = NULL;
+		assert_false(is_saved);
+		assert_string_equal(saved("*"), "");
+	}
+	save();
+}
+
+/* No further copy is given up for room that cannot be used. */
+static void
+test_failure_to_make_room_ends_the_removal(void **state)
+{
+	for (int i = 0; i < 2; i++, now_s++)
+		save();
+	guc_max_saved_wal_mb = 2;
+	unmovable = REJOIN_SAVED "/pgsql_tmp.";
+	assert_false(rejoin_save_wal(&loss, now_s));
+	assert_string_equal(saved_segments(), "34" "34");
+
+	unmovable = NULL;
+	unremovable = INCOMPLETE;
+	for (int i = 0; i < 2; i++)
+	{
+		assert_false(rejoin_save_wal(&loss, now_s));
+		assert_string_equal(saved_segments(), "34");
+	}
+}
+
 #define TEST(function) \
 	cmocka_unit_test_setup_teardown(function, set_up, tear_down)
 
@@ -349,6 +491,12 @@ main(void)
 		TEST(test_full_disk_matters_only_for_commits),
 		TEST(test_unreadable_wal_may_have_commits),
 		TEST(test_each_start_goes_on),
+		TEST(test_no_file_stays_open),
+		TEST(test_complete_copy_is_neither_repeated_nor_reported_again),
+		TEST(test_limit_of_zero_leaves_no_directory),
+		TEST(test_age_of_a_copy_is_told_by_its_name),
+		TEST(test_each_failed_step_fails_the_copy),
+		TEST(test_failure_to_make_room_ends_the_removal),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

@@ -459,6 +459,7 @@ typedef struct UpgradeRefusal
 	const char *kit;			/* entries that are added to it */
 	const char *read_error;
 	const char *refused_database;
+	bool		loses_sessions;
 	bool		is_elected;
 	bool		is_debian;
 } UpgradeRefusal;
@@ -472,6 +473,7 @@ arrange(const UpgradeRefusal *row)
 	world->read_only = row->read_only;
 	world->log_file = row->log_file;
 	world->sqlstate = row->sqlstate;
+	world->loses_sessions = row->loses_sessions;
 	world->read_error = row->read_error;
 	world->refused_database = row->refused_database;
 	world->stop_control = row->stop_control;
@@ -531,6 +533,8 @@ test_a_server_or_a_layout_is_refused(void **state)
 		{"has a line break",.log_file = "log\nphase=6"},
 		{"needs version 0.4 or later",.answer = {"pg_leader_get_servers", NULL},.sqlstate = "42883"},
 		{"gave up waiting for this node to know",.answer = {"pg_leader_get_servers", NULL},.sqlstate = "57014"},
+		{"gave up waiting for this node to know",.answer = {"pg_leader_get_servers", NULL},.sqlstate = "42883",
+		.loses_sessions = true},
 		{"a systemd unit of your own",.options = "--unit"},
 		{"is being rewound or cloned",.file = {DATA "backup_label"}},
 		{"is being rewound or cloned",.file = {DATA REINIT_REQUEST_FILE}},
@@ -629,6 +633,7 @@ test_a_standby_refuses_a_kit_or_a_clone(void **state)
 		{"gave up waiting", STANDBY,.is_elected = true,.manifest = "kit_bytes=1"},
 		{"could not read the result of pg_upgrade from node 0", STANDBY,.read_error = "58P01"},
 		{"gave up waiting", STANDBY,.read_error = "57014"},
+		{"gave up waiting", STANDBY,.read_error = "08006",.loses_sessions = true},
 		{"invalid entry \"F \n\"", STANDBY,.kit = "F \n"},
 		{"is damaged", STANDBY,.manifest = "kit_checksum=1"},
 		{"invalid entry \"F ../x\"", STANDBY,.kit = "F ../x\n"},
@@ -1176,6 +1181,174 @@ test_only_a_running_node_learns_that_its_kit_may_go(void **state)
 	assert_true(ctl_file_exists(WORK WORK_KIT));
 }
 
+/* ----------
+ * What is no obstacle, and what is left alone
+ * ----------
+ */
+
+static void
+test_a_debian_cluster_with_a_tablespace_is_cloned(void **state)
+{
+	begin_behind();
+	world->is_debian = true;
+	expect("", 0, "runs PostgreSQL 18");
+	assert_string_equal(text_of(in_data("pg_tblspc/16390/PG_18_2/50/16402")), "cloned");
+}
+
+/* The cluster has another name, or its configuration reaches the data by another path. */
+static void
+test_only_a_usual_data_directory_is_renamed(void **state)
+{
+	for (int row = 0; row < 3; row++)
+	{
+		Upgrade		upgrade = {0};
+
+		begin(PRIMARY);
+		world->is_debian = true;
+		upgrade.local = ctl_local_find(NULL);
+		if (row == 1)
+			upgrade.local->cluster = "15/other";
+		if (row == 2)
+			prepend(CONF, "data_directory='../../../lib/15/main'");
+		ctl_upgrade_debian_plan(&upgrade);
+		assert_string_equal(upgrade.record.old_data, row == 0 ? in_top("lib/15/main") : "");
+	}
+}
+
+/* A symbolic link leads from Debian's directory to this one. */
+static void
+test_a_configuration_elsewhere_is_not_renamed(void **state)
+{
+	Upgrade		upgrade = {0};
+	int			status;
+	pid_t		child;
+
+	begin(PRIMARY);
+	world->is_debian = true;
+	upgrade.local = ctl_local_find(NULL);
+	upgrade.local->config_directory = in_top("other/15/main");
+	put("other/15/main/postgresql.conf", "");
+	fflush(NULL);
+	if ((child = fork()) == 0)
+	{
+		close(STDERR_FILENO);
+		ctl_upgrade_debian_plan(&upgrade);
+		_exit(0);
+	}
+	assert_int_equal(waitpid(child, &status, 0), child);
+	assert_int_equal(WEXITSTATUS(status), 1);
+}
+
+static void
+test_the_identifier_may_be_unknown(void **state)
+{
+	for (int server = PRIMARY; server <= STANDBY; server++)
+	{
+		begin_switched(STANDBY);
+		elect();
+		world->sqlstate = "42501";
+		set_answer(server, "pg_control_system", NULL);
+		expect("", 0, "runs PostgreSQL 18");
+	}
+}
+
+static void
+test_the_archive_is_awaited(void **state)
+{
+	begin(PRIMARY);
+	world->passing_file = "wal/archive_status/" OLD_SEGMENT ".ready";
+	put(world->passing_file, "");
+	expect("", 0, "runs PostgreSQL 18");
+}
+
+static void
+test_no_server_is_asked_for_slots_if_there_are_none(void **state)
+{
+	begin(PRIMARY);
+	ctl_file_remove(DATA "pg_replslot/copied");
+	ctl_file_remove(DATA "pg_replslot/single");
+	set_answer(PRIMARY, "two_phase", SLOTS);
+	set_answer(TEMPORARY, "two_phase", NULL);
+	expect("", 0, "runs PostgreSQL 18");
+}
+
+/* A refusal would end this program. */
+static void
+test_a_later_version_keeps_its_subscriptions(void **state)
+{
+	Ctl			ctl = {.timeout_us = -1};
+	UpgradeMember self = {0};
+	Upgrade		upgrade = {.ctl = &ctl,.self = &self,.record.old_version = SUBSCRIPTIONS_VERSION};
+
+	begin(PRIMARY);
+	upgrade.local = ctl_local_find(NULL);
+	self.connection = make_session(PRIMARY, "postgres");
+	set_answer(PRIMARY, "SELECT subname", "subname|s");
+	ctl_upgrade_verify_primary(&upgrade);
+	assert_non_null(strstr(world->requests, "pg_replication_origin"));
+}
+
+static void
+test_an_exchange_is_finished_without_the_file_of_the_version(void **state)
+{
+	begin(PRIMARY);
+	world->fatal_name = "/PG_VERSION.new";
+	expect("", KILLED, "");
+	ctl_file_remove(DATA "PG_VERSION");
+	expect("", 0, "runs PostgreSQL 18");
+	assert_upgraded();
+}
+
+static void
+test_a_refusal_removes_nothing_that_has_no_record(void **state)
+{
+	const char *before;
+
+	begin(PRIMARY);
+	put(WORK WORK_NEW "/base/5/1259", "18");
+	put(DATA "backup_label", "");
+	before = list_files();
+	expect("", 1, "is being rewound or cloned");
+	assert_unchanged(before);
+}
+
+static void
+test_a_witness_outwaits_a_primary_of_the_old_version(void **state)
+{
+	begin(WITNESS);
+	world->elects = false;
+	world->fatal_event = "start-18";
+	expect("", KILLED, "");
+	world->servers[PRIMARY].version = world->servers[STANDBY].version = 15;
+	expect("", 1, "gave up waiting for the new version to elect");
+}
+
+static void
+test_a_tidy_node_waits_for_no_other(void **state)
+{
+	int64		ended_us;
+
+	begin(PRIMARY);
+	expect("", 0, "runs PostgreSQL 18");
+	ended_us = world->now_us;
+	world->servers[STANDBY].version = 0;
+	expect("", 0, "already");
+	assert_true(world->now_us == ended_us);
+}
+
+/* Only a server that has to start needs their room at once. */
+static void
+test_a_running_node_keeps_the_old_files_until_it_has_a_primary(void **state)
+{
+	begin_switched(PRIMARY);
+	elect();
+	world->fatal_event = "removal";
+	expect("", KILLED, "");
+	world->servers[PRIMARY].state = "following";
+	expect("", 1, "gave up waiting");
+	assert_true(ctl_file_exists(WORK WORK_OLD "/" CTL_CONTROL_FILE));
+}
+
 int
 main(void)
 {
@@ -1219,6 +1392,18 @@ main(void)
 		cmocka_unit_test(test_each_rename_can_be_undone_and_finished),
 		cmocka_unit_test(test_a_standby_ends_only_a_pause_that_it_has_seen_begin),
 		cmocka_unit_test(test_only_a_running_node_learns_that_its_kit_may_go),
+		cmocka_unit_test(test_a_debian_cluster_with_a_tablespace_is_cloned),
+		cmocka_unit_test(test_only_a_usual_data_directory_is_renamed),
+		cmocka_unit_test(test_a_configuration_elsewhere_is_not_renamed),
+		cmocka_unit_test(test_the_identifier_may_be_unknown),
+		cmocka_unit_test(test_the_archive_is_awaited),
+		cmocka_unit_test(test_no_server_is_asked_for_slots_if_there_are_none),
+		cmocka_unit_test(test_a_later_version_keeps_its_subscriptions),
+		cmocka_unit_test(test_an_exchange_is_finished_without_the_file_of_the_version),
+		cmocka_unit_test(test_a_refusal_removes_nothing_that_has_no_record),
+		cmocka_unit_test(test_a_witness_outwaits_a_primary_of_the_old_version),
+		cmocka_unit_test(test_a_tidy_node_waits_for_no_other),
+		cmocka_unit_test(test_a_running_node_keeps_the_old_files_until_it_has_a_primary),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

@@ -165,6 +165,7 @@ static struct
 	const char *stop_control;	/* a line that each stop adds to the control
 								 * file */
 	const char *stop_file;		/* a file that each stop creates */
+	const char *passing_file;	/* a file that the next pause removes */
 	const char *mount_point;	/* the end of its path */
 	const char *busy;			/* the end of a path that can be neither
 								 * renamed nor removed */
@@ -202,6 +203,7 @@ static struct
 								 * temporary server still runs */
 	const char *log_file;
 	const char *sqlstate;		/* that of each failed statement */
+	bool		loses_sessions; /* each failed statement ends its session */
 
 	bool		is_stopping;
 	bool		is_starting;
@@ -1006,6 +1008,8 @@ pg_usleep(long pause_us)
 	if (--world->fatal_pause == 0)
 		_exit(KILLED);
 	world->now_us += 10 * pause_us;
+	if (world->passing_file)
+		(void) remove(world->passing_file);
 	if (world->is_supervised)
 		supervise();
 }
@@ -1297,8 +1301,15 @@ answer_by_state(const PGconn *session, const char *statement, const char *parame
 	return NULL;
 }
 
+static void
+note_failure(PGconn *session)
+{
+	if (world->loses_sessions)
+		session->version = -1;
+}
+
 static PGresult *
-answer(const PGconn *session, const char *statement, const char *parameter)
+answer(PGconn *session, const char *statement, const char *parameter)
 {
 	static const char *const usual[][2] = {
 		{"min_copies", "min_copies|2"},
@@ -1325,7 +1336,12 @@ answer(const PGconn *session, const char *statement, const char *parameter)
 	{
 		if (world->answers[i].server == session->server && strstr(statement, world->answers[i].words) &&
 			(!world->answers_late || strstr(world->events, "rehearsal")))
-			return world->answers[i].rows ? make_result(world->answers[i].rows) : NULL;
+		{
+			if (world->answers[i].rows)
+				return make_result(world->answers[i].rows);
+			note_failure(session);
+			return NULL;
+		}
 	}
 	rows = answer_by_state(session, statement, parameter);
 	for (size_t i = 0; i < lengthof(usual) && !rows; i++)
@@ -1384,7 +1400,10 @@ PQsendQueryParams(PGconn *session, const char *statement, int count, const Oid *
 	if (!text)
 		return false;
 	if (world->read_error && session->server == PRIMARY)
+	{
+		note_failure(session);
 		return (sent_result = PQmakeEmptyPGresult(NULL, PGRES_FATAL_ERROR)) != NULL;
+	}
 	text += strnlen(text, atoi(values[1]));
 	sent_result = make_result("bytes");
 	return PQsetvalue(sent_result, 0, 0, unconstify(char *, text), (int) strnlen(text, FETCH_BYTES));
