@@ -5,6 +5,7 @@
 
 use strict;
 use warnings;
+use feature 'state';
 
 use File::Find qw(find);
 use FindBin;
@@ -25,8 +26,8 @@ BEGIN { allow_mounts() }
 use constant RETRY_S => 2;
 local $ENV{PG_LEADER_TEST_PROMOTION_TIMEOUT} = RETRY_S;
 
-# Statistics and state files may change their sizes a little.  A WAL segment has 1 MB.
-use constant SLACK_BYTES => 256 * 1024;
+# A server may still create its next WAL segment, of 1 MB, and small files change their sizes.
+use constant SLACK_BYTES => 1280 * 1024;
 
 # This makes less than 10 MB a day at the real interval of a minute.
 use constant LOG_BYTES_PER_RETRY => 6000;
@@ -73,8 +74,10 @@ sub size_of
 	my $bytes = 0;
 
 	local $SIG{__WARN__} = sub { };    # for files that vanish
-	find({ no_chdir => 1, wanted => sub { $bytes += -s $_ || 0 } },
-		$directory);
+
+	# A standby writes its one spare segment up to a minute after it has begun to stream.
+	my $add = sub { $bytes += -s $_ || 0 unless /pg_leader_spare/ };
+	find({ no_chdir => 1, wanted => $add }, $directory);
 	return $bytes;
 }
 
@@ -82,6 +85,18 @@ sub is_alive
 {
 	my ($id) = @_;
 	return -e $database->node($id)->data_dir . '/postmaster.pid';
+}
+
+# Returns whether a running primary has segments that it can archive.
+sub is_archiving
+{
+	return !-e "$archive/broken" && grep {
+		my $session = $database->open_session($_);
+		my $rows    = $session->query(
+			q{SELECT 1 FROM pg_ls_archive_statusdir() WHERE name LIKE '%.ready' AND NOT pg_is_in_recovery()}
+		);
+		$rows && @$rows;
+	} grep { is_alive($_) } $database->ids;
 }
 
 sub pass_retries
@@ -96,15 +111,21 @@ sub pass_retries
 	return;
 }
 
-# Waits until a promoted leader has given up hope of a quick quorum, and returns it.
+# Waits for so many promotions, and then until the leader has given up hope of a quick quorum.
+# Returns that leader.
 sub wait_until_stranded
 {
+	my ($promotions) = @_;
+
+	$database->wait_for(
+		sub { count_in_logs(qr/selected new timeline/) >= $promotions },
+		"$promotions promotions");
 	return ${
 		$database->wait_for(
 			sub {
 				my ($id) = grep {
 					$database->log_of($_, $from{$_}) =~
-					  /accepts no writes until enough standbys(?!.*restarting this server)/s
+					  /accepts no writes until enough standbys(?!.*(?:stepped down|restarting this server))/s
 				} $database->ids;
 				return defined $id ? \$id : undef;
 			},
@@ -148,6 +169,7 @@ sub hold
 	$primary = $database->wait_until_healthy;
 	%from    = map { $_ => $database->log_size($_) } $database->ids;
 	$fault{begin}->();
+	$database->wait_for(sub { !is_archiving() }, 'the archive to catch up');
 
 	my @alive      = grep { is_alive($_) } $database->ids;
 	my %sizes      = map  { $_ => size_of($_) } @disks, $archive;
@@ -210,7 +232,7 @@ hold(
 		$database->ask($primary, q{ALTER ROLE pgleader PASSWORD 'other'});
 		let_commits_be_known();
 		$database->restart($primary);
-		$leader = wait_until_stranded();
+		$leader = wait_until_stranded(2);
 
 		my $session = $database->open_session($leader);
 		is($session->query('SHOW transaction_read_only')->[0][0],
@@ -220,6 +242,7 @@ hold(
 		is($session->sqlstate, '57014', '... and VACUUM waits there');
 	},
 	remedy => sub {
+		$leader = wait_until_stranded(2);
 		ctl_answers(
 			[ 'repair-login', '-D', $database->node($leader)->data_dir ],
 			0, qr//, 'repair-login');
@@ -256,7 +279,7 @@ hold(
 		$database->stop('immediate', $primary);
 		$client->finish;
 		$database->start($primary);
-		wait_until_stranded();
+		wait_until_stranded(1);
 		like(
 			($database->error($primary, 'TABLE written'))[0],
 			qr/cannot read data because too few standbys follow/,
@@ -277,7 +300,7 @@ hold(
 		$database->set($primary, priority => 0);
 		$database->stop('fast', $primary);
 		$database->start($primary);
-		wait_until_stranded();
+		wait_until_stranded(2);
 	},
 	remedy => sub {
 		set_method('trust', $database->ids);
@@ -357,22 +380,31 @@ hold(
 		$retry->();
 	});
 
+my %capacity;
+
 sub resize
 {
 	my ($id, $bytes) = @_;
 
+	$capacity{$id} = $bytes;
 	system_or_bail('mount', '-o', "remount,size=$bytes", $disks[$id]);
 	return;
 }
 
-# PostgreSQL ends a standby that has no room for replay, but not one that has none for more WAL.
-sub has_stopped_following
+# PostgreSQL ends a standby that has no room for replay.  One that lacks room for the next segment
+# would wait, and end at any later time, so it gets that room.
+sub has_ended
 {
 	my ($id) = @_;
+	state %given;
 
-	return !is_alive($id)
-	  || $database->log_of($id, $from{$id}) =~
-	  /xlogtemp\S* No space left.*waiting for WAL to become available/s;
+	return 1 unless is_alive($id);
+	my $failures =
+	  $database->count_in_log($id, qr/xlogtemp\S* No space left/, $from{$id});
+	resize($id, $capacity{$id} + 2**20)
+	  if $failures > ($given{$id} // 0);
+	$given{$id} = $failures;
+	return 0;
 }
 
 # The primary has more room, and stays.
@@ -383,7 +415,7 @@ hold(
 		$database->reload($primary, stall_timeout => 0);
 		$database->ask($primary, 'CREATE TABLE bulk (filler text)');
 		$database->wait_for_standbys($primary);
-		resize($_, size_of($disks[$_]) + ($_ == $primary ? 40 : 6) * 2**20)
+		resize($_, size_of($disks[$_]) + ($_ == $primary ? 70 : 6) * 2**20)
 		  foreach $database->ids;
 		$loader = IPC::Run::start(
 			[
@@ -391,7 +423,7 @@ hold(
 				'-d',
 				$database->node($primary)->connstr('postgres'),
 				'-c',
-				q{INSERT INTO bulk SELECT repeat('x', 1000) FROM generate_series(1, 12000)}
+				q{INSERT INTO bulk SELECT repeat('x', 1000) FROM generate_series(1, 24000)}
 			],
 			'<',
 			\undef,
@@ -399,8 +431,7 @@ hold(
 			\my $output);
 		$database->wait_for(
 			sub {
-				!grep { !has_stopped_following($_) }
-				  $database->standbys($primary);
+				!grep { !has_ended($_) } $database->standbys($primary);
 			},
 			'the standbys to run out of room');
 		$database->wait_for_sql($primary,
