@@ -66,6 +66,7 @@ find_link(const char *directory, const char *target, int levels)
 	const struct dirent *entry;
 	char	   *found = NULL;
 
+	/* cppcheck-suppress readdirCalled; there is one thread */
 	while (entries != NULL && found == NULL && (entry = readdir(entries)) != NULL)
 	{
 		char	   *path;

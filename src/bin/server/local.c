@@ -229,7 +229,7 @@ ctl_local_examine(CtlLocal *local, const CtlLocalOptions *options)
 	if (stat(local->data_directory, &found) == 0 && (found.st_mode & PG_MODE_MASK_GROUP) == 0)
 		SetDataDirectoryCreatePerm(found.st_mode);
 	local->configured_node_directory = configured_node_directory(local);
-	local->node_directory = ctl_node_directory_choose(local, options);
+	local->node_directory = ctl_node_directory_choose(ctl_local_site(local), options);
 	local->log_file = local->cluster ?
 		ctl_path(local->config_directory, "log") : ctl_local_node_file(local, "server.log");
 	if (local->cluster && !ctl_file_exists(local->log_file))
@@ -299,4 +299,15 @@ char *
 ctl_local_config_file(const CtlLocal *local, const char *setting, const char *name)
 {
 	return ctl_path(local->config_directory, ctl_editor_get(ctl_local_editor(local), setting, name));
+}
+
+CtlNodeSite
+ctl_local_site(const CtlLocal *local)
+{
+	CtlNodeSite site = {
+		local->data_directory, local->config_directory, local->configured_node_directory,
+		local->has_copied_configuration
+	};
+
+	return site;
 }

@@ -11,6 +11,7 @@
 #include "bin/client/sql.h"
 #include "bin/ctl.h"
 #include "bin/server/config_editor.h"
+#include "bin/server/node_directory.h"
 #include "common/server_files.h"
 
 /*
@@ -104,5 +105,8 @@ extern char *ctl_local_config_file(const CtlLocal *local, const char *setting, c
  * configuration.
  */
 extern char *ctl_local_data_directory_of(const char *directory);
+
+/* Returns the facts that the functions of node_directory.h need. */
+extern CtlNodeSite ctl_local_site(const CtlLocal *local);
 
 #endif							/* CTL_LOCAL_H */

@@ -14,24 +14,28 @@
 #include "bin/lib/directory.h"
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
+#include "bin/server/config_editor.h"
 #include "bin/server/container.h"
 #include "bin/server/node_directory.h"
 #include "common/exposure.h"
 #include "common/mount_point.h"
+#include "common/server_files.h"
 
 /* The directory in the user's home for the node directories that cannot lie beside their data. */
 #define HOME_NODES		"pg_leader.nodes"
 
 const char *
-ctl_node_directory_exposure(const CtlLocal *local, const char *path)
+ctl_node_directory_exposure(CtlNodeSite site, const char *path)
 {
-	return exposure_of(path, local->data_directory, ctl_editor_get(ctl_local_editor(local), "log_directory", ""));
+	const CtlEditor *editor = ctl_editor_open(site.config_directory, site.data_directory);
+
+	return exposure_of(path, site.data_directory, ctl_editor_get(editor, "log_directory", ""));
 }
 
 static char *
-place_beside(const CtlLocal *local)
+place_beside(CtlNodeSite site)
 {
-	return psprintf("%s.pg_leader", local->data_directory);
+	return psprintf("%s.pg_leader", site.data_directory);
 }
 
 /*
@@ -39,7 +43,7 @@ place_beside(const CtlLocal *local)
  * host, because several hosts may share a home directory.
  */
 static char *
-place_at_home(const CtlLocal *local)
+place_at_home(CtlNodeSite site)
 {
 	char		home[MAXPGPATH];
 	char		host_name[NI_MAXHOST] = "";
@@ -49,25 +53,25 @@ place_at_home(const CtlLocal *local)
 	if (!get_home_path(home) || !is_absolute_path(home) || stat(home, &found) != 0 || found.st_uid != geteuid())
 		return NULL;
 	(void) gethostname(host_name, sizeof(host_name) - 1);
-	name = psprintf("%s%s", host_name, local->data_directory);
+	name = psprintf("%s%s", host_name, site.data_directory);
 	for (char *slash = name; (slash = strchr(slash, '/')) != NULL;)
 		*slash = '-';
 	return psprintf("%s/" HOME_NODES "/%s", ctl_path_resolve(home), name);
 }
 
 char *
-ctl_node_directory_find_place(const CtlLocal *local)
+ctl_node_directory_find_place(CtlNodeSite site)
 {
-	char	   *beside = place_beside(local);
-	char	   *at_home = place_at_home(local);
-	const char *data = local->data_directory;
+	char	   *beside = place_beside(site);
+	char	   *at_home = place_at_home(site);
+	const char *data = site.data_directory;
 
-	if (!ctl_node_directory_exposure(local, beside) &&
+	if (!ctl_node_directory_exposure(site, beside) &&
 		(ctl_file_exists(beside) || !ctl_file_exists(data) ||
 		 (access(ctl_path_parent(data), W_OK) == 0 &&
 		  (!mount_point_is(data) || ctl_container_lasts_like(ctl_path_parent(data), data)))))
 		return beside;
-	return at_home && ctl_directory_is_writable(at_home) && !ctl_node_directory_exposure(local, at_home) &&
+	return at_home && ctl_directory_is_writable(at_home) && !ctl_node_directory_exposure(site, at_home) &&
 		ctl_container_lasts_like(ctl_path_parent(ctl_path_parent(at_home)), data) ? at_home : NULL;
 }
 
@@ -82,10 +86,10 @@ has_file(const char *directory, const char *name)
  * secrets copies the password file last, so that shows which directory is complete.
  */
 static char *
-find_existing(const CtlLocal *local)
+find_existing(CtlNodeSite site)
 {
-	char	   *inner = ctl_local_data_file(local, INNER_NODE_DIRECTORY);
-	char	   *outer[] = {place_beside(local), place_at_home(local)};
+	char	   *inner = ctl_path(site.data_directory, INNER_NODE_DIRECTORY);
+	char	   *outer[] = {place_beside(site), place_at_home(site)};
 	bool		uses_inner = has_file(inner, NODE_PASSWORD_FILE) || has_file(inner, NODE_SECRET_FILE);
 
 	for (size_t i = 0; i < lengthof(outer); i++)
@@ -101,24 +105,24 @@ find_existing(const CtlLocal *local)
  * "present", and not a directory that is to be used at once, as for a backup or for new data.
  */
 static bool
-names_destination(const CtlLocal *local, const CtlLocalOptions *options, const char *present)
+names_destination(CtlNodeSite site, const CtlLocalOptions *options, const char *present)
 {
 	return has_file(present, NODE_SECRET_FILE) && !options->force && !options->replace_data &&
-		!local->has_copied_configuration && !has_file(local->data_directory, "backup_label") &&
-		(local->configured_node_directory || !has_file(options->node_directory, NODE_PASSWORD_FILE)) &&
-		ctl_node_directory_exposure(local, present) != NULL;
+		!site.has_copied_configuration && !has_file(site.data_directory, "backup_label") &&
+		(site.configured_node_directory || !has_file(options->node_directory, NODE_PASSWORD_FILE)) &&
+		ctl_node_directory_exposure(site, present) != NULL;
 }
 
 char *
-ctl_node_directory_choose(const CtlLocal *local, const CtlLocalOptions *options)
+ctl_node_directory_choose(CtlNodeSite site, const CtlLocalOptions *options)
 {
-	char	   *chosen = local->configured_node_directory ? local->configured_node_directory : find_existing(local);
+	char	   *chosen = site.configured_node_directory ? site.configured_node_directory : find_existing(site);
 
-	if (options->node_directory && !names_destination(local, options, chosen))
+	if (options->node_directory && !names_destination(site, options, chosen))
 		return ctl_path_resolve(options->node_directory);
 	if (!chosen)
-		chosen = ctl_node_directory_find_place(local);
-	return chosen ? chosen : ctl_local_data_file(local, INNER_NODE_DIRECTORY);
+		chosen = ctl_node_directory_find_place(site);
+	return chosen ? chosen : ctl_path(site.data_directory, INNER_NODE_DIRECTORY);
 }
 
 char *

@@ -12,19 +12,31 @@
 #ifndef CTL_NODE_DIRECTORY_H
 #define CTL_NODE_DIRECTORY_H
 
-#include "bin/server/local.h"
+#include "bin/ctl.h"
+
+/* A file in the node directory that records the value of --auto-restart, so that a later run need not repeat it. */
+#define AUTO_RESTART_FILE	"auto_restart"
+
+/* What the choice depends on.  These are the fields of CtlLocal with the same names. */
+typedef struct CtlNodeSite
+{
+	const char *data_directory;
+	const char *config_directory;
+	char	   *configured_node_directory;
+	bool		has_copied_configuration;
+} CtlNodeSite;
 
 /* Calls exposure_of() for this server, with any planned change of its configuration. */
-extern const char *ctl_node_directory_exposure(const CtlLocal *local, const char *path);
+extern const char *ctl_node_directory_exposure(CtlNodeSite site, const char *path);
 
 /* Returns the default place for a new node directory, or NULL if this host has none. */
-extern char *ctl_node_directory_find_place(const CtlLocal *local);
+extern char *ctl_node_directory_find_place(CtlNodeSite site);
 
 /*
  * Returns the node directory with which a command begins.  If the host has no place for one, that is
  * INNER_NODE_DIRECTORY, which can hold a command's lock, but which ctl_secret_move_plan() refuses for secrets.
  */
-extern char *ctl_node_directory_choose(const CtlLocal *local, const CtlLocalOptions *options);
+extern char *ctl_node_directory_choose(CtlNodeSite site, const CtlLocalOptions *options);
 
 /*
  * A container may have no lasting storage but a volume that is mounted at PGDATA.  The data then lies in the

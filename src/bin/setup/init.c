@@ -463,7 +463,7 @@ finish(const CtlSetup *setup, PGconn *connection, bool has_new_password, bool ke
 		ctl_say("%s answers health checks and metrics by HTTP, without a login", setup->http_address);
 	ctl_say("node %d at %s %s", setup->node_id, ctl_address_join(setup->host, setup->udp_port),
 			ctl_sql_is(status, "is_primary") ? "is the primary" : "belongs to a cluster");
-	ctl_secret_move(setup, connection);
+	ctl_secret_move(setup->local, setup->safe_directory, connection);
 	ctl_say("\nTo add a node, copy this secret file to its host, and run \"pg_leaderctl join FILE\" there:\n    %s",
 			ctl_local_node_file(local, NODE_JOIN_FILE));
 }

@@ -627,7 +627,7 @@ ctl_commands_join(Ctl *ctl)
 	ctl_setup_end(setup, connection);
 	ctl_name_store(setup, connection, join.primary->connection,
 				   !setup->is_update && !self && !ctl_join_is_entered(&join));
-	ctl_secret_move(setup, connection);
+	ctl_secret_move(setup->local, setup->safe_directory, connection);
 	if (join.awaits_third)
 		ctl_say("node %d has joined, and becomes a %s when a third node has joined; until then there is no failover",
 				setup->node_id, join.role);

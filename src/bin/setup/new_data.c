@@ -658,6 +658,7 @@ static int64 *wasted_s = &own_wasted_s;
 void
 ctl_new_data_share_failures(void)
 {
+	/* cppcheck-suppress invalidFunctionArg; anonymous memory has no file */
 	wasted_s = mmap(NULL, sizeof(*wasted_s), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 	if (wasted_s == MAP_FAILED)
 		pg_fatal("could not map shared memory: %m");

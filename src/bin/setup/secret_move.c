@@ -53,12 +53,12 @@ secret_file_of(const CtlLocal *local)
 static const char *
 find_exposure(const CtlLocal *local)
 {
-	const char *phrase = ctl_node_directory_exposure(local, local->node_directory);
+	const char *phrase = ctl_node_directory_exposure(ctl_local_site(local), local->node_directory);
 
 	if (phrase)
 		return psprintf("node directory \"%s\" %s", local->node_directory, phrase);
 	if (strcmp(secret_file_of(local), local->data_directory) != 0)
-		phrase = ctl_node_directory_exposure(local, secret_file_of(local));
+		phrase = ctl_node_directory_exposure(ctl_local_site(local), secret_file_of(local));
 	return phrase ? psprintf("secret file \"%s\" %s", secret_file_of(local), phrase) : NULL;
 }
 
@@ -72,17 +72,16 @@ find_obstacle(const CtlLocal *local, const char *directory)
 		return psprintf("belongs to the server in \"%s\"", owner);
 	if (!ctl_directory_is_writable(directory))
 		return "cannot be created or written";
-	return ctl_node_directory_exposure(local, directory);
+	return ctl_node_directory_exposure(ctl_local_site(local), directory);
 }
 
 /* Returns the directory to which exposed secrets are to be moved, or NULL if there is none. */
 static const char *
-choose_destination(const CtlSetup *setup)
+choose_destination(const CtlLocal *local, const CtlLocalOptions *options)
 {
-	const CtlLocal *local = setup->local;
-	const char *given = setup->options->node_directory ? ctl_path_resolve(setup->options->node_directory) : NULL;
-	const char *place = given ? given : ctl_node_directory_exposure(local, local->node_directory) ?
-	ctl_node_directory_find_place(local) : local->node_directory;
+	const char *given = options->node_directory ? ctl_path_resolve(options->node_directory) : NULL;
+	const char *place = given ? given : ctl_node_directory_exposure(ctl_local_site(local), local->node_directory) ?
+	ctl_node_directory_find_place(ctl_local_site(local)) : local->node_directory;
 	const char *obstacle = place ? find_obstacle(local, place) : NULL;
 
 	if (obstacle && given && strcmp(given, local->node_directory) != 0)
@@ -90,33 +89,34 @@ choose_destination(const CtlSetup *setup)
 	return obstacle ? NULL : place;
 }
 
-void
-ctl_secret_move_plan(CtlSetup *setup)
+const char *
+ctl_secret_move_plan(const CtlLocal *local, const CtlLocalOptions *options, bool is_update, bool dry_run)
 {
-	const CtlLocal *local = setup->local;
+	const char *safe_directory;
 	const char *exposure = find_exposure(local);
 	bool		is_inner = strcmp(local->node_directory, ctl_local_data_file(local, INNER_NODE_DIRECTORY)) == 0;
 
 	if (!exposure)
-		return;
-	setup->safe_directory = choose_destination(setup);
+		return NULL;
+	safe_directory = choose_destination(local, options);
 
 	/*
 	 * A node that has its secrets there already has to go on working, and so
 	 * has a container, whose volume ctl_run_volume_take() has accepted.
 	 */
 	if (!ctl_file_exists(ctl_local_node_file(local, NODE_SECRET_FILE)) &&
-		!(setup->safe_directory &&
-		  (setup->is_update || ctl_file_exists(ctl_local_node_file(local, NODE_PASSWORD_FILE)))) &&
+		!(safe_directory &&
+		  (is_update || ctl_file_exists(ctl_local_node_file(local, NODE_PASSWORD_FILE)))) &&
 		!(is_inner && ctl_container_is_supervised(local->node_directory)))
 		ctl_fail(exposure, EXPOSURE_DETAIL, is_inner && ctl_user_is_in_container() ?
 				 OPTION_HINT "  Or move the data into its subdirectory \"" NESTED_DATA_DIRECTORY "\"." : OPTION_HINT);
 
 	/* "run" keeps its lock in the node directory. */
 	if (ctl_container_is_supervised(local->node_directory))
-		setup->safe_directory = NULL;
-	if (setup->safe_directory && setup->ctl->dry_run)
-		ctl_say("%s, so the secrets would be moved to \"%s\"", exposure, setup->safe_directory);
+		safe_directory = NULL;
+	if (safe_directory && dry_run)
+		ctl_say("%s, so the secrets would be moved to \"%s\"", exposure, safe_directory);
+	return safe_directory;
 }
 
 /* Replaces "copy", which may be a link to "original", by a file of its own. */
@@ -255,15 +255,14 @@ can_reload_secret(PGconn *connection)
 }
 
 void
-ctl_secret_move(const CtlSetup *setup, PGconn *connection)
+ctl_secret_move(CtlLocal *local, const char *safe_directory, PGconn *connection)
 {
-	CtlLocal   *local = setup->local;
 	const char *exposure = find_exposure(local);
 	SimpleStringList originals;
 
-	if (exposure && (!setup->safe_directory || !can_reload_secret(connection)))
+	if (exposure && (!safe_directory || !can_reload_secret(connection)))
 	{
-		warn_of_exposure(exposure, setup->safe_directory ? "Restart the server, and run the command again." :
+		warn_of_exposure(exposure, safe_directory ? "Restart the server, and run the command again." :
 						 ctl_user_is_in_container() ? "Start this container with an empty volume." : OPTION_HINT);
 		return;
 	}
@@ -271,7 +270,7 @@ ctl_secret_move(const CtlSetup *setup, PGconn *connection)
 		return;
 	ctl_steps_set_unfinished("Run the command again to finish moving the secrets.\n");
 	if (exposure)
-		copy_secrets(local, setup->safe_directory);
+		copy_secrets(local, safe_directory);
 	originals = list_originals(local);
 	use_copies(local, &originals, connection);
 
@@ -281,7 +280,8 @@ ctl_secret_move(const CtlSetup *setup, PGconn *connection)
 	 */
 	for (const SimpleStringListCell *cell = originals.head; cell; cell = cell->next)
 	{
-		if (!ctl_path_below(local->node_directory, cell->val) && ctl_node_directory_exposure(local, cell->val) &&
+		if (!ctl_path_below(local->node_directory, cell->val) &&
+			ctl_node_directory_exposure(ctl_local_site(local), cell->val) &&
 			!ctl_directory_exists(cell->val) && !ctl_file_try_remove(cell->val))
 			pg_log_warning("could not remove file \"%s\": %m", cell->val);
 	}

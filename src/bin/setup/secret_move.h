@@ -19,12 +19,16 @@
 #ifndef CTL_SECRET_MOVE_H
 #define CTL_SECRET_MOVE_H
 
-#include "bin/setup/setup.h"
+#include "bin/server/local.h"
 
-/* Fails if the planned node would get its secrets in an exposed place.  Otherwise sets setup->safe_directory. */
-extern void ctl_secret_move_plan(CtlSetup *setup);
+/*
+ * Fails if the planned node would get its secrets in an exposed place.  Otherwise returns the directory to which
+ * exposed secrets are to be moved, or NULL.  "is_update" says that the server is a node already.
+ */
+extern const char *ctl_secret_move_plan(const CtlLocal *local, const CtlLocalOptions *options, bool is_update,
+										bool dry_run);
 
 /* Moves the secrets of the running node if they are exposed, or else warns.  This changes local->node_directory. */
-extern void ctl_secret_move(const CtlSetup *setup, PGconn *connection);
+extern void ctl_secret_move(CtlLocal *local, const char *safe_directory, PGconn *connection);
 
 #endif							/* CTL_SECRET_MOVE_H */

@@ -759,7 +759,7 @@ ctl_setup_verify(CtlSetup *setup, const char *control)
 		pg_log_warning("the nodes demand TLS, so pg_leaderctl on their hosts cannot log in at this witness until it "
 					   "has a certificate");
 	check_given_places(setup);
-	ctl_secret_move_plan(setup);
+	setup->safe_directory = ctl_secret_move_plan(local, setup->options, setup->is_update, setup->ctl->dry_run);
 	setup->admission = ctl_access_plan(local, setup->file, setup->options);
 	plan_auto_restart(setup);
 	ctl_trial_run(local, control, &setup->options->settings);

@@ -23,9 +23,6 @@
 /* A file in the node directory that exists from the first change of "join" until the server runs as a node. */
 #define JOINING_FILE		"joining"
 
-/* A file in the node directory that records the value of --auto-restart, so that a later run need not repeat it. */
-#define AUTO_RESTART_FILE	"auto_restart"
-
 #define HTTP_SETTING	"pg_leader.http_address"
 
 /* What "init" and "join" have found out and chosen about the node that they set up. */

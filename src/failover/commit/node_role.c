@@ -155,10 +155,8 @@ refuse_for_role(const char *name, const char *action)
 static void
 refuse_for_roles(const List *roles, const char *action)
 {
-	ListCell   *cell;
-
-	foreach(cell, roles)
-		refuse_for_role(name_of(lfirst_node(RoleSpec, cell)), action);
+	for (int i = 0; i < list_length(roles); i++)
+		refuse_for_role(name_of(list_nth(roles, i)), action);
 }
 
 /*

@@ -20,8 +20,7 @@
  *    shared memory does overflow.
  *
  *	postmaster				this file			point 1; any process renews
- *												synchronous_standby_names, and the
- *												checkpointer wal_keep_size
+ *												synchronous_standby_names
  *	postmaster, launcher,	start_check.c,		point 2
  *	failover worker,		essentials.c,
  *	backends				start_guard.c
@@ -37,7 +36,6 @@
  */
 #include "postgres.h"
 
-#include <signal.h>
 #include <unistd.h>
 
 #include "access/xlog.h"
@@ -46,15 +44,13 @@
 #include "failover/commit/server_settings.h"
 #include "failover/guard/standby_limits.h"
 #include "failover/peer/member_name.h"
+#include "failover/retention/wal_retention.h"
 #include "guc_values.h"
 #include "internals/compat.h"
-#include "internals/process_table.h"
 #include "internals/setting_hook.h"
-#include "internals/signal_hook.h"
 #include "miscadmin.h"
 #include "replication/walsender.h"
 #include "shared/members.h"
-#include "shared/shared_state.h"
 #include "utils/guc.h"
 
 /* The smallest number of nodes of which a majority is left when one is down. */
@@ -67,9 +63,6 @@
  * exec() keeps both the environment and the ID, so a match identifies a restart in place.
  */
 #define CHECKED_VARIABLE		"PG_LEADER_CHECKED_PID"
-
-/* PostgreSQL has no use for this signal, and neither blocks it nor resets its handler. */
-#define KEEP_SIGNAL				SIGVTALRM
 
 static bool is_installed = false;
 
@@ -293,28 +286,6 @@ server_settings_set_quorum(bool is_wanted)
 					 "");
 }
 
-/* The handler of KEEP_SIGNAL, which every process inherits from the postmaster. */
-static void
-take_wal_keep_size(int signal_number)
-{
-	if (MyBackendType == B_CHECKPOINTER)
-		setting_hook_raise_wal_keep_size((int) pg_atomic_read_u32(&shared_state->failover.wal_keep_mb));
-}
-
-/*
- * Only the checkpointer removes WAL, at the end of a checkpoint.  It may not reload its configuration during one,
- * and does not while that has errors, so it gets the value by a signal of its own.
- */
-void
-server_settings_keep_wal(int megabytes)
-{
-	uint32		former = pg_atomic_exchange_u32(&shared_state->failover.wal_keep_mb, (uint32) megabytes);
-	pid_t		checkpointer = process_table_checkpointer();
-
-	if ((megabytes != 0 || former != 0) && checkpointer != 0)
-		(void) kill(checkpointer, KEEP_SIGNAL);
-}
-
 /* Overrides the settings that pg_leader controls, and gives some others better defaults. */
 static void
 set_up_server(void)
@@ -364,8 +335,7 @@ set_up_server(void)
 	 * case no replication slot is free.
 	 */
 	suggest_setting("wal_keep_size", "1GB");
-	setting_hook_divert_wal_keep_size();
-	signal_hook_replace(KEEP_SIGNAL, take_wal_keep_size, SA_RESTART);
+	wal_retention_install();
 }
 
 void

@@ -32,10 +32,4 @@ extern void server_settings_install(const RaftMembership *membership);
  */
 extern void server_settings_set_quorum(bool is_wanted);
 
-/*
- * Has checkpoints keep at least so many megabytes of WAL, even if wal_keep_size is less; 0 ends that.  Unlike a
- * replication slot, this is not limited by max_slot_wal_keep_size.  The failover worker calls this regularly.
- */
-extern void server_settings_keep_wal(int megabytes);
-
 #endif							/* PG_LEADER_SERVER_SETTINGS_H */

@@ -11,12 +11,12 @@
  */
 #include "postgres.h"
 
+#include <signal.h>
+
 #include "access/timeline.h"
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
 #include "access/xlogrecovery.h"
-#include "failover/commit/commits.h"
-#include "failover/commit/server_settings.h"
 #include "failover/retention/wal_retention.h"
 #include "failover/server/walsenders.h"
 #include "failover/slots/slot_table.h"
@@ -24,7 +24,11 @@
 #include "failover/wal/wal_files.h"
 #include "guc_values.h"
 #include "internals/control_file.h"
+#include "internals/process_table.h"
 #include "internals/server_slot.h"
+#include "internals/setting_hook.h"
+#include "internals/signal_hook.h"
+#include "miscadmin.h"
 #include "port/clock.h"
 #include "shared/lifecycle_state.h"
 #include "shared/members.h"
@@ -42,6 +46,9 @@
  * may need is not kept.
  */
 #define PATIENCE_NS			(10 * CLOCK_NS_PER_S)
+
+/* PostgreSQL has no use for this signal, and neither blocks it nor resets its handler. */
+#define KEEP_SIGNAL			SIGVTALRM
 
 #define BYTES_PER_MB		((uint64) 1024 * 1024)
 #define NO_SEGMENT			PG_UINT64_MAX
@@ -321,7 +328,7 @@ first_for_streams(void)
 static XLogRecPtr
 flushed_by_needed_stream(const Wal *wal)
 {
-	XLogRecPtr	flushed[RAFT_MAX_NODES];
+	XLogRecPtr	flushed[RAFT_MAX_NODES] = {0};
 	int			count = 0;
 
 	for (int32 id = 0; id < members_count(); id++)
@@ -535,6 +542,43 @@ set_slot(XLogRecPtr position)
 }
 
 /* ----------
+ * Beyond the slot
+ * ----------
+ */
+
+/* The handler of KEEP_SIGNAL, which every process inherits from the postmaster. */
+static void
+take_wal_keep_size(int signal_number)
+{
+	if (MyBackendType == B_CHECKPOINTER)
+		setting_hook_raise_wal_keep_size((int) pg_atomic_read_u32(&shared_state->failover.wal_keep_mb));
+}
+
+void
+wal_retention_install(void)
+{
+	setting_hook_divert_wal_keep_size();
+	signal_hook_replace(KEEP_SIGNAL, take_wal_keep_size, SA_RESTART);
+}
+
+/*
+ * Has checkpoints keep at least so many megabytes of WAL, even if wal_keep_size is less; 0 ends that.  Unlike a
+ * replication slot, this is not limited by max_slot_wal_keep_size.
+ *
+ * Only the checkpointer removes WAL, at the end of a checkpoint.  It may not reload its configuration during one,
+ * and does not while that has errors, so it gets the value by a signal of its own.
+ */
+static void
+raise_wal_keep_size(int megabytes)
+{
+	uint32		former = pg_atomic_exchange_u32(&shared_state->failover.wal_keep_mb, (uint32) megabytes);
+	pid_t		checkpointer = process_table_checkpointer();
+
+	if ((megabytes != 0 || former != 0) && checkpointer != 0)
+		(void) kill(checkpointer, KEEP_SIGNAL);
+}
+
+/* ----------
  * Each look
  * ----------
  */
@@ -597,7 +641,7 @@ keep_wal(bool is_primary)
 		else if (is_for_members && is_primary)
 			note = report_members(&wal, Min(first, for_quorum));
 	}
-	server_settings_keep_wal(size_for_quorum(&wal, for_quorum, has_slot));
+	raise_wal_keep_size(size_for_quorum(&wal, for_quorum, has_slot));
 	failover_note_set(NOTE_KEPT_WAL, note);
 }
 
@@ -607,6 +651,7 @@ wal_retention_watch(void)
 	static uint64 due_ns = 0;
 	uint64		now_ns = clock_now_ns();
 	bool		is_primary = !RecoveryInProgress();
+	bool		is_stranded = pg_atomic_read_u32(&shared_state->failover.stranding) != STRANDED_NOT;
 
 	/*
 	 * Replay has not begun, so the startup process may not have loaded the
@@ -620,7 +665,7 @@ wal_retention_watch(void)
 	 * two roles, so that the choice of WAL to keep never delays a promotion.
 	 * The replication slot that keeps it stays where it is.
 	 */
-	if (is_primary ? !lifecycle_has(GATE_OPEN) && !commits_is_stranded() :
+	if (is_primary ? !lifecycle_has(GATE_OPEN) && !is_stranded :
 		lifecycle_has(GATE_POSITION) && !lifecycle_has(GATE_RECEIVE))
 		return LOOK_INTERVAL_MS;
 	if (now_ns >= due_ns)

@@ -13,7 +13,7 @@
  * Free disk space and max_slot_wal_keep_size limit all of these.  No limit applies to the WAL
  * that no majority has yet, since nothing can be committed until the standbys have received it.
  *
- * Failover worker only.
+ * Failover worker only, except for wal_retention_install().
  *
  *-------------------------------------------------------------------------
  */
@@ -27,6 +27,9 @@
  * so it is gone after a restart, and never outlasts pg_leader.
  */
 #define WAL_SLOT_NAME		"pg_leader"
+
+/* Prepares the checkpointer for keeping more WAL than a slot can.  The postmaster calls this in _PG_init(). */
+extern void wal_retention_install(void);
 
 /*
  * Once a second, decides from where on WAL is kept, and moves the slot there.  The failover worker calls this

@@ -134,11 +134,12 @@ static CtlExit
 plan_secrets(Ctl *ctl)
 {
 	const CtlLocalOptions options = {.node_directory = holds("option") ? on_host(fact("option", NULL)) : NULL};
-	CtlSetup	setup = {.ctl = ctl,.options = &options,.local = find(),.is_update = holds("update")};
+	CtlLocal   *local = find();
+	const char *safe_directory;
 
-	ctl_local_examine(setup.local, &options);
-	ctl_secret_move_plan(&setup);
-	printf("<%s>", setup.safe_directory ? within_host(setup.safe_directory) : "stays");
+	ctl_local_examine(local, &options);
+	safe_directory = ctl_secret_move_plan(local, &options, holds("update"), ctl->dry_run);
+	printf("<%s>", safe_directory ? within_host(safe_directory) : "stays");
 	return CTL_YES;
 }
 
@@ -512,11 +513,10 @@ test_server_has_to_be_named_clearly(void **state)
 static CtlExit
 move_secrets(Ctl *ctl)
 {
-	CtlSetup	setup = {.ctl = ctl,.options = ctl->local,.local = find(),.is_update = true};
+	CtlLocal   *local = find();
 
-	ctl_secret_move_plan(&setup);
-	ctl_secret_move(&setup, TO_OWN);
-	printf("<%s>", ctl_editor_get(ctl_local_editor(setup.local), fact("name", "pg_leader.secret_file"), "unset"));
+	ctl_secret_move(local, ctl_secret_move_plan(local, ctl->local, true, ctl->dry_run), TO_OWN);
+	printf("<%s>", ctl_editor_get(ctl_local_editor(local), fact("name", "pg_leader.secret_file"), "unset"));
 	return CTL_YES;
 }
 
