@@ -270,6 +270,7 @@ check_alert(
 my $checkpointer = $database->value($primary,
 	q{SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'});
 PgLeader::Process::suspend($checkpointer);
+unlink $unreadable;
 $database->wait_for(
 	sub {
 		$database->value($primary,
@@ -286,7 +287,6 @@ cmp_ok($series->{pg_leader_rejoin_failures_total},
 	'>=', 1, 'a node answers during a clone, and remembers the failure');
 PgLeader::Metrics::check_format($http->address($standby),
 	'a node that clones');
-unlink $unreadable;
 kill 'CONT', $checkpointer;
 
 wait_for_metrics($standby, 'pg_leader_rejoins_total{method="clone"}' => 1);
