@@ -20,7 +20,7 @@
 #include "failover/files/tablespace_place.h"
 #include "failover/guard/standby_signal.h"
 #include "failover/guard/start_check.h"
-#include "failover/guard/start_guard.h"
+#include "failover/guard/preload_keeper.h"
 #include "failover/health/connection_probe.h"
 #include "failover/health/session_probe.h"
 #include "failover/lifecycle/startup.h"
@@ -168,7 +168,7 @@ _PG_init(void)
 		witness_install();
 	}
 	if (guc_failover || guc_witness)
-		start_guard_install();
+		preload_keeper_install();
 
 	/*
 	 * This callback is added last, so that it runs before all others when

@@ -22,7 +22,7 @@ my $writer = PgLeader::Writer->start($cluster);
 
 sub changes { return PgLeader::Playbook::primary_changes($cluster); }
 
-# The queue in which the runs of a command wait for their turn; see src/bin/cluster/turn.h.
+# The queue in which the runs of a command wait for their turn; see src/bin/cluster/ticket.h.
 my %queues = (
 	restart => 'restart',
 	map { $_ => 'switchover' } qw(switchover transfer step-down));

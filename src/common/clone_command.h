@@ -5,7 +5,7 @@
  *
  * Every clone is decided here: that of a rejoin or of "reinit", which the server takes, and those of "join",
  * "run" and "upgrade", which pg_leaderctl takes.  The caller describes source, places and settings in a
- * CloneRequest, has clone_room_survey() measure the places, and runs the command that it gets.  The functions
+ * CloneRequest, has clone_room_assess() measure the places, and runs the command that it gets.  The functions
  * depend on their arguments alone.
  *
  *-------------------------------------------------------------------------

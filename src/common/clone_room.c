@@ -126,7 +126,7 @@ measure_part(ClonePart *part, const CloneSizes *sizes)
 }
 
 void
-clone_room_survey(CloneRequest *request, const CloneSizes *sizes)
+clone_room_assess(CloneRequest *request, const CloneSizes *sizes)
 {
 	if (sizes->count == 0)
 		return;

@@ -57,7 +57,7 @@ extern CloneSizes clone_room_read_sizes(const PGresult *rows);
  * Measures each place of a request, unless the sizes are not known.  A tablespace that the request lacks is not
  * counted.
  */
-extern void clone_room_survey(CloneRequest *request, const CloneSizes *sizes);
+extern void clone_room_assess(CloneRequest *request, const CloneSizes *sizes);
 
 /*
  * Returns the place for a directory into which a clone will write so many bytes, with the present state of its

@@ -47,7 +47,7 @@ static const KnownName known_names[] = {
 	{PART_LOGICAL, PART_FILE, "@(replorigin_checkpoint|pg_leader_@(slots|primaries|servers|recovery))" UNFINISHED},
 	{PART_DECODING, PART_FILE, "@(map-+([[:xdigit:]_-])|+(" HEX "|-).snap?(." NUMBER "))" UNFINISHED},
 	{PART_SLOTS, PART_SLOT, "+([abcdefghijklmnopqrstuvwxyz0123456789_])" UNFINISHED},
-	{PART_SLOT, PART_FILE, "@(state|" SLOT_MARK_FILE "|xid-*.spill)" UNFINISHED},
+	{PART_SLOT, PART_FILE, "@(state|" SLOT_LABEL_FILE "|xid-*.spill)" UNFINISHED},
 	{PART_SNAPSHOTS, PART_FILE, HEX8 "-" HEX8 "-" NUMBER UNFINISHED},
 
 	/* Extensions such as pg_stat_statements name their files in this way too. */

@@ -30,7 +30,7 @@ typedef enum Place
 } Place;
 
 /* ----------
- * The marks, which are the comment lines around the shared rules
+ * The sentinels, which are the comment lines around the shared rules
  * ----------
  */
 
@@ -64,7 +64,7 @@ is_comment_of(const HbaRule *line, const char *lines)
  * all nodes share.
  */
 static bool
-is_mark(const HbaRule *line)
+is_sentinel(const HbaRule *line)
 {
 	return is_comment_of(line, SHARED_HBA_BEGIN SHARED_HBA_NOTICE SHARED_HBA_END);
 }
@@ -83,7 +83,7 @@ hba_sharing_split(const char *text)
 	HbaParts	parts = {.all = hba_rules_parse(text)};
 	int			begin = -1;
 	int			end = -1;
-	int			marks = 0;
+	int			sentinels = 0;
 
 	for (int i = 0; i < parts.all.count; i++)
 	{
@@ -91,9 +91,9 @@ hba_sharing_split(const char *text)
 			begin = i;
 		else if (is_comment_of(&parts.all.lines[i], SHARED_HBA_END))
 			end = i;
-		marks += begin == i || end == i;
+		sentinels += begin == i || end == i;
 	}
-	parts.has_pair = marks == 2 && begin >= 0 && begin < end;
+	parts.has_pair = sentinels == 2 && begin >= 0 && begin < end;
 	parts.before = parts.has_pair ? slice(parts.all, 0, begin) : parts.all;
 	if (parts.has_pair)
 	{
@@ -109,29 +109,29 @@ hba_sharing_split(const char *text)
  * joined into one line.
  */
 static char *
-without_marks(HbaRules rules, bool as_saved)
+without_sentinels(HbaRules rules, bool as_saved)
 {
 	StringInfoData text;
 
 	initStringInfo(&text);
 	for (const HbaRule *line = rules.lines; rules.count-- > 0; line++)
 	{
-		if (!is_mark(line))
+		if (!is_sentinel(line))
 			appendStringInfo(&text, as_saved ? "%s" : "%s\n", as_saved ? line->source : line->text);
 	}
 	return text.data;
 }
 
 bool
-hba_sharing_is_marked(const char *text)
+hba_sharing_has_sentinel(const char *text)
 {
-	return strcmp(hba_sharing_unmark(text), text) != 0;
+	return strcmp(hba_sharing_strip(text), text) != 0;
 }
 
 char *
-hba_sharing_unmark(const char *text)
+hba_sharing_strip(const char *text)
 {
-	return without_marks(hba_rules_parse(text), true);
+	return without_sentinels(hba_rules_parse(text), true);
 }
 
 char *
@@ -139,7 +139,7 @@ hba_sharing_enclosed(const char *text)
 {
 	HbaParts	parts = hba_sharing_split(text);
 
-	return parts.has_pair ? without_marks(parts.shared, false) : NULL;
+	return parts.has_pair ? without_sentinels(parts.shared, false) : NULL;
 }
 
 /*
@@ -150,7 +150,7 @@ static char *
 assemble(const char *before, const char *shared, const char *after)
 {
 	return psprintf("%s" SHARED_HBA_BEGIN SHARED_HBA_NOTICE "%s" SHARED_HBA_END "%s",
-					before, without_marks(hba_rules_parse(shared), false), after);
+					before, without_sentinels(hba_rules_parse(shared), false), after);
 }
 
 /*
@@ -172,7 +172,7 @@ hba_sharing_select(const char *text, const char *role, bool of_nodes)
 	initStringInfo(&selected);
 	for (int i = 0; i < rules.count; i++)
 	{
-		if (!is_mark(&rules.lines[i]) && is_of_nodes(&rules.lines[i], role) == of_nodes)
+		if (!is_sentinel(&rules.lines[i]) && is_of_nodes(&rules.lines[i], role) == of_nodes)
 			appendStringInfo(&selected, "%s\n", rules.lines[i].text);
 	}
 	return selected.data;
@@ -336,7 +336,7 @@ place_comment(const HbaRule *line, const HbaParts *last)
 {
 	size_t		length = comment_length(line);
 
-	if (length == 0 || is_mark(line) || is_comment_of(line, NODE_RULES_HEADING))
+	if (length == 0 || is_sentinel(line) || is_comment_of(line, NODE_RULES_HEADING))
 		return PLACE_NONE;
 	for (int i = 0; i < last->shared.count; i++)
 	{
@@ -445,10 +445,10 @@ static char *
 restore(const HbaNode *node, HbaRules rules, const HbaParts *last, const char *shared)
 {
 	Place	   *places = palloc0((rules.count + 1) * sizeof(Place));
-	bool		is_replaced = !hba_sharing_is_marked(node->present);
+	bool		is_replaced = !hba_sharing_has_sentinel(node->present);
 
 	if (has_rule_of_nodes(node->last, node->role) && !has_rule_of_nodes(node->present, node->role))
-		return assemble(without_marks(last->before, true), shared, without_marks(last->after, true));
+		return assemble(without_sentinels(last->before, true), shared, without_sentinels(last->after, true));
 	for (int i = 0; i < rules.count; i++)
 		places[i] = place_known_line(&rules.lines[i], last, node->role);
 	for (int i = 0; i < rules.count; i++)
@@ -472,7 +472,7 @@ hba_sharing_compose(const HbaNode *node, const char *shared)
 	HbaParts	present = hba_sharing_split(node->present);
 	HbaParts	last = hba_sharing_split(node->last);
 
-	if (!last.has_pair && !hba_sharing_is_marked(node->present))
+	if (!last.has_pair && !hba_sharing_has_sentinel(node->present))
 		return assemble(keep_at_first_sharing(node, hba_rules_parse(shared)), shared, "");
 
 	/*
@@ -485,7 +485,7 @@ hba_sharing_compose(const HbaNode *node, const char *shared)
 		last.shared = hba_rules_parse(shared);
 	if (is_rearranged(&present, &last))
 		return restore(node, present.all, &last, shared);
-	return assemble(without_marks(present.before, true), shared, without_marks(present.after, true));
+	return assemble(without_sentinels(present.before, true), shared, without_sentinels(present.after, true));
 }
 
 /*
@@ -499,8 +499,8 @@ hba_sharing_end(const HbaNode *node, const char *saved)
 {
 	const char *of_nodes = hba_sharing_select(node->present, node->role, true);
 
-	if (saved[0] == '\0' || !hba_sharing_is_marked(node->present))
-		return hba_sharing_unmark(node->present);
+	if (saved[0] == '\0' || !hba_sharing_has_sentinel(node->present))
+		return hba_sharing_strip(node->present);
 	if (strcmp(hba_sharing_select(saved, node->role, true), of_nodes) == 0)
 		return pstrdup(saved);
 	return psprintf("%s%s", of_nodes, hba_sharing_select(saved, node->role, false));

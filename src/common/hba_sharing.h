@@ -6,10 +6,10 @@
  *
  * The file that a node writes has three parts: its own rules that come first, among them those for the
  * role as which the nodes log in at each other; the shared rules, between two comment lines that are
- * called the marks; and its own rules that come last.
+ * called the sentinels; and its own rules that come last.
  *
  * Configuration tools may move or drop comments.  So the node remembers the last file that it has
- * written, and recognizes the rules themselves.  The marks count only while they still enclose the
+ * written, and recognizes the rules themselves.  The sentinels count only while they still enclose the
  * shared rules.
  *
  * These functions are pure.  The server writes what they return, and pg_leaderctl uses them to predict
@@ -30,7 +30,7 @@
 #define STATE_EDITED_PREFIX		STATE_CONFIG_PREFIX "edited."
 
 /*
- * The warning that follows the BEGIN mark in pg_hba.conf.  It is separate from the mark, whose words cannot
+ * The warning that follows the BEGIN sentinel in pg_hba.conf.  It is separate from the sentinel, whose words cannot
  * change because version 0.4 looks for them.
  */
 #define SHARED_HBA_NOTICE \
@@ -62,21 +62,21 @@ extern char *hba_sharing_end(const HbaNode *node, const char *saved);
 
 /*
  * Returns the lines of a file that are for the nodes' logins at each other or, if "of_nodes" is false, all
- * other lines, which are the ones that can be shared.  The marks are left out.
+ * other lines, which are the ones that can be shared.  The sentinels are left out.
  */
 extern char *hba_sharing_select(const char *text, const char *role, bool of_nodes);
 
-/* Returns whether the text contains a BEGIN or END mark of the shared rules, or a line of SHARED_HBA_NOTICE. */
-extern bool hba_sharing_is_marked(const char *text);
+/* Returns whether the text contains a BEGIN or END sentinel of the shared rules, or a line of SHARED_HBA_NOTICE. */
+extern bool hba_sharing_has_sentinel(const char *text);
 
-/* Returns the text without the marks, so that the shared rules become the node's own. */
-extern char *hba_sharing_unmark(const char *text);
+/* Returns the text without the sentinels, so that the shared rules become the node's own. */
+extern char *hba_sharing_strip(const char *text);
 
-/* Returns the lines between the BEGIN and END marks, or NULL if the text has no such pair. */
+/* Returns the lines between the BEGIN and END sentinels, or NULL if the text has no such pair. */
 extern char *hba_sharing_enclosed(const char *text);
 
 /*
- * A file, split at the marks around the shared rules.  Unless the file has exactly one pair of marks, in the
+ * A file, split at the sentinels around the shared rules.  Unless the file has exactly one pair of sentinels, in the
  * right order, all of its lines are in "before".
  */
 typedef struct HbaParts
@@ -90,7 +90,7 @@ typedef struct HbaParts
 
 extern HbaParts hba_sharing_split(const char *text);
 
-/* Returns whether, since the node last wrote its file, the marks have been lost or a rule has moved across one. */
+/* Returns whether, since the node last wrote its file, the sentinels have been lost or a rule has moved across one. */
 extern bool hba_sharing_is_rearranged(const HbaNode *node);
 
 typedef enum HbaChangeKind

@@ -3,7 +3,7 @@
  * server_files.h
  *		The files that the server keeps, and that pg_leaderctl reads, writes or removes.
  *
- * All of these names and marks are stored, so none may change.  The module that writes
+ * All of these names and sentinels are stored, so none may change.  The module that writes
  * a file describes its contents.
  *
  *-------------------------------------------------------------------------
@@ -63,14 +63,14 @@
 #define PROBE_FILE_NAME			"pg_leader.probe"
 
 /* A file in the directory of a replication slot, and its text if the slot is a standby's copy of the primary's. */
-#define SLOT_MARK_FILE			"pg_leader"
-#define SLOT_COPY_MARK			"copy\n"
+#define SLOT_LABEL_FILE			"pg_leader"
+#define SLOT_COPY_LABEL			"copy\n"
 
 /*
- * GUARD_MARK is the first line of a standby.signal whose only purpose is to keep the server from accepting
+ * GUARD_SENTINEL is the first line of a standby.signal whose only purpose is to keep the server from accepting
  * writes if it is started without pg_leader.  During a promotion, that file is named PROMOTION_FILE.
  */
-#define GUARD_MARK				"# pg_leader\n"
+#define GUARD_SENTINEL				"# pg_leader\n"
 #define PROMOTION_FILE			"recovery.conf"
 
 /*
@@ -105,7 +105,7 @@
 #define AWAITED_SSLMODE_SETTING	"pg_leaderctl.awaited_sslmode"
 
 /* This comment ends each line of postgresql.auto.conf by which pg_leaderctl overrides a shared setting. */
-#define SET_OPTION_MARK			"\t# from option --set of pg_leaderctl"
+#define SET_OPTION_SENTINEL			"\t# from option --set of pg_leaderctl"
 
 /*
  * A setting in the sessions of pg_leaderctl: the program's version.  Version 0.4 sets INVOKER_SETTING, but not

@@ -4,7 +4,7 @@
  *		The names and constants of the shared configuration that both the server and pg_leaderctl
  *		use.
  *
- * failover/shared_config/config_sync.c explains the design.  The names and marks are stored, so none
+ * failover/shared_config/config_sync.c explains the design.  The names and sentinels are stored, so none
  * may change.
  *
  *-------------------------------------------------------------------------
@@ -26,7 +26,7 @@
 
 /*
  * Comment lines of pg_hba.conf: the heading that "init" and "join" write above the rules for the nodes' own
- * logins, and the marks around the shared rules.
+ * logins, and the sentinels around the shared rules.
  */
 #define NODE_RULES_HEADING		"# The nodes of pg_leader log in at each other.\n"
 #define SHARED_HBA_BEGIN		"# BEGIN of the shared rules.  Change them with \"pg_leaderctl config hba\".\n"

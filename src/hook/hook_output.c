@@ -33,17 +33,17 @@ hook_output_begin(HookOutput *output, uint64 sequence,
 	output->digest_before = output->is_repetition ? output->digest : 0;
 	output->digest = 0;
 	output->is_repetition = is_repetition;
-	output->is_held = is_repetition;
+	output->is_deferred = is_repetition;
 	if (!is_repetition)
 		return;
-	if (output->held_lines.data == NULL)
+	if (output->deferred_lines.data == NULL)
 	{
 		MemoryContext old_context = MemoryContextSwitchTo(TopMemoryContext);
 
-		initStringInfo(&output->held_lines);
+		initStringInfo(&output->deferred_lines);
 		MemoryContextSwitchTo(old_context);
 	}
-	resetStringInfo(&output->held_lines);
+	resetStringInfo(&output->deferred_lines);
 }
 
 /* Replaces with "?"  the bytes that would garble the log: control characters, and invalid UTF-8. */
@@ -80,7 +80,7 @@ write_line(const HookOutput *output, const char *line, int length)
 
 /*
  * Logs the first "length" bytes of output->line, a line of the hook command's output.  If
- * output->is_held, saves them for later instead.  Beyond the limits for one run of the command, the
+ * output->is_deferred, saves them for later instead.  Beyond the limits for one run of the command, the
  * bytes are only counted.  In any case they enter the digest by which the output of two runs is
  * compared.
  */
@@ -100,10 +100,10 @@ log_line(HookOutput *output, int length)
 	output->logged_bytes += length;
 
 	make_printable(output->line, length);
-	if (output->is_held)
+	if (output->is_deferred)
 	{
-		appendBinaryStringInfo(&output->held_lines, output->line, length);
-		appendStringInfoChar(&output->held_lines, '\n');
+		appendBinaryStringInfo(&output->deferred_lines, output->line, length);
+		appendStringInfoChar(&output->deferred_lines, '\n');
 	}
 	else
 		write_line(output, output->line, length);
@@ -112,11 +112,11 @@ log_line(HookOutput *output, int length)
 void
 hook_output_release(HookOutput *output)
 {
-	const char *line = output->held_lines.data;
+	const char *line = output->deferred_lines.data;
 
-	if (!output->is_held)
+	if (!output->is_deferred)
 		return;
-	output->is_held = false;
+	output->is_deferred = false;
 	while (*line != '\0')
 	{
 		int			length = (int) strcspn(line, "\n");
@@ -196,7 +196,7 @@ hook_output_finish(HookOutput *output)
 	output->length = 0;
 	if (output->digest != output->digest_before)
 		hook_output_release(output);
-	if (output->dropped_bytes > 0 && !output->is_held)
+	if (output->dropped_bytes > 0 && !output->is_deferred)
 		ereport(LOG,
 				(errmsg("pg_leader hook " UINT64_FORMAT " wrote " UINT64_FORMAT " more bytes",
 						output->sequence, output->dropped_bytes),

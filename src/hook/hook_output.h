@@ -34,24 +34,24 @@ typedef struct HookOutput
 	 */
 	uint64		digest_before;
 	bool		is_repetition;
-	bool		is_held;		/* lines go to held_lines, not to the log */
+	bool		is_deferred;	/* lines go to deferred_lines, not to the log */
 
 	/*
-	 * The lines that are held back, each ending with a newline; "data" is
-	 * NULL until a run first holds lines back.
+	 * The lines that are deferred, each ending with a newline; "data" is NULL
+	 * until a run first holds lines back.
 	 */
-	StringInfoData held_lines;
+	StringInfoData deferred_lines;
 } HookOutput;
 
 /*
  * Prepares for the output of a new run.  A repetition is a periodic run of a command that has
- * already succeeded.  Its output is held back, and is logged only if hook_output_release() is
+ * already succeeded.  Its output is deferred, and is logged only if hook_output_release() is
  * called, or if it differs from the output of the previous repetition.
  */
 extern void hook_output_begin(HookOutput *output, uint64 sequence,
 							  bool is_repetition);
 
-/* Logs the lines that were held back, and lets further lines of this run go straight to the log. */
+/* Logs the lines that were deferred, and lets further lines of this run go straight to the log. */
 extern void hook_output_release(HookOutput *output);
 
 typedef enum HookOutputResult

@@ -74,9 +74,9 @@ typedef struct Ending
 {
 	uint64		since_ns;		/* when the wait began; 0: no command is
 								 * ending */
-	uint64		note_at_ns;		/* when to log the next warning */
-	uint64		note_again_ns;	/* interval between warnings; 0: none was
-								 * logged yet */
+	uint64		remind_at_ns;	/* when to log the next warning */
+	uint64		remind_again_ns;	/* interval between warnings; 0: none was
+									 * logged yet */
 } Ending;
 
 typedef enum RunCause
@@ -130,8 +130,8 @@ static void
 begin_ending(Ending *ending, uint64 now_ns)
 {
 	ending->since_ns = now_ns;
-	ending->note_at_ns = now_ns + STUCK_FIRST_NS;
-	ending->note_again_ns = 0;
+	ending->remind_at_ns = now_ns + STUCK_FIRST_NS;
+	ending->remind_again_ns = 0;
 }
 
 /* Returns when to check next whether a command that is being terminated has ended. */
@@ -164,12 +164,12 @@ describe_hold(ProcessHold hold)
  * names the command in the message.
  */
 static void
-note_survivor(Ending *ending, uint64 now_ns, const ProcessSurvivor *survivor,
-			  const char *whose)
+observe_survivor(Ending *ending, uint64 now_ns, const ProcessSurvivor *survivor,
+				 const char *whose)
 {
-	ending->note_again_ns = ending->note_again_ns == 0 ? STUCK_AGAIN_MIN_NS :
-		Min(2 * ending->note_again_ns, STUCK_AGAIN_MAX_NS);
-	ending->note_at_ns = now_ns + ending->note_again_ns;
+	ending->remind_again_ns = ending->remind_again_ns == 0 ? STUCK_AGAIN_MIN_NS :
+		Min(2 * ending->remind_again_ns, STUCK_AGAIN_MAX_NS);
+	ending->remind_at_ns = now_ns + ending->remind_again_ns;
 	ereport(WARNING,
 			(errmsg("could not end process %d (\"%s\") of %s for %s",
 					survivor->pid, survivor->name, whose,
@@ -361,8 +361,8 @@ await_former(uint64 now_ns)
 	}
 	if (former.since_ns == 0)
 		begin_ending(&former, now_ns);
-	else if (now_ns >= former.note_at_ns)
-		note_survivor(&former, now_ns, &survivor, "a former pg_leader hook");
+	else if (now_ns >= former.remind_at_ns)
+		observe_survivor(&former, now_ns, &survivor, "a former pg_leader hook");
 	start_at_ns = next_ending_look_ns(&former, now_ns);
 	return false;
 }
@@ -450,10 +450,10 @@ describe_failure(void)
 		return "failed";
 
 	/*
-	 * A nonzero note_again_ns means that there was a warning that the command
-	 * could not be killed.  In that case, it has ended by itself.
+	 * A nonzero remind_again_ns means that there was a warning that the
+	 * command could not be killed.  In that case, it has ended by itself.
 	 */
-	return run.ending.note_again_ns == 0 ? "took too long and was ended" :
+	return run.ending.remind_again_ns == 0 ? "took too long and was ended" :
 		"took too long and has ended";
 }
 
@@ -470,7 +470,7 @@ log_end(uint64 now_ns, int status)
 
 	if (!run.has_failed)
 	{
-		if (run.cause != RUN_AFTER_SUCCESS || run.ending.note_again_ns != 0)
+		if (run.cause != RUN_AFTER_SUCCESS || run.ending.remind_again_ns != 0)
 			ereport(LOG,
 					(errmsg("pg_leader hook " UINT64_FORMAT " (%s) succeeded after %s",
 							run.change.sequence, what, took)));
@@ -534,7 +534,7 @@ timeout_at_ns(void)
 
 /*
  * Asks for the termination of a hook command that has exceeded its time limit, and logs the output
- * that was held back.
+ * that was deferred.
  */
 static void
 time_out(uint64 now_ns)
@@ -550,7 +550,7 @@ time_out(uint64 now_ns)
  * process that remains.
  */
 static void
-note_stuck_run(uint64 now_ns)
+observe_stuck_run(uint64 now_ns)
 {
 	const char *whose = psprintf("pg_leader hook " UINT64_FORMAT " (%s)",
 								 run.change.sequence,
@@ -563,9 +563,9 @@ note_stuck_run(uint64 now_ns)
 	 */
 	hook_process_end(HOOK_END_NOW);
 	if (hook_process_survivor(&survivor))
-		note_survivor(&run.ending, now_ns, &survivor, whose);
+		observe_survivor(&run.ending, now_ns, &survivor, whose);
 	else
-		run.ending.note_at_ns = now_ns + HOOK_GRACE_NS;
+		run.ending.remind_at_ns = now_ns + HOOK_GRACE_NS;
 }
 
 /*
@@ -592,8 +592,8 @@ watch_run(uint64 now_ns)
 				time_out(now_ns);
 			break;
 	}
-	if (run.ending.since_ns != 0 && now_ns >= run.ending.note_at_ns)
-		note_stuck_run(now_ns);
+	if (run.ending.since_ns != 0 && now_ns >= run.ending.remind_at_ns)
+		observe_stuck_run(now_ns);
 }
 
 /*-------------------------------------------------------------------------

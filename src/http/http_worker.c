@@ -131,14 +131,14 @@ pg_leader_http_main(Datum main_arg)
 	shared_state_serve_clients();
 	MemoryContextSwitchTo(AllocSetContextCreate(TopMemoryContext, "pg_leader HTTP request",
 												ALLOCSET_DEFAULT_SIZES));
-	node_status_note_settings();
+	node_status_observe_settings();
 	while (!ShutdownRequestPending)
 	{
 		if (ConfigReloadPending)
 		{
 			ConfigReloadPending = false;
 			ProcessConfigFile(PGC_SIGHUP);
-			node_status_note_settings();
+			node_status_observe_settings();
 		}
 		if (server_socket() == PGINVALID_SOCKET)
 			try_to_listen();

@@ -31,7 +31,7 @@ node_status_set_version(const char *version)
 }
 
 void
-node_status_note_settings(void)
+node_status_observe_settings(void)
 {
 	pending_restart = setting_status_list_pending() != NIL;
 }

@@ -74,7 +74,7 @@ extern void node_status_set_version(const char *version);
  * Finds out whether a changed setting needs a restart.  The HTTP worker calls this at its start, and
  * after each reload.
  */
-extern void node_status_note_settings(void);
+extern void node_status_observe_settings(void);
 
 /*
  * Sets the server state that is reported while there is no shared memory.  For the postmaster's child

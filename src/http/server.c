@@ -102,8 +102,8 @@ admit(Client *client)
  * current.
  */
 static void
-note_connection(void *argument, struct MHD_Connection *connection, void **context,
-				enum MHD_ConnectionNotificationCode event)
+observe_connection(void *argument, struct MHD_Connection *connection, void **context,
+				   enum MHD_ConnectionNotificationCode event)
 {
 	Client	   *client = *context;
 
@@ -122,7 +122,7 @@ note_connection(void *argument, struct MHD_Connection *connection, void **contex
 }
 
 static void
-note_answer(struct MHD_Connection *connection)
+observe_answer(struct MHD_Connection *connection)
 {
 	Client	   *client = MHD_get_connection_info(connection, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
 
@@ -228,7 +228,7 @@ answer_request(struct MHD_Connection *connection, const char *path, bool is_opti
 
 	(void) MHD_get_connection_values(connection, MHD_GET_ARGUMENT_KIND, add_parameter, &request);
 	routes_answer(&request, &answer);
-	note_answer(connection);
+	observe_answer(connection);
 	return send_answer(connection, &answer, is_options);
 }
 
@@ -341,7 +341,7 @@ server_start(const PeerAddress *address)
 							  MHD_OPTION_CONNECTION_LIMIT, (unsigned int) (client_limit + CONNECTIONS_CLOSING),
 							  MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t) CONNECTION_BYTES,
 							  MHD_OPTION_CONNECTION_TIMEOUT, (unsigned int) IDLE_S,
-							  MHD_OPTION_NOTIFY_CONNECTION, note_connection, NULL,
+							  MHD_OPTION_NOTIFY_CONNECTION, observe_connection, NULL,
 							  MHD_OPTION_URI_LOG_CALLBACK, check_uri, NULL,
 							  MHD_OPTION_NOTIFY_COMPLETED, end_request, NULL,
 							  MHD_OPTION_END);

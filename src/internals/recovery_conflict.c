@@ -79,11 +79,11 @@ recovery_conflict_list_lock_holders(void)
 			continue;
 		for (int j = 0; j < data->nelements; j++)
 		{
-			const LockInstanceData *held = &data->locks[j];
+			const LockInstanceData *granted = &data->locks[j];
 
-			if (held->pid != wanted->pid && held->holdMask != 0 &&
-				memcmp(&held->locktag, &wanted->locktag, sizeof(LOCKTAG)) == 0)
-				holders = lappend_int(holders, held->pid);
+			if (granted->pid != wanted->pid && granted->holdMask != 0 &&
+				memcmp(&granted->locktag, &wanted->locktag, sizeof(LOCKTAG)) == 0)
+				holders = lappend_int(holders, granted->pid);
 		}
 	}
 	return holders;

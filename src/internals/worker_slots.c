@@ -15,7 +15,7 @@
 /* No server preloads more workers than this. */
 #define MOST_COUNTED_SLOTS	1024
 
-/* Set by note_refusal(). */
+/* Set by observe_refusal(). */
 static bool is_refused;
 
 /*
@@ -23,7 +23,7 @@ static bool is_refused;
  * out of the server log.
  */
 static void
-note_refusal(ErrorData *message)
+observe_refusal(ErrorData *message)
 {
 	is_refused = true;
 	message->output_to_server = false;
@@ -37,7 +37,7 @@ note_refusal(ErrorData *message)
 bool
 worker_slots_register(BackgroundWorker *worker)
 {
-	LogHandler	previous = log_hook_replace(note_refusal);
+	LogHandler	previous = log_hook_replace(observe_refusal);
 	int			level = log_min_messages;
 
 	is_refused = false;

@@ -46,11 +46,11 @@
 #define RESTART_NS			(1 * CLOCK_NS_PER_S)
 
 /*
- * A log disk that has not responded for FIRST_NOTE_NS is reported in the server log, and then again
- * every NEXT_NOTE_NS.
+ * A log disk that has not responded for FIRST_REMINDER_NS is reported in the server log, and then again
+ * every NEXT_REMINDER_NS.
  */
-#define FIRST_NOTE_NS		(5 * CLOCK_NS_PER_S)
-#define NEXT_NOTE_NS		(60 * CLOCK_NS_PER_S)
+#define FIRST_REMINDER_NS		(5 * CLOCK_NS_PER_S)
+#define NEXT_REMINDER_NS		(60 * CLOCK_NS_PER_S)
 
 /* How long the exiting ticker waits for the last events to be written. */
 #define LAST_EVENTS_NS		(500 * CLOCK_NS_PER_MS)
@@ -71,7 +71,7 @@ static char path[MAXPGPATH];	/* the logger's file; empty: the server log */
 static uint64 start_at_ns = 0;	/* no logger is started before this time */
 static uint64 owing_since_ns;	/* since when the logger owes an answer: when
 								 * it got events to write, or last answered */
-static uint64 note_at_ns;		/* when to report that the logger does not
+static uint64 remind_at_ns;		/* when to report that the logger does not
 								 * answer */
 static bool is_closing = false; /* the logger gets no more events, and is to
 								 * exit */
@@ -267,7 +267,7 @@ static void
 expect_answer(uint64 now_ns)
 {
 	owing_since_ns = now_ns;
-	note_at_ns = now_ns + FIRST_NOTE_NS;
+	remind_at_ns = now_ns + FIRST_REMINDER_NS;
 }
 
 /*
@@ -331,9 +331,9 @@ hand_over(uint64 now_ns)
 static void
 watch_logger(uint64 now_ns)
 {
-	if (handed == first || now_ns < note_at_ns || path[0] == '\0')
+	if (handed == first || now_ns < remind_at_ns || path[0] == '\0')
 		return;
-	note_at_ns = now_ns + NEXT_NOTE_NS;
+	remind_at_ns = now_ns + NEXT_REMINDER_NS;
 	ereport(LOG,
 			(errmsg("the disk of log file \"%s\" of pg_leader has not responded for %s",
 					path, diagnosis_duration(owing_since_ns, now_ns)),
@@ -371,7 +371,7 @@ logger_turn(bool more)
 	is_on = more;
 	if (logger_pid != 0)
 		take_answers(now_ns);
-	if (is_closing && now_ns - owing_since_ns >= FIRST_NOTE_NS)
+	if (is_closing && now_ns - owing_since_ns >= FIRST_REMINDER_NS)
 	{
 		start_at_ns = now_ns;
 		reap_logger(0);

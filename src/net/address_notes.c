@@ -43,7 +43,7 @@ static uint64 begin_ns;			/* when the nodes' names last changed */
  * changed, or it was last logged TROUBLE_INTERVAL_NS ago.
  */
 static bool
-note_trouble(Trouble *trouble, const char *phrase, uint64 now_ns)
+observe_trouble(Trouble *trouble, const char *phrase, uint64 now_ns)
 {
 	bool		is_same = strncmp(trouble->phrase, phrase,
 								  sizeof(trouble->phrase) - 1) == 0;
@@ -63,9 +63,9 @@ address_notes_loopback(int outside, uint64 now_ns)
 	const char *host = host_names_get(guc_node_id)->name.host;
 	char		text[NI_MAXHOST];
 
-	if (!note_trouble(&address_trouble,
-					  psprintf("other hosts cannot reach this node's address \"%s\" in %s",
-							   host, host_names_list()), now_ns))
+	if (!observe_trouble(&address_trouble,
+						 psprintf("other hosts cannot reach this node's address \"%s\" in %s",
+								  host, host_names_list()), now_ns))
 		return;
 	ereport(WARNING,
 			(errcode(ERRCODE_CONNECTION_EXCEPTION),
@@ -86,9 +86,10 @@ address_notes_no_way(uint64 now_ns)
 	char		text[NI_MAXHOST];
 
 	peers_format_address(&host_names_get(guc_node_id)->found, text, sizeof(text));
-	if (!note_trouble(&address_trouble,
-					  psprintf("this node's host name \"%s\" resolves to loopback, and there is no route to its peers",
-							   host), now_ns))
+	if (!observe_trouble(&address_trouble,
+						 psprintf("this node's host name \"%s\" resolves to loopback, "
+								  "and there is no route to its peers",
+								  host), now_ns))
 		return;
 	ereport(WARNING,
 			(errcode(ERRCODE_CONNECTION_EXCEPTION),
@@ -144,7 +145,7 @@ address_notes_socket(const PeerAddress *address, uint64 now_ns)
 	else
 		phrase = psprintf("the node's address \"%s\" cannot be used: %s",
 						  text, strerror(bind_errno));
-	if (!note_trouble(&socket_trouble, phrase, now_ns))
+	if (!observe_trouble(&socket_trouble, phrase, now_ns))
 		return;
 	errno = bind_errno;
 	ereport(WARNING,

@@ -194,10 +194,11 @@ carry_out_decision(Drive *drive)
 }
 
 static void
-forget_held(Drive *drive, int place)
+forget_deferred(Drive *drive, int place)
 {
-	drive->held_count--;
-	memmove(&drive->held[place], &drive->held[place + 1], (drive->held_count - place) * sizeof(RaftMessage));
+	drive->deferred_count--;
+	memmove(&drive->deferred[place], &drive->deferred[place + 1],
+			(drive->deferred_count - place) * sizeof(RaftMessage));
 }
 
 /*
@@ -208,14 +209,14 @@ forget_held(Drive *drive, int place)
 static void
 hold(Drive *drive, const RaftMessage *message)
 {
-	for (int i = drive->held_count - 1; i >= 0; i--)
+	for (int i = drive->deferred_count - 1; i >= 0; i--)
 	{
-		if (drive->held[i].from == message->from && drive->held[i].type == message->type)
-			forget_held(drive, i);
+		if (drive->deferred[i].from == message->from && drive->deferred[i].type == message->type)
+			forget_deferred(drive, i);
 	}
-	if (drive->held_count == DRIVE_HELD_MESSAGES)
-		forget_held(drive, 0);
-	drive->held[drive->held_count++] = *message;
+	if (drive->deferred_count == DRIVE_DEFERRED_MESSAGES)
+		forget_deferred(drive, 0);
+	drive->deferred[drive->deferred_count++] = *message;
 }
 
 /*
@@ -225,10 +226,10 @@ hold(Drive *drive, const RaftMessage *message)
 static bool
 take_message(Drive *drive, RaftMessage *message)
 {
-	if (drive->held_count == 0)
+	if (drive->deferred_count == 0)
 		return drive->calls->take(drive->context, message);
-	*message = drive->held[0];
-	forget_held(drive, 0);
+	*message = drive->deferred[0];
+	forget_deferred(drive, 0);
 	return true;
 }
 
@@ -387,7 +388,7 @@ drive_renewed(Drive *drive)
 bool
 drive_has_more(const Drive *drive)
 {
-	return drive->messages_left == 0 || drive->held_count > 0;
+	return drive->messages_left == 0 || drive->deferred_count > 0;
 }
 
 void

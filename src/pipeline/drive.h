@@ -85,8 +85,8 @@ typedef struct DriveCalls
 	void		(*set_commit_rule) (void *context, const RaftCommitRule *rule);
 } DriveCalls;
 
-/* This many messages can be held until a write ends.  Beyond that, the oldest are dropped. */
-#define DRIVE_HELD_MESSAGES		32
+/* This many messages can be deferred until a write ends.  Beyond that, the oldest are dropped. */
+#define DRIVE_DEFERRED_MESSAGES		32
 
 typedef struct Drive
 {
@@ -114,9 +114,10 @@ typedef struct Drive
 	bool		always_tick;	/* feed a tick even if no timer is due */
 	int			keep_alive_left;	/* how many more messages this keep-alive
 									 * may take */
-	int			held_count;
-	RaftMessage held[DRIVE_HELD_MESSAGES];	/* taken during a write, to be fed
-											 * after it; oldest first */
+	int			deferred_count;
+	RaftMessage deferred[DRIVE_DEFERRED_MESSAGES];	/* taken during a write,
+													 * to be fed after it;
+													 * oldest first */
 } Drive;
 
 /*
@@ -171,7 +172,7 @@ extern void drive_renewed(Drive *drive);
 
 /*
  * May messages be waiting, because the last turn reached its limit or because
- * some were held during a write?
+ * some were deferred during a write?
  */
 extern bool drive_has_more(const Drive *drive);
 

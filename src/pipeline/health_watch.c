@@ -308,7 +308,7 @@ hasten_shutdown(void)
 }
 
 void
-health_watch_note_resignation(void)
+health_watch_observe_resignation(void)
 {
 	resigned_for = facts.trouble;
 	ereport(LOG,
@@ -323,7 +323,7 @@ resign(Drive *drive, DatabaseCarryOut carry_out)
 	RaftInput	input = {.type = RAFT_INPUT_STEP_DOWN,.of.reason = RAFT_REASON_UNHEALTHY};
 
 	if (drive_feed(drive, &input) == RAFT_OK)
-		health_watch_note_resignation();
+		health_watch_observe_resignation();
 	carry_out();
 }
 

@@ -39,7 +39,7 @@ extern int32 health_watch_successor(void);
 extern bool health_watch_prefers(int32 successor);
 
 /* To be called when the core has decided to resign for this leader's trouble, before that is carried out. */
-extern void health_watch_note_resignation(void);
+extern void health_watch_observe_resignation(void);
 
 /* Puts the leader's question, or this follower's answer, into an outgoing message. */
 extern void health_watch_tell(RaftMessage *message);

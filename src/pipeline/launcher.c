@@ -43,7 +43,7 @@
 #include <signal.h>
 
 #include "failover/guard/standby_signal.h"
-#include "failover/guard/start_guard.h"
+#include "failover/guard/preload_keeper.h"
 #include "failover/peer/clear_password.h"
 #include "failover/server/dismissal.h"
 #include "guc_values.h"
@@ -545,7 +545,7 @@ wait_for_something(uint64 now_ns)
 
 	if (guc_failover || guc_witness)
 	{
-		long		files_ms = start_guard_watch();
+		long		files_ms = preload_keeper_watch();
 		long		signal_ms = standby_signal_watch();
 		long		names_ms = guc_witness ? name_watch(now_ns) : files_ms;
 

@@ -78,10 +78,11 @@ static Queue *inbox;
 static Queue *lists;
 static PieceTable pieces;
 static OfferTable offers;
-static uint8 held_list[MEMBER_LIST_MAX_SIZE];	/* the encoded member list
-												 * that awaits confirmation in
-												 * "offers" */
-static size_t held_length;
+static uint8 pending_list[MEMBER_LIST_MAX_SIZE];	/* the encoded member list
+													 * that awaits
+													 * confirmation in
+													 * "offers" */
+static size_t pending_length;
 static RaftMembership membership;	/* the membership as the ticker has
 									 * published it */
 static WireConfig wire_config;
@@ -188,7 +189,7 @@ check_datagram(const Datagram *datagram, WireHeader *header,
 	switch (session_check(&sessions, message, digest_source(datagram), header->sequence, draw_number()))
 	{
 		case SESSION_ACCEPTED:
-			offers_note_peer(&offers, &membership, message, clock_now_ns());
+			offers_observe_peer(&offers, &membership, message, clock_now_ns());
 			if (was_contested)
 				drops_log_end_of_contest(message->from);
 			return WIRE_OK;
@@ -283,9 +284,9 @@ judge_list(const Datagram *datagram, const WireHeader *header, const Piece *piec
 	{
 		case OFFER_TAKEN:
 			return hand_over_list(bytes, length, list.membership.cluster_id);
-		case OFFER_HELD:
-			memcpy(held_list, bytes, length);
-			held_length = length;
+		case OFFER_PENDING:
+			memcpy(pending_list, bytes, length);
+			pending_length = length;
 			if (is_answer_without_token(datagram, header, piece))
 				return hand_over_list(bytes, length, list.membership.cluster_id);
 			break;
@@ -352,7 +353,7 @@ confirm_list(const Datagram *datagram, bool is_accepted)
 	 */
 	if (offers_confirm(&offers, &membership, &published.raft, &message, is_accepted, source, now_ns))
 	{
-		(void) hand_over_list(held_list, held_length, membership.cluster_id);
+		(void) hand_over_list(pending_list, pending_length, membership.cluster_id);
 		return;
 	}
 	if (is_accepted)

@@ -144,7 +144,7 @@ state_writes_renew(Drive *drive, uint64 now_ns)
 				report_renewal(renewal, now_ns);
 			break;
 		case STATE_RENEWAL_DONE:
-			slow_syncs_note(&writes.syncs, state_process_sync_ns(), now_ns);
+			slow_syncs_observe(&writes.syncs, state_process_sync_ns(), now_ns);
 			drive_renewed(drive);
 			break;
 		case STATE_RENEWAL_FAILED:

@@ -302,7 +302,7 @@ switchover_request_watch(Drive *drive, DatabaseCarryOut carry_out)
 					switchover->gives_way ? RAFT_REASON_UNHEALTHY : RAFT_REASON_TRANSFER, carry_out))
 	{
 		if (switchover->gives_way)
-			health_watch_note_resignation();
+			health_watch_observe_resignation();
 		carry_out();
 	}
 }

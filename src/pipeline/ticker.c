@@ -907,7 +907,7 @@ pg_leader_ticker_main(Datum main_arg)
 		ticker.publication.next.room_errno = state_process_room_errno();
 		ticker.publication.next.slow_sync_ns = state_writes_slow_sync_ns(now_ns);
 		check_contact(now_ns);
-		server_log_note(&ticker.lines, ticker.node, now_ns);
+		server_log_observe(&ticker.lines, ticker.node, now_ns);
 		report_oversleeping(now_ns);
 
 		if (!more)

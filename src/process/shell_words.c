@@ -82,18 +82,18 @@ shell_words_value(const ShellVariable *variables, const char *name)
 }
 
 char *
-shell_words_mark_placeholders(const char *command)
+shell_words_flag_placeholders(const char *command)
 {
-	char	   *marked = palloc0(strlen(command) + 1);
+	char	   *flagged = palloc0(strlen(command) + 1);
 
-	for (char *end = marked; *command != '\0'; command++)
+	for (char *end = flagged; *command != '\0'; command++)
 	{
 		if (command[0] == '%' && command[1] != '\0' && *++command != '%')
 			*end++ = SHELL_PLACEHOLDER[0];
 		else
 			*end++ = *command;
 	}
-	return marked;
+	return flagged;
 }
 
 /*

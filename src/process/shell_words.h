@@ -49,7 +49,7 @@ typedef struct ShellToken
  * Returns a copy of a setting's command, in which each placeholder such as %f is replaced by
  * SHELL_PLACEHOLDER, and %% by %.
  */
-extern char *shell_words_mark_placeholders(const char *command);
+extern char *shell_words_flag_placeholders(const char *command);
 
 /* Returns the next token of the command line at *rest, and advances *rest past it. */
 extern ShellToken shell_words_next(const char **rest, const ShellVariable *variables);

@@ -478,7 +478,7 @@ wait_for_voters(RaftNode *node, uint64_t wait_ns)
  * written to disk slowly, so that they have not run out before the first message can leave.
  */
 void
-election_note_vote_written(RaftNode *node, uint64_t took_ns)
+election_observe_vote_written(RaftNode *node, uint64_t took_ns)
 {
 	if (!node->config.tolerates_delays || took_ns < node->config.timings.heartbeat_interval_ns)
 		return;

@@ -108,7 +108,7 @@ send_round_if_due(RaftNode *node, const RaftData *data)
 static void
 receive(RaftNode *node, const RaftMessage *message)
 {
-	probe_note_peer(node, message);
+	probe_observe_peer(node, message);
 	if (message->type == RAFT_MESSAGE_PROBE)
 		probe_receive(node, message);
 	else if (message->type == RAFT_MESSAGE_PROBE_REPLY)

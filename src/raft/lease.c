@@ -297,7 +297,7 @@ lapse_ns(const RaftNode *node)
  * again, which shows that no other node has been elected.
  */
 static void
-note_lapse(RaftNode *node)
+observe_lapse(RaftNode *node)
 {
 	RaftEvent	event = {0};
 
@@ -320,7 +320,7 @@ lease_expire(RaftNode *node)
 		node->now_ns < lapse_ns(node))
 		return;
 	if (primary_runs(node))
-		note_lapse(node);
+		observe_lapse(node);
 	else
 		step_down(node, node->lease_end_ns != 0 ?
 				  RAFT_REASON_QUORUM_LOST : RAFT_REASON_NO_LEASE);
@@ -354,7 +354,7 @@ lease_tick(RaftNode *node)
 }
 
 void
-lease_note_answer(RaftNode *node)
+lease_observe_answer(RaftNode *node)
 {
 	if (node->role == RAFT_LEADER && node->has_lapsed &&
 		node->heartbeat_ns > node->now_ns && probe_has_majority(node))
@@ -507,8 +507,8 @@ lease_receive_heartbeat(RaftNode *node, const RaftMessage *message)
 	node->awaits_successor = false;
 	node->resigns_left = 0;
 	node->is_named_successor = node->is_resuming = false;
-	succession_note_rank(node, message);
-	primary_note_leader(node, message);
+	succession_observe_rank(node, message);
+	primary_observe_leader(node, message);
 	election_arm(node);
 	lease_acknowledge(node, message);
 }
@@ -548,9 +548,9 @@ lease_receive_heartbeat_ack(RaftNode *node, const RaftMessage *message)
 	{
 		peer->acknowledged_ns = sent;
 		peer->promise_ns = message->promise_ns;
-		probe_note_round_trip(node, message->from, node->now_ns - sent);
+		probe_observe_round_trip(node, message->from, node->now_ns - sent);
 	}
 	extend_lease(node);
 	lease_cap_heartbeat(node);
-	change_note_ack(node, message);
+	change_observe_ack(node, message);
 }

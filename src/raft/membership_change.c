@@ -228,7 +228,7 @@ change_begin(RaftNode *node)
  * just read as the position that the voters of the new membership have to reach.
  */
 void
-change_note_data(RaftNode *node)
+change_observe_data(RaftNode *node)
 {
 	if (node->change.phase != RAFT_CHANGE_READS_WAL)
 		return;
@@ -373,11 +373,11 @@ change_advance(RaftNode *node)
  * meantime.
  */
 void
-change_note_ack(RaftNode *node, const RaftMessage *ack)
+change_observe_ack(RaftNode *node, const RaftMessage *ack)
 {
 	if (node->change.phase == RAFT_CHANGE_SETTLES && exchange_has_own_stamp(node, &ack->stamp))
 		quorum_set_add(&node->change.acknowledged_by, ack->from);
-	plan_note_ack(node, ack);
+	plan_observe_ack(node, ack);
 	advance(node, false);
 }
 

@@ -206,7 +206,7 @@ enter_stamp(RaftNode *node, const RaftStamp *stamp)
 }
 
 bool
-exchange_note_stamp(RaftNode *node, const RaftMessage *message)
+exchange_observe_stamp(RaftNode *node, const RaftMessage *message)
 {
 	RaftStamp  *own = &node->wanted.membership.stamp;
 

@@ -60,7 +60,7 @@ plan_begin_leadership(RaftNode *node)
  * standby counts.
  */
 void
-plan_note_ack(RaftNode *node, const RaftMessage *ack)
+plan_observe_ack(RaftNode *node, const RaftMessage *ack)
 {
 	RaftPeer   *peer = &node->peers[ack->from];
 	bool		confirms = ack->data_state == RAFT_DATA_STANDBY;

@@ -73,7 +73,7 @@ raft_ready(const RaftNode *node, RaftDurable *durable)
  * this node, or another one whose disk is assumed to be alike, has to write that file.
  */
 void
-persistence_note_duration(RaftNode *node, uint64_t took_ns)
+persistence_observe_duration(RaftNode *node, uint64_t took_ns)
 {
 	uint64_t	timeout_ns = node->config.timings.election_timeout_min_ns;
 
@@ -93,8 +93,8 @@ persistence_done(RaftNode *node, uint64_t storage_ns)
 	RaftStanding old_standing = node->durable.standing;
 
 	if (node->wanted.vote >= 0 && (node->wanted.term != node->durable.term || node->wanted.vote != node->durable.vote))
-		election_note_vote_written(node, storage_ns);
-	persistence_note_duration(node, storage_ns);
+		election_observe_vote_written(node, storage_ns);
+	persistence_observe_duration(node, storage_ns);
 	node->persist_pending = false;
 	node->durable = node->wanted;
 	if (node->storage_ns == 0)

@@ -149,7 +149,7 @@ primary_take_data(RaftNode *node, const RaftData *data)
 	if (data->flushing_lsn != node->data.flushing_lsn)
 		node->flushing_since_ns = node->now_ns;
 	node->data = *data;
-	change_note_data(node);
+	change_observe_data(node);
 	primary_learn_term(node);
 	if (node->is_data_leaving)
 		begin_mark(node);
@@ -211,7 +211,7 @@ watch_promotion(RaftNode *node, const RaftMessage *heartbeat)
  * had arrived or was lost.
  */
 void
-primary_note_leader(RaftNode *node, const RaftMessage *heartbeat)
+primary_observe_leader(RaftNode *node, const RaftMessage *heartbeat)
 {
 	RaftDataMark *mark = &node->wanted.data_mark;
 
@@ -440,7 +440,7 @@ primary_begin_leadership(RaftNode *node)
 }
 
 RaftResult
-primary_note_progress(RaftNode *node)
+primary_observe_progress(RaftNode *node)
 {
 	if (node->role != RAFT_LEADER)
 		return RAFT_NOT_LEADER;

@@ -46,7 +46,7 @@ probe_peer(RaftNode *node, int32_t peer_id)
  * from the sender's present start, which a random number, the session, identifies.
  */
 void
-probe_note_peer(RaftNode *node, const RaftMessage *message)
+probe_observe_peer(RaftNode *node, const RaftMessage *message)
 {
 	static const RaftPosition unknown = {0, 0};
 	RaftPeer   *peer = &node->peers[message->from];
@@ -105,8 +105,8 @@ probe_note_peer(RaftNode *node, const RaftMessage *message)
  * deviation as in RFC 6298.
  */
 void
-probe_note_round_trip(RaftNode *node, int32_t peer_id,
-					  uint64_t round_trip_ns)
+probe_observe_round_trip(RaftNode *node, int32_t peer_id,
+						 uint64_t round_trip_ns)
 {
 	RaftPeer   *peer = &node->peers[peer_id];
 	uint64_t	deviation;
@@ -173,10 +173,10 @@ probe_receive_reply(RaftNode *node, const RaftMessage *message)
 		return;
 	if (node->config.failover)
 		peer->probed_term = message->term;
-	probe_note_round_trip(node, message->from,
-						  node->now_ns - peer->probe_sent_ns);
+	probe_observe_round_trip(node, message->from,
+							 node->now_ns - peer->probe_sent_ns);
 	peer->probe_sent_ns = 0;
-	lease_note_answer(node);
+	lease_observe_answer(node);
 }
 
 /*

@@ -201,7 +201,7 @@ struct RaftNode
 	uint64_t	storage_retry_ns;
 	uint64_t	storage_ns;		/* smoothed duration of a write */
 	uint64_t	write_began_ns; /* when the pending record was asked for */
-	uint64_t	slow_write_ns;	/* see persistence_note_duration() */
+	uint64_t	slow_write_ns;	/* see persistence_observe_duration() */
 	bool		is_keeping_alive;	/* the present entry is handled by
 									 * keep_alive.c */
 	uint64_t	generation_loaded;	/* generation at the start, or when the
@@ -405,7 +405,7 @@ extern void persistence_tick(RaftNode *node);
 extern uint64_t persistence_deadline(const RaftNode *node);
 
 /* Records how long a write or a renewal has taken. */
-extern void persistence_note_duration(RaftNode *node, uint64_t took_ns);
+extern void persistence_observe_duration(RaftNode *node, uint64_t took_ns);
 
 /* keep_alive.c */
 
@@ -478,7 +478,7 @@ extern void election_own_vote_durable(RaftNode *node);
  * Restarts the election timers after a vote was written slowly, so that the
  * write does not count against them.
  */
-extern void election_note_vote_written(RaftNode *node, uint64_t took_ns);
+extern void election_observe_vote_written(RaftNode *node, uint64_t took_ns);
 extern uint64_t election_deadline(const RaftNode *node);
 extern void election_receive_heartbeat_reject(RaftNode *node, const RaftMessage *message);
 extern void election_receive_pre_vote(RaftNode *node, const RaftMessage *message);
@@ -498,7 +498,7 @@ extern void lease_cap_heartbeat(RaftNode *node);
  * Called when a probe was answered.  A leader whose lease has lapsed sends a
  * heartbeat at once if it hears a majority again.
  */
-extern void lease_note_answer(RaftNode *node);
+extern void lease_observe_answer(RaftNode *node);
 extern uint64_t lease_deadline(const RaftNode *node);
 extern void lease_acknowledge(RaftNode *node, const RaftMessage *message);
 extern void lease_receive_heartbeat(RaftNode *node, const RaftMessage *message);
@@ -529,9 +529,9 @@ extern void primary_meets_higher_term(RaftNode *node);
 extern bool primary_may_campaign(const RaftNode *node);
 extern RaftRefusal primary_refusal(RaftNode *node, const RaftMessage *message);
 extern void primary_tell(const RaftNode *node, RaftMessage *message);
-extern void primary_note_leader(RaftNode *node, const RaftMessage *heartbeat);
+extern void primary_observe_leader(RaftNode *node, const RaftMessage *heartbeat);
 extern void primary_begin_leadership(RaftNode *node);
-extern RaftResult primary_note_progress(RaftNode *node);
+extern RaftResult primary_observe_progress(RaftNode *node);
 extern void primary_expire(RaftNode *node);
 extern uint64_t primary_deadline(const RaftNode *node);
 extern RaftAckTarget primary_ack_target(const RaftNode *node);
@@ -574,7 +574,7 @@ extern bool succession_is_fresh(const RaftNode *node, const RaftPeer *peer);
 extern int32_t succession_first(const RaftNode *node);
 extern void succession_begin(RaftNode *node);
 extern void succession_rank_peers(RaftNode *node);
-extern void succession_note_rank(RaftNode *node, const RaftMessage *heartbeat);
+extern void succession_observe_rank(RaftNode *node, const RaftMessage *heartbeat);
 extern uint64_t succession_timeout_ns(RaftNode *node);
 extern uint64_t succession_wait_after_resignation_ns(RaftNode *node);
 
@@ -602,7 +602,7 @@ extern void standing_become_member(RaftNode *node, uint64_t term);
 extern uint64_t standing_term_past_all(const RaftNode *node);
 extern void standing_tell_generation(const RaftNode *node, RaftMessage *message);
 extern bool standing_is_rolled_back(const RaftNode *node, const RaftMessage *message);
-extern void standing_note_peer(RaftNode *node, const RaftMessage *message);
+extern void standing_observe_peer(RaftNode *node, const RaftMessage *message);
 extern void standing_advance(RaftNode *node);
 extern uint64_t standing_recover_at_ns(const RaftNode *node);
 extern bool standing_awaits(const RaftNode *node, int32_t peer_id);
@@ -632,7 +632,7 @@ extern void exchange_set_membership(RaftNode *node, const RaftMembership *member
  * Adopts the message's stamp if that is newer and stands for the same
  * contents.  Returns false if the message has to wait for the WAL position.
  */
-extern bool exchange_note_stamp(RaftNode *node, const RaftMessage *message);
+extern bool exchange_observe_stamp(RaftNode *node, const RaftMessage *message);
 extern RaftResult exchange_take_membership(RaftNode *node, const RaftMembership *membership);
 extern void exchange_reincarnate(RaftNode *node);
 extern const char *exchange_birth_objection(const RaftNode *node, const RaftRequest *request);
@@ -698,14 +698,14 @@ extern bool change_may_begin(const RaftNode *node);
  * wait for the promotion.
  */
 extern bool change_begin(RaftNode *node);
-extern void change_note_data(RaftNode *node);
-extern void change_note_ack(RaftNode *node, const RaftMessage *ack);
+extern void change_observe_data(RaftNode *node);
+extern void change_observe_ack(RaftNode *node, const RaftMessage *ack);
 extern void change_advance(RaftNode *node);
 extern bool change_is_urgent(const RaftNode *node);
 
 /* membership_plan.c */
 extern void plan_begin_leadership(RaftNode *node);
-extern void plan_note_ack(RaftNode *node, const RaftMessage *ack);
+extern void plan_observe_ack(RaftNode *node, const RaftMessage *ack);
 
 /* Fills in the membership that the leader wants next.  Returns false if it wants no change. */
 extern bool plan_next(const RaftNode *node, RaftMembership *next);
@@ -713,9 +713,9 @@ extern bool plan_is_valid(const RaftRequest *request);
 extern RaftResult plan_request(RaftNode *node, const RaftRequest *request);
 
 /* probe.c */
-extern void probe_note_peer(RaftNode *node, const RaftMessage *message);
-extern void probe_note_round_trip(RaftNode *node, int32_t peer_id,
-								  uint64_t round_trip_ns);
+extern void probe_observe_peer(RaftNode *node, const RaftMessage *message);
+extern void probe_observe_round_trip(RaftNode *node, int32_t peer_id,
+									 uint64_t round_trip_ns);
 extern void probe_tick(RaftNode *node);
 extern void probe_peer(RaftNode *node, int32_t peer_id);
 

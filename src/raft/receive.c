@@ -179,7 +179,7 @@ receive_is_from_known_peer(const RaftNode *node, const RaftMessage *message)
 static void
 dispatch(RaftNode *node, const RaftMessage *message)
 {
-	if (!differs(node, message) && !exchange_note_stamp(node, message))
+	if (!differs(node, message) && !exchange_observe_stamp(node, message))
 		return;
 	switch (message->type)
 	{
@@ -235,8 +235,8 @@ receive_message(RaftNode *node, const RaftMessage *message)
 		return RAFT_OK;
 	}
 
-	probe_note_peer(node, message);
-	standing_note_peer(node, message);
+	probe_observe_peer(node, message);
+	standing_observe_peer(node, message);
 	if (node->persist_pending)
 		return RAFT_OK;			/* the node found its state lost, so ignore
 								 * the rest */

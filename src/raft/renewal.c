@@ -7,7 +7,7 @@
  * all the time.  A snapshot from the same term would bring back a valid record
  * beside data that lacks these commits.  So with failover a node writes its
  * record again every second, with the next generation and with the generations
- * that it has seen of its peers.  standing_note_peer() does the rest.
+ * that it has seen of its peers.  standing_observe_peer() does the rest.
  *
  * An idle cluster goes on writing: a peer that stops before the next commit has
  * to know already that a snapshot taken during the idle time is out of date.
@@ -88,7 +88,7 @@ renewal_done(RaftNode *node)
 	if (node->durable.generation < node->renewal_generation)
 		node->durable.generation = node->wanted.generation = node->renewal_generation;
 
-	persistence_note_duration(node, node->now_ns - node->renewal_began_ns);
+	persistence_observe_duration(node, node->now_ns - node->renewal_began_ns);
 
 	/*
 	 * Count the interval from the end of the renewal, so that a slow disk is

@@ -60,7 +60,7 @@ stands_still(const RaftNode *node, int32_t peer_id)
  * a busy primary lacks some records when it stops.
  */
 static void
-note_return(const RaftNode *node, RaftPeer *peer)
+observe_return(const RaftNode *node, RaftPeer *peer)
 {
 	uint64_t	waited_ns = peer->followed_ns - peer->still_since_ns;
 	uint64_t	away_ns = node->now_ns - peer->followed_ns;
@@ -88,7 +88,7 @@ stall_watch(RaftNode *node)
 			continue;
 		}
 		if (peer->is_away)
-			note_return(node, peer);
+			observe_return(node, peer);
 		if (!stands_still(node, i))
 			peer->still_since_ns = node->now_ns;
 		peer->still_at = peer->position;

@@ -130,7 +130,7 @@ standing_is_rolled_back(const RaftNode *node, const RaftMessage *message)
  * the generation that we loaded at the start.
  */
 void
-standing_note_peer(RaftNode *node, const RaftMessage *message)
+standing_observe_peer(RaftNode *node, const RaftMessage *message)
 {
 	RaftPeer   *peer = &node->peers[message->from];
 

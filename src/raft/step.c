@@ -125,7 +125,7 @@ raft_step(RaftNode *node, const RaftInput *input)
 			renewal_done(node);
 			break;
 		case RAFT_INPUT_PROGRESS:
-			return primary_note_progress(node);
+			return primary_observe_progress(node);
 		case RAFT_INPUT_MEMBERSHIP:
 			return exchange_take_membership(node, input->of.membership);
 		case RAFT_INPUT_REQUEST:

@@ -363,7 +363,7 @@ succession_rank_peers(RaftNode *node)
  * already has a newer ranking.
  */
 void
-succession_note_rank(RaftNode *node, const RaftMessage *heartbeat)
+succession_observe_rank(RaftNode *node, const RaftMessage *heartbeat)
 {
 	uint64_t	cap = timings_delta_cap_ns(node);
 

@@ -18,7 +18,7 @@
 /* The most nodes whose problems are listed one by one. */
 #define PROBLEMS_MAX		10
 
-/* The result of survey_standbys(): the state of all members other than the leader. */
+/* The result of tally_standbys(): the state of all members other than the leader. */
 typedef struct Standbys
 {
 	int			confirming;		/* voters that confirm WAL; counted only on
@@ -316,7 +316,7 @@ facts_of(const AvailabilityFacts *facts, int id)
  * for a failover.
  */
 static void
-survey_standbys(const AvailabilityFacts *facts, Standbys *standbys)
+tally_standbys(const AvailabilityFacts *facts, Standbys *standbys)
 {
 	memset(standbys, 0, sizeof(*standbys));
 	for (int id = 0; id < facts->membership->count; id++)
@@ -485,7 +485,7 @@ availability_describe(Findings *findings, const AvailabilityFacts *facts)
 	 */
 	if (membership_role(facts->membership, facts->node_id) == RAFT_NODE_NONE)
 		return;
-	survey_standbys(facts, &standbys);
+	tally_standbys(facts, &standbys);
 	describe_writes(findings, facts, &standbys);
 	describe_conditions(findings, facts);
 	describe_state(findings, facts);
@@ -500,7 +500,7 @@ availability_readiness(const AvailabilityFacts *facts)
 {
 	Standbys	standbys;
 
-	survey_standbys(facts, &standbys);
+	tally_standbys(facts, &standbys);
 	return standbys.readiness;
 }
 
@@ -509,7 +509,7 @@ availability_verdicts(const AvailabilityFacts *facts, Verdict *verdicts)
 {
 	Standbys	standbys;
 
-	survey_standbys(facts, &standbys);
+	tally_standbys(facts, &standbys);
 	for (int id = 0; id < facts->membership->count; id++)
 		verdicts[id] = readiness_verdict(facts->membership, facts->view->leader_id, standbys.nodes, true, id);
 }

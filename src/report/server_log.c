@@ -19,29 +19,29 @@
  * How often to log why there is no leader, and why a node that has lost its state file is not
  * readmitted yet.
  */
-#define LEADERLESS_NOTE_NS	(5 * CLOCK_NS_PER_S)
-#define AMNESIA_NOTE_NS		(60 * CLOCK_NS_PER_S)
+#define LEADERLESS_REMINDER_NS	(5 * CLOCK_NS_PER_S)
+#define AMNESIA_REMINDER_NS		(60 * CLOCK_NS_PER_S)
 
 /*
  * The minimum time between warnings of two leaders in one term.  That event recurs with every
  * heartbeat.
  */
-#define RIVALS_NOTE_NS		(60 * CLOCK_NS_PER_S)
+#define RIVALS_REMINDER_NS		(60 * CLOCK_NS_PER_S)
 
 /*
- * Schedules the next periodic message of server_log_note(), which says why there is no leader, or
+ * Schedules the next periodic message of server_log_observe(), which says why there is no leader, or
  * why this node takes no part in elections.  None is needed while a leader is known and this node
  * has its state file.
  */
 static void
-schedule_note(ServerLog *lines, const RaftView *view, uint64 now_ns)
+schedule_reminder(ServerLog *lines, const RaftView *view, uint64 now_ns)
 {
 	if (view->standing == RAFT_AMNESIAC)
-		lines->next_note_ns = now_ns + AMNESIA_NOTE_NS;
+		lines->next_reminder_ns = now_ns + AMNESIA_REMINDER_NS;
 	else if (view->leader_id == RAFT_NO_NODE)
-		lines->next_note_ns = now_ns + LEADERLESS_NOTE_NS;
+		lines->next_reminder_ns = now_ns + LEADERLESS_REMINDER_NS;
 	else
-		lines->next_note_ns = UINT64_MAX;
+		lines->next_reminder_ns = UINT64_MAX;
 }
 
 void
@@ -58,7 +58,7 @@ server_log_begin(ServerLog *lines, const RaftNode *node, int node_id, uint64 now
 		lines->outside_since_ns = now_ns;
 	lines->amnesiac = view.standing == RAFT_AMNESIAC;
 	lines->resigned_leader = RAFT_NO_NODE;
-	schedule_note(lines, &view, now_ns);
+	schedule_reminder(lines, &view, now_ns);
 }
 
 void
@@ -164,7 +164,7 @@ server_log_recovery_hint(const char *first, int node_id, const RaftMembership *m
 uint64
 server_log_next_deadline(const ServerLog *lines)
 {
-	return lines->next_note_ns;
+	return lines->next_reminder_ns;
 }
 
 /*
@@ -304,7 +304,7 @@ log_leader(ServerLog *lines, const RaftNode *node, const RaftEvent *event)
 		{
 			lines->leaderless_since_ns = event->at_ns;
 			if (event->standing != RAFT_AMNESIAC)
-				lines->next_note_ns = event->at_ns + LEADERLESS_NOTE_NS;
+				lines->next_reminder_ns = event->at_ns + LEADERLESS_REMINDER_NS;
 		}
 
 		/* If this node was the leader itself, log_role() reports the loss. */
@@ -393,7 +393,7 @@ log_standing(ServerLog *lines, const RaftNode *node, const RaftEvent *event)
 			log_membership(lines, event);
 		lines->amnesiac = lines->forget_requested = false;
 		lines->outside_since_ns = 0;
-		lines->next_note_ns = event->at_ns + LEADERLESS_NOTE_NS;
+		lines->next_reminder_ns = event->at_ns + LEADERLESS_REMINDER_NS;
 		return;
 	}
 
@@ -407,7 +407,7 @@ log_standing(ServerLog *lines, const RaftNode *node, const RaftEvent *event)
 	else
 	{
 		lines->amnesiac = true;
-		lines->next_note_ns = event->at_ns + AMNESIA_NOTE_NS;
+		lines->next_reminder_ns = event->at_ns + AMNESIA_REMINDER_NS;
 
 		/*
 		 * If the loss was found when the state file was read at the start, it
@@ -484,7 +484,7 @@ server_log_event(ServerLog *lines, const RaftNode *node, const RaftEvent *event)
 		case RAFT_EVENT_INVARIANT:
 			if (event->at_ns < lines->next_rivals_ns)
 				break;
-			lines->next_rivals_ns = event->at_ns + RIVALS_NOTE_NS;
+			lines->next_rivals_ns = event->at_ns + RIVALS_REMINDER_NS;
 			ereport(WARNING,
 					(errcode(ERRCODE_INTERNAL_ERROR),
 					 errmsg("nodes %d and %d both lead in term " UINT64_FORMAT,
@@ -524,18 +524,18 @@ server_log_event(ServerLog *lines, const RaftNode *node, const RaftEvent *event)
 }
 
 void
-server_log_note(ServerLog *lines, const RaftNode *node, uint64 now_ns)
+server_log_observe(ServerLog *lines, const RaftNode *node, uint64 now_ns)
 {
 	RaftView	view;
 	RaftPeerView *peers;
 	Findings	missing = {0};
 	int			id;
 
-	if (now_ns < lines->next_note_ns)
+	if (now_ns < lines->next_reminder_ns)
 		return;
 
 	raft_view(node, &view);
-	schedule_note(lines, &view, now_ns);
+	schedule_reminder(lines, &view, now_ns);
 	if (view.standing != RAFT_AMNESIAC && view.leader_id != RAFT_NO_NODE)
 		return;
 

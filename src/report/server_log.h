@@ -39,8 +39,8 @@ typedef struct ServerLog
 									 * forget its lost state */
 	uint64		storage_failed_since_ns;	/* 0: the state file can be
 											 * written */
-	uint64		next_note_ns;	/* when to log next why there is no leader or
-								 * no vote */
+	uint64		next_reminder_ns;	/* when to log next why there is no leader
+									 * or no vote */
 	uint64		next_rivals_ns; /* earliest time for the next warning of two
 								 * leaders */
 } ServerLog;
@@ -88,10 +88,10 @@ extern int	server_log_recovery_hint(const char *first, int node_id,
  * If it is time to, logs why there is no leader, or why this node, which has lost its state file,
  * takes no part in elections.  Allocates in the current memory context.
  */
-extern void server_log_note(ServerLog *lines, const RaftNode *node,
-							uint64 now_ns);
+extern void server_log_observe(ServerLog *lines, const RaftNode *node,
+							   uint64 now_ns);
 
-/* Returns when server_log_note() has to be called next, or UINT64_MAX if no call is scheduled. */
+/* Returns when server_log_observe() has to be called next, or UINT64_MAX if no call is scheduled. */
 extern uint64 server_log_next_deadline(const ServerLog *lines);
 
 #endif							/* PG_LEADER_SERVER_LOG_H */

@@ -118,7 +118,7 @@ describe_volume(Findings *findings, const Volume *volume, int node_id)
 	text = psprintf("the disk of %s %s, with %s free", volume_in_words(volume),
 					supply->level == RAFT_ROOM_LOW ? "is short of space" : "is full",
 					amount_in_words(supply->free, is_inodes));
-	if (supply->level == RAFT_ROOM_TAKEN && !supply->is_in_doubt)
+	if (supply->level == RAFT_ROOM_TAKEN && !supply->is_unsure)
 	{
 		SessionFileKind kind = largest_kind(supply);
 

@@ -47,7 +47,7 @@ failover_state_init(FailoverState *state)
 	pg_atomic_init_u64(&state->own_lsn, 0);
 	pg_atomic_init_u64(&state->committed, 0);
 	ConditionVariableInit(&state->committed_changed);
-	pg_atomic_init_u64(&state->consumer_held_ns, 0);
+	pg_atomic_init_u64(&state->consumer_withheld_ns, 0);
 	pg_atomic_init_u32(&state->abandoned, 0);
 	pg_atomic_init_u64(&state->doubt, 0);
 	pg_atomic_init_u32(&state->stranding, STRANDED_NOT);

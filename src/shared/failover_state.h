@@ -28,7 +28,7 @@
  *	table				see peer_status.h
  *	loaded				see loaded_state.h
  *	own_lsn, committed	any					any
- *	consumer_held_ns	consumers			any
+ *	consumer_withheld_ns	consumers			any
  *	doubt, abandoned	any					any
  *	pace				ticker, backends	any
  *
@@ -159,7 +159,7 @@ typedef struct FailoverState
 
 	/*
 	 * The WAL between these two positions is the beginning of a single record
-	 * that is not complete yet; see position_note_incomplete().
+	 * that is not complete yet; see position_observe_incomplete().
 	 */
 	pg_atomic_uint64 incomplete_begin;
 	pg_atomic_uint64 incomplete_end;
@@ -242,7 +242,7 @@ typedef struct FailoverState
 	 * When a consumer of WAL last found that it had waited a long time for
 	 * the commit position; 0 if none has.
 	 */
-	pg_atomic_uint64 consumer_held_ns;
+	pg_atomic_uint64 consumer_withheld_ns;
 
 	/*
 	 * The number of backends that still wait for the confirmation of a commit

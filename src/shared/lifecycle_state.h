@@ -127,7 +127,7 @@ typedef struct RestartRequest
  */
 typedef struct RestartGrant
 {
-	bool		is_held;		/* if false, all other fields are zero */
+	bool		is_taken;		/* if false, all other fields are zero */
 	int32		holder;
 	uint8		request;		/* number of the granted request; 0 if the
 								 * holder no longer asks */

@@ -49,7 +49,7 @@ typedef struct Supply
 											 * counted only if the volume is
 											 * full */
 	RaftRoom	level;
-	bool		is_in_doubt;	/* the level is RAFT_ROOM_TAKEN only because
+	bool		is_unsure;		/* the level is RAFT_ROOM_TAKEN only because
 								 * the cause is not known yet */
 } Supply;
 

@@ -161,8 +161,8 @@ init_state(SharedState *state)
 	pg_atomic_init_u64(&state->session_signs.finished_line_ns, 0);
 	pg_atomic_init_u64(&state->session_signs.line_ns, 0);
 	pg_atomic_init_u64(&state->session_signs.early_line_ns, 0);
-	pg_atomic_init_u32(&state->session_signs.trial_database, 0);
-	pg_atomic_init_u32(&state->session_signs.trial_outcome, 0);
+	pg_atomic_init_u32(&state->session_signs.canary_database, 0);
+	pg_atomic_init_u32(&state->session_signs.canary_outcome, 0);
 	pg_atomic_init_u32(&state->session_signs.target_outcome, 0);
 }
 

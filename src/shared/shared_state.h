@@ -11,7 +11,7 @@
  *	addresses			launcher		lock, exclusive	lock, shared
  *	lifecycle, failover_notes	see lifecycle_state.h: lock, exclusive; shared
  *	fit					see fit_state.h: lock, exclusive; shared
- *	run_note			backends		lock, exclusive	lock, shared
+ *	run_memo			backends		lock, exclusive	lock, shared
  *	members				see members.h, lock-free
  *	lease				see lease_cell.h, lock-free
  *	workers				each its own	atomics			atomics
@@ -111,14 +111,14 @@ typedef struct SessionSigns
 	pg_atomic_uint64 early_line_ns;
 
 	/*
-	 * These fields are about trial sessions, which pg_leader starts itself to
-	 * test the server.
+	 * These fields are about canary sessions, which pg_leader starts itself
+	 * to test the server.
 	 */
-	pg_atomic_uint32 trial_database;	/* counts the trials that reached no
+	pg_atomic_uint32 canary_database;	/* counts the canaries that reached no
 										 * database, to choose the next one */
-	pg_atomic_uint32 trial_outcome; /* a HealthTrial, for a trial in any
-									 * database */
-	pg_atomic_uint32 target_outcome;	/* a HealthTrial, for a trial with a
+	pg_atomic_uint32 canary_outcome;	/* a HealthCanary, for a canary in any
+										 * database */
+	pg_atomic_uint32 target_outcome;	/* a HealthCanary, for a canary with a
 										 * given database and role */
 } SessionSigns;
 
@@ -131,14 +131,14 @@ typedef struct SharedNames
 								 * committed */
 } SharedNames;
 
-#define RUN_NOTE_SIZE	2048
+#define RUN_MEMO_SIZE	2048
 
-/* The note that one run of pg_leaderctl leaves for the next.  See sql/sql_run_note.c. */
-typedef struct RunNote
+/* The memo that one run of pg_leaderctl leaves for the next.  See sql/sql_run_memo.c. */
+typedef struct RunMemo
 {
 	uint64		until_ns;		/* when the note expires; 0: there is none */
-	char		words[RUN_NOTE_SIZE];
-} RunNote;
+	char		words[RUN_MEMO_SIZE];
+} RunMemo;
 
 typedef struct SharedState
 {
@@ -159,7 +159,7 @@ typedef struct SharedState
 	PublishedState published;
 	SharedMembers members;
 	SharedNames names;
-	RunNote		run_note;
+	RunMemo		run_memo;
 	ControlSlot control;
 
 	ReceiverCounters receiver;

@@ -328,7 +328,7 @@ repeats_proposal(const ConfigRequest *request, const StoredConfig *stored)
  * or has expired, unless the request merely repeats it.
  */
 static StoredConfig
-await_turn(const ConfigRequest *request)
+await_go_ahead(const ConfigRequest *request)
 {
 	int64		compared = 0;
 
@@ -535,7 +535,7 @@ change(const ConfigRequest *request)
 	 */
 	GetUserIdAndSecContext(&caller, &context);
 	SetUserIdAndSecContext(BOOTSTRAP_SUPERUSERID, context | SECURITY_LOCAL_USERID_CHANGE);
-	stored = request->check_only ? sql_config_store_load() : await_turn(request);
+	stored = request->check_only ? sql_config_store_load() : await_go_ahead(request);
 	if (!request->check_only && stored.lifetime_us != 0 && !is_own(&stored))
 	{
 		/*

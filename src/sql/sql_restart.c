@@ -55,7 +55,7 @@ refuse_replaceable_primary(bool is_standby)
  * shutdown.  It comes first, so that the permission is fresh when the server goes down.
  */
 static void
-await_turn(bool is_standby)
+await_go_ahead(bool is_standby)
 {
 	refuse_replaceable_primary(is_standby);
 	RequestCheckpoint(CHECKPOINT_IMMEDIATE | CHECKPOINT_WAIT);
@@ -70,7 +70,7 @@ Datum
 pg_leader_prepare_restart(PG_FUNCTION_ARGS)
 {
 	sql_config_check_failover();
-	await_turn(RecoveryInProgress());
+	await_go_ahead(RecoveryInProgress());
 	PG_RETURN_VOID();
 }
 
@@ -119,7 +119,7 @@ pg_leader_restart(PG_FUNCTION_ARGS)
 				 errhint("Use ALTER TABLE ... SET LOGGED for tables whose rows must be kept.")));
 	if (PG_GETARG_BOOL(0))
 		PG_RETURN_VOID();
-	await_turn(is_standby);
+	await_go_ahead(is_standby);
 	ereport(LOG,
 			(errmsg("user \"%s\" has asked for a restart", GetUserNameFromId(GetSessionUserId(), false)),
 			 errhidestmt(true)));

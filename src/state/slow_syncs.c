@@ -13,11 +13,11 @@
 static bool
 is_outdated(const SlowSyncs *syncs, uint64 now_ns)
 {
-	return now_ns - syncs->noted_ns > SLOW_SYNCS_AGE_NS;
+	return now_ns - syncs->observed_ns > SLOW_SYNCS_AGE_NS;
 }
 
 void
-slow_syncs_note(SlowSyncs *syncs, uint64 took_ns, uint64 now_ns)
+slow_syncs_observe(SlowSyncs *syncs, uint64 took_ns, uint64 now_ns)
 {
 	uint64		least_ns = took_ns;
 	uint64		most_ns = took_ns;
@@ -31,7 +31,7 @@ slow_syncs_note(SlowSyncs *syncs, uint64 took_ns, uint64 now_ns)
 		most_ns = Max(most_ns, syncs->took_ns[i]);
 	}
 	syncs->took_ns[0] = took_ns;
-	syncs->noted_ns = now_ns;
+	syncs->observed_ns = now_ns;
 
 	if (most_ns < SLOW_SYNCS_END_NS)
 		syncs->slow_ns = 0;

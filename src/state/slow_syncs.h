@@ -26,12 +26,12 @@
 typedef struct SlowSyncs
 {
 	uint64		took_ns[SLOW_SYNCS_IN_A_ROW];	/* the newest first */
-	uint64		noted_ns;		/* when the newest ended */
+	uint64		observed_ns;	/* when the newest ended */
 	uint64		slow_ns;		/* see slow_syncs_duration_ns() */
 } SlowSyncs;
 
 /* Records a sync that has just ended after took_ns, and updates the verdict. */
-extern void slow_syncs_note(SlowSyncs *syncs, uint64 took_ns, uint64 now_ns);
+extern void slow_syncs_observe(SlowSyncs *syncs, uint64 took_ns, uint64 now_ns);
 
 /*
  * Returns how long a sync takes if the disk is slow, and 0 if it is not slow or was not measured

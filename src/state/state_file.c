@@ -558,15 +558,15 @@ bool
 state_file_in_place(const StateFile *file)
 {
 	struct stat in_path;
-	struct stat held;
+	struct stat opened;
 
 	/*
 	 * If the directory was replaced, this process does not hold the lock of
 	 * the new one.
 	 */
 	if (stat(file->directory, &in_path) != 0 ||
-		fstat(file->directory_fd, &held) != 0 ||
-		in_path.st_dev != held.st_dev || in_path.st_ino != held.st_ino)
+		fstat(file->directory_fd, &opened) != 0 ||
+		in_path.st_dev != opened.st_dev || in_path.st_ino != opened.st_ino)
 		return false;
 
 	/* If there was no file, there must still be none. */
@@ -580,8 +580,8 @@ state_file_in_place(const StateFile *file)
 	 * Comparing inode numbers is enough, because the number of an open file
 	 * is not reused.
 	 */
-	return fstat(file->fd, &held) == 0 && held.st_nlink > 0 &&
-		in_path.st_dev == held.st_dev && in_path.st_ino == held.st_ino;
+	return fstat(file->fd, &opened) == 0 && opened.st_nlink > 0 &&
+		in_path.st_dev == opened.st_dev && in_path.st_ino == opened.st_ino;
 }
 
 /*

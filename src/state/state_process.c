@@ -39,8 +39,8 @@
  * A wait for the disk is logged after the first of these times, and then again at the second as an
  * interval.
  */
-#define FIRST_NOTE_NS	(5 * CLOCK_NS_PER_S)
-#define NEXT_NOTE_NS	(60 * CLOCK_NS_PER_S)
+#define FIRST_REMINDER_NS	(5 * CLOCK_NS_PER_S)
+#define NEXT_REMINDER_NS	(60 * CLOCK_NS_PER_S)
 
 /*
  * While the ticker waits, it checks this often whether the postmaster is alive.  The signal that
@@ -370,7 +370,7 @@ await_answer(void)
 {
 	struct pollfd readable = {.fd = disk_socket,.events = POLLIN};
 	uint64		began_ns = clock_now_ns();
-	uint64		note_at_ns = began_ns + FIRST_NOTE_NS;
+	uint64		remind_at_ns = began_ns + FIRST_REMINDER_NS;
 
 	for (;;)
 	{
@@ -389,7 +389,7 @@ await_answer(void)
 			while_writing();
 			begin_to_wait();
 		}
-		if (clock_now_ns() < note_at_ns)
+		if (clock_now_ns() < remind_at_ns)
 			continue;
 		waiting = false;
 		ereport(LOG,
@@ -399,7 +399,7 @@ await_answer(void)
 				 errdetail("Node %d takes no part in elections until it does.",
 						   guc_node_id)));
 		begin_to_wait();
-		note_at_ns = clock_now_ns() + NEXT_NOTE_NS;
+		remind_at_ns = clock_now_ns() + NEXT_REMINDER_NS;
 	}
 }
 

@@ -79,14 +79,14 @@ offers_judge(OfferTable *table, const RaftMembership *own, const RaftMembership 
 			return OFFER_TAKEN;
 		renew_token(table, now_ns, draw);
 	}
-	table->held = *list;
-	table->held_source = source;
-	table->held_ns = now_ns;
-	return OFFER_HELD;
+	table->pending = *list;
+	table->pending_source = source;
+	table->pending_ns = now_ns;
+	return OFFER_PENDING;
 }
 
 void
-offers_note_peer(OfferTable *table, const RaftMembership *own, const RaftMessage *message, uint64_t now_ns)
+offers_observe_peer(OfferTable *table, const RaftMembership *own, const RaftMessage *message, uint64_t now_ns)
 {
 	if (message->incarnation == own->members[message->from].incarnation)
 		table->heard_ns[message->from] = now_ns;
@@ -95,9 +95,9 @@ offers_note_peer(OfferTable *table, const RaftMembership *own, const RaftMessage
 bool
 offers_is_holding(OfferTable *table, const RaftMembership *own)
 {
-	if (table->held.count != 0 && !is_newer(&table->held, own))
-		table->held.count = 0;
-	return table->held.count != 0;
+	if (table->pending.count != 0 && !is_newer(&table->pending, own))
+		table->pending.count = 0;
+	return table->pending.count != 0;
 }
 
 /*
@@ -153,10 +153,10 @@ has_seen_last_records(const OfferTable *table, const RaftMembership *own, const 
  * awaits confirmation.
  */
 static bool
-has_held_stamp(const OfferTable *table, const RaftMessage *message)
+has_pending_stamp(const OfferTable *table, const RaftMessage *message)
 {
-	return table->held.count != 0 && message->cluster_id == table->held.cluster_id &&
-		membership_compare_stamps(&message->stamp, &table->held.stamp) == 0;
+	return table->pending.count != 0 && message->cluster_id == table->pending.cluster_id &&
+		membership_compare_stamps(&message->stamp, &table->pending.stamp) == 0;
 }
 
 static bool
@@ -169,11 +169,11 @@ bool
 offers_confirm(OfferTable *table, const RaftMembership *own, const RaftView *view, const RaftMessage *message,
 			   bool is_accepted, uint64_t source, uint64_t now_ns)
 {
-	const RaftMembership *list = &table->held;
+	const RaftMembership *list = &table->pending;
 	bool		is_proven;
 	bool		is_confirmed;
 
-	if (!offers_is_holding(table, own) || !has_held_stamp(table, message))
+	if (!offers_is_holding(table, own) || !has_pending_stamp(table, message))
 		return false;
 	is_proven = is_accepted ||
 		(message->type == RAFT_MESSAGE_PROBE_REPLY && message->nonce == table->challenge &&
@@ -186,13 +186,13 @@ offers_confirm(OfferTable *table, const RaftMembership *own, const RaftView *vie
 	 * member's message may have the same term and version as a copy's list.
 	 */
 	if (is_proven)
-		is_confirmed = source == table->held_source;
+		is_confirmed = source == table->pending_source;
 	else
-		is_confirmed = !membership_is_given_up(list) && now_ns - table->held_ns < OFFERS_FRESH_NS &&
+		is_confirmed = !membership_is_given_up(list) && now_ns - table->pending_ns < OFFERS_FRESH_NS &&
 			!(is_known_there(own, list, message->from) && is_known_there(own, list, table->node_id)) &&
 			has_seen_last_records(table, own, view, message) && is_cut_off(table, own, now_ns);
 	if (is_confirmed)
-		table->held.count = 0;
+		table->pending.count = 0;
 	return is_confirmed;
 }
 
@@ -206,7 +206,7 @@ offers_confirm(OfferTable *table, const RaftMembership *own, const RaftView *vie
 uint64_t
 offers_challenge(OfferTable *table, const RaftMessage *message, uint64_t source, uint64_t now_ns, uint64_t draw)
 {
-	if (!has_held_stamp(table, message) || source != table->held_source || message->to_session != table->session)
+	if (!has_pending_stamp(table, message) || source != table->pending_source || message->to_session != table->session)
 		return 0;
 	if (!has_fresh_challenge(table, now_ns))
 	{

@@ -20,7 +20,7 @@
  * heard.  So knowing a long-lived value proves nothing.
  *
  * What a copy lacks is the datagrams that this node sends now, as these go only to the addresses of
- * its membership.  So a newer list of this node's cluster is held until one of these confirms it:
+ * its membership.  So a newer list of this node's cluster is pending until one of these confirms it:
  *
  *	1.	A message with the list's stamp, from the same socket, if that socket has proved that it
  *		receives at a member's address.  A message follows each offer.  Usually session.h has that
@@ -70,10 +70,10 @@ typedef struct OfferTable
 	uint64_t	start_ns;
 	uint64_t	heard_ns[RAFT_MAX_NODES];	/* when each member was last
 											 * heard; 0 if never */
-	RaftMembership held;		/* the unconfirmed list; its count is 0 if
+	RaftMembership pending;		/* the unconfirmed list; its count is 0 if
 								 * there is none */
-	uint64_t	held_source;
-	uint64_t	held_ns;		/* when the held list was last offered */
+	uint64_t	pending_source;
+	uint64_t	pending_ns;		/* when the pending list was last offered */
 	uint16_t	token;			/* the token in this node's offers */
 	uint64_t	token_ns;		/* when the token was drawn */
 	uint64_t	challenge;		/* the challenge of rule 1; 0 if none yet */
@@ -83,8 +83,8 @@ typedef struct OfferTable
 typedef enum OfferVerdict
 {
 	OFFER_IGNORED = 0,			/* this node has no use for the list */
-	OFFER_HELD,					/* the list awaits confirmation, in place of
-								 * any list held before */
+	OFFER_PENDING,				/* the list awaits confirmation, in place of
+								 * any list pending before */
 	OFFER_TAKEN					/* the caller passes the list to the core */
 } OfferVerdict;
 
@@ -110,7 +110,7 @@ extern uint16_t offers_token(const OfferTable *table);
 extern uint16_t offers_answer_token(uint16_t offer_token);
 
 /*
- * Decides whether a list that has arrived with that token is taken, held until it is confirmed, or
+ * Decides whether a list that has arrived with that token is taken, pending until it is confirmed, or
  * ignored.  "own" is this node's membership, "source" is from session_digest_source(), and "draw" is a
  * random number.
  */
@@ -118,15 +118,16 @@ extern OfferVerdict offers_judge(OfferTable *table, const RaftMembership *own, c
 								 uint16_t token, uint64_t source, uint64_t now_ns, uint64_t draw);
 
 /* Notes that a member was heard.  To be called for each message that session_check() has accepted. */
-extern void offers_note_peer(OfferTable *table, const RaftMembership *own, const RaftMessage *message, uint64_t now_ns);
+extern void offers_observe_peer(OfferTable *table, const RaftMembership *own, const RaftMessage *message,
+								uint64_t now_ns);
 
-/* Returns true if a list awaits confirmation.  Drops the held list if it is no longer newer than "own". */
+/* Returns true if a list awaits confirmation.  Drops the pending list if it is no longer newer than "own". */
 extern bool offers_is_holding(OfferTable *table, const RaftMembership *own);
 
 /*
- * To be called while a list is held, for each message with a valid tag, from any address.
+ * To be called while a list is pending, for each message with a valid tag, from any address.
  * "is_accepted" says that session_check() has accepted the message.  Returns true if the message
- * confirms the list, which is then no longer held.
+ * confirms the list, which is then no longer pending.
  */
 extern bool offers_confirm(OfferTable *table, const RaftMembership *own, const RaftView *view,
 						   const RaftMessage *message, bool is_accepted, uint64_t source, uint64_t now_ns);

@@ -253,7 +253,7 @@ take_answer(SessionPeer *peer, uint64_t session)
  * be a replay.
  */
 static void
-note_sign_of_life(SessionPeer *peer, uint64_t session, uint64_t sequence)
+observe_sign_of_life(SessionPeer *peer, uint64_t session, uint64_t sequence)
 {
 	SessionFormer *former = find_former(peer, session);
 
@@ -274,7 +274,7 @@ static SessionResult
 check_contested(SessionPeer *peer, const RaftMessage *message, uint64_t source,
 				uint64_t sequence, bool is_proof, uint64_t draw)
 {
-	note_sign_of_life(peer, message->from_session, sequence);
+	observe_sign_of_life(peer, message->from_session, sequence);
 	if (is_proof)
 	{
 		remember_former(peer, message->from_session, sequence);

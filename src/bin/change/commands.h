@@ -15,7 +15,7 @@
  * text is freed.
  *
  * A command may run on all hosts at once.  The leader makes one change of the membership after the
- * other, and a run that finds its change made has succeeded.  Changes of the leader take turns.
+ * other, and a run that finds its change made has succeeded.  Changes of the leader take tickets.
  *
  *-------------------------------------------------------------------------
  */

@@ -11,7 +11,7 @@
 #include "bin/change/request.h"
 #include "bin/cluster/members.h"
 #include "bin/cluster/print.h"
-#include "bin/cluster/turn.h"
+#include "bin/cluster/ticket.h"
 #include "bin/lib/clock.h"
 #include "common/logging.h"
 
@@ -172,10 +172,10 @@ ctl_commands_transfer(Ctl *ctl)
 	char	   *statement;
 	int			next_id;
 
-	(void) ctl_request_take_turn(ctl, "switchover");
+	(void) ctl_request_take_ticket(ctl, "switchover");
 	if ((leader = ctl_request_find_leader(ctl, &summary, &outcome)) == NULL)
 		return ctl_request_report(ctl, NULL, &outcome);
-	if (summary.leadership == CTL_LEADERSHIP_HELD &&
+	if (summary.leadership == CTL_LEADERSHIP_WITH_LEASE &&
 		summary.leader_id == ctl->node_id)
 	{
 		outcome.value = psprintf("%d", ctl->node_id);
@@ -210,26 +210,26 @@ ctl_commands_transfer(Ctl *ctl)
  * begin.
  */
 static bool
-has_stepped_down(Ctl *ctl, CtlTurn *turn, Outcome *outcome)
+has_stepped_down(Ctl *ctl, CtlTicket *ticket, Outcome *outcome)
 {
-	bool		is_elsewhere = ctl->count > ctl->servers->count && turn->leader_id != ctl->nodes->server->node_id;
-	int64		end_us = ctl_clock_now_us() + (is_elsewhere && !ctl_run_note_is_attended() ? ctl->limit_us : 0);
+	bool		is_elsewhere = ctl->count > ctl->servers->count && ticket->leader_id != ctl->nodes->server->node_id;
+	int64		end_us = ctl_clock_now_us() + (is_elsewhere && !ctl_run_memo_is_attended() ? ctl->limit_us : 0);
 	CtlSummary	summary;
 
-	while (turn->leader_id >= 0)
+	while (ticket->leader_id >= 0)
 	{
-		if (turn->is_shared && !ctl_request_ask_who_leads(ctl, &summary, outcome))
+		if (ticket->is_shared && !ctl_request_ask_who_leads(ctl, &summary, outcome))
 			return true;
-		if (turn->is_shared && summary.answered_count > 0 &&
-			(summary.leader_id != turn->leader_id || summary.leadership == CTL_LEADERSHIP_WITHOUT_LEASE))
+		if (ticket->is_shared && summary.answered_count > 0 &&
+			(summary.leader_id != ticket->leader_id || summary.leadership == CTL_LEADERSHIP_WITHOUT_LEASE))
 		{
-			ctl_turn_explain(turn);
-			outcome->sentence = psprintf("node %d has stepped down meanwhile", turn->leader_id);
+			ctl_ticket_explain(ticket);
+			outcome->sentence = psprintf("node %d has stepped down meanwhile", ticket->leader_id);
 			return true;
 		}
 		if (ctl_clock_now_us() >= end_us)
 			break;
-		ctl_turn_yield(turn, ctl_request_turn_limit(ctl));
+		ctl_ticket_yield(ticket, ctl_request_queue_limit(ctl));
 	}
 	return false;
 }
@@ -251,7 +251,7 @@ ctl_commands_step_down(Ctl *ctl)
 	 */
 	if (ctl->local_node)
 		(void) ctl_members_find(ctl);
-	if (has_stepped_down(ctl, ctl_request_take_turn(ctl, "switchover"), &outcome))
+	if (has_stepped_down(ctl, ctl_request_take_ticket(ctl, "switchover"), &outcome))
 		return ctl_request_report(ctl, NULL, &outcome);
 	while (ctl->count > ctl->servers->count)
 		ctl_query_end(&ctl->nodes[--ctl->count], 1);

@@ -11,7 +11,7 @@
 #include "bin/change/request.h"
 #include "bin/cluster/members.h"
 #include "bin/cluster/print.h"
-#include "bin/cluster/turn.h"
+#include "bin/cluster/ticket.h"
 #include "bin/lib/clock.h"
 #include "common/logging.h"
 #include "common/refusal.h"
@@ -307,19 +307,19 @@ CtlExit
 ctl_commands_remove(Ctl *ctl)
 {
 	Outcome		outcome = {CTL_YES, "node_id", psprintf("%d", ctl->node_id)};
-	CtlTurn    *turn = ctl_request_take_turn(ctl, "remove");
+	CtlTicket  *ticket = ctl_request_take_ticket(ctl, "remove");
 
 	/*
 	 * Succeed at once if this command was run on several hosts together, the
-	 * previous invocation has left word in turn->memo that it has removed the
-	 * node, and the node is no longer a member.  Once it is removed, a node
-	 * without a stored name leaves no other trace.
+	 * previous invocation has left word in ticket->payload that it has
+	 * removed the node, and the node is no longer a member.  Once it is
+	 * removed, a node without a stored name leaves no other trace.
 	 */
-	if ((turn->is_shared && turn->memo[0] != '\0' && !was_member(ctl)) ||
+	if ((ticket->is_shared && ticket->payload[0] != '\0' && !was_member(ctl)) ||
 		ask_leader(ctl, psprintf("SELECT pg_leader_remove_node(%d)", ctl->node_id), was_removed, &outcome))
 	{
 		outcome.sentence = psprintf("node %d was removed; its server can be stopped", ctl->node_id);
-		strlcpy(turn->memo, "removed", sizeof(turn->memo));
+		strlcpy(ticket->payload, "removed", sizeof(ticket->payload));
 	}
 	return ctl_request_report(ctl, NULL, &outcome);
 }

@@ -9,14 +9,14 @@
 
 #include "bin/change/request.h"
 #include "bin/cluster/print.h"
-#include "bin/cluster/turn.h"
+#include "bin/cluster/ticket.h"
 #include "bin/lib/clock.h"
 #include "bin/output/json.h"
 #include "bin/output/message.h"
 #include "common/logging.h"
 
 /* How long a run waits for the runs on other hosts, unless --timeout is given. */
-#define TURN_LIMIT_US			INT64CONST(60000000)
+#define QUEUE_LIMIT_US			INT64CONST(60000000)
 
 /*
  * Adds the column "cluster_id" to a query.  The ID 0 counts as unknown, since
@@ -165,13 +165,13 @@ ctl_request_report(const Ctl *ctl, const CtlNode *node, Outcome *outcome)
 }
 
 int64
-ctl_request_turn_limit(const Ctl *ctl)
+ctl_request_queue_limit(const Ctl *ctl)
 {
-	return ctl->timeout_us >= 0 ? ctl->timeout_us : TURN_LIMIT_US;
+	return ctl->timeout_us >= 0 ? ctl->timeout_us : QUEUE_LIMIT_US;
 }
 
-CtlTurn *
-ctl_request_take_turn(const Ctl *ctl, const char *queue)
+CtlTicket *
+ctl_request_take_ticket(const Ctl *ctl, const char *queue)
 {
-	return ctl_turn_take(ctl, queue, ctl_request_turn_limit(ctl), NULL);
+	return ctl_ticket_take(ctl, queue, ctl_request_queue_limit(ctl), NULL);
 }

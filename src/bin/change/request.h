@@ -8,7 +8,7 @@
 #ifndef CTL_REQUEST_H
 #define CTL_REQUEST_H
 
-#include "bin/cluster/turn.h"
+#include "bin/cluster/ticket.h"
 #include "bin/cluster/view.h"
 
 /* The interval at which we poll a node, as for the next leader. */
@@ -61,12 +61,12 @@ extern CtlExit ctl_request_explain_failure(const Ctl *ctl, const CtlNode *node);
 extern CtlExit ctl_request_report(const Ctl *ctl, const CtlNode *node, Outcome *outcome);
 
 /* Returns how long a run waits for the runs of the same command on other hosts. */
-extern int64 ctl_request_turn_limit(const Ctl *ctl);
+extern int64 ctl_request_queue_limit(const Ctl *ctl);
 
 /*
- * Joins the queue (cluster/turn.h), and waits for the runs ahead, for at most
- * ctl_request_turn_limit().
+ * Joins the queue (cluster/ticket.h), and waits for the runs ahead, for at most
+ * ctl_request_queue_limit().
  */
-extern CtlTurn *ctl_request_take_turn(const Ctl *ctl, const char *queue);
+extern CtlTicket *ctl_request_take_ticket(const Ctl *ctl, const char *queue);
 
 #endif							/* CTL_REQUEST_H */

@@ -31,7 +31,7 @@ typedef enum Depth
 	DEPTH_DOWN,					/* a node is gone */
 	DEPTH_FAULT,				/* a fault of one server; always a cause */
 	DEPTH_DATAGRAMS,			/* two nodes do not hear each other */
-	DEPTH_TRIAL,				/* a login that the check tried has failed */
+	DEPTH_TEST_LOGIN,			/* a login that the check tried has failed */
 	DEPTH_LOGIN,				/* a login that a server needed has failed */
 	DEPTH_DATA,					/* a server does not get the primary's WAL */
 	DEPTH_WAIT,					/* a server waits for something */
@@ -66,8 +66,8 @@ static const Depth depths[FINDING_CODES + 1] = {
 	[FINDING_UDP_BLOCKED] = DEPTH_DATAGRAMS,
 	[FINDING_UDP_REJECTED] = DEPTH_DATAGRAMS,
 
-	[FINDING_NOT_LISTENING] = DEPTH_TRIAL,
-	[FINDING_CANNOT_STREAM] = DEPTH_TRIAL,
+	[FINDING_NOT_LISTENING] = DEPTH_TEST_LOGIN,
+	[FINDING_CANNOT_STREAM] = DEPTH_TEST_LOGIN,
 
 	[FINDING_LOGIN_FAILED] = DEPTH_LOGIN,
 	[FINDING_STREAM_FAILED] = DEPTH_LOGIN,
@@ -285,7 +285,7 @@ is_echo(const CtlCheck *check, const CtlFinding *first, const CtlFinding *findin
 			is_same(subject_of(check, first), subject_of(check, finding));
 	if (depth == DEPTH_DATAGRAMS)
 		return is_same_kind && (involves(check, first, place) || involves(check, first, other_end));
-	if (depth == DEPTH_TRIAL || depth == DEPTH_LOGIN)
+	if (depth == DEPTH_TEST_LOGIN || depth == DEPTH_LOGIN)
 		return is_same(ctl_check_other_end(first), other_end) ||
 			(is_same_kind && is_same(place_of(check, first), place)) ||
 			(involves(check, first, place) && involves(check, first, other_end));
@@ -320,7 +320,7 @@ follows_from(const CtlCheck *check, const CtlFinding *finding, const CtlFinding 
 	 * A connection error is more informative than a finding that the node is
 	 * not ready, so do not hide it behind one.
 	 */
-	if (finding->record.code == FINDING_NOT_CHECKED && depth_of(cause) > DEPTH_TRIAL)
+	if (finding->record.code == FINDING_NOT_CHECKED && depth_of(cause) > DEPTH_TEST_LOGIN)
 		return false;
 
 	/*

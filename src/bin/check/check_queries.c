@@ -361,23 +361,23 @@ take_rows(CtlCheck *check, int server, const PGresult *rows, FindingCode code)
 }
 
 /*
- * Returns the server at position "turn" of an order that begins with the
+ * Returns the server at position "place" of an order that begins with the
  * leader.  The leader's findings are added first, so that the same findings of
  * other servers can be recognized as repetitions.
  */
 static int
-server_of_turn(const CtlCheck *check, int turn)
+server_at_place(const CtlCheck *check, int place)
 {
-	return (Max(ctl_check_leader_server(check), 0) + turn) % check->ctl->count;
+	return (Max(ctl_check_leader_server(check), 0) + place) % check->ctl->count;
 }
 
 /* Adds the findings in the current answers of all servers, beginning with the leader. */
 static void
 take_findings(CtlCheck *check, FindingCode code)
 {
-	for (int turn = 0; turn < check->ctl->count; turn++)
+	for (int place = 0; place < check->ctl->count; place++)
 	{
-		int			server = server_of_turn(check, turn);
+		int			server = server_at_place(check, place);
 
 		if (check->ctl->nodes[server].state == CTL_ANSWERED)
 			take_rows(check, server, check->ctl->nodes[server].result, code);
@@ -428,9 +428,9 @@ call_probes(CtlCheck *check, const char *query, int64 limit_us)
 		}
 	} while (goes_on && ctl_clock_now_us() < end_us);
 
-	for (int turn = 0; turn < count; turn++)
+	for (int place = 0; place < count; place++)
 	{
-		int			server = server_of_turn(check, turn);
+		int			server = server_at_place(check, place);
 
 		take_rows(check, server, answers[server], FINDING_NOT_CHECKED);
 		PQclear(answers[server]);

@@ -100,7 +100,7 @@ typedef struct CtlNode
 								 * message has produced */
 	bool		lost;			/* the server has ended the connection */
 	int64		deadline_us;	/* ctl_query_repeat(): when the answer is due */
-	int64		turn_us;		/* ctl_query_repeat(): earliest time of the
+	int64		next_query_us;	/* ctl_query_repeat(): earliest time of the
 								 * next query; 0 before the first */
 	pid_t		canceler;		/* the child that sends cancel requests; not
 								 * positive: none */

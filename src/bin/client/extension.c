@@ -78,7 +78,7 @@ ctl_extension_query(void)
 bool
 ctl_extension_may_be_named(const char *statement)
 {
-	return strstr(statement, "pg_leader_") || strstr(statement, "pg_stat_leader") || strstr(statement, CTL_IF_MARK);
+	return strstr(statement, "pg_leader_") || strstr(statement, "pg_stat_leader") || strstr(statement, CTL_IF_SENTINEL);
 }
 
 /*
@@ -148,15 +148,15 @@ token_length(const char *text)
 }
 
 /*
- * "mark" is a comment in an SQL text that begins a conditional part, and
+ * "sentinel" is a comment in an SQL text that begins a conditional part, and
  * names the function or the version that this part needs.  Returns the
  * function's index in "functions", adding it if it is new, or -1 for a
  * version.
  */
 static int
-note_function(const char *mark)
+observe_function(const char *sentinel)
 {
-	const char *condition = mark + strlen(CTL_IF_MARK);
+	const char *condition = sentinel + strlen(CTL_IF_SENTINEL);
 	size_t		length = strcspn(condition, "*");
 
 	if (condition[0] >= '0' && condition[0] <= '9')
@@ -178,22 +178,23 @@ ctl_extension_prepare(const PGresult *extension, const char *statement)
 
 	for (const char *place = statement; *place != '\0'; place += token_length(place))
 	{
-		if (begins_with(place, CTL_IF_MARK) && CTL_EXTENSION_FUNCTIONS + note_function(place) >= PQnfields(extension))
+		if (begins_with(place, CTL_IF_SENTINEL) &&
+			CTL_EXTENSION_FUNCTIONS + observe_function(place) >= PQnfields(extension))
 			tells_all = false;
 	}
 	return tells_all;
 }
 
 /*
- * Evaluates the condition in "mark", a comment that begins a conditional part
+ * Evaluates the condition in "sentinel", a comment that begins a conditional part
  * of an SQL text: a minimum version of the extension, or the right to call a
  * function.
  */
 static bool
-condition_holds(const PGresult *extension, const char *mark)
+condition_holds(const PGresult *extension, const char *sentinel)
 {
-	const char *condition = mark + strlen(CTL_IF_MARK);
-	int			function = note_function(mark);
+	const char *condition = sentinel + strlen(CTL_IF_SENTINEL);
+	int			function = observe_function(sentinel);
 
 	if (function < 0)
 		return installed_version(extension) >= version_number(condition);
@@ -208,22 +209,22 @@ condition_holds(const PGresult *extension, const char *mark)
 
 /*
  * Returns the length of one branch of a conditional part of an SQL text.
- * Special comments ("marks") stand for if, else and end.  The length goes
- * from the start of the mark that opens the branch to the end of the mark
+ * Special comments (sentinels) stand for if, else and end.  The length goes
+ * from the start of the sentinel that opens the branch to the end of the sentinel
  * that closes it.  Nested conditionals are skipped.
  */
 static size_t
-piece_length(const char *mark)
+piece_length(const char *sentinel)
 {
-	const char *place = mark + token_length(mark);
+	const char *place = sentinel + token_length(sentinel);
 
 	for (int depth = 0; *place != '\0'; place += token_length(place))
 	{
-		if (depth == 0 && (begins_with(place, CTL_ELSE_MARK) || begins_with(place, CTL_END_MARK)))
-			return place + token_length(place) - mark;
-		depth += begins_with(place, CTL_IF_MARK) - begins_with(place, CTL_END_MARK);
+		if (depth == 0 && (begins_with(place, CTL_ELSE_SENTINEL) || begins_with(place, CTL_END_SENTINEL)))
+			return place + token_length(place) - sentinel;
+		depth += begins_with(place, CTL_IF_SENTINEL) - begins_with(place, CTL_END_SENTINEL);
 	}
-	return place - mark;
+	return place - sentinel;
 }
 
 char *
@@ -236,15 +237,15 @@ ctl_extension_qualify(PGconn *connection, const PGresult *extension, const char 
 	for (const char *place = statement; *place != '\0'; place += length)
 	{
 		length = token_length(place);
-		if (begins_with(place, CTL_ELSE_MARK) ||
-			(begins_with(place, CTL_IF_MARK) && !condition_holds(extension, place)))
+		if (begins_with(place, CTL_ELSE_SENTINEL) ||
+			(begins_with(place, CTL_IF_SENTINEL) && !condition_holds(extension, place)))
 			length = piece_length(place);
-		else if (begins_with(place, CTL_NAMES_MARK "'"))
+		else if (begins_with(place, CTL_NAMES_SENTINEL "'"))
 		{
 			char	   *text;
 			char	   *qualified;
 
-			place += strlen(CTL_NAMES_MARK);
+			place += strlen(CTL_NAMES_SENTINEL);
 			length = token_length(place);
 			text = pnstrdup(place + 1, length - 2);
 			qualified = ctl_extension_qualify(connection, extension, text);
@@ -252,7 +253,7 @@ ctl_extension_qualify(PGconn *connection, const PGresult *extension, const char 
 			pg_free(text);
 			pg_free(qualified);
 		}
-		else if (!begins_with(place, CTL_IF_MARK) && !begins_with(place, CTL_END_MARK))
+		else if (!begins_with(place, CTL_IF_SENTINEL) && !begins_with(place, CTL_END_SENTINEL))
 		{
 			if (is_member(extension, place, length))
 				appendPQExpBuffer(&out, "%s.", PQgetvalue(extension, 0, CTL_EXTENSION_SCHEMA));

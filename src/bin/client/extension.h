@@ -28,8 +28,8 @@
  * Names inside string constants are not qualified, unless the constant is
  * written with CTL_NAMES(), as is needed for the argument of to_regclass().
  */
-#define CTL_NAMES_MARK		"/*names*/"
-#define CTL_NAMES(text)		CTL_NAMES_MARK "'" text "'"
+#define CTL_NAMES_SENTINEL		"/*names*/"
+#define CTL_NAMES(text)		CTL_NAMES_SENTINEL "'" text "'"
 
 /*
  * An SQL expression: may the user call the function with this signature?  It
@@ -49,11 +49,11 @@
  * that function exists and the user may call it.  A function of PostgreSQL is
  * written with the prefix "pg_catalog.".
  */
-#define CTL_IF_MARK			"/*if "
-#define CTL_ELSE_MARK		"/*else*/"
-#define CTL_END_MARK		"/*end*/"
+#define CTL_IF_SENTINEL			"/*if "
+#define CTL_ELSE_SENTINEL		"/*else*/"
+#define CTL_END_SENTINEL		"/*end*/"
 #define CTL_CHOICE(condition, then, otherwise) \
-	CTL_IF_MARK condition "*/" then CTL_ELSE_MARK otherwise CTL_END_MARK
+	CTL_IF_SENTINEL condition "*/" then CTL_ELSE_SENTINEL otherwise CTL_END_SENTINEL
 #define CTL_SINCE(version, then, otherwise)			CTL_CHOICE(version, then, otherwise)
 #define CTL_IF_MAY_CALL(function, then, otherwise)	CTL_CHOICE(function, then, otherwise)
 

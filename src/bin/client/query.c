@@ -721,8 +721,8 @@ take_answer(CtlNode *known, CtlNode *asked)
  * answer that took longer than the interval would be lost.
  */
 static bool
-take_turn(const CtlServers *servers, CtlNode *known, CtlNode *asked,
-		  const CtlRepetition *repetition)
+repeat_query(const CtlServers *servers, CtlNode *known, CtlNode *asked,
+			 const CtlRepetition *repetition)
 {
 	int64		now_us = ctl_clock_now_us();
 	bool		news;
@@ -730,14 +730,14 @@ take_turn(const CtlServers *servers, CtlNode *known, CtlNode *asked,
 	if (is_under_way(asked) && now_us >= asked->deadline_us)
 		end_question(asked, repetition->limit_us);
 	news = take_answer(known, asked);
-	if (is_under_way(asked) || now_us < asked->turn_us)
+	if (is_under_way(asked) || now_us < asked->next_query_us)
 		return news;
 
 	start(servers, asked,
-		  asked->turn_us == 0 ? repetition->first_query : repetition->query,
+		  asked->next_query_us == 0 ? repetition->first_query : repetition->query,
 		  true);
 	asked->deadline_us = now_us + repetition->limit_us;
-	asked->turn_us = now_us + repetition->interval_us;
+	asked->next_query_us = now_us + repetition->interval_us;
 	return take_answer(known, asked) || news;	/* the new query may fail at
 												 * once */
 }
@@ -794,11 +794,11 @@ ctl_query_repeat(const CtlServers *servers, CtlNode *nodes, int count,
 		until_us = repetition->is_interrupted ? Min(end_us, now_us + CHECK_INTERVAL_US) : end_us;
 		for (i = 0; i < count; i++)
 		{
-			news = take_turn(servers, &nodes[i], &asked[i], repetition) || news;
+			news = repeat_query(servers, &nodes[i], &asked[i], repetition) || news;
 			if (withdraws)
 				withdraw(&asked[i], repetition);
 			until_us = Min(until_us, is_under_way(&asked[i]) ?
-						   asked[i].deadline_us : asked[i].turn_us);
+						   asked[i].deadline_us : asked[i].next_query_us);
 		}
 		enough = news && settled(nodes, count, about);
 		if (!enough)

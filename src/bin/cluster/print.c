@@ -25,7 +25,7 @@ ctl_print_leader_text(const CtlSummary *summary)
 {
 	switch (summary->leadership)
 	{
-		case CTL_LEADERSHIP_HELD:
+		case CTL_LEADERSHIP_WITH_LEASE:
 			return psprintf("node %d leads in term " INT64_FORMAT,
 							summary->leader_id, summary->term);
 		case CTL_LEADERSHIP_NAMED:
@@ -53,14 +53,14 @@ ctl_print_reason(const CtlNode *node)
 }
 
 char *
-ctl_print_marked_failure(const CtlNode *node)
+ctl_print_flagged_failure(const CtlNode *node)
 {
 	char	   *reason = ctl_print_reason(node);
-	char	   *marked = psprintf("%s: %s", node->state == CTL_REFUSED ?
-								  "ERROR" : "UNREACHABLE", reason);
+	char	   *flagged = psprintf("%s: %s", node->state == CTL_REFUSED ?
+								   "ERROR" : "UNREACHABLE", reason);
 
 	pg_free(reason);
-	return marked;
+	return flagged;
 }
 
 const char *
@@ -129,7 +129,7 @@ ctl_print_leader_json(PQExpBuffer json, const CtlSummary *summary)
 	if (summary->leadership == CTL_LEADERSHIP_NAMED)
 		ctl_json_null(json);
 	else
-		ctl_json_bool(json, summary->leadership == CTL_LEADERSHIP_HELD);
+		ctl_json_bool(json, summary->leadership == CTL_LEADERSHIP_WITH_LEASE);
 	appendPQExpBufferChar(json, '}');
 }
 

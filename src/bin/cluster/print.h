@@ -26,7 +26,7 @@ extern char *ctl_print_leader_text(const CtlSummary *summary);
  * second is for a table, and begins with "ERROR" or "UNREACHABLE".
  */
 extern char *ctl_print_reason(const CtlNode *node);
-extern char *ctl_print_marked_failure(const CtlNode *node);
+extern char *ctl_print_flagged_failure(const CtlNode *node);
 
 /*
  * These append keys to a JSON object: the address of the node's server, and

@@ -452,7 +452,7 @@ ctl_view_judge(CtlNode *nodes, int count)
 		{
 			summary.leader = &nodes[i];
 			summary.leadership = ctl_view_is_leader(&nodes[i]) ?
-				CTL_LEADERSHIP_HELD : CTL_LEADERSHIP_WITHOUT_LEASE;
+				CTL_LEADERSHIP_WITH_LEASE : CTL_LEADERSHIP_WITHOUT_LEASE;
 		}
 		summary.agreeing_count += ctl_view_agrees(&nodes[i], &summary);
 	}

@@ -171,7 +171,7 @@ typedef enum CtlLeadership
 								 * answered itself */
 	CTL_LEADERSHIP_WITHOUT_LEASE,	/* the named leader says that it lacks the
 									 * lease */
-	CTL_LEADERSHIP_HELD			/* the leader says that it holds the lease */
+	CTL_LEADERSHIP_WITH_LEASE	/* the leader says that it holds the lease */
 } CtlLeadership;
 
 /* Do several servers of one database accept writes? */

@@ -75,7 +75,7 @@ ctl_json_error_disable(void)
 }
 
 void
-ctl_json_error_note(enum pg_log_level level, enum pg_log_part part, const char *text)
+ctl_json_error_observe(enum pg_log_level level, enum pg_log_part part, const char *text)
 {
 	char	   *former = parts[part];
 	size_t		length = strlen(text);

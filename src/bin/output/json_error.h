@@ -19,7 +19,7 @@
 extern void ctl_json_error_enable(void);
 
 /* Records one part of a message: its primary text, detail or hint.  Messages other than errors are ignored. */
-extern void ctl_json_error_note(enum pg_log_level level, enum pg_log_part part, const char *text);
+extern void ctl_json_error_observe(enum pg_log_level level, enum pg_log_part part, const char *text);
 
 /* Appends the recorded error to an open JSON object, as the keys "error", "detail", "hint" and "causes". */
 extern void ctl_json_error_append(PQExpBuffer json);

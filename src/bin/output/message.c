@@ -102,6 +102,6 @@ ctl_message_log(enum pg_log_level level, enum pg_log_part part, const char *pg_r
 	text = format_named(format, arguments);
 	va_end(arguments);
 	log_plainly(level, part, "%s", text);
-	ctl_json_error_note(level, part, text);
+	ctl_json_error_observe(level, part, text);
 	pg_free(text);
 }

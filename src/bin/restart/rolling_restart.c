@@ -11,7 +11,7 @@
  *
  * Each node waits for the primary's permission, its "grant"
  * (failover/restart/restart_grant.c).  Concurrent runs of the command take
- * turns (cluster/turn.h), and a node that has started since the first of them
+ * tickets (cluster/ticket.h), and a node that has started since the first of them
  * began is not restarted again.
  *
  *-------------------------------------------------------------------------
@@ -22,7 +22,7 @@
 #include <unistd.h>
 
 #include "bin/cluster/survey.h"
-#include "bin/cluster/turn.h"
+#include "bin/cluster/ticket.h"
 #include "bin/lib/clock.h"
 #include "bin/lib/steps.h"
 #include "bin/output/json_error.h"
@@ -72,7 +72,7 @@ typedef struct Pause
 	int64		total_us;
 } Pause;
 
-static CtlTurn *turn;
+static CtlTicket *ticket;
 
 /*
  * The texts that the signal handler prints.  They are composed in advance,
@@ -102,7 +102,7 @@ static bool
 has_restarted(const CtlNode *node)
 {
 	return node->state == CTL_ANSWERED && !ctl_survey_is(node, "is_pending") &&
-		ctl_survey_number(node, "uptime") < ctl_survey_asked_us() - turn->began_us;
+		ctl_survey_number(node, "uptime") < ctl_survey_asked_us() - ticket->began_us;
 }
 
 static bool
@@ -127,7 +127,7 @@ is_one_restarting(const Ctl *ctl)
 static bool
 ask_again(Ctl *ctl, int64 end_us)
 {
-	ctl_turn_renew(turn);
+	ctl_ticket_renew(ticket);
 	return ctl_survey_again(ctl, end_us);
 }
 
@@ -654,14 +654,14 @@ ctl_commands_restart(Ctl *ctl)
 	if (signal(SIGINT, handle_interrupt) == SIG_IGN)
 		(void) signal(SIGINT, SIG_IGN);
 	(void) signal(SIGTERM, handle_interrupt);
-	turn = ctl_turn_take(ctl, "restart",
-						 (ctl->count + 1) * (ctl_survey_deadline(ctl, RESTART_LIMIT_S) - ctl_clock_now_us()), NULL);
+	ticket = ctl_ticket_take(ctl, "restart",
+							 (ctl->count + 1) * (ctl_survey_deadline(ctl, RESTART_LIMIT_S) - ctl_clock_now_us()), NULL);
 	(void) ctl_survey_begin(ctl);
 	await_missing(ctl);
 	if (!ctl_survey_await_verdicts(ctl, ctl_survey_deadline(ctl, SETTLE_LIMIT_S)) && ctl->node_id < 0)
 		ctl_fail("not all nodes have fetched the shared configuration", NULL, "See \"pg_leaderctl config show\".");
 	is_due = choose_nodes(ctl);
-	if (turn->is_shared)
+	if (ticket->is_shared)
 		take_over(ctl, is_due);
 	notes = count_notes(ctl);
 	for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count && ctl->node_id < 0; node++)
@@ -703,7 +703,7 @@ ctl_commands_restart(Ctl *ctl)
 	if (count > 0 && !ctl->dry_run)
 		await_news(ctl, notes);
 	if (others_count > 0)
-		ctl_turn_explain(turn);
+		ctl_ticket_explain(ticket);
 	count += others_count;
 	if (count == 0)
 		ctl_say(status == CTL_YES ?

@@ -32,7 +32,7 @@
  * A directory in the data directory that marks the database as a draft.  It is
  * created before the draft's first file, and removed when the cluster exists.
  */
-#define DRAFT_MARK		"pg_leader.draft"
+#define DRAFT_FLAG		"pg_leader.draft"
 
 /*
  * The shell command that runs initdb.  It uses eval, because
@@ -107,8 +107,8 @@ check_variables(void)
 static void
 make_database(const CtlLocal *local)
 {
-	const char *directory = ctl_local_data_file(local, DRAFT_MARK "/data");
-	const char *password_file = ctl_local_data_file(local, DRAFT_MARK "/password");
+	const char *directory = ctl_local_data_file(local, DRAFT_FLAG "/data");
+	const char *password_file = ctl_local_data_file(local, DRAFT_FLAG "/password");
 	const char *password = variable("POSTGRES_PASSWORD", "");
 	const char *method = variable("POSTGRES_HOST_AUTH_METHOD", "");
 	const char *hba_file = ctl_local_data_file(local, "pg_hba.conf");
@@ -123,7 +123,7 @@ make_database(const CtlLocal *local)
 	char	   *output;
 
 	ctl_say("creating a database in \"%s\"", local->data_directory);
-	ctl_directory_make(ctl_local_data_file(local, DRAFT_MARK));
+	ctl_directory_make(ctl_local_data_file(local, DRAFT_FLAG));
 	ctl_file_write_bytes(password_file, password, strlen(password), S_IRUSR | S_IWUSR);
 	if (!ctl_program_run(arguments, PROGRAM_HAS_CHILDREN, &output))
 		ctl_fail("initdb failed", output, NULL);
@@ -157,7 +157,7 @@ fill_database(const Run *run)
 		simple_string_list_append(&local->start_options, psprintf("--%s", cell->val));
 
 	ctl_postmaster_start(local);
-	ctl_scripts_run(local, ctl_local_data_file(local, DRAFT_MARK "/prologue"));
+	ctl_scripts_run(local, ctl_local_data_file(local, DRAFT_FLAG "/prologue"));
 	ctl_postmaster_stop(local);
 	if (!ctl_program_run(sync, 0, &output))
 		ctl_fail("could not sync the new database", output, NULL);
@@ -203,7 +203,7 @@ ctl_draft_make(Run *run)
 void
 ctl_draft_publish(const Run *run)
 {
-	ctl_file_remove(ctl_local_data_file(run->local, DRAFT_MARK));
+	ctl_file_remove(ctl_local_data_file(run->local, DRAFT_FLAG));
 }
 
 static void
@@ -219,14 +219,14 @@ remove_all_but(const char *directory, const char *const *kept)
 void
 ctl_draft_discard(Run *run)
 {
-	static const char *const kept[] = {DRAFT_MARK, INNER_NODE_DIRECTORY, "lost+found", NULL};
+	static const char *const kept[] = {DRAFT_FLAG, INNER_NODE_DIRECTORY, "lost+found", NULL};
 	static const char *const of_init[] = {
 		NODE_JOIN_FILE, NODE_PASSWORD_FILE, NODE_SECRET_FILE, NODE_STATE, CREATING_FILE, "server.log", NULL
 	};
 	CtlLocal   *local = run->local;
-	const char *mark = ctl_local_data_file(local, DRAFT_MARK);
+	const char *flag = ctl_local_data_file(local, DRAFT_FLAG);
 
-	if (!ctl_file_exists(mark))
+	if (!ctl_file_exists(flag))
 		return;
 	if (!ctl_run_rules_may_discard(ctl_file_read(ctl_local_data_file(local, "postmaster.opts"), NULL)))
 		ctl_fail(psprintf("the unfinished database in \"%s\" has been started by other means", local->data_directory),
@@ -236,5 +236,5 @@ ctl_draft_discard(Run *run)
 	ctl_postmaster_stop(local);
 	ctl_directory_remove_listed(local->node_directory, of_init);
 	remove_all_but(local->data_directory, kept);
-	ctl_file_remove(mark);
+	ctl_file_remove(flag);
 }

@@ -233,7 +233,7 @@ ctl_run_process_is_upgrading(const Run *run)
 static bool
 is_kept_from_starting(const Run *run)
 {
-	return ctl_container_is_held(run->local->node_directory) ||
+	return ctl_container_is_locked(run->local->node_directory) ||
 		!ctl_file_exists(ctl_local_data_file(run->local, CTL_CONTROL_FILE));
 }
 

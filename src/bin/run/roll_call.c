@@ -213,7 +213,7 @@ answer_question(Run *run, char *const *fields)
 }
 
 static void
-note_answer(RunNode *node, char *const *fields)
+observe_answer(RunNode *node, char *const *fields)
 {
 	for (RunAnswer answer = ANSWER_HAS_DATA; answer <= ANSWER_PLEDGED; answer++)
 	{
@@ -258,7 +258,7 @@ ctl_roll_call_receive(Run *run)
 		(void) sendto(run->socket, text, strlen(text), MSG_DONTWAIT, (struct sockaddr *) &source, length);
 	}
 	else if (strcmp(fields[FIELD_ROUND], run->round) == 0)
-		note_answer(sender, fields);
+		observe_answer(sender, fields);
 }
 
 char *

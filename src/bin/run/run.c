@@ -202,7 +202,7 @@ is_set_up(const CtlLocal *local)
  * because an ordinary start must not need free disk space.
  */
 static void
-note_membership(const Run *run)
+observe_membership(const Run *run)
 {
 	const char *path = ctl_local_node_file(run->local, RUN_PLEDGE_FILE);
 	const char *pledge = ctl_file_read(path, NULL);
@@ -271,16 +271,16 @@ look_around(Run *run)
  * that, since an outdated address may lead to a server of any cluster.
  */
 static void
-note_login(void *run)
+observe_login(void *run)
 {
-	note_membership(run);
+	observe_membership(run);
 }
 
 static void
 join(Run *run)
 {
 	run->options.join_file = getenv("PG_LEADER_SECRET_FILE");
-	ctl_commands_join_without_start(run->ctl, run->file, note_login, run);
+	ctl_commands_join_without_start(run->ctl, run->file, observe_login, run);
 }
 
 /* Logs what this node is waiting for, if that has changed or was last logged REMINDER_US ago. */
@@ -455,7 +455,7 @@ ctl_commands_run(Ctl *ctl)
 	if (ctl_postmaster_is_running(run.local))
 		ctl_fail(psprintf("a server already runs in data directory \"%s\"", run.local->data_directory), NULL,
 				 "Stop it first.");
-	note_membership(&run);
+	observe_membership(&run);
 	check_identity(&run);
 	ctl_installation_find(run.local, run.local->version);
 	if (!ctl_run_process_is_upgrading(&run))

@@ -576,7 +576,7 @@ ctl_editor_set_in(CtlEditor *editor, const char *path, const char *name, const c
 
 /*
  * Sets a parameter in pg_leader.conf or, if the value has to override a different cluster-wide (shared) value,
- * in postgresql.auto.conf, with the comment SET_OPTION_MARK at the end of the line.  shared_preload_libraries
+ * in postgresql.auto.conf, with the comment SET_OPTION_SENTINEL at the end of the line.  shared_preload_libraries
  * always goes to pg_leader.conf, where it does not override: the node needs its own list only for when the
  * shared one is reset.
  */
@@ -589,8 +589,8 @@ ctl_editor_set(CtlEditor *editor, const char *name, const char *value)
 
 	ctl_editor_set_in(editor, overrides ? editor->automatic->path : editor->own_path, name, value, 0);
 	line = overrides ? find_only_in(editor->automatic, NULL, name) : NULL;
-	if (line && line->change && !strstr(line->text, SET_OPTION_MARK))
-		line->text = psprintf("%s%s", line->text, SET_OPTION_MARK);
+	if (line && line->change && !strstr(line->text, SET_OPTION_SENTINEL))
+		line->text = psprintf("%s%s", line->text, SET_OPTION_SENTINEL);
 }
 
 void

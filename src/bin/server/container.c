@@ -102,13 +102,13 @@ ctl_container_hold(const char *node_directory)
 }
 
 bool
-ctl_container_is_held(const char *node_directory)
+ctl_container_is_locked(const char *node_directory)
 {
 	char	   *path = ctl_path(node_directory, HOLD_FILE);
-	bool		is_held = conflicts(path, LOCK_SH);
+	bool		is_taken = conflicts(path, LOCK_SH);
 
 	pg_free(path);
-	return is_held;
+	return is_taken;
 }
 
 bool

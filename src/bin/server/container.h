@@ -39,7 +39,7 @@ extern bool ctl_container_is_supervised(const char *node_directory);
 
 /* The first takes the hold, and returns a descriptor that releases it when closed.  The second tests for it. */
 extern int	ctl_container_hold(const char *node_directory);
-extern bool ctl_container_is_held(const char *node_directory);
+extern bool ctl_container_is_locked(const char *node_directory);
 
 /*
  * Returns whether stopping the server would end its container.  "postmaster" is the server's process ID, or 0

@@ -254,7 +254,7 @@ is_guard(const char *path)
 	if (lstat(path, &found) != 0)
 		return false;
 	return S_ISLNK(found.st_mode) || S_ISSOCK(found.st_mode) ||
-		((text = ctl_file_read(path, NULL)) != NULL && strncmp(text, GUARD_MARK, strlen(GUARD_MARK)) == 0);
+		((text = ctl_file_read(path, NULL)) != NULL && strncmp(text, GUARD_SENTINEL, strlen(GUARD_SENTINEL)) == 0);
 }
 
 bool

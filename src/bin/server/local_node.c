@@ -63,7 +63,7 @@ typedef struct HostNode
 
 /* Adds HOST:PORT to the node's list of other servers, if there is room for it. */
 static void
-note_server(HostNode *node, const char *server)
+observe_server(HostNode *node, const char *server)
 {
 	if (strlen(node->servers) + strlen(server) + 1 < sizeof(node->servers))
 		strlcat(node->servers, psprintf("%s ", server), sizeof(node->servers));
@@ -75,7 +75,7 @@ note_server(HostNode *node, const char *server)
  * it only suggests which servers to ask.
  */
 static void
-note_members(HostNode *node, const CtlLocal *local, int file)
+observe_members(HostNode *node, const CtlLocal *local, int file)
 {
 	const char *directory = ctl_identity_state_directory(local);
 	size_t		length = 0;
@@ -90,8 +90,8 @@ note_members(HostNode *node, const CtlLocal *local, int file)
 												  own_udp_port, node->port);
 
 		if (member[MEMBER_AT_ROLE] != MEMBER_ROLE_NONE && id != node->node_id && port > 0)
-			note_server(node, ctl_address_join(pnstrdup((const char *) member + MEMBER_FIXED_SIZE,
-														member[MEMBER_AT_HOST_LENGTH]), port));
+			observe_server(node, ctl_address_join(pnstrdup((const char *) member + MEMBER_FIXED_SIZE,
+														   member[MEMBER_AT_HOST_LENGTH]), port));
 		at += MEMBER_FIXED_SIZE + member[MEMBER_AT_HOST_LENGTH];
 	}
 }
@@ -164,9 +164,9 @@ describe(const CtlLocalOptions *options, bool is_named, HostNode *node)
 		strlcpy(node->host, directories[0] == '/' ? strsep(&directories, ",") : node->address, sizeof(node->host));
 	}
 	for (const SimpleStringListCell *cell = file->servers.head->next; cell; cell = cell->next)
-		note_server(node, cell->val);
-	note_members(node, local, 0);
-	note_members(node, local, 1);
+		observe_server(node, cell->val);
+	observe_members(node, local, 0);
+	observe_members(node, local, 1);
 }
 
 /*

@@ -39,8 +39,8 @@
 typedef struct Watch
 {
 	PGconn	   *source;
-	char	   *mark;			/* a value that changes with any progress */
-	int64		marked_us;
+	char	   *progress;		/* a value that changes with any progress */
+	int64		progress_us;
 	const char *stall;			/* why pg_basebackup was terminated, or NULL */
 } Watch;
 
@@ -60,7 +60,7 @@ goes_on(void *argument)
 	row = ctl_sql_try(watch->source, PROGRESS_QUERY, NULL);
 	if (ctl_answer_is_overdue(watch->source))
 		watch->stall = psprintf("The source has not answered for %g s.", limit_us / 1e6);
-	else if (!row || strcmp(ctl_sql_text(row, "mark"), watch->mark) != 0)
+	else if (!row || strcmp(ctl_sql_text(row, "mark"), watch->progress) != 0)
 	{
 		/*
 		 * Reconnect if this monitoring connection is lost.  That does not
@@ -69,15 +69,15 @@ goes_on(void *argument)
 		 */
 		if (PQstatus(watch->source) == CONNECTION_BAD)
 			PQreset(watch->source);
-		pg_free(watch->mark);
-		watch->mark = pg_strdup(ctl_sql_text(row, "mark"));
-		watch->marked_us = ctl_clock_now_us();
+		pg_free(watch->progress);
+		watch->progress = pg_strdup(ctl_sql_text(row, "mark"));
+		watch->progress_us = ctl_clock_now_us();
 	}
 	else
 	{
 		if (!ctl_sql_is(row, "sends_files"))
 			limit_us = Max(limit_us, WORK_LIMIT_US);
-		if (ctl_clock_now_us() - watch->marked_us >= limit_us)
+		if (ctl_clock_now_us() - watch->progress_us >= limit_us)
 			watch->stall = psprintf("The source has sent nothing for %g s.", limit_us / 1e6);
 	}
 	PQclear(row);
@@ -97,7 +97,7 @@ ctl_base_backup_prepare(CloneRequest *request, PGconn *source, int node_id)
 	request->source.conninfo = connstr_add(conninfo, "application_name",
 										   psprintf("pg_basebackup" CLONE_NAME_SUFFIX "%d", node_id));
 	request->is_quiet = ctl_say_is_quiet();
-	ctl_room_survey(source, request);
+	ctl_room_measure(source, request);
 	if (!clone_command_make(request, &command, &shortage))
 		ctl_room_refuse(&shortage);
 	return command;
@@ -107,7 +107,7 @@ bool
 ctl_base_backup_run(const char *program, const CloneCommand *command, PGconn *source, const char **stall)
 {
 	const CloneLogin *login = &command->login;
-	Watch		watch = {.source = source,.mark = pg_strdup(""),.marked_us = ctl_clock_now_us()};
+	Watch		watch = {.source = source,.progress = pg_strdup(""),.progress_us = ctl_clock_now_us()};
 	SimpleStringList arguments = {0};
 	bool		has_succeeded;
 
@@ -126,7 +126,7 @@ ctl_base_backup_run(const char *program, const CloneCommand *command, PGconn *so
 									  goes_on, &watch);
 	if (login->service)
 		ctl_file_remove(login->service_file);
-	pg_free(watch.mark);
+	pg_free(watch.progress);
 	*stall = watch.stall;
 	return has_succeeded;
 }

@@ -520,7 +520,7 @@ copy_rules(const Joiner *joiner, const char *source, const char *path, const cha
 	if (former && strcmp(former, text) == 0)
 		return;
 	ctl_say_detail("copy the primary's \"%s\" to \"%s\"", source, path);
-	if (former && !ctl_plan_exists(original) && hba_sharing_is_marked(text))
+	if (former && !ctl_plan_exists(original) && hba_sharing_has_sentinel(text))
 		warn_of_lost_rules(path, former, text);
 	if (former && !ctl_plan_exists(original))
 		ctl_plan_write(original, former);

@@ -113,7 +113,7 @@ plan_unsharing(const CtlLocal *local, CtlEditor *editor)
 
 	ctl_editor_unshare(editor);
 	if (rules)
-		ctl_plan_write(path, hba_sharing_unmark(rules));
+		ctl_plan_write(path, hba_sharing_strip(rules));
 }
 
 /*

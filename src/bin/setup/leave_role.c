@@ -56,7 +56,7 @@ prepare_witness(Leave *leave, PGconn *own, const PGresult *status)
 										 leave->ctl->is_confirmed);
 	if (refusal != LEAVE_ALLOWED)
 		ctl_fail("the cluster may still need this witness", NULL,
-				 refusal == LEAVE_WITNESS_IN_DOUBT ? "If the primary has left already, add --yes." :
+				 refusal == LEAVE_WITNESS_UNSURE ? "If the primary has left already, add --yes." :
 				 "Run \"pg_leaderctl leave\" on a node with data first, or \"pg_leaderctl remove\" for this one.");
 }
 

@@ -18,7 +18,7 @@
  * cancel it before that.
  */
 void
-ctl_room_survey(PGconn *source, CloneRequest *request)
+ctl_room_measure(PGconn *source, CloneRequest *request)
 {
 	int64		limit_ms = Min(ctl_answer_limit_us(source) / 1000 * 3 / 4, PG_INT32_MAX);
 	PGresult   *rows;
@@ -32,7 +32,7 @@ ctl_room_survey(PGconn *source, CloneRequest *request)
 	PQclear(ctl_sql_command(source, "RESET statement_timeout"));
 	sizes = clone_room_read_sizes(rows);
 	PQclear(rows);
-	clone_room_survey(request, &sizes);
+	clone_room_assess(request, &sizes);
 }
 
 void
@@ -55,7 +55,7 @@ ctl_room_check(PGconn *source, const CtlLocal *local, const CtlClonePlaces *plac
 
 	for (const SimpleStringListCell *oid = places->tablespaces.head; oid; oid = oid->next->next)
 		clone_command_add_tablespace(&request, atooid(oid->val), NULL, oid->next->val, NULL);
-	ctl_room_survey(source, &request);
+	ctl_room_measure(source, &request);
 	if (clone_command_lacks_room(&request, &shortage))
 		ctl_room_refuse(&shortage);
 }

@@ -32,7 +32,7 @@ extern void ctl_room_check(PGconn *source, const CtlLocal *local, const CtlClone
  * Measures the places of a request for a clone of that server, if the request asks for a check of the room.  Warns
  * if the server does not tell its sizes.
  */
-extern void ctl_room_survey(PGconn *source, CloneRequest *request);
+extern void ctl_room_measure(PGconn *source, CloneRequest *request);
 
 /* Ends the command for a lack of room. */
 extern void ctl_room_refuse(const CloneShortage *shortage);

@@ -48,7 +48,7 @@ ctl_rules_leave_as_witness(const char *role, bool has_leader, bool is_confirmed)
 		return LEAVE_ALLOWED;
 	if (has_leader)
 		return LEAVE_WITNESS_IN_USE;
-	return is_confirmed ? LEAVE_ALLOWED : LEAVE_WITNESS_IN_DOUBT;
+	return is_confirmed ? LEAVE_ALLOWED : LEAVE_WITNESS_UNSURE;
 }
 
 CtlRecoveryStage

@@ -54,7 +54,7 @@ typedef enum LeaveRefusal
 	LEAVE_NOT_PRIMARY,
 	LEAVE_NOT_ONLY_VOTER,
 	LEAVE_WITNESS_IN_USE,		/* its cluster has a leader */
-	LEAVE_WITNESS_IN_DOUBT		/* it knows none, and --yes was not given */
+	LEAVE_WITNESS_UNSURE		/* it knows none, and --yes was not given */
 } LeaveRefusal;
 
 typedef struct LeavePrimaryFacts

@@ -528,7 +528,7 @@ has_given_tls(const CtlSetup *setup)
  * server is running.  The user is told later if such a setting needs a restart.
  */
 static void
-note_change(CtlSetup *setup, const CtlEditor *editor, const char *name)
+observe_change(CtlSetup *setup, const CtlEditor *editor, const char *name)
 {
 	if (strcmp(ctl_editor_get(ctl_local_editor(setup->local), name, ""), ctl_editor_get(editor, name, "")) != 0 &&
 		ctl_postmaster_is_running(setup->local) && !simple_string_list_member(&setup->changed, name))
@@ -576,9 +576,9 @@ ctl_setup_update(CtlSetup *setup)
 	ctl_editor_prepare_backups(editor);
 	check_given_settings(setup, editor);
 
-	note_change(setup, editor, HTTP_SETTING);
+	observe_change(setup, editor, HTTP_SETTING);
 	for (const SimpleStringListCell *cell = setup->options->settings.head; cell; cell = cell->next)
-		note_change(setup, editor, name_of(cell));
+		observe_change(setup, editor, name_of(cell));
 	ctl_setup_plan_secrets(setup);
 	ctl_editor_save(editor);
 }

@@ -140,7 +140,7 @@ extern void ctl_setup_restart(const CtlSetup *setup);
 extern void ctl_setup_end(const CtlSetup *setup, PGconn *connection);
 
 /*
- * Prepares the replication slots of a stopped server for running without pg_leader: removes pg_leader's marks
+ * Prepares the replication slots of a stopped server for running without pg_leader: removes pg_leader's labels
  * and, on a standby, its copies of the primary's slots.
  */
 extern void ctl_setup_remove_slot_copies(const CtlLocal *local, bool is_standby);

@@ -37,7 +37,7 @@
  * The least time before the node's note is printed, and between two notes.  Those of the first seconds are
  * transient.
  */
-#define NOTE_INTERVAL_US	(5 * US_PER_S)
+#define REMINDER_INTERVAL_US	(5 * US_PER_S)
 
 static bool
 is_up(const PGresult *status, void *about)
@@ -63,7 +63,7 @@ typedef struct Progress
 	int64		at_us;
 	char	   *lsn;
 	int64		least_behind;
-	int64		noted_us;
+	int64		reminded_us;
 	char	   *note;
 	char	   *shown;
 } Progress;
@@ -204,11 +204,12 @@ ctl_setup_await(const CtlSetup *setup, bool as_node, const char *goal, CtlReache
 		if (ctl_clock_now_us() - progress.at_us >= limit_us)
 			ctl_fail(psprintf("the node does not %s", goal), progress.note,
 					 psprintf("See \"%s\".", setup->local->log_file));
-		if (ctl_clock_now_us() - progress.noted_us >= NOTE_INTERVAL_US && strcmp(progress.note, progress.shown) != 0)
+		if (ctl_clock_now_us() - progress.reminded_us >= REMINDER_INTERVAL_US &&
+			strcmp(progress.note, progress.shown) != 0)
 		{
 			ctl_say("waiting for the node to %s.  %s", goal, progress.note);
 			progress.shown = progress.note;
-			progress.noted_us = ctl_clock_now_us();
+			progress.reminded_us = ctl_clock_now_us();
 		}
 		ctl_steps_pause();
 	}

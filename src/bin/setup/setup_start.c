@@ -95,11 +95,11 @@ ctl_setup_remove_slot_copies(const CtlLocal *local, bool is_standby)
 	for (char **name = ctl_directory_list(slots); *name; name++)
 	{
 		const char *slot = ctl_path(slots, *name);
-		const char *mark = ctl_file_read(ctl_path(slot, SLOT_MARK_FILE), NULL);
+		const char *label = ctl_file_read(ctl_path(slot, SLOT_LABEL_FILE), NULL);
 
-		if (!mark)
+		if (!label)
 			continue;
-		if (is_standby && strcmp(mark, SLOT_COPY_MARK) == 0)
+		if (is_standby && strcmp(label, SLOT_COPY_LABEL) == 0)
 		{
 			/*
 			 * Rename the slot's directory first.  The server would not start
@@ -111,7 +111,7 @@ ctl_setup_remove_slot_copies(const CtlLocal *local, bool is_standby)
 			ctl_file_remove(dropped);
 		}
 		else
-			ctl_file_remove(ctl_path(slot, SLOT_MARK_FILE));
+			ctl_file_remove(ctl_path(slot, SLOT_LABEL_FILE));
 	}
 }
 

@@ -36,7 +36,7 @@
  * other commands go first.
  */
 #define STEP_LIMIT_S	30
-#define TURN_LIMIT_S	120
+#define QUEUE_LIMIT_S	120
 
 /*
  * How long a proposal lives without a confirmation, and how long the
@@ -218,7 +218,7 @@ warn_of_witnesses(const Ctl *ctl, const SimpleStringList *names)
 }
 
 static void
-note_interrupt(int signal_number)
+observe_interrupt(int signal_number)
 {
 	is_interrupted = true;
 	(void) signal(signal_number, ctl_child_die);
@@ -233,7 +233,7 @@ static void
 catch_interrupts(void)
 {
 	static const int signals[] = {SIGHUP, SIGINT, SIGTERM};
-	const struct sigaction action = {.sa_handler = note_interrupt,.sa_flags = SA_RESTART};
+	const struct sigaction action = {.sa_handler = observe_interrupt,.sa_flags = SA_RESTART};
 
 	for (size_t i = 0; i < lengthof(signals); i++)
 	{
@@ -270,7 +270,7 @@ commit(const Ctl *ctl, ConfigChange *change)
 	if (!change->is_proposal)
 		return send_change(ctl, primary, change, "pg_leader_alter_config", "false", STEP_LIMIT_S);
 	return send_change(ctl, primary, change, "pg_leader_propose_config",
-					   psprintf("'%d s'::interval, %s", LIFETIME_S, is_refused ? "true" : "false"), TURN_LIMIT_S);
+					   psprintf("'%d s'::interval, %s", LIFETIME_S, is_refused ? "true" : "false"), QUEUE_LIMIT_S);
 }
 
 /*
@@ -283,7 +283,7 @@ commit(const Ctl *ctl, ConfigChange *change)
 static void
 verify_and_commit(Ctl *ctl, ConfigChange *change, const SimpleStringList *names)
 {
-	int64		end_us = ctl_survey_deadline(ctl, TURN_LIMIT_S);
+	int64		end_us = ctl_survey_deadline(ctl, QUEUE_LIMIT_S);
 	SimpleStringList warnings;
 	const CtlNode *answer;
 	bool		is_sent;

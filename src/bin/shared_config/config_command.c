@@ -8,7 +8,7 @@
 #include "postgres_fe.h"
 
 #include "bin/cluster/survey.h"
-#include "bin/cluster/turn.h"
+#include "bin/cluster/ticket.h"
 #include "bin/lib/clock.h"
 #include "bin/output/json.h"
 #include "bin/server/config_editor.h"
@@ -16,7 +16,7 @@
 #include "common/logging.h"
 
 /* How long a run waits for the runs on other hosts that come first, unless --timeout is given. */
-#define TURN_LIMIT_S		120
+#define QUEUE_LIMIT_S		120
 
 #define BLANKS			" \t\r\n"
 
@@ -102,7 +102,7 @@ ctl_commands_config(Ctl *ctl)
 	 * invocation has yet to confirm or undo.
 	 */
 	if (!shows && ctl->word_count > 1)
-		(void) ctl_turn_take(ctl, "config", ctl_survey_deadline(ctl, TURN_LIMIT_S) - ctl_clock_now_us(), NULL);
+		(void) ctl_ticket_take(ctl, "config", ctl_survey_deadline(ctl, QUEUE_LIMIT_S) - ctl_clock_now_us(), NULL);
 	if (is_hba)
 		return ctl_commands_config_rules(ctl, ctl->word_count == 2 ? ctl->words[1] : NULL);
 	if (!shows && ctl->word_count == 1)

@@ -157,7 +157,7 @@ static bool
 foresee(const RulesChange *change, const char *name, const CtlNode *answer)
 {
 	HbaNode		node = {decode(answer, "file"), "", role_of(answer), ctl_survey_is(answer, "is_of_0_4")};
-	bool		is_first = !hba_sharing_is_marked(node.present);
+	bool		is_first = !hba_sharing_has_sentinel(node.present);
 	const char *future;
 	HbaParts	parts;
 	bool		has_risk = false;

@@ -272,7 +272,7 @@ print_table(const Ctl *ctl, const Changes *changes, const CtlColumn *columns, in
 		ctl_table_add_copy(&table, ctl->nodes[i].server->name);
 		for (c = 2; c < column_count - 1; c++)
 			ctl_table_add_copy(&table, NULL);
-		ctl_table_add(&table, ctl_print_marked_failure(&ctl->nodes[i]));
+		ctl_table_add(&table, ctl_print_flagged_failure(&ctl->nodes[i]));
 	}
 	ctl_table_end(&table, stdout, ctl_table_terminal_width(), NULL);
 }

@@ -87,7 +87,7 @@ ctl_commands_leader(Ctl *ctl)
 	told = find_leader(&summary);
 	sentence = ctl_print_leader_text(&summary);
 
-	if (summary.leadership == CTL_LEADERSHIP_HELD)
+	if (summary.leadership == CTL_LEADERSHIP_WITH_LEASE)
 		string = ctl_servers_connection_string(ctl->servers, summary.leader->server);
 	else if (told)
 		string = ctl_servers_connection_string(ctl->servers, told);
@@ -133,7 +133,7 @@ ctl_commands_leader(Ctl *ctl)
 static CtlExit
 judge_servers(const Ctl *ctl, const CtlSummary *summary)
 {
-	if (summary->leadership == CTL_LEADERSHIP_HELD)
+	if (summary->leadership == CTL_LEADERSHIP_WITH_LEASE)
 		return CTL_YES;
 	return summary->answered_count == ctl->count ? CTL_NO : CTL_CANNOT_TELL;
 }
@@ -170,7 +170,7 @@ judge_node(const Ctl *ctl, const CtlSummary *summary)
 {
 	bool		is_named = summary->leader_id == ctl->node_id;
 
-	if (summary->leadership == CTL_LEADERSHIP_HELD ||
+	if (summary->leadership == CTL_LEADERSHIP_WITH_LEASE ||
 		(summary->leadership == CTL_LEADERSHIP_NAMED && is_named_by_majority(ctl, summary)))
 		return is_named ? CTL_YES : CTL_NO;
 	if (summary->leadership == CTL_LEADERSHIP_WITHOUT_LEASE && is_named)
@@ -193,7 +193,7 @@ is_node_judged(const CtlNode *nodes, int count, const void *about)
 static void
 print_is_leader(const Ctl *ctl, const CtlSummary *summary, CtlExit status)
 {
-	if (status == CTL_YES && summary->leadership == CTL_LEADERSHIP_HELD)
+	if (status == CTL_YES && summary->leadership == CTL_LEADERSHIP_WITH_LEASE)
 		ctl_message_print("%s: node %d leads, in term " INT64_FORMAT "\n",
 						  summary->leader->server->name, summary->leader_id, summary->term);
 	else if (status == CTL_YES)
@@ -266,7 +266,7 @@ is_reached(const CtlNode *nodes, int count, const void *about)
 {
 	const Ctl  *ctl = about;
 	CtlSummary	summary = ctl_view_judge(unconstify(CtlNode *, nodes), count);
-	bool		leads = summary.leadership == CTL_LEADERSHIP_HELD;
+	bool		leads = summary.leadership == CTL_LEADERSHIP_WITH_LEASE;
 
 	/*
 	 * Nodes go on naming a leader for a while after it has gone.  So believe

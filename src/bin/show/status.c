@@ -46,14 +46,14 @@ view_word(const CtlNode *node, const CtlSummary *summary)
  * others about the leader, in capitals unless the node agrees.
  */
 static char *
-view_mark(const CtlNode *node, const CtlSummary *summary)
+view_flag(const CtlNode *node, const CtlSummary *summary)
 {
-	char	   *mark = pg_strdup(view_word(node, summary));
+	char	   *flag = pg_strdup(view_word(node, summary));
 	char	   *c;
 
-	for (c = mark; *c && strcmp(mark, "agrees") != 0; c++)
+	for (c = flag; *c && strcmp(flag, "agrees") != 0; c++)
 		*c = pg_toupper((unsigned char) *c);
-	return mark;
+	return flag;
 }
 
 /*
@@ -257,7 +257,7 @@ print_status(FILE *file, int width, const CtlNode *nodes, int count,
 			else if (strcmp(columns[c].header, "server") == 0)
 				ctl_table_add_copy(&table, nodes[i].server->name);
 			else if (strcmp(columns[c].header, "view") == 0)
-				ctl_table_add(&table, view_mark(&nodes[i], summary));
+				ctl_table_add(&table, view_flag(&nodes[i], summary));
 			else
 				ctl_table_add(&table, status_note(&nodes[i], summary));
 		}
@@ -337,7 +337,7 @@ print_peers(FILE *file, int width, const CtlNode *nodes, int count)
 			ctl_table_add_copy(&table, nodes[i].server->name);
 			for (c = 1; c < column_count - 1; c++)
 				ctl_table_add_copy(&table, NULL);
-			ctl_table_add(&table, ctl_print_marked_failure(&nodes[i]));
+			ctl_table_add(&table, ctl_print_flagged_failure(&nodes[i]));
 			continue;
 		}
 		for (row = 0; row < PQntuples(nodes[i].result); row++)
@@ -453,7 +453,7 @@ look_at_status(Ctl *ctl, FILE *file, int width)
 		return CTL_CANNOT_TELL;
 	return summary.agreeing_count == ctl->count &&
 		ctl_view_judge_split_brain(ctl->nodes, ctl->count) == CTL_PRIMARIES_SINGLE &&
-		(summary.leadership == CTL_LEADERSHIP_HELD ||
+		(summary.leadership == CTL_LEADERSHIP_WITH_LEASE ||
 		 summary.leadership == CTL_LEADERSHIP_NAMED) ? CTL_YES : CTL_NO;
 }
 
@@ -530,7 +530,7 @@ print_nodes(FILE *file, int width, const CtlSummary *summary, const PGresult *ro
 						  is_paused(told_by) ? " The cluster is PAUSED." : "");
 	else
 		appendPQExpBufferStr(footer, "The membership is not stored: pg_leader.cluster defines it.");
-	if (PQntuples(rows) > 0 && summary->leadership != CTL_LEADERSHIP_HELD)
+	if (PQntuples(rows) > 0 && summary->leadership != CTL_LEADERSHIP_WITH_LEASE)
 		appendPQExpBuffer(footer, "\nNo leader has answered. This is the view of %s, which may be outdated.",
 						  told_by->server->name);
 
@@ -597,7 +597,7 @@ look_at_nodes(Ctl *ctl, FILE *file, int width)
 
 	if (!rows)
 		return CTL_CANNOT_TELL;
-	return summary.leadership == CTL_LEADERSHIP_HELD ? CTL_YES : CTL_NO;
+	return summary.leadership == CTL_LEADERSHIP_WITH_LEASE ? CTL_YES : CTL_NO;
 }
 
 CtlExit

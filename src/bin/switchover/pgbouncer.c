@@ -500,7 +500,7 @@ file_covers_all(CtlPooler *pooler, const CtlPoolerFile *file)
  * that is to be replaced.
  */
 static bool
-note_databases(CtlPooler *pooler, const CtlPoolerTarget *former)
+observe_databases(CtlPooler *pooler, const CtlPoolerTarget *former)
 {
 	pooler->former = *former;
 	pooler->databases = reload(pooler);
@@ -516,10 +516,10 @@ ctl_pgbouncer_check(CtlPooler *pooler, const CtlPoolerTarget *primary, char *con
 	if (!may_pause(pooler))
 		return false;
 	if (pooler->command)
-		return run_command(pooler, primary) && note_databases(pooler, primary);
+		return run_command(pooler, primary) && observe_databases(pooler, primary);
 
 	done = open_file(pooler, &file) && is_for_primary(pooler, &file, primary, addresses) &&
-		probe_file(pooler, &file) && note_databases(pooler, &file.target) &&
+		probe_file(pooler, &file) && observe_databases(pooler, &file.target) &&
 		file_covers_all(pooler, &file);
 	ctl_pooler_file_close(&file);
 	return done;

@@ -18,7 +18,7 @@
  * cancels the request, but that may come too late, so the command still follows it.  The
  * result is what the servers show, not what the former primary answers: that answer may be lost.
  *
- * Runs of the command take turns (cluster/turn.h).  If the primary has changed since the first of
+ * Runs of the command take tickets (cluster/ticket.h).  If the primary has changed since the first of
  * them began, the others only point their own poolers at it.
  *
  * With --zone, changes of roles come before and after all that (zone_move.h).  With poolers, all of
@@ -30,7 +30,7 @@
 
 #include <sys/wait.h>
 
-#include "bin/cluster/turn.h"
+#include "bin/cluster/ticket.h"
 #include "bin/lib/clock.h"
 #include "bin/output/json_error.h"
 #include "bin/switchover/commands.h"
@@ -55,8 +55,8 @@ is_replaced(const Switchover *run)
 {
 	int			replaced_id = run->ctl->replaced_primary_id;
 
-	if (replaced_id < 0 && run->turn->is_shared)
-		replaced_id = run->turn->leader_id;
+	if (replaced_id < 0 && run->ticket->is_shared)
+		replaced_id = run->ticket->leader_id;
 	return run->ctl->node_id < 0 && replaced_id >= 0 && replaced_id != run->former.node_id;
 }
 
@@ -76,7 +76,7 @@ change_primary(Switchover *run)
 		return;
 	if (is_replaced(run))
 	{
-		ctl_turn_explain(run->turn);
+		ctl_ticket_explain(run->ticket);
 		ctl->node_id = run->former.node_id;
 	}
 	if (!ctl_switchover_check_poolers(run))
@@ -165,7 +165,8 @@ change_zone(Switchover *run)
 		(void) ctl_switchover_fail(run, CTL_NO, pg_strdup("the move of the voters is not finished"),
 								   "While nodes of both zones vote, commits may wait for both, and the loss of either "
 								   "may stop the cluster.",
-								   move.can_note ? "Run the command again, with the same zone or the former one." :
+								   move.can_store_memo ?
+								   "Run the command again, with the same zone or the former one." :
 								   "Run the command again with --yes, and with the same zone or the former one.");
 }
 
@@ -176,14 +177,14 @@ change_zone(Switchover *run)
 static void
 switch_over(Switchover *run)
 {
-	run->turn = ctl_turn_take(run->ctl, "switchover",
-							  ctl_switchover_deadline(run->ctl, PREPARE_LIMIT_US) - ctl_clock_now_us(),
-							  ctl_supervisor_is_interrupted);
+	run->ticket = ctl_ticket_take(run->ctl, "switchover",
+								  ctl_switchover_deadline(run->ctl, PREPARE_LIMIT_US) - ctl_clock_now_us(),
+								  ctl_supervisor_is_interrupted);
 	if (run->ctl->zones.head)
 		change_zone(run);
 	else
 		change_primary(run);
-	(void) ctl_turn_end(run->turn);
+	(void) ctl_ticket_end(run->ticket);
 }
 
 /*

@@ -8,7 +8,7 @@
 #ifndef CTL_SWITCHOVER_H
 #define CTL_SWITCHOVER_H
 
-#include "bin/cluster/turn.h"
+#include "bin/cluster/ticket.h"
 #include "bin/cluster/view.h"
 #include "bin/switchover/pgbouncer.h"
 #include "common/readiness.h"
@@ -55,7 +55,7 @@ typedef struct Switchover
 	Ctl		   *ctl;
 	char	   *look_query;
 	volatile Progress *progress;
-	CtlTurn    *turn;
+	CtlTicket  *ticket;
 	const RaftNodeRole *zone_roles; /* if any voter of a zone may become the
 									 * primary: the zone's roles by node ID;
 									 * otherwise NULL */

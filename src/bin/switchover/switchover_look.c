@@ -92,7 +92,7 @@ is_changing(const Switchover *run)
 
 	for (int i = 0; i < ctl->count; i++)
 		has_failover |= ctl_view_has_failover(&ctl->nodes[i]);
-	return has_failover && !primary && (run->turn->is_shared || ctl_view_some_leads(ctl->nodes, ctl->count, NULL));
+	return has_failover && !primary && (run->ticket->is_shared || ctl_view_some_leads(ctl->nodes, ctl->count, NULL));
 }
 
 bool

@@ -25,12 +25,12 @@
 #define SETTLE_LIMIT_US		INT64CONST(15000000)
 
 /*
- * How long the note of a move is valid.  If a move has not been finished
+ * How long the memo of a move is valid.  If a move has not been finished
  * within a day, the present roles are assumed to be the wanted layout.
  */
-#define NOTE_LIFE_S			(24 * 60 * 60)
+#define MEMO_LIFE_S			(24 * 60 * 60)
 
-#define IF_MAY_NOTE(then, otherwise)	CTL_IF_MAY_CALL("pg_leader_note_zone_move(text)", then, otherwise)
+#define IF_MAY_STORE_MEMO(then, otherwise)	CTL_IF_MAY_CALL("pg_leader_note_zone_move(text)", then, otherwise)
 
 #define MAY_CALL(function)	"has_function_privilege(to_regproc(" CTL_NAMES(function) "), 'EXECUTE')"
 
@@ -51,7 +51,7 @@ static const char *const look_query =
 MAY_CALL("pg_leader_prepare_switchover") ")::integer,"
 " (SELECT count(*) FROM pg_stat_activity WHERE state = 'active' AND query ~ ('pg_leader_' ||"
 " '(transfer|alter_node|prepare_switchover)[(]')),"
-IF_MAY_NOTE(" 1,", " 0,") " extract(epoch FROM now())::bigint,"
+IF_MAY_STORE_MEMO(" 1,", " 0,") " extract(epoch FROM now())::bigint,"
 " (SELECT option_value FROM pg_foreign_server, pg_options_to_table(srvoptions)"
 "  WHERE srvname = 'pg_leader' AND option_name = 'zone_move'),"
 " n.node_id, n.role, n.wanted_role, n.note FROM pg_leader_status AS s, pg_leader_nodes AS n";
@@ -60,7 +60,7 @@ enum
 {
 	OWN_ID = CTL_STATUS_NODE_ID,
 	OWN_CLUSTER_ID = CTL_STATUS_LEADER_ID + 1, OWN_STARTED_AT, OWN_TAGS, OWN_PRIORITY, OWN_IS_WITNESS, OWN_IS_PRIMARY,
-	OWN_OBSTACLE, OWN_MIN_COPIES, OWN_HAS_ROLES, OWN_MAY_CALL, OWN_REQUESTS, OWN_CAN_NOTE, OWN_TIME, OWN_NOTE,
+	OWN_OBSTACLE, OWN_MIN_COPIES, OWN_HAS_ROLES, OWN_MAY_CALL, OWN_REQUESTS, OWN_CAN_STORE_MEMO, OWN_TIME, OWN_MEMO,
 	MEMBER_ID, MEMBER_ROLE, MEMBER_WANTED, MEMBER_NOTE
 };
 
@@ -229,12 +229,12 @@ look(CtlZoneMove *move, CtlSettled settled)
 }
 
 /* ----------
- * The note of a move: its time, and the roles at its two ends, with a digit for each node ID
+ * The memo of a move: its time, and the roles at its two ends, with a digit for each node ID
  * ----------
  */
 
 /*
- * While votes are being moved to another zone, the primary stores a note with
+ * While votes are being moved to another zone, the primary stores a memo with
  * the roles before and after the move, its two "ends".  This parses one end,
  * a space and a digit for each node ID, into "roles", and advances *text.
  * Returns false if no end follows.
@@ -268,18 +268,18 @@ leads_to(const CtlZoneMove *move, const RaftNodeRole *end)
 
 /*
  * Does the planned change of roles finish or undo an interrupted move of the
- * votes between zones?  Such a move leaves a note at the primary, with its
- * time and the roles at its start and its goal, the two "ends".  The note
+ * votes between zones?  Such a move leaves a memo at the primary, with its
+ * time and the roles at its start and its goal, the two "ends".  The memo
  * must be recent, and the present roles must lie between its ends.  If so,
  * sets move->origin to the end that the plan leads away from.
  */
 static bool
 continues_move(CtlZoneMove *move)
 {
-	const char *text = ctl_view_field(primary, OWN_NOTE);
+	const char *text = ctl_view_field(primary, OWN_MEMO);
 	RaftNodeRole ends[2][RAFT_MAX_NODES];
 
-	if (!text || ctl_view_number(primary, OWN_TIME, 0) - NOTE_LIFE_S > strtoll(text, NULL, 10))
+	if (!text || ctl_view_number(primary, OWN_TIME, 0) - MEMO_LIFE_S > strtoll(text, NULL, 10))
 		return false;
 	text += strspn(text, "0123456789");
 	if (!read_end(&text, ends[0]) || !read_end(&text, ends[1]))
@@ -328,15 +328,16 @@ format_end(const RaftNodeRole *roles)
 }
 
 /*
- * Stores a note at the primary that votes are being moved between zones, so
+ * Stores a memo at the primary that votes are being moved between zones, so
  * that an interrupted move can be finished.  Retries until end_us.  "plan" is
- * an SQL expression for its text; an empty text removes the note.  Nothing
+ * an SQL expression for its text; an empty text removes the memo.  Nothing
  * is stored before version 0.5 of the extension, or if the user lacks the grant.
  */
 static bool
-write_note(CtlZoneMove *move, const char *plan, int64 end_us)
+write_memo(CtlZoneMove *move, const char *plan, int64 end_us)
 {
-	char	   *statement = psprintf(IF_MAY_NOTE("SELECT pg_leader_note_zone_move((%s)::text)", "SELECT 1"), plan);
+	char	   *statement = psprintf(IF_MAY_STORE_MEMO("SELECT pg_leader_note_zone_move((%s)::text)", "SELECT 1"),
+									 plan);
 
 	do
 	{
@@ -417,9 +418,9 @@ plan_roles(CtlZoneMove *move)
 		move->after[id] = choose_role(move->ctl, id);
 		has_voter |= move->before[id] == RAFT_NODE_VOTER && is_in_zone(move->ctl, id);
 	}
-	move->can_note = ctl_view_number(primary, OWN_CAN_NOTE, 0);
+	move->can_store_memo = ctl_view_number(primary, OWN_CAN_STORE_MEMO, 0);
 	move->is_resumed = has_voter &&
-		(move->can_note ? continues_move(move) : move->ctl->is_confirmed && find_needed_zone(move->before));
+		(move->can_store_memo ? continues_move(move) : move->ctl->is_confirmed && find_needed_zone(move->before));
 	move->moves_votes = !has_voter || move->is_resumed;
 	if (!move->moves_votes)
 		memcpy(move->after, move->before, sizeof(move->after));
@@ -765,7 +766,7 @@ await_votes(CtlZoneMove *move, int64 end_us)
 bool
 ctl_zone_move_raise(CtlZoneMove *move, int64 end_us)
 {
-	return write_note(move, psprintf("extract(epoch FROM now())::bigint || ' %s %s'",
+	return write_memo(move, psprintf("extract(epoch FROM now())::bigint || ' %s %s'",
 									 format_end(move->origin), format_end(move->after)), end_us) &&
 		set_roles(move, move->before, move->after, RAFT_NODE_VOTER, RAFT_NODE_VOTER, end_us) &&
 		set_roles(move, move->before, move->after, RAFT_NODE_WITNESS, RAFT_NODE_WITNESS, end_us) &&
@@ -810,5 +811,5 @@ ctl_zone_move_undo(CtlZoneMove *move, int64 end_us)
 void
 ctl_zone_move_forget(CtlZoneMove *move)
 {
-	(void) write_note(move, "''", ctl_clock_now_us());
+	(void) write_memo(move, "''", ctl_clock_now_us());
 }

@@ -43,7 +43,7 @@ typedef struct CtlZoneMove
 											 * move starts */
 	bool		moves_votes;	/* false: only the primary changes */
 	bool		is_resumed;
-	bool		can_note;		/* the extension can store the note of a move
+	bool		can_store_memo; /* the extension can store the note of a move
 								 * (0.5 or later, and a grant) */
 	int			successor_id;
 	bool		has_new_voters; /* some nodes have yet to become voters, so

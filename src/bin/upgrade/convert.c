@@ -132,15 +132,15 @@ report_failure(const Upgrade *upgrade, const CtlLocal *converted)
 static void
 report_warnings(const Upgrade *upgrade, const CtlLocal *converted)
 {
-	const char *mark = " warning\n";
+	const char *sentinel = " warning\n";
 	const char *output = ctl_file_read(ctl_upgrade_path(upgrade, OUTPUT_FILE), NULL);
 	PQExpBuffer excerpts = createPQExpBuffer();
 
-	if (!output || !strstr(output, mark))
+	if (!output || !strstr(output, sentinel))
 		return;
-	while ((output = strstr(output, mark)) != NULL)
+	while ((output = strstr(output, sentinel)) != NULL)
 	{
-		output += strlen(mark);
+		output += strlen(sentinel);
 		output += strspn(output, "\n");
 		pg_log_warning("pg_upgrade says: %.*s", (int) strcspn(output, "\n"), output);
 	}

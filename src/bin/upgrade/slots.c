@@ -164,11 +164,11 @@ ctl_upgrade_slots_select(const Upgrade *upgrade)
 
 	for (char **name = ctl_upgrade_tree_list(directory); *name; name++)
 	{
-		const char *path = psprintf("pg_replslot/%s/" SLOT_MARK_FILE, *name);
-		const char *mark = ctl_file_read(ctl_local_data_file(upgrade->local, path), NULL);
+		const char *path = psprintf("pg_replslot/%s/" SLOT_LABEL_FILE, *name);
+		const char *label = ctl_file_read(ctl_local_data_file(upgrade->local, path), NULL);
 
-		if (mark && strcmp(mark, SLOT_COPY_MARK) == 0)
-			ctl_file_write(ctl_upgrade_new_file(upgrade, path), mark);
+		if (label && strcmp(label, SLOT_COPY_LABEL) == 0)
+			ctl_file_write(ctl_upgrade_new_file(upgrade, path), label);
 		else if (upgrade->record.maker != upgrade->self->id)
 			ctl_file_remove(ctl_path(directory, *name));
 	}

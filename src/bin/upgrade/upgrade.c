@@ -324,7 +324,7 @@ is_greeted(const Upgrade *upgrade)
 
 /* Records which other node is the old version's primary, if the cluster is not paused.  Option --undo needs both. */
 static void
-note_primary(Upgrade *upgrade)
+observe_primary(Upgrade *upgrade)
 {
 	UpgradeRecord *record = &upgrade->record;
 	const UpgradeMember *primary = ctl_upgrade_primary(upgrade, (int) record->old_version);
@@ -368,7 +368,7 @@ prepare(Upgrade *upgrade)
 	ctl_upgrade_survey(upgrade);
 	ctl_upgrade_verify_host(upgrade);
 	ctl_upgrade_record(upgrade, UPGRADE_PREPARING);
-	note_primary(upgrade);
+	observe_primary(upgrade);
 	ctl_upgrade_room_reserve_wal(upgrade);
 	upgrade->greets = true;
 	while (upgrade->record.phase == UPGRADE_PREPARING)
@@ -376,7 +376,7 @@ prepare(Upgrade *upgrade)
 		const char *awaited = NULL;
 
 		ctl_upgrade_survey(upgrade);
-		note_primary(upgrade);
+		observe_primary(upgrade);
 
 		/*
 		 * When the primary stops, have this standby write its buffers, so

@@ -430,7 +430,7 @@ extern void ctl_upgrade_slots_create(const Upgrade *upgrade, const PGresult *slo
 /* Takes the slots out of the shadow, and returns them, or NULL.  Fails if one has changes left to send. */
 extern PGresult *ctl_upgrade_slots_take(const Upgrade *upgrade);
 
-/* Removes the slots from WORK_NEW that this node is not to have, and marks the copies among the others. */
+/* Removes the slots from WORK_NEW that this node is not to have, and labels the copies among the others. */
 extern void ctl_upgrade_slots_select(const Upgrade *upgrade);
 
 /* upgrade/early_extension.c */

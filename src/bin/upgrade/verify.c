@@ -222,7 +222,7 @@ refuse_own_slots(const Upgrade *upgrade)
 	for (int i = 0; i < PQntuples(rows); i++)
 	{
 		if (!ctl_file_exists(ctl_local_data_file(upgrade->local,
-												 psprintf("pg_replslot/%s/" SLOT_MARK_FILE, PQgetvalue(rows, i, 0)))))
+												 psprintf("pg_replslot/%s/" SLOT_LABEL_FILE, PQgetvalue(rows, i, 0)))))
 			ctl_fail(psprintf("logical slot \"%s\" of this standby would be lost", PQgetvalue(rows, i, 0)), NULL,
 					 "Drop it, and create it again after the upgrade.");
 	}

@@ -405,10 +405,10 @@ asks_for_json(int argc, char **argv, const struct option *long_options)
 static void
 refuse_option(const char *word)
 {
-	ctl_json_error_note(PG_LOG_ERROR, PG_LOG_PRIMARY,
-						psprintf("option \"%s\" is unknown or ambiguous, or has a missing or unexpected value",
-								 optopt > 0 && optopt <= CHAR_MAX && !ctl_syntax_find_option(optopt) ?
-								 psprintf("-%c", optopt) : word));
+	ctl_json_error_observe(PG_LOG_ERROR, PG_LOG_PRIMARY,
+						   psprintf("option \"%s\" is unknown or ambiguous, or has a missing or unexpected value",
+									optopt > 0 && optopt <= CHAR_MAX && !ctl_syntax_find_option(optopt) ?
+									psprintf("-%c", optopt) : word));
 	ctl_arguments_refuse();
 }
 

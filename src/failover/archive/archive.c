@@ -94,8 +94,8 @@ keep_unarchived(XLogSegNo first, XLogRecPtr replayed)
 static long
 watch_standby(void)
 {
-	static ArchiveProgress surveyed;
-	static TimeLineID surveyed_timeline = 0;
+	static ArchiveProgress scanned;
+	static TimeLineID scanned_timeline = 0;
 	TimeLineID	timeline;
 	XLogRecPtr	replayed = GetXLogReplayRecPtr(&timeline);
 	List	   *history;
@@ -109,10 +109,10 @@ watch_standby(void)
 		return HURRY_INTERVAL_MS;
 	history = readTimeLineHistory(timeline);
 	known = archive_progress_read(history);
-	if (timeline != surveyed_timeline || memcmp(&known, &surveyed, sizeof(known)) != 0)
-		(void) archive_inherit_survey(timeline, history, &known, false);
-	surveyed = known;
-	surveyed_timeline = timeline;
+	if (timeline != scanned_timeline || memcmp(&known, &scanned, sizeof(known)) != 0)
+		(void) archive_inherit_scan(timeline, history, &known, false);
+	scanned = known;
+	scanned_timeline = timeline;
 	archive_orphans_step(&known);
 	kept = keep_unarchived(known.segment, replayed);
 
@@ -196,7 +196,7 @@ take_over(TimeLineID timeline, List *history)
 
 	progress = archive_progress_read(history);
 	archive_held_settle(&progress, true, true);
-	first = archive_inherit_survey(timeline, history, &progress, true);
+	first = archive_inherit_scan(timeline, history, &progress, true);
 
 	/*
 	 * If no primary's report on the archive was ever replayed, no segment is

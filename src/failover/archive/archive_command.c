@@ -224,9 +224,9 @@ archive_command_judge(const char *command)
 		return DUPLICATE_UNKNOWN;
 
 	/* Look for "! -f" or the like, followed by a file name that has %f. */
-	for (const char *mark = words; (mark = strstr(mark, " ! ")) != NULL; mark++)
+	for (const char *negation = words; (negation = strstr(negation, " ! ")) != NULL; negation++)
 	{
-		const char *test = mark + strlen(" ! ");
+		const char *test = negation + strlen(" ! ");
 
 		if (fnmatch("-[efs] *", test, 0) == 0 && has_placeholder(pnstrdup(test + 3, strcspn(test + 3, " ")), 'f'))
 			return DUPLICATE_REFUSED;

@@ -405,14 +405,14 @@ protect_links(void)
 char *
 archive_held_collect(HeldOccasion occasion)
 {
-	bool		is_held;
+	bool		is_taken;
 
 	if (occasion == HELD_OF_FOREIGN_DATA && !release_foreign())
 		return pstrdup("held WAL that is not the cluster's could not be removed");
-	is_held = hold_unarchived(occasion);
+	is_taken = hold_unarchived(occasion);
 	if (occasion == HELD_AT_START)
 		protect_links();
-	return is_held ? NULL : pstrdup("the WAL that is not archived could not be held");
+	return is_taken ? NULL : pstrdup("the WAL that is not archived could not be held");
 }
 
 /*

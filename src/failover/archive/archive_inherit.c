@@ -33,7 +33,7 @@ inherit(const char *name)
 }
 
 XLogSegNo
-archive_inherit_survey(TimeLineID timeline, List *history, const ArchiveProgress *known, bool is_primary)
+archive_inherit_scan(TimeLineID timeline, List *history, const ArchiveProgress *known, bool is_primary)
 {
 	DIR		   *directory = AllocateDir(XLOGDIR);
 	struct dirent *entry;

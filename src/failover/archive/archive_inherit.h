@@ -21,8 +21,8 @@
  * one at the end of a timeline, and because a former primary or a rewind leaves ".ready" for files that have
  * been archived since.
  */
-extern XLogSegNo archive_inherit_survey(TimeLineID timeline, List *history, const ArchiveProgress *known,
-										bool is_primary);
+extern XLogSegNo archive_inherit_scan(TimeLineID timeline, List *history, const ArchiveProgress *known,
+									  bool is_primary);
 
 /*
  * Returns whether the history file of a timeline has yet to be archived.  If so, and unless "is_comment" is

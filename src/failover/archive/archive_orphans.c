@@ -71,11 +71,11 @@ static List *archived = NIL;
  */
 
 /*
- * Returns the path of the file that marks a preserved ("held") segment as doubtful: an attempt to archive it
+ * Returns the path of the file that flags a held segment as unsure: an attempt to archive it
  * may have left a damaged file of its name in the archive.
  */
 static char *
-doubt_path(const HeldSegment *segment)
+unsure_path(const HeldSegment *segment)
 {
 	return psprintf("%s/" HELD_STATUS_NAME "/%s.doubtful", segment->directory, segment->name);
 }
@@ -114,7 +114,7 @@ copy_into_wal(const HeldSegment *segment, const char *path, const SendJob *job)
  *
  * Nothing keeps a restartpoint from removing or recycling that file meanwhile.  A command, such as a pipeline,
  * may succeed all the same, so its success counts only if the file is still there afterwards.  If it is not,
- * the segment is also marked as doubtful, for the later attempts.
+ * the segment is also flagged as unsure, for the later attempts.
  */
 static bool
 offer_in_wal(const HeldSegment *segment, const SendJob *job)
@@ -128,7 +128,7 @@ offer_in_wal(const HeldSegment *segment, const SendJob *job)
 	is_archived = archive_restore_run_other(XLogArchiveCommand, segment->name, segment->path);
 	if (!wal_files_is_segment_of(path, segment->number, job->system_identifier))
 	{
-		(void) close(BasicOpenFile(doubt_path(segment), O_WRONLY | O_CREAT));
+		(void) close(BasicOpenFile(unsure_path(segment), O_WRONLY | O_CREAT));
 		ereport(WARNING,
 				(errmsg("file \"%s\" was removed while archive_command was running", path),
 				 errdetail("The command may have archived an incomplete file.  The segment will be offered again."),
@@ -193,7 +193,7 @@ archive_segment(const HeldSegment *segment, const SendJob *job)
 	(void) close(BasicOpenFile(ready, O_WRONLY | O_CREAT));
 	is_archived = offer(segment, job);
 	(void) unlink(ready);
-	if (fetch != NULL && (!is_archived || access(doubt_path(segment), F_OK) == 0))
+	if (fetch != NULL && (!is_archived || access(unsure_path(segment), F_OK) == 0))
 	{
 		bool		is_found;
 
@@ -294,7 +294,7 @@ begin_attempt(List *orphans)
 
 /* Adds a segment to the list of those that have been archived. */
 static void
-note_archived(XLogSegNo segment)
+observe_archived(XLogSegNo segment)
 {
 	MemoryContext context = MemoryContextSwitchTo(TopMemoryContext);
 	SegmentRange *range = archived != NIL ? llast(archived) : NULL;
@@ -321,7 +321,7 @@ watch_attempt(void)
 		last_report = report;
 		due_ns = clock_now_ns() + STALL_NS;
 		if (report.is_archived)
-			note_archived(report.segment);
+			observe_archived(report.segment);
 	}
 	if (job_status == JOB_IS_SILENT && clock_now_ns() < due_ns)
 		return;

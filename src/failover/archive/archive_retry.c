@@ -35,11 +35,11 @@
 
 /*
  * A refusal is reported only when it has lasted for STUCK_NS.  And at most one deferred file is retried every
- * TURN_NS, however many there are, because the archiver's three attempts at a file take two seconds, in which
+ * RETRY_SPACING_NS, however many there are, because the archiver's three attempts at a file take two seconds, in which
  * later files wait.
  */
 #define STUCK_NS			(5 * CLOCK_NS_PER_S)
-#define TURN_NS				(10 * CLOCK_NS_PER_S)
+#define RETRY_SPACING_NS				(10 * CLOCK_NS_PER_S)
 
 /* A file that the archiver has failed on. */
 typedef struct Refused
@@ -65,7 +65,7 @@ typedef struct Refused
 } Refused;
 
 static Refused *refused_files = NULL;
-static uint64 next_turn_ns = 0;
+static uint64 next_retry_ns = 0;
 
 /*
  * The segment or backup file of this server's own timeline on which the archiver is failing, and when it
@@ -106,7 +106,7 @@ notify(const char *name)
  * later files.
  */
 static void
-mark_done(Refused *file)
+declare_done(Refused *file)
 {
 	file->is_waiting = false;
 	file->is_to_compare = false;
@@ -151,7 +151,7 @@ withdraw_waiting(void)
  * for the node's status note or for a comparison with the archive's version.
  */
 static void
-note_failure(const char *name, TimeLineID timeline)
+observe_failure(const char *name, TimeLineID timeline)
 {
 	Refused    *file = find(name);
 	bool		is_own = wal_files_timeline_of(name) >= timeline;
@@ -208,7 +208,7 @@ retry(Refused *file)
  * it.
  */
 static void
-note_success(const char *name)
+observe_success(const char *name)
 {
 	for (Refused *file = refused_files; file != NULL; file = file->next)
 	{
@@ -221,7 +221,7 @@ note_success(const char *name)
 		 * from it.
 		 */
 		if (strcmp(name, file->name) == 0)
-			mark_done(file);
+			declare_done(file);
 		else if (!file->was_passed)
 			retry(file);
 		file->was_passed = true;
@@ -230,10 +230,10 @@ note_success(const char *name)
 
 /*
  * Of the files that the archive has refused, retries the one whose attempt is the most overdue, but at most one
- * file every TURN_NS.
+ * file every RETRY_SPACING_NS.
  */
 static void
-give_turn(void)
+retry_one(void)
 {
 	Refused    *first = NULL;
 
@@ -242,9 +242,9 @@ give_turn(void)
 		if (file->is_waiting && (first == NULL || file->retry_at_ns <= first->retry_at_ns))
 			first = file;
 	}
-	if (first == NULL || clock_now_ns() < Max(first->retry_at_ns, next_turn_ns))
+	if (first == NULL || clock_now_ns() < Max(first->retry_at_ns, next_retry_ns))
 		return;
-	next_turn_ns = clock_now_ns() + TURN_NS;
+	next_retry_ns = clock_now_ns() + RETRY_SPACING_NS;
 	retry(first);
 }
 
@@ -267,7 +267,7 @@ notice_reload(void)
 		file->pause_ns = FIRST_PAUSE_NS;
 		file->is_to_compare = true;
 	}
-	next_turn_ns = 0;
+	next_retry_ns = 0;
 }
 
 /*
@@ -298,10 +298,10 @@ watch_archiver(TimeLineID timeline)
 	 * previous call.
 	 */
 	if (accepted != NULL)
-		note_success(accepted);
+		observe_success(accepted);
 	if (failed[0] != '\0')
-		note_failure(failed, timeline);
-	give_turn();
+		observe_failure(failed, timeline);
+	retry_one();
 }
 
 /* ----------
@@ -326,7 +326,7 @@ compare(Refused *file)
 	{
 		ereport(LOG,
 				(errmsg("the archive already has file \"%s\"", file->name)));
-		mark_done(file);
+		declare_done(file);
 	}
 	else if (!file->is_different)
 	{
@@ -406,7 +406,7 @@ forget_archived(void)
 		{
 			*link = file->next;
 			pfree(file);
-			next_turn_ns = 0;
+			next_retry_ns = 0;
 		}
 	}
 }

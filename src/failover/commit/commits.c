@@ -90,7 +90,7 @@
 /* How often a commit checks for its quorum while its client is still connected, and expects the answer at once. */
 #define CONFIRM_INTERVAL_MS		1
 
-/* The session's own values of the settings that begin_guard() overrides during a commit. */
+/* The session's own values of the settings that begin_override() overrides during a commit. */
 typedef struct OwnSettings
 {
 	int			synchronous_commit;
@@ -100,7 +100,7 @@ typedef struct OwnSettings
 static OwnSettings own_settings;
 
 /* True while the current commit has to wait for a quorum, and runs with the settings that enforce this. */
-static bool is_guarded = false;
+static bool is_overridden = false;
 
 /* True if the client of the current commit was disconnected while the commit waited. */
 static bool is_abandoned = false;
@@ -108,7 +108,7 @@ static bool is_abandoned = false;
 /* True from a wait before the commit until the commit itself; see hold_interrupts(). */
 static bool holds_interrupts = false;
 
-/* True if a statement of the current transaction was one that writes; see commits_note_write(). */
+/* True if a statement of the current transaction was one that writes; see commits_observe_write(). */
 static bool means_to_write = false;
 
 /* True in a background worker that has called commits_exempt_worker(). */
@@ -274,7 +274,7 @@ commits_await_abandoned(bool may_be_stale)
 }
 
 void
-commits_note_write(void)
+commits_observe_write(void)
 {
 	means_to_write = true;
 }
@@ -364,7 +364,7 @@ await_lease(void)
 }
 
 /*
- * Makes the coming commit wait for the standbys, by raising synchronous_commit until end_guard().  SET and
+ * Makes the coming commit wait for the standbys, by raising synchronous_commit until end_override().  SET and
  * SHOW do not see the change.
  *
  * client_min_messages is raised too.  If the wait is interrupted, PostgreSQL warns the client, and with the
@@ -372,25 +372,25 @@ await_lease(void)
  * sees that warning all the same.
  */
 static void
-begin_guard(void)
+begin_override(void)
 {
 	if (!guc_commit_quorum)
 		return;
 	own_settings.synchronous_commit = synchronous_commit;
 	own_settings.client_min_messages = client_min_messages;
-	is_guarded = true;
+	is_overridden = true;
 	if (synchronous_commit < SYNCHRONOUS_COMMIT_REMOTE_FLUSH)
 		setting_hook_force_synchronous_commit(SYNCHRONOUS_COMMIT_REMOTE_FLUSH);
 	setting_hook_force_client_min_messages(Max(client_min_messages, ERROR));
 }
 
-/* Restores the session's own settings after a commit or an abort, if begin_guard() has overridden them. */
+/* Restores the session's own settings after a commit or an abort, if begin_override() has overridden them. */
 static void
-end_guard(void)
+end_override(void)
 {
-	if (!is_guarded)
+	if (!is_overridden)
 		return;
-	is_guarded = false;
+	is_overridden = false;
 	setting_hook_force_client_min_messages(own_settings.client_min_messages);
 	if (synchronous_commit != own_settings.synchronous_commit)
 		setting_hook_force_synchronous_commit(own_settings.synchronous_commit);
@@ -469,7 +469,7 @@ abandon(void)
 	 */
 	if (client_output_is_pending())
 		client_output_stop();
-	if (is_guarded)
+	if (is_overridden)
 		setting_hook_force_client_min_messages(own_settings.client_min_messages);
 	report_doubt(WARNING_CLIENT_ONLY);
 	disconnect();
@@ -541,7 +541,7 @@ handle_message(ErrorData *message)
 {
 	static bool is_waiting = false;
 
-	if (is_guarded && !is_waiting && message->elevel == WARNING && sync_rep_awaited_lsn() != InvalidXLogRecPtr)
+	if (is_overridden && !is_waiting && message->elevel == WARNING && sync_rep_awaited_lsn() != InvalidXLogRecPtr)
 	{
 		message->output_to_server = false;
 		is_waiting = true;
@@ -570,7 +570,7 @@ handle_message(ErrorData *message)
 static void
 confirm(XLogRecPtr end, bool is_visible)
 {
-	if (is_guarded && !is_settled(end))
+	if (is_overridden && !is_settled(end))
 	{
 		if (is_visible)
 			raise_doubt(end);
@@ -580,7 +580,7 @@ confirm(XLogRecPtr end, bool is_visible)
 		if (is_visible)
 			shared_state_announce_change();
 	}
-	end_guard();
+	end_override();
 	end_abandoned();
 
 	/*
@@ -607,7 +607,7 @@ commits_begin_second_phase(void)
 	commits_await_certainty();
 	await(is_lease_decided);
 	demand_lease();
-	begin_guard();
+	begin_override();
 }
 
 void
@@ -652,7 +652,7 @@ begin_end(bool prepares)
 	{
 		if (commit_pace_wait())
 			hold_interrupts();
-		begin_guard();
+		begin_override();
 		await_lease();
 		has_written = !prepares;
 		return;
@@ -682,13 +682,13 @@ handle_event(XactEvent event, void *arg)
 			has_read = means_to_write = is_transaction_exempt = false;
 
 			/*
-			 * Mark the session as one that needs the primary, so that it is
+			 * Enlist the session as one that needs the primary, so that it is
 			 * disconnected if this primary may have been replaced.  Its
 			 * statements may not have done so, as even a query can write, for
 			 * example by nextval().
 			 */
 			if (has_written)
-				dismissal_mark();
+				dismissal_enlist();
 
 			/*
 			 * If the primary is ceasing to accept writes, flush even an
@@ -712,7 +712,7 @@ handle_event(XactEvent event, void *arg)
 
 			/* An error has ended any hold on interrupts. */
 			has_read = means_to_write = is_transaction_exempt = holds_interrupts = false;
-			end_guard();
+			end_override();
 			end_abandoned();
 			break;
 		default:

@@ -35,7 +35,7 @@ extern bool commits_is_stranded(void);
  * Notes that a statement of this transaction writes, so that its commit waits for the lease even if it leaves no
  * WAL, as with an unlogged or a foreign table, a sequence or NOTIFY.
  */
-extern void commits_note_write(void);
+extern void commits_observe_write(void);
 
 /*
  * Waits while this primary lacks its lease, but only as long as dismissal_lapse_is_brief() is true.  The wait can

@@ -280,7 +280,7 @@ node_role_is_repair(const Node *statement)
 	};
 	const char *name;
 	const List *options;
-	const char *mark;
+	const char *flag;
 
 	if (IsA(statement, CreateRoleStmt))
 	{
@@ -294,8 +294,8 @@ node_role_is_repair(const Node *statement)
 	}
 	else
 		return false;
-	mark = GetConfigOption(REPAIR_LOGIN_SETTING, true, false);
-	return mark != NULL && strcmp(mark, "on") == 0 && name != NULL && strcmp(name, NODE_ROLE) == 0 &&
+	flag = GetConfigOption(REPAIR_LOGIN_SETTING, true, false);
+	return flag != NULL && strcmp(flag, "on") == 0 && name != NULL && strcmp(name, NODE_ROLE) == 0 &&
 		count_options(options, of_login) == list_length(options);
 }
 

@@ -23,7 +23,7 @@
  *												synchronous_standby_names
  *	postmaster, launcher,	start_check.c,		point 2
  *	failover worker,		essentials.c,
- *	backends				start_guard.c
+ *	backends				preload_keeper.c
  *	postmaster, launcher,	standby_signal.c	point 3
  *	failover worker,
  *	walsenders

@@ -164,7 +164,7 @@ check_name(const char *name)
  * RAFT_NO_NODE.  To be called once in a walsender, before the session's settings are applied.
  */
 static void
-name_guard_begin(int32 proved_node)
+name_check_begin(int32 proved_node)
 {
 	own_node = proved_node;
 	setting_hook_check_application_name(check_name);
@@ -343,9 +343,9 @@ standby_auth_admit(void)
 	{
 		admit_probe(name);
 		client_port_shorten_application_name(member_name_cut);
-		compare_note_password();
+		compare_observe_password();
 	}
 	if (member_name_node(name) == RAFT_NO_NODE)
 		consumer_stream_install();
-	name_guard_begin(member_name_node(name));
+	name_check_begin(member_name_node(name));
 }

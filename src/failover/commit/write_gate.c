@@ -211,10 +211,10 @@ pass_gate(Reach reach, bool writes)
  * only write temporary tables and notify.
  */
 static void
-note_write(void)
+observe_write(void)
 {
 	if (!XactReadOnly)
-		commits_note_write();
+		commits_observe_write();
 }
 
 /* Returns what reading a table can reveal: only facts about the server, the catalogs, or users' data. */
@@ -327,10 +327,10 @@ check_function(Oid function)
 	else if ((function == F_NEXTVAL || function == F_SETVAL_REGCLASS_INT8 || function == F_SETVAL_REGCLASS_INT8_BOOL ||
 			  function == F_PG_NOTIFY) && is_gated())
 	{
-		/* A read-only transaction may notify, so no error would mark it. */
+		/* A read-only transaction may notify, so no error would enlist it. */
 		if (function == F_PG_NOTIFY)
 			dismissal_check_write();
-		note_write();
+		observe_write();
 	}
 }
 
@@ -349,7 +349,7 @@ check_plan(const PlannedStmt *statement)
 
 /*
  * Runs before a plan is executed, and lets pass_gate() refuse or delay it.  A statement that writes or locks
- * rows also marks its session as one to disconnect if this primary may have been replaced.
+ * rows also enlists its session as one to disconnect if this primary may have been replaced.
  */
 static void
 start_executor(const QueryDesc *query, int flags)
@@ -361,7 +361,7 @@ start_executor(const QueryDesc *query, int flags)
 		dismissal_check_write();
 	pass_gate(reach_of_plan(statement), writes);
 	if (writes)
-		note_write();
+		observe_write();
 }
 
 /* Returns whether the statement is COMMIT PREPARED or ROLLBACK PREPARED. */
@@ -433,7 +433,7 @@ process_utility(Node *statement, const UtilityCall *call)
 			end_turning_away(IsTransactionBlock());
 	}
 	if (writes && !ends_prepared)
-		note_write();
+		observe_write();
 	if (ends_prepared)
 		commits_begin_second_phase();
 	session_hook_run_utility(call);

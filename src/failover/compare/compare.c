@@ -289,7 +289,7 @@ nodes_role(void)
 }
 
 void
-compare_note_password(void)
+compare_observe_password(void)
 {
 	pg_time_t	ends_at = 0;
 	HeapTuple	tuple;
@@ -392,7 +392,7 @@ compare_describe(Findings *findings)
 		if (kinds[kind].remedy != NULL)
 			finding->remedy = kinds[kind].remedy;
 	}
-	compare_note_password();
+	compare_observe_password();
 	if (ends_within(EXPIRY_OF_PASSWORD, WARNING_SECONDS))
 	{
 		const char *text = describe_end("the password with which the nodes log in at each other", EXPIRY_OF_PASSWORD);

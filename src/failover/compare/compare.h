@@ -51,7 +51,7 @@ extern void compare_describe(Findings *findings);
  * Looks up when the password of the role with which the nodes log in expires, and stores that in shared
  * memory.  Does nothing outside a transaction.
  */
-extern void compare_note_password(void);
+extern void compare_observe_password(void);
 
 /*
  * These return whether files have changed since the server loaded them: the first for pg_hba.conf and

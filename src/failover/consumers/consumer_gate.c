@@ -7,12 +7,12 @@
  * the cluster.  PostgreSQL serves it all WAL that is flushed, although a failover may lose some of that.  The
  * consumer would then have changes that the database never had, and could not follow the next primary.
  *
- * So each consumer is held at the commit position, which consumer_gate_limit() returns.  A primary computes
+ * So each consumer is stopped at the commit position, which consumer_gate_limit() returns.  A primary computes
  * it from its standbys' reports; a standby has it from the last heartbeat.  Once the cluster has left a
  * timeline, the limit of that timeline is the fork, for ever, and a consumer that wants more gets an error.
  *
- * Logical decoding is held before each record (internals/decoding_hook.h), so that no plugin or SQL function
- * can get around the limit.  A physical stream is held in the walsender's output (internals/client_output.h),
+ * Logical decoding is stopped before each record (internals/decoding_hook.h), so that no plugin or SQL function
+ * can get around the limit.  A physical stream is stopped in the walsender's output (internals/client_output.h),
  * and passed on in whole records.  Base backups and pg_leader's own tools are exempt, as a primary may need
  * them to get its quorum back.
  *
@@ -69,7 +69,7 @@
 #define REPORT_INTERVAL_MS	5
 
 /*
- * Consumers, the readers of WAL that are not members, are held back at the commit position if commits wait for a
+ * Consumers, the readers of WAL that are not members, are kept back at the commit position if commits wait for a
  * quorum, and also if slots fail over: such a slot would otherwise let its consumer resume beyond WAL that the
  * failover has lost.
  */
@@ -204,7 +204,7 @@ sleep_time_ms(void)
 bool
 consumer_gate_is_holding(void)
 {
-	uint64		held_ns = pg_atomic_read_u64(&shared_state->failover.consumer_held_ns);
+	uint64		held_ns = pg_atomic_read_u64(&shared_state->failover.consumer_withheld_ns);
 
 	return held_ns != 0 && clock_elapsed_ns(held_ns, clock_now_ns()) < NOTE_LASTS_NS;
 }
@@ -239,9 +239,9 @@ consumer_gate_sleep(ConsumerWait *wait, TimeLineID timeline, XLogRecPtr seen_lim
 	if (wait->since_ns == 0)
 		wait->since_ns = now_ns;
 	if (!am_walsender)
-		dismissal_mark();
+		dismissal_enlist();
 	if (now_ns - wait->since_ns >= LONG_WAIT_NS)
-		pg_atomic_write_u64(&shared_state->failover.consumer_held_ns, now_ns);
+		pg_atomic_write_u64(&shared_state->failover.consumer_withheld_ns, now_ns);
 	ResetLatch(MyLatch);
 	CHECK_FOR_INTERRUPTS();
 	consumer_shutdown_check();

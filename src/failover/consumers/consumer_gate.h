@@ -19,7 +19,7 @@ typedef struct ConsumerWait
 	uint64		since_ns;
 } ConsumerWait;
 
-/* Returns whether the settings ask for consumers to be held at the commit position. */
+/* Returns whether the settings ask for consumers to be stopped at the commit position. */
 extern bool consumer_gate_is_on(void);
 
 /* Returns the timeline that this server writes or replays. */

@@ -4,7 +4,7 @@
  *		Keeps a consumer from delaying a shutdown for long.
  *
  * PostgreSQL writes its shutdown checkpoint when each logical consumer has confirmed all WAL, and exits when
- * each physical one has.  A consumer may be slow or gone, or held back for lack of a quorum, and meanwhile
+ * each physical one has.  A consumer may be slow or gone, or kept back for lack of a quorum, and meanwhile
  * the cluster has no primary.  So the consumer's walsender is ended after a while.
  *
  * Runs in the walsenders that serve no member.

@@ -56,7 +56,7 @@ typedef struct Stream
 	bool		is_ending;
 
 	/*
-	 * Is WAL held back?  True for a physical stream whose client is not
+	 * Is WAL withheld?  True for a physical stream whose client is not
 	 * exempt.
 	 */
 	bool		is_gated;
@@ -65,16 +65,16 @@ typedef struct Stream
 	TimeLineID	timeline;
 
 	/*
-	 * The range of WAL that is held back in the buffer "held".  The two are
-	 * equal if nothing is held back.
+	 * The range of WAL that is withheld in the buffer "withheld".  The two
+	 * are equal if nothing is withheld.
 	 */
-	XLogRecPtr	held_start;
-	XLogRecPtr	held_end;
+	XLogRecPtr	withheld_start;
+	XLogRecPtr	withheld_end;
 	ConsumerWait wait;
 } Stream;
 
 static Stream stream;
-static StringInfoData held;
+static StringInfoData withheld;
 static StringInfoData output;
 
 /* Returns whether the client is pg_basebackup or one of pg_leader's own tools, which get WAL without waiting. */
@@ -98,11 +98,11 @@ is_exempt(void)
 static bool
 is_holding(void)
 {
-	return stream.held_start < stream.held_end;
+	return stream.withheld_start < stream.withheld_end;
 }
 
 /*
- * Initializes the state for a stream that begins, and decides whether its WAL is to be held back.
+ * Initializes the state for a stream that begins, and decides whether its WAL is to be withheld.
  *
  * The stream is of the server's current timeline or of an ancestor, so that timeline is remembered.  A later
  * timeline, to which the server may switch, would not do: its history need not contain the WAL that was read
@@ -124,7 +124,7 @@ begin_stream(void)
 	 * has found no other primary, and so may stay.
 	 */
 	if (!is_exempt() && !dismissal_is_due())
-		dismissal_mark();
+		dismissal_enlist();
 }
 
 /* Takes the WAL of a message that the walsender wants to send, and keeps it until release_wal() passes it on. */
@@ -134,46 +134,46 @@ hold_wal(const char *message, size_t length)
 	uint64		start;
 
 	/*
-	 * The walsender must not read more WAL while some is held back. Replacing
-	 * the held WAL would leave a gap in the stream.
+	 * The walsender must not read more WAL while some is withheld. Replacing
+	 * the withheld WAL would leave a gap in the stream.
 	 */
 	if (is_holding())
 		ereport(ERROR,
 				(errcode(ERRCODE_INTERNAL_ERROR),
 				 errmsg("walsender has read further WAL while WAL at %X/%X waits for a quorum",
-						LSN_FORMAT_ARGS(stream.held_start)),
+						LSN_FORMAT_ARGS(stream.withheld_start)),
 				 errdetail("This release of PostgreSQL does not behave as pg_leader expects.")));
 	memcpy(&start, message + 1, sizeof(start));
-	resetStringInfo(&held);
-	appendBinaryStringInfo(&held, message + WAL_DATA_HEADER, length - WAL_DATA_HEADER);
-	stream.held_start = pg_ntoh64(start);
-	stream.held_end = stream.held_start + held.len;
+	resetStringInfo(&withheld);
+	appendBinaryStringInfo(&withheld, message + WAL_DATA_HEADER, length - WAL_DATA_HEADER);
+	stream.withheld_start = pg_ntoh64(start);
+	stream.withheld_end = stream.withheld_start + withheld.len;
 }
 
-/* Sends the client as much of the WAL that was held back as consists of records that end at or before "limit". */
+/* Sends the client as much of the WAL that was withheld as consists of records that end at or before "limit". */
 static void
 release_wal(XLogRecPtr limit)
 {
-	const char *wal = held.data + held.len - (stream.held_end - stream.held_start);
+	const char *wal = withheld.data + withheld.len - (stream.withheld_end - stream.withheld_start);
 	WalLayout	layout = wal_layout_make(wal_segment_size);
-	XLogRecPtr	end = whole_records_end(wal, stream.held_start, stream.held_end, limit, &layout);
+	XLogRecPtr	end = whole_records_end(wal, stream.withheld_start, stream.withheld_end, limit, &layout);
 
-	if (end == stream.held_start)
+	if (end == stream.withheld_start)
 		return;
 	resetStringInfo(&output);
 	pq_sendbyte(&output, WAL_DATA);
-	pq_sendint64(&output, stream.held_start);
+	pq_sendint64(&output, stream.withheld_start);
 	pq_sendint64(&output, end);
 	pq_sendint64(&output, GetCurrentTimestamp());
-	appendBinaryStringInfo(&output, wal, end - stream.held_start);
-	stream.held_start = end;
+	appendBinaryStringInfo(&output, wal, end - stream.withheld_start);
+	stream.withheld_start = end;
 	memset(&stream.wait, 0, sizeof(stream.wait));
 	client_output_socket_put(COPY_DATA, output.data, output.len);
 }
 
 /*
- * Sends a keepalive while uncommitted WAL is held back.  The keepalive overtakes that WAL, so its position is
- * lowered to where the held WAL begins: the client must not learn of a position beyond what it may have.
+ * Sends a keepalive while uncommitted WAL is withheld.  The keepalive overtakes that WAL, so its position is
+ * lowered to where the withheld WAL begins: the client must not learn of a position beyond what it may have.
  */
 static void
 put_keepalive(const char *message, size_t length)
@@ -182,7 +182,7 @@ put_keepalive(const char *message, size_t length)
 
 	resetStringInfo(&output);
 	pq_sendbyte(&output, KEEPALIVE);
-	pq_sendint64(&output, stream.held_start);
+	pq_sendint64(&output, stream.withheld_start);
 	appendBinaryStringInfo(&output, message + rest, length - rest);
 	client_output_socket_put(COPY_DATA, output.data, output.len);
 }
@@ -252,8 +252,8 @@ watch_message(char type, const char *message)
 }
 
 /*
- * Takes each message that the walsender sends within a stream.  WAL is held back until it is committed, a
- * keepalive is adjusted while WAL is held, and anything else is passed on.  CopyDone discards the held WAL.
+ * Takes each message that the walsender sends within a stream.  WAL is withheld until it is committed, a
+ * keepalive is adjusted while WAL is withheld, and anything else is passed on.  CopyDone discards the withheld WAL.
  */
 static void
 put_message_noblock(char type, const char *message, size_t length)
@@ -267,7 +267,7 @@ put_message_noblock(char type, const char *message, size_t length)
 	if (type == COPY_DONE)
 	{
 		stream.is_ending = true;
-		stream.held_end = stream.held_start;
+		stream.withheld_end = stream.withheld_start;
 	}
 	if (type == COPY_DATA && stream.is_gated && message[0] == WAL_DATA)
 		hold_wal(message, length);
@@ -278,8 +278,8 @@ put_message_noblock(char type, const char *message, size_t length)
 }
 
 /*
- * Replaces the walsender's flush of its output.  Passes on the WAL that was held back and has become committed,
- * and sleeps once if some remains held.  Returns 0, or EOF if the connection has failed.
+ * Replaces the walsender's flush of its output.  Passes on the WAL that was withheld and has become committed,
+ * and sleeps once if some remains withheld.  Returns 0, or EOF if the connection has failed.
  */
 static int
 flush_if_writable(void)
@@ -304,11 +304,11 @@ flush_if_writable(void)
 			consumer_gate_refuse(stream.timeline);
 
 		/*
-		 * If all held WAL is committed, only the rest of its last record is
-		 * missing.  That may take long without any lack of a quorum, so do
+		 * If all withheld WAL is committed, only the rest of its last record
+		 * is missing.  That may take long without any lack of a quorum, so do
 		 * not count the time as a wait to be reported.
 		 */
-		if (limit >= stream.held_end)
+		if (limit >= stream.withheld_end)
 			memset(&stream.wait, 0, sizeof(stream.wait));
 		(void) consumer_gate_sleep(&stream.wait, stream.timeline, limit, true);
 	}
@@ -338,7 +338,7 @@ consumer_stream_install(void)
 	static const StreamHolder holder = {put_message_noblock, flush_if_writable, is_holding};
 	MemoryContext caller_context = MemoryContextSwitchTo(TopMemoryContext);
 
-	initStringInfo(&held);
+	initStringInfo(&withheld);
 	initStringInfo(&output);
 	MemoryContextSwitchTo(caller_context);
 

@@ -16,7 +16,7 @@
 #include "process/marker_file.h"
 
 static char *
-state_note_path(void)
+state_memo_path(void)
 {
 	return psprintf("%s/" STATE_DATABASE_NAME, guc_state_directory);
 }
@@ -47,7 +47,7 @@ data_owner_judge(const RaftView *view)
 	Marker		of_state;
 	Marker		of_data;
 
-	if (!is_stored_member(view) || !marker_file_read(state_note_path(), &of_state) ||
+	if (!is_stored_member(view) || !marker_file_read(state_memo_path(), &of_state) ||
 		of_state.number != view->cluster_id)
 		return OWNER_UNDISPUTED;
 
@@ -66,7 +66,7 @@ data_owner_judge(const RaftView *view)
  * copy, as from a backup.
  */
 static void
-renew_note(const char *path, uint64 cluster_id, const char *rest)
+renew_memo(const char *path, uint64 cluster_id, const char *rest)
 {
 	Marker		marker;
 
@@ -115,8 +115,8 @@ data_owner_record(const RaftView *view)
 	 */
 	PG_TRY();
 	{
-		renew_note(OWNER_FILE, view->cluster_id, list_former_clusters(view->cluster_id));
-		renew_note(state_note_path(), view->cluster_id, present_database());
+		renew_memo(OWNER_FILE, view->cluster_id, list_former_clusters(view->cluster_id));
+		renew_memo(state_memo_path(), view->cluster_id, present_database());
 	}
 	PG_CATCH();
 	{

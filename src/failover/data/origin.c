@@ -351,7 +351,7 @@ origin_grant(TimeLineID timeline)
 }
 
 void
-origin_note_shutdown(void)
+origin_observe_shutdown(void)
 {
 	OriginRecord record;
 
@@ -363,7 +363,7 @@ origin_note_shutdown(void)
 }
 
 bool
-origin_note_damage(XLogRecPtr position)
+origin_observe_damage(XLogRecPtr position)
 {
 	OriginRecord record;
 

@@ -51,12 +51,12 @@ extern void origin_grant(TimeLineID timeline);
  * Records that a primary's shutdown has begun.  This must precede the shutdown checkpoint, since the
  * postmaster may be killed after that checkpoint, before it can record a clean stop.
  */
-extern void origin_note_shutdown(void);
+extern void origin_observe_shutdown(void);
 
 /*
  * Records that replay has met a damaged record at the given position.  Returns false if the same position was
  * recorded before.
  */
-extern bool origin_note_damage(XLogRecPtr position);
+extern bool origin_observe_damage(XLogRecPtr position);
 
 #endif							/* PG_LEADER_ORIGIN_H */

@@ -529,6 +529,6 @@ shell_needs_find(const char *command, char *const *environment)
 		if (shell_words_is_assignment(*environment))
 			scope.variables = shell_words_assign(scope.variables, *environment);
 	}
-	read_line(&reader, scope, shell_words_mark_placeholders(command));
+	read_line(&reader, scope, shell_words_flag_placeholders(command));
 	return reader.needs;
 }

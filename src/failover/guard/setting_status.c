@@ -31,16 +31,16 @@ is_from_option(const ConfigVariable *item)
 	char	   *line = NULL;
 	size_t		size = 0;
 	int			number = 0;
-	bool		is_marked;
+	bool		has_sentinel;
 
 	if (file == NULL)
 		return false;
 	while (number < item->sourceline && getline(&line, &size, file) >= 0)
 		number++;
-	is_marked = number == item->sourceline && line != NULL && strstr(line, SET_OPTION_MARK) != NULL;
+	has_sentinel = number == item->sourceline && line != NULL && strstr(line, SET_OPTION_SENTINEL) != NULL;
 	free(line);
 	FreeFile(file);
-	return is_marked;
+	return has_sentinel;
 }
 
 const char *

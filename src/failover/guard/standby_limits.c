@@ -192,7 +192,7 @@ lower_control_file(void)
  * and notes these limits.  pg_control now has them too, so the file that kept the previous ones is removed.
  */
 static void
-note_announced(XLogReaderState *record)
+observe_announced(XLogReaderState *record)
 {
 	for (int i = 0; i < STANDBY_LIMIT_COUNT; i++)
 		limits->announced[i] = control_file_limit(i);
@@ -396,7 +396,7 @@ standby_limits_install(bool is_restart)
 			(void) unsetenv(raised_variable(i));
 	}
 	redo_hook_accept_higher_limits();
-	redo_hook_after(REDO_PARAMETER_CHANGE, note_announced);
+	redo_hook_after(REDO_PARAMETER_CHANGE, observe_announced);
 	log_hook_see_all_warnings();
 	log_hook_add_filter(catch_overflow);
 }

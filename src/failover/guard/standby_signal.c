@@ -47,7 +47,7 @@
 /* A session holds a shared flock() on this directory from pg_backup_start() until pg_backup_stop() or its end. */
 #define FILE_BACKUP_LOCK	"global"
 
-#define GUARD_TEXT			GUARD_MARK \
+#define GUARD_TEXT			GUARD_SENTINEL \
 	"# This file keeps the server from accepting writes if it is started without pg_leader.\n" \
 	"# It does not mean that the server is a standby.  Remove it only from a copy.\n"
 
@@ -74,7 +74,7 @@ static bool is_lifted = false;
 static SignalForm
 form_of(const char *path)
 {
-	char		start[sizeof(GUARD_MARK)] = "";
+	char		start[sizeof(GUARD_SENTINEL)] = "";
 	struct stat found;
 	int			fd;
 
@@ -89,7 +89,7 @@ form_of(const char *path)
 	if (read(fd, start, sizeof(start) - 1) < 0)
 		start[0] = '\0';
 	close(fd);
-	return strcmp(start, GUARD_MARK) == 0 ? SIGNAL_GUARD_FILE : SIGNAL_ORDINARY;
+	return strcmp(start, GUARD_SENTINEL) == 0 ? SIGNAL_GUARD_FILE : SIGNAL_ORDINARY;
 }
 
 static bool

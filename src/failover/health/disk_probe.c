@@ -417,7 +417,7 @@ take_report(DiskProgress *child, const ProbeReport *report, uint64 now_ns)
 	if (report->tells_shutdown)
 		probe.is_stopping = report->is_stopping;
 	if (report->took_ns != 0)
-		slowness_note_write(&probe.slow, write->directory, write->device, report->took_ns, now_ns);
+		slowness_observe_write(&probe.slow, write->directory, write->device, report->took_ns, now_ns);
 }
 
 /* Takes the reports of a child.  A write that it has long been waiting for counts as slow before it has ended. */
@@ -439,8 +439,8 @@ watch_child(int index, uint64 now_ns)
 		}
 	}
 	if (child->is_under_way && now_ns - child->stepped_ns >= LONG_WAIT_NS)
-		slowness_note_write(&probe.slow, child->write.directory, child->write.device, now_ns - child->stepped_ns,
-							now_ns);
+		slowness_observe_write(&probe.slow, child->write.directory, child->write.device, now_ns - child->stepped_ns,
+							   now_ns);
 }
 
 /* Has the first child that is free make a round, if there is one. */

@@ -69,13 +69,13 @@ takes_no_connections(const Health *health, const HealthSample *sample)
 }
 
 /*
- * Returns whether one and the same trial session, a background worker that tests whether sessions can
+ * Returns whether one and the same canary session, a background worker that tests whether sessions can
  * start and log, has been at that step in both samples.
  */
 static bool
-trial_waits(const HealthSample *last, const HealthSample *sample, HealthTrial step)
+canary_waits(const HealthSample *last, const HealthSample *sample, HealthCanary step)
 {
-	return sample->trial == step && last->trial == step && sample->trials == last->trials;
+	return sample->canary == step && last->canary == step && sample->canaries == last->canaries;
 }
 
 /* Returns whether no session has started since the last sample, although one has tried. */
@@ -87,7 +87,7 @@ starts_no_sessions(const Health *health, const HealthSample *sample)
 	if (health->takes_no_connections)
 		return true;
 	return !sample->is_stopping && sample->starts == last->starts &&
-		(trial_waits(last, sample, HEALTH_TRIAL_STARTING) || sample->trial == HEALTH_TRIAL_FAILS);
+		(canary_waits(last, sample, HEALTH_CANARY_STARTING) || sample->canary == HEALTH_CANARY_FAILS);
 }
 
 /*
@@ -111,10 +111,10 @@ persists(const Health *health, const HealthSample *sample, HealthTrouble trouble
 		case TROUBLE_LOG:
 
 			/*
-			 * In a flood of lines the trial's may never get its turn.  The
+			 * In a flood of lines the canary's may never get its turn.  The
 			 * log works if it has taken a line that began later.
 			 */
-			return trial_waits(last, sample, HEALTH_TRIAL_LOGGING) &&
+			return canary_waits(last, sample, HEALTH_CANARY_LOGGING) &&
 				(sample->logged_ns == last->logged_ns || sample->logged_ns < health->logging_ns);
 		case TROUBLE_SESSIONS:
 			return starts_no_sessions(health, sample);
@@ -129,7 +129,7 @@ persists(const Health *health, const HealthSample *sample, HealthTrouble trouble
 			return last->is_stopping && sample->ends_sessions == last->ends_sessions &&
 				(!sample->ends_sessions || sample->checkpointer_is_idle);
 		case TROUBLE_EXHAUSTED:
-			return sample->trial == HEALTH_TRIAL_EXHAUSTED;
+			return sample->canary == HEALTH_CANARY_EXHAUSTED;
 	}
 	return false;
 }
@@ -162,7 +162,7 @@ health_observe(Health *health, const HealthSample *sample, uint64 limit_ns)
 	uint64		working_bytes = WORKING_DEVICE_RATE * (limit_ns / CLOCK_NS_PER_MS) / 1000;
 
 	health->takes_no_connections = takes_no_connections(health, sample) && takes_no_connections(health, last);
-	if (!trial_waits(last, sample, HEALTH_TRIAL_LOGGING))
+	if (!canary_waits(last, sample, HEALTH_CANARY_LOGGING))
 		health->logging_ns = sample->now_ns;
 	for (int i = 0; i < lengthof(troubles); i++)
 	{

@@ -63,22 +63,22 @@ typedef enum HealthConnection
 } HealthConnection;
 
 /*
- * The state or result of the latest trial session, a background worker that tests whether sessions can
+ * The state or result of the latest canary session, a background worker that tests whether sessions can
  * start and log; see session_probe.h.
  */
-typedef enum HealthTrial
+typedef enum HealthCanary
 {
-	HEALTH_TRIAL_WORKS = 0,		/* it has succeeded, or no trial was needed */
-	HEALTH_TRIAL_STARTING,		/* it is still starting */
-	HEALTH_TRIAL_STARTS_SLOWLY,
-	HEALTH_TRIAL_LOGGING,		/* it has started, and is writing to the log */
-	HEALTH_TRIAL_LOGS_SLOWLY,
-	HEALTH_TRIAL_FAILS,
-	HEALTH_TRIAL_EXHAUSTED,		/* it has failed for lack of a resource that
+	HEALTH_CANARY_WORKS = 0,	/* it has succeeded, or no canary was needed */
+	HEALTH_CANARY_STARTING,		/* it is still starting */
+	HEALTH_CANARY_STARTS_SLOWLY,
+	HEALTH_CANARY_LOGGING,		/* it has started, and is writing to the log */
+	HEALTH_CANARY_LOGS_SLOWLY,
+	HEALTH_CANARY_FAILS,
+	HEALTH_CANARY_EXHAUSTED,	/* it has failed for lack of a resource that
 								 * sessions share */
-	HEALTH_TRIAL_VOID			/* it has failed because of what a user has
+	HEALTH_CANARY_VOID			/* it has failed because of what a user has
 								 * done, and so says nothing about the host */
-} HealthTrial;
+} HealthCanary;
 
 /*
  * The writes that can be waiting at the same time, each on a volume of its own: a test write of each
@@ -111,8 +111,8 @@ typedef struct HealthSample
 									 * the last sample */
 	uint32		starts;			/* number of clients' sessions that have
 								 * started, however late; wraps around */
-	HealthTrial trial;
-	uint32		trials;			/* number of finished trial sessions; wraps
+	HealthCanary canary;
+	uint32		canaries;		/* number of finished canary sessions; wraps
 								 * around */
 	uint64		logged_ns;		/* when the newest line began that a session
 								 * is known to have finished */
@@ -153,7 +153,7 @@ typedef struct Health
 	 */
 	bool		takes_no_connections;
 	uint64		committed_ns;	/* when a commit was last seen; 0: never */
-	uint64		logging_ns;		/* when the present trial was first seen
+	uint64		logging_ns;		/* when the present canary was first seen
 								 * writing to the log */
 
 	/*

@@ -161,14 +161,14 @@ health_probes_sample(HealthProbes *probes, uint64 now_ns, uint64 limit_ns)
 	sample.connection = connection_probe_poll(is_due);
 
 	/*
-	 * The result of a trial session, which tests whether sessions can start
+	 * The result of a canary session, which tests whether sessions can start
 	 * and log, stays valid for half of limit_ns.  A fault has to last for all
 	 * of limit_ns to make the primary resign, so a single result is not
 	 * enough.
 	 */
 	probes->session = session_probe_poll(is_due, one_stands_still, limit_ns / 2);
-	sample.trial = probes->session.trial;
-	sample.trials = probes->session.trials;
+	sample.canary = probes->session.canary;
+	sample.canaries = probes->session.canaries;
 	sample.target_fails = OidIsValid(probes->session.failing_target.database);
 
 	health_observe(&probes->health, &sample, limit_ns);

@@ -66,7 +66,7 @@ health_words_trouble(const HealthProbes *probes, HealthFault fault)
 		case TROUBLE_LOG:
 			return "Its sessions wait for the server log, which accepts no lines.";
 		case TROUBLE_SESSIONS:
-			if (sample->trial == HEALTH_TRIAL_FAILS)
+			if (sample->canary == HEALTH_CANARY_FAILS)
 				return "It accepts no connections: new sessions fail to start.";
 			return probes->health.takes_no_connections ? explain_connection(sample->connection) :
 				"It accepts no connections: new sessions hang while they start.";

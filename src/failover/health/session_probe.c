@@ -63,7 +63,7 @@ watch_transaction(XactEvent event, void *arg)
 	if (has_started || !serves_client())
 		return;
 	has_started = true;
-	is_late = trial_session_is_late(0);
+	is_late = canary_session_is_late(0);
 	pg_atomic_write_u64(&SIGNS->early_line_ns, 0);
 	(void) pg_atomic_fetch_add_u32(is_late ? &SIGNS->late : &SIGNS->started, 1);
 	if (is_late)
@@ -79,7 +79,7 @@ watch_transaction(XactEvent event, void *arg)
 static void
 watch_exit(void)
 {
-	trial_session_note_exit();
+	canary_session_observe_exit();
 	if (has_started || !client_port_exists() || shared_state == NULL)
 		return;
 	pg_atomic_write_u64(&SIGNS->early_line_ns, 0);
@@ -125,33 +125,33 @@ session_probe_install(void)
  * ----------
  */
 
-/* The state of the trial sessions that test the server as a whole. */
+/* The state of the canary sessions that test the server as a whole. */
 static struct
 {
-	Trial		trial;
-	bool		counts;			/* the trial began after the last reset, so
+	Canary		canary;
+	bool		counts;			/* the canary began after the last reset, so
 								 * its result is valid */
-	bool		is_owed;		/* the leader has asked for a trial, and no
+	bool		is_owed;		/* the leader has asked for a canary, and no
 								 * result is valid yet */
 	uint32		count;
 	uint32		seen_started;	/* number of started sessions at the last poll */
 	uint32		seen_failed;
-	bool		doubts_start;
-	bool		doubts_log;
-	HealthTrial outcome;		/* result of the last trial */
+	bool		suspects_start;
+	bool		suspects_log;
+	HealthCanary outcome;		/* result of the last canary */
 	uint64		ended_ns;
 }			general;
 
-/* The state of the trial sessions that test one particular database and role, the target. */
+/* The state of the canary sessions that test one particular database and role, the target. */
 static struct
 {
-	Trial		trial;
-	bool		counts;			/* the trial began after the last reset, so
+	Canary		canary;
+	bool		counts;			/* the canary began after the last reset, so
 								 * its result is valid */
 	uint64		tried_ns;
 	SessionTarget target;
 	XLogRecPtr	received;		/* end of the received WAL when the leader
-								 * asked for the trial */
+								 * asked for the canary */
 	bool		is_given;		/* the leader has named the target */
 	bool		is_due;
 	bool		awaits_worker;
@@ -159,20 +159,20 @@ static struct
 }			suspect;
 
 void
-session_probe_reset(bool is_doubted, SessionTarget asked)
+session_probe_reset(bool is_suspected, SessionTarget asked)
 {
 	general.counts = false;
 	general.seen_started = pg_atomic_read_u32(&SIGNS->started);
 	general.seen_failed = pg_atomic_read_u32(&SIGNS->failed);
-	general.doubts_start = general.doubts_log = general.is_owed = is_doubted;
-	general.outcome = HEALTH_TRIAL_WORKS;
+	general.suspects_start = general.suspects_log = general.is_owed = is_suspected;
+	general.outcome = HEALTH_CANARY_WORKS;
 
 	pg_atomic_write_u64(&SIGNS->failed_target, 0);
 	suspect.counts = false;
 	suspect.target = asked;
 	suspect.fails = OidIsValid(asked.database);
 	suspect.received = suspect.fails ? wal_receiver_flushed(NULL, NULL) : InvalidXLogRecPtr;
-	suspect.is_given = is_doubted;
+	suspect.is_given = is_suspected;
 }
 
 bool
@@ -180,24 +180,25 @@ session_probe_has_logged(uint64 now_ns)
 {
 	uint64		line_ns = pg_atomic_read_u64(&SIGNS->line_ns);
 
-	return line_ns > general.trial.began_ns && clock_elapsed_ns(line_ns, now_ns) < LOGGED_RECENT_NS;
+	return line_ns > general.canary.began_ns && clock_elapsed_ns(line_ns, now_ns) < LOGGED_RECENT_NS;
 }
 
 static bool
-is_failed_start(HealthTrial outcome)
+is_failed_start(HealthCanary outcome)
 {
-	return outcome == HEALTH_TRIAL_FAILS || outcome == HEALTH_TRIAL_STARTS_SLOWLY || outcome == HEALTH_TRIAL_EXHAUSTED;
+	return outcome == HEALTH_CANARY_FAILS || outcome == HEALTH_CANARY_STARTS_SLOWLY ||
+		outcome == HEALTH_CANARY_EXHAUSTED;
 }
 
 /*
- * Records the result of a finished trial session, a background worker that tests whether any session
- * can start and log.  If it has failed to start, the suspicion ("doubt") that sessions cannot start
- * stays, so that the trial is repeated.
+ * Records the result of a finished canary session, a background worker that tests whether any session
+ * can start and log.  If it has failed to start, the suspicion that sessions cannot start
+ * stays, so that the canary is repeated.
  */
 static void
 conclude_general(uint64 now_ns)
 {
-	HealthTrial outcome = trial_session_outcome(&general.trial);
+	HealthCanary outcome = canary_session_outcome(&general.canary);
 
 	general.count++;
 	if (!general.counts)
@@ -205,20 +206,20 @@ conclude_general(uint64 now_ns)
 	general.is_owed = false;
 	general.outcome = outcome;
 	general.ended_ns = now_ns;
-	general.doubts_start &= is_failed_start(outcome) || !general.trial.plan.starts;
+	general.suspects_start &= is_failed_start(outcome) || !general.canary.plan.starts;
 
 	/*
-	 * On a standby that the leader has asked to test itself, repeat a trial
+	 * On a standby that the leader has asked to test itself, repeat a canary
 	 * session that did not succeed.  A standby may have no clients whose
-	 * failures would cause another trial.
+	 * failures would cause another canary.
 	 */
-	general.doubts_log |= suspect.is_given && outcome != HEALTH_TRIAL_WORKS;
+	general.suspects_log |= suspect.is_given && outcome != HEALTH_CANARY_WORKS;
 }
 
 /*
- * Drives the trial sessions, background workers that test whether any session can start and log.  It
- * collects a finished trial, and updates the suspicions ("doubts") that sessions cannot start or log
- * from what clients' sessions have recorded.  With "begin", it starts a trial if there is a doubt.
+ * Drives the canary sessions, background workers that test whether any session can start and log.  It
+ * collects a finished canary, and updates the suspicions that sessions cannot start or log
+ * from what clients' sessions have recorded.  With "begin", it starts a canary if there is a suspicion.
  */
 static void
 poll_general(bool begin, bool stands_still, uint64 now_ns)
@@ -226,31 +227,31 @@ poll_general(bool begin, bool stands_still, uint64 now_ns)
 	uint32		started = pg_atomic_read_u32(&SIGNS->started);
 	uint32		failed = pg_atomic_read_u32(&SIGNS->failed);
 	uint64		early_line_ns = pg_atomic_read_u64(&SIGNS->early_line_ns);
-	bool		has_ended = trial_session_reap(&general.trial);
+	bool		has_ended = canary_session_reap(&general.canary);
 
 	if (has_ended)
 		conclude_general(now_ns);
 	if (started != general.seen_started)
-		general.doubts_start = false;
+		general.suspects_start = false;
 	else if (failed != general.seen_failed)
-		general.doubts_start = true;
+		general.suspects_start = true;
 	general.seen_started = started;
 	general.seen_failed = failed;
-	if (!general.doubts_start && is_failed_start(general.outcome))
-		general.outcome = HEALTH_TRIAL_WORKS;
+	if (!general.suspects_start && is_failed_start(general.outcome))
+		general.outcome = HEALTH_CANARY_WORKS;
 	if (early_line_ns != 0 && clock_elapsed_ns(early_line_ns, now_ns) >= EARLY_LINE_NS)
 	{
 		pg_atomic_write_u64(&SIGNS->early_line_ns, 0);
-		general.doubts_log = true;
+		general.suspects_log = true;
 	}
-	general.doubts_log |= stands_still;
+	general.suspects_log |= stands_still;
 
-	if (begin && (general.doubts_start || general.doubts_log) && general.trial.handle == NULL && !has_ended)
+	if (begin && (general.suspects_start || general.suspects_log) && general.canary.handle == NULL && !has_ended)
 	{
-		TrialPlan	plan = {.starts = general.doubts_start,.logs = general.doubts_log};
+		CanaryPlan	plan = {.starts = general.suspects_start,.logs = general.suspects_log};
 
-		general.counts = trial_session_begin(&general.trial, plan);
-		general.doubts_log &= !general.counts;
+		general.counts = canary_session_begin(&general.canary, plan);
+		general.suspects_log &= !general.counts;
 
 		/* Without a free worker slot, nothing can be found out. */
 		general.is_owed &= general.counts;
@@ -258,24 +259,24 @@ poll_general(bool begin, bool stands_still, uint64 now_ns)
 }
 
 /*
- * Returns the state of the trial sessions, which test whether any session can start and log: the last
- * result if that is a failure and still holds, and otherwise the progress of the running trial, or
- * HEALTH_TRIAL_WORKS if none runs.
+ * Returns the state of the canary sessions, which test whether any session can start and log: the last
+ * result if that is a failure and still holds, and otherwise the progress of the running canary, or
+ * HEALTH_CANARY_WORKS if none runs.
  */
-static HealthTrial
+static HealthCanary
 general_state(bool is_recent)
 {
-	if (general.outcome == HEALTH_TRIAL_FAILS || (general.outcome == HEALTH_TRIAL_EXHAUSTED && is_recent))
+	if (general.outcome == HEALTH_CANARY_FAILS || (general.outcome == HEALTH_CANARY_EXHAUSTED && is_recent))
 		return general.outcome;
-	if (general.trial.handle == NULL)
-		return HEALTH_TRIAL_WORKS;
+	if (general.canary.handle == NULL)
+		return HEALTH_CANARY_WORKS;
 
 	/*
-	 * A running trial session that is past its start is writing to the log.
+	 * A running canary session that is past its start is writing to the log.
 	 * That includes one that has met an error, which it logs before it exits.
 	 */
-	return trial_session_outcome(&general.trial) == HEALTH_TRIAL_STARTING ?
-		HEALTH_TRIAL_STARTING : HEALTH_TRIAL_LOGGING;
+	return canary_session_outcome(&general.canary) == HEALTH_CANARY_STARTING ?
+		HEALTH_CANARY_STARTING : HEALTH_CANARY_LOGGING;
 }
 
 /*
@@ -291,23 +292,23 @@ awaits_replay(void)
 }
 
 /*
- * Drives the trial sessions, background workers that test whether sessions of one database and role
- * can start: collects a finished trial, and starts the next when it is due.  An inconclusive result
+ * Drives the canary sessions, background workers that test whether sessions of one database and role
+ * can start: collects a finished canary, and starts the next when it is due.  An inconclusive result
  * must not cause a failover.  So it counts as a success on the leader, and as a failure on a standby
  * that the leader has asked for the test.
  */
 static void
 poll_suspect(bool begin)
 {
-	if (trial_session_reap(&suspect.trial) && suspect.counts)
+	if (canary_session_reap(&suspect.canary) && suspect.counts)
 	{
-		HealthTrial outcome = trial_session_outcome(&suspect.trial);
+		HealthCanary outcome = canary_session_outcome(&suspect.canary);
 
-		suspect.fails = suspect.is_given ? outcome != HEALTH_TRIAL_WORKS : outcome == HEALTH_TRIAL_FAILS;
-		suspect.tried_ns = suspect.trial.began_ns;
+		suspect.fails = suspect.is_given ? outcome != HEALTH_CANARY_WORKS : outcome == HEALTH_CANARY_FAILS;
+		suspect.tried_ns = suspect.canary.began_ns;
 	}
 	suspect.is_due |= begin;
-	if (!suspect.is_due || suspect.trial.handle != NULL || awaits_replay())
+	if (!suspect.is_due || suspect.canary.handle != NULL || awaits_replay())
 		return;
 	if (!suspect.is_given && !suspect.fails && !suspect.awaits_worker)
 	{
@@ -318,17 +319,17 @@ poll_suspect(bool begin)
 	}
 	if (OidIsValid(suspect.target.database))
 	{
-		TrialPlan	plan = {.starts = true,.target = suspect.target};
+		CanaryPlan	plan = {.starts = true,.target = suspect.target};
 
-		suspect.counts = trial_session_begin(&suspect.trial, plan);
+		suspect.counts = canary_session_begin(&suspect.canary, plan);
 	}
 
 	/*
 	 * If no worker could be started, try again at the next poll.  The other
-	 * trial session, which tests the server as a whole, may have taken the
+	 * canary session, which tests the server as a whole, may have taken the
 	 * last worker slot.
 	 */
-	suspect.is_due = suspect.awaits_worker = OidIsValid(suspect.target.database) && suspect.trial.handle == NULL;
+	suspect.is_due = suspect.awaits_worker = OidIsValid(suspect.target.database) && suspect.canary.handle == NULL;
 }
 
 SessionProbe
@@ -341,11 +342,11 @@ session_probe_poll(bool begin, bool stands_still, uint64 recent_ns)
 	poll_general(begin, stands_still, now_ns);
 	poll_suspect(begin);
 	is_recent = now_ns - general.ended_ns < recent_ns;
-	probe.trial = general_state(is_recent);
-	probe.starts_slowly = general.outcome == HEALTH_TRIAL_STARTS_SLOWLY;
-	probe.logs_slowly = general.outcome == HEALTH_TRIAL_LOGS_SLOWLY && is_recent;
-	probe.trials = general.count;
-	probe.is_under_way = general.is_owed || general.trial.handle != NULL || suspect.trial.handle != NULL ||
+	probe.canary = general_state(is_recent);
+	probe.starts_slowly = general.outcome == HEALTH_CANARY_STARTS_SLOWLY;
+	probe.logs_slowly = general.outcome == HEALTH_CANARY_LOGS_SLOWLY && is_recent;
+	probe.canaries = general.count;
+	probe.is_under_way = general.is_owed || general.canary.handle != NULL || suspect.canary.handle != NULL ||
 		awaits_replay();
 	if (suspect.fails)
 		probe.failing_target = suspect.target;
@@ -354,23 +355,23 @@ session_probe_poll(bool begin, bool stands_still, uint64 recent_ns)
 }
 
 StartProbeResult
-session_probe_poll_start(bool begin, bool is_doubted)
+session_probe_poll_start(bool begin, bool is_suspected)
 {
-	const TrialPlan plan = {.starts = true};
+	const CanaryPlan plan = {.starts = true};
 	uint32		failed = pg_atomic_read_u32(&SIGNS->failed);
 	StartProbeResult result = {0};
 
-	if (trial_session_reap(&general.trial) && general.trial.plan.starts)
+	if (canary_session_reap(&general.canary) && general.canary.plan.starts)
 	{
 		result.has_ended = true;
-		result.outcome = trial_session_outcome(&general.trial);
+		result.outcome = canary_session_outcome(&general.canary);
 	}
-	else if (begin && general.trial.handle == NULL && (is_doubted || failed != general.seen_failed))
+	else if (begin && general.canary.handle == NULL && (is_suspected || failed != general.seen_failed))
 	{
 		general.seen_failed = failed;
-		(void) trial_session_begin(&general.trial, plan);
+		(void) canary_session_begin(&general.canary, plan);
 	}
-	if (general.trial.handle != NULL && general.trial.plan.starts)
-		result.starting_since_ns = general.trial.began_ns;
+	if (general.canary.handle != NULL && general.canary.plan.starts)
+		result.starting_since_ns = general.canary.began_ns;
 	return result;
 }

@@ -48,11 +48,11 @@ kept_share(uint64 memory_ns, uint64 step_ns)
 static bool
 is_in_use(const SlowDirectory *directory, uint64 now_ns)
 {
-	return directory->count > 0 && now_ns - directory->noted_ns < FORGOTTEN_NS;
+	return directory->count > 0 && now_ns - directory->observed_ns < FORGOTTEN_NS;
 }
 
 void
-slowness_note_write(SlowVolumes *volumes, const char *path, uint64 device, uint64 took_ns, uint64 now_ns)
+slowness_observe_write(SlowVolumes *volumes, const char *path, uint64 device, uint64 took_ns, uint64 now_ns)
 {
 	SlowDirectory *entry = NULL;
 
@@ -83,7 +83,7 @@ slowness_note_write(SlowVolumes *volumes, const char *path, uint64 device, uint6
 	entry->spent_ns += took_ns;
 	entry->took_ns[1] = entry->took_ns[0];
 	entry->took_ns[0] = took_ns;
-	entry->noted_ns = now_ns;
+	entry->observed_ns = now_ns;
 }
 
 /* Returns the shorter of a directory's latest two writes, in milliseconds, if it is steadily slow; otherwise 0. */
@@ -181,7 +181,7 @@ slowness_commit_ms(const Slowness *slowness)
  * so have waited less.
  */
 static void
-note_slow_commits(Slowness *slowness, uint64 step_ns, uint64 limit_ns)
+observe_slow_commits(Slowness *slowness, uint64 step_ns, uint64 limit_ns)
 {
 	if (slowness_commit_ms(slowness) >= SLOWNESS_MS / 2)
 		slowness->slow_left_ns = limit_ns / 2;
@@ -200,7 +200,7 @@ slowness_observe(Slowness *slowness, const SlownessSample *sample, uint64 limit_
 	SlowCause	found = SLOW_NOTHING;
 
 	time_commits(slowness, sample, step_ns, limit_ns);
-	note_slow_commits(slowness, step_ns, limit_ns);
+	observe_slow_commits(slowness, step_ns, limit_ns);
 	slowness->last = *sample;
 	for (int cause = SLOW_CAUSES - 1; cause > SLOW_NOTHING; cause--)
 	{

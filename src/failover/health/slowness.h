@@ -35,7 +35,7 @@ typedef struct SlowDirectory
 	int			count;			/* of those writes; 0: the entry is free */
 	uint64		spent_ns;		/* their total duration */
 	uint64		took_ns[2];		/* the duration of the latest two */
-	uint64		noted_ns;
+	uint64		observed_ns;
 } SlowDirectory;
 
 /* Initialize this to zero. */
@@ -45,7 +45,8 @@ typedef struct SlowVolumes
 } SlowVolumes;
 
 /* Records that a test write in a directory has taken, or has already waited for, took_ns. */
-extern void slowness_note_write(SlowVolumes *volumes, const char *path, uint64 device, uint64 took_ns, uint64 now_ns);
+extern void slowness_observe_write(SlowVolumes *volumes, const char *path, uint64 device, uint64 took_ns,
+								   uint64 now_ns);
 
 /* Returns how many milliseconds a write in that directory takes if it is steadily slow, and otherwise 0. */
 extern uint32 slowness_write_ms(const SlowVolumes *volumes, const char *path, uint64 now_ns);

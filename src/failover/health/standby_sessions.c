@@ -16,13 +16,13 @@
 #include "shared/shared_state.h"
 
 /*
- * Trial sessions are repeated after RETRY_NS while they fail or are slow.  Clients' failed sessions
- * cause a trial only every INTERVAL_NS, because a monitoring tool's logins may fail all the time.
+ * Canary sessions are repeated after RETRY_NS while they fail or are slow.  Clients' failed sessions
+ * cause a canary only every INTERVAL_NS, because a monitoring tool's logins may fail all the time.
  */
 #define RETRY_NS		(2 * CLOCK_NS_PER_S)
 #define INTERVAL_NS		(10 * CLOCK_NS_PER_S)
 
-/* A trial session that has not finished starting within this time counts as failed. */
+/* A canary session that has not finished starting within this time counts as failed. */
 #define HANG_NS			(5 * CLOCK_NS_PER_S)
 
 #define STATUS_TABLE	(&shared_state->failover.status_table)
@@ -106,13 +106,13 @@ standby_sessions_watch(const RaftView *view, bool is_probe_busy, uint64 now_ns)
 	result = session_probe_poll_start(begin, is_new || is_unfit);
 
 	/*
-	 * Publish the result if the trial session, which tests whether sessions
+	 * Publish the result if the canary session, which tests whether sessions
 	 * start, has ended or hangs.  If none runs, as when no worker slot is
 	 * free, nothing can be found out, and a switchover that has asked is told
 	 * that they do.
 	 */
 	if (result.has_ended)
-		conclude(result.outcome == HEALTH_TRIAL_STARTS_SLOWLY, result.outcome == HEALTH_TRIAL_FAILS);
+		conclude(result.outcome == HEALTH_CANARY_STARTS_SLOWLY, result.outcome == HEALTH_CANARY_FAILS);
 	else if (result.starting_since_ns != 0 && clock_elapsed_ns(result.starting_since_ns, now_ns) >= HANG_NS)
 		conclude(true, true);
 	else if (result.starting_since_ns == 0)

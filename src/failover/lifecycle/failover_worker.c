@@ -552,7 +552,7 @@ pg_leader_failover_main(Datum main_arg)
 
 		wal_digest_serve();
 		wait_ms = take_turn(turn);
-		switchover_note_successor(&turn->published);
+		switchover_observe_successor(&turn->published);
 
 		/*
 		 * Do the periodic work of the other features only if the server's
@@ -583,7 +583,7 @@ pg_leader_failover_main(Datum main_arg)
 			proc_exit(1);
 		ResetLatch(MyLatch);
 	}
-	switchover_note_successor(&turn->published);
+	switchover_observe_successor(&turn->published);
 	switchover_at_shutdown();
 	data_check_record_progress(&turn->published);
 

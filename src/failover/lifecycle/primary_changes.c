@@ -399,7 +399,7 @@ log_farewell(ChangeCause cause, const char *requested_by)
 }
 
 void
-primary_changes_note_request(uint64 call_number)
+primary_changes_observe_request(uint64 call_number)
 {
 	ControlSlot *slot = &shared_state->control;
 	ControlRequester requester;
@@ -409,7 +409,7 @@ primary_changes_note_request(uint64 call_number)
 }
 
 void
-primary_changes_note_shutdown(void)
+primary_changes_observe_shutdown(void)
 {
 	log_farewell(CAUSE_SHUTDOWN, "");
 }

@@ -83,8 +83,8 @@ extern void primary_changes_learn(const RaftMessage *message);
  * means that there is no requester, and also withdraws an earlier record.  The second records a shutdown.
  * For the failover worker.
  */
-extern void primary_changes_note_request(uint64 call_number);
-extern void primary_changes_note_shutdown(void);
+extern void primary_changes_observe_request(uint64 call_number);
+extern void primary_changes_observe_shutdown(void);
 
 /*
  * Adds the line for this node's promotion in "term", and writes the whole history into the WAL.  The failover

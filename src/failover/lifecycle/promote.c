@@ -291,7 +291,7 @@ promote_open(const Turn *turn)
 	if (own_lsn == InvalidXLogRecPtr)
 	{
 		own_lsn = GetFlushRecPtr(NULL);
-		renewal_note_promotion();
+		renewal_observe_promotion();
 		standby_signal_end_promotion();
 		timelines_join(timeline);
 		timelines_complete();

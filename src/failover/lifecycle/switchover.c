@@ -283,10 +283,10 @@ switchover_close(const Turn *turn)
 		return TURN_URGENT_MS;
 
 	published = palloc(sizeof(*published));
-	primary_changes_note_request(switchover->call_number);
+	primary_changes_observe_request(switchover->call_number);
 	if (hand_over(switchover->successor, switchover, published))
 		restart(switchover, published);
-	primary_changes_note_request(0);
+	primary_changes_observe_request(0);
 	if (lifecycle_read().switchover.number == switchover->number)
 		switchover_check_refuse(switchover, psprintf("Node %d did not confirm the last WAL within %d s.  "
 													 "Sessions may have been terminated.",
@@ -365,7 +365,7 @@ is_stopping(void)
 }
 
 void
-switchover_note_successor(const PublishedState *published)
+switchover_observe_successor(const PublishedState *published)
 {
 	bool		has_successor;
 
@@ -403,7 +403,7 @@ switchover_at_shutdown(void)
 {
 	static const WorkerKind others[] = {WORKER_RECEIVER, WORKER_TICKER, WORKER_SENDER};
 
-	origin_note_shutdown();
+	origin_observe_shutdown();
 	if (!lifecycle_has(GATE_OPEN) || !is_stopping())
 		return;
 	while (sessions_signal(SESSIONS_ALL, 0) > 0)
@@ -414,7 +414,7 @@ switchover_at_shutdown(void)
 	}
 	slots_settle();
 	(void) transition_make(SET_OF(ON_SHUTDOWN));
-	primary_changes_note_shutdown();
+	primary_changes_observe_shutdown();
 	if (!make_short_checkpoint())
 	{
 		hand_over_at_shutdown();

@@ -34,7 +34,7 @@ extern long switchover_close(const Turn *turn);
  * Records, on a primary, whether the other nodes could elect a successor.  If so, a shutdown leaves this
  * server a standby; see stay_standby() in startup.c.  The failover worker calls this in each turn.
  */
-extern void switchover_note_successor(const PublishedState *published);
+extern void switchover_observe_successor(const PublishedState *published);
 
 /*
  * If the server is shutting down as a primary, writes a checkpoint while the node still leads, so that the

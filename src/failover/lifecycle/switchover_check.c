@@ -68,8 +68,8 @@ typedef enum SwitchoverStage
  */
 typedef struct LagWatch
 {
-	XLogRecPtr	mark;			/* the position that it has to reach */
-	uint64		mark_ns;		/* when this server's WAL ended there */
+	XLogRecPtr	milestone;		/* the position that it has to reach */
+	uint64		milestone_ns;	/* when this server's WAL ended there */
 	bool		keeps_up;
 } LagWatch;
 
@@ -345,7 +345,7 @@ has_slow_sessions(int32 id)
 }
 
 /*
- * Returns an obstacle to the switchover unless the successor has started a trial session on its own server, as a
+ * Returns an obstacle to the switchover unless the successor has started a canary session on its own server, as a
  * test that clients could connect.
  *
  * If the session is slow or fails, and the ticker process is free to choose a better successor, the obstacle
@@ -411,10 +411,10 @@ reached_by(const Turn *turn, int32 id)
 
 /* Begins a new measurement of a standby's lag, and records the result of the previous one. */
 static void
-mark_lag(LagWatch *lag, uint64 now_ns, bool keeps_up)
+set_lag_milestone(LagWatch *lag, uint64 now_ns, bool keeps_up)
 {
-	lag->mark = flushed_records();
-	lag->mark_ns = now_ns;
+	lag->milestone = flushed_records();
+	lag->milestone_ns = now_ns;
 	lag->keeps_up = keeps_up;
 }
 
@@ -437,10 +437,10 @@ check_lag(const Turn *turn)
 	for (int32 id = 0; id < members_count(); id++)
 	{
 		LagWatch   *lag = &lags[id];
-		bool		is_late = turn->now_ns - lag->mark_ns > limit_ns;
+		bool		is_late = turn->now_ns - lag->milestone_ns > limit_ns;
 
-		if (reached_by(turn, id) >= lag->mark)
-			mark_lag(lag, turn->now_ns, !is_late);
+		if (reached_by(turn, id) >= lag->milestone)
+			set_lag_milestone(lag, turn->now_ns, !is_late);
 		else if (is_late)
 			lag->keeps_up = false;
 		if (slow == successor && can_follow(turn, id) && !lag->keeps_up)
@@ -489,7 +489,7 @@ check_restart(const RestartGrant *grant)
 {
 	StageObstacle obstacle = {NULL};
 
-	if (grant->is_held && !grant->is_for_switchover)
+	if (grant->is_taken && !grant->is_for_switchover)
 		obstacle.text = psprintf("The restart of node %d is not over.", grant->holder);
 	return obstacle;
 }
@@ -582,7 +582,7 @@ enter_stage(const Turn *turn, SwitchoverStage next)
 	if (stage == STAGE_RECEIVE || stage == STAGE_REPLAY)
 	{
 		for (int32 id = 0; id < members_count(); id++)
-			mark_lag(&lags[id], turn->now_ns, false);
+			set_lag_milestone(&lags[id], turn->now_ns, false);
 	}
 
 	/*

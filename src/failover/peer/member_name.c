@@ -17,7 +17,7 @@
 #include "shared/shared_state.h"
 
 #define SEPARATOR			' '
-#define INCARNATION_MARK	':'
+#define INCARNATION_SENTINEL	':'
 #define INCARNATION_DIGITS	16
 #define HEX_DIGITS			"0123456789abcdef"
 
@@ -126,7 +126,7 @@ make_name(const char *prefix, uint64 incarnation, const PublishedState *publishe
 	uint32		serial;
 
 	if (incarnation != 0)
-		name = psprintf("%s%c%0*llx", name, INCARNATION_MARK, INCARNATION_DIGITS, (unsigned long long) incarnation);
+		name = psprintf("%s%c%0*llx", name, INCARNATION_SENTINEL, INCARNATION_DIGITS, (unsigned long long) incarnation);
 	if (kind == PROOFS_NONE || !has_secret())
 		return name;
 	if (kind == PROOFS_FOR_TERM || term == PROBE_TERM)
@@ -182,7 +182,7 @@ parse_name(const char *prefix, const char *name)
 		return RAFT_NO_NODE;
 	digits = name + strlen(prefix);
 	node_id = strtol(digits, &end, 10);
-	if (*end == INCARNATION_MARK && strspn(end + 1, HEX_DIGITS) == INCARNATION_DIGITS)
+	if (*end == INCARNATION_SENTINEL && strspn(end + 1, HEX_DIGITS) == INCARNATION_DIGITS)
 		end += 1 + INCARNATION_DIGITS;
 	if (!isdigit((unsigned char) digits[0]) || (*end != '\0' && *end != SEPARATOR) || node_id < 0 ||
 		node_id >= id_limit())
@@ -197,7 +197,7 @@ parse_name(const char *prefix, const char *name)
 static size_t
 short_length(const char *name)
 {
-	static const char ends[] = {INCARNATION_MARK, SEPARATOR, '\0'};
+	static const char ends[] = {INCARNATION_SENTINEL, SEPARATOR, '\0'};
 
 	return strcspn(name, ends);
 }
@@ -207,7 +207,7 @@ member_name_incarnation(const char *name)
 {
 	const char *end = name + short_length(name);
 
-	return *end == INCARNATION_MARK ? strtou64(end + 1, NULL, 16) : 0;
+	return *end == INCARNATION_SENTINEL ? strtou64(end + 1, NULL, 16) : 0;
 }
 
 int32

@@ -4,7 +4,7 @@
  *		Finds out whether the nodes can log in at each other for replication, and
  *		whether their settings differ.
  *
- * A node runs one probe, which is a trial login, at a time.  So the probes of all nodes fit in a standby's
+ * A node runs one probe, which is a test login, at a time.  So the probes of all nodes fit in a standby's
  * max_wal_senders, which is at least the number of nodes.  The primary may have only one walsender to spare,
  * so it is probed rarely.
  *
@@ -137,7 +137,7 @@ start_probe(int32 node_id, LoginCheck check, uint64 now_ns)
 }
 
 /*
- * Stores the result of a probe, a trial login at another node, and schedules the next probe of that node.  Logs
+ * Stores the result of a probe, a test login at another node, and schedules the next probe of that node.  Logs
  * when the login begins to fail repeatedly, and when it works again.
  */
 static void
@@ -184,7 +184,7 @@ record_result(int32 node_id, const PeerProbeResult *result, uint64 now_ns)
 }
 
 /*
- * Collects the result of the running trial login, if it has finished, and passes it on to the primary if the
+ * Collects the result of the running test login, if it has finished, and passes it on to the primary if the
  * primary has asked for it.
  */
 static void
@@ -348,7 +348,7 @@ report_differences(void)
  */
 
 /*
- * Returns whether a node has this database, is reachable, and accepts connections, so that a trial login
+ * Returns whether a node has this database, is reachable, and accepts connections, so that a test login
  * ("probe") is meaningful.  A node that is silent, starting or stopping is not probed, as other parts of the
  * status note already report it.
  */
@@ -367,13 +367,13 @@ accepts_connections(int32 node_id, uint64 now_ns)
 }
 
 /*
- * Updates what is known about a node, and returns whether it may be probed by a trial login.  A probe becomes
- * due at once if the node has restarted, or if "is_doubtful" says that a login has begun or ceased to fail.  It
+ * Updates what is known about a node, and returns whether it may be probed by a test login.  A probe becomes
+ * due at once if the node has restarted, or if "is_suspected" says that a login has begun or ceased to fail.  It
  * becomes due soon if that node has reloaded its configuration, or "has_reloaded" says that this one has;
  * with "is_urgent", at once.
  */
 static bool
-observe_peer(int32 node_id, bool is_doubtful, bool has_reloaded, bool is_urgent, uint64 now_ns)
+observe_peer(int32 node_id, bool is_suspected, bool has_reloaded, bool is_urgent, uint64 now_ns)
 {
 	Peer	   *peer = &peers[node_id];
 	uint8		reloads = peer_status_read(STATUS_TABLE, node_id).conditions & CONDITION_RELOADS;
@@ -382,7 +382,7 @@ observe_peer(int32 node_id, bool is_doubtful, bool has_reloaded, bool is_urgent,
 
 	if (is_new)
 		memset(peer, 0, sizeof(*peer));
-	if (is_new || is_doubtful || has_reloaded || peer->reloads != reloads)
+	if (is_new || is_suspected || has_reloaded || peer->reloads != reloads)
 	{
 		/*
 		 * Stop a routine probe of this node that is under way, as its result
@@ -394,7 +394,7 @@ observe_peer(int32 node_id, bool is_doubtful, bool has_reloaded, bool is_urgent,
 			peer->due_ns = PG_UINT64_MAX;
 		}
 		peer->works = false;
-		peer->due_ns = is_new || is_doubtful || is_urgent || peer->failures > 0 ?
+		peer->due_ns = is_new || is_suspected || is_urgent || peer->failures > 0 ?
 			0 : Min(peer->due_ns, now_ns + TURN_RELOAD_DELAY_NS);
 	}
 	peer->session = published.peers[node_id].session;
@@ -403,7 +403,7 @@ observe_peer(int32 node_id, bool is_doubtful, bool has_reloaded, bool is_urgent,
 }
 
 /*
- * Returns whether this server has been a primary or a following standby for long enough to run routine trial
+ * Returns whether this server has been a primary or a following standby for long enough to run routine test
  * logins at the other nodes.
  */
 static bool
@@ -416,7 +416,7 @@ is_settled(const Lifecycle *life, uint64 now_ns)
 
 /*
  * Updates what is known about all other nodes, reports failed logins and differing settings, and starts the
- * routine trial login ("probe") that is most overdue, if none is running.
+ * routine test login ("probe") that is most overdue, if none is running.
  */
 static void
 look_around(uint64 now_ns)
@@ -433,7 +433,7 @@ look_around(uint64 now_ns)
 	 * only as long as its standbys can log in elsewhere.
 	 */
 	bool		is_refused = refused_term != 0 && refused_term == published.raft.leader_term;
-	bool		is_doubtful = refused_term != known_refused_term;
+	bool		is_suspected = refused_term != known_refused_term;
 	Lifecycle	life = lifecycle_read();
 	int32		next = RAFT_NO_NODE;
 
@@ -442,7 +442,7 @@ look_around(uint64 now_ns)
 	known_refused_term = refused_term;
 	for (int32 id = 0; id < members_count(); id++)
 	{
-		if (id == guc_node_id || !observe_peer(id, is_doubtful, has_reloaded, is_refused, now_ns))
+		if (id == guc_node_id || !observe_peer(id, is_suspected, has_reloaded, is_refused, now_ns))
 			continue;
 
 		/*

@@ -56,7 +56,7 @@ forget_login(int code, Datum entry)
  * clones.  If no entry is free, the connection is left out, as older ones already show that a rejoin is under way.
  */
 static void
-note_login(void)
+observe_login(void)
 {
 	const char *name = client_port_application_name();
 
@@ -79,7 +79,7 @@ rejoin_logins_install(void)
 {
 	shmem_hook_on_request(request_memory);
 	shmem_hook_on_startup(prepare_memory);
-	session_hook_after_login(note_login);
+	session_hook_after_login(observe_login);
 }
 
 bool

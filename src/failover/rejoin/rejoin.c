@@ -510,7 +510,7 @@ take_copy(RejoinPlan *plan, RejoinSource *source, const RejoinSource *primary)
 		is_clone_ruled_out(plan, rejoin_files_check_replace()) ||
 		!may_replace(plan, source->history, false))
 		return false;
-	rejoin_source_survey(source);
+	rejoin_source_inspect(source);
 	if (is_clone_ruled_out(plan, source->obstacle))
 		return false;
 	rejoin_files_prepare_copy(source->places);

@@ -29,7 +29,7 @@
 #define PLAN_MAX_LENGTH		(MARKER_MAX_LENGTH - 128)
 
 /* In the plan's file, this precedes the fields that version 0.4 lacks, which takes them for part of the error. */
-#define CLONE_FIELDS_MARK	" +"
+#define CLONE_FIELDS_SENTINEL	" +"
 
 /* ----------
  * The plan's file
@@ -42,9 +42,9 @@ read_clone_fields(char *rest, RejoinPlan *plan)
 {
 	uint64		number;
 
-	if (strncmp(rest, CLONE_FIELDS_MARK, strlen(CLONE_FIELDS_MARK)) != 0)
+	if (strncmp(rest, CLONE_FIELDS_SENTINEL, strlen(CLONE_FIELDS_SENTINEL)) != 0)
 		return rest;
-	number = strtou64(rest + strlen(CLONE_FIELDS_MARK), &rest, 10);
+	number = strtou64(rest + strlen(CLONE_FIELDS_SENTINEL), &rest, 10);
 	plan->wasted_s = (int64) Min(number, PG_INT32_MAX);
 	plan->avoids_standbys = strtol(rest, &rest, 10) != 0;
 	plan->primary_at.timeline = strtou64(rest, &rest, 10);
@@ -70,7 +70,7 @@ format_clone_fields(const RejoinPlan *plan)
 
 	if (plan->wasted_s == 0 && !plan->avoids_standbys && plan->primary_at.timeline == 0 && length == 0)
 		return "";
-	return psprintf(CLONE_FIELDS_MARK INT64_FORMAT " %d " UINT64_FORMAT " " UINT64_FORMAT " " UINT64_FORMAT " "
+	return psprintf(CLONE_FIELDS_SENTINEL INT64_FORMAT " %d " UINT64_FORMAT " " UINT64_FORMAT " " UINT64_FORMAT " "
 					UINT64_FORMAT " %d:%.*s",
 					plan->wasted_s, plan->avoids_standbys, plan->primary_at.timeline, plan->primary_at.lsn,
 					shortage->needed_bytes, shortage->free_bytes, length, length, shortage->directory);

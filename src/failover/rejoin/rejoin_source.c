@@ -85,7 +85,7 @@ rejoin_source_timeout_s(const RejoinSource *source)
 }
 
 void
-rejoin_source_note_timeout(const RejoinSource *source)
+rejoin_source_observe_timeout(const RejoinSource *source)
 {
 	*source->timeouts = Min(*source->timeouts + 1, DOUBLINGS_MAX);
 }
@@ -331,7 +331,7 @@ ask_obstacle(Client *session, const RejoinSource *source)
 }
 
 void
-rejoin_source_survey(RejoinSource *source)
+rejoin_source_inspect(RejoinSource *source)
 {
 	Client		session = open_session(source, false);
 

@@ -33,14 +33,14 @@ typedef struct RejoinSource
 	List	   *history;
 	char	   *conninfo;		/* connection string for this server */
 
-	/* Set by rejoin_source_check_rewind() and by rejoin_source_survey(). */
+	/* Set by rejoin_source_check_rewind() and by rejoin_source_inspect(). */
 	List	   *places;			/* a TablespacePlace for each of its
 								 * tablespaces that has a location */
 
 	/* Set by rejoin_source_check_rewind(). */
 	bool		is_busy;		/* the last error is transient */
 
-	/* Set by rejoin_source_survey(). */
+	/* Set by rejoin_source_inspect(). */
 	CloneSizes	sizes;
 	char	   *obstacle;		/* why a base backup would fail, or NULL */
 } RejoinSource;
@@ -49,7 +49,7 @@ typedef struct RejoinSource
 extern int	rejoin_source_timeout_s(const RejoinSource *source);
 
 /* Counts a timeout of the source, which doubles that limit for the next attempt. */
-extern void rejoin_source_note_timeout(const RejoinSource *source);
+extern void rejoin_source_observe_timeout(const RejoinSource *source);
 
 /*
  * Asks the source for its role, its WAL position and its timeline history, and stores them in *source.
@@ -67,7 +67,7 @@ extern char *rejoin_source_check_rewind(RejoinSource *source, XLogRecPtr fork);
  * Prepares for a clone: asks the source for its tablespaces and their sizes, and gives source->conninfo the
  * name by which the clone's progress is found.  Both stay empty if the source cannot be asked.
  */
-extern void rejoin_source_survey(RejoinSource *source);
+extern void rejoin_source_inspect(RejoinSource *source);
 
 /*
  * Returns whether "standby" is in this node's zone, and has come as far as primary->position, for which this

@@ -145,7 +145,7 @@ run(Program *program, const RejoinSource *source, Output *output)
 		return NULL;
 	if (!program->has_timed_out)
 		return output->error != NULL ? output->error : psprintf("%s has failed", program->name);
-	rejoin_source_note_timeout(source);
+	rejoin_source_observe_timeout(source);
 	ereport(LOG,
 			(errmsg("terminated %s because it has made no progress for %d s",
 					program->name, program->timeout_s),
@@ -451,7 +451,7 @@ rejoin_tools_prepare_copy(RejoinCopy *copy, CloneShortage *shortage)
 		clone_command_add_tablespace(&request, wanted->oid, wanted->path, location,
 									 psprintf("%s/" REJOIN_COPY, location));
 	}
-	clone_room_survey(&request, &source->sizes);
+	clone_room_assess(&request, &source->sizes);
 
 	/*
 	 * Also map this server's own locations, for the case that the source

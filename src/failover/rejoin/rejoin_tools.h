@@ -43,7 +43,7 @@ typedef struct RejoinCopy
 
 /*
  * Chooses the places of a base backup, beside the old data, and returns whether they have room for it.  If not, it
- * fills in *shortage.  The source must have been through rejoin_source_survey().
+ * fills in *shortage.  The source must have been through rejoin_source_inspect().
  */
 extern bool rejoin_tools_prepare_copy(RejoinCopy *copy, CloneShortage *shortage);
 

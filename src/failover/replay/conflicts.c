@@ -63,7 +63,7 @@ cancel_lock_holders(uint64 blocked_ns)
 }
 
 bool
-replay_is_held(void)
+replay_is_blocked(void)
 {
 	ConflictKind kind;
 

@@ -9,7 +9,7 @@
 #define PG_LEADER_CONFLICTS_H
 
 /* Returns whether replay is waiting for a query.  It takes no lock, so the ticker may call it. */
-extern bool replay_is_held(void);
+extern bool replay_is_blocked(void);
 
 /*
  * Cancels the queries that replay is waiting for.  It begins with the oldest snapshots, and so takes

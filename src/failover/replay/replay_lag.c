@@ -89,8 +89,8 @@ look_at_replay(XLogRecPtr received)
 	look.backlog = received - Min(received, look.replayed);
 	if (GetRecoveryPauseState() != RECOVERY_NOT_PAUSED)
 		look.state = REPLAY_PAUSED;
-	else if (look.backlog > 0 && replay_is_held())
-		look.state = REPLAY_HELD;
+	else if (look.backlog > 0 && replay_is_blocked())
+		look.state = REPLAY_BLOCKED;
 	else if (wal_meter_is_behind(&meter, look.replayed))
 		look.state = REPLAY_BEHIND;
 	wal_meter_add_replay(&meter, &look, wal_segment_size, now_ns);

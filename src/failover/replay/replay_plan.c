@@ -84,7 +84,8 @@ replay_plan_hear(ReplayPlan *plan, int32_t node_id, ReplayReport report,
 		.round_trip_ns = peer->round_trip_ns
 	};
 	uint64_t	missing = MAX(MAX(committed, plan->newest), look.received) - look.received;
-	bool		is_excused = report.state == REPLAY_PAUSED || (report.state == REPLAY_HELD && !plan->cancels[node_id]);
+	bool		is_excused = report.state == REPLAY_PAUSED ||
+	(report.state == REPLAY_BLOCKED && !plan->cancels[node_id]);
 
 	if (peer->heard_ns == 0)
 		peer->within_ns = peer->prompt_ns = peer->unfavored_ns = now_ns;
@@ -142,7 +143,7 @@ replay_lag_of(const ReplayPeer *peer)
 {
 	double		rate = replay_rate_of(peer);
 
-	return replay_work_of(peer) / (peer->report.state == REPLAY_HELD ? MIN(rate, CAUTIOUS_RATE) : rate);
+	return replay_work_of(peer) / (peer->report.state == REPLAY_BLOCKED ? MIN(rate, CAUTIOUS_RATE) : rate);
 }
 
 /*
@@ -275,7 +276,7 @@ cost_of(const ReplayPlan *plan, const ReplayFacts *facts, int32_t id)
 
 	if (peer->asked_ns != 0 && !has_lasted(facts, peer->asked_ns))
 		replay = MIN(replay, target_of(facts));
-	else if (peer->report.state == REPLAY_HELD)
+	else if (peer->report.state == REPLAY_BLOCKED)
 		replay += target_of(facts);
 	return MAX(replay, receipt_wait_of(facts, peer, false)) + wal_meter_seconds(FOLLOWER_SYNCS * peer->report.sync_ns);
 }
@@ -444,7 +445,7 @@ keep_within_limit(ReplayPlan *plan, const ReplayFacts *facts, int32_t id)
 {
 	ReplayPeer *peer = &plan->peers[id];
 
-	if (peer->report.state == REPLAY_HELD && replay_lag_of(peer) > target_of(facts))
+	if (peer->report.state == REPLAY_BLOCKED && replay_lag_of(peer) > target_of(facts))
 	{
 		plan->cancels[id] = true;
 		peer->asked_ns = facts->now_ns;

@@ -68,7 +68,7 @@ typedef enum ReplayState
 	REPLAY_KEEPING_UP,
 	REPLAY_BEHIND,				/* replay has been busy all the time since the
 								 * last report */
-	REPLAY_HELD,				/* replay waits for a query */
+	REPLAY_BLOCKED,				/* replay waits for a query */
 	REPLAY_PAUSED
 } ReplayState;
 

@@ -53,11 +53,11 @@ static RaftRestartAnswer
 answer(RestartGrant *grant, const GrantFacts *facts, int32 id)
 {
 	const GrantNode *node = &facts->nodes[id];
-	bool		holds = grant->is_held && grant->holder == id;
+	bool		holds = grant->is_taken && grant->holder == id;
 
 	if ((holds && grant->request == node->request) || (node->is_for_stop && all_stop(facts)))
 		return RAFT_RESTART_GRANTED;
-	if (grant->is_held && !holds)
+	if (grant->is_taken && !holds)
 		return RAFT_RESTART_AFTER_OTHER;
 	if (facts->is_changing)
 		return RAFT_RESTART_AFTER_CHANGE;
@@ -65,7 +65,7 @@ answer(RestartGrant *grant, const GrantFacts *facts, int32 id)
 		return node->objection;
 	*grant = (RestartGrant)
 	{
-		.is_held = true,
+		.is_taken = true,
 			.holder = id,
 			.request = node->request,
 			.awaits_stream = node->confirms || (holds && grant->awaits_stream),
@@ -77,7 +77,7 @@ answer(RestartGrant *grant, const GrantFacts *facts, int32 id)
 void
 grant_rules_decide(RestartGrant *grant, const GrantFacts *facts, uint8 answers[RAFT_MAX_NODES])
 {
-	if (grant->is_held && has_ended(grant, facts))
+	if (grant->is_taken && has_ended(grant, facts))
 		memset(grant, 0, sizeof(*grant));
 
 	/*
@@ -85,7 +85,7 @@ grant_rules_decide(RestartGrant *grant, const GrantFacts *facts, uint8 answers[R
 	 * (the holder) no longer sends it.  After its restart, the holder may use
 	 * the same number for a new request, which must be judged anew.
 	 */
-	if (grant->is_held && facts->nodes[grant->holder].request == 0)
+	if (grant->is_taken && facts->nodes[grant->holder].request == 0)
 		grant->request = 0;
 	for (int32 id = 0; id < RAFT_MAX_NODES; id++)
 		answers[id] = facts->nodes[id].request != 0 ? answer(grant, facts, id) : RAFT_RESTART_UNANSWERED;

@@ -77,17 +77,17 @@
 #define PREPARED_NS			(5 * CLOCK_NS_PER_S)
 
 /*
- * The leader takes a Mark, which is the time and its own WAL position, once in this period.  Another
- * node counts as working only if it has answered since, and confirmed the WAL of, a mark that is at
+ * The leader takes a Milestone, which is the time and its own WAL position, once in this period.  Another
+ * node counts as working only if it has answered since, and confirmed the WAL of, a milestone that is at
  * most two periods old.
  */
-#define MARK_PERIOD_NS		CLOCK_NS_PER_S
+#define MILESTONE_PERIOD_NS		CLOCK_NS_PER_S
 
-typedef struct Mark
+typedef struct Milestone
 {
 	uint64		at_ns;
 	XLogRecPtr	flushed;
-} Mark;
+} Milestone;
 
 /*
  * On the leader, by node ID: the time and the request of the node's last acknowledgement in this term,
@@ -99,10 +99,10 @@ static bool is_for_stop[RAFT_MAX_NODES];
 static uint8 answers[RAFT_MAX_NODES];
 
 /*
- * The newest mark of time and WAL position.  Each new request resets it, so that other nodes count as
+ * The newest milestone of time and WAL position.  Each new request resets it, so that other nodes count as
  * working only by what they have done since the request.
  */
-static Mark newer;
+static Milestone newer;
 
 /*
  * The values that the next message carries: this node's own request, and on the leader the holder of
@@ -119,7 +119,7 @@ describe(const Lifecycle *life)
 	switch ((RaftRestartAnswer) life->restart.answer)
 	{
 		case RAFT_RESTART_AFTER_OTHER:
-			return life->grant.is_held ? psprintf("The restart of node %d is not over.", life->grant.holder) :
+			return life->grant.is_taken ? psprintf("The restart of node %d is not over.", life->grant.holder) :
 				"Another node restarts first.";
 		case RAFT_RESTART_AFTER_CHANGE:
 			return "The primary is about to change, or has just changed.";
@@ -313,7 +313,7 @@ learn_holder(const RaftMessage *message)
 	known = holder;
 	if (holder >= RAFT_HOLDER_FIRST && holder - RAFT_HOLDER_FIRST < RAFT_MAX_NODES)
 	{
-		grant.is_held = grant.awaits_stream = true;
+		grant.is_taken = grant.awaits_stream = true;
 		grant.holder = holder - RAFT_HOLDER_FIRST;
 		grant.is_for_switchover = grant.holder == message->from;
 		grant.since_ns = clock_now_ns();
@@ -369,16 +369,16 @@ restart_grant_tell(RaftMessage *message)
  */
 
 /*
- * Keeps two marks, each a time and the primary's WAL position at that time, and takes a new one if the
- * newer is period_ns old.  Returns the older of the two marks, which a node that keeps up has had the
+ * Keeps two milestones, each a time and the primary's WAL position at that time, and takes a new one if the
+ * newer is period_ns old.  Returns the older of the two milestones, which a node that keeps up has had the
  * time to reach.
  */
-static Mark
-advance_marks(const RaftView *view, uint64 now_ns)
+static Milestone
+advance_milestones(const RaftView *view, uint64 now_ns)
 {
-	static Mark older;
-	uint64		period_ns = Max(MARK_PERIOD_NS, RAFT_FRESH_HEARTBEATS * view->timings.heartbeat_interval_ns);
-	Mark		present = {now_ns, view->data.state == RAFT_DATA_PRIMARY ? view->data.position.lsn : InvalidXLogRecPtr};
+	static Milestone older;
+	uint64		period_ns = Max(MILESTONE_PERIOD_NS, RAFT_FRESH_HEARTBEATS * view->timings.heartbeat_interval_ns);
+	Milestone	present = {now_ns, view->data.state == RAFT_DATA_PRIMARY ? view->data.position.lsn : InvalidXLogRecPtr};
 
 	if (now_ns - newer.at_ns >= period_ns)
 	{
@@ -415,7 +415,7 @@ find_objection(AvailabilityFacts facts, int32 id, FollowerStatus own_stream)
  *
  * The reports for users tolerate a node that has just begun to hang or to lag.  But during another
  * node's restart, commits would wait for it.  So here a node counts only if it has answered since the
- * mark, which is a recent time and WAL position, and has confirmed the WAL up to that position.
+ * milestone, which is a recent time and WAL position, and has confirmed the WAL up to that position.
  */
 static void
 gather_nodes(const PublishedState *published, GrantFacts *facts)
@@ -423,7 +423,7 @@ gather_nodes(const PublishedState *published, GrantFacts *facts)
 	RaftMembership membership = members_current()->membership;
 	AvailabilityFacts availability = availability_facts_gather(published, &membership, facts->now_ns);
 	RaftPeerView *peers = palloc(sizeof(published->peers));
-	Mark		mark = advance_marks(&published->raft, facts->now_ns);
+	Milestone	milestone = advance_milestones(&published->raft, facts->now_ns);
 	FollowerStatus streams[RAFT_MAX_NODES];
 	GrantNode  *own = &facts->nodes[guc_node_id];
 
@@ -438,20 +438,20 @@ gather_nodes(const PublishedState *published, GrantFacts *facts)
 		node->is_member = true;
 		node->heard_ns = heard_ns[id];
 		node->request = requests[id];
-		node->is_for_stop = is_for_stop[id] && heard_ns[id] >= mark.at_ns;
+		node->is_for_stop = is_for_stop[id] && heard_ns[id] >= milestone.at_ns;
 		node->serves = membership_role(&membership, id) >= RAFT_NODE_WITNESS &&
 			diagnosis_reachable(&published->raft, &peers[id], facts->now_ns) &&
 			(availability.statuses[id].conditions & CONDITION_STOPPING) == 0;
-		node->votes = heard_ns[id] >= mark.at_ns && !peers[id].abstains;
-		if (heard_ns[id] < mark.at_ns)
+		node->votes = heard_ns[id] >= milestone.at_ns && !peers[id].abstains;
+		if (heard_ns[id] < milestone.at_ns)
 			peers[id].last_heard_ns = 0;
-		if (walsenders_flushed_by(id) < mark.flushed)
+		if (walsenders_flushed_by(id) < milestone.flushed)
 			availability.followers[id] = FOLLOWER_ABSENT;
 		node->confirms = availability.followers[id] == FOLLOWER_STREAMING || peers[id].is_witness;
 	}
 	for (int32 id = 0; id < membership.count; id++)
 	{
-		if (facts->nodes[id].request != 0 && heard_ns[id] >= mark.at_ns)
+		if (facts->nodes[id].request != 0 && heard_ns[id] >= milestone.at_ns)
 			facts->nodes[id].objection = find_objection(availability, id, streams[id]);
 	}
 
@@ -522,7 +522,7 @@ lead(const PublishedState *published, Lifecycle *life, uint64 now_ns)
 		if (requests[id] != 0 && now_ns - heard_ns[id] >= GRANT_SILENCE_NS)
 			requests[id] = 0;
 	}
-	if (life->grant.is_held || has_requests())
+	if (life->grant.is_taken || has_requests())
 	{
 		GrantFacts *facts = palloc0(sizeof(GrantFacts));
 
@@ -534,7 +534,7 @@ lead(const PublishedState *published, Lifecycle *life, uint64 now_ns)
 	}
 	if (life->grant.since_ns != former.since_ns || life->grant.request != former.request)
 		LIFECYCLE_SET(grant, life->grant);
-	if (life->grant.is_held && life->grant.since_ns != former.since_ns)
+	if (life->grant.is_taken && life->grant.since_ns != former.since_ns)
 		ereport(LOG,
 				(errmsg("granting a restart to node %d", life->grant.holder)));
 	if (own_request != 0)
@@ -551,9 +551,9 @@ name_holder(const Lifecycle *life)
 	bool		hands_over = life->switchover.goal == SWITCHOVER_RESIGN &&
 	life->switchover.verdict != SWITCHOVER_REFUSED;
 
-	if (hands_over && (!life->grant.is_held || life->grant.is_for_switchover))
+	if (hands_over && (!life->grant.is_taken || life->grant.is_for_switchover))
 		return RAFT_HOLDER_FIRST + guc_node_id;
-	return life->grant.is_held ? RAFT_HOLDER_FIRST + life->grant.holder : RAFT_HOLDER_NONE;
+	return life->grant.is_taken ? RAFT_HOLDER_FIRST + life->grant.holder : RAFT_HOLDER_NONE;
 }
 
 /*
@@ -574,7 +574,7 @@ post_note(const Lifecycle *life, bool leads)
 		text = psprintf("A %s of this node waits: %c%s", is_own_for_stop ? "stop" : "restart",
 						pg_tolower((unsigned char) reason[0]), reason + 1);
 	}
-	else if (leads && life->grant.is_held && !life->grant.is_for_switchover)
+	else if (leads && life->grant.is_taken && !life->grant.is_for_switchover)
 		text = psprintf("A restart is granted to node %d, and no other until it is back.", life->grant.holder);
 	if (has_note || text[0] != '\0')
 		failover_note_set(NOTE_RESTART, text);

@@ -121,7 +121,7 @@ is_taken(const Supply *supply, SupplyLimits limits, const SupplyPast *past)
 static RaftRoom
 judge_supply(Supply *supply, SupplyLimits limits, SupplyPast *past)
 {
-	supply->is_in_doubt = false;
+	supply->is_unsure = false;
 	past->suspicion = Max(past->suspicion - 1, 0);
 	if (!is_short(supply, limits, past))
 	{
@@ -137,8 +137,8 @@ judge_supply(Supply *supply, SupplyLimits limits, SupplyPast *past)
 	}
 
 	past->unexplained = Min(past->unexplained + 1, ROOM_SAMPLES_FOR_NONE);
-	supply->is_in_doubt = past->unexplained < ROOM_SAMPLES_FOR_NONE || past->suspicion > 0;
-	return supply->is_in_doubt ? RAFT_ROOM_TAKEN : RAFT_ROOM_NONE;
+	supply->is_unsure = past->unexplained < ROOM_SAMPLES_FOR_NONE || past->suspicion > 0;
+	return supply->is_unsure ? RAFT_ROOM_TAKEN : RAFT_ROOM_NONE;
 }
 
 void

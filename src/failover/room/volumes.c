@@ -83,7 +83,7 @@ find_volume(dev_t device, const struct statvfs *space)
  * volumes, the largest free amounts are kept.
  */
 static void
-note_space(Volume *volume, const struct statvfs *space)
+observe_space(Volume *volume, const struct statvfs *space)
 {
 	volume->bytes.total = (uint64) space->f_blocks * space->f_frsize;
 	volume->bytes.free = Max(volume->bytes.free, (uint64) space->f_bavail * space->f_frsize);
@@ -110,7 +110,7 @@ add_directory(const char *path, uint8 use, Oid tablespace)
 	{
 		known->path = path;
 		known->volume.tablespace = tablespace;
-		note_space(&known->volume, &space);
+		observe_space(&known->volume, &space);
 	}
 	known->volume.uses |= use;
 }
@@ -152,7 +152,7 @@ judge_volume(KnownVolume *known)
 		 */
 		session_files_count(known->device, volume);
 		if (statvfs(known->path, &space) == 0)
-			note_space(volume, &space);
+			observe_space(volume, &space);
 	}
 	room_rules_judge(volume, &known->past, wal_segment_size);
 	strlcpy(volume->directory,

@@ -11,7 +11,7 @@
  * A primary that is cut off cannot learn whether it has a successor.  It assumes one when it has lacked the
  * lease for longer than a brief failure of the network would explain; see dismissal_is_due().  Only sessions
  * are ended then.  The node stays the leader of its term, and goes on if the lease returns.  The sessions
- * that are ended are those that were marked as needing the primary, and those that are stuck.  Other sessions
+ * that are ended are those that were enlisted as needing the primary, and those that are stuck.  Other sessions
  * only read, and may stay.
  *
  * A session is dismissed in two steps:
@@ -64,7 +64,10 @@
  */
 #define RESTART_NS			CLOCK_NS_PER_S
 
-/* An unmarked session counts as stuck if it is found waiting in a transaction that has been seen for this long. */
+/*
+ * A session that is not enlisted counts as stuck if it is found waiting in a transaction that has been seen for
+ * this long.
+ */
 #define STUCK_NS			(500 * CLOCK_NS_PER_MS)
 
 /* How long a dismissed session has to send its client the error, before its socket is shut down. */
@@ -84,7 +87,7 @@ typedef struct ClientConnection
 	/* Written by the process that owns the connection; it sets "pid" last. */
 	pg_atomic_uint32 pid;		/* 0: there is no connection */
 	int			socket;
-	pg_atomic_uint32 is_marked;
+	pg_atomic_uint32 is_enlisted;
 
 	/* The remaining fields are written by the processes that run the watch. */
 	pg_atomic_uint32 transaction;	/* the session's last seen local XID */
@@ -127,7 +130,7 @@ dismissal_prepare(void)
 		ClientConnection *connection = &dismissal->connections[i];
 
 		pg_atomic_init_u32(&connection->pid, 0);
-		pg_atomic_init_u32(&connection->is_marked, 0);
+		pg_atomic_init_u32(&connection->is_enlisted, 0);
 		pg_atomic_init_u32(&connection->transaction, InvalidLocalTransactionId);
 		pg_atomic_init_u64(&connection->seen_ns, 0);
 		pg_atomic_init_u64(&connection->told_ns, 0);
@@ -227,7 +230,7 @@ dismissal_admit(void)
 {
 	own = &dismissal->connections[process_table_own_index()];
 	own->socket = client_port_socket();
-	pg_atomic_write_u32(&own->is_marked, 0);
+	pg_atomic_write_u32(&own->is_enlisted, 0);
 	pg_atomic_write_u32(&own->transaction, InvalidLocalTransactionId);
 	pg_atomic_write_u64(&own->told_ns, 0);
 	pg_atomic_write_u32(&own->is_cut, 0);
@@ -250,16 +253,16 @@ dismissal_count_other_clients(void)
 }
 
 void
-dismissal_mark(void)
+dismissal_enlist(void)
 {
-	if (own != NULL && pg_atomic_read_u32(&own->is_marked) == 0)
-		pg_atomic_write_u32(&own->is_marked, 1);
+	if (own != NULL && pg_atomic_read_u32(&own->is_enlisted) == 0)
+		pg_atomic_write_u32(&own->is_enlisted, 1);
 }
 
 void
 dismissal_check_write(void)
 {
-	dismissal_mark();
+	dismissal_enlist();
 	if (own != NULL && dismissal_is_due())
 		ereport(FATAL,
 				(errcode(ERRCODE_ADMIN_SHUTDOWN),
@@ -285,7 +288,7 @@ explain_dismissal(ErrorData *message)
  * A filter of log messages that rewords two errors, so that they tell the client to look for the primary.
  *
  * The first is the refusal of a write while the lease is missing.  It reveals a write that could not be seen
- * from the statement, such as nextval() or COMMIT PREPARED, so the session is also marked as one that needs the
+ * from the statement, such as nextval() or COMMIT PREPARED, so the session is also enlisted as one that needs the
  * primary.  The second is the error after the SIGTERM by which a primary without its lease ends a session.  That
  * error would otherwise blame an administrator.
  */
@@ -295,7 +298,7 @@ handle_message(ErrorData *message)
 	if (own != NULL && message->elevel == ERROR && message->sqlerrcode == ERRCODE_READ_ONLY_SQL_TRANSACTION &&
 		is_lapsed())
 	{
-		dismissal_mark();
+		dismissal_enlist();
 		if (dismissal_is_due())
 			explain_dismissal(message);
 	}
@@ -391,7 +394,7 @@ is_requester(pid_t pid)
 }
 
 /*
- * Returns whether a session that is not marked as a writer waits for something that may never come, and so
+ * Returns whether a session that is not enlisted as a writer waits for something that may never come, and so
  * should be disconnected too, now that this primary has lost its lease.  It must have been in the same
  * transaction for STUCK_NS.
  *
@@ -441,7 +444,7 @@ look_at_connections(bool is_due, uint64 now_ns)
 		told_ns = pg_atomic_read_u64(&connection->told_ns);
 		if (told_ns == 0)
 		{
-			if (is_due && (pg_atomic_read_u32(&connection->is_marked) != 0 ||
+			if (is_due && (pg_atomic_read_u32(&connection->is_enlisted) != 0 ||
 						   is_stuck(connection, process_table_read(i), now_ns)))
 				tell(connection, pid);
 		}

@@ -45,12 +45,12 @@ extern void dismissal_forget(void);
 extern int	dismissal_count_other_clients(void);
 
 /*
- * Marks this session as one that needs the current primary, for instance because it writes.  The mark lasts
- * until the session ends.  A marked session is disconnected as soon as dismissal is due.
+ * Enlists this session as one that needs the current primary, for instance because it writes.  That lasts
+ * until the session ends.  An enlisted session is disconnected as soon as dismissal is due.
  */
-extern void dismissal_mark(void);
+extern void dismissal_enlist(void);
 
-/* Marks this session before a statement that writes, and ends it with FATAL if dismissal is already due. */
+/* Enlists this session before a statement that writes, and ends it with FATAL if dismissal is already due. */
 extern void dismissal_check_write(void);
 
 /*

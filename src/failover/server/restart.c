@@ -54,7 +54,7 @@ static const RestartObserver *restart_observer = NULL;
  * postmaster does not return before the restart.
  */
 static bool
-note_stop(int signal_number)
+observe_stop(int signal_number)
 {
 	stop_signal = signal_number;
 	return true;
@@ -66,7 +66,7 @@ restart_prepare(void)
 	first_output = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 3);
 	first_error = fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, 3);
 	for (int i = 0; i < lengthof(stop_signals); i++)
-		signal_hook_filter(stop_signals[i], note_stop);
+		signal_hook_filter(stop_signals[i], observe_stop);
 }
 
 /* Reads this process's command line into "arguments".  Returns the number of arguments, or 0 with errno set. */
@@ -177,7 +177,7 @@ exit_at_once(int signal_number)
 }
 
 static void
-note_reload(int signal_number)
+observe_reload(int signal_number)
 {
 	is_reload_pending = true;
 }
@@ -190,7 +190,7 @@ restart_suspend_service(void)
 	visit_descriptors(stop_listening);
 	sigfillset(&blocked);
 	sigdelset(&blocked, SIGHUP);
-	signal_hook_replace(SIGHUP, note_reload, SA_RESTART);
+	signal_hook_replace(SIGHUP, observe_reload, SA_RESTART);
 	for (int i = 0; i < lengthof(stop_signals); i++)
 	{
 		sigdelset(&blocked, stop_signals[i]);

@@ -39,8 +39,8 @@
 #define STARTED_FILE	CONFIG_STORE_FILE("started")
 #define REFUSED_FILE	CONFIG_STORE_FILE("refused")
 
-#define VERSION_MARK	"# Version "
-#define HEADING			VERSION_MARK INT64_FORMAT " of the shared configuration.  " \
+#define VERSION_SENTINEL	"# Version "
+#define HEADING			VERSION_SENTINEL INT64_FORMAT " of the shared configuration.  " \
 	"Change it with \"pg_leaderctl config\".\n"
 
 #define START_REFUSAL	"the server did not start with it, and has returned to earlier values; see its log"
@@ -139,8 +139,8 @@ have_same_values(const char *one, const char *other)
 int64
 config_files_version(const char *settings)
 {
-	return strncmp(settings, VERSION_MARK, strlen(VERSION_MARK)) == 0 ?
-		strtoll(settings + strlen(VERSION_MARK), NULL, 10) : 0;
+	return strncmp(settings, VERSION_SENTINEL, strlen(VERSION_SENTINEL)) == 0 ?
+		strtoll(settings + strlen(VERSION_SENTINEL), NULL, 10) : 0;
 }
 
 /* ----------

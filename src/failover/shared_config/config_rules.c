@@ -130,7 +130,7 @@ config_rules_compose(const char *present, const char *shared)
 	HbaNode		node = this_node(present);
 
 	if (shared == NULL)
-		return hba_sharing_end(&node, hba_sharing_is_marked(present) ? config_store_read(UNSHARED_FILE) : "");
+		return hba_sharing_end(&node, hba_sharing_has_sentinel(present) ? config_store_read(UNSHARED_FILE) : "");
 	return hba_sharing_compose(&node, shared);
 }
 
@@ -304,7 +304,7 @@ config_rules_log_news(char *news)
  * nodes begins ("is_first") or ends.  The warning names a copy of the previous file.
  */
 static void
-note_transition(const HbaNode *node, const char *future, bool is_first)
+observe_transition(const HbaNode *node, const char *future, bool is_first)
 {
 	const HbaChange *changes = hba_sharing_compare(node, future, "");
 
@@ -323,7 +323,7 @@ note_transition(const HbaNode *node, const char *future, bool is_first)
  * pg_hba.conf for an earlier version, not for an edit.
  */
 static void
-note_reversal(const HbaNode *node, const char *future)
+observe_reversal(const HbaNode *node, const char *future)
 {
 	const char *enclosed = hba_sharing_enclosed(node->present);
 	const char *former = hba_sharing_enclosed(node->last[0] != '\0' ? node->last : node->present);
@@ -340,15 +340,15 @@ void
 config_rules_save(const char *present, const char *future)
 {
 	HbaNode		node = this_node(present);
-	bool		was_marked = hba_sharing_is_marked(present);
-	bool		will_be_marked = hba_sharing_is_marked(future);
+	bool		had_sentinel = hba_sharing_has_sentinel(present);
+	bool		will_have_sentinel = hba_sharing_has_sentinel(future);
 
-	if (!was_marked && will_be_marked)
+	if (!had_sentinel && will_have_sentinel)
 		config_store_write(UNSHARED_FILE, present);
-	if (will_be_marked && (was_marked || node.last[0] != '\0'))
-		note_reversal(&node, future);
-	else if (was_marked || will_be_marked)
-		note_transition(&node, future, will_be_marked);
+	if (will_have_sentinel && (had_sentinel || node.last[0] != '\0'))
+		observe_reversal(&node, future);
+	else if (had_sentinel || will_have_sentinel)
+		observe_transition(&node, future, will_have_sentinel);
 
 	/*
 	 * Save the last good pg_hba.conf now, unless an earlier change may still
@@ -356,7 +356,7 @@ config_rules_save(const char *present, const char *future)
 	 */
 	if (!config_store_is_on_probation())
 		config_store_write(LAST_FILE, node.last[0] != '\0' ? node.last : NULL);
-	config_store_write(NEW_FILE, was_marked || will_be_marked ? future : NULL);
+	config_store_write(NEW_FILE, had_sentinel || will_have_sentinel ? future : NULL);
 }
 
 void

@@ -102,7 +102,7 @@ config_start_without_workers(void)
  * without the lock, because a killed process may have been holding that.
  */
 static void
-note_end(int code, Datum argument)
+observe_end(int code, Datum argument)
 {
 	const Lifecycle *life = &shared_state->lifecycle;
 
@@ -113,7 +113,7 @@ note_end(int code, Datum argument)
 void
 config_start_watch_crashes(void)
 {
-	on_shmem_exit(note_end, (Datum) 0);
+	on_shmem_exit(observe_end, (Datum) 0);
 }
 
 bool

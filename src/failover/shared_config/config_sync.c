@@ -146,7 +146,7 @@ take_news_of_probation(const SyncReport *report)
  * author confirms it.  All nodes wait for the same confirmation, so only the primary reports it.
  */
 static void
-note_proposal(const Turn *turn)
+observe_proposal(const Turn *turn)
 {
 	uint64		left_ns = clock_elapsed_ns(turn->now_ns, probation.end_ns);
 
@@ -317,7 +317,7 @@ config_sync_watch(const Turn *turn)
 		if (!job.is_running)
 			return TURN_URGENT_MS;
 	}
-	note_proposal(turn);
+	observe_proposal(turn);
 	task = make_task(turn);
 	is_due |= has_news(turn, &task) || turn->now_ns >= repeat_at_ns ||
 		(needs_watching(&task) && turn->now_ns - started_ns >= WATCH_INTERVAL_NS);

@@ -16,7 +16,7 @@
 #include "failover/slots/slot_copies.h"
 #include "failover/slots/slot_list.h"
 #include "failover/slots/slot_log.h"
-#include "failover/slots/slot_mark.h"
+#include "failover/slots/slot_label.h"
 #include "failover/slots/slot_plugins.h"
 #include "failover/slots/slot_store.h"
 #include "failover/slots/slot_table.h"
@@ -116,7 +116,7 @@ create_copy(const ListedSlot *slot)
 		ereport(ERROR,
 				(errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
 				 errmsg("max_replication_slots is too low")));
-	slot_table_create(&slot->entry, slot_mark_set_copy);
+	slot_table_create(&slot->entry, slot_label_set_copy);
 }
 
 /*
@@ -173,25 +173,25 @@ make_copy(CopyTask *task)
 
 	if (slot_table_find(name, &present))
 	{
-		SlotMark	mark = slot_mark_get(name);
+		SlotLabel	label = slot_label_get(name);
 
-		if (mark == SLOT_COPY && present.database == entry->database &&
+		if (label == SLOT_COPY && present.database == entry->database &&
 			(task->source != FROM_RECORD || (entry->flags & SLOT_NEW) == 0))
 		{
 			move_copy(task, &present);
 			return;
 		}
-		if (mark == SLOT_OWN)
+		if (label == SLOT_OWN)
 			ereport(ERROR,
 					(errcode(ERRCODE_DUPLICATE_OBJECT),
 					 errmsg("a slot of that name was created on this server")));
 
 		/*
 		 * This server was the primary, and the slot is the listed one itself,
-		 * which it had not yet marked as logged for the standbys to copy.
+		 * which it had not yet labeled as logged for the standbys to copy.
 		 * Leave it alone.
 		 */
-		if (task->source == FROM_OLD_FILE && mark == SLOT_FORMER)
+		if (task->source == FROM_OLD_FILE && label == SLOT_FORMER)
 			return;
 		if (task->source != FROM_OLD_FILE)
 			slot_table_drop(name);
@@ -216,7 +216,7 @@ make_copy(CopyTask *task)
 static void
 drop_copy(CopyTask *task)
 {
-	if (task->source == FROM_OLD_FILE || slot_mark_get(task->name) != SLOT_COPY)
+	if (task->source == FROM_OLD_FILE || slot_label_get(task->name) != SLOT_COPY)
 		return;
 	slot_table_drop(task->name);
 }
@@ -360,7 +360,7 @@ apply_positions(const SlotList *list)
 		SlotEntry	entry;
 
 		if (!slot_table_find(NameStr(listed->name), &entry) || entry.invalidated != 0 ||
-			listed->invalidated != 0 || slot_mark_get(NameStr(listed->name)) != SLOT_COPY)
+			listed->invalidated != 0 || slot_label_get(NameStr(listed->name)) != SLOT_COPY)
 			continue;
 		entry.xmin = listed->xmin;
 		entry.confirmed_flush = Max(entry.confirmed_flush, listed->confirmed_flush);
@@ -384,7 +384,7 @@ invalidate_copies(void *argument)
 	{
 		const char *name = NameStr(present.slots[i].entry.name);
 
-		if (slot_mark_get(name) == SLOT_COPY)
+		if (slot_label_get(name) == SLOT_COPY)
 			slot_table_invalidate(name);
 	}
 }
@@ -430,7 +430,7 @@ replay_list(void *argument)
 }
 
 /*
- * Runs an action during replay, in a memory context of its own.  An error in it is logged as a warning and marks
+ * Runs an action during replay, in a memory context of its own.  An error in it is logged as a warning and labels
  * the stored list of the primary's slots as broken, but does not stop replay.  The error context stack is
  * emptied meanwhile, because replay's callback would print the whole record.
  */
@@ -622,7 +622,7 @@ invalidate_after_force(void *argument)
 		{
 			const SlotEntry *entry = &list->slots[i].entry;
 
-			if (slot_is_logical(entry) && slot_mark_get(NameStr(entry->name)) == SLOT_COPY)
+			if (slot_is_logical(entry) && slot_label_get(NameStr(entry->name)) == SLOT_COPY)
 				slot_table_invalidate(NameStr(entry->name));
 		}
 	}
@@ -674,7 +674,7 @@ invalidate_namesakes(void *argument)
 		const char *name = NameStr(list->slots[i].entry.name);
 		SlotEntry	own;
 
-		if (!slot_table_find(name, &own) || !slot_is_logical(&own) || slot_mark_get(name) != SLOT_OWN)
+		if (!slot_table_find(name, &own) || !slot_is_logical(&own) || slot_label_get(name) != SLOT_OWN)
 			continue;
 		ereport(WARNING,
 				(errmsg("invalidating replication slot \"%s\""
@@ -704,7 +704,7 @@ slot_copies_own_catalog_xmin(void)
 		const SlotEntry *entry = &slots.slots[i].entry;
 
 		if (entry->invalidated == 0 && TransactionIdIsValid(entry->catalog_xmin) &&
-			strcmp(NameStr(entry->name), SLOT_HOLD_NAME) != 0 && slot_mark_get(NameStr(entry->name)) != SLOT_COPY)
+			strcmp(NameStr(entry->name), SLOT_HOLD_NAME) != 0 && slot_label_get(NameStr(entry->name)) != SLOT_COPY)
 			oldest = TransactionIdOlder(oldest, entry->catalog_xmin);
 	}
 	MemoryContextSwitchTo(former);

@@ -10,7 +10,7 @@
 #include "access/xlog.h"
 #include "failover/slots/slot_list.h"
 #include "failover/slots/slot_log.h"
-#include "failover/slots/slot_mark.h"
+#include "failover/slots/slot_label.h"
 #include "failover/slots/slot_plugins.h"
 #include "failover/slots/slot_rules.h"
 #include "failover/slots/slot_store.h"
@@ -80,12 +80,12 @@ read_slots(void)
 
 	for (int i = 0; i < list.count; i++)
 	{
-		SlotMark	mark = slot_mark_get(NameStr(list.slots[i].entry.name));
+		SlotLabel	label = slot_label_get(NameStr(list.slots[i].entry.name));
 
-		if (mark != SLOT_COPY)
+		if (label != SLOT_COPY)
 			list.slots[i].entry.flags |= SLOT_NEW;
 		list.slots[i].entry.flags |= slot_plugins_faults(&list.slots[i].entry);
-		if (mark != SLOT_LEFT)
+		if (label != SLOT_LEFT)
 			list.slots[count++] = list.slots[i];
 	}
 	list.count = count;
@@ -140,7 +140,7 @@ log_and_store(SlotList *list)
 }
 
 /*
- * Writes a complete list of the replication slots to WAL and to its file, marks the new slots as ones that the
+ * Writes a complete list of the replication slots to WAL and to its file, labels the new slots as ones that the
  * standbys copy, and keeps the catalog rows that the list needs.  Returns the end of the record.  The caller
  * holds slot_store->lock.
  */
@@ -159,7 +159,7 @@ log_complete(void)
 		SlotEntry	present;
 
 		if ((list.slots[i].entry.flags & SLOT_NEW) != 0 && slot_table_find(name, &present))
-			slot_mark_set_copy(name);
+			slot_label_set_copy(name);
 	}
 	slot_table_hold(slot_table_oldest_xmin(&list));
 	return list.lsn;
@@ -178,7 +178,7 @@ slot_log_now(void)
 
 /*
  * Writes an empty list of replication slots to WAL, upon which the standbys drop their copies, and stops keeping
- * catalog rows.  This server's slots are first marked as its own.  Otherwise it would drop them too, if it
+ * catalog rows.  This server's slots are first labeled as its own.  Otherwise it would drop them too, if it
  * replayed the record after a crash.
  *
  * The empty list is repeated after each checkpoint, like any other.  A standby that has replayed it without
@@ -197,8 +197,8 @@ withdraw(void *argument)
 
 		for (int i = 0; i < list.count; i++)
 		{
-			if (slot_mark_get(NameStr(list.slots[i].entry.name)) == SLOT_COPY)
-				slot_mark_set_own(NameStr(list.slots[i].entry.name));
+			if (slot_label_get(NameStr(list.slots[i].entry.name)) == SLOT_COPY)
+				slot_label_set_own(NameStr(list.slots[i].entry.name));
 		}
 		list.count = 0;
 		log_and_store(&list);

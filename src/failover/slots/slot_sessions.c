@@ -16,7 +16,7 @@
 #include "failover/server/dismissal.h"
 #include "failover/server/walsenders.h"
 #include "failover/slots/slot_log.h"
-#include "failover/slots/slot_mark.h"
+#include "failover/slots/slot_label.h"
 #include "failover/slots/slot_sessions.h"
 #include "failover/slots/slot_store.h"
 #include "failover/slots/slot_table.h"
@@ -86,7 +86,7 @@ check_left_slot(const ServerSlot *slot)
 			 is_unsafe ? errhint("Drop the slot and initialize its consumer again."
 								 "  With pg_leader.failover_slots, slots follow the primary.") :
 			 errhint("With pg_leader.failover_slots, slots follow the primary.")));
-	slot_mark_set_own(name);
+	slot_label_set_own(name);
 }
 
 /* Sleeps for SESSION_LOOK_MS or until the latch is set, and processes interrupts. */
@@ -143,22 +143,22 @@ slot_sessions_check_use(void)
 	int			index = server_slot_own_index();
 	ServerSlot	slot;
 	const char *name;
-	SlotMark	mark;
+	SlotLabel	label;
 
 	if (index < 0 || (index == checked_index && GetCurrentStatementStartTimestamp() == checked_statement))
 		return;
 	(void) server_slot_read_own(&slot);
 	name = NameStr(slot.name);
-	mark = slot_mark_get(name);
-	if (mark == SLOT_COPY && RecoveryInProgress())
+	label = slot_label_get(name);
+	if (label == SLOT_COPY && RecoveryInProgress())
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("cannot use replication slot \"%s\" on a standby", name),
 				 errdetail("It is a copy of the primary's slot."),
 				 errhint("Connect with target_session_attrs=read-write.")));
-	if (mark == SLOT_COPY && OidIsValid(slot.database))
+	if (label == SLOT_COPY && OidIsValid(slot.database))
 		await_mappings(name, slot.restart_lsn);
-	if (mark == SLOT_LEFT)
+	if (label == SLOT_LEFT)
 		check_left_slot(&slot);
 	checked_index = index;
 	checked_statement = GetCurrentStatementStartTimestamp();
@@ -227,7 +227,7 @@ confirm(SlotChange change)
  * to confirm at the end of the transaction.
  */
 static void
-note_function(Oid function)
+observe_function(Oid function)
 {
 	switch (function)
 	{
@@ -324,7 +324,7 @@ admit(void)
 void
 slot_sessions_install(void)
 {
-	session_hook_before_function(note_function);
+	session_hook_before_function(observe_function);
 	session_hook_after_login(admit);
 	RegisterXactCallback(end_transaction, NULL);
 }

@@ -18,7 +18,7 @@
 #include "access/xlogrecovery.h"
 #include "failover/fetch/wal_fetch.h"
 #include "failover/slots/slot_list.h"
-#include "failover/slots/slot_mark.h"
+#include "failover/slots/slot_label.h"
 #include "failover/slots/slot_repair.h"
 #include "failover/slots/slot_store.h"
 #include "failover/slots/slot_table.h"
@@ -136,7 +136,7 @@ read_slots(void *argument)
 			continue;
 		if (known != NULL)
 			*slot = *known;
-		else if (slot_mark_get(NameStr(entry->name)) == SLOT_COPY)
+		else if (slot_label_get(NameStr(entry->name)) == SLOT_COPY)
 		{
 			slot->since_ns = clock_now_ns();
 			job_retry_now(&attempt);
@@ -261,7 +261,7 @@ begin_attempt(const Turn *turn)
 }
 
 /*
- * Handles the child's final report: marks the slots that now have all of their WAL and mapping files, and ends
+ * Handles the child's final report: labels the slots that now have all of their WAL and mapping files, and ends
  * the attempt.
  */
 static void

@@ -12,7 +12,7 @@
 #include "failover/slots/slot_copies.h"
 #include "failover/slots/slot_list.h"
 #include "failover/slots/slot_log.h"
-#include "failover/slots/slot_mark.h"
+#include "failover/slots/slot_label.h"
 #include "failover/slots/slot_sessions.h"
 #include "failover/slots/slot_store.h"
 #include "failover/slots/slot_table.h"
@@ -42,20 +42,20 @@ slots_request(void)
 }
 
 static void
-note_primary(void *argument)
+observe_primary(void *argument)
 {
-	slot_mark_set_former();
+	slot_label_set_former();
 }
 
 /*
- * Marks the slots of a former primary as such, by a file in each slot's directory, and initializes the shared
- * state for slots.  A failure to write the marks is only a warning, because a full disk must not keep the server
+ * Labels the slots of a former primary as such, by a file in each slot's directory, and initializes the shared
+ * state for slots.  A failure to write the labels is only a warning, because a full disk must not keep the server
  * from starting.
  */
 void
 slots_prepare(void)
 {
-	const ErrorData *error = server_slot_attempt(note_primary, NULL);
+	const ErrorData *error = server_slot_attempt(observe_primary, NULL);
 
 	if (error != NULL)
 		ereport(WARNING,
@@ -93,14 +93,14 @@ find_unused_slots(void *argument)
 
 		if (slot_table_is_active(name))
 			continue;
-		if (slot_mark_is_left(name))
+		if (slot_label_is_left(name))
 		{
 			*sentence = psprintf("Replication slot \"%s\" was left here when another node became the primary,"
 								 " and may hold WAL: drop it.",
 								 name);
 			return;
 		}
-		if (!guc_failover_slots && RecoveryInProgress() && slot_mark_get(name) == SLOT_COPY)
+		if (!guc_failover_slots && RecoveryInProgress() && slot_label_get(name) == SLOT_COPY)
 			*sentence = "After a failover to this node, replication slots would no longer be copied:"
 				" turn on pg_leader.failover_slots here, too.";
 		if (is_forgotten(&list.slots[i].entry))
@@ -124,7 +124,7 @@ drop_synced_slots(void *argument)
 	{
 		const char *name = NameStr(list.slots[i].entry.name);
 
-		if (!slot_table_is_synced(name) || slot_mark_get(name) != SLOT_OWN)
+		if (!slot_table_is_synced(name) || slot_label_get(name) != SLOT_OWN)
 			continue;
 		slot_table_drop(name);
 		ereport(LOG,

@@ -26,8 +26,8 @@
  * child of the failover worker then fetches what is missing (slot_wal.h).  While a node lacks a copy
  * or its WAL, its note says so, and the node is the last choice as a successor.
  *
- * A small file in each slot's directory, the *mark*, tells copies from the server's own slots
- * (slot_mark.h).  Before recovery, the postmaster marks the slots of a former primary, so that a slot
+ * A small file in each slot's directory, the *label*, tells copies from the server's own slots
+ * (slot_label.h).  Before recovery, the postmaster labels the slots of a former primary, so that a slot
  * that was never copied is not mistaken for one of the current primary.
  *
  * The rest of failover calls the functions below.

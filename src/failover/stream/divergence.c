@@ -66,9 +66,9 @@ report_divergence(int32 sender, TimeLineID sender_timeline, TimeLineID replayed_
 	uint64		term = leader_term();
 	bool		will_rejoin = rejoin_plan_may_begin(term);
 	PostedNote	obstacle = rejoin_plan_obstacle(term);
-	bool		is_held_up = !will_rejoin && obstacle.text != NULL;
+	bool		is_blocked = !will_rejoin && obstacle.text != NULL;
 
-	if (is_held_up)
+	if (is_blocked)
 		failover_note_post(NOTE_STANDBY, obstacle);
 	else
 		failover_note_set(NOTE_STANDBY,
@@ -80,9 +80,9 @@ report_divergence(int32 sender, TimeLineID sender_timeline, TimeLineID replayed_
 					guc_node_id, sender),
 			 errdetail("Its WAL ends at %X/%X on timeline %u, which timeline %u does not contain.",
 					   LSN_FORMAT_ARGS(replayed), replayed_timeline, sender_timeline),
-			 will_rejoin ? 0 : is_held_up && obstacle.detail != NULL ?
+			 will_rejoin ? 0 : is_blocked && obstacle.detail != NULL ?
 			 errhint("%s" NOTE_SEPARATOR "%s", obstacle.text, obstacle.detail) :
-			 is_held_up ? errhint("%s", obstacle.text) :
+			 is_blocked ? errhint("%s", obstacle.text) :
 			 errhint("Stop this server, run pg_rewind with the leader as its source, and start it again; "
 					 "or replace its data directory with a new base backup.")));
 	need_rejoin(REJOIN_DIVERGED);
@@ -92,7 +92,7 @@ report_divergence(int32 sender, TimeLineID sender_timeline, TimeLineID replayed_
 	 * timeline may lift the refusal.  So in that case connect again for each
 	 * new term, even of the same leader, to fetch its history.
 	 */
-	await_other_leader(sender, is_held_up ? sender_timeline : PG_UINT64_MAX);
+	await_other_leader(sender, is_blocked ? sender_timeline : PG_UINT64_MAX);
 }
 
 /*
@@ -168,7 +168,7 @@ divergence_is_removed_wal(const char *message)
 
 /* Records that the leader of this term lacks WAL which this standby needs, so that it is asked less often. */
 static void
-note_too_old(uint64 term)
+observe_too_old(uint64 term)
 {
 	ReceiverReport *receiver = &lifecycle_lock()->receiver;
 
@@ -189,7 +189,7 @@ note_too_old(uint64 term)
  * for removed.
  */
 void
-divergence_note_removed_wal(int32 sender, TimeLineID sender_timeline)
+divergence_observe_removed_wal(int32 sender, TimeLineID sender_timeline)
 {
 	/*
 	 * Add 1, so that the value differs from "never" (0) even if nothing is
@@ -216,7 +216,7 @@ divergence_note_removed_wal(int32 sender, TimeLineID sender_timeline)
 								   "Node %d has removed WAL that it needs, so it takes a new base backup." :
 								   "Node %d has removed WAL that it needs: take a new base backup.",
 								   sender));
-	note_too_old(term);
+	observe_too_old(term);
 	need_rejoin(REJOIN_TOO_OLD);
 }
 

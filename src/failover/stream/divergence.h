@@ -29,7 +29,7 @@ extern bool divergence_is_removed_wal(const char *message);
  * Reacts to the error that the sender has removed the requested WAL: fetches that WAL from the archive, or
  * asks the failover worker for a clone.
  */
-extern void divergence_note_removed_wal(int32 sender, TimeLineID sender_timeline);
+extern void divergence_observe_removed_wal(int32 sender, TimeLineID sender_timeline);
 
 /* Withdraws any request for a rewind or a clone.  To be called when WAL has arrived from the leader. */
 extern void divergence_clear(void);

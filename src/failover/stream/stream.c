@@ -196,7 +196,7 @@ connect_to_leader(bool is_idle, char **problem)
 	*problem = conninfo_check(own_conninfo);
 	is_connected = *problem == NULL &&
 		upstream_connect(stream_source_conninfo(own_conninfo, &source), own_name, problem);
-	stream_source_note_attempt(&source, is_connected);
+	stream_source_observe_attempt(&source, is_connected);
 	if (!is_connected)
 		report_failure(source.node_id, *problem);
 	return is_connected;
@@ -529,7 +529,7 @@ receive_or_leave(char **buffer, pgsocket *wait_fd)
 		error = CopyErrorData();
 		if (divergence_is_removed_wal(error->message))
 		{
-			divergence_note_removed_wal(stream.sender, sender_timeline);
+			divergence_observe_removed_wal(stream.sender, sender_timeline);
 			PG_RE_THROW();
 		}
 		FlushErrorState();

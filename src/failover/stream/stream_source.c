@@ -129,7 +129,7 @@ become_idle(void)
  * next.
  */
 void
-stream_source_note_attempt(const StreamSource *source, bool has_connected)
+stream_source_observe_attempt(const StreamSource *source, bool has_connected)
 {
 	PeerStatusTable *status_table = &shared_state->failover.status_table;
 	uint64		term = has_connected ? 0 : source->term;

@@ -38,7 +38,7 @@ extern void stream_source_await(StreamSource *source, bool is_idle);
 extern void stream_source_await_other(int32 node_id, uint64 last_term);
 
 /* Records the outcome of an attempt to connect.  Failures are reported to the leader, and slow down the retries. */
-extern void stream_source_note_attempt(const StreamSource *source, bool has_connected);
+extern void stream_source_observe_attempt(const StreamSource *source, bool has_connected);
 
 /*
  * Returns a palloc'd copy of the user's connection string that leads to "source", with the application_name

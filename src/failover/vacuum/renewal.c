@@ -389,7 +389,7 @@ has_begun(const Turn *turn)
 }
 
 void
-renewal_note_promotion(void)
+renewal_observe_promotion(void)
 {
 	RenewalState *state = &shared_state->renewal;
 	TimestampTz now = GetCurrentTimestamp();

@@ -16,7 +16,7 @@
  * Notes which tables and databases may have lost their statistics, if any.  The failover worker calls this
  * when recovery has ended, and before clients can write.  Further calls have no effect.
  */
-extern void renewal_note_promotion(void);
+extern void renewal_observe_promotion(void);
 
 /*
  * Starts, watches and stops the background workers that renew the statistics.  The failover worker calls this

@@ -26,7 +26,7 @@
 #define SETTLE_INTERVAL_US		500
 
 void
-position_note_incomplete(XLogRecPtr replayed, XLogRecPtr end)
+position_observe_incomplete(XLogRecPtr replayed, XLogRecPtr end)
 {
 	FailoverState *failover = &shared_state->failover;
 

@@ -25,7 +25,7 @@ extern XLogRecPtr position_received(XLogRecPtr *replayed, TimeLineID *timeline);
  * Records that replay has stopped at "replayed" because the next record is incomplete, and that this server
  * has that record up to "end", on the same timeline.  For the failover worker.
  */
-extern void position_note_incomplete(XLogRecPtr replayed, XLogRecPtr end);
+extern void position_observe_incomplete(XLogRecPtr replayed, XLogRecPtr end);
 
 /*
  * Returns the position up to which nothing is left to replay while replay stands at "replayed".  That is the

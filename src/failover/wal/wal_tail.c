@@ -97,7 +97,7 @@ wal_tail_examine(char **damage)
 	tail = examine(replayed, timeline, end, damage);
 	if (tail == WAL_TAIL_EMPTY && GetXLogReplayRecPtr(&replayed_timeline) == replayed &&
 		replayed_timeline == timeline)
-		position_note_incomplete(replayed, end);
+		position_observe_incomplete(replayed, end);
 	return tail;
 }
 
@@ -168,6 +168,6 @@ wal_tail_recover(const RaftDataMark *mark, bool has_all_commits)
 		end = first_page;
 	if (end > first_page + XLOG_BLCKSZ ||
 		(end > first_page && (has_all_commits || has_next_header(&reader, replayed))))
-		position_note_incomplete(replayed, end);
+		position_observe_incomplete(replayed, end);
 	wal_reader_close(&reader);
 }

@@ -27,7 +27,7 @@ typedef enum WalTail
 
 /*
  * Classifies the tail.  For WAL_TAIL_DAMAGED, *damage is set to a sentence that says where and what the damage
- * is.  If the tail is an incomplete record, this passes its end to position_note_incomplete().
+ * is.  If the tail is an incomplete record, this passes its end to position_observe_incomplete().
  */
 extern WalTail wal_tail_examine(char **damage);
 
@@ -39,7 +39,7 @@ extern WalTail wal_tail_examine_to(const RaftPosition *end, char **damage);
 
 /*
  * Finds out how much of an incomplete record follows the replayed WAL on disk, and passes its end to
- * position_note_incomplete().  Call this when recovery has replayed all WAL after a start.  "mark" says
+ * position_observe_incomplete().  Call this when recovery has replayed all WAL after a start.  "mark" says
  * whether the node is known to have lost WAL, and up to where.  "has_all_commits" means that this server is
  * known to have every committed record of the present timeline.
  */

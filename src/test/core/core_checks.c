@@ -80,7 +80,7 @@ is_released(const Core *core, int32_t leader, uint64_t term)
 }
 
 static void
-note_released(Core *core, int32_t leader, uint64_t term)
+observe_released(Core *core, int32_t leader, uint64_t term)
 {
 	CoreReleased *place;
 
@@ -92,19 +92,19 @@ note_released(Core *core, int32_t leader, uint64_t term)
 }
 
 void
-core_note_released(Core *core, const RaftMessage *message)
+core_observe_released(Core *core, const RaftMessage *message)
 {
 	if (message->type == RAFT_MESSAGE_RESIGN ||
 		message->type == RAFT_MESSAGE_TIMEOUT_NOW)
-		note_released(core, message->from, message->subject_term);
+		observe_released(core, message->from, message->subject_term);
 	if ((message->flags & RAFT_FLAG_HAS_TOKEN) != 0)
-		note_released(core, message->token_leader, message->token_term);
+		observe_released(core, message->token_leader, message->token_term);
 
 	/* A leader that asks for votes in a later term has left its own. */
 	if (message->type == RAFT_MESSAGE_VOTE &&
 		message->from == core->promised_to &&
 		message->subject_term > core->promised_term)
-		note_released(core, core->promised_to, core->promised_term);
+		observe_released(core, core->promised_to, core->promised_term);
 }
 
 /* A vote or a pre-vote for that node, which may be this one. */

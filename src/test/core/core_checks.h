@@ -24,6 +24,6 @@ extern void core_check_record(const Core *core, const RaftDurable *record);
 extern void core_check_message(Core *core, const RaftMessage *message);
 
 /* Keep in mind which leadership a message that comes in gives up. */
-extern void core_note_released(Core *core, const RaftMessage *message);
+extern void core_observe_released(Core *core, const RaftMessage *message);
 
 #endif							/* CORE_CHECKS_H */

@@ -332,7 +332,7 @@ core_receive(Core *core, const RaftMessage *message)
 	RaftResult	result;
 
 	begin_call(core);
-	core_note_released(core, message);
+	core_observe_released(core, message);
 	result = raft_receive(core->raft, message, core->now_ns, next_draw(core));
 	drain(core);
 	return result;

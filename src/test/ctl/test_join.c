@@ -286,7 +286,7 @@ test_undoing(void **state)
 		{"failed: *could not start", {"--replace-data", "start fails", "!data/pg_leader.copy"}},
 		{
 			"failed: *could not start",
-			{"start fails", "at start: +data/pg_replslot/a/" SLOT_MARK_FILE "=" SLOT_COPY_MARK, "!data/pg_replslot/a"}
+			{"start fails", "at start: +data/pg_replslot/a/" SLOT_LABEL_FILE "=" SLOT_COPY_LABEL, "!data/pg_replslot/a"}
 		},
 		{"refused: *would not start", {"trial fails", "--replace-data", RUNNING, "~<hold", "~_node("}},
 		{"failed: *has begun to replace", {"start fails", "at start: at stop: +data/" REJOIN_PLAN_FILE}},
@@ -397,14 +397,14 @@ test_volumes_of_another_server_stay(void **state)
 }
 
 static void
-note_login(void *argument)
+observe_login(void *argument)
 {
 }
 
 static CtlExit
 join_for_run(Ctl *ctl)
 {
-	ctl_commands_join_without_start(ctl, ctl_join_file_read(NULL), note_login, NULL);
+	ctl_commands_join_without_start(ctl, ctl_join_file_read(NULL), observe_login, NULL);
 	return start_lock_is_taken(on_host("data")) ? CTL_NO : CTL_YES;
 }
 

@@ -20,7 +20,7 @@
 #define OWN_ROW		"?address FROM pg_leader_nodes WHERE is_self => node_id=1,address=h1"
 #define IS_MEMBER	OWN_ROW, "?lower(address) = lower($2) => row="
 #define LEFT_FILE	"+data/pg_leader.conf=pg_leaderctl.leaving = 'standby'"
-#define COPY_OF_SLOT "+data/pg_replslot/copy/" SLOT_MARK_FILE "=" SLOT_COPY_MARK
+#define COPY_OF_SLOT "+data/pg_replslot/copy/" SLOT_LABEL_FILE "=" SLOT_COPY_LABEL
 
 static const char *const node[] = {
 	A_NODE, RUNNING, "?pg_stat_wal_receiver => replayed=0/1,is_streaming=t",
@@ -91,7 +91,7 @@ static void
 test_primary(void **state)
 {
 	static const char *const primary[] = {
-		STATUS("primary", "voter", "1"), ONE_VOTER, "+data/standby.signal=" GUARD_MARK, STATE "shut down",
+		STATUS("primary", "voter", "1"), ONE_VOTER, "+data/standby.signal=" GUARD_SENTINEL, STATE "shut down",
 		"state=7 1 121", "?pg_leader.state_directory => path=../node/state", NULL
 	};
 	static const Case cases[] = {
@@ -121,7 +121,7 @@ test_primary(void **state)
 			{VOTERS, "--yes", "&demote=_node(*'replica'::text", "at demote: own is lost", "~<demote>*<demote>"}
 		},
 		{"failed: *is a standby", {"?AS is_standby => is_standby=t", "=data/" OWN_CONFIG_FILE}},
-		{"done: ", {COPY_OF_SLOT, "=data/pg_replslot/copy", "!data/pg_replslot/copy/" SLOT_MARK_FILE}},
+		{"done: ", {COPY_OF_SLOT, "=data/pg_replslot/copy", "!data/pg_replslot/copy/" SLOT_LABEL_FILE}},
 		{"done: *would end failover", {VOTERS, "--dry-run", "~is down"}},
 		{"done: *node 2 is down", {VOTERS, "--dry-run", "?SELECT node_id, reachable => node_id=2,reachable=f"}},
 		{"refused: *no other primary was found", {"?pg_leader.state_directory => error"}},
@@ -144,9 +144,9 @@ test_standby(void **state)
 		{"done: *<trial>*<hold>*as a plain server*plain standby", {"=data/standby.signal"}},
 		{"done: ", {"!data/" TIMELINE_FILE, "!node/secret", "!data/" OWN_CONFIG_FILE}},
 		{"done: ", {"at hold: -data/standby.signal", "=data/standby.signal"}},
-		{"done: ", {"at hold: +data/standby.signal=" GUARD_MARK, "=data/standby.signal"}},
+		{"done: ", {"at hold: +data/standby.signal=" GUARD_SENTINEL, "=data/standby.signal"}},
 		{"refused: *no other primary was found", {"no primary"}},
-		{"refused: *no other primary was found", {"+data/standby.signal=" GUARD_MARK}},
+		{"refused: *no other primary was found", {"+data/standby.signal=" GUARD_SENTINEL}},
 		{"refused: *no other primary was found", {STATUS("starting", "voter", "0")}},
 		{"refused: *ends automatic failover", {VOTERS, "no --yes"}},
 		{"refused: *does not hear the primary", {VOTERS, STATUS("streaming", "voter", "2"), "--yes"}},
@@ -161,7 +161,7 @@ test_standby(void **state)
 		{"done: ", {"+data/pg_replslot/a/state", COPY_OF_SLOT, "!data/pg_replslot/copy"}},
 		{"done: ", {"+data/pg_leader.notes", "=data/pg_leader.notes", "+node/notes", "=node/notes"}},
 		{"done: ", {"+data/pg_replslot/own/state", "=data/pg_replslot/own/state"}},
-		{"done: ", {"+data/pg_replslot/own/" SLOT_MARK_FILE "=own\n", "=data/pg_replslot/own"}},
+		{"done: ", {"+data/pg_replslot/own/" SLOT_LABEL_FILE "=own\n", "=data/pg_replslot/own"}},
 		{"done: ", {"+node/state/notes", "=node/state/notes", "!node/state/state"}},
 		{"done: ", {"+node/pgpass", "=node/pgpass", "+data/pg_leader.saved/wal", "=data/pg_leader.saved/wal"}},
 		{"done: *is in use, and is not removed", {"#node/state/" STATE_LOCK_NAME, "=node/state/state"}},
@@ -193,7 +193,8 @@ test_standby(void **state)
 static void
 test_repeated_run(void **state)
 {
-	static const char *const half_left[] = {"+data/postgresql.conf", STOPPED, "+data/standby.signal=" GUARD_MARK, NULL};
+	static const char *const half_left[] = {"+data/postgresql.conf", STOPPED,
+	"+data/standby.signal=" GUARD_SENTINEL, NULL};
 	static const Case cases[] = {
 		{"done: *plain primary", {"%pg_leaderctl.leaving = 'primary'", "!data/standby.signal"}},
 		{"done: *plain standby", {"%pg_leaderctl.leaving = 'standby'", "=data/standby.signal"}},

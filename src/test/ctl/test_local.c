@@ -419,7 +419,7 @@ tell_locks(void)
 	const char *node = on_host("node");
 
 	printf("<%s%s%s>", ctl_container_is_supervised(node) ? "run" : "",
-		   ctl_container_has_server(node, NULL) ? " server" : "", ctl_container_is_held(node) ? " hold" : "");
+		   ctl_container_has_server(node, NULL) ? " server" : "", ctl_container_is_locked(node) ? " hold" : "");
 }
 
 static CtlExit
@@ -466,10 +466,10 @@ test_only_a_guard_is_removed(void **state)
 		{"done: no standby"},
 		{"done: standby", {"+data/standby.signal", "=data/standby.signal"}},
 		{"done: standby", {"+data/standby.signal=own", "=data/standby.signal"}},
-		{"done: no standby", {"+data/standby.signal=" GUARD_MARK, "!data/standby.signal"}},
+		{"done: no standby", {"+data/standby.signal=" GUARD_SENTINEL, "!data/standby.signal"}},
 		{"done: no standby", {"socket", "!data/standby.signal"}},
 		{"done: no standby", {"+other", "@data/standby.signal=other", "!data/standby.signal", "=other"}},
-		{"done: ", {"+data/" PROMOTION_FILE "=" GUARD_MARK, "!data/" PROMOTION_FILE}}
+		{"done: ", {"+data/" PROMOTION_FILE "=" GUARD_SENTINEL, "!data/" PROMOTION_FILE}}
 	};
 
 	RUN_CASES(remove_guard, server, NULL, cases);

@@ -32,7 +32,7 @@ exists(const char *path)
 }
 
 bool
-ctl_container_is_held(const char *node_directory)
+ctl_container_is_locked(const char *node_directory)
 {
 	return exists("held");
 }

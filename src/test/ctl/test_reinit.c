@@ -13,7 +13,7 @@
 
 #define REQUEST		"data/" REINIT_REQUEST_FILE
 #define CLONED		"done: *<hold>*<start after changes>*this node is cloned"
-#define IS_PRIMARY	"+data/standby.signal=" GUARD_MARK
+#define IS_PRIMARY	"+data/standby.signal=" GUARD_SENTINEL
 #define NO_GRANT	"?pg_leader_prepare_restart => error"
 
 static const char *const node[] = {A_NODE, RUNNING, "at start: -" REQUEST, NULL};
@@ -94,7 +94,7 @@ test_failures(void **state)
 
 /* Another node is being cloned, and the cluster cannot do without both. */
 static void
-test_node_waits_for_its_turn(void **state)
+test_node_waits_for_its_grant(void **state)
 {
 	static const char *const busy[] = {
 		"no --yes", "?sum(backup_streamed) => progress=1", "&look=sum(backup_streamed)", NULL
@@ -150,7 +150,7 @@ main(void)
 		TEST(test_refusals),
 		TEST(test_clone_has_to_be_able_to_write),
 		TEST(test_failures),
-		TEST(test_node_waits_for_its_turn),
+		TEST(test_node_waits_for_its_grant),
 		TEST(test_request),
 	};
 

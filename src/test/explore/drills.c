@@ -201,16 +201,16 @@ receive_message(Network *network, Side side, RaftMessage *message, uint64_t sequ
 	if (is_at_home && message->cluster_id == own->cluster_id)
 		verdict = session_check(&receiver->sessions, message, socket, sequence, ++network->steps);
 	if (verdict == SESSION_ACCEPTED)
-		offers_note_peer(&receiver->offers, own, message, cluster->now_ns);
+		offers_observe_peer(&receiver->offers, own, message, cluster->now_ns);
 	if (verdict == SESSION_UNPROVEN)
 		send_challenge(cluster, message, session_challenge(&receiver->sessions, message->from));
 	if (offers_is_holding(&receiver->offers, own))
 	{
-		RaftMembership held = receiver->offers.held;
+		RaftMembership pending = receiver->offers.pending;
 
 		if (offers_confirm(&receiver->offers, own, &node->view, message, verdict == SESSION_ACCEPTED, socket,
 						   cluster->now_ns))
-			take_list(cluster, message->to, &held);
+			take_list(cluster, message->to, &pending);
 		else if (!is_at_home)
 			send_challenge(cluster, message,
 						   offers_challenge(&receiver->offers, message, socket, cluster->now_ns, ++network->steps));

@@ -294,7 +294,7 @@ check_dead(const ExploreCluster *before, const ExploreCluster *cluster)
 }
 
 static const char *
-note_leader(ExploreCluster *cluster, int32_t node_id, int term)
+observe_leader(ExploreCluster *cluster, int32_t node_id, int term)
 {
 	int			incarnation = node_summary(cluster->node[node_id])->incarnation;
 
@@ -526,7 +526,7 @@ apply(const ExploreCluster *before, int32_t node_id,
 	after->released_terms |= outcome->released_terms;
 
 	/* Whoever led did so in the incarnation of before, should it have died. */
-	broken = note_leader(after, node_id, outcome->elected_term);
+	broken = observe_leader(after, node_id, outcome->elected_term);
 	after->node[node_id] = outcome->node;
 	for (i = 0; i < EXPLORE_BUDGETS; i++)
 		after->used[i] = (uint8_t) (after->used[i] + (outcome->uses >> i & 1));

@@ -196,7 +196,7 @@ synced_digest(const char *path)
 }
 
 static int
-note_sync(const char *path, const struct stat *found, int type, struct FTW *place)
+observe_sync(const char *path, const struct stat *found, int type, struct FTW *place)
 {
 	if (type == FTW_D || type == FTW_F)
 		*synced_digest(path) = type == FTW_D ? digest_names(path) : digest_content(path);
@@ -220,7 +220,7 @@ static pg_attribute_unused()
 void
 files_sync_tree(const char *path)
 {
-	assert_int_equal(nftw(path, note_sync, 16, FTW_PHYS), 0);
+	assert_int_equal(nftw(path, observe_sync, 16, FTW_PHYS), 0);
 }
 
 static pg_attribute_unused()

@@ -173,7 +173,7 @@ rejoin_source_check_rewind(RejoinSource *source, XLogRecPtr fork)
 }
 
 void
-rejoin_source_survey(RejoinSource *source)
+rejoin_source_inspect(RejoinSource *source)
 {
 	source->obstacle = source_obstacle;
 }

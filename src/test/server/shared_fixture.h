@@ -34,7 +34,7 @@
 static uint64 now_ns;
 
 /* What the code under test holds. */
-static int	locks_held;
+static int	locks_taken;
 
 /* The server frees with a memory context what was allocated in it. */
 extern const char *__asan_default_options(void);
@@ -128,7 +128,7 @@ ShmemInitStruct(const char *name, Size size, bool *foundPtr)
 bool
 LWLockAcquire(LWLock *lock, LWLockMode mode)
 {
-	locks_held++;
+	locks_taken++;
 	return true;
 }
 
@@ -141,8 +141,8 @@ LWLockConditionalAcquire(LWLock *lock, LWLockMode mode)
 void
 LWLockRelease(LWLock *lock)
 {
-	assert_true(locks_held > 0);
-	locks_held--;
+	assert_true(locks_taken > 0);
+	locks_taken--;
 }
 
 void
@@ -166,7 +166,7 @@ shared_fixture_begin(void)
 {
 	static LWLockPadded main_locks[NUM_FIXED_LWLOCKS];
 
-	locks_held = 0;
+	locks_taken = 0;
 	MainLWLockArray = main_locks;
 	now_ns = 1000 * CLOCK_NS_PER_S;
 	guc_node_id = SELF;
@@ -180,10 +180,10 @@ shared_fixture_begin(void)
 static void
 shared_fixture_end(void)
 {
-	int			held = locks_held;
+	int			held = locks_taken;
 
 	/* First what the next test needs, as a check that fails does not return. */
-	locks_held = 0;
+	locks_taken = 0;
 	free(shared_state);
 	shared_state_forget();
 	assert_int_equal(held, 0);

@@ -559,7 +559,7 @@ start_from(DBState state)
 }
 
 static void
-test_only_a_plain_primarys_marks_count(void **state)
+test_only_a_plain_primarys_statuses_count(void **state)
 {
 	receive_from(1);
 	XLogArchiveCleanup(name_of(CURRENT));
@@ -609,7 +609,7 @@ main(void)
 		cmocka_unit_test_setup_teardown(test_warning_ends_if_the_archive_has_the_wal, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_old_version_confirms_nothing_by_itself, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_old_version_confirms_only_what_it_has_written, set_up, tear_down),
-		cmocka_unit_test_setup_teardown(test_only_a_plain_primarys_marks_count, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(test_only_a_plain_primarys_statuses_count, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_new_primary_archives_inherited_wal, set_up, tear_down),
 	};
 

@@ -383,7 +383,7 @@ count_offered(void)
 
 /* The archiver takes the oldest file first, and would never get to a new one. */
 static void
-test_deferred_files_take_turns(void **state)
+test_deferred_files_alternate(void **state)
 {
 	defer_many();
 	accept_file(OWN);
@@ -506,7 +506,7 @@ main(void)
 		TEST(test_example_needs_no_restore_command),
 		TEST(test_partial_copy_is_completed),
 		TEST(test_command_says_nothing_of_a_library),
-		TEST(test_deferred_files_take_turns),
+		TEST(test_deferred_files_alternate),
 		TEST(test_shorter_file_is_reported),
 		TEST(test_missing_file_is_never_given_up),
 		TEST(test_end_of_an_outage),

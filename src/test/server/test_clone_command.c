@@ -113,7 +113,7 @@ test_room(void **state)
 
 		clone_command_add_tablespace(&request, 11, "/x", present->first, "/y");
 		clone_command_add_tablespace(&request, 12, "/x", present->second, "/y");
-		clone_room_survey(&request, &sizes);
+		clone_room_assess(&request, &sizes);
 		may_begin = clone_command_make(&request, &command, &shortage);
 		assert_string_equal(describe_outcome(may_begin ? NULL : shortage.directory, shortage.needed_bytes),
 							describe_outcome(present->short_directory, (uint64) present->needed * BLOCK));

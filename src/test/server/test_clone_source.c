@@ -24,7 +24,7 @@
 #define BACKUP_S	7200
 
 /* The answers to the queries about a backup.  A mark of "+" is another one each time, and NULL is an error. */
-static const char *progress_mark;
+static const char *progress_value;
 static bool sends_files;
 static bool is_overdue;
 static int	now_s;
@@ -65,7 +65,7 @@ static const char *asked_setting;
 static const char *chosen_value;
 
 static void
-note_setting(va_list parameters)
+observe_setting(va_list parameters)
 {
 	const char *name = va_arg(parameters, const char *);
 
@@ -79,12 +79,12 @@ ctl_sql_try(PGconn *connection, const char *statement,...)
 
 	va_start(parameters, statement);
 	if (strstr(statement, CHOSEN_VALUE))
-		note_setting(parameters);
+		observe_setting(parameters);
 	va_end(parameters);
 	if (strstr(statement, "::boolean IS FALSE AS is_off"))
 		return result_of(chosen_value);
 	if (strcmp(statement, PROGRESS_QUERY) == 0)
-		return result_of(progress_mark && progress_mark[0] == '+' ? psprintf("%d", now_s) : progress_mark);
+		return result_of(progress_value && progress_value[0] == '+' ? psprintf("%d", now_s) : progress_value);
 	if (strcmp(statement, psprintf(CLONE_VOUCH_QUERY, "0/30", 2)) == 0)
 	{
 		const char *answer = pnstrdup(vouches, vouches[0] != ' ');
@@ -103,7 +103,7 @@ ctl_sql(PGconn *connection, const char *statement,...)
 	if (strcmp(statement, RATE_QUERY) == 0)
 	{
 		va_start(parameters, statement);
-		note_setting(parameters);
+		observe_setting(parameters);
 		va_end(parameters);
 		return result_of(chosen_value);
 	}
@@ -238,7 +238,7 @@ test_only_a_stalled_backup_is_terminated(void **state)
 {
 	static const struct
 	{
-		const char *mark;
+		const char *progress;
 		bool		sends_files;
 		bool		is_overdue;
 		int			end_s;
@@ -256,7 +256,7 @@ test_only_a_stalled_backup_is_terminated(void **state)
 		const CloneCommand command = {.arguments = none,.login.service = i % 2 == 0 ? "secret" : NULL};
 		const char *stall;
 
-		progress_mark = rows[i].mark;
+		progress_value = rows[i].progress;
 		sends_files = rows[i].sends_files;
 		is_overdue = rows[i].is_overdue;
 		now_s = 0;

@@ -590,7 +590,7 @@ test_commit_waits_for_the_lease(void **state)
 	}
 
 	/* So does a write that leaves no WAL. */
-	commits_note_write();
+	commits_observe_write();
 	lose_lease();
 	commit(NULL);
 	assert_int_equal(sleeps, 3);

@@ -70,7 +70,7 @@ dismissal_is_due(void)
 }
 
 void
-dismissal_mark(void)
+dismissal_enlist(void)
 {
 }
 
@@ -219,7 +219,7 @@ send_data(char kind, XLogRecPtr position)
 }
 
 static void
-test_held_wal_is_not_overwritten(void **state)
+test_withheld_wal_is_not_overwritten(void **state)
 {
 	committed = 0x100 + WAL_LENGTH;
 	send_data('w', 0x100);
@@ -253,7 +253,7 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup(test_held_wal_is_not_overwritten, set_up),
+		cmocka_unit_test_setup(test_withheld_wal_is_not_overwritten, set_up),
 		cmocka_unit_test_setup(test_nothing_follows_the_end, set_up),
 		cmocka_unit_test_setup(test_stream_ends_where_a_failover_has_discarded_the_rest, set_up),
 	};

@@ -175,7 +175,7 @@ origin_reject(Origin origin)
 }
 
 bool
-origin_note_damage(XLogRecPtr position)
+origin_observe_damage(XLogRecPtr position)
 {
 	return is_damage_new;
 }

@@ -125,9 +125,9 @@ test_grant_ends_by_itself(void **state)
 	second->request = 0;
 	second->confirms = false;
 	decide(GRANT_LIMIT_NS - 1, true);
-	assert_true(grant.is_held);
+	assert_true(grant.is_taken);
 	decide(1, true);
-	assert_false(grant.is_held);
+	assert_false(grant.is_taken);
 }
 
 static void
@@ -140,7 +140,7 @@ test_grant_ends_with_the_membership(void **state)
 }
 
 static void
-test_stops_take_turns_unless_all_nodes_stop(void **state)
+test_stops_are_serial_unless_all_nodes_stop(void **state)
 {
 	GrantNode  *leader = &facts.nodes[facts.leader_id];
 
@@ -186,7 +186,7 @@ main(void)
 		cmocka_unit_test_setup(test_each_request_of_the_holder_is_judged, let_both_ask),
 		cmocka_unit_test_setup(test_grant_ends_by_itself, let_both_ask),
 		cmocka_unit_test_setup(test_grant_ends_with_the_membership, let_both_ask),
-		cmocka_unit_test_setup(test_stops_take_turns_unless_all_nodes_stop, let_both_ask),
+		cmocka_unit_test_setup(test_stops_are_serial_unless_all_nodes_stop, let_both_ask),
 		cmocka_unit_test_setup(test_node_that_stays_keeps_the_others_waiting, let_both_ask),
 	};
 

@@ -28,8 +28,8 @@
 #define FORMER		"host all former 10.0.0.0/24 trust\n"
 #define CLOSE		"host all all all reject\n"
 
-#define MARKED(rules)		SHARED_HBA_BEGIN SHARED_HBA_NOTICE rules SHARED_HBA_END
-#define MARKED_BY_0_4(rules) SHARED_HBA_BEGIN rules SHARED_HBA_END
+#define ENCLOSED(rules)		SHARED_HBA_BEGIN SHARED_HBA_NOTICE rules SHARED_HBA_END
+#define ENCLOSED_BY_0_4(rules) SHARED_HBA_BEGIN rules SHARED_HBA_END
 
 /* The functions leave their memory to a context, or to the end of the program. */
 const char *__asan_default_options(void);
@@ -129,7 +129,7 @@ test_first_sharing_keeps_the_order(void **state)
 	const char *future = compose(present, "", ADMIT REJECT LOCAL);
 	HbaNode		old = {present, "", "pgleader", true};
 
-	assert_string_equal(future, TOP "\n" MARKED(ADMIT REJECT LOCAL));
+	assert_string_equal(future, TOP "\n" ENCLOSED(ADMIT REJECT LOCAL));
 	assert_string_equal(changes(present, future, present), "");
 	assert_string_equal(changes(present, hba_sharing_compose(&old, ADMIT REJECT LOCAL), present),
 						"puts line 2, \"host all app all reject\","
@@ -143,11 +143,11 @@ test_first_sharing_keeps_what_rejects_the_nodes(void **state)
 	const char *future = compose(present, "", "host all all 10.0.0.0/24 md5\n" CLOSE LOCAL);
 
 	assert_string_equal(future, "host all pgleader 10.0.0.0/24 md5\nhost all pgleader all reject\n" TOP "\n"
-						MARKED("host all all 10.0.0.0/24 md5\n" CLOSE LOCAL));
+						ENCLOSED("host all all 10.0.0.0/24 md5\n" CLOSE LOCAL));
 	assert_string_equal(changes(present, future, present), "");
 
 	/* A rejection that only this node has stays whole. */
-	assert_string_equal(compose(REJECT TOP LOCAL, "", LOCAL), REJECT TOP "\n" MARKED(LOCAL));
+	assert_string_equal(compose(REJECT TOP LOCAL, "", LOCAL), REJECT TOP "\n" ENCLOSED(LOCAL));
 
 	/* Who belongs to a group is not known. */
 	present = "host all +all all reject\n" TOP;
@@ -159,8 +159,8 @@ test_first_sharing_keeps_what_rejects_the_nodes(void **state)
 static void
 test_first_sharing_lets_no_rejection_overtake(void **state)
 {
-	assert_string_equal(compose(ADMIT REJECT TOP, "", ADMIT), TOP "\n" MARKED(ADMIT));
-	assert_string_equal(compose(REPORT REJECT TOP, "", REPORT), REJECT TOP "\n" MARKED(REPORT));
+	assert_string_equal(compose(ADMIT REJECT TOP, "", ADMIT), TOP "\n" ENCLOSED(ADMIT));
+	assert_string_equal(compose(REPORT REJECT TOP, "", REPORT), REJECT TOP "\n" ENCLOSED(REPORT));
 }
 
 static void
@@ -183,32 +183,32 @@ test_what_the_author_has_not_asked_for(void **state)
 static void
 test_file_of_0_4(void **state)
 {
-	const char *present = REJECT TOP "\n" MARKED_BY_0_4(LOCAL FORMER) "# caf\xE9\r\n" REPORT;
+	const char *present = REJECT TOP "\n" ENCLOSED_BY_0_4(LOCAL FORMER) "# caf\xE9\r\n" REPORT;
 
 	assert_string_equal(compose(present, present, LOCAL FORMER),
-						REJECT TOP "\n" MARKED(LOCAL FORMER) "# caf\xE9\r\n" REPORT);
-	assert_string_equal(compose(present, "", LOCAL), REJECT TOP "\n" MARKED(LOCAL) "# caf\xE9\r\n" REPORT);
+						REJECT TOP "\n" ENCLOSED(LOCAL FORMER) "# caf\xE9\r\n" REPORT);
+	assert_string_equal(compose(present, "", LOCAL), REJECT TOP "\n" ENCLOSED(LOCAL) "# caf\xE9\r\n" REPORT);
 }
 
 static void
 test_edits(void **state)
 {
-	const char *last = TOP MARKED(LOCAL ADMIT);
+	const char *last = TOP ENCLOSED(LOCAL ADMIT);
 
-	assert_string_equal(compose(TOP MARKED(LOCAL REJECT ADMIT), last, LOCAL ADMIT), last);
-	assert_string_equal(compose(TOP MARKED(""), last, LOCAL ADMIT), last);
-	assert_string_equal(compose(REJECT TOP MARKED(LOCAL ADMIT), last, LOCAL ADMIT), REJECT TOP MARKED(LOCAL ADMIT));
+	assert_string_equal(compose(TOP ENCLOSED(LOCAL REJECT ADMIT), last, LOCAL ADMIT), last);
+	assert_string_equal(compose(TOP ENCLOSED(""), last, LOCAL ADMIT), last);
+	assert_string_equal(compose(REJECT TOP ENCLOSED(LOCAL ADMIT), last, LOCAL ADMIT), REJECT TOP ENCLOSED(LOCAL ADMIT));
 
-	/* A copy outside the marks is the node's own. */
-	assert_string_equal(compose(TOP MARKED(LOCAL ADMIT) ADMIT, last, LOCAL), TOP MARKED(LOCAL) ADMIT);
+	/* A copy outside the sentinels is the node's own. */
+	assert_string_equal(compose(TOP ENCLOSED(LOCAL ADMIT) ADMIT, last, LOCAL), TOP ENCLOSED(LOCAL) ADMIT);
 }
 
-/* The two marks take all places among the rules, in either order. */
+/* The two sentinels take all places among the rules, in either order. */
 static void
 test_comments_may_stand_anywhere(void **state)
 {
 	static const char *const lines[] = {REJECT, NODES, LOCAL, FORMER, CLOSE, REPORT, ""};
-	const char *last = REJECT TOP MARKED(LOCAL FORMER CLOSE) REPORT;
+	const char *last = REJECT TOP ENCLOSED(LOCAL FORMER CLOSE) REPORT;
 
 	for (int begin = 0; begin < lengthof(lines); begin++)
 	{
@@ -228,32 +228,32 @@ test_comments_may_stand_anywhere(void **state)
 static void
 test_sorted_file(void **state)
 {
-	const char *last = TOP MARKED("# why\n" LOCAL FORMER CLOSE);
+	const char *last = TOP ENCLOSED("# why\n" LOCAL FORMER CLOSE);
 
-#define COMMENTS	NODE_RULES_HEADING MARKED("# why\n")
+#define COMMENTS	NODE_RULES_HEADING ENCLOSED("# why\n")
 #define RESPELLED	"host\treplication,postgres\tpgleader\tall\tscram-sha-256\n"
 	assert_string_equal(compose(COMMENTS FORMER LOCAL CLOSE RESPELLED, last, "# why\n" LOCAL FORMER CLOSE), last);
 
 	/* A new rule goes to the side where it means the same. */
 	assert_string_equal(compose(COMMENTS NODES LOCAL FORMER REPORT CLOSE, last, LOCAL CLOSE),
-						TOP REPORT MARKED(LOCAL CLOSE));
+						TOP REPORT ENCLOSED(LOCAL CLOSE));
 	assert_string_equal(compose(COMMENTS NODES LOCAL FORMER CLOSE REPORT, last, LOCAL CLOSE),
-						TOP MARKED(LOCAL CLOSE) REPORT);
+						TOP ENCLOSED(LOCAL CLOSE) REPORT);
 
 	/* It has no such side, or stands in for a shared rule. */
 	assert_string_equal(compose(COMMENTS NODES LOCAL FORMER "host all former all md5\n" CLOSE, last, LOCAL),
-						TOP MARKED(LOCAL));
-	assert_string_equal(compose(COMMENTS NODES "local all all trust\n" FORMER CLOSE, last, LOCAL), TOP MARKED(LOCAL));
+						TOP ENCLOSED(LOCAL));
+	assert_string_equal(compose(COMMENTS NODES "local all all trust\n" FORMER CLOSE, last, LOCAL), TOP ENCLOSED(LOCAL));
 
 	/* On a node that has just joined. */
 	assert_string_equal(compose(COMMENTS NODES LOCAL FORMER, "", "# why\n" LOCAL FORMER),
-						TOP MARKED("# why\n" LOCAL FORMER));
+						TOP ENCLOSED("# why\n" LOCAL FORMER));
 }
 
 static void
 test_sorted_file_keeps_own_comments(void **state)
 {
-	const char *last = TOP MARKED("# why\n" LOCAL);
+	const char *last = TOP ENCLOSED("# why\n" LOCAL);
 	const char *future = compose("# own\n# why \t\n" NODES LOCAL, last, LOCAL);
 
 	assert_non_null(strstr(future, "# own\n"));
@@ -263,7 +263,7 @@ test_sorted_file_keeps_own_comments(void **state)
 static void
 test_replaced_file(void **state)
 {
-	const char *last = TOP MARKED(LOCAL) REPORT;
+	const char *last = TOP ENCLOSED(LOCAL) REPORT;
 
 	assert_string_equal(compose("local all all trust\n", last, LOCAL), last);
 	assert_string_equal(compose("", last, LOCAL), last);
@@ -273,7 +273,7 @@ test_replaced_file(void **state)
 static void
 test_end_of_sharing(void **state)
 {
-	HbaNode		node = {TOP MARKED(LOCAL ADMIT), "", "pgleader"};
+	HbaNode		node = {TOP ENCLOSED(LOCAL ADMIT), "", "pgleader"};
 
 	assert_string_equal(hba_sharing_end(&node, REPORT TOP LOCAL), REPORT TOP LOCAL);
 	assert_string_equal(hba_sharing_end(&node, LOCAL "host all pgleader all md5\n"), TOP LOCAL);
@@ -317,7 +317,7 @@ test_no_control_character_is_shown(void **state)
 
 /* A visitor for hba_files_walk() that appends the path to the string at "context", and returns a made-up text. */
 static const char *
-note_visit(const char *path, bool is_directory, void *context)
+observe_visit(const char *path, bool is_directory, void *context)
 {
 	char	  **visited = context;
 
@@ -336,12 +336,12 @@ test_included_files(void **state)
 {
 	char	   *visited = "";
 
-	hba_files_walk("/etc/hba", note_visit, &visited);
+	hba_files_walk("/etc/hba", observe_visit, &visited);
 	assert_string_equal(visited, "/etc/hba /etc/one /a b /d /d/a.conf /d/bases /etc/users ");
 
 	/* A file that includes itself is followed for ten levels. */
 	visited = "";
-	hba_files_walk("/o", note_visit, &visited);
+	hba_files_walk("/o", observe_visit, &visited);
 	assert_string_equal(visited, "/o /o /o /o /o /o /o /o /o /o /o ");
 }
 

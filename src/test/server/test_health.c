@@ -120,7 +120,7 @@ pass_with_device(int seconds, HealthWrite *write, int kilobytes)
 }
 
 static void
-test_write_may_wait_for_its_turn(void **state)
+test_write_may_wait_in_a_queue(void **state)
 {
 	assert_int_equal(pass_with_device(1000, wal, 100), TROUBLE_NONE);
 	wal->is_waiting = false;
@@ -204,7 +204,7 @@ test_storm_of_connections_does_not_count(void **state)
 static void
 test_new_connection_is_not_yet_ignored(void **state)
 {
-	sample.trial = HEALTH_TRIAL_FAILS;
+	sample.canary = HEALTH_CANARY_FAILS;
 	assert_comes_in_time(TROUBLE_SESSIONS, NULL);
 	sample.connection = HEALTH_CONNECTION_IGNORED;
 	(void) pass(1, NULL);
@@ -247,21 +247,21 @@ test_other_faults_come_before_a_smart_shutdown(void **state)
 }
 
 static void
-test_trial_that_hangs(void **state)
+test_canary_that_hangs(void **state)
 {
-	/* Each of these trials ends. */
-	sample.trial = HEALTH_TRIAL_STARTING;
-	for (int i = 0; i < 100; i++, sample.trials++)
+	/* Each of these canaries ends. */
+	sample.canary = HEALTH_CANARY_STARTING;
+	for (int i = 0; i < 100; i++, sample.canaries++)
 		assert_int_equal(pass(2, NULL), TROUBLE_NONE);
 	assert_comes_in_time(TROUBLE_SESSIONS, NULL);
-	sample.trial = HEALTH_TRIAL_LOGGING;
+	sample.canary = HEALTH_CANARY_LOGGING;
 	assert_comes_in_time(TROUBLE_LOG, NULL);
 }
 
 static void
 test_any_session_that_starts_is_progress(void **state)
 {
-	sample.trial = HEALTH_TRIAL_STARTING;
+	sample.canary = HEALTH_CANARY_STARTING;
 	for (int i = 0; i < 20; i++, sample.starts++)
 		assert_int_equal(pass(LIMIT_S - 1, NULL), TROUBLE_NONE);
 	assert_comes_in_time(TROUBLE_SESSIONS, NULL);
@@ -270,7 +270,7 @@ test_any_session_that_starts_is_progress(void **state)
 static void
 test_only_a_later_line_shows_that_the_log_works(void **state)
 {
-	sample.trial = HEALTH_TRIAL_LOGGING;
+	sample.canary = HEALTH_CANARY_LOGGING;
 	for (int i = 0; i < 20; i++, sample.logged_ns = sample.now_ns)
 		assert_int_equal(pass(LIMIT_S - 1, NULL), TROUBLE_NONE);
 
@@ -278,7 +278,7 @@ test_only_a_later_line_shows_that_the_log_works(void **state)
 	 * Sessions that begin a line now reveal only that their former ones have
 	 * ended.
 	 */
-	sample.trials++;
+	sample.canaries++;
 	sample.logged_ns = 0;
 	assert_comes_in_time(TROUBLE_LOG, &sample.logged_ns);
 }
@@ -286,9 +286,9 @@ test_only_a_later_line_shows_that_the_log_works(void **state)
 static void
 test_what_users_do_has_no_severity(void **state)
 {
-	sample.trial = HEALTH_TRIAL_VOID;
+	sample.canary = HEALTH_CANARY_VOID;
 	assert_int_equal(pass(100, NULL), TROUBLE_NONE);
-	sample.trial = HEALTH_TRIAL_EXHAUSTED;
+	sample.canary = HEALTH_CANARY_EXHAUSTED;
 	assert_comes_in_time(TROUBLE_EXHAUSTED, NULL);
 	assert_int_equal(severity(), 0);
 
@@ -326,7 +326,7 @@ main(void)
 		cmocka_unit_test_setup(test_the_worst_fault_counts, set_up),
 		cmocka_unit_test_setup(test_idle_server_is_healthy, set_up),
 		cmocka_unit_test_setup(test_write_hangs_only_if_nothing_ends, set_up),
-		cmocka_unit_test_setup(test_write_may_wait_for_its_turn, set_up),
+		cmocka_unit_test_setup(test_write_may_wait_in_a_queue, set_up),
 		cmocka_unit_test_setup(test_trickle_hides_no_stuck_write, set_up),
 		cmocka_unit_test_setup(test_each_volume_is_judged_by_itself, set_up),
 		cmocka_unit_test_setup(test_disk_error_has_to_last, set_up),
@@ -337,7 +337,7 @@ main(void)
 		cmocka_unit_test_setup(test_target_hides_no_other_fault, set_up),
 		cmocka_unit_test_setup(test_shutdowns, set_up),
 		cmocka_unit_test_setup(test_other_faults_come_before_a_smart_shutdown, set_up),
-		cmocka_unit_test_setup(test_trial_that_hangs, set_up),
+		cmocka_unit_test_setup(test_canary_that_hangs, set_up),
 		cmocka_unit_test_setup(test_any_session_that_starts_is_progress, set_up),
 		cmocka_unit_test_setup(test_only_a_later_line_shows_that_the_log_works, set_up),
 		cmocka_unit_test_setup(test_what_users_do_has_no_severity, set_up),

@@ -103,7 +103,7 @@ renews(DBState state, TimeLineID timeline)
 	control_state = state;
 	kept_statistics_prepare();
 	replayed_timeline = timeline;
-	renewal_note_promotion();
+	renewal_observe_promotion();
 	return !memory.renewal.is_finished;
 }
 

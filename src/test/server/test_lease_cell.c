@@ -165,7 +165,7 @@ static uint64 writer_base_ns;
 static pg_atomic_uint32 writer_stop;
 
 static void *
-write_by_turns(void *argument)
+write_alternately(void *argument)
 {
 	while (pg_atomic_read_u32(&writer_stop) == 0)
 	{
@@ -188,7 +188,7 @@ test_reader_never_mixes_two_leases(void **state)
 
 	writer_base_ns = clock_now_ns();
 	pg_atomic_init_u32(&writer_stop, 0);
-	assert_int_equal(pthread_create(&writer, NULL, write_by_turns, NULL), 0);
+	assert_int_equal(pthread_create(&writer, NULL, write_alternately, NULL), 0);
 
 	for (int reads = 0;
 		 reads < MAX_READS &&

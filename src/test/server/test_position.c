@@ -209,8 +209,8 @@ static void
 test_incomplete_record(void **state)
 {
 	replayed = place(WITHIN - 40, 5);
-	position_note_incomplete(replayed.lsn, WITHIN);
-	position_note_incomplete(replayed.lsn, WITHIN - 8);
+	position_observe_incomplete(replayed.lsn, WITHIN);
+	position_observe_incomplete(replayed.lsn, WITHIN - 8);
 	assert_position(RAFT_DATA_STANDBY, 5, WITHIN);
 	assert_string_equal(position_show(), "5 3500000");
 	received = place(SEGMENT + 8, 7);

@@ -141,12 +141,12 @@ get_dirent_type(const char *path, const struct dirent *de,
 }
 
 /* A directory stands for a mount point if it has a file of this name. */
-#define MOUNT_MARK		"pgsql_tmp.mounted"
+#define MOUNT_FLAG		"pgsql_tmp.mounted"
 
 bool
 mount_point_is(const char *path)
 {
-	return files_exist(psprintf("%s/" MOUNT_MARK, path));
+	return files_exist(psprintf("%s/" MOUNT_FLAG, path));
 }
 
 static void
@@ -544,8 +544,8 @@ make_layout(const Layout *layout)
 		case A_FILE:
 			break;
 		case A_MOUNT:
-			make(psprintf("%s/" MOUNT_MARK, layout->path), "");
-			kept = layout->refused_by[0] != '\0' ? psprintf("%s/" MOUNT_MARK, layout->path) : "notes";
+			make(psprintf("%s/" MOUNT_FLAG, layout->path), "");
+			kept = layout->refused_by[0] != '\0' ? psprintf("%s/" MOUNT_FLAG, layout->path) : "notes";
 			break;
 		case A_LINK:
 			kept = "elsewhere/1259";
@@ -629,7 +629,7 @@ test_findings_name_the_file(void **state)
 	assert_int_equal(unlink("pg_replslot"), 0);
 	assert_finding(rejoin_files_check_rewind(),
 				   psprintf("\"%s/" SPACE "/notes\" is not part of the database", DataDir));
-	make("base/1/" MOUNT_MARK, "");
+	make("base/1/" MOUNT_FLAG, "");
 	assert_finding(rejoin_files_check_replace(), "\"base/1\" is a mount point");
 	files_end();
 }
@@ -872,7 +872,7 @@ test_volume_in_the_former_data_is_kept(void **state)
 {
 	make_server();
 	rejoin_files_set_aside();
-	make(REJOIN_FORMER "/log/" MOUNT_MARK, "");
+	make(REJOIN_FORMER "/log/" MOUNT_FLAG, "");
 	make(REJOIN_FORMER "/log/notes", "foreign");
 	make(REJOIN_FORMER "/" LEFT_PREFIX "base.1/notes", "foreign");
 	rejoin_files_return(REJOIN_FORMER);
@@ -923,7 +923,7 @@ static void
 test_volume_is_never_emptied(void **state)
 {
 	make_server();
-	make("base/9/" MOUNT_MARK, "");
+	make("base/9/" MOUNT_FLAG, "");
 	make("base/9/1259", "foreign");
 	rejoin_files_clear();
 	assert_text("base/9/1259", "foreign");

@@ -287,7 +287,7 @@ test_tablespaces_of_the_source(void **state)
 
 		assert_null(rejoin_source_identify(&source));
 		if (is_clone)
-			rejoin_source_survey(&source);
+			rejoin_source_inspect(&source);
 		else
 			assert_null(rejoin_source_check_rewind(&source, 0x100028));
 		assert_int_equal(list_length(source.places), 2);
@@ -306,7 +306,7 @@ test_time_limit_grows(void **state)
 	const RejoinSource source = {.timeouts = &count};
 
 	assert_int_equal(rejoin_source_timeout_s(&source), 60);
-	rejoin_source_note_timeout(&source);
+	rejoin_source_observe_timeout(&source);
 	assert_int_equal(rejoin_source_timeout_s(&source), 120);
 }
 
@@ -415,7 +415,7 @@ test_sizes_are_asked_unless_the_check_is_off(void **state)
 	{
 		guc_clone_check_room = is_on;
 		error.message[0] = '\0';
-		rejoin_source_survey(&source);
+		rejoin_source_inspect(&source);
 		assert_int_equal(strstr(error.message, "whether there is room") != NULL, is_on);
 	}
 }

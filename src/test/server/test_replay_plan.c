@@ -46,7 +46,7 @@ static struct
 	uint64		sync_ns;		/* that it reports */
 	uint64		replayed;
 	double		speed;			/* of replay */
-	ReplayState obstacle;		/* REPLAY_HELD, REPLAY_PAUSED or none */
+	ReplayState obstacle;		/* REPLAY_BLOCKED, REPLAY_PAUSED or none */
 	bool		is_silent;
 	int			canceled;
 }			standbys[NODES];
@@ -128,7 +128,7 @@ replay(int id, double seconds)
 	look.replayed = standbys[id].replayed;
 	look.backlog = standbys[id].received - look.replayed;
 	wal_meter_add_replay(&standbys[id].meter, &look, SEGMENT, facts.now_ns);
-	if (plan.cancels[id] && look.state == REPLAY_HELD)
+	if (plan.cancels[id] && look.state == REPLAY_BLOCKED)
 	{
 		standbys[id].obstacle = REPLAY_UNTOLD;
 		standbys[id].canceled++;
@@ -221,13 +221,13 @@ static void
 test_estimate_needs_a_rate(void **state)
 {
 	facts.limit = 0;
-	standbys[1].obstacle = standbys[2].obstacle = REPLAY_HELD;
+	standbys[1].obstacle = standbys[2].obstacle = REPLAY_BLOCKED;
 	run(5);
 	assert_true(plan.forecast.slowest.lag < 0);
 
 	standbys[1].obstacle = REPLAY_UNTOLD;
 	run(1);
-	standbys[1].obstacle = REPLAY_HELD;
+	standbys[1].obstacle = REPLAY_BLOCKED;
 	run(5);
 	assert_float_equal(plan.forecast.slowest.lag, true_lag(1), 0.1);
 	assert_int_equal(standbys[1].canceled + standbys[2].canceled, 0);
@@ -284,7 +284,7 @@ test_pace_follows_changes_and_ends(void **state)
 static void
 test_spare_standby_is_left_alone(void **state)
 {
-	standbys[1].obstacle = REPLAY_HELD;
+	standbys[1].obstacle = REPLAY_BLOCKED;
 	run(30);
 	assert_int_equal(standbys[1].canceled, 0);
 	standbys[1].obstacle = REPLAY_UNTOLD;
@@ -305,7 +305,7 @@ test_only_the_needed_standbys_cancel(void **state)
 		for (int second = 0; second < 30; second += 3)
 		{
 			for (int id = 1; id < NODES; id++)
-				standbys[id].obstacle = REPLAY_HELD;
+				standbys[id].obstacle = REPLAY_BLOCKED;
 			assert_true(run(3) < facts.limit);
 		}
 		for (int id = 1; id < NODES; id++)
@@ -407,7 +407,7 @@ static void
 hold_up(double bytes)
 {
 	for (int id = 1; id < NODES; id++)
-		standbys[id].obstacle = REPLAY_HELD;
+		standbys[id].obstacle = REPLAY_BLOCKED;
 	written += (uint64) bytes;
 	run(1);
 }
@@ -530,7 +530,7 @@ test_slower_stage_decides(void **state)
 	/* The rate of replay is not needed while little waits for it. */
 	three_voters(state, MB / 10, 0);
 	run(5);
-	standbys[1].obstacle = REPLAY_HELD;
+	standbys[1].obstacle = REPLAY_BLOCKED;
 	assert_estimate_holds(5, 1.1);
 }
 

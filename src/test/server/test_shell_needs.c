@@ -126,7 +126,7 @@ test_wrappers(void **state)
 }
 
 static void
-test_no_need_in_doubt(void **state)
+test_no_need_if_unsure(void **state)
 {
 	static const Example examples[] = {
 		{"", ""}, {"true", ""}, {":", ""}, {"cd .", ""}, {"exit 0; push %p", ""}, {"true || push %p", ""},
@@ -186,7 +186,7 @@ main(void)
 		cmocka_unit_test(test_usual_commands),
 		cmocka_unit_test(test_quotes_and_variables),
 		cmocka_unit_test(test_wrappers),
-		cmocka_unit_test(test_no_need_in_doubt),
+		cmocka_unit_test(test_no_need_if_unsure),
 		cmocka_unit_test(test_search_path),
 		cmocka_unit_test(test_every_prefix_is_read_safely)
 	};

@@ -38,7 +38,7 @@ after(int count, uint64 took_ns)
 	for (int i = 0; i < count; i++)
 	{
 		now_ns += CLOCK_NS_PER_S + took_ns;
-		slow_syncs_note(&syncs, took_ns, now_ns);
+		slow_syncs_observe(&syncs, took_ns, now_ns);
 	}
 	return slow_syncs_duration_ns(&syncs, now_ns);
 }

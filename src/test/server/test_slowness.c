@@ -38,7 +38,7 @@ static uint32
 write_in(const char *path, uint64 device, int count, uint64 took_ms)
 {
 	while (count-- > 0)
-		slowness_note_write(&volumes, path, device, took_ms * CLOCK_NS_PER_MS, sample.now_ns);
+		slowness_observe_write(&volumes, path, device, took_ms * CLOCK_NS_PER_MS, sample.now_ns);
 	return slowness_write_ms(&volumes, path, sample.now_ns);
 }
 

@@ -144,7 +144,7 @@ poll(struct pollfd *fds, nfds_t count, int timeout)
 /* ----- the state file ----- */
 
 static void
-note_call(const char *call)
+observe_call(const char *call)
 {
 	strlcat(seen->calls, call, sizeof(seen->calls));
 	strlcat(seen->calls, seen->is_detached ? " " : "(attached) ",
@@ -156,7 +156,7 @@ state_file_open(const char *path)
 {
 	static int	file;
 
-	note_call("open");
+	observe_call("open");
 	return (StateFile *) &file;
 }
 
@@ -165,7 +165,7 @@ state_file_load(StateFile *file, int node_id, int node_count, uint64 fingerprint
 				bool declared_new, RaftDurable *durable, char *note,
 				size_t note_size)
 {
-	note_call("load");
+	observe_call("load");
 	durable->term = (uint64) node_count;
 	strlcpy(note, "note", note_size);
 	return STATE_REBORN;
@@ -186,7 +186,7 @@ state_file_write(StateFile *file, const RaftDurable *durable, const PeerName *ad
 			usleep(100);
 		_exit(1);
 	}
-	note_call(psprintf("write(" UINT64_FORMAT ")", durable->term));
+	observe_call(psprintf("write(" UINT64_FORMAT ")", durable->term));
 	if (seen->is_broken)
 	{
 		error.expected = true;
@@ -208,7 +208,7 @@ state_file_mirror(StateFile *file)
 {
 	while (seen->is_mirror_slow)
 		usleep(100);
-	note_call("mirror");
+	observe_call("mirror");
 }
 
 int
@@ -222,7 +222,7 @@ state_file_in_place(const StateFile *file)
 {
 	while (seen->is_check_slow)
 		usleep(100);
-	note_call("in_place");
+	observe_call("in_place");
 	return !seen->is_replaced;
 }
 

@@ -41,7 +41,7 @@ report_past_the_fork(void)
 }
 
 static void
-test_crash_before_the_timeline_is_noted(void **state)
+test_crash_before_the_timeline_is_recorded(void **state)
 {
 	int			steps = 0;
 
@@ -426,7 +426,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(test_first_bytes_of_a_timeline),
-		TEST(test_crash_before_the_timeline_is_noted),
+		TEST(test_crash_before_the_timeline_is_recorded),
 		TEST(test_only_to_the_leader_of_the_term),
 		TEST(test_stream_ends_with_a_vote),
 		TEST(test_other_messages_pass),

@@ -178,7 +178,7 @@ test_nobody_to_follow(void **state)
 
 /* The node is about to be promoted: what came now would not be replayed. */
 static void
-test_held_back(void **state)
+test_withheld(void **state)
 {
 	shared_fixture_enter(SERVER_DRAINING);
 	meanwhile = let_go;
@@ -215,7 +215,7 @@ be_refused_at(uint64 at_ns)
 
 	now_ns = at_ns;
 	stream_source_await(&source, true);
-	stream_source_note_attempt(&source, false);
+	stream_source_observe_attempt(&source, false);
 }
 
 static void
@@ -300,7 +300,7 @@ main(void)
 		TEST(test_address_with_a_scope),
 		TEST(test_subscriptions_are_left_alone),
 		TEST(test_nobody_to_follow),
-		TEST(test_held_back),
+		TEST(test_withheld),
 		TEST(test_retries_slow_down_after_a_second),
 		TEST(test_removed_wal_is_asked_for_ever_less_often),
 		TEST(test_second_connection_waits_for_a_heartbeat),

@@ -220,17 +220,17 @@ dismissal_finish(void)
 }
 
 void
-origin_note_shutdown(void)
+origin_observe_shutdown(void)
 {
 }
 
 void
-primary_changes_note_request(uint64 call_number)
+primary_changes_observe_request(uint64 call_number)
 {
 }
 
 void
-primary_changes_note_shutdown(void)
+primary_changes_observe_shutdown(void)
 {
 }
 
@@ -385,13 +385,13 @@ outcome_of(void (*action) (void))
 	{
 		case END_NONE:
 			action();
-			assert_int_equal(locks_held, 0);
+			assert_int_equal(locks_taken, 0);
 			return END_NONE;
 		case END_RESTART:
-			assert_int_equal(locks_held--, 1);
+			assert_int_equal(locks_taken--, 1);
 			return END_RESTART;
 		default:
-			assert_int_equal(locks_held--, 1);
+			assert_int_equal(locks_taken--, 1);
 			return END_IMMEDIATE;
 	}
 }

@@ -136,7 +136,7 @@ test_crash_while_files_are_removed(void **state)
 
 /* Restored from a backup, or new to the cluster: which timelines are its own? */
 static void
-test_nothing_is_removed_before_a_timeline_was_noted(void **state)
+test_nothing_is_removed_before_a_timeline_was_recorded(void **state)
 {
 	plant_files();
 	timelines_clean();
@@ -181,7 +181,7 @@ is_copy(void)
 }
 
 static void
-test_greatest_timeline_is_noted(void **state)
+test_greatest_timeline_is_recorded(void **state)
 {
 	assert_int_equal(timelines_joined(), 0);
 	timelines_join(5);
@@ -193,7 +193,7 @@ test_greatest_timeline_is_noted(void **state)
 
 /* At no moment is there another than the old note or the new one. */
 static void
-test_crash_while_a_timeline_is_noted(void **state)
+test_crash_while_a_timeline_is_recorded(void **state)
 {
 	bool		has_crashed;
 	int			steps = 0;
@@ -216,7 +216,7 @@ test_crash_while_a_timeline_is_noted(void **state)
 
 /* As cp, tar and pg_basebackup do. */
 static void
-copy_note(void)
+copy_record(void)
 {
 	const char *text = files_read(TIMELINE_FILE);
 
@@ -229,7 +229,7 @@ test_copied_data_is_found_out(void **state)
 {
 	timelines_join(5);
 	assert_false(is_copy());
-	copy_note();
+	copy_record();
 	assert_true(is_copy());
 	assert_int_equal(timelines_joined(), 5);
 }
@@ -373,10 +373,10 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(test_files_of_foreign_timelines_are_removed),
 		TEST(test_crash_while_files_are_removed),
-		TEST(test_nothing_is_removed_before_a_timeline_was_noted),
+		TEST(test_nothing_is_removed_before_a_timeline_was_recorded),
 		TEST(test_timeline_of_the_last_checkpoint_is_joined),
-		TEST(test_greatest_timeline_is_noted),
-		TEST(test_crash_while_a_timeline_is_noted),
+		TEST(test_greatest_timeline_is_recorded),
+		TEST(test_crash_while_a_timeline_is_recorded),
 		TEST(test_copied_data_is_found_out),
 		TEST(test_rest_of_the_line_is_kept),
 		TEST(test_renamed_data_is_no_copy),

@@ -127,7 +127,7 @@ test_a_standby_asks_for_its_exact_position(void **state)
 }
 
 static void
-test_a_witness_asks_for_its_turn_and_its_privileges(void **state)
+test_a_witness_asks_for_its_grant_and_its_privileges(void **state)
 {
 	static const UpgradeRequest rows[] = {
 		{"the cluster loses its majority", "pg_leader_prepare_stop(true)"},
@@ -290,7 +290,7 @@ main(void)
 		cmocka_unit_test(test_the_primary_asks_for_all_that_could_be_lost),
 		cmocka_unit_test(test_only_origins_of_subscriptions_may_stay),
 		cmocka_unit_test(test_a_standby_asks_for_its_exact_position),
-		cmocka_unit_test(test_a_witness_asks_for_its_turn_and_its_privileges),
+		cmocka_unit_test(test_a_witness_asks_for_its_grant_and_its_privileges),
 		cmocka_unit_test(test_a_command_greets_only_after_its_checks),
 		cmocka_unit_test(test_each_library_is_loaded),
 		cmocka_unit_test(test_the_programs_work_only_on_the_copies),

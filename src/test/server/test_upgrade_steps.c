@@ -236,7 +236,7 @@ test_a_slot_stays_what_it_was(void **state)
 
 	/* This standby has a slot of that name, but not as a copy. */
 	begin(STANDBY);
-	put(DATA "pg_replslot/copied/" SLOT_MARK_FILE, "other\n");
+	put(DATA "pg_replslot/copied/" SLOT_LABEL_FILE, "other\n");
 	expect("", 0, "runs PostgreSQL 18");
 	assert_false(ctl_file_exists(DATA "pg_replslot/copied"));
 }

@@ -33,7 +33,7 @@ GetXLogReplayRecPtr(TimeLineID *timeline)
 static XLogRecPtr incomplete_end;
 
 void
-position_note_incomplete(XLogRecPtr replayed, XLogRecPtr end)
+position_observe_incomplete(XLogRecPtr replayed, XLogRecPtr end)
 {
 	incomplete_end = end;
 }

@@ -300,7 +300,7 @@ test_standby_without_a_leader_serves_what_it_has_recorded(void **state)
 }
 
 static void
-test_consumer_is_held_for_a_quorum_or_for_slots(void **state)
+test_wal_is_withheld_for_a_quorum_or_for_slots(void **state)
 {
 	guc_commit_quorum = false;
 	guc_failover_slots = true;
@@ -327,7 +327,7 @@ main(void)
 		TEST(test_rule_is_read_after_the_flush),
 		TEST(test_consumer_gets_nothing_that_a_failover_has_discarded),
 		TEST(test_standby_without_a_leader_serves_what_it_has_recorded),
-		TEST(test_consumer_is_held_for_a_quorum_or_for_slots),
+		TEST(test_wal_is_withheld_for_a_quorum_or_for_slots),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

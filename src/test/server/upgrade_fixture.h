@@ -244,7 +244,7 @@ violate(const char *what, const char *path)
 }
 
 static void
-note_event(const char *event)
+observe_event(const char *event)
 {
 	char	   *word = psprintf(" %s", event);
 
@@ -255,7 +255,7 @@ note_event(const char *event)
 }
 
 static void
-note_request(const char *request)
+observe_request(const char *request)
 {
 	char	   *line = psprintf("%s\n", request);
 
@@ -419,7 +419,7 @@ synced_digest(const struct stat *found)
 }
 
 static int
-note_sync(const char *path, const struct stat *found, int type, struct FTW *place)
+observe_sync(const char *path, const struct stat *found, int type, struct FTW *place)
 {
 	*synced_digest(found) = digest_of(path, found);
 	return 0;
@@ -442,7 +442,7 @@ check_sync(const char *path, const struct stat *found, int type, struct FTW *pla
 static void
 sync_tree(const char *path)
 {
-	(void) nftw(path, note_sync, 16, FTW_PHYS);
+	(void) nftw(path, observe_sync, 16, FTW_PHYS);
 }
 
 static void
@@ -456,7 +456,7 @@ fsync(int fd)
 {
 	struct stat found;
 
-	return fstat(fd, &found) != 0 ? -1 : note_sync(psprintf("/proc/self/fd/%d", fd), &found, 0, NULL);
+	return fstat(fd, &found) != 0 ? -1 : observe_sync(psprintf("/proc/self/fd/%d", fd), &found, 0, NULL);
 }
 
 int
@@ -591,7 +591,7 @@ rename(const char *from, const char *to)
 	if (world->starts_at_seal && strcmp(from, in_data("global")) == 0)
 		start_server(15);
 	if (phase != world->phase)
-		note_event(psprintf("%d", phase));
+		observe_event(psprintf("%d", phase));
 	world->phase = phase;
 	return renameat(AT_FDCWD, from, AT_FDCWD, to);
 }
@@ -609,7 +609,7 @@ int
 unlink(const char *path)
 {
 	if (pg_str_endswith(path, WORK_OLD "/" CTL_CONTROL_FILE))
-		note_event("removal");
+		observe_event("removal");
 	if (world->orphan && strstr(path, WORK_SCRATCH))
 		violate("a file is removed under a temporary server", path);
 	if (pg_str_endswith(path, UPGRADE_RECORD_FILE))
@@ -668,7 +668,7 @@ start_server(int version)
 		violate("a server starts with the wrong WAL", segment);
 	if (world->phase >= UPGRADE_LEAVING)
 		demand_sync();
-	note_event(psprintf("start-%d", version));
+	observe_event(psprintf("start-%d", version));
 	put(in_data("postmaster.opts"), "");
 	prepend(in_data(CTL_CONTROL_FILE), "Database cluster state:in production");
 	world->servers[world->self].version = version;
@@ -703,7 +703,7 @@ stop_server(void)
 
 	if (world->servers[world->self].version == 0)
 		return;
-	note_event("stop");
+	observe_event("stop");
 	world->servers[world->self].version = 0;
 	prepend(control, world->self == STANDBY ? "Database cluster state:shut down in recovery" :
 			"Database cluster state:shut down");
@@ -712,11 +712,11 @@ stop_server(void)
 	if (world->stop_file)
 		put(world->stop_file, "late");
 	if (stat(control, &found) == 0)
-		(void) note_sync(control, &found, 0, NULL);
+		(void) observe_sync(control, &found, 0, NULL);
 }
 
 static bool
-is_held(void)
+is_taken(void)
 {
 	return fcntl(HOLD_FD, F_GETFD) >= 0;
 }
@@ -724,7 +724,7 @@ is_held(void)
 void
 ctl_postmaster_stop(const CtlLocal *local)
 {
-	if (world->is_supervised && !is_held())
+	if (world->is_supervised && !is_taken())
 		violate("the container ends with its server", local->data_directory);
 	stop_server();
 }
@@ -746,7 +746,7 @@ ctl_postmaster_is_running(const CtlLocal *local)
 static int
 send_signal(pid_t process, int signal)
 {
-	if (process == 0 || (process == SERVER_PID && (signal != SIGINT || !is_held())))
+	if (process == 0 || (process == SERVER_PID && (signal != SIGINT || !is_taken())))
 		violate("a signal is not for a fast shutdown under the hold", strsignal(signal));
 	if (process == ORPHAN_PID && !world->is_orphan_stuck)
 		world->orphan = NULL;
@@ -772,7 +772,7 @@ supervise(void)
 	world->is_starting = false;
 	if (world->is_stopping)
 		stop_server();
-	else if (world->servers[world->self].version == 0 && !is_held() && version != world->unstartable)
+	else if (world->servers[world->self].version == 0 && !is_taken() && version != world->unstartable)
 	{
 		start_server(version);
 		world->is_starting = true;
@@ -1023,25 +1023,25 @@ ctl_upgrade_compare_collations(const Upgrade *upgrade)
 void
 ctl_changes_prepare(CtlLocal *local, bool is_dry)
 {
-	note_event("lock");
+	observe_event("lock");
 }
 
 void
 ctl_postmaster_check_stop(const CtlLocal *local)
 {
-	note_event("may-stop");
+	observe_event("may-stop");
 }
 
 void
 ctl_held_wal_check(const CtlLocal *local)
 {
-	note_event("held-wal");
+	observe_event("held-wal");
 }
 
 void
 ctl_trial_run(const CtlLocal *local, const char *control, const SimpleStringList *settings)
 {
-	note_event(psprintf("trial-%s", local->bin_directory));
+	observe_event(psprintf("trial-%s", local->bin_directory));
 }
 
 void
@@ -1069,13 +1069,13 @@ option_of(const char *const *arguments, const char *option)
 }
 
 static void
-note_program(const char *const *arguments)
+observe_program(const char *const *arguments)
 {
 	const char *line = *arguments;
 
 	while (*++arguments)
 		line = psprintf("%s %s", line, replaced(*arguments, psprintf("%s/" WORK, top), ""));
-	note_request(line);
+	observe_request(line);
 }
 
 static void
@@ -1121,7 +1121,7 @@ ctl_program_run(const char *const *arguments, int flags, char **output)
 {
 	const char *directory = option_of(arguments, "-D");
 
-	note_program(arguments);
+	observe_program(arguments);
 	if (strcmp(arguments[0], "initdb") == 0)
 		put_control(directory, 18);
 	else
@@ -1142,8 +1142,8 @@ ctl_program_watch(const char *const *arguments, int64 interval_us, bool (*goes_o
 	const char *control = ctl_path(shadow, CTL_CONTROL_FILE);
 	bool		is_rehearsal = ctl_file_exists(ctl_path(shadow, "backup_label"));
 
-	note_program(arguments);
-	note_event(is_rehearsal ? "rehearsal" : "pg_upgrade");
+	observe_program(arguments);
+	observe_event(is_rehearsal ? "rehearsal" : "pg_upgrade");
 	if (world->fails_program)
 		return false;
 	for (size_t i = 0; i < lengthof(needed); i++)
@@ -1180,7 +1180,7 @@ ctl_base_backup_prepare(CloneRequest *request, PGconn *source, int node_id)
 
 	clone_request = *request;
 	world->clone_rate_kb = request->max_rate_kb;
-	note_request(request->checks_room ? "a clone checks its room" : "a clone does not check its room");
+	observe_request(request->checks_room ? "a clone checks its room" : "a clone does not check its room");
 	return command;
 }
 
@@ -1190,7 +1190,7 @@ ctl_base_backup_run(const char *program, const CloneCommand *command, PGconn *so
 {
 	const char *backup = clone_request.data.target;
 
-	note_event("clone");
+	observe_event("clone");
 	*stall = NULL;
 	put_catalogs(backup, 18);
 	put(ctl_path(backup, "base/5/16400"), "cloned");
@@ -1278,7 +1278,7 @@ answer_by_state(const PGconn *session, const char *statement, const char *parame
 	if (strstr(statement, "paused => "))
 	{
 		world->is_paused = strstr(statement, "true") != NULL;
-		note_event(world->is_paused ? "pause" : "resume");
+		observe_event(world->is_paused ? "pause" : "resume");
 	}
 	if (strstr(statement, "paused"))
 		return world->is_paused ? "paused is_unpaused|t f" : "paused is_unpaused|f t";
@@ -1302,7 +1302,7 @@ answer_by_state(const PGconn *session, const char *statement, const char *parame
 }
 
 static void
-note_failure(PGconn *session)
+observe_failure(PGconn *session)
 {
 	if (world->loses_sessions)
 		session->version = -1;
@@ -1331,7 +1331,7 @@ answer(PGconn *session, const char *statement, const char *parameter)
 
 	if (PQstatus(session) != CONNECTION_OK)
 		return NULL;
-	note_request(statement);
+	observe_request(statement);
 	for (size_t i = 0; i < lengthof(world->answers) && world->answers[i].words; i++)
 	{
 		if (world->answers[i].server == session->server && strstr(statement, world->answers[i].words) &&
@@ -1339,7 +1339,7 @@ answer(PGconn *session, const char *statement, const char *parameter)
 		{
 			if (world->answers[i].rows)
 				return make_result(world->answers[i].rows);
-			note_failure(session);
+			observe_failure(session);
 			return NULL;
 		}
 	}
@@ -1401,7 +1401,7 @@ PQsendQueryParams(PGconn *session, const char *statement, int count, const Oid *
 		return false;
 	if (world->read_error && session->server == PRIMARY)
 	{
-		note_failure(session);
+		observe_failure(session);
 		return (sent_result = PQmakeEmptyPGresult(NULL, PGRES_FATAL_ERROR)) != NULL;
 	}
 	text += strnlen(text, atoi(values[1]));
@@ -1593,7 +1593,7 @@ make_node(TestedNode self)
 	if (self == PRIMARY)
 		put(DATA "pg_replslot/single/state", "15");
 	if (self == STANDBY)
-		put(DATA "pg_replslot/copied/" SLOT_MARK_FILE, SLOT_COPY_MARK);
+		put(DATA "pg_replslot/copied/" SLOT_LABEL_FILE, SLOT_COPY_LABEL);
 }
 
 /* cmocka would cut so long a message short. */

@@ -408,8 +408,8 @@ attacker_arrive(World *world, uint32_t index)
 
 /* The gates before that of the sessions have said that of it. */
 void
-attacker_note_drop(World *world, const Host *host, const Packet *packet,
-				   WireDrop drop)
+attacker_observe_drop(World *world, const Host *host, const Packet *packet,
+					  WireDrop drop)
 {
 	switch (drop)
 	{
@@ -442,7 +442,7 @@ attacker_note_drop(World *world, const Host *host, const Packet *packet,
 }
 
 void
-attacker_note_result(World *world, SessionResult result, bool is_admitted)
+attacker_observe_result(World *world, SessionResult result, bool is_admitted)
 {
 	switch (result)
 	{

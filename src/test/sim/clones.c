@@ -199,7 +199,7 @@ clones_strike(World *world)
 
 /* One of the two, perhaps, has started. */
 void
-clones_note_start(World *world, const Host *host)
+clones_observe_start(World *world, const Host *host)
 {
 	if (world->present > world->count && host->id == world->clone_of &&
 		world->hosts[world->clone_of].up && world->hosts[world->count].up)
@@ -208,7 +208,7 @@ clones_note_start(World *world, const Host *host)
 
 /* A host goes on that had stood still. */
 void
-clones_note_resumed(World *world, const Host *host)
+clones_observe_resumed(World *world, const Host *host)
 {
 	if (world->present > world->count && host->place == world->clone_of &&
 		world->hosts[world->count].up)

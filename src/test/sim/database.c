@@ -382,7 +382,7 @@ database_is_there(const World *world)
 
 /* Oracle: what has become of a mark, and who votes by one. */
 void
-database_note_view(World *world, Host *host, const RaftView *former)
+database_observe_view(World *world, Host *host, const RaftView *former)
 {
 	const RaftView *view = &host->view;
 	const RaftDataMark *mark = &view->data_mark;

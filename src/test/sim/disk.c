@@ -71,7 +71,7 @@ disk_confirm(World *world, Host *host, const RaftDurable *record)
 	if ((world->options.faults >> FAULT_ROLL_BACK & 1) != 0 ||
 		world->options.roll_back_ppm > 0 || host->id == world->clone_of)
 		keep_history(world, host);
-	membership_oracle_note_durable(world, host, record);
+	membership_oracle_observe_durable(world, host, record);
 	disk->content = DISK_RECORD;
 	disk->confirmed = *record;
 	disk->has_stray = false;
@@ -141,9 +141,9 @@ disk_load(World *world, Host *host, RaftDurable *durable, bool *confirmed)
 	{
 		world_cover(world, COVER_WRITE_FAILED_BUT_LANDED);
 		keep_history(world, host);
-		membership_oracle_note_durable(world, host, &disk->stray);
+		membership_oracle_observe_durable(world, host, &disk->stray);
 		disk->confirmed = disk->stray;
-		oracle_note_way_back(world, disk->stray_way, disk->stray.term);
+		oracle_observe_way_back(world, disk->stray_way, disk->stray.term);
 	}
 	disk->has_stray = false;
 
@@ -264,7 +264,7 @@ put_back(World *world, Host *host, uint32_t place)
 		disk->confirmed.standing != RAFT_MEMBER)
 		return false;
 	oracle_state_lost(world, host);
-	oracle_note_rollback(world, host, former);
+	oracle_observe_rollback(world, host, former);
 	if (membership_is_forced_by(&former->membership, host->id, former->incarnation) &&
 		disk->confirmed.incarnation != former->incarnation)
 		oracle_end_claims(world, "a snapshot from the middle of a force came up, and repeats it");

@@ -65,7 +65,7 @@ host_start(World *world, Host *host)
 	host->receiver_paused_ns = 0;
 	host->lose_ack = false;
 	memset(&host->asked, 0, sizeof(host->asked));
-	oracle_note_start(world, host);
+	oracle_observe_start(world, host);
 	memset(host->heard, 0, sizeof(host->heard));
 	host->heard_count = 0;
 	host->believed_session = 0;
@@ -77,8 +77,8 @@ host_start(World *world, Host *host)
 	host->config.node_id = host->id;
 	host->config.node_count = count;
 	host->config.session = sim_random(&world->session_random) | 1;
-	twins_note_start(world, host);
-	clones_note_start(world, host);
+	twins_observe_start(world, host);
+	clones_observe_start(world, host);
 	host->config.advertised_port = (uint16_t) (5432 + host->id);
 	host->config.timings = host->timings;
 	host->config.failover = world->options.failover != 0;
@@ -115,7 +115,7 @@ host_start(World *world, Host *host)
 				(unsigned long long) durable.term, durable.vote,
 				(unsigned long long) durable.generation,
 				confirmed ? "" : ", to be written first");
-	trace_note(world, 1, host->place, durable.term);
+	trace_observe(world, 1, host->place, durable.term);
 	if (durable.standing == RAFT_AMNESIAC && confirmed)
 		world_cover(world, COVER_AMNESIAC_RESTARTED);
 	else if (durable.standing == RAFT_AMNESIAC)

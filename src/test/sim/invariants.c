@@ -377,7 +377,7 @@ invariants_check_lease(World *world, Host *host, const Cell *former)
 		!raft_is_primary(&host->view.data))
 		invariants_fail(world, 7, host, "a lease that has run out is raised in its term");
 
-	twins_note_lease(world, host, end_ns);
+	twins_observe_lease(world, host, end_ns);
 
 	/* It may have renewed its own promise just now. */
 	if (promised_ns[host->id] < own_ns)

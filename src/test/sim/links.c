@@ -202,7 +202,7 @@ send_one(World *world, uint32_t index)
 		delay_ns += draw_hold(world);
 	}
 	if (delay_ns > 2 * world_timeout_ns(world))
-		world_cover(world, COVER_DATAGRAM_HELD);
+		world_cover(world, COVER_DATAGRAM_DEFERRED);
 	world_schedule(world, world->now_ns + delay_ns, EVENT_PACKET, packet->to, index);
 }
 

@@ -342,7 +342,7 @@ begin_cluster(World *world, uint32_t revision)
 
 /* That record is on the disk from now on; Disk.confirmed is the one before. */
 void
-membership_oracle_note_durable(World *world, Host *host, const RaftDurable *record)
+membership_oracle_observe_durable(World *world, Host *host, const RaftDurable *record)
 {
 	const RaftMembership *membership = &record->membership;
 	const RaftMembership *old = memberships_of(world, host);
@@ -355,7 +355,7 @@ membership_oracle_note_durable(World *world, Host *host, const RaftDurable *reco
 	if (world->membership_oracle.revisions[revision].is_unborn)
 		begin_cluster(world, revision);
 	if (record->incarnation != host->disk.confirmed.incarnation)
-		oracle_note_incarnation(world, host, record);
+		oracle_observe_incarnation(world, host, record);
 	if (old->cluster_id == membership->cluster_id && !descends(world, revision, find_revision(world, old)))
 		world_cover(world, COVER_MEMBERSHIP_SUPERSEDED);
 	if (membership_role(old, host->id) != RAFT_NODE_NONE && membership_role(membership, host->id) == RAFT_NODE_NONE)
@@ -382,7 +382,7 @@ membership_oracle_note_durable(World *world, Host *host, const RaftDurable *reco
 
 /* The core has answered that input, and nothing has come of it yet. */
 void
-membership_oracle_note_answer(World *world, Host *host, const RaftInput *input, RaftResult result)
+membership_oracle_observe_answer(World *world, Host *host, const RaftInput *input, RaftResult result)
 {
 	QuorumSet  *may_lead = &world->membership_oracle.may_lead;
 	const RaftRequest *request = &input->of.request;
@@ -418,7 +418,7 @@ check_keeps_done(World *world, const Host *leader)
 }
 
 static void
-note_done(World *world, Host *host)
+observe_done(World *world, Host *host)
 {
 	MembershipOracle *oracle = &world->membership_oracle;
 
@@ -454,7 +454,7 @@ membership_oracle_check_outcome(World *world, Host *host)
 	host->asked.is_pending = false;
 	trace_event(world, host, "reports outcome %d", (int) host->view.outcome);
 	if (host->view.outcome == RAFT_OUTCOME_DONE)
-		note_done(world, host);
+		observe_done(world, host);
 	else if (host->view.outcome == RAFT_OUTCOME_UNKNOWN)
 		world_cover(world, COVER_MEMBERSHIP_UNKNOWN);
 	else if (host->asked.is_written)
@@ -487,7 +487,7 @@ membership_oracle_check_elected(World *world, Host *host)
 
 /* I19: the rule is published. */
 void
-membership_oracle_note_rule(World *world, Host *host, const RaftCommitRule *rule)
+membership_oracle_observe_rule(World *world, Host *host, const RaftCommitRule *rule)
 {
 	Rule	   *published = &host->database.rule;
 

@@ -76,7 +76,7 @@ new_read(World *world)
 
 /* What is true when it loads the pair. */
 static void
-note_truth(const World *world, Read *read)
+observe_truth(const World *world, Read *read)
 {
 	int32_t		i;
 
@@ -99,7 +99,7 @@ reader_load(World *world, Host *host)
 	read->loaded_ns = world->now_ns;
 	read->lease = host->lease;
 	read->reads = READS;
-	note_truth(world, read);
+	observe_truth(world, read);
 	if (sim_chance(&world->read_random, world->options.read_pause_ppm))
 	{
 		read->reads = (int32_t) sim_below(&world->read_random, READS);
@@ -124,7 +124,7 @@ reader_answer(World *world, uint32_t index)
 		uint64_t	revoked_term = read->lease.revoked_term.value;
 
 		if (read->reads < READS_OF_PAIR)
-			note_truth(world, read);
+			observe_truth(world, read);
 		server_enter(world, host);
 		server_stop_reader(&read->lease, &host->lease, read->reads, read->loaded_ns);
 		read->lease_term = lease_cell_valid_term(&read->lease, NULL);

@@ -68,11 +68,11 @@ check_session(World *world, Host *host, const Packet *packet,
 	result = session_check(&host->sessions, message, 0, sequence,
 						   sim_random(&world->session_random));
 	if (message->from == world->clone_of)
-		twins_note_result(world, host, message, sequence, result, was_contested);
+		twins_observe_result(world, host, message, sequence, result, was_contested);
 	if (result == SESSION_STRANGER)
 		is_admitted = session_admit_stranger(&host->sessions, message, world->now_ns);
 	if (packet->trick != TRICK_NONE)
-		attacker_note_result(world, result, is_admitted);
+		attacker_observe_result(world, result, is_admitted);
 	switch (result)
 	{
 		case SESSION_ACCEPTED:
@@ -117,7 +117,7 @@ check_packet(World *world, Host *host, uint32_t index, RaftMessage *message)
 	if (drop == WIRE_OK)
 		drop = wire_decode_body(&host->wire, packet->bytes, &header, message);
 	if (packet->trick != TRICK_NONE)
-		attacker_note_drop(world, host, packet, drop);
+		attacker_observe_drop(world, host, packet, drop);
 	else if (drop == WIRE_DROP_ADDRESS)
 		world_cover(world, COVER_CLONE_DROP_ADDRESS);
 	else if (drop != WIRE_OK)

@@ -139,7 +139,7 @@ sender_send_exit_resignation(World *world, Host *host)
 {
 	if (!host->up || host->dying)
 		return;
-	oracle_note_exit_resignation(world, host);
+	oracle_observe_exit_resignation(world, host);
 	(void) exit_resignation_send(host->exit_resignation, send_last_word, host);
 	cell_look(host);
 	trace_event(world, host, "sender has revoked terms up to %llu and sent its exit resignation",

@@ -442,7 +442,7 @@ typedef enum Coverage
 	COVER_DATAGRAM_LOST,
 	COVER_DATAGRAM_CUT,
 	COVER_DATAGRAM_DUPLICATED,
-	COVER_DATAGRAM_HELD,
+	COVER_DATAGRAM_DEFERRED,
 	COVER_DATAGRAM_OVERTAKEN,
 	COVER_DROP_TAG,
 	COVER_DROP_DAMAGED_HEADER,
@@ -527,7 +527,7 @@ typedef enum Coverage
 	COVER_LASTING_WRITE,
 	COVER_ROUND_DURING_WRITE,
 	COVER_ACK_DURING_WRITE,
-	COVER_HELD_DURING_WRITE,
+	COVER_DEFERRED_DURING_WRITE,
 	COVER_SLOW_VOTE_COUNTED,
 	COVER_VOTE_WAIT_GREW,
 	COVER_ROUND_HURRIED,
@@ -1423,10 +1423,10 @@ extern void links_heal_all(World *world);
 extern void attacker_begin(World *world);
 extern void attacker_hear(World *world, uint32_t packet);
 extern void attacker_arrive(World *world, uint32_t packet);
-extern void attacker_note_drop(World *world, const Host *host,
-							   const Packet *packet, WireDrop drop);
-extern void attacker_note_result(World *world, SessionResult result,
-								 bool is_admitted);
+extern void attacker_observe_drop(World *world, const Host *host,
+								  const Packet *packet, WireDrop drop);
+extern void attacker_observe_result(World *world, SessionResult result,
+									bool is_admitted);
 
 /* faults.c */
 extern void faults_begin(World *world);
@@ -1472,8 +1472,8 @@ extern void clones_strike(World *world);
 extern void clones_befall(World *world, uint32_t number);
 extern void clones_vote_durable(World *world, Host *host);
 extern void clones_lease_begins(World *world, Host *host);
-extern void clones_note_start(World *world, const Host *host);
-extern void clones_note_resumed(World *world, const Host *host);
+extern void clones_observe_start(World *world, const Host *host);
+extern void clones_observe_resumed(World *world, const Host *host);
 extern Host *clones_clone(World *world);
 extern bool clones_hears(const World *world, int32_t from, int32_t place);
 
@@ -1482,17 +1482,17 @@ extern void twins_build(World *world);
 extern void twins_clear(World *world);
 extern void twins_copied(World *world, Host *clone, uint64_t known);
 extern void twins_forgets(World *world, Host *host, uint64_t known);
-extern void twins_note_start(World *world, Host *host);
-extern void twins_note_record(World *world, Host *host);
-extern void twins_note_sent(World *world, Host *host,
-							const RaftMessage *message);
-extern void twins_note_believed(World *world, Host *host,
-								const RaftMessage *message);
-extern void twins_note_elected(World *world, Host *host);
-extern void twins_note_lease(World *world, Host *host, uint64_t end_ns);
-extern void twins_note_result(World *world, Host *host,
-							  const RaftMessage *message, uint64_t sequence,
-							  SessionResult result, bool was_contested);
+extern void twins_observe_start(World *world, Host *host);
+extern void twins_observe_record(World *world, Host *host);
+extern void twins_observe_sent(World *world, Host *host,
+							   const RaftMessage *message);
+extern void twins_observe_believed(World *world, Host *host,
+								   const RaftMessage *message);
+extern void twins_observe_elected(World *world, Host *host);
+extern void twins_observe_lease(World *world, Host *host, uint64_t end_ns);
+extern void twins_observe_result(World *world, Host *host,
+								 const RaftMessage *message, uint64_t sequence,
+								 SessionResult result, bool was_contested);
 extern uint64_t twins_foreign_term(const World *world, const Host *host);
 extern Host *twins_host_of_session(const World *world, int32_t id,
 								   uint64_t session);
@@ -1520,7 +1520,7 @@ extern RaftPosition database_voting_position(const World *world, const Host *hos
 extern bool database_is_there(const World *world);
 extern void database_heal(World *world);
 extern uint64_t database_patience_ns(const World *world);
-extern void database_note_view(World *world, Host *host, const RaftView *former);
+extern void database_observe_view(World *world, Host *host, const RaftView *former);
 extern void database_goes_with_state(World *world, Host *host);
 extern void database_change(Host *host, DatabaseState state);
 extern void database_tell(World *world, Host *host);
@@ -1562,11 +1562,11 @@ extern void operator_force(World *world);
 /* membership_oracle.c */
 extern void membership_oracle_begin(World *world);
 extern void membership_oracle_check_record(World *world, Host *host, const RaftDurable *record);
-extern void membership_oracle_note_durable(World *world, Host *host, const RaftDurable *record);
-extern void membership_oracle_note_answer(World *world, Host *host, const RaftInput *input, RaftResult result);
+extern void membership_oracle_observe_durable(World *world, Host *host, const RaftDurable *record);
+extern void membership_oracle_observe_answer(World *world, Host *host, const RaftInput *input, RaftResult result);
 extern void membership_oracle_check_outcome(World *world, Host *host);
 extern void membership_oracle_check_elected(World *world, Host *host);
-extern void membership_oracle_note_rule(World *world, Host *host, const RaftCommitRule *rule);
+extern void membership_oracle_observe_rule(World *world, Host *host, const RaftCommitRule *rule);
 extern void membership_oracle_check_commit(World *world, Host *host, uint64_t lsn);
 extern int32_t membership_oracle_least_copies(const RaftMembership *membership);
 
@@ -1580,22 +1580,22 @@ extern void reader_answer(World *world, uint32_t index);
 extern Election *oracle_election(World *world, uint64_t term, uint64_t session);
 extern Election *oracle_find_election(const World *world, uint64_t term,
 									  uint64_t session);
-extern void oracle_note_incarnation(World *world, Host *host, const RaftDurable *record);
-extern void oracle_note_rollback(World *world, Host *host, const RaftDurable *former);
+extern void oracle_observe_incarnation(World *world, Host *host, const RaftDurable *record);
+extern void oracle_observe_rollback(World *world, Host *host, const RaftDurable *former);
 extern void oracle_state_lost(World *world, Host *host);
 extern WayBack oracle_way_back(const World *world, const Host *host,
 							   const RaftDurable *record);
-extern void oracle_note_way_back(World *world, WayBack way, uint64_t term);
-extern void oracle_note_renewal(const World *world, Host *host);
+extern void oracle_observe_way_back(World *world, WayBack way, uint64_t term);
+extern void oracle_observe_renewal(const World *world, Host *host);
 extern void oracle_record_durable(World *world, Host *host);
-extern void oracle_note_message(World *world, Host *host,
-								const RaftMessage *message);
+extern void oracle_observe_message(World *world, Host *host,
+								   const RaftMessage *message);
 extern void oracle_clone(World *world, const Host *original, Host *clone,
 						 bool is_snapshot);
-extern void oracle_note_exit_resignation(World *world, Host *host);
-extern void oracle_note_start(World *world, Host *host);
-extern void oracle_note_received(World *world, Host *host,
-								 const RaftMessage *message);
+extern void oracle_observe_exit_resignation(World *world, Host *host);
+extern void oracle_observe_start(World *world, Host *host);
+extern void oracle_observe_received(World *world, Host *host,
+									const RaftMessage *message);
 extern void oracle_end_claims(World *world, const char *why);
 extern void oracle_cover_entry(World *world, Host *host,
 							   const RaftMessage *message,
@@ -1653,7 +1653,7 @@ extern void trace_print(const World *world, const Host *host,
 
 /* Into the hash: kind tells apart what is noted. */
 static inline void
-trace_note(World *world, uint64_t kind, int32_t host, uint64_t value)
+trace_observe(World *world, uint64_t kind, int32_t host, uint64_t value)
 {
 	uint64_t	word = value ^ world->now_ns ^ kind << 58 ^ (uint64_t) host << 50;
 

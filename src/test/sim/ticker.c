@@ -52,8 +52,8 @@ end_write(World *world, Host *host)
 				(unsigned long long) host->record.term, host->record.vote,
 				raft_standing_name(host->record.standing),
 				(unsigned long long) host->record.generation);
-	trace_note(world, 2, host->place, host->record.term ^ host->record.generation << 32 ^
-			   (uint64_t) host->record.standing << 60 ^ (uint64_t) (host->record.vote + 2) << 24);
+	trace_observe(world, 2, host->place, host->record.term ^ host->record.generation << 32 ^
+				  (uint64_t) host->record.standing << 60 ^ (uint64_t) (host->record.vote + 2) << 24);
 	oracle_record_durable(world, host);
 	if (host->record.vote >= 0 && host->record.vote != host->id &&
 		(host->view.term != host->record.term || host->view.vote != host->record.vote))
@@ -112,7 +112,7 @@ take_view(World *world, Host *host)
 	const RaftView *view = &host->view;
 
 	host->view = host->drive.view;
-	database_note_view(world, host, &former);
+	database_observe_view(world, host, &former);
 	cover_patience(world, host, &former);
 	if (former.role != view->role || former.term != view->term ||
 		former.leader_id != view->leader_id ||
@@ -176,9 +176,9 @@ send_message(World *world, Host *host, const RaftMessage *message)
 	if (host->writing && message->round != 0)
 		world_cover(world, message->type == RAFT_MESSAGE_HEARTBEAT ? COVER_ROUND_DURING_WRITE : COVER_ACK_DURING_WRITE);
 	invariants_check_message(world, host, message);
-	oracle_note_message(world, host, message);
-	trace_note(world, 3, host->place, message->subject_term ^
-			   (uint64_t) message->type << 56 ^ (uint64_t) message->to << 48 ^ message->round << 20);
+	oracle_observe_message(world, host, message);
+	trace_observe(world, 3, host->place, message->subject_term ^
+				  (uint64_t) message->type << 56 ^ (uint64_t) message->to << 48 ^ message->round << 20);
 	sender_send(world, host, message);
 	fault_aims_message_left(world, host, message);
 	return true;
@@ -223,7 +223,7 @@ next_step(World *world, Host *host)
 	DriveStep	step;
 
 	server_enter(world, host);
-	if (host->inbox_count > 0 && host->drive.messages_left > 0 && host->drive.held_count == 0 && !host->writing)
+	if (host->inbox_count > 0 && host->drive.messages_left > 0 && host->drive.deferred_count == 0 && !host->writing)
 		server_set_back(sim_below(&host->early_draws, world->now_ns - host->entry_ns + 1));
 	step = drive_next(&host->drive);
 	if (step == DRIVE_WRITE || step == DRIVE_PUBLISH)
@@ -305,8 +305,8 @@ ticker_keep_alive(World *world, Host *host)
 		ticker_carry_out(world, host);
 		if (!host->up)
 			return;
-		if (host->drive.held_count > 0)
-			world_cover(world, COVER_HELD_DURING_WRITE);
+		if (host->drive.deferred_count > 0)
+			world_cover(world, COVER_DEFERRED_DURING_WRITE);
 		host->entry_type = type;
 		host->entry_message = message;
 		host->entry_view = view;
@@ -349,7 +349,7 @@ ticker_reschedule(World *world, Host *host)
 	if (host->up && !host->writing)
 	{
 		host->deadline_ns = raft_next_deadline(host->raft);
-		due_ns = host->inbox_count > 0 || host->drive.held_count > 0 || host->offer_count > 0 ||
+		due_ns = host->inbox_count > 0 || host->drive.deferred_count > 0 || host->offer_count > 0 ||
 			host->database.is_news || host->database.asks_for_mark ? world->now_ns :
 			clock_real_ns(&host->clock, host->deadline_ns);
 		if (due_ns < host->ticker_paused_ns)
@@ -429,9 +429,9 @@ end_input(void *context, const RaftInput *input, RaftResult result)
 {
 	Host	   *host = context;
 
-	membership_oracle_note_answer(host->world, host, input, result);
+	membership_oracle_observe_answer(host->world, host, input, result);
 	if (input->type == RAFT_INPUT_MESSAGE && result == RAFT_OK)
-		oracle_note_received(host->world, host, &input->of.message);
+		oracle_observe_received(host->world, host, &input->of.message);
 }
 
 /*
@@ -476,7 +476,7 @@ set_commit_rule(void *context, const RaftCommitRule *rule)
 {
 	Host	   *host = context;
 
-	membership_oracle_note_rule(host->world, host, rule);
+	membership_oracle_observe_rule(host->world, host, rule);
 }
 
 const DriveCalls ticker_calls = {
@@ -508,7 +508,7 @@ renew(World *world, Host *host)
 	else if (!host->renewing && drive_renew(&host->drive, &host->renewal))
 	{
 		invariants_check_record(world, host, &host->renewal);
-		oracle_note_renewal(world, host);
+		oracle_observe_renewal(world, host);
 		host->renewing = true;
 		world_schedule(world, world->now_ns + disk_write_time(world, host), EVENT_RENEWAL,
 					   host->place, ++host->renewal_number);

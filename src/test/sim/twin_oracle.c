@@ -25,7 +25,7 @@
  *		is in force at the vote or is made after it, while that leader has not
  *		given up its term.  A leader has promised itself what its lease says.
  *	3.	A report of its term to a node that has lost its state, which recovers
- *		below a term that the other twin has known (vote_oracle.c, note_recovery()).
+ *		below a term that the other twin has known (vote_oracle.c, observe_recovery()).
  *
  * What a twin knows of the other it has to keep to, or an invariant is broken:
  * a copy knows what the original had done until it was made, as its disk says
@@ -304,7 +304,7 @@ twins_forgets(World *world, Host *host, uint64_t known)
 }
 
 void
-twins_note_start(World *world, Host *host)
+twins_observe_start(World *world, Host *host)
 {
 	Twin	   *twin = twin_of(world, host);
 
@@ -322,7 +322,7 @@ twins_note_start(World *world, Host *host)
  * anybody later.  A candidacy is a vote for oneself, and believed by that.
  */
 static void
-note_vote_for_clone(World *world, Host *host)
+observe_vote_for_clone(World *world, Host *host)
 {
 	Oracle	   *oracle = &host->oracle;
 	const RaftDurable *record = &host->record;
@@ -344,13 +344,13 @@ note_vote_for_clone(World *world, Host *host)
 
 /* Its record is on disk, and its view is still of the former one. */
 void
-twins_note_record(World *world, Host *host)
+twins_observe_record(World *world, Host *host)
 {
 	Twin	   *twin = twin_of(world, host);
 	const RaftDurable *record = &host->record;
 
 	if (world->clone_number > 0 && record->vote >= 0 && host->id != record->vote)
-		note_vote_for_clone(world, host);
+		observe_vote_for_clone(world, host);
 	if (twin == NULL)
 		return;
 	if (record->standing == RAFT_MEMBER && host->view.standing == RAFT_AMNESIAC &&
@@ -369,7 +369,7 @@ twins_note_record(World *world, Host *host)
 }
 
 void
-twins_note_sent(World *world, Host *host, const RaftMessage *message)
+twins_observe_sent(World *world, Host *host, const RaftMessage *message)
 {
 	Twin	   *twin = twin_of(world, host);
 	Pledge	   *pledge;
@@ -389,7 +389,7 @@ twins_note_sent(World *world, Host *host, const RaftMessage *message)
 
 /* The host's core has taken that message of the node that runs twice. */
 void
-twins_note_believed(World *world, Host *host, const RaftMessage *message)
+twins_observe_believed(World *world, Host *host, const RaftMessage *message)
 {
 	Twin	   *twin;
 
@@ -427,7 +427,7 @@ twins_note_believed(World *world, Host *host, const RaftMessage *message)
 
 /* It has counted its own vote. */
 void
-twins_note_elected(World *world, Host *host)
+twins_observe_elected(World *world, Host *host)
 {
 	Twin	   *twin = twin_of(world, host);
 	Cast	   *cast;
@@ -445,7 +445,7 @@ twins_note_elected(World *world, Host *host)
  * a copy of it.
  */
 void
-twins_note_lease(World *world, Host *host, uint64_t end_ns)
+twins_observe_lease(World *world, Host *host, uint64_t end_ns)
 {
 	Twin	   *twin = twin_of(world, host);
 	uint64_t	promised_ns = host->oracle.promised_ns[host->id];
@@ -529,8 +529,8 @@ check_return(World *world, Host *host, const Heard *again)
 
 /* The gates of the host have passed a datagram of the node that is cloned. */
 void
-twins_note_result(World *world, Host *host, const RaftMessage *message,
-				  uint64_t sequence, SessionResult result, bool was_contested)
+twins_observe_result(World *world, Host *host, const RaftMessage *message,
+					 uint64_t sequence, SessionResult result, bool was_contested)
 {
 	Heard	   *heard = find_heard(host, message->from_session);
 

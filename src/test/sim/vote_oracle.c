@@ -145,7 +145,7 @@ oracle_leader_elected(World *world, Host *host)
 	oracle->lead_term = host->view.term;
 	oracle->lead_session = host->config.session;
 	memset(oracle->promised_ns, 0, (size_t) world->count * sizeof(uint64_t));
-	twins_note_elected(world, host);
+	twins_observe_elected(world, host);
 	trace_event(world, host, "is elected in term %llu",
 				(unsigned long long) host->view.term);
 }
@@ -160,7 +160,7 @@ release(World *world, int32_t leader, uint64_t term)
 }
 
 void
-oracle_note_exit_resignation(World *world, Host *host)
+oracle_observe_exit_resignation(World *world, Host *host)
 {
 	int32_t		i;
 
@@ -205,7 +205,7 @@ oracle_state_lost(World *world, Host *host)
 
 /* That record of a new incarnation is durable: the former's deeds do not bind it. */
 void
-oracle_note_incarnation(World *world, Host *host, const RaftDurable *record)
+oracle_observe_incarnation(World *world, Host *host, const RaftDurable *record)
 {
 	Oracle	   *oracle = &host->oracle;
 
@@ -223,7 +223,7 @@ oracle_note_incarnation(World *world, Host *host, const RaftDurable *record)
 
 /* The disk is about to be set back to that record. */
 void
-oracle_note_rollback(World *world, Host *host, const RaftDurable *former)
+oracle_observe_rollback(World *world, Host *host, const RaftDurable *former)
 {
 	Oracle	   *oracle = &host->oracle;
 	const RaftDurable *lost = &host->disk.confirmed;
@@ -274,7 +274,7 @@ oracle_way_back(const World *world, const Host *host, const RaftDurable *record)
 }
 
 void
-oracle_note_way_back(World *world, WayBack way, uint64_t term)
+oracle_observe_way_back(World *world, WayBack way, uint64_t term)
 {
 	if (way.is_forgetting)
 	{
@@ -304,7 +304,7 @@ oracle_note_way_back(World *world, WayBack way, uint64_t term)
  * without being told: these could have elected a leader with it anyway.
  */
 void
-oracle_note_renewal(const World *world, Host *host)
+oracle_observe_renewal(const World *world, Host *host)
 {
 	Quorum		majority = membership_majority(memberships_of(world, host));
 	int32_t		count = 0;
@@ -322,7 +322,7 @@ oracle_record_durable(World *world, Host *host)
 	Oracle	   *oracle = &host->oracle;
 	const RaftDurable *record = &host->record;
 
-	oracle_note_way_back(world, oracle_way_back(world, host, record), record->term);
+	oracle_observe_way_back(world, oracle_way_back(world, host, record), record->term);
 
 	if (host->view.standing == RAFT_READY && record->standing == RAFT_MEMBER)
 	{
@@ -347,7 +347,7 @@ oracle_record_durable(World *world, Host *host)
 	if (record->vote >= 0 && record->vote != host->id &&
 		oracle->voted_term < record->term)
 		oracle->voted_term = record->term;
-	twins_note_record(world, host);
+	twins_observe_record(world, host);
 	if (record->standing == RAFT_AMNESIAC && oracle->rolled_back &&
 		record->term == oracle->lost_term && database_lacks(world, host))
 		world_cover(world, COVER_ROLLBACK_IN_TERM_TOLD);
@@ -405,7 +405,7 @@ oracle_surely_lasts_ns(const World *world, uint64_t promise_ns)
 }
 
 static void
-note_promise(World *world, Host *host, const RaftMessage *ack)
+observe_promise(World *world, Host *host, const RaftMessage *ack)
 {
 	Oracle	   *oracle = &host->oracle;
 	Host	   *leader = twins_host_of_session(world, ack->to, ack->to_session);
@@ -442,7 +442,7 @@ note_promise(World *world, Host *host, const RaftMessage *ack)
  * one: its record is an old one, or it runs twice.
  */
 static void
-note_low_report(Host *host, uint64_t known_term)
+observe_low_report(Host *host, uint64_t known_term)
 {
 	Oracle	   *oracle = &host->oracle;
 	LowReport  *report = &oracle->low_reports[(oracle->low_report_count - 1) % SIM_HISTORY];
@@ -455,7 +455,7 @@ note_low_report(Host *host, uint64_t known_term)
 
 /* The term that the sender of that report should have known; 0: no other. */
 static uint64_t
-term_held_back(const World *world, const RaftMessage *message)
+term_withheld(const World *world, const RaftMessage *message)
 {
 	const Host *host = twins_host_of_session(world, message->from,
 											 message->from_session);
@@ -472,7 +472,7 @@ term_held_back(const World *world, const RaftMessage *message)
 }
 
 void
-oracle_note_start(World *world, Host *host)
+oracle_observe_start(World *world, Host *host)
 {
 	host->oracle.ended_term = 0;
 	memset(host->oracle.counted, 0, (size_t) world->count * sizeof(LowReport));
@@ -483,14 +483,14 @@ oracle_note_start(World *world, Host *host)
  * counts until its sender says that its state is lost, or restarts.
  */
 void
-oracle_note_received(World *world, Host *host, const RaftMessage *message)
+oracle_observe_received(World *world, Host *host, const RaftMessage *message)
 {
 	LowReport  *counted;
 
 	if (!host->up || host->misconfigured || message->stranger ||
 		message->from < 0 || message->from >= world->count)
 		return;
-	twins_note_believed(world, host, message);
+	twins_observe_believed(world, host, message);
 	host->oracle.has_heard[message->from] = true;
 	counted = &host->oracle.counted[message->from];
 	if (counted->session != 0 &&
@@ -505,7 +505,7 @@ oracle_note_received(World *world, Host *host, const RaftMessage *message)
 		message->nonce == host->config.session &&
 		host->view.standing != RAFT_MEMBER)
 	{
-		counted->known_term = term_held_back(world, message);
+		counted->known_term = term_withheld(world, message);
 		counted->session = counted->known_term == 0 ? 0 : message->from_session;
 		if (counted->known_term != 0)
 			world_cover(world, COVER_ROLLBACK_REPORTED);
@@ -547,7 +547,7 @@ counts_for(const World *world, const Host *voter, const Host *candidate)
 }
 
 void
-oracle_note_message(World *world, Host *host, const RaftMessage *message)
+oracle_observe_message(World *world, Host *host, const RaftMessage *message)
 {
 	Oracle	   *oracle = &host->oracle;
 	Election   *election;
@@ -555,7 +555,7 @@ oracle_note_message(World *world, Host *host, const RaftMessage *message)
 
 	if (host->misconfigured)
 		return;
-	twins_note_sent(world, host, message);
+	twins_observe_sent(world, host, message);
 	switch (message->type)
 	{
 		case RAFT_MESSAGE_HEARTBEAT:
@@ -564,7 +564,7 @@ oracle_note_message(World *world, Host *host, const RaftMessage *message)
 				oracle->promised_ns[host->id] = until_ns;
 			break;
 		case RAFT_MESSAGE_HEARTBEAT_ACK:
-			note_promise(world, host, message);
+			observe_promise(world, host, message);
 			break;
 		case RAFT_MESSAGE_PRE_VOTE_REPLY:
 			if ((message->flags & RAFT_FLAG_GRANTED) != 0)
@@ -596,11 +596,11 @@ oracle_note_message(World *world, Host *host, const RaftMessage *message)
 			if (message->standing == RAFT_AMNESIAC)
 				world_cover(world, COVER_AMNESIAC_REPORTED);
 			else if (oracle->rolled_back && message->term < oracle->lost_term)
-				note_low_report(host, oracle->lost_term);
+				observe_low_report(host, oracle->lost_term);
 			else if (message->term < twins_foreign_term(world, host))
 			{
 				world_cover(world, COVER_CLONE_REPORTED);
-				note_low_report(host, twins_foreign_term(world, host));
+				observe_low_report(host, twins_foreign_term(world, host));
 			}
 			break;
 		case RAFT_MESSAGE_PRE_VOTE:

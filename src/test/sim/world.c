@@ -465,7 +465,7 @@ handle_event(World *world, const Event *event)
 		case EVENT_RESUME_RECEIVER:
 			if (host->up && is_current && host->receiver_paused_ns <= world->now_ns)
 			{
-				clones_note_resumed(world, host);
+				clones_observe_resumed(world, host);
 				receiver_resume(world, host);
 			}
 			break;

@@ -96,7 +96,7 @@ send_message(Stage *stage, const RaftMessage *message, uint64_t leaves_ns)
 {
 	StagePacket *packet;
 	bool		lost = false;
-	bool		held = false;
+	bool		detained = false;
 	int			i;
 
 	for (i = 0; i < stage->rule_count; i++)
@@ -109,7 +109,7 @@ send_message(Stage *stage, const RaftMessage *message, uint64_t leaves_ns)
 		if (rule->loses)
 			lost = true;
 		else
-			held = true;
+			detained = true;
 	}
 	if (lost)
 		return;
@@ -123,7 +123,7 @@ send_message(Stage *stage, const RaftMessage *message, uint64_t leaves_ns)
 	packet->number = ++stage->packet_number;
 	packet->leaves_ns = leaves_ns;
 	packet->arrival_ns = leaves_ns + stage->delay_ns;
-	packet->held = held;
+	packet->detained = detained;
 	packet->message = *message;
 }
 
@@ -148,7 +148,7 @@ stage_matches(const RaftMessage *message, uint32_t types,
 
 int
 stage_find(const Stage *stage, uint32_t types, const StageRoute *route,
-		   bool held, int first)
+		   bool detained, int first)
 {
 	int			i;
 
@@ -156,7 +156,7 @@ stage_find(const Stage *stage, uint32_t types, const StageRoute *route,
 	{
 		const StagePacket *packet = &stage->packets[i];
 
-		if (packet->held == held && packet->leaves_ns <= stage->now_ns &&
+		if (packet->detained == detained && packet->leaves_ns <= stage->now_ns &&
 			stage_matches(&packet->message, types, route))
 			return i;
 	}
@@ -179,7 +179,7 @@ stage_duplicate(Stage *stage, int place)
 	copy = &stage->packets[stage->packet_count++];
 	*copy = stage->packets[place];
 	copy->number = ++stage->packet_number;
-	copy->held = true;
+	copy->detained = true;
 	return true;
 }
 
@@ -205,13 +205,13 @@ stage_add_rule(Stage *stage, bool loses, uint32_t types,
 	{
 		StagePacket *packet = &stage->packets[i];
 
-		if (packet->held || !rule_concerns(rule, &packet->message))
+		if (packet->detained || !rule_concerns(rule, &packet->message))
 			continue;
 		rule->caught = true;
 		if (loses)
 			stage_drop(stage, i);
 		else
-			packet->held = true;
+			packet->detained = true;
 	}
 	return true;
 }
@@ -242,7 +242,7 @@ stage_end_rules(Stage *stage, bool loses, uint32_t types,
 	for (i = 0; !loses && i < stage->packet_count; i++)
 	{
 		if (stage_matches(&stage->packets[i].message, types, route))
-			stage->packets[i].held = false;
+			stage->packets[i].detained = false;
 	}
 }
 
@@ -371,7 +371,7 @@ reception_ns(const Stage *stage, const StagePacket *packet)
 {
 	const StageNode *node = &stage->nodes[packet->message.to];
 
-	if (packet->held || (node->up && node->paused))
+	if (packet->detained || (node->up && node->paused))
 		return UINT64_MAX;
 	if (node->up && node->busy_until_ns > packet->arrival_ns)
 		return node->busy_until_ns;
@@ -455,7 +455,7 @@ deliver_oldest(Stage *stage)
 		const StagePacket *packet = &stage->packets[i];
 		int32_t		to = packet->message.to;
 
-		if (packet->held || packet->leaves_ns > stage->now_ns ||
+		if (packet->detained || packet->leaves_ns > stage->now_ns ||
 			(stage->nodes[to].up && !is_awake(stage, to)))
 			continue;
 		stage_deliver(stage, i);

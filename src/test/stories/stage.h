@@ -60,7 +60,7 @@ typedef struct StagePacket
 	uint64_t	number;			/* in the order of sending */
 	uint64_t	leaves_ns;		/* real time: before that it is not sent yet */
 	uint64_t	arrival_ns;		/* real time */
-	bool		held;			/* arrives only when told to */
+	bool		detained;		/* arrives only when told to */
 	RaftMessage message;
 } StagePacket;
 
@@ -132,7 +132,7 @@ extern void stage_break(Stage *stage, const char *format,...)
  * not; -1: none.
  */
 extern int	stage_find(const Stage *stage, uint32_t types,
-					   const StageRoute *route, bool held, int first);
+					   const StageRoute *route, bool detained, int first);
 extern bool stage_matches(const RaftMessage *message, uint32_t types,
 						  const StageRoute *route);
 extern void stage_deliver(Stage *stage, int place);

@@ -116,7 +116,7 @@ print_packet(const Stage *stage, const StagePacket *packet)
 			   message->token_term);
 	if (message->round != 0)
 		printf(", round %" PRIu64, message->round);
-	if (packet->held)
+	if (packet->detained)
 		printf(", delayed");
 	if (packet->leaves_ns > stage->now_ns)
 		printf(", not sent yet");

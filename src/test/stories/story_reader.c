@@ -424,7 +424,7 @@ typedef struct Attempt
 } Attempt;
 
 static void
-note_attempt(Attempt *attempt, const Match *match)
+observe_attempt(Attempt *attempt, const Match *match)
 {
 	if (match->place < attempt->place)
 		return;
@@ -475,7 +475,7 @@ read_action(Story *story, StoryLine *line, const Words *words,
 		if (!agrees(action->pattern, words, 0, node_count, line->arguments,
 					&match))
 		{
-			note_attempt(&attempt, &match);
+			observe_attempt(&attempt, &match);
 			continue;
 		}
 		line->action = action;
@@ -543,7 +543,7 @@ read_expectation(Story *story, StoryLine *line, const Words *words, int first,
 		if (!agrees(expectation->pattern, words, first, node_count,
 					line->arguments, &match))
 		{
-			note_attempt(&attempt, &match);
+			observe_attempt(&attempt, &match);
 			continue;
 		}
 		line->expectation = expectation;

@@ -73,7 +73,7 @@ confirms(uint64_t source)
 static bool
 is_taken(uint64_t source)
 {
-	assert_int_equal(judge(1), OFFER_HELD);
+	assert_int_equal(judge(1), OFFER_PENDING);
 	return confirms(source);
 }
 
@@ -135,12 +135,12 @@ test_answer(void **state)
 
 	give_up();
 	now_ns = START_NS + OFFERS_FRESH_NS - 1;
-	assert_int_equal(judge(old_answer ^ 1), OFFER_HELD);
-	assert_int_equal(judge(offers_token(&table)), OFFER_HELD);
+	assert_int_equal(judge(old_answer ^ 1), OFFER_PENDING);
+	assert_int_equal(judge(offers_token(&table)), OFFER_PENDING);
 	assert_int_equal(judge(old_answer), OFFER_TAKEN);
 	now_ns++;
-	assert_int_equal(judge(old_answer), OFFER_HELD);
-	assert_int_equal(judge(old_answer), OFFER_HELD);
+	assert_int_equal(judge(old_answer), OFFER_PENDING);
+	assert_int_equal(judge(old_answer), OFFER_PENDING);
 	assert_int_equal(judge(offers_answer_token(offers_token(&table))), OFFER_TAKEN);
 }
 
@@ -161,10 +161,10 @@ test_each_token_differs_from_the_last(void **state)
 static void
 test_list_that_is_no_longer_offered(void **state)
 {
-	assert_int_equal(judge(1), OFFER_HELD);
+	assert_int_equal(judge(1), OFFER_PENDING);
 	now_ns += OFFERS_FRESH_NS;
 	assert_false(confirms(SOURCE));
-	assert_int_equal(judge(1), OFFER_HELD);
+	assert_int_equal(judge(1), OFFER_PENDING);
 	now_ns += OFFERS_FRESH_NS - 1;
 	assert_true(confirms(SOURCE));
 }
@@ -203,17 +203,17 @@ test_majority_is_heard(void **state)
 
 	now_ns--;
 	assert_false(is_taken(SOURCE));
-	offers_note_peer(&table, &own, &of_member, now_ns);
+	offers_observe_peer(&table, &own, &of_member, now_ns);
 	now_ns += RAFT_LISTENING_NS - 1;
 	assert_false(is_taken(SOURCE));
 	now_ns++;
 	of_member.incarnation++;
-	offers_note_peer(&table, &own, &of_member, now_ns);
+	offers_observe_peer(&table, &own, &of_member, now_ns);
 	assert_true(is_taken(SOURCE));
 }
 
 static void
-test_lists_that_are_not_held(void **state)
+test_lists_that_are_not_pending(void **state)
 {
 	assert_int_equal(offers_judge(&table, &own, &own, 0, SOURCE, now_ns, DRAW), OFFER_IGNORED);
 	list.cluster_id++;
@@ -260,7 +260,7 @@ main(void)
 		TEST(test_generation),
 		TEST(test_sender_that_can_be_asked),
 		TEST(test_majority_is_heard),
-		TEST(test_lists_that_are_not_held),
+		TEST(test_lists_that_are_not_pending),
 		TEST(test_only_a_cluster_that_counts_the_forced_node_is_ended),
 	};
 

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
- * run_note.h
- *		The note that a run of a command leaves at the servers, for runs of
+ * run_memo.h
+ *		The memo that a run of a command leaves at the servers, for runs of
  *		the same command on other hosts.
  *
  * A tool that runs a command "on all hosts at once" does not start it
@@ -14,66 +14,67 @@
  * a run is called *late*, and counts as part of the runs before it, if all of
  * the following hold:
  *
- * - The last run that took a turn (turn.h) had the same command and arguments.
+ * - The last run that took a ticket (ticket.h) had the same command and arguments.
  * - That run ended at most LATE_LIMIT_MS before this one began.
  * - None of the runs that belong together was on this host.
  * - Neither those runs nor this one had a terminal.
  *
- * A server keeps one note in memory (sql/sql_run_note.c), and each run writes
- * its note to all servers.  Without a note, as before version 0.5 of the
+ * A server keeps one memo in memory (sql/sql_run_memo.c), and each run writes
+ * its memo to all servers.  Without a memo, as before version 0.5 of the
  * extension, every run counts as a new command.
  *
  *-------------------------------------------------------------------------
  */
-#ifndef CTL_RUN_NOTE_H
-#define CTL_RUN_NOTE_H
+#ifndef CTL_RUN_MEMO_H
+#define CTL_RUN_MEMO_H
 
 #include "bin/client/extension.h"
 
-#define CTL_MEMO_SIZE	65
+#define CTL_PAYLOAD_SIZE	65
 
 /*
- * An SQL expression that returns the server's note.  An argument other than
- * NULL replaces the note.
+ * An SQL expression that returns the server's memo.  An argument other than
+ * NULL replaces the memo.
  */
-#define CTL_RUN_NOTE(argument) \
+#define CTL_RUN_MEMO(argument) \
 CTL_IF_MAY_CALL("pg_leader_run_note(text)", "pg_leader_run_note(" argument ")", "NULL")
 
 /*
- * A parsed note, which describes a group of runs that belong together.  Times
+ * A parsed memo, which describes a group of runs that belong together.  Times
  * are by ctl_clock_now_us().
  */
-typedef struct CtlRunNote
+typedef struct CtlRunMemo
 {
 	int64		ended_us;		/* end of the last run */
 	int64		began_us;		/* start of the first run */
 	uint32		purpose;		/* a digest of command and arguments */
 	int			leader_id;		/* the leader when the first run began; -1:
 								 * not known */
-	char		memo[CTL_MEMO_SIZE];	/* the command's own data for its next
-										 * run: letters and digits, or empty */
+	char		payload[CTL_PAYLOAD_SIZE];	/* the command's own data for its
+											 * next run: letters and digits,
+											 * or empty */
 	char		hosts[1500];	/* digests of the hosts of these runs */
-} CtlRunNote;
+} CtlRunMemo;
 
 /* Does this run write to a terminal, so that a user is probably watching it? */
-extern bool ctl_run_note_is_attended(void);
+extern bool ctl_run_memo_is_attended(void);
 
 /*
- * Parses a server's note into *note.  now_ms is the time of that server's
- * answer, by its own clock.  Returns false if the text is not a valid note.
+ * Parses a server's memo into *memo.  now_ms is the time of that server's
+ * answer, by its own clock.  Returns false if the text is not a valid memo.
  */
-extern bool ctl_run_note_read(const char *text, int64 now_ms, CtlRunNote *note);
+extern bool ctl_run_memo_read(const char *text, int64 now_ms, CtlRunMemo *memo);
 
 /*
  * Is this run, which began at began_us, a late member of the runs that left
- * the note?  The caller has checked that the purposes match.
+ * the memo?  The caller has checked that the purposes match.
  */
-extern bool ctl_run_note_is_late(const CtlRunNote *note, int64 began_us);
+extern bool ctl_run_memo_is_late(const CtlRunMemo *memo, int64 began_us);
 
 /*
- * Returns an SQL expression for the note of a run that ends now, on this host.
+ * Returns an SQL expression for the memo of a run that ends now, on this host.
  * The query has to provide the server's time in a column "now_ms".
  */
-extern char *ctl_run_note_compose(const CtlRunNote *note);
+extern char *ctl_run_memo_compose(const CtlRunMemo *memo);
 
-#endif							/* CTL_RUN_NOTE_H */
+#endif							/* CTL_RUN_MEMO_H */

@@ -1,9 +1,9 @@
 /*-------------------------------------------------------------------------
  *
- * slot_mark.c
- *		Reads and writes the mark of a replication slot, which says where the slot comes from.
+ * slot_label.c
+ *		Reads and writes the label of a replication slot, which says where the slot comes from.
  *
- * A mark is a file in the slot's directory, and so is removed with the slot.  It holds "copy", or the number
+ * A label is a file in the slot's directory, and so is removed with the slot.  It holds "copy", or the number
  * of the last timeline on which the slot belonged to a primary.  A slot without the file is the server's own.
  *
  *-------------------------------------------------------------------------
@@ -18,7 +18,7 @@
 #include "catalog/pg_control.h"
 #include "common/controldata_utils.h"
 #include "common/server_files.h"
-#include "failover/slots/slot_mark.h"
+#include "failover/slots/slot_label.h"
 #include "failover/wal/timelines.h"
 #include "failover/wal/wal_history.h"
 #include "miscadmin.h"
@@ -28,9 +28,9 @@
 #define SLOT_DIRECTORY		"pg_replslot"
 
 static char *
-mark_path(const char *name)
+label_path(const char *name)
 {
-	return psprintf(SLOT_DIRECTORY "/%s/" SLOT_MARK_FILE, name);
+	return psprintf(SLOT_DIRECTORY "/%s/" SLOT_LABEL_FILE, name);
 }
 
 /*
@@ -46,54 +46,54 @@ parent_of(TimeLineID timeline)
 }
 
 /*
- * Reads a slot's mark file, which says where the slot comes from, and returns its meaning for a server on the
+ * Reads a slot's label file, which says where the slot comes from, and returns its meaning for a server on the
  * timeline "present".  A former primary's slot counts as left behind if a later timeline has begun, unless this
  * server is the primary of the directly following one.
  */
-static SlotMark
-read_mark(const char *name, TimeLineID present, bool is_primary)
+static SlotLabel
+read_label(const char *name, TimeLineID present, bool is_primary)
 {
 	size_t		size;
-	const char *bytes = whole_file_read(mark_path(name), &size);
+	const char *bytes = whole_file_read(label_path(name), &size);
 	const char *text;
 	TimeLineID	timeline;
 
 	if (bytes == NULL)
 		return SLOT_OWN;
 	text = pnstrdup(bytes, size);
-	if (strcmp(text, SLOT_COPY_MARK) == 0)
+	if (strcmp(text, SLOT_COPY_LABEL) == 0)
 		return SLOT_COPY;
 	timeline = (TimeLineID) strtoul(text, NULL, 10);
 	return timeline >= present || (is_primary && timeline == parent_of(present)) ? SLOT_FORMER : SLOT_LEFT;
 }
 
-SlotMark
-slot_mark_get(const char *name)
+SlotLabel
+slot_label_get(const char *name)
 {
 	TimeLineID	timeline;
 
 	if (!RecoveryInProgress())
-		return read_mark(name, GetWALInsertionTimeLine(), true);
+		return read_label(name, GetWALInsertionTimeLine(), true);
 	(void) GetXLogReplayRecPtr(&timeline);
-	return read_mark(name, timeline, false);
+	return read_label(name, timeline, false);
 }
 
 static void
-write_mark(const char *name, const char *text)
+write_label(const char *name, const char *text)
 {
-	whole_file_write(mark_path(name), text, strlen(text));
+	whole_file_write(label_path(name), text, strlen(text));
 }
 
 void
-slot_mark_set_copy(const char *name)
+slot_label_set_copy(const char *name)
 {
-	write_mark(name, SLOT_COPY_MARK);
+	write_label(name, SLOT_COPY_LABEL);
 }
 
 void
-slot_mark_set_own(const char *name)
+slot_label_set_own(const char *name)
 {
-	const char *path = mark_path(name);
+	const char *path = label_path(name);
 
 	if (access(path, F_OK) == 0)
 		(void) durable_unlink(path, ERROR);
@@ -118,7 +118,7 @@ list_slots(void)
 }
 
 void
-slot_mark_set_former(void)
+slot_label_set_former(void)
 {
 	bool		is_sound;
 	DBState		state = get_controlfile(DataDir, &is_sound)->state;
@@ -132,9 +132,9 @@ slot_mark_set_former(void)
 	foreach(cell, list_slots())
 	{
 		const char *name = lfirst(cell);
-		SlotMark	mark = read_mark(name, timeline, true);
+		SlotLabel	label = read_label(name, timeline, true);
 
-		if (mark == SLOT_OWN || mark == SLOT_FORMER)
-			write_mark(name, psprintf("%u\n", timeline));
+		if (label == SLOT_OWN || label == SLOT_FORMER)
+			write_label(name, psprintf("%u\n", timeline));
 	}
 }

@@ -1,6 +1,6 @@
 /*-------------------------------------------------------------------------
  *
- * start_guard.c
+ * preload_keeper.c
  *		Keeps the configuration from losing pg_leader.
  *
  * ALTER SYSTEM refuses a change that would remove an essential setting (essentials.h).  If such a change is
@@ -24,7 +24,7 @@
 #include <unistd.h>
 
 #include "failover/guard/essentials.h"
-#include "failover/guard/start_guard.h"
+#include "failover/guard/preload_keeper.h"
 #include "internals/session_hook.h"
 #include "internals/shmem_hook.h"
 #include "internals/signal_hook.h"
@@ -151,7 +151,7 @@ allows_reload(int signal_number)
 }
 
 long
-start_guard_watch(void)
+preload_keeper_watch(void)
 {
 	static uint64 look_at_ns = 0;
 	uint64		now_ns = clock_now_ns();
@@ -213,7 +213,7 @@ prepare_memory(void)
 }
 
 void
-start_guard_install(void)
+preload_keeper_install(void)
 {
 	session_hook_around_utility(process_utility);
 	shmem_hook_on_request(request_memory);

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
- * trial_session.c
- *		The trial session: a background worker that does what a client's session does first, which is
+ * canary_session.c
+ *		The canary session: a background worker that does what a client's session does first, which is
  *		to start and to write to the log.
  *
  *-------------------------------------------------------------------------
@@ -16,7 +16,7 @@
 #include "catalog/pg_db_role_setting.h"
 #include "failover/commit/commits.h"
 #include "failover/health/kernel_counters.h"
-#include "failover/health/trial_session.h"
+#include "failover/health/canary_session.h"
 #include "guc_values.h"
 #include "internals/compat.h"
 #include "internals/log_hook.h"
@@ -51,19 +51,19 @@
  */
 #define PROCESSES_OF_START	4
 
-/* The value of a trial's outcome in shared memory until its worker runs. */
+/* The value of a canary's outcome in shared memory until its worker runs. */
 #define NOT_BEGUN		PG_UINT32_MAX
 
 #define WORKER_TYPE		"pg_leader trial session"
 
 /*
- * Returns the shared variable for the outcome of a trial session, which tests whether sessions can
+ * Returns the shared variable for the outcome of a canary session, which tests whether sessions can
  * start.  Trials with and without a target database have separate ones.
  */
 static pg_atomic_uint32 *
-outcome_of(const TrialPlan *plan)
+outcome_of(const CanaryPlan *plan)
 {
-	return OidIsValid(plan->target.database) ? &SIGNS->target_outcome : &SIGNS->trial_outcome;
+	return OidIsValid(plan->target.database) ? &SIGNS->target_outcome : &SIGNS->canary_outcome;
 }
 
 /* ----------
@@ -71,43 +71,43 @@ outcome_of(const TrialPlan *plan)
  * ----------
  */
 
-static TrialPlan own_plan;
+static CanaryPlan own_plan;
 
 /*
- * Returns the outcome of a trial session, which tests whether sessions can start, for an error that it
- * has met.  The trial runs no user's code, so a user can make it fail in three ways only: by using up
+ * Returns the outcome of a canary session, which tests whether sessions can start, for an error that it
+ * has met.  The canary runs no user's code, so a user can make it fail in three ways only: by using up
  * a resource that sessions share, by blocking or canceling it, and through the settings of a role or
  * database.  Any other error is a fault of the host.
  */
-static HealthTrial
+static HealthCanary
 classify_error(const ErrorData *error)
 {
 	int			class = ERRCODE_TO_CATEGORY(error->sqlerrcode);
 
 	if (class == ERRCODE_INSUFFICIENT_RESOURCES)
-		return HEALTH_TRIAL_EXHAUSTED;
+		return HEALTH_CANARY_EXHAUSTED;
 	if (class == ERRCODE_OPERATOR_INTERVENTION || class == ERRCODE_TRANSACTION_ROLLBACK ||
 		error->sqlerrcode == ERRCODE_LOCK_NOT_AVAILABLE)
-		return HEALTH_TRIAL_VOID;
+		return HEALTH_CANARY_VOID;
 
 	/*
 	 * pg_db_role_setting is locked only while its settings are applied, so
 	 * the error comes from a user's setting.
 	 */
 	if (IsTransactionState() && compat_holds_shared_catalog(DbRoleSettingRelationId, AccessShareLock))
-		return HEALTH_TRIAL_VOID;
+		return HEALTH_CANARY_VOID;
 
 	/*
-	 * If this trial session has not reached its target database, that
+	 * If this canary session has not reached its target database, that
 	 * database has been dropped, or its creation is not replayed yet.
 	 */
 	if (OidIsValid(own_plan.target.database) && !OidIsValid(MyDatabaseId))
-		return HEALTH_TRIAL_VOID;
-	return HEALTH_TRIAL_FAILS;
+		return HEALTH_CANARY_VOID;
+	return HEALTH_CANARY_FAILS;
 }
 
 /*
- * A log filter that records the meaning of an error as the outcome of this trial session, which tests
+ * A log filter that records the meaning of an error as the outcome of this canary session, which tests
  * whether sessions can start.  It lets all messages pass.
  */
 static bool
@@ -134,7 +134,7 @@ static void
 choose_next_database(int code, Datum argument)
 {
 	if (!OidIsValid(MyDatabaseId))
-		(void) pg_atomic_fetch_add_u32(&SIGNS->trial_database, 1);
+		(void) pg_atomic_fetch_add_u32(&SIGNS->canary_database, 1);
 }
 
 /* Goes through the steps of a session's start, in the database "postgres" or "template1". */
@@ -142,7 +142,7 @@ static void
 start_in_any_database(void)
 {
 	static const char *const databases[] = {"postgres", "template1"};
-	uint32		choice = pg_atomic_read_u32(&SIGNS->trial_database) % lengthof(databases);
+	uint32		choice = pg_atomic_read_u32(&SIGNS->canary_database) % lengthof(databases);
 
 	/*
 	 * Use the server's value of local_preload_libraries, and not one that the
@@ -200,28 +200,28 @@ start_in_target(SessionTarget target)
  * accept a short line, in the rest of its last page, while the sessions' longer lines block.  So this
  * test first waits until poll() says that a line of any length would be accepted.
  */
-static HealthTrial
+static HealthCanary
 write_line(void)
 {
 	struct pollfd output = {.fd = STDERR_FILENO,.events = POLLOUT};
 	uint64		began_ns = clock_now_ns();
 
-	pg_atomic_write_u32(outcome_of(&own_plan), HEALTH_TRIAL_LOGGING);
+	pg_atomic_write_u32(outcome_of(&own_plan), HEALTH_CANARY_LOGGING);
 	while (poll(&output, 1, -1) < 0 && errno == EINTR)
 		CHECK_FOR_INTERRUPTS();
 	ereport(LOG,
 			(errmsg("node %d checks that its server log accepts lines", guc_node_id)));
-	return clock_now_ns() - began_ns < SLOW_LINE_NS ? HEALTH_TRIAL_WORKS : HEALTH_TRIAL_LOGS_SLOWLY;
+	return clock_now_ns() - began_ns < SLOW_LINE_NS ? HEALTH_CANARY_WORKS : HEALTH_CANARY_LOGS_SLOWLY;
 }
 
 bool
-trial_session_is_late(uint64 excused_ns)
+canary_session_is_late(uint64 excused_ns)
 {
 	return GetCurrentTimestamp() - MyStartTimestamp >= (int64) ((SLOW_START_NS + excused_ns) / CLOCK_NS_PER_US);
 }
 
 /*
- * Returns whether this trial session, a worker that imitates a client's session, has taken too long to
+ * Returns whether this canary session, a worker that imitates a client's session, has taken too long to
  * start.  Its processor time is not counted, because users can raise that by bloating the catalogs.
  * Nor is the time that it has waited for a processor.
  */
@@ -230,20 +230,20 @@ has_started_slowly(void)
 {
 	ProcessorTimes times = kernel_counters_processor();
 
-	return trial_session_is_late(times.used_ns + PROCESSES_OF_START * times.waited_ns);
+	return canary_session_is_late(times.used_ns + PROCESSES_OF_START * times.waited_ns);
 }
 
 /*
- * The main function of a trial session, the background worker that tests whether a session can start
+ * The main function of a canary session, the background worker that tests whether a session can start
  * and write to the log.  It records its progress and its outcome in shared memory.
  */
 void
 pg_leader_trial_main(Datum main_arg)
 {
-	HealthTrial outcome = HEALTH_TRIAL_WORKS;
+	HealthCanary outcome = HEALTH_CANARY_WORKS;
 
 	memcpy(&own_plan, MyBgworkerEntry->bgw_extra, sizeof(own_plan));
-	pg_atomic_write_u32(outcome_of(&own_plan), HEALTH_TRIAL_STARTING);
+	pg_atomic_write_u32(outcome_of(&own_plan), HEALTH_CANARY_STARTING);
 
 	/*
 	 * The log hook sees only messages that go to the server log, so make sure
@@ -268,23 +268,23 @@ pg_leader_trial_main(Datum main_arg)
 	{
 		start_in_any_database();
 		if (has_started_slowly())
-			outcome = HEALTH_TRIAL_STARTS_SLOWLY;
+			outcome = HEALTH_CANARY_STARTS_SLOWLY;
 	}
-	if (own_plan.logs && outcome == HEALTH_TRIAL_WORKS)
+	if (own_plan.logs && outcome == HEALTH_CANARY_WORKS)
 		outcome = write_line();
 	pg_atomic_write_u32(outcome_of(&own_plan), outcome);
 	proc_exit(0);
 }
 
 void
-trial_session_note_exit(void)
+canary_session_observe_exit(void)
 {
 	uint32		expected = NOT_BEGUN;
 
 	if (MyBgworkerEntry == NULL || shared_state == NULL || strcmp(MyBgworkerEntry->bgw_type, WORKER_TYPE) != 0)
 		return;
 	memcpy(&own_plan, MyBgworkerEntry->bgw_extra, sizeof(own_plan));
-	(void) pg_atomic_compare_exchange_u32(outcome_of(&own_plan), &expected, HEALTH_TRIAL_STARTING);
+	(void) pg_atomic_compare_exchange_u32(outcome_of(&own_plan), &expected, HEALTH_CANARY_STARTING);
 }
 
 /* ----------
@@ -293,7 +293,7 @@ trial_session_note_exit(void)
  */
 
 bool
-trial_session_begin(Trial *trial, TrialPlan plan)
+canary_session_begin(Canary *canary, CanaryPlan plan)
 {
 	BackgroundWorker worker = {
 		.bgw_type = WORKER_TYPE,
@@ -307,31 +307,31 @@ trial_session_begin(Trial *trial, TrialPlan plan)
 
 	snprintf(worker.bgw_name, sizeof(worker.bgw_name), WORKER_TYPE ", node %d", guc_node_id);
 	memcpy(worker.bgw_extra, &plan, sizeof(plan));
-	trial->plan = plan;
-	trial->began_ns = clock_now_ns();
+	canary->plan = plan;
+	canary->began_ns = clock_now_ns();
 	pg_atomic_write_u32(outcome_of(&plan), NOT_BEGUN);
-	if (!RegisterDynamicBackgroundWorker(&worker, &trial->handle))
-		trial->handle = NULL;
+	if (!RegisterDynamicBackgroundWorker(&worker, &canary->handle))
+		canary->handle = NULL;
 	MemoryContextSwitchTo(former);
-	return trial->handle != NULL;
+	return canary->handle != NULL;
 }
 
 bool
-trial_session_reap(Trial *trial)
+canary_session_reap(Canary *canary)
 {
 	pid_t		pid;
 
-	if (trial->handle == NULL || GetBackgroundWorkerPid(trial->handle, &pid) != BGWH_STOPPED)
+	if (canary->handle == NULL || GetBackgroundWorkerPid(canary->handle, &pid) != BGWH_STOPPED)
 		return false;
-	pfree(trial->handle);
-	trial->handle = NULL;
+	pfree(canary->handle);
+	canary->handle = NULL;
 	return true;
 }
 
-HealthTrial
-trial_session_outcome(const Trial *trial)
+HealthCanary
+canary_session_outcome(const Canary *canary)
 {
-	uint32		outcome = pg_atomic_read_u32(outcome_of(&trial->plan));
+	uint32		outcome = pg_atomic_read_u32(outcome_of(&canary->plan));
 
 	/*
 	 * If the worker has ended without ever having run, the postmaster has
@@ -339,13 +339,13 @@ trial_session_outcome(const Trial *trial)
 	 * slots for children.
 	 */
 	if (outcome == NOT_BEGUN)
-		return trial->handle == NULL ? HEALTH_TRIAL_EXHAUSTED : HEALTH_TRIAL_STARTING;
+		return canary->handle == NULL ? HEALTH_CANARY_EXHAUSTED : HEALTH_CANARY_STARTING;
 
 	/*
 	 * A worker that has exited without recording an outcome has failed before
 	 * it could report an error.
 	 */
-	if (trial->handle == NULL && outcome == HEALTH_TRIAL_STARTING)
-		return trial->plan.starts ? HEALTH_TRIAL_FAILS : HEALTH_TRIAL_VOID;
-	return (HealthTrial) outcome;
+	if (canary->handle == NULL && outcome == HEALTH_CANARY_STARTING)
+		return canary->plan.starts ? HEALTH_CANARY_FAILS : HEALTH_CANARY_VOID;
+	return (HealthCanary) outcome;
 }

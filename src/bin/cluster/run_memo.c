@@ -1,11 +1,11 @@
 /*-------------------------------------------------------------------------
  *
- * run_note.c
- *		The note that a run of a command leaves at the servers, for runs of
+ * run_memo.c
+ *		The memo that a run of a command leaves at the servers, for runs of
  *		the same command on other hosts.
  *
- * A note has the form "ENDED BEGAN PURPOSE LEADER :MEMO HOSTS".  The times are
- * in milliseconds by the clock of the server that holds the note, so the
+ * A memo has the form "ENDED BEGAN PURPOSE LEADER :PAYLOAD HOSTS".  The times are
+ * in milliseconds by the clock of the server that holds the memo, so the
  * clocks of the hosts need not agree.  HOSTS has a digest of each host
  * followed by a comma, or is ALL_HOSTS.
  *
@@ -17,7 +17,7 @@
 #include <unistd.h>
 
 #include "bin/client/query.h"
-#include "bin/cluster/run_note.h"
+#include "bin/cluster/run_memo.h"
 #include "bin/lib/clock.h"
 #include "common/hashfn.h"
 
@@ -29,13 +29,13 @@
 #define LATE_LIMIT_MS	15000
 
 /*
- * In the hosts of a note, this matches every host, so no later run counts as
- * part of the noted ones.
+ * In the hosts of a memo, this matches every host, so no later run counts as
+ * part of the recorded ones.
  */
 #define ALL_HOSTS		"*"
 
 #define DIGITS			"0123456789"
-#define MEMO_CHARACTERS	DIGITS "abcdefghijklmnopqrstuvwxyz"
+#define PAYLOAD_CHARACTERS	DIGITS "abcdefghijklmnopqrstuvwxyz"
 
 /*
  * Tests whether the output goes to a terminal.  If so, a user is probably
@@ -43,7 +43,7 @@
  * its own program on the host, and only redirects the output of the command.
  */
 bool
-ctl_run_note_is_attended(void)
+ctl_run_memo_is_attended(void)
 {
 	return isatty(STDOUT_FILENO) || isatty(STDERR_FILENO);
 }
@@ -87,34 +87,34 @@ take_word(const char *text, const char *characters, char *word, size_t size)
 }
 
 bool
-ctl_run_note_read(const char *text, int64 now_ms, CtlRunNote *note)
+ctl_run_memo_read(const char *text, int64 now_ms, CtlRunMemo *memo)
 {
 	char	   *place;
 	int64		ended_ms = strtoll(text, &place, 16);
 	int64		began_ms = strtoll(place, &place, 16);
 	const char *rest;
 
-	note->purpose = (uint32) strtoul(place, &place, 16);
-	note->leader_id = (int) strtol(place, &place, 10);
+	memo->purpose = (uint32) strtoul(place, &place, 16);
+	memo->leader_id = (int) strtol(place, &place, 10);
 	if (strncmp(place, " :", strlen(" :")) != 0 || ended_ms > now_ms || began_ms > ended_ms || began_ms < now_ms / 2)
 		return false;
-	note->ended_us = ctl_clock_now_us() - 1000 * (now_ms - ended_ms);
-	note->began_us = note->ended_us - 1000 * (ended_ms - began_ms);
-	rest = take_word(place + strlen(" :"), MEMO_CHARACTERS, note->memo, sizeof(note->memo));
-	return rest && *rest == ' ' && take_word(rest + 1, DIGITS "abcdef," ALL_HOSTS, note->hosts, sizeof(note->hosts));
+	memo->ended_us = ctl_clock_now_us() - 1000 * (now_ms - ended_ms);
+	memo->began_us = memo->ended_us - 1000 * (ended_ms - began_ms);
+	rest = take_word(place + strlen(" :"), PAYLOAD_CHARACTERS, memo->payload, sizeof(memo->payload));
+	return rest && *rest == ' ' && take_word(rest + 1, DIGITS "abcdef," ALL_HOSTS, memo->hosts, sizeof(memo->hosts));
 }
 
 bool
-ctl_run_note_is_late(const CtlRunNote *note, int64 began_us)
+ctl_run_memo_is_late(const CtlRunMemo *memo, int64 began_us)
 {
-	return began_us - note->ended_us <= LATE_LIMIT_MS * INT64CONST(1000) && !ctl_run_note_is_attended() &&
-		!strstr(note->hosts, ALL_HOSTS) && !strstr(note->hosts, own_host());
+	return began_us - memo->ended_us <= LATE_LIMIT_MS * INT64CONST(1000) && !ctl_run_memo_is_attended() &&
+		!strstr(memo->hosts, ALL_HOSTS) && !strstr(memo->hosts, own_host());
 }
 
 char *
-ctl_run_note_compose(const CtlRunNote *note)
+ctl_run_memo_compose(const CtlRunMemo *memo)
 {
 	return psprintf("to_hex(now_ms) || ' ' || to_hex(now_ms - " INT64_FORMAT ") || ' %x %d :%s %s%s'",
-					(ctl_clock_now_us() - note->began_us) / 1000, note->purpose, note->leader_id, note->memo,
-					note->hosts, ctl_run_note_is_attended() ? ALL_HOSTS : own_host());
+					(ctl_clock_now_us() - memo->began_us) / 1000, memo->purpose, memo->leader_id, memo->payload,
+					memo->hosts, ctl_run_memo_is_attended() ? ALL_HOSTS : own_host());
 }

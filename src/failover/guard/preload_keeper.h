@@ -1,24 +1,24 @@
 /*-------------------------------------------------------------------------
  *
- * start_guard.h
+ * preload_keeper.h
  *		Keeps the configuration from losing pg_leader.
  *
  *-------------------------------------------------------------------------
  */
-#ifndef PG_LEADER_START_GUARD_H
-#define PG_LEADER_START_GUARD_H
+#ifndef PG_LEADER_PRELOAD_KEEPER_H
+#define PG_LEADER_PRELOAD_KEEPER_H
 
 /*
  * Installs the hooks that refuse ALTER SYSTEM and reloads if they would disable pg_leader.  To be called in
  * _PG_init() of a member, after shared_state_install_hooks().
  */
-extern void start_guard_install(void);
+extern void preload_keeper_install(void);
 
 /*
  * Checks whether the configuration files have lost an essential setting, updates the note, and answers the
  * postmaster if a reload is waiting.  The launcher calls this whenever it wakes up.  Returns the milliseconds
  * until the next call is due.
  */
-extern long start_guard_watch(void);
+extern long preload_keeper_watch(void);
 
-#endif							/* PG_LEADER_START_GUARD_H */
+#endif							/* PG_LEADER_PRELOAD_KEEPER_H */

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
- * turn.h
- *		Lets runs of a command that began on several hosts at once take turns.
+ * ticket.h
+ *		Queues the runs of a command that began on several hosts at once.
  *
  * A run is one invocation of pg_leaderctl.  The first run does the work.  Each
  * later run waits for it, learns when the first run began and which node led
@@ -13,20 +13,20 @@
  * run.  The order is that of Lamport's bakery algorithm, which requires that
  * any two runs reach one server in common.  If they do not, or if a wait times
  * out, the runs proceed concurrently.  That is safe, because the servers check
- * each step: turns only save work.
+ * each step: tickets only save work.
  *
  * A run that begins just after the others have ended gets the same information
- * from their note (run_note.h).
+ * from their memo (run_memo.h).
  *
  *-------------------------------------------------------------------------
  */
-#ifndef CTL_TURN_H
-#define CTL_TURN_H
+#ifndef CTL_TICKET_H
+#define CTL_TICKET_H
 
-#include "bin/cluster/run_note.h"
+#include "bin/cluster/run_memo.h"
 #include "bin/ctl.h"
 
-typedef struct CtlTurn
+typedef struct CtlTicket
 {
 	/*
 	 * These describe the earliest run with the same arguments, which may be
@@ -38,13 +38,13 @@ typedef struct CtlTurn
 
 	/*
 	 * The command's own data: what the previous run has left, if it had the
-	 * same arguments.  The caller may change it, and ctl_turn_end() leaves it
-	 * for the next run.
+	 * same arguments.  The caller may change it, and ctl_ticket_end() leaves
+	 * it for the next run.
 	 */
-	char		memo[CTL_MEMO_SIZE];
+	char		payload[CTL_PAYLOAD_SIZE];
 
-	/* The remaining fields are private to turn.c. */
-	struct CtlTurn *next;
+	/* The remaining fields are private to ticket.c. */
+	struct CtlTicket *next;
 	CtlServers	servers;
 	CtlNode    *nodes;
 	bool	   *is_asked;
@@ -52,8 +52,8 @@ typedef struct CtlTurn
 	const char *queue;
 	uint32		purpose;
 	uint32		id;
-	uint32		ticket;
-	uint32		adopted_ticket; /* ticket of the run from which told_leader_id
+	uint32		number;
+	uint32		adopted_number; /* number of the run from which told_leader_id
 								 * was taken */
 	pid_t		owner;
 	int64		own_began_us;
@@ -63,15 +63,15 @@ typedef struct CtlTurn
 
 	/*
 	 * The start and the leader that this run announces.  They exclude what a
-	 * late run has read from a note, since that does not apply to the other
+	 * late run has read from a memo, since that does not apply to the other
 	 * runs.
 	 */
 	int64		told_began_us;
 	int			told_leader_id;
 
-	CtlRunNote	note;			/* the note that this run continues, or an
+	CtlRunMemo	memo;			/* the memo that this run continues, or an
 								 * empty one */
-} CtlTurn;
+} CtlTicket;
 
 /*
  * Joins the named queue, which is usually named after the command, and waits
@@ -79,28 +79,28 @@ typedef struct CtlTurn
  * is_interrupted(), which may be NULL, returns true.  A dry run does not join
  * the queue.
  */
-extern CtlTurn *ctl_turn_take(const Ctl *ctl, const char *queue, int64 limit_us, bool (*is_interrupted) (void));
+extern CtlTicket *ctl_ticket_take(const Ctl *ctl, const char *queue, int64 limit_us, bool (*is_interrupted) (void));
 
-/* Moves this run to the end of its queue, and waits as ctl_turn_take() does. */
-extern void ctl_turn_yield(CtlTurn *turn, int64 limit_us);
+/* Moves this run to the end of its queue, and waits as ctl_ticket_take() does. */
+extern void ctl_ticket_yield(CtlTicket *ticket, int64 limit_us);
 
 /*
  * To be called by a run that skips some work.  If the reason is that the run
- * is late (run_note.h), tells the user how to repeat the command.
+ * is late (run_memo.h), tells the user how to repeat the command.
  */
-extern void ctl_turn_explain(const CtlTurn *turn);
+extern void ctl_ticket_explain(const CtlTicket *ticket);
 
 /*
  * Announces the run again at all servers, since a server that has restarted
  * has lost the announcement.
  */
-extern void ctl_turn_renew(CtlTurn *turn);
+extern void ctl_ticket_renew(CtlTicket *ticket);
 
 /*
  * Leaves the queue, so that the next run can proceed, and writes the run's
- * note.  This also happens when the program exits.  Returns the number of
- * servers that have stored the note.
+ * memo.  This also happens when the program exits.  Returns the number of
+ * servers that have stored the memo.
  */
-extern int	ctl_turn_end(CtlTurn *turn);
+extern int	ctl_ticket_end(CtlTicket *ticket);
 
-#endif							/* CTL_TURN_H */
+#endif							/* CTL_TICKET_H */

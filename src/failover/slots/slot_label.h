@@ -1,20 +1,20 @@
 /*-------------------------------------------------------------------------
  *
- * slot_mark.h
- *		Reads and writes the mark of a replication slot, which says where the slot comes from.
+ * slot_label.h
+ *		Reads and writes the label of a replication slot, which says where the slot comes from.
  *
  * The functions raise an error if a file cannot be read or written.
  *
  *-------------------------------------------------------------------------
  */
-#ifndef PG_LEADER_SLOT_MARK_H
-#define PG_LEADER_SLOT_MARK_H
+#ifndef PG_LEADER_SLOT_LABEL_H
+#define PG_LEADER_SLOT_LABEL_H
 
 /*
- * Where a slot of this server comes from, as a small file in the slot's directory, its *mark*, records
+ * Where a slot of this server comes from, as a small file in the slot's directory, its *label*, records
  * it.
  */
-typedef enum SlotMark
+typedef enum SlotLabel
 {
 	SLOT_OWN,					/* created on this server, in its current role */
 	SLOT_COPY,					/* listed in WAL; on a standby, replay
@@ -24,29 +24,29 @@ typedef enum SlotMark
 								 * followed */
 	SLOT_LEFT					/* the same, but another node has been the
 								 * primary since */
-} SlotMark;
+} SlotLabel;
 
 /*
  * Returns where the slot of that name comes from.  It may be called only after recovery has begun, as
  * it needs the current timeline.
  */
-extern SlotMark slot_mark_get(const char *name);
+extern SlotLabel slot_label_get(const char *name);
 
 /* Returns whether the slot was left on this server when another node became the primary. */
 static inline bool
-slot_mark_is_left(const char *name)
+slot_label_is_left(const char *name)
 {
-	return slot_mark_get(name) == SLOT_LEFT;
+	return slot_label_get(name) == SLOT_LEFT;
 }
 
-/* These durably mark a slot as a copy of the primary's slot, and as this server's own. */
-extern void slot_mark_set_copy(const char *name);
-extern void slot_mark_set_own(const char *name);
+/* These durably label a slot as a copy of the primary's slot, and as this server's own. */
+extern void slot_label_set_copy(const char *name);
+extern void slot_label_set_own(const char *name);
 
 /*
- * If this server last ran as a primary, marks its unlisted slots with the timeline that it had.  The
+ * If this server last ran as a primary, labels its unlisted slots with the timeline that it had.  The
  * postmaster calls this before recovery changes pg_control.
  */
-extern void slot_mark_set_former(void);
+extern void slot_label_set_former(void);
 
-#endif							/* PG_LEADER_SLOT_MARK_H */
+#endif							/* PG_LEADER_SLOT_LABEL_H */
