@@ -56,3 +56,52 @@ BEGIN
 	END LOOP;
 END
 $$;
+
+---
+--- Findings with all their fields
+---
+
+CREATE FUNCTION pg_leader_get_evidence(
+	OUT code text,
+	OUT check_name text,
+	OUT severity text,
+	OUT node_id integer,
+	OUT other_node_id integer,
+	OUT seen text,
+	OUT action text,
+	OUT next_action text,
+	OUT argument text,
+	OUT finding text,
+	OUT detail text,
+	OUT remedy text)
+RETURNS SETOF record
+AS 'MODULE_PATHNAME', 'pg_leader_get_evidence'
+LANGUAGE C STRICT VOLATILE PARALLEL SAFE ROWS 4;
+COMMENT ON FUNCTION pg_leader_get_evidence() IS
+'as pg_leader_findings, but also returns what was seen, and the action that follows from it';
+REVOKE ALL ON FUNCTION pg_leader_get_evidence() FROM PUBLIC;
+GRANT EXECUTE ON FUNCTION pg_leader_get_evidence() TO pg_monitor;
+
+CREATE FUNCTION pg_leader_probe_evidence(
+	timeout interval,
+	plugins text,
+	OUT code text,
+	OUT check_name text,
+	OUT severity text,
+	OUT node_id integer,
+	OUT other_node_id integer,
+	OUT seen text,
+	OUT action text,
+	OUT next_action text,
+	OUT argument text,
+	OUT finding text,
+	OUT detail text,
+	OUT remedy text)
+RETURNS SETOF record
+AS 'MODULE_PATHNAME', 'pg_leader_probe_evidence'
+LANGUAGE C STRICT VOLATILE PARALLEL RESTRICTED
+SECURITY DEFINER SET search_path = pg_catalog, pg_temp;
+COMMENT ON FUNCTION pg_leader_probe_evidence(interval, text) IS
+'as pg_leader_probe(), but with the columns of pg_leader_get_evidence()';
+REVOKE ALL ON FUNCTION pg_leader_probe_evidence(interval, text) FROM PUBLIC;
+GRANT EXECUTE ON FUNCTION pg_leader_probe_evidence(interval, text) TO pg_monitor;

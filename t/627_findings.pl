@@ -127,19 +127,23 @@ foreach my $version ('0.3', '0.4', '0.6')
 # The words do not matter, also for codes of a later version.
 #
 $database->ask_primary(<<'END');
-CREATE OR REPLACE FUNCTION pg_leader_get_findings(OUT code text, OUT severity text,
-  OUT node_id integer, OUT finding text, OUT detail text, OUT remedy text)
+CREATE OR REPLACE FUNCTION pg_leader_get_evidence(OUT code text, OUT check_name text, OUT severity text,
+  OUT node_id integer, OUT other_node_id integer, OUT seen text, OUT action text, OUT next_action text,
+  OUT argument text, OUT finding text, OUT detail text, OUT remedy text)
 RETURNS SETOF record LANGUAGE sql AS $$
-  VALUES ('one_copy', 'critical', NULL::integer, 'covered', NULL, ''),
-    ('later', 'notice', NULL, 'harmless', NULL, ''),
-    ('later', CASE WHEN pg_is_in_recovery() THEN 'warning' ELSE 'critical' END, NULL,
-      CASE WHEN pg_is_in_recovery() THEN 'commits wait' ELSE 'other words' END, 'why', '')
+  SELECT code, 'note', severity, NULL::integer, NULL::integer, 'later', 'later', NULL, NULL, finding, detail, 'Do {it}.'
+  FROM (VALUES ('one_copy', 'critical', 'covered', NULL),
+    ('later', 'notice', 'harmless', NULL),
+    ('later', CASE WHEN pg_is_in_recovery() THEN 'warning' ELSE 'critical' END,
+      CASE WHEN pg_is_in_recovery() THEN 'commits wait' ELSE 'other words' END, 'why')
+  ) AS v (code, severity, finding, detail)
 $$
 END
 expect_check(
 	'the severity is that of the record',
-	\@all, 1,
-	qr/^critical note \d -: other words: why -- /,
+	\@all,
+	1,
+	qr/^critical note \d -: other words: why -- Do \{it\}\./,
 	qr/^warning note \d -: commits wait: why -- /);
 
 done_testing();

@@ -47,18 +47,4 @@ is_deeply(
 	[],
 	'a remedy that discards data says so before it names the command');
 
-# The phrases that pg_leaderctl replaces in a container have to follow the wording of the remedies.
-my $literal  = qr/"((?:[^"\\]|\\.)*)"/;
-my %replaced = slurp_file("$top/src/bin/check/check_remedies.c") =~
-  /^\t\{$literal, $literal\}/mg;
-my $in_container = $list =~ s/"\n\t\t"//gr;
-$in_container =~ s/\Q$_\E/$replaced{$_}/g foreach keys %replaced;
-is_deeply(
-	[
-		$in_container =~
-		  /^\t\t.*(?:sudo|pg_ctl|pg_leaderctl (?:join|reinit|leave)).*/mg
-	],
-	[],
-	'no remedy names a command that fails in a container');
-
 done_testing();

@@ -21,8 +21,8 @@ const char *const severity_names[SEVERITIES] = {
 	[SEVERITY_NOTICE] = "notice"
 };
 
-const FindingKind finding_kinds[FINDING_CODES] = {
-#define FINDING(symbol, name, check, severity, remedy) [symbol] = {name, check, severity, remedy},
+const FindingKind finding_kinds[FINDING_CODES + 1] = {
+#define FINDING(symbol, name, check, severity, ...) [symbol] = {name, check, severity, .remedy = __VA_ARGS__},
 #include "common/finding_list.h"
 #undef FINDING
 };
@@ -31,9 +31,24 @@ Finding
 finding_make(FindingCode code, int node_id, const char *text)
 {
 	const FindingKind *kind = &finding_kinds[code];
-	Finding		finding = {code, kind->severity, node_id, text, NULL, kind->remedy, kind->check};
+	Finding		finding = {
+		.code = code,
+		.severity = kind->severity,
+		.node_id = node_id,
+		.text = text,
+		.check = kind->check,
+		.other_id = FINDING_NO_NODE,
+		.action = ACTION_OF(code),
+		.next_action = ACTION_NONE
+	};
 
 	return finding;
+}
+
+bool
+finding_is_alike(const Finding *one, const Finding *other)
+{
+	return one->code == other->code && strcmp(one->text, other->text) == 0;
 }
 
 void

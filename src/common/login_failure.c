@@ -40,6 +40,7 @@ static const struct
 	{"28", "auth_failed, ", LOGIN_FAILURE_IDENTITY},
 	{"28", "pg_hba.conf", LOGIN_FAILURE_NO_RULE},
 	{"28", "ClientAuthentication, ", LOGIN_FAILURE_CERTIFICATE},
+	{"3D000", "", LOGIN_FAILURE_NO_DATABASE},
 	{"53300", "", LOGIN_FAILURE_FULL},
 	{"53200", "", LOGIN_FAILURE_EXHAUSTED},
 	{"25P04", "", LOGIN_FAILURE_TRANSACTION_TIMEOUT},
@@ -58,6 +59,48 @@ static const struct
 	{"55P03", "", LOGIN_FAILURE_NOT_READY},
 	{"57", "", LOGIN_FAILURE_NOT_READY},
 };
+
+static const char *const classes[LOGIN_FAILURES] = {
+	[LOGIN_FAILURE_NETWORK] = "silent",
+	[LOGIN_FAILURE_UNREACHED] = "silent",
+	[LOGIN_FAILURE_NOT_LISTENING] = "refused",
+	[LOGIN_FAILURE_TIMEOUT] = "silent",
+	[LOGIN_FAILURE_SLOW] = "silent",
+	[LOGIN_FAILURE_NOT_READY] = "not_ready",
+	[LOGIN_FAILURE_EXHAUSTED] = "full",
+	[LOGIN_FAILURE_FULL] = "full",
+	[LOGIN_FAILURE_NO_WAL_SENDER] = "full",
+	[LOGIN_FAILURE_TRANSACTION_TIMEOUT] = "rejected",
+	[LOGIN_FAILURE_OPTIONS] = "rejected",
+	[LOGIN_FAILURE_REFUSED] = "rejected",
+	[LOGIN_FAILURE_NO_DATABASE] = "rejected",
+	[LOGIN_FAILURE_NO_RULE] = "rejected",
+	[LOGIN_FAILURE_IDENTITY] = "rejected",
+	[LOGIN_FAILURE_ROLE] = "rejected",
+	[LOGIN_FAILURE_PASSWORD] = "wrong_password",
+	[LOGIN_FAILURE_CERTIFICATE] = "rejected",
+	[LOGIN_FAILURE_TLS] = "rejected",
+	[LOGIN_FAILURE_OTHER_CLUSTER] = "other_cluster",
+	[LOGIN_FAILURE_OTHER_ADDRESS] = "other_address",
+	[LOGIN_FAILURE_OTHER_SECRET] = "other_secret"
+};
+
+const char *
+login_failure_class(LoginFailure failure)
+{
+	return classes[failure];
+}
+
+LoginFailure
+login_failure_of_class(const char *word)
+{
+	for (LoginFailure failure = LOGIN_FAILURE_NETWORK; failure < LOGIN_FAILURES; failure++)
+	{
+		if (strcmp(classes[failure], word) == 0)
+			return failure;
+	}
+	return LOGIN_FAILURE_NONE;
+}
 
 PGconn *
 login_begin(PGconn *connection)

@@ -20,7 +20,7 @@
 #include "libpq-fe.h"
 
 /*
- * Why a login has failed.  libpq may try several addresses, each with and without TLS.  If these attempts fail
+ * Why a login, or another contact with a node, has failed.  libpq may try several addresses, each with and without TLS.  If these attempts fail
  * for different reasons, the reason that comes last in this list counts.
  */
 typedef enum LoginFailure
@@ -46,6 +46,7 @@ typedef enum LoginFailure
 
 	/* The following failures are permanent: another attempt would fail too. */
 	LOGIN_FAILURE_REFUSED,		/* for a reason that is not listed here */
+	LOGIN_FAILURE_NO_DATABASE,	/* the database does not exist */
 	LOGIN_FAILURE_NO_RULE,		/* pg_hba.conf does not admit the client */
 	LOGIN_FAILURE_IDENTITY,		/* a method without a password, such as "peer"
 								 * or "cert", has rejected the client */
@@ -58,8 +59,21 @@ typedef enum LoginFailure
 	 * is detected reliably only in pg_leaderctl, where libpq's messages are
 	 * not translated.
 	 */
-	LOGIN_FAILURE_TLS
+	LOGIN_FAILURE_TLS,
+
+	/*
+	 * No error of a login shows the remaining ones.  They are seen in a
+	 * server's answer, or in the datagrams of a node.
+	 */
+	LOGIN_FAILURE_OTHER_CLUSTER,	/* what answers there is not that node */
+	LOGIN_FAILURE_OTHER_ADDRESS,	/* the node sends from another address */
+	LOGIN_FAILURE_OTHER_SECRET	/* it signs with another secret */
 } LoginFailure;
+
+#define LOGIN_FAILURES	(LOGIN_FAILURE_OTHER_SECRET + 1)
+
+/* Is there no sign that a server runs at that address? */
+#define LOGIN_FAILURE_IS_ABSENCE(failure)	((failure) <= LOGIN_FAILURE_TIMEOUT)
 
 #define LOGIN_FAILURE_IS_LASTING(failure)	((failure) >= LOGIN_FAILURE_REFUSED && (failure) != LOGIN_FAILURE_TLS)
 
@@ -101,5 +115,14 @@ extern LoginFailure login_failure_in(const char *message, bool has_sent_password
  * locations, and without a final newline.
  */
 extern char *login_failure_text(const char *message);
+
+/*
+ * Returns the word by which users know the class of a failure, such as "silent" or "wrong_password", or NULL for
+ * LOGIN_FAILURE_NONE.  Scripts depend on these words.
+ */
+extern const char *login_failure_class(LoginFailure failure);
+
+/* Returns the first failure of the class with that word, or LOGIN_FAILURE_NONE. */
+extern LoginFailure login_failure_of_class(const char *word);
 
 #endif							/* PG_LEADER_LOGIN_FAILURE_H */

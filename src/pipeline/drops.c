@@ -238,6 +238,22 @@ report_drop(WireDrop drop, const Datagram *datagram, const WireHeader *header,
 	pfree(detail);
 }
 
+/* Publishes the address from which a peer's datagram has come, if nothing else is wrong with the datagram. */
+static void
+publish_source(const Datagram *datagram, const WireHeader *header)
+{
+	ReceiverCounters *counters = &shared_state->receiver;
+	char		source[DROP_SOURCE_SIZE] = "";
+	RaftMessage message;
+
+	if (wire_decode_body(wire_config, datagram->bytes, header, &message) == WIRE_OK &&
+		message.cluster_id == membership->cluster_id)
+		peers_format_address(&datagram->source, source, sizeof(source));
+	change_begin(&counters->source_changes);
+	memcpy(counters->peer_source[header->from], source, sizeof(source));
+	change_end(&counters->source_changes);
+}
+
 void
 drops_count(WireDrop drop, const Datagram *datagram, const WireHeader *header)
 {
@@ -257,6 +273,8 @@ drops_count(WireDrop drop, const Datagram *datagram, const WireHeader *header)
 		suspect = find_suspect(datagram, header);
 	if (suspect != RAFT_NO_NODE && !is_catching_up(drop, datagram, header, now_ns))
 	{
+		if (drop == WIRE_DROP_ADDRESS)
+			publish_source(datagram, header);
 		pg_atomic_write_u64(&counters->peer_drop_ns[suspect], now_ns);
 		pg_atomic_write_u32(&counters->peer_drop[suspect], drop);
 	}

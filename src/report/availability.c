@@ -380,6 +380,7 @@ describe_state(Findings *findings, const AvailabilityFacts *facts)
 	const Lifecycle *life = &facts->life;
 	const ServerStateRules *rules = &lifecycle_states[life->state];
 	const char *text;
+	Finding    *finding;
 
 	if (life->state == SERVER_PRIMARY || life->state == SERVER_STREAMING)
 		return;
@@ -387,7 +388,9 @@ describe_state(Findings *findings, const AvailabilityFacts *facts)
 					diagnosis_duration(life->since_ns, facts->now_ns), rules->waits_for);
 	if (rules->progress != NULL && is_long_ago(facts, life->progress_ns))
 		text = psprintf("%s, without progress for %s", text, diagnosis_duration(life->progress_ns, facts->now_ns));
-	findings_add(findings, FINDING_SERVER_WAITING, facts->node_id, text);
+	finding = findings_add(findings, FINDING_SERVER_WAITING, facts->node_id, text);
+	if (clock_elapsed_ns(life->since_ns, facts->now_ns) < FINDING_TRANSITION_S * CLOCK_NS_PER_S)
+		finding->action = ACTION_WAIT;
 }
 
 /* Adds findings for why writes are refused, why commits wait, or why commits could be lost. */

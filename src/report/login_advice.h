@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * login_advice.h
- *		Advises what to do if this node cannot log in at another for replication.
+ *		Names the cause if this node cannot log in at another for replication.
  *
  *-------------------------------------------------------------------------
  */
@@ -15,12 +15,5 @@
  * has to speak for itself.  libpq asks whether such a server is running, as it cannot know that its host is up.
  */
 extern const char *login_cause(LoginFailure failure);
-
-/*
- * Returns the remedy for a failed login, as palloc'd sentences in which "that node" is the node
- * that was contacted.  "port" is that node's TCP port, or 0 if it is not known.
- * pg_leaderctl replaces such words by names (bin/check/check_remedies.c), so keep to those that it knows.
- */
-extern char *login_advice(LoginFailure failure, int port);
 
 #endif							/* PG_LEADER_LOGIN_ADVICE_H */

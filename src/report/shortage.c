@@ -16,8 +16,7 @@
  */
 #define FEW_IDS		37000000
 
-/* What stands for a path in the remedies, and the characters of a path that a shell takes as mere text. */
-#define PLACEHOLDER	"DIRECTORY"
+/* The characters of a path that a shell takes as mere text. */
 #define PLAIN		"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._-+@:,="
 
 static const char *const session_files_in_words[SESSION_FILE_KINDS] = {
@@ -79,20 +78,18 @@ largest_kind(const Supply *supply)
 }
 
 /*
- * Puts the volume's directory into the command of the finding's remedy, if that asks for one.  The
- * placeholder stays if the path is relative or may be truncated, or if a shell would interpret it.
+ * Makes the volume's directory the argument of the finding's remedy.  It is
+ * left out if the path is relative or may be truncated, or if a shell would interpret it.
  * A remedy is shown only to those who may see the detail, so this discloses nothing.
  */
 static void
 name_directory(Finding *finding, const Volume *volume)
 {
-	const char *remedy = finding->remedy;
-	const char *place = strstr(remedy, PLACEHOLDER);
 	const char *path = volume->directory;
 	size_t		length = strspn(path, PLAIN);
 
-	if (place != NULL && path[0] == '/' && path[length] == '\0' && length < sizeof(volume->directory) - 1)
-		finding->remedy = psprintf("%.*s%s%s", (int) (place - remedy), remedy, path, place + strlen(PLACEHOLDER));
+	if (path[0] == '/' && path[length] == '\0' && length < sizeof(volume->directory) - 1)
+		finding->argument = pstrdup(path);
 }
 
 /* Adds a finding if a volume is short of bytes or of inodes, for whichever is scarcer. */

@@ -14,8 +14,12 @@
 #include "datatype/timestamp.h"
 #include "port/atomics.h"
 #include "raft/raft.h"
+#include "shared/change_count.h"
 #include "storage/lwlock.h"
 #include "wire/wire.h"
+
+/* Holds a numeric IPv6 address with its scope and its port. */
+#define DROP_SOURCE_SIZE	80
 
 /* Counted by the receiver. */
 typedef struct ReceiverCounters
@@ -35,6 +39,14 @@ typedef struct ReceiverCounters
 	 */
 	pg_atomic_uint32 peer_drop[RAFT_MAX_NODES];
 	pg_atomic_uint64 peer_drop_ns[RAFT_MAX_NODES];
+
+	/*
+	 * If the reason is WIRE_DROP_ADDRESS, the address from which the datagram
+	 * came.  It is empty unless the datagram has passed the other checks, so
+	 * that no stranger can have an address of its choice recommended.
+	 */
+	ChangeCount source_changes;
+	char		peer_source[RAFT_MAX_NODES][DROP_SOURCE_SIZE];
 } ReceiverCounters;
 
 /* Counted by the ticker. */

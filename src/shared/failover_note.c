@@ -33,7 +33,7 @@ void
 failover_note_post(NoteTopic topic, PostedNote note)
 {
 	StoredNote	present = failover_note_read(topic);
-	StoredNote	next = {.code = note.code,.login_failure = note.login_failure};
+	StoredNote	next = {note.code, note.seen, note.has_other ? note.other_id : FINDING_NO_NODE};
 
 	append_to_line(next.sentence, note.text);
 	next.text_length = (int) strlen(next.sentence);
@@ -42,8 +42,8 @@ failover_note_post(NoteTopic topic, PostedNote note)
 		append_to_line(next.sentence, NOTE_SEPARATOR);
 		append_to_line(next.sentence, note.detail);
 	}
-	if (next.code == present.code && next.text_length == present.text_length &&
-		strcmp(next.sentence, present.sentence) == 0)
+	if (next.code == present.code && next.seen == present.seen && next.other_id == present.other_id &&
+		next.text_length == present.text_length && strcmp(next.sentence, present.sentence) == 0)
 		return;
 	(void) lifecycle_lock();
 	shared_state->failover_notes[topic] = next;
@@ -61,66 +61,21 @@ failover_note_read(NoteTopic topic)
 	return note;
 }
 
-/*
- * Returns the code under which a problem is shown to users when failover_note_set() posts it under
- * the given topic.  This is a switch instead of a table, so that the compiler warns of a topic
- * without a code.
- */
+/* Returns the code under which a problem is shown to users when failover_note_set() posts it under that topic. */
 static FindingCode
-code_of_topic(NoteTopic topic)
+usual_code(NoteTopic topic)
 {
-	switch (topic)
-	{
-		case NOTE_STANDBY:
-			return FINDING_NOT_FOLLOWING;
-		case NOTE_CONFIGURATION:
-			return FINDING_CONFIGURATION_LOST;
-		case NOTE_SHARED_CONFIG:
-			return FINDING_CONFIG_REFUSED;
-		case NOTE_PROPOSAL:
-			return FINDING_CONFIG_UNCONFIRMED;
-		case NOTE_SERVICE:
-			return FINDING_CANNOT_SERVE;
-		case NOTE_SLOW_SERVICE:
-			return FINDING_COMMITS_SLOW;
-		case NOTE_SLOW_VOLUMES:
-			return FINDING_VOLUME_SLOW;
-		case NOTE_LOGIN:
-			return FINDING_LOGIN_FAILED;
-		case NOTE_DIFFERENCE:
-			return FINDING_LIMITS_DIFFER;
-		case NOTE_SWITCHOVER:
-			return FINDING_SWITCHOVER_WAITING;
-		case NOTE_RESTART:
-			return FINDING_RESTART_IN_PROGRESS;
-		case NOTE_KEPT_WAL:
-			return FINDING_WAL_NOT_KEPT;
-		case NOTE_SLOT_COPIES:
-			return FINDING_SLOT_NOT_COPIED;
-		case NOTE_SLOT_WAL:
-			return FINDING_SLOT_LACKS_WAL;
-		case NOTE_UNUSED_SLOTS:
-			return FINDING_SLOT_UNUSED;
-		case NOTE_TABLESPACES:
-			return FINDING_TABLESPACE_MOVED;
-		case NOTE_REJOIN:
-			return FINDING_REJOIN_AT_RISK;
-		case NOTE_HTTP:
-			return FINDING_HTTP_NOT_LISTENING;
-		case NOTE_STATISTICS:
-			return FINDING_STATISTICS_NOT_RENEWED;
-		case NOTE_HELD_WAL:
-			return FINDING_WAL_HELD;
-		case NOTE_ARCHIVE:
-			return FINDING_ARCHIVE_PROBLEM;
-	}
-	pg_unreachable();
+	FindingCode code = 0;
+
+	while (code < FINDING_CODES && (finding_kinds[code].topics & TOPIC(topic)) == 0)
+		code++;
+	return code;
 }
 
 void
 failover_note_set(NoteTopic topic, const char *sentence)
 {
-	PostedNote	note = {code_of_topic(topic), sentence};
+	PostedNote	note = {usual_code(topic), sentence};
 
 	failover_note_post(topic, note);
 }

@@ -74,6 +74,7 @@ init_receiver_counters(ReceiverCounters *receiver)
 	init_counters(&receiver->inbox_max, 1);
 	init_counters(receiver->dropped, WIRE_DROP_REASONS);
 	init_counters(receiver->peer_drop_ns, RAFT_MAX_NODES);
+	change_init(&receiver->source_changes);
 	for (int i = 0; i < RAFT_MAX_NODES; i++)
 		pg_atomic_init_u32(&receiver->peer_drop[i], WIRE_OK);
 }

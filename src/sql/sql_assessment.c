@@ -38,7 +38,6 @@
  */
 #define SLOT_WAIT_NS		(5 * CLOCK_NS_PER_S)
 
-#define UNKNOWN_REMEDY		"Allow more time, raise max_worker_processes, or see the server log."
 
 /*
  * When this session has asked for an assessment, and until when its next call continues to wait for
@@ -116,7 +115,7 @@ add_unknown(Findings *findings, FindingCode of_check, const char *text)
 	Finding    *finding = findings_add(findings, FINDING_NOT_CHECKED, FINDING_NO_NODE, text);
 
 	finding->check = finding_kinds[of_check].check;
-	finding->remedy = UNKNOWN_REMEDY;
+	finding->action = ACTION_ALLOW_ASSESSMENT;
 }
 
 /*

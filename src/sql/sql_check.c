@@ -3,8 +3,8 @@
  * sql_check.c
  *		pg_leader_check(): the obstacles to a failover that no view can show.
  *
- * pg_leader_probe() is the variant for pg_leaderctl, which also returns the findings' codes, and is
- * given the primary's output plugins.  Both functions run in any backend, also on a standby, and
+ * pg_leader_probe() also returns the findings' codes, and is given the primary's output plugins.
+ * pg_leader_probe_evidence(), for pg_leaderctl, returns all their fields.  These run in any backend, and
  * change nothing.  What the host lacks is found by its own assessment (sql_assessment.h).
  *
  *-------------------------------------------------------------------------
@@ -16,6 +16,7 @@
 #include "access/xlog.h"
 #include "common/exposure.h"
 #include "common/finding.h"
+#include "common/remedy.h"
 #include "common/server_files.h"
 #include "executor/spi.h"
 #include "failover/archive/archive_command.h"
@@ -35,7 +36,6 @@
 #include "replication/logicallauncher.h"
 #include "replication/walsender.h"
 #include "report/diagnosis.h"
-#include "report/login_advice.h"
 #include "shared/shared_state.h"
 #include "sql/sql_assessment.h"
 #include "sql/sql_findings.h"
@@ -82,21 +82,40 @@
 
 PG_FUNCTION_INFO_V1(pg_leader_check);
 PG_FUNCTION_INFO_V1(pg_leader_probe);
+PG_FUNCTION_INFO_V1(pg_leader_probe_evidence);
 
-static void
-add_with_remedy(Findings *findings, FindingCode code, int peer, const char *text, const char *remedy)
+/* The columns that a function returns. */
+typedef enum CheckColumns
 {
-	findings_add(findings, code, peer, text)->remedy = remedy;
+	COLUMNS_OF_CHECK,
+	COLUMNS_OF_PROBE,
+	COLUMNS_OF_EVIDENCE
+} CheckColumns;
+
+/* Adds a finding that a login at "peer" has failed. */
+static void
+add_failed_login(Findings *findings, FindingCode code, int peer, const char *text, LoginFailure seen,
+				 FindingAction action)
+{
+	Finding    *finding = findings_add(findings, code, peer, text);
+
+	finding->other_id = peer;
+	finding->seen = seen;
+	finding->action = action;
+
+	/* The user who runs the check has chosen the login's timeout. */
+	if (seen == LOGIN_FAILURE_SLOW)
+		finding->next_action = ACTION_ALLOW_PROBE_MORE_TIME;
 }
 
 /* Adds a finding that the named check could not be made. */
 static void
-add_unknown(Findings *findings, const char *check, int peer, const char *text, const char *remedy)
+add_unknown(Findings *findings, const char *check, int peer, const char *text, FindingAction action)
 {
 	Finding    *finding = findings_add(findings, FINDING_NOT_CHECKED, peer, text);
 
 	finding->check = check;
-	finding->remedy = remedy;
+	finding->action = action;
 }
 
 /*
@@ -170,10 +189,9 @@ check_configuration(Findings *findings, const PublishedState *state)
 							  "configuration files, or has an unsuitable value", lost));
 	place = select_text(INITIAL_STATE_QUERY);
 	if (place != NULL && state->valid && state->raft.standing == RAFT_MEMBER)
-		add_with_remedy(findings, FINDING_INITIAL_STATE_NEW, FINDING_NO_NODE,
-						"pg_leader.initial_state is still \"new\", so a lost state file would be taken "
-						"for a first start",
-						psprintf("Remove %s.  No restart is needed.", place));
+		findings_add(findings, FINDING_INITIAL_STATE_NEW, FINDING_NO_NODE,
+					 "pg_leader.initial_state is still \"new\", so a lost state file would be taken "
+					 "for a first start")->argument = place;
 	if ((place = find_file_error()) != NULL)
 		findings_add(findings, FINDING_CONFIGURATION_ERROR, FINDING_NO_NODE,
 					 psprintf("%s has an error, so the server might not restart", place));
@@ -213,11 +231,9 @@ check_secret(Findings *findings)
 	/* Only a node that pg_leaderctl has set up has a join file. */
 	if (access(psprintf("%.*s/" NODE_JOIN_FILE, (int) (last_dir_separator(path) - path), path), F_OK) != 0 &&
 		strstr(path, "/" INNER_NODE_DIRECTORY "/") == NULL)
-		finding->remedy = "Copy the file to a place that they cannot read, name the copy in pg_leader.secret_file, "
-			"reload, and remove the original.  Then change the secret.";
+		finding->action = ACTION_MOVE_SECRET;
 	else if (guc_witness)
-		finding->remedy = "Repeat its \"pg_leaderctl join\", which moves the secret without a restart.  "
-			"Then change the password and the secret.";
+		finding->action = ACTION_MOVE_SECRET_BY_JOIN;
 }
 
 /*
@@ -278,8 +294,7 @@ check_worker_slots(Findings *findings)
 						   psprintf("%d of %d worker slots %s left for parallel queries, each of which may use %d; "
 									"pg_leader takes %d",
 									left, max_worker_processes, left == 1 ? "is" : "are", wanted, own));
-	finding->remedy = psprintf("Set max_worker_processes to %d on all nodes, and restart them.",
-							   used + max_parallel_workers);
+	finding->argument = psprintf("%d", used + max_parallel_workers);
 	if (left > 0)
 		finding->severity = SEVERITY_NOTICE;
 }
@@ -347,17 +362,6 @@ check_files(Findings *findings)
 }
 
 /*
- * Returns the remedy for a failed login.  For a slow login it adds how to allow more time, since
- * the user who runs the check has chosen the login's timeout.
- */
-static char *
-advise_on_login(LoginFailure failure, int port)
-{
-	return psprintf("%s%s", login_advice(failure, port), failure != LOGIN_FAILURE_SLOW ? "" :
-					"  To allow more time, use --node-timeout of pg_leaderctl, or the function's timeout.");
-}
-
-/*
  * Adds a finding if pg_rewind could not log in at node probe->node_id, or lacks privileges there.
  * Returns why the login has failed, if it has.
  */
@@ -369,25 +373,17 @@ check_rewind_login(Findings *findings, const PeerProbe *probe)
 
 	peer_probe_rewind(probe, &result);
 	if (result.error != NULL)
-		add_with_remedy(findings, FINDING_REWIND_LOGIN, peer,
-						psprintf("pg_rewind could not log in at node %d: %s", peer, result.error),
-						result.failure == LOGIN_FAILURE_SLOW || result.failure == LOGIN_FAILURE_FULL ||
-						result.failure == LOGIN_FAILURE_EXHAUSTED || result.failure == LOGIN_FAILURE_NOT_READY ?
-						advise_on_login(result.failure, probe->port) :
-						psprintf("Admit the role of primary_conninfo to database \"postgres\", "
-								 "in pg_hba.conf of node %d and in this node's password file.",
-								 peer));
+		add_failed_login(findings, FINDING_REWIND_LOGIN, peer,
+						 psprintf("pg_rewind could not log in at node %d: %s", peer, result.error),
+						 result.failure, remedy_for_rewind(result.failure));
 	else if (result.missing == NULL)
 		add_unknown(findings, "rewind", peer,
-					psprintf("could not check the rights of pg_rewind at node %d", peer),
-					psprintf("See the server log of node %d, or allow more time.", peer));
+					psprintf("could not check the rights of pg_rewind at node %d", peer), ACTION_READ_OTHER_LOG);
 	else if (result.missing[0] != '\0')
-		add_with_remedy(findings, FINDING_REWIND_RIGHTS, peer,
-						psprintf("pg_rewind would fail at node %d, as role \"%s\" may not execute all "
-								 "functions that it needs",
-								 peer, result.role),
-						psprintf("On the primary, in database \"postgres\": GRANT EXECUTE ON FUNCTION %s TO %s;",
-								 result.missing, quote_identifier(result.role)));
+		findings_add(findings, FINDING_REWIND_RIGHTS, peer,
+					 psprintf("pg_rewind would fail at node %d, as role \"%s\" may not execute all "
+							  "functions that it needs", peer, result.role))->argument =
+			psprintf("%s TO %s", result.missing, quote_identifier(result.role));
 	return result.failure;
 }
 
@@ -406,20 +402,21 @@ check_login(Findings *findings, const PublishedState *state, int peer, int timeo
 	{
 		add_unknown(findings, "login", peer,
 					psprintf("could not check the login at node %d, which has not told its port", peer),
-					"Start that node, and open its UDP port in the firewall.");
+					ACTION_START_NODE_FOR_PORT);
 		return LOGIN_FAILURE_NONE;
 	}
 	probe.timeout_ms = timeout_ms;
 	probe.wants_limits = false;
 	peer_probe_run(&probe, state, &result);
 
-	if (!result.works && result.failure == LOGIN_FAILURE_NOT_LISTENING)
-		findings_add(findings, FINDING_NOT_LISTENING, peer,
-					 psprintf("it could not stream from node %d: %s", peer, result.error));
-	else if (!result.works)
-		add_with_remedy(findings, FINDING_CANNOT_STREAM, peer,
-						psprintf("it could not stream from node %d: %s", peer, result.error),
-						advise_on_login(result.failure, probe.port));
+	if (!result.works)
+	{
+		bool		is_closed = result.failure == LOGIN_FAILURE_NOT_LISTENING;
+
+		add_failed_login(findings, is_closed ? FINDING_NOT_LISTENING : FINDING_CANNOT_STREAM, peer,
+						 psprintf("it could not stream from node %d: %s", peer, result.error), result.failure,
+						 is_closed ? ACTION_OF(FINDING_NOT_LISTENING) : remedy_for_replication(result.failure));
+	}
 	else if (guc_rejoin)
 		return check_rewind_login(findings, &probe);
 	return result.failure;
@@ -466,7 +463,7 @@ check_logins(Findings *findings, const PublishedState *state, int timeout_ms)
 		else
 			add_unknown(findings, "login", peer,
 						psprintf("could not check the login at node %d, as the time was up", peer),
-						"Fix the other logins first, or allow more time.");
+						ACTION_REPAIR_OTHER_LOGINS);
 	}
 }
 
@@ -492,19 +489,38 @@ read_timeout_ms(const Interval *timeout)
  * the messages of other servers, may be in any encoding.
  */
 static void
-put_finding(SqlRow *row, const Finding *finding, bool with_code)
+put_finding(SqlRow *row, Finding finding, const PublishedState *state, CheckColumns columns)
 {
 	char		text[TEXT_SIZE];
+	char		remedy[TEXT_SIZE];
+	RemedyPlace place = {0};
 
-	sql_row_add_text(row, finding->check);
-	sql_row_add_text(row, severity_names[finding->severity]);
-	sql_row_add_id(row, finding->node_id == guc_node_id ? FINDING_NO_NODE : finding->node_id);
-	note_text_copy(text, finding->text, sizeof(text));
+	if (finding.node_id == guc_node_id)
+		finding.node_id = FINDING_NO_NODE;
+	if (finding.node_id != FINDING_NO_NODE)
+	{
+		PeerProbe	probe;
+
+		peer_probe_prepare(&probe, state, finding.node_id);
+		place.other.mention = psprintf("node %d", finding.node_id);
+		place.other.port = probe.port;
+	}
+	note_text_copy(text, finding.text, sizeof(text));
+	note_text_copy(remedy, remedy_text(&finding, &place), sizeof(remedy));
+	if (columns == COLUMNS_OF_EVIDENCE)
+	{
+		finding.text = text;
+		finding.detail = NULL;
+		sql_findings_put_evidence(row, &finding, remedy);
+		return;
+	}
+	sql_row_add_text(row, finding.check);
+	sql_row_add_text(row, severity_names[finding.severity]);
+	sql_row_add_id(row, finding.node_id);
 	sql_row_add_text(row, text);
-	note_text_copy(text, finding->remedy, sizeof(text));
-	sql_row_add_text(row, text);
-	if (with_code)
-		sql_row_add_text(row, finding_kinds[finding->code].name);
+	sql_row_add_text(row, remedy);
+	if (columns == COLUMNS_OF_PROBE)
+		sql_row_add_text(row, finding_kinds[finding.code].name);
 	sql_row_put(row);
 }
 
@@ -514,7 +530,7 @@ put_finding(SqlRow *row, const Finding *finding, bool with_code)
  * a half timeouts, or as long as the logins take.
  */
 static void
-check_server(FunctionCallInfo fcinfo, const char *plugins, bool with_code)
+check_server(FunctionCallInfo fcinfo, const char *plugins, CheckColumns columns)
 {
 	PublishedState *state = palloc0(sizeof(PublishedState));
 	int			timeout_ms = read_timeout_ms(PG_GETARG_INTERVAL_P(0));
@@ -543,20 +559,27 @@ check_server(FunctionCallInfo fcinfo, const char *plugins, bool with_code)
 	if (guc_failover)
 		sql_assessment_await(&findings, deadline_ns);
 	for (int i = 0; i < findings.count; i++)
-		put_finding(&row, &findings.items[i], with_code);
+		put_finding(&row, findings.items[i], state, columns);
 	SPI_finish();
 }
 
 Datum
 pg_leader_check(PG_FUNCTION_ARGS)
 {
-	check_server(fcinfo, "", false);
+	check_server(fcinfo, "", COLUMNS_OF_CHECK);
 	return (Datum) 0;
 }
 
 Datum
 pg_leader_probe(PG_FUNCTION_ARGS)
 {
-	check_server(fcinfo, text_to_cstring(PG_GETARG_TEXT_PP(1)), true);
+	check_server(fcinfo, text_to_cstring(PG_GETARG_TEXT_PP(1)), COLUMNS_OF_PROBE);
+	return (Datum) 0;
+}
+
+Datum
+pg_leader_probe_evidence(PG_FUNCTION_ARGS)
+{
+	check_server(fcinfo, text_to_cstring(PG_GETARG_TEXT_PP(1)), COLUMNS_OF_EVIDENCE);
 	return (Datum) 0;
 }

@@ -11,6 +11,7 @@
  */
 #include "postgres.h"
 
+#include "common/remedy.h"
 #include "common/server_files.h"
 #include "failover/compare/compare.h"
 #include "failover/consumers/consumer_gate.h"
@@ -22,7 +23,6 @@
 #include "miscadmin.h"
 #include "port/clock.h"
 #include "report/diagnosis.h"
-#include "report/login_advice.h"
 #include "report/member_notes.h"
 #include "report/node_names.h"
 #include "report/shortage.h"
@@ -36,6 +36,7 @@
 #define DROP_RECENT_NS			(3 * CLOCK_NS_PER_S)
 
 PG_FUNCTION_INFO_V1(pg_leader_get_findings);
+PG_FUNCTION_INFO_V1(pg_leader_get_evidence);
 
 /* ----------
  * Facts
@@ -73,41 +74,43 @@ sql_findings_member_facts(const PublishedState *state, const RaftMembership *mem
 	return facts;
 }
 
-const char *
-sql_findings_drop_reason(int peer_id, uint64 now_ns)
+/*
+ * What it means if a peer's datagrams are dropped for each reason.  Drops of duplicates, for a full queue, or of an
+ * earlier run of the peer's workers are normal, and the remaining reasons cannot be attributed to a peer.
+ */
+static const struct
+{
+	const char *phrase;
+	LoginFailure seen;
+	FindingAction action;
+}			drops[WIRE_DROP_REASONS] = {
+
+	[WIRE_DROP_VERSION] = {"another version of pg_leader", LOGIN_FAILURE_NONE, ACTION_SHARE_VERSION},
+	[WIRE_DROP_FINGERPRINT] = {
+		"another cluster name or number of nodes", LOGIN_FAILURE_OTHER_CLUSTER, ACTION_SHARE_CLUSTER_NAME
+	},
+	[WIRE_DROP_ADDRESSEE] = {"addressed to another node", LOGIN_FAILURE_NONE, ACTION_READ_LOG},
+	[WIRE_DROP_ADDRESS] = {"not from its address", LOGIN_FAILURE_NONE, ACTION_READ_LOG},
+	[WIRE_DROP_TAG] = {"not signed with this node's secret", LOGIN_FAILURE_OTHER_SECRET, ACTION_SHARE_SECRET},
+	[WIRE_DROP_MALFORMED] = {"malformed", LOGIN_FAILURE_NONE, ACTION_READ_LOG},
+	[WIRE_DROP_CLONE] = {"two servers use its node ID", LOGIN_FAILURE_NONE, ACTION_OF(FINDING_NODE_ID_SHARED)}
+};
+
+/* Returns why a datagram of the peer was dropped recently, or WIRE_OK. */
+static WireDrop
+recent_drop(int peer_id, uint64 now_ns)
 {
 	ReceiverCounters *receiver = &shared_state->receiver;
 	uint64		dropped_ns = pg_atomic_read_u64(&receiver->peer_drop_ns[peer_id]);
 	WireDrop	drop = pg_atomic_read_u32(&receiver->peer_drop[peer_id]);
 
-	if (dropped_ns == 0 || clock_elapsed_ns(dropped_ns, now_ns) > DROP_RECENT_NS)
-		return NULL;
+	return dropped_ns == 0 || clock_elapsed_ns(dropped_ns, now_ns) > DROP_RECENT_NS ? WIRE_OK : drop;
+}
 
-	switch (drop)
-	{
-		case WIRE_DROP_VERSION:
-			return "another version of pg_leader";
-		case WIRE_DROP_FINGERPRINT:
-			return "another cluster name or number of nodes";
-		case WIRE_DROP_ADDRESSEE:
-			return "addressed to another node";
-		case WIRE_DROP_ADDRESS:
-			return "not from its address";
-		case WIRE_DROP_TAG:
-			return "not signed with this node's secret";
-		case WIRE_DROP_MALFORMED:
-			return "malformed";
-		case WIRE_DROP_CLONE:
-			return "two servers use its node ID";
-		default:
-
-			/*
-			 * Datagrams that are dropped as duplicates, for a full queue, or
-			 * as being from an earlier run of the peer's workers are normal,
-			 * and the remaining reasons cannot be attributed to a peer.
-			 */
-			return NULL;
-	}
+const char *
+sql_findings_drop_reason(int peer_id, uint64 now_ns)
+{
+	return drops[recent_drop(peer_id, now_ns)].phrase;
 }
 
 /* ----------
@@ -156,8 +159,10 @@ add_posted(Findings *findings, NoteTopic topic)
 	finding = finding_make(note.code, guc_node_id, pnstrdup(phrase, note.text_length));
 	if (strlen(phrase) >= note.text_length + strlen(NOTE_SEPARATOR))
 		finding.detail = phrase + note.text_length + strlen(NOTE_SEPARATOR);
-	if (note.login_failure != LOGIN_FAILURE_NONE)
-		finding.remedy = login_advice(note.login_failure, 0);
+	finding.other_id = note.other_id;
+	finding.seen = note.seen;
+	if (note.seen != LOGIN_FAILURE_NONE)
+		finding.action = remedy_for_replication(note.seen);
 	findings_append(findings, finding);
 }
 
@@ -215,13 +220,27 @@ add_drops(Findings *findings, const RaftMembership *membership, uint64 now_ns)
 {
 	for (int id = 0; id < membership->count; id++)
 	{
-		const char *reason = sql_findings_drop_reason(id, now_ns);
+		ReceiverCounters *receiver = &shared_state->receiver;
+		WireDrop	drop = recent_drop(id, now_ns);
+		char		source[DROP_SOURCE_SIZE];
 		Finding		finding;
 
-		if (reason == NULL || id == guc_node_id || membership_role(membership, id) == RAFT_NODE_NONE)
+		if (drops[drop].phrase == NULL || id == guc_node_id || membership_role(membership, id) == RAFT_NODE_NONE)
 			continue;
 		finding = finding_make(FINDING_DATAGRAMS_DROPPED, id, psprintf("datagrams from node %d are dropped", id));
-		finding.detail = reason;
+		finding.detail = drops[drop].phrase;
+		finding.other_id = id;
+		finding.seen = drops[drop].seen;
+		finding.action = drops[drop].action;
+		if (drop == WIRE_DROP_ADDRESS &&
+			change_try_copy(&receiver->source_changes, source, receiver->peer_source[id], sizeof(source)) &&
+			source[0] != '\0')
+		{
+			finding.detail = psprintf("%s, but from %s", finding.detail, source);
+			finding.seen = LOGIN_FAILURE_OTHER_ADDRESS;
+			finding.action = ACTION_CORRECT_HOST_NAME;
+			finding.argument = pstrdup(source);
+		}
 		findings_append(findings, finding);
 	}
 }
@@ -370,7 +389,6 @@ sql_findings_gather(const PublishedState *state, bool live, uint64 now_ns)
 
 		finding->text = node_names_add(finding->text);
 		finding->detail = node_names_add(finding->detail);
-		finding->remedy = node_names_add(finding->remedy);
 	}
 	return findings;
 }
@@ -393,8 +411,40 @@ pg_leader_get_findings(PG_FUNCTION_ARGS)
 		sql_row_add_id(&row, finding->node_id);
 		sql_row_add_foreign_text(&row, finding->text);
 		sql_row_add_foreign_text(&row, finding->detail);
-		sql_row_add_text(&row, finding->remedy);
+		sql_row_add_text(&row, remedy_text(finding, NULL));
 		sql_row_put(&row);
 	}
+	return (Datum) 0;
+}
+
+void
+sql_findings_put_evidence(SqlRow *row, const Finding *finding, const char *remedy)
+{
+	sql_row_add_text(row, finding_kinds[finding->code].name);
+	sql_row_add_text(row, finding->check);
+	sql_row_add_text(row, severity_names[finding->severity]);
+	sql_row_add_id(row, finding->node_id);
+	sql_row_add_id(row, finding->other_id);
+	sql_row_add_text(row, login_failure_class(finding->seen));
+	sql_row_add_text(row, remedy_action_name(finding->action));
+	sql_row_add_text(row, remedy_action_name(finding->next_action));
+	sql_row_add_foreign_text(row, finding->argument);
+	sql_row_add_foreign_text(row, finding->text);
+	sql_row_add_foreign_text(row, finding->detail);
+	sql_row_add_foreign_text(row, remedy);
+	sql_row_put(row);
+}
+
+Datum
+pg_leader_get_evidence(PG_FUNCTION_ARGS)
+{
+	bool		live;
+	PublishedState *state = sql_functions_read_state(&live);
+	Findings	findings = sql_findings_gather(state, live, clock_now_ns());
+	SqlRow		row;
+
+	sql_row_begin_set(fcinfo, &row);
+	for (int i = 0; i < findings.count; i++)
+		sql_findings_put_evidence(&row, &findings.items[i], remedy_text(&findings.items[i], NULL));
 	return (Datum) 0;
 }

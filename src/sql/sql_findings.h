@@ -13,6 +13,7 @@
 #include "report/availability.h"
 #include "report/member_notes.h"
 #include "shared/published_state.h"
+#include "sql/sql_row.h"
 
 /*
  * Returns all findings of this node, in the order in which the column "note" shows them.  "live" is
@@ -41,5 +42,8 @@ extern bool sql_findings_estimate(const PublishedState *state, uint64 now_ns, Fa
 
 /* Adds a finding if pg_basebackup would get no replication slot here. */
 extern void sql_findings_add_clone_slot(Findings *findings);
+
+/* Adds a row with all fields of a finding, as pg_leader_get_evidence() returns them. */
+extern void sql_findings_put_evidence(SqlRow *row, const Finding *finding, const char *remedy);
 
 #endif							/* PG_LEADER_SQL_FINDINGS_H */

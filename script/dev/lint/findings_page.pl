@@ -31,13 +31,15 @@ sub entry_of
 {
 	my ($definition) = @_;
 	my ($code, $check, $severity, $remedy) =
-	  $definition =~ /\A\w+, "(\w+)", "(\w+)", SEVERITY_(\w+),\s+"(.*)"\)$/m
+	  $definition =~ /\A\w+, "(\w+)", "(\w+)", SEVERITY_(\w+),\s+"(.*)"[,)]$/m
 	  or die "cannot read the finding $definition\n";
 	my ($description, $marked) =
 	  $page =~
 	  /^\* (?:<a id="\w+"><\/a>)?\*\*`$code`\*\* \(.*?\)\.(.*)\n  \*Remedy:\* (.*)$/m;
 
-	$remedy = $remedy =~ s/  / /gr =~ s/\\"/"/gr;
+	# The words for a host, of which nothing is known; see src/common/remedy.h.
+	$remedy = $remedy =~ s/\[(.*?)\|.*?\]/$1/gr =~ s/\{=?(.*?)\}/$1/gr;
+	$remedy = $remedy =~ s/  / /gr              =~ s/\\"/"/gr;
 	$remedy =~ s/"(.*?)"/`$1`/g;
 	$remedy = $marked if words_of($marked // '') eq words_of($remedy);
 	return sprintf qq{* <a id="%s"></a>**`%s`** (%s%s).%s\n  *Remedy:* %s\n},

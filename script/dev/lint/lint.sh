@@ -271,12 +271,12 @@ check_cppcheck()
 	# Declarations stand at the start of a function or block.  In quorum.c, it
 	# does not see that a value is kept before it is compared.  pg_leaderctl has
 	# one thread, and in POSIX the NULL that ends its lists of arguments is a pointer.
-	# finding_list.h has a meaning only where it is included.
+	# The lists of findings and actions have a meaning only where they are included.
 	cppcheck --quiet -j "$(nproc)" --std=c99 --inline-suppr \
 		--library=posix --library=script/dev/lint/cppcheck.cfg \
 		--enable=warning,performance,portability,style \
 		--suppress=variableScope --suppress=uninitvar:src/raft/quorum.c \
-		--suppress=unknownMacro:src/common/finding_list.h \
+		--suppress=unknownMacro:src/common/finding_list.h --suppress=unknownMacro:src/common/action_list.h \
 		--suppress={varFuncNullUB,getpwnamCalled,getpwuidCalled,fgetpwentCalled}:'src/bin/*' \
 		--template='{file}:{line}: {id}: {message}' -Isrc "${product_files[@]}"
 }
@@ -295,6 +295,15 @@ check_banned()
 
 	# pg_leaderctl reaps only the children that ctl_child_fork() has started.
 	grep -rnE --include='*.c' --exclude=child.c '\b(v?fork|posix_spawnp?)\(' src/bin || true
+}
+
+# No decision may depend on the words of a finding.  Only check_findings.c reads those of released versions.
+check_finding_words()
+{
+	local words='(->|\.)(text|detail|remedy|sentence|obstacle|(takeover|needed)_reason)\b'
+	grep -rnE --include='*.[ch]' --exclude=check_findings.c "\b(strstr|strcasestr|strn?cmp)\(.*$words" \
+		src/bin/check src/bin/show src/report src/sql src/http src/failover/lifecycle || true
+	grep -rnE --include='*.[ch]' --exclude=remedy.c '(\]\.|kind->)remedy\b' src || true
 }
 
 # --- the repository ---------------------------------------------------------
@@ -418,6 +427,7 @@ run "internals of PostgreSQL only in src/internals" check_internals
 run "shellcheck" check_shell
 run "cppcheck" check_cppcheck
 run "banned functions" check_banned
+run "no search in the words of findings" check_finding_words
 run "a mutant for each rule, and all apply" check_mutants
 run "a test in CI for each internal of PostgreSQL" check_tests_of_internals
 run "map and subjects of the TAP tests" check_test_map

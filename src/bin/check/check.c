@@ -15,7 +15,7 @@
 
 static const char *const peers_query =
 "SELECT node_id, host, port, reachable, priority, standing,"
-" substring(note FROM 'datagrams from it are dropped: (.*)'),"
+" last_heard IS NOT NULL, (SELECT extract(epoch FROM clock_timestamp() - since)::bigint FROM pg_leader_status),"
 " regexp_replace(substring(current_setting('cluster_name') FROM '^[0-9]+/[a-zA-Z0-9_]+$'), '/', '-')"
 " FROM pg_leader_peers";
 
@@ -27,8 +27,9 @@ typedef enum PeerColumn
 	PEER_REACHABLE,				/* empty while the ticker does not run */
 	PEER_PRIORITY,
 	PEER_STANDING,
-	PEER_DROP_REASON,			/* used for servers that report findings only
-								 * in their note */
+	PEER_WAS_HEARD,
+	PEER_ROLE_AGE,				/* seconds since the queried server's role or
+								 * leader has changed */
 	PEER_DEBIAN_CLUSTER			/* Debian's name of the queried server, such
 								 * as "15-main" */
 } PeerColumn;
@@ -62,15 +63,19 @@ identify_server(CtlCheck *check, int server, const CtlSummary *summary)
 		 strcmp(status_of(check, server, CTL_STATUS_NODE_ROLE), "removed") == 0))
 	{
 		ctl_check_add(check, FINDING_SERVER_REMOVED, server, CTL_NONE,
-					  "it was removed from the cluster, or was never added", NULL);
+					  "it was removed from the cluster, or was never added");
 		return;
 	}
 	if (!ctl_view_same_cluster(node, summary) || id < 0 || id >= check->membership.count)
 	{
-		ctl_check_add(check, FINDING_OTHER_CLUSTER, server, CTL_NONE,
-					  is_given_up ?
-					  "it belongs to another cluster, which was given up" : "it belongs to another cluster",
-					  is_given_up ? finding_kinds[FINDING_CLUSTER_GIVEN_UP].remedy : NULL);
+		Finding    *finding = ctl_check_add(check, FINDING_OTHER_CLUSTER, server, CTL_NONE,
+											is_given_up ? "it belongs to another cluster, which was given up" :
+											"it belongs to another cluster");
+
+		finding->seen = LOGIN_FAILURE_OTHER_CLUSTER;
+		if (is_given_up)
+			finding->action = ACTION_OF(FINDING_CLUSTER_GIVEN_UP);
+		check->servers[server].is_foreign = true;
 		return;
 	}
 	check->servers[server].node_id = id;
@@ -85,7 +90,7 @@ identify_server(CtlCheck *check, int server, const CtlSummary *summary)
 					status_of(check, other, CTL_STATUS_STARTED_AT)) != 0)
 		ctl_check_add(check, FINDING_NODE_ID_SHARED, server, CTL_NONE,
 					  ctl_check_text(check, "the servers %s and %s both have this node ID",
-									 check->ctl->nodes[other].server->name, node->server->name), NULL);
+									 check->ctl->nodes[other].server->name, node->server->name));
 }
 
 /*
@@ -103,13 +108,13 @@ check_leader(CtlCheck *check, const CtlSummary *summary)
 	if (summary->leadership == CTL_LEADERSHIP_NONE)
 		ctl_check_add(check, FINDING_LEADER_MISSING, CTL_NONE, CTL_NONE,
 					  check->has_failover ? "there is no leader, so no server accepts writes" :
-					  "there is no leader", NULL);
+					  "there is no leader");
 	else if (summary->leadership == CTL_LEADERSHIP_WITHOUT_LEASE)
 		ctl_check_add(check, FINDING_LEADER_MISSING, (int) (summary->leader - ctl->nodes), CTL_NONE,
-					  "it is reported as the leader, but does not hold the lease", NULL);
+					  "it is reported as the leader, but does not hold the lease");
 	else if (summary->leader && check->has_failover && !ctl_view_is_open_primary(summary->leader))
 		ctl_check_add(check, FINDING_LEADER_MISSING, (int) (summary->leader - ctl->nodes), CTL_NONE,
-					  "it leads, but accepts no writes", NULL);
+					  "it leads, but accepts no writes");
 }
 
 /*
@@ -141,6 +146,7 @@ check_status(CtlCheck *check)
 			check->silent_count++;
 			check->servers[server].is_unreachable = ctl->nodes[server].state == CTL_UNREACHABLE;
 			check->servers[server].failure = ctl->nodes[server].failure;
+			check->servers[server].is_plain = ctl->nodes[server].plain != NULL;
 		}
 	}
 	for (int server = 0; server < ctl->count; server++)
@@ -154,7 +160,7 @@ check_status(CtlCheck *check)
 		check_leader(check, &summary);
 	if (ctl_view_judge_split_brain(ctl->nodes, ctl->count) == CTL_PRIMARIES_RIVAL)
 		ctl_check_add(check, FINDING_SEVERAL_PRIMARIES, CTL_NONE, CTL_NONE,
-					  "more than one server of one database accepts writes", NULL);
+					  "more than one server of one database accepts writes");
 	return true;
 }
 
@@ -192,64 +198,72 @@ find_reporter(const CtlCheck *check, int id, const char *reachable)
 	return CTL_NONE;
 }
 
-/* Returns the reason why the server drops the peer's datagrams, or "" if it does not drop them. */
-static const char *
-drop_reason(const CtlCheck *check, int server, int peer)
+/*
+ * Keeps what the answers to peers_query say about the addresses and about recent changes.  A server that is down
+ * cannot say how it is started, so we assume that its host is set up like those of the servers that answer.
+ */
+static void
+take_peers(CtlCheck *check)
 {
-	const Finding *drop = ctl_check_find(check, server, FINDING_DATAGRAMS_DROPPED, peer);
+	for (int server = 0; server < check->ctl->count; server++)
+	{
+		const CtlNode *answer = &check->ctl->nodes[server];
+		const char *cluster = ctl_view_field(answer, PEER_DEBIAN_CLUSTER);
 
-	if (!check->servers[server].has_records)
-		return peer_field(check, server, peer, PEER_DROP_REASON);
-	return drop && drop->detail ? drop->detail : "";
+		if (cluster && !check->unit)
+			check->unit = ctl_check_text(check, "postgresql@%s", cluster);
+		check->has_new_role |= ctl_view_number(answer, PEER_ROLE_AGE, FINDING_TRANSITION_S) < FINDING_TRANSITION_S;
+		for (int id = 0; id < check->membership.count; id++)
+		{
+			CtlCheckedNode *node = &check->nodes[id];
+
+			node->was_heard |= peer_field(check, server, id, PEER_WAS_HEARD)[0] == 't';
+			if (peer_field(check, server, id, PEER_HOST)[0] == '\0' ||
+				(node->host && server != ctl_check_leader_server(check)))
+				continue;
+			node->host = ctl_check_text(check, "%s", peer_field(check, server, id, PEER_HOST));
+			node->udp_port = (int) strtol(peer_field(check, server, id, PEER_PORT), NULL, 10);
+		}
+	}
+}
+
+/* Does node "peer" know node "id" by an address that it no longer has, and so send its datagrams in vain? */
+static bool
+sends_elsewhere(const CtlCheck *check, int peer, int id)
+{
+	int			server = check->nodes[peer].server;
+	const Finding *drop = server == CTL_NONE ? NULL : ctl_check_find(check, server, FINDING_DATAGRAMS_DROPPED, id);
+
+	return drop && drop->seen == LOGIN_FAILURE_OTHER_ADDRESS;
 }
 
 /*
  * Adds a finding if the server reports the peer as unreachable: either it
- * drops the peer's datagrams, or it receives none although the peer is not
- * known to be down.  This can be checked for any pair, as each node sends to
- * each other node about once a second, even between standbys.
+ * drops the peer's datagrams, or it receives none, and no other finding says
+ * why.  This can be checked for any pair, as each node sends to each other
+ * node about once a second, even between standbys.
  */
 static void
 check_udp(CtlCheck *check, int server, int peer)
 {
-	int			id = check->servers[server].node_id;
-	const char *reason = drop_reason(check, server, peer);
+	const Finding *drop = ctl_check_find(check, server, FINDING_DATAGRAMS_DROPPED, peer);
+	Finding    *finding;
 
 	if (strcmp(peer_field(check, server, peer, PEER_REACHABLE), "f") != 0)
 		return;
-	if (reason[0] != '\0')
-		ctl_check_add(check, FINDING_UDP_REJECTED, server, peer,
-					  ctl_check_text(check, "it drops the UDP datagrams of node %d: %s", peer, reason), NULL);
-	else if (!check->nodes[peer].is_down)
-		ctl_check_add(check, FINDING_UDP_BLOCKED, server, peer,
-					  ctl_check_text(check, "it receives no UDP datagrams from node %d", peer),
-					  ctl_check_text(check, "Open UDP port %s on %s for %s in the firewall, as with"
-									 " \"iptables -I INPUT -p udp -s %s --dport %s -j ACCEPT\","
-									 " and port %s in the other direction.",
-									 peer_field(check, server, id, PEER_PORT),
-									 peer_field(check, server, id, PEER_HOST),
-									 peer_field(check, server, peer, PEER_HOST),
-									 peer_field(check, server, peer, PEER_HOST),
-									 peer_field(check, server, id, PEER_PORT),
-									 peer_field(check, server, peer, PEER_PORT)));
-}
-
-/*
- * Returns the command to suggest for an action on a server, "start" or "stop".
- * A server that is down cannot say how it is started, so we assume that its
- * host is set up like those of the servers that answer.
- */
-static const char *
-find_command(CtlCheck *check, const char *action)
-{
-	for (int server = 0; server < check->ctl->count; server++)
+	if (drop && drop->detail)
 	{
-		const char *cluster = ctl_view_field(&check->ctl->nodes[server], PEER_DEBIAN_CLUSTER);
-
-		if (cluster)
-			return ctl_check_text(check, "sudo systemctl %s postgresql@%s", action, cluster);
+		finding = ctl_check_add(check, FINDING_UDP_REJECTED, server, peer,
+								ctl_check_text(check, "it drops the UDP datagrams of node %d: %s", peer, drop->detail));
+		ctl_check_advise_on_drop(check, finding, drop);
 	}
-	return ctl_check_text(check, "pg_ctl %s", action);
+	else if (!check->nodes[peer].is_down && !sends_elsewhere(check, peer, check->servers[server].node_id))
+	{
+		finding = ctl_check_add(check, FINDING_UDP_BLOCKED, server, peer,
+								ctl_check_text(check, "it receives no UDP datagrams from node %d", peer));
+		finding->other_id = peer;
+		finding->seen = LOGIN_FAILURE_NETWORK;
+	}
 }
 
 /*
@@ -271,32 +285,26 @@ check_absent(CtlCheck *check, int id)
 		check->nodes[id].obstacle = "is being cloned";
 		finding = ctl_check_add(check, FINDING_NODE_DOWN, CTL_NONE, id,
 								ctl_check_text(check, "node %d is down while it is cloned from node %d", id,
-											   check->nodes[id].clone.source_id),
-								"Wait.  \"pg_leaderctl list\" shows the progress.");
+											   check->nodes[id].clone.source_id));
+		finding->action = ACTION_AWAIT_CLONE;
 	}
 	else if (witness == CTL_NONE || find_reporter(check, id, "t") != CTL_NONE)
+	{
 		finding = ctl_check_add(check, FINDING_NODE_NOT_ASKED, CTL_NONE, id,
 								ctl_check_text(check, "could not check node %d: none of the given servers answers "
-											   "for it", id),
-								check->silent_count == 0 ? NULL :
-								check->ctl->count < check->member_count ?
-								"Name the servers of all nodes, and check those that give no answer." :
-								"Check the servers that give no answer.");
+											   "for it", id));
+		if (check->silent_count > 0)
+			finding->action = check->ctl->count < check->member_count ?
+				ACTION_NAME_AND_CHECK_SERVERS : ACTION_CHECK_SERVERS;
+	}
 	else
 	{
 		check->nodes[id].is_down = check->nodes[id].lacks_vote = true;
 		check->nodes[id].obstacle = "is down or cut off";
 		finding = ctl_check_add(check, FINDING_NODE_DOWN, CTL_NONE, id,
 								ctl_check_text(check, "node %d%s is down or cut off: no node hears it", id,
-											   is_replica ? ", a replica," : ""),
-								ctl_check_text(check, "Start its server, with \"%s\" on its host.  "
-											   "If that fails, see its server log.  "
-											   "If it runs, open UDP port %s on %s in the firewall.",
-											   check->start_command,
-											   peer_field(check, witness, id, PEER_PORT),
-											   peer_field(check, witness, id, PEER_HOST)));
-		if (check->is_stored && check->leader_id != CTL_NONE)
-			finding->remedy = ctl_check_text(check, "%s  %s", finding->remedy, ctl_check_loss_remedy(check, id));
+											   is_replica ? ", a replica," : ""));
+		ctl_check_advise_on_absence(check, finding);
 		if (check->leader_id == CTL_NONE || check->leader_id == id)
 			finding->severity = SEVERITY_CRITICAL;
 	}
@@ -326,7 +334,7 @@ check_node(CtlCheck *check, int id)
 	node->never_leads = strcmp(peer_field(check, witness, id, PEER_PRIORITY), "0") == 0;
 	if (node->never_leads && check->membership.members[id].wanted == RAFT_NODE_VOTER)
 		ctl_check_add(check, FINDING_NODE_PRIORITY_0, CTL_NONE, id,
-					  ctl_check_text(check, "node %d has priority 0, so it does not become the leader", id), NULL);
+					  ctl_check_text(check, "node %d has priority 0, so it does not become the leader", id));
 }
 
 /* --- one finding for a node that is down ---------------------------------- */
@@ -428,8 +436,7 @@ make_overview(Ctl *ctl, bool is_probing)
 		return check;
 	ctl_check_clones(check);
 	ctl_check_ask(check, "udp", peers_query);
-	check->start_command = find_command(check, "start");
-	check->stop_command = find_command(check, "stop");
+	take_peers(check);
 	for (int id = 0; id < check->membership.count; id++)
 	{
 		if (check->membership.members[id].role != RAFT_NODE_NONE)
@@ -461,7 +468,7 @@ ctl_check_overview(Ctl *ctl)
 	CtlCheck   *check = make_overview(ctl, false);
 
 	ctl_check_find_causes(check);
-	ctl_check_adapt_remedies(check);
+	ctl_check_advise_on_pause(check);
 	return check;
 }
 
@@ -504,7 +511,7 @@ ctl_commands_check(Ctl *ctl)
 	ctl_check_zones(check);
 	merge_findings(check);
 	ctl_check_find_causes(check);
-	ctl_check_adapt_remedies(check);
+	ctl_check_advise_on_pause(check);
 	ctl_check_report(check);
 	status = ctl_check_exit_status(check);
 	ctl_check_free(check);

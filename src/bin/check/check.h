@@ -17,7 +17,7 @@
  *	check_settings.c	the settings that differ
  *	check_access.c		the rules for logins that differ, and the certificates
  *	check_cause.c		which findings are causes, and whether the database takes writes
- *	check_remedies.c	the commands of the remedies on Debian, and in a container
+ *	check_remedies.c	the actions that follow from failed contacts, and the words of the remedies
  *
  * The checks of the first five files, without the zones, are the *overview*.  It only reads what
  * the servers know already, and is all that "list" shows.
@@ -73,6 +73,8 @@ typedef struct CtlCheckedServer
 	bool		is_witness;		/* the server has no data */
 	bool		is_unreachable; /* the very first query could not reach it */
 	LoginFailure failure;		/* why it is unreachable */
+	bool		is_plain;		/* it answers, but does not run pg_leader */
+	bool		is_foreign;		/* it answers for another cluster */
 	bool		has_check;		/* pg_leader_check() can be called */
 	bool		has_probes;		/* the functions of version 0.4 can be called
 								 * too */
@@ -98,6 +100,10 @@ typedef struct CtlCheckedNode
 								 * server answers for it */
 	bool		is_down;		/* no server answers for it, and no node hears
 								 * it */
+	bool		was_heard;		/* some node has heard it since its own start */
+	const char *host;			/* this and the next: its address; NULL: not
+								 * known */
+	int			udp_port;
 	bool		lacks_vote;
 	const char *obstacle;		/* why it could not vote for a new leader, or
 								 * follow one; NULL: it could */
@@ -128,9 +134,10 @@ typedef struct CtlCheck
 	int64		after_crash_ms; /* this and the next: the leader's estimates
 								 * of a failover; 0: not known */
 	int64		after_host_loss_ms;
-	const char *start_command;	/* the command that probably starts a server,
-								 * for remedies */
-	const char *stop_command;	/* likewise; set together with the former */
+	bool		has_new_role;	/* a node has got its role or its leader
+								 * within FINDING_TRANSITION_S */
+	const char *unit;			/* the systemd unit that probably runs a
+								 * server, for remedies; or NULL */
 	CtlWrites	writes;
 	CtlFinding *findings;
 	int			finding_count;
@@ -167,11 +174,25 @@ extern int	ctl_check_other_end(const CtlFinding *finding);
 /* check/check_remedies.c */
 
 /*
- * Rewords the remedies whose commands do not work with these servers, and
- * names the nodes that they mean.  Call this last, as ctl_check_find_causes()
- * recognizes the default remedies.
+ * Completes the finding that no node hears a node by what was seen of that node, and by the actions that follow
+ * from it.
  */
-extern void ctl_check_adapt_remedies(CtlCheck *check);
+extern void ctl_check_advise_on_absence(CtlCheck *check, Finding *down);
+
+/* Copies what was seen, and the action, from a server's finding about dropped datagrams. */
+extern void ctl_check_advise_on_drop(const CtlCheck *check, Finding *finding, const Finding *drop);
+
+/* Returns the action for a server whose last query has failed. */
+extern FindingAction ctl_check_advise_on_server(const CtlCheck *check, const CtlNode *node);
+
+/* Returns the action for a node that is permanently lost.  It works only while there is a leader. */
+extern FindingAction ctl_check_advise_on_loss(const CtlCheck *check);
+
+/* Adapts the findings about a pause to whether a major upgrade is unfinished.  Call this after the causes are found. */
+extern void ctl_check_advise_on_pause(CtlCheck *check);
+
+/* Returns the words of the finding's remedy, allocated, for the way in which these servers are run. */
+extern char *ctl_check_remedy(const CtlCheck *check, const CtlFinding *finding);
 
 /* check/check_clones.c */
 
@@ -209,11 +230,14 @@ extern void ctl_check_read_estimate(CtlCheck *check);
 extern FindingCode ctl_check_code(const char *name);
 
 /*
- * Guesses the code of a row of pg_leader_check() in version 0.3, which returns
- * no codes.  Only the codes that "check" treats specially are recognized;
- * otherwise returns FINDING_CODES.
+ * The columns of a query for findings.  An older server lacks some of them, for which the query has NULL.  The code is
+ * the first.
  */
-extern FindingCode ctl_check_old_code(const Finding *finding);
+#define CTL_EVIDENCE_COLUMNS \
+"code, check_name, severity, node_id, other_node_id, seen, action, next_action, argument, finding, detail, remedy"
+
+/* Converts a row with those columns into a finding. */
+extern Finding ctl_check_read_evidence(CtlCheck *check, const PGresult *rows, int row);
 
 /* check/check_verdicts.c */
 
@@ -250,12 +274,6 @@ extern void ctl_check_add_verdicts_json(const CtlCheck *check, PQExpBuffer json)
 extern bool ctl_check_members(CtlCheck *check, const CtlNode *told_by);
 
 /*
- * Returns a sentence on what to do if this node is permanently lost.  That
- * remedy works only while there is a leader.
- */
-extern const char *ctl_check_loss_remedy(CtlCheck *check, int id);
-
-/*
  * Is this node's wanted role "replica", so that it is not meant to vote?  The
  * ID may be CTL_NONE.
  */
@@ -282,12 +300,8 @@ extern const char *ctl_check_text(CtlCheck *check, const char *format,...) pg_at
  */
 extern Finding *ctl_check_append(CtlCheck *check, int server, Finding record);
 
-/*
- * Like ctl_check_append(), but takes the severity and the name of the check
- * from the kind of finding, and also the remedy if that is NULL.
- */
-extern Finding *ctl_check_add(CtlCheck *check, FindingCode code, int server, int peer,
-							  const char *text, const char *remedy);
+/* Like ctl_check_append(), but takes the severity, the name of the check and the action from the kind of finding. */
+extern Finding *ctl_check_add(CtlCheck *check, FindingCode code, int server, int peer, const char *text);
 
 /* Returns the first finding with this code about the node "peer", found at any server, or NULL. */
 extern Finding *ctl_check_reported(CtlCheck *check, FindingCode code, int peer);

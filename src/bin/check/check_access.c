@@ -122,7 +122,7 @@ compare_rules(CtlCheck *check, int server, int model, const char *kind, FindingC
 		return;
 	finding = ctl_check_add(check, code, server, CTL_NONE,
 							ctl_check_text(check, "its pg_%s.conf differs from that of node %d: %s",
-										   kind, check->servers[model].node_id, difference), NULL);
+										   kind, check->servers[model].node_id, difference));
 	if (!ctl_check_may_become_primary(check, server))
 		finding->severity = SEVERITY_NOTICE;
 }
@@ -133,7 +133,7 @@ add_unloaded(CtlCheck *check, FindingCode code, int server, int row)
 	const char *files = field(check, server, row, ACCESS_PLACE);
 
 	ctl_check_add(check, code, server, CTL_NONE,
-				  ctl_check_text(check, "%s has changed since it was loaded", files), NULL);
+				  ctl_check_text(check, "%s has changed since it was loaded", files));
 }
 
 /*
@@ -150,11 +150,11 @@ check_files(CtlCheck *check, int server)
 	if ((row = find_row(check, server, 0, "error", NULL)) != CTL_NONE)
 		ctl_check_add(check, FINDING_HBA_ERROR, server, CTL_NONE,
 					  ctl_check_text(check, "%s has an error, so the file cannot be loaded",
-									 field(check, server, row, ACCESS_PLACE)), NULL);
+									 field(check, server, row, ACCESS_PLACE)));
 	else if ((row = find_row(check, server, 0, "changed", NULL)) != CTL_NONE)
 		ctl_check_add(check, FINDING_HBA_NOT_LOADED, server, CTL_NONE,
 					  ctl_check_text(check, "\"%s\" has changed since it was loaded",
-									 field(check, server, row, ACCESS_PLACE)), NULL);
+									 field(check, server, row, ACCESS_PLACE)));
 	else if ((row = find_row(check, server, 0, "unloaded", "rules")) != CTL_NONE)
 		add_unloaded(check, FINDING_HBA_NOT_LOADED, server, row);
 }
@@ -203,17 +203,19 @@ check_certificate(CtlCheck *check, int server, const char *path, const char *ver
 		finding = ctl_check_add(check, FINDING_CERTIFICATE_NAME, server, CTL_NONE,
 								ctl_check_text(check, "its certificate \"%s\" is %s", path,
 											   is_default ? "Debian's self-signed default" :
-											   "neither for its address nor for its host's name"), NULL);
+											   "neither for its address nor for its host's name"));
 		if (!is_worse || !ctl_check_may_become_primary(check, server))
 			finding->severity = SEVERITY_NOTICE;
 	}
 	else if (verdict[0] != '\0')
 		ctl_check_add(check, FINDING_CERTIFICATE_INVALID, server, CTL_NONE,
-					  ctl_check_text(check, "its certificate \"%s\" is %s", path, verdict), NULL);
+					  ctl_check_text(check, "its certificate \"%s\" is %s", path, verdict));
 	else
-		ctl_check_add(check, FINDING_NOT_CHECKED, server, CTL_NONE, "could not check its certificate",
-					  "Let the server listen at its node's address.  "
-					  "It must be linked dynamically with OpenSSL 1.1.1 or later.")->check = "certificate";
+	{
+		finding = ctl_check_add(check, FINDING_NOT_CHECKED, server, CTL_NONE, "could not check its certificate");
+		finding->check = "certificate";
+		finding->action = ACTION_LISTEN_FOR_TLS;
+	}
 }
 
 /*
@@ -233,7 +235,7 @@ check_unloaded_files(CtlCheck *check, int server)
 		 find_row(check, server, 0, "certificate", "other") != CTL_NONE))
 		ctl_check_add(check, FINDING_CERTIFICATE_NOT_LOADED, server, CTL_NONE,
 					  ctl_check_text(check, "it does not serve the certificate that is in \"%s\" now",
-									 field(check, server, row, ACCESS_PLACE)), NULL)->severity = SEVERITY_NOTICE;
+									 field(check, server, row, ACCESS_PLACE)))->severity = SEVERITY_NOTICE;
 }
 
 /*
@@ -257,8 +259,7 @@ compare_trust(CtlCheck *check, int server, int model)
 			continue;
 		finding = ctl_check_add(check, FINDING_AUTHORITIES_DIFFER, server, CTL_NONE,
 								ctl_check_text(check, "it verifies client certificates by other %s than node %d",
-											   field(check, server, own, ACCESS_PLACE), check->servers[model].node_id),
-								NULL);
+											   field(check, server, own, ACCESS_PLACE), check->servers[model].node_id));
 		if (!ctl_check_may_become_primary(check, server))
 			finding->severity = SEVERITY_NOTICE;
 	}

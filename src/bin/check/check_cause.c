@@ -5,14 +5,14 @@
  *
  * One fault gives many findings, as each node reports its own view of it.  The
  * remedies of the consequences are useless at best, so the text output of
- * "list" and "check" shows only the causes.  No finding is dropped, and no
- * severity changes: the JSON output and the exit status cover them all.
+ * "list" and "check" shows only the causes.  No finding is dropped: the JSON
+ * output and the exit status cover them all.
  *
  * The kinds of finding that take part have a *depth*, which says how far down
  * a chain of consequences they are.  A finding follows from one of a lesser
  * depth that involves its node, and a finding about the whole cluster follows
  * from any such finding.  Other kinds, such as a setting that differs, are
- * always shown.
+ * always shown.  The depths are in common/finding_list.h.
  *
  * The lack of a leader is explained first, because hardly any command that a
  * remedy names works without one.
@@ -21,109 +21,8 @@
  */
 #include "postgres_fe.h"
 
-#include <ctype.h>
-
 #include "bin/check/check.h"
-
-typedef enum Depth
-{
-	DEPTH_NONE,					/* neither a cause nor a consequence */
-	DEPTH_DOWN,					/* a node is gone */
-	DEPTH_FAULT,				/* a fault of one server; always a cause */
-	DEPTH_DATAGRAMS,			/* two nodes do not hear each other */
-	DEPTH_TEST_LOGIN,			/* a login that the check tried has failed */
-	DEPTH_LOGIN,				/* a login that a server needed has failed */
-	DEPTH_DATA,					/* a server does not get the primary's WAL */
-	DEPTH_WAIT,					/* a server waits for something */
-	DEPTH_UNFIT,				/* a node is no help in a failover */
-	DEPTH_REPORTED,				/* one node reports trouble of another */
-	DEPTH_LEADER,				/* there is no primary */
-	DEPTH_CLUSTER,				/* the cluster as a whole lacks something */
-	DEPTH_REMARK				/* a remark about a node; never a cause */
-} Depth;
-
-static const Depth depths[FINDING_CODES + 1] = {
-	[FINDING_NODE_DOWN] = DEPTH_DOWN,
-
-	[FINDING_ADDRESS_UNUSABLE] = DEPTH_FAULT,
-	[FINDING_TICKER_DOWN] = DEPTH_FAULT,
-	[FINDING_STATE_LOST] = DEPTH_FAULT,
-	[FINDING_STATE_NOT_WRITABLE] = DEPTH_FAULT,
-	[FINDING_STATE_DISK_FULL] = DEPTH_FAULT,
-	[FINDING_BOOTSTRAP_CONFLICT] = DEPTH_FAULT,
-	[FINDING_FAILOVER_DIFFERS] = DEPTH_FAULT,
-	[FINDING_DISK_FULL] = DEPTH_FAULT,
-	[FINDING_DISK_FILLED_BY_SESSIONS] = DEPTH_FAULT,
-	[FINDING_WRAPAROUND_STOP] = DEPTH_FAULT,
-	[FINDING_READ_ONLY] = DEPTH_FAULT,
-	[FINDING_SHUTTING_DOWN] = DEPTH_FAULT,
-	[FINDING_CANNOT_SERVE] = DEPTH_FAULT,
-	[FINDING_RESOURCE_EXHAUSTED] = DEPTH_FAULT,
-	[FINDING_REJOIN_REFUSED] = DEPTH_FAULT,
-	[FINDING_NO_ROOM_FOR_CLONE] = DEPTH_FAULT,
-	[FINDING_NODE_ID_SHARED] = DEPTH_FAULT,
-
-	[FINDING_UDP_BLOCKED] = DEPTH_DATAGRAMS,
-	[FINDING_UDP_REJECTED] = DEPTH_DATAGRAMS,
-
-	[FINDING_NOT_LISTENING] = DEPTH_TEST_LOGIN,
-	[FINDING_CANNOT_STREAM] = DEPTH_TEST_LOGIN,
-
-	[FINDING_LOGIN_FAILED] = DEPTH_LOGIN,
-	[FINDING_STREAM_FAILED] = DEPTH_LOGIN,
-	[FINDING_REJOIN_FAILED] = DEPTH_LOGIN,
-
-	[FINDING_NOT_FOLLOWING] = DEPTH_DATA,
-	[FINDING_DATA_BEHIND] = DEPTH_DATA,
-
-	[FINDING_SERVER_WAITING] = DEPTH_WAIT,
-	[FINDING_NOT_ADMITTED] = DEPTH_WAIT,
-	[FINDING_NOT_VOTING_YET] = DEPTH_WAIT,
-	[FINDING_LEADER_NOT_HEARD] = DEPTH_WAIT,
-	[FINDING_ISOLATED] = DEPTH_WAIT,
-	[FINDING_NO_LEASE] = DEPTH_WAIT,
-
-	[FINDING_NODE_UNFIT] = DEPTH_UNFIT,
-
-	[FINDING_NODE_SILENT] = DEPTH_REPORTED,
-	[FINDING_NODE_NOT_READY] = DEPTH_REPORTED,
-	[FINDING_ROLE_NOT_WANTED] = DEPTH_REPORTED,
-
-	[FINDING_LEADER_MISSING] = DEPTH_LEADER,
-
-	[FINDING_NO_LEADER] = DEPTH_CLUSTER,
-	[FINDING_NO_MAJORITY] = DEPTH_CLUSTER,
-	[FINDING_NODES_RESTORED] = DEPTH_CLUSTER,
-	[FINDING_AWAITING_LEADER] = DEPTH_CLUSTER,
-	[FINDING_NO_PRIMARY_YET] = DEPTH_CLUSTER,
-	[FINDING_TOO_FEW_NODES] = DEPTH_CLUSTER,
-	[FINDING_ONLY_VOTER] = DEPTH_CLUSTER,
-	[FINDING_TOO_FEW_STANDBYS] = DEPTH_CLUSTER,
-	[FINDING_TOO_FEW_VOTERS] = DEPTH_CLUSTER,
-	[FINDING_ONE_COPY] = DEPTH_CLUSTER,
-	[FINDING_FEWER_COPIES] = DEPTH_CLUSTER,
-	[FINDING_COMMITS_WAITING] = DEPTH_CLUSTER,
-	[FINDING_CANCELED_COMMITS] = DEPTH_CLUSTER,
-	[FINDING_CONSUMERS_WAITING] = DEPTH_CLUSTER,
-
-	[FINDING_NOT_CHECKED] = DEPTH_REMARK,
-	[FINDING_NODE_NOT_ASKED] = DEPTH_REMARK,
-	[FINDING_CONFIG_NOT_FETCHED] = DEPTH_REMARK,
-	[FINDING_REWIND_LOGIN] = DEPTH_REMARK,
-	[FINDING_REPLAY_HALTED] = DEPTH_REMARK,
-	[FINDING_FAILOVER_SLOW] = DEPTH_REMARK,
-	[FINDING_RECEIVE_LAG] = DEPTH_REMARK,
-	[FINDING_ZONE_UNKNOWN] = DEPTH_REMARK
-};
-
-/*
- * Pairs of codes for the same problem: first as a server reports it itself,
- * and then as a check finds it on that server again.
- */
-static const FindingCode twins[][2] = {
-	{FINDING_PARAMETER_LOST, FINDING_CONFIGURATION_LOST},
-	{FINDING_COMMITS_UNPROTECTED, FINDING_COMMIT_QUORUM_OFF}
-};
+#include "common/remedy.h"
 
 /* ----------
  * What a finding is about
@@ -141,15 +40,12 @@ depth_of(const CtlFinding *finding)
 	const Finding *record = &finding->record;
 
 	/*
-	 * If the cluster as a whole lacks something, such as nodes, and the
-	 * finding has another remedy than the default for its code, then the lack
-	 * is due to how the cluster was planned, and not to a fault.  So it
+	 * A lack that is due to how the cluster was planned, and not to a fault,
 	 * counts as no consequence, and is always shown.
 	 */
-	if (depths[record->code] == DEPTH_CLUSTER && record->code != FINDING_TOO_FEW_VOTERS &&
-		finding->server == CTL_NONE && record->remedy != finding_kinds[record->code].remedy)
+	if (remedy_changes_plan(record->action) || record->severity == SEVERITY_NOTICE)
 		return DEPTH_NONE;
-	return record->severity == SEVERITY_NOTICE ? DEPTH_NONE : depths[record->code];
+	return finding_kinds[record->code].depth;
 }
 
 /*
@@ -176,20 +72,17 @@ subject_of(const CtlCheck *check, const CtlFinding *finding)
 	return finding->record.node_id != CTL_NONE ? finding->record.node_id : place_of(check, finding);
 }
 
-/*
- * Returns the other node that the finding concerns, or CTL_NONE.  A server's
- * own finding about a failed login names that node only in its text, so the ID
- * is parsed from there.
- */
 int
 ctl_check_other_end(const CtlFinding *finding)
 {
-	const char *mention = strstr(finding->record.text, " node ");
+	return finding->record.node_id != CTL_NONE ? finding->record.node_id : finding->record.other_id;
+}
 
-	if (finding->record.node_id != CTL_NONE || depth_of(finding) != DEPTH_LOGIN || !mention)
-		return finding->record.node_id;
-	mention += strlen(" node ");
-	return isdigit((unsigned char) mention[0]) ? (int) strtol(mention, NULL, 10) : CTL_NONE;
+/* Will the finding end by itself within seconds, as far as is known? */
+static bool
+is_brief(const CtlFinding *finding)
+{
+	return finding->record.action == ACTION_WAIT || finding_has_trait(&finding->record, TRAIT_BRIEF);
 }
 
 /*
@@ -240,19 +133,14 @@ attach(CtlCheck *check, const CtlFinding *consequence, const CtlFinding *cause)
 
 /*
  * Are the two findings the same problem of one server, once as the server
- * reports it and once as a check has found it?  The array "twins" lists such
- * pairs of codes.
+ * reports it and once as a check has found it?
  */
 static bool
 is_twin(const CtlFinding *cause, const CtlFinding *finding)
 {
-	for (size_t i = 0; i < lengthof(twins); i++)
-	{
-		if (cause->record.code == twins[i][0] && finding->record.code == twins[i][1] &&
-			cause->server == finding->server)
-			return true;
-	}
-	return false;
+	FindingCode twin = finding_kinds[finding->record.code].twin;
+
+	return twin >= FINDING_SERVER_CODES && cause->record.code == twin && cause->server == finding->server;
 }
 
 /*
@@ -280,8 +168,7 @@ is_echo(const CtlCheck *check, const CtlFinding *first, const CtlFinding *findin
 	if (depth != depth_of(first))
 		return false;
 	if (depth == DEPTH_FAULT)
-		return is_same_kind && first->server != finding->server &&
-			strcmp(first->record.text, finding->record.text) == 0 &&
+		return first->server != finding->server && finding_is_alike(&first->record, &finding->record) &&
 			is_same(subject_of(check, first), subject_of(check, finding));
 	if (depth == DEPTH_DATAGRAMS)
 		return is_same_kind && (involves(check, first, place) || involves(check, first, other_end));
@@ -301,6 +188,11 @@ follows_from(const CtlCheck *check, const CtlFinding *finding, const CtlFinding 
 
 	if (is_twin(cause, finding))
 		return true;
+
+	/* What needs no remedy cannot stand for a critical finding. */
+	if (finding->record.severity == SEVERITY_CRITICAL &&
+		is_brief(cause->cause != CTL_NONE ? &check->findings[cause->cause] : cause))
+		return false;
 
 	/*
 	 * The finding that a node was not checked is a consequence of the finding
@@ -327,9 +219,8 @@ follows_from(const CtlCheck *check, const CtlFinding *finding, const CtlFinding 
 	 * Only a few faults of a server can make datagrams or logins fail.  A
 	 * full disk, for example, cannot.
 	 */
-	if (depth <= DEPTH_LOGIN && depth_of(cause) == DEPTH_FAULT && cause->record.code != FINDING_TICKER_DOWN &&
-		cause->record.code != FINDING_ADDRESS_UNUSABLE && cause->record.code != FINDING_SHUTTING_DOWN &&
-		cause->record.code != FINDING_RESOURCE_EXHAUSTED && cause->record.code != FINDING_NODE_ID_SHARED)
+	if (depth <= DEPTH_LOGIN && depth_of(cause) == DEPTH_FAULT &&
+		!finding_has_trait(&cause->record, TRAIT_BREAKS_CONTACT))
 		return false;
 
 	/*
@@ -432,8 +323,7 @@ single_out_deaf_node(CtlCheck *check)
 			Finding    *record = &move_to_front(check, first)->record;
 
 			record->text = ctl_check_text(check, "%s, nor from any other node: it is cut off", record->text);
-			record->remedy = ctl_check_text(check, "%s  Do so for each other node, or repair that host's network.",
-											record->remedy);
+			record->next_action = ACTION_REPAIR_HOST_NETWORK;
 			return;
 		}
 	}
@@ -484,25 +374,60 @@ count_up(const CtlCheck *check, RaftNodeRole least)
 }
 
 /*
- * Returns a sentence on how to go on without nodes that are permanently lost,
- * or "".  It may suggest any node with data, because "init --force", which
- * forms a new cluster from one node, itself refuses a node that is not the
- * best one.
+ * Gives the finding a last resort for nodes that are permanently lost.  It may
+ * suggest any node with data, because "init --force", which forms a new cluster
+ * from one node, itself refuses a node that is not the best one.
  */
-static const char *
-describe_force(CtlCheck *check)
+static void
+advise_force(CtlCheck *check, Finding *outage)
 {
 	if (!check->is_stored)
-		return "";
-	if (!check->has_failover)
-		return "  Only if they are permanently lost, call pg_leader_init() with force on one node.";
-	for (int id = 0; id < check->membership.count; id++)
+		return;
+	outage->next_action = check->has_failover ? ACTION_RESTORE_BACKUP : ACTION_FORCE_BY_FUNCTION;
+	for (int id = 0; check->has_failover && id < check->membership.count; id++)
 	{
 		if (check->nodes[id].server != CTL_NONE && !check->servers[check->nodes[id].server].is_witness)
-			return ctl_check_text(check, "  Only if they are permanently lost, run \"pg_leaderctl init --force\" on "
-								  "node %d, which may lose commits.", id);
+		{
+			outage->next_action = ACTION_FORCE_BY_COMMAND;
+			outage->argument = ctl_check_text(check, "node %d", id);
+			return;
+		}
 	}
-	return "  If they are permanently lost, restore a backup.";
+}
+
+/*
+ * Chooses the actions for a cluster in which too few nodes are heard.  A new cluster is not suggested if one of the
+ * others is known to run, or if enough of them are merely silent to have a leader among themselves.
+ */
+static void
+advise_on_outage(CtlCheck *check, Finding *outage)
+{
+	int			silent = 0;
+
+	for (int id = 0; id < check->membership.count; id++)
+	{
+		const Finding *down = ctl_check_reported(check, FINDING_NODE_DOWN, id);
+
+		if (!down || check->membership.members[id].role < RAFT_NODE_WITNESS)
+			continue;
+		if (!LOGIN_FAILURE_IS_ABSENCE(down->seen))
+		{
+			outage->other_id = id;
+			outage->seen = down->seen;
+			outage->action = down->action;
+			outage->argument = down->argument;
+			outage->detail = down->detail ? ctl_check_text(check, "%s; %s", down->text, down->detail) : down->text;
+			return;
+		}
+		silent += down->action == ACTION_REACH_HOST;
+	}
+	if (silent >= membership_majority(&check->membership).needed)
+		outage->action = ACTION_REACH_HOSTS;
+	else
+	{
+		outage->action = ACTION_START_SERVERS;
+		advise_force(check, outage);
+	}
 }
 
 /* Returns the connection errors of the servers that are down, joined by semicolons, or NULL. */
@@ -546,10 +471,7 @@ explain_outage(CtlCheck *check)
 											count_up(check, RAFT_NODE_WITNESS) >= majority ? "a voter" :
 											ctl_check_text(check, "%d nodes", majority));
 		cause->record.detail = describe_silence(check);
-		cause->record.remedy = ctl_check_text(check, "Start the servers that are down, with \"%s\" on their hosts.  "
-											  "If that fails, see their server logs.  "
-											  "If they run, repair the network (UDP); they may have a leader.%s",
-											  check->start_command, describe_force(check));
+		advise_on_outage(check, &cause->record);
 		return cause;
 	}
 	if (missing && restored)
@@ -560,7 +482,7 @@ explain_outage(CtlCheck *check)
 		cause->server = CTL_NONE;
 		cause->record.text = ctl_check_text(check, "there is no leader, so no server accepts writes: %s%s", reason,
 											down ? ctl_check_text(check, "; %s down or cut off", down) : "");
-		cause->record.remedy = finding_kinds[FINDING_NODES_RESTORED].remedy;
+		cause->record.action = ACTION_OF(FINDING_NODES_RESTORED);
 		return cause;
 	}
 	if (!missing || !paused || check->leader_id != CTL_NONE)
@@ -580,7 +502,7 @@ static bool
 is_silence(const CtlCheck *check, const CtlFinding *finding)
 {
 	return finding->server != CTL_NONE && check->servers[finding->server].is_unreachable &&
-		check->servers[finding->server].failure <= LOGIN_FAILURE_TIMEOUT;
+		LOGIN_FAILURE_IS_ABSENCE(check->servers[finding->server].failure);
 }
 
 /*
@@ -593,7 +515,7 @@ attach_to_outage(CtlCheck *check, CtlFinding *cause)
 	cause->is_outage = true;
 	for (CtlFinding *finding = check->findings; finding < check->findings + check->finding_count; finding++)
 	{
-		Depth		depth = depths[finding->record.code];
+		Depth		depth = finding_kinds[finding->record.code].depth;
 
 		if (finding->record.code == FINDING_NOT_CHECKED ?
 			is_silence(check, finding) || finding->record.node_id != CTL_NONE :
@@ -615,6 +537,56 @@ attach_to_election(CtlCheck *check, CtlFinding *missing)
 		if (finding->cause == CTL_NONE && depth_of(finding) >= DEPTH_WAIT && depth_of(finding) <= DEPTH_REPORTED)
 			attach(check, finding, missing);
 	}
+}
+
+/* ----------
+ * A change of primary that is going well
+ * ----------
+ */
+
+/* Is the finding normal while the primary changes, or while a node returns?  A server restarts on the way. */
+static bool
+is_of_transition(const CtlFinding *finding)
+{
+	const Finding *record = &finding->record;
+
+	return is_brief(finding) || finding_has_trait(record, TRAIT_OF_TRANSITION) ||
+		(record->code != FINDING_NODE_DOWN &&
+		 (record->seen == LOGIN_FAILURE_NOT_LISTENING || record->seen == LOGIN_FAILURE_NOT_READY));
+}
+
+/*
+ * Returns whether a node has only just begun a step, and no finding shows a fault that could hold it up.  A server
+ * that has waited for longer counts as such a fault, and so does a pause.  Without a leader, a new role proves
+ * nothing, as each vain election brings one.
+ */
+static bool
+is_in_transition(const CtlCheck *check)
+{
+	bool		has_begun = check->has_new_role && check->leader_id != CTL_NONE;
+
+	for (const CtlFinding *finding = check->findings; finding < check->findings + check->finding_count; finding++)
+	{
+		if (depth_of(finding) != DEPTH_NONE && !is_of_transition(finding))
+			return false;
+		has_begun |= is_brief(finding);
+	}
+	return has_begun && !(check->membership.is_paused && check->leader_id == CTL_NONE);
+}
+
+/* Lowers the critical findings that belong to the transition to warnings, which have the same exit status. */
+static void
+excuse_transition(CtlCheck *check)
+{
+	for (CtlFinding *finding = check->findings; finding < check->findings + check->finding_count; finding++)
+	{
+		if (depth_of(finding) == DEPTH_NONE || finding->record.severity != SEVERITY_CRITICAL)
+			continue;
+		finding->record.severity = SEVERITY_WARNING;
+		finding->record.action = ACTION_WAIT;
+		finding->record.next_action = ACTION_NONE;
+	}
+	ctl_check_rank(check);
 }
 
 /* ----------
@@ -665,9 +637,7 @@ judge_writes(const CtlCheck *check)
 		return CTL_WRITES_WAIT;
 	for (int i = 0; i < check->finding_count; i++)
 	{
-		FindingCode code = check->findings[i].record.code;
-
-		if ((code == FINDING_RESOURCE_EXHAUSTED || code == FINDING_SHUTTING_DOWN) &&
+		if (finding_has_trait(&check->findings[i].record, TRAIT_NO_SESSION) &&
 			is_same(subject_of(check, &check->findings[i]), leader))
 			return CTL_WRITES_NO_SESSION;
 	}
@@ -687,6 +657,8 @@ ctl_check_find_causes(CtlCheck *check)
 	CtlFinding *outage;
 	CtlFinding *missing;
 
+	if (is_in_transition(check))
+		excuse_transition(check);
 	single_out_deaf_node(check);
 	if ((outage = explain_outage(check)) != NULL)
 		attach_to_outage(check, outage);

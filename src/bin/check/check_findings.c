@@ -3,18 +3,22 @@
  * check_findings.c
  *		Reads the servers' own findings, and reports those that no other check covers.
  *
- * If a server's findings cannot be read as rows, as before version 0.4 of the
- * extension, there is only the text of its note.  This file parses that text
- * into findings, so that nothing else in "check" depends on its wording.
+ * Before version 0.6 of the extension, a finding has neither an action nor the
+ * other node, and before 0.4 there is only the text of the server's note.  The
+ * first part of this file recovers what it can from the words of those released
+ * versions, so that nothing else in "check" depends on any wording.
  *
  *-------------------------------------------------------------------------
  */
 #include "postgres_fe.h"
 
+#include <ctype.h>
+
 #include "bin/check/check.h"
 #include "bin/client/extension.h"
 #include "bin/cluster/view.h"
 #include "bin/lib/clock.h"
+#include "common/remedy.h"
 
 /* ----------
  * The words of an older server
@@ -46,9 +50,10 @@ static const struct
 	{" never heard", FINDING_NODE_SILENT},
 };
 
-#define NOTE_REMEDY \
-"See the server logs of this node and of those that are named, and the manual's page \"Troubleshooting\" " \
-"(troubleshooting.md)."
+/* Returns the peers whose datagrams a server drops, and why, if only the notes of its peers say so. */
+static const char *const old_drops_query =
+"SELECT node_id, reason FROM pg_leader_peers, substring(note FROM 'datagrams from it are dropped: (.*)') AS reason"
+" WHERE reason IS NOT NULL";
 
 /*
  * Converts one phrase of the status note, in which an older server lists its
@@ -60,7 +65,7 @@ recognize(const char *phrase)
 {
 	int			id = strncmp(phrase, "node ", strlen("node ")) == 0 ?
 	(int) strtol(phrase + strlen("node "), NULL, 10) : FINDING_NO_NODE;
-	Finding		other = {FINDING_CODES, SEVERITY_WARNING, id, phrase,.remedy = NOTE_REMEDY};
+	Finding		other = finding_make(FINDING_CODES, id, phrase);
 
 	if (strncmp(phrase, "max_", strlen("max_")) == 0 && strstr(phrase, " but "))
 		return finding_make(FINDING_LIMITS_DIFFER, id, phrase);
@@ -69,17 +74,70 @@ recognize(const char *phrase)
 		if (strstr(phrase, old_phrases[i].sign))
 			return finding_make(old_phrases[i].code, id, phrase);
 	}
-	if (strstr(phrase, "not survive"))
-		other.severity = SEVERITY_CRITICAL;
+	other.severity = strstr(phrase, "not survive") ? SEVERITY_CRITICAL : SEVERITY_WARNING;
+	other.action = ACTION_READ_LOGS;
 	return other;
 }
 
-FindingCode
-ctl_check_old_code(const Finding *finding)
+/*
+ * Guesses the code of a row of pg_leader_check(), which returns none.  Only the
+ * codes that "check" treats specially are recognized; otherwise returns
+ * FINDING_CODES.
+ */
+static FindingCode
+guess_old_code(const Finding *finding, const char *remedy)
 {
 	if (strcmp(finding->check, "login") == 0 && strstr(finding->text, strerror(ECONNREFUSED)))
 		return FINDING_NOT_LISTENING;
-	return strstr(finding->remedy, "GRANT ") ? FINDING_REWIND_RIGHTS : FINDING_CODES;
+	return strstr(remedy, "GRANT ") ? FINDING_REWIND_RIGHTS : FINDING_CODES;
+}
+
+/* Gives an older server's finding about dropped datagrams its class, if the usual remedy would mislead. */
+static void
+classify_old_drop(Finding *drop)
+{
+	if (drop->detail && strcmp(drop->detail, "not from its address") == 0)
+	{
+		drop->seen = LOGIN_FAILURE_OTHER_ADDRESS;
+		drop->action = ACTION_READ_LOG;
+	}
+}
+
+/*
+ * Completes a finding of a server that names no action.  Its remedy is passed on
+ * as it is, unless it is the usual one.
+ */
+static void
+complete_old(Finding *finding, const char *remedy)
+{
+	const char *mention = strstr(finding->text, " node ");
+	char	   *usual = finding->code < FINDING_CODES ? remedy_of_action(ACTION_OF(finding->code)) : NULL;
+
+	if (usual && strcmp(usual, remedy) == 0)
+	{
+		finding->action = ACTION_OF(finding->code);
+		finding->argument = NULL;
+	}
+	pg_free(usual);
+	if (finding_kinds[finding->code].depth == DEPTH_LOGIN && mention &&
+		isdigit((unsigned char) mention[strlen(" node ")]))
+		finding->other_id = (int) strtol(mention + strlen(" node "), NULL, 10);
+	if (finding->code == FINDING_DATAGRAMS_DROPPED)
+		classify_old_drop(finding);
+}
+
+/* Appends the rows of old_drops_query to the server's own findings. */
+static void
+take_old_drops(CtlCheck *check, CtlCheckedServer *server, const PGresult *rows)
+{
+	for (int row = 0; row < PQntuples(rows); row++)
+	{
+		Finding    *drop = findings_add(&server->findings, FINDING_DATAGRAMS_DROPPED,
+										(int) strtol(PQgetvalue(rows, row, 0), NULL, 10), "datagrams are dropped");
+
+		drop->detail = ctl_check_text(check, "%s", PQgetvalue(rows, row, 1));
+		classify_old_drop(drop);
+	}
 }
 
 /*
@@ -119,13 +177,22 @@ take_note(CtlCheck *check, CtlCheckedServer *server, const char *note)
  */
 
 static const char *const findings_query =
-"SELECT code, severity, node_id, finding, detail, remedy FROM pg_leader_get_findings()";
+"SELECT " CTL_IF_MAY_CALL("pg_leader_get_evidence()", CTL_EVIDENCE_COLUMNS " FROM pg_leader_get_evidence()",
+						  "code, 'note', severity, node_id, NULL, NULL, NULL, NULL, NULL, finding, detail, remedy"
+						  " FROM pg_leader_get_findings()");
 
+/* The columns of CTL_EVIDENCE_COLUMNS. */
 typedef enum RecordColumn
 {
 	RECORD_CODE,
+	RECORD_CHECK,
 	RECORD_SEVERITY,
 	RECORD_NODE_ID,
+	RECORD_OTHER_ID,
+	RECORD_SEEN,
+	RECORD_ACTION,
+	RECORD_NEXT_ACTION,
+	RECORD_ARGUMENT,
 	RECORD_TEXT,
 	RECORD_DETAIL,
 	RECORD_REMEDY
@@ -141,27 +208,58 @@ ctl_check_code(const char *name)
 	return code;
 }
 
+/* Returns a copy of a field, or "otherwise" if the field is NULL. */
+static const char *
+text_in(CtlCheck *check, const PGresult *rows, int row, RecordColumn column, const char *otherwise)
+{
+	return PQgetisnull(rows, row, column) ? otherwise : ctl_check_text(check, "%s", PQgetvalue(rows, row, column));
+}
+
+static int
+id_in(const PGresult *rows, int row, RecordColumn column)
+{
+	return PQgetisnull(rows, row, column) ? CTL_NONE : (int) strtol(PQgetvalue(rows, row, column), NULL, 10);
+}
+
+Finding
+ctl_check_read_evidence(CtlCheck *check, const PGresult *rows, int row)
+{
+	Finding		finding = {
+		.code = ctl_check_code(PQgetvalue(rows, row, RECORD_CODE)),
+		.severity = ctl_check_severity(PQgetvalue(rows, row, RECORD_SEVERITY)),
+		.node_id = id_in(rows, row, RECORD_NODE_ID),
+		.text = text_in(check, rows, row, RECORD_TEXT, ""),
+		.detail = text_in(check, rows, row, RECORD_DETAIL, NULL),
+		.check = text_in(check, rows, row, RECORD_CHECK, ""),
+		.other_id = id_in(rows, row, RECORD_OTHER_ID),
+		.seen = login_failure_of_class(PQgetvalue(rows, row, RECORD_SEEN)),
+		.action = remedy_action_named(PQgetvalue(rows, row, RECORD_ACTION)),
+		.next_action = remedy_action_named(PQgetvalue(rows, row, RECORD_NEXT_ACTION)),
+		.argument = text_in(check, rows, row, RECORD_ARGUMENT, NULL)
+	};
+
+	/* For an action that this version does not know, use the server's words. */
+	if (finding.action == ACTION_NONE ||
+		(finding.next_action == ACTION_NONE && !PQgetisnull(rows, row, RECORD_NEXT_ACTION)))
+	{
+		finding.action = ACTION_TOLD;
+		finding.next_action = ACTION_NONE;
+		finding.argument = text_in(check, rows, row, RECORD_REMEDY, NULL);
+	}
+	if (PQgetisnull(rows, row, RECORD_CODE))
+		finding.code = guess_old_code(&finding, PQgetvalue(rows, row, RECORD_REMEDY));
+	if (PQgetisnull(rows, row, RECORD_ACTION))
+		complete_old(&finding, PQgetvalue(rows, row, RECORD_REMEDY));
+	return finding;
+}
+
 /* Appends the rows of findings_query to the server's own findings. */
 static void
 take_records(CtlCheck *check, CtlCheckedServer *server, const PGresult *rows)
 {
 	server->has_records = true;
 	for (int row = 0; row < PQntuples(rows); row++)
-	{
-		Finding		finding = {
-			.code = ctl_check_code(PQgetvalue(rows, row, RECORD_CODE)),
-			.severity = ctl_check_severity(PQgetvalue(rows, row, RECORD_SEVERITY)),
-			.node_id = FINDING_NO_NODE,
-			.text = ctl_check_text(check, "%s", PQgetvalue(rows, row, RECORD_TEXT)),
-			.remedy = ctl_check_text(check, "%s", PQgetvalue(rows, row, RECORD_REMEDY))
-		};
-
-		if (!PQgetisnull(rows, row, RECORD_DETAIL))
-			finding.detail = ctl_check_text(check, "%s", PQgetvalue(rows, row, RECORD_DETAIL));
-		if (!PQgetisnull(rows, row, RECORD_NODE_ID))
-			finding.node_id = (int) strtol(PQgetvalue(rows, row, RECORD_NODE_ID), NULL, 10);
-		findings_append(&server->findings, finding);
-	}
+		findings_append(&server->findings, ctl_check_read_evidence(check, rows, row));
 }
 
 static bool
@@ -194,10 +292,19 @@ ctl_check_read_findings(CtlCheck *check)
 
 	for (int server = 0; server < ctl->count; server++)
 	{
+		chosen[server] = answers[server].state != CTL_ANSWERED && has_rows(&ctl->nodes[server]);
 		if (answers[server].state == CTL_ANSWERED)
 			take_records(check, &check->servers[server], answers[server].result);
-		else if (has_rows(&ctl->nodes[server]))
+		else if (chosen[server])
 			take_note(check, &check->servers[server], ctl_view_field(&ctl->nodes[server], CTL_STATUS_NOTE));
+		chosen[server] &= answers[server].state != CTL_UNREACHABLE;
+	}
+	ctl_query_ask_aside(ctl->servers, ctl->nodes, answers, ctl->count, chosen, old_drops_query,
+						ctl_clock_now_us() + ctl->limit_us);
+	for (int server = 0; server < ctl->count; server++)
+	{
+		if (answers[server].state == CTL_ANSWERED)
+			take_old_drops(check, &check->servers[server], answers[server].result);
 	}
 	ctl_query_end(answers, ctl->count);
 	pg_free(answers);
@@ -241,58 +348,42 @@ do_all_answer(const CtlCheck *check)
 static bool
 is_covered(const CtlCheck *check, const Finding *finding)
 {
-	switch (finding->code)
+	switch (finding_kinds[finding->code].coverage)
 	{
-		case FINDING_LIMITS_DIFFER:
-			return check->is_probing && do_all_answer(check);
-		case FINDING_LOCALE_MISSING:
-		case FINDING_COLLATION_VERSION:
-		case FINDING_LIBRARY_MISSING:
-		case FINDING_TABLESPACE_UNUSABLE:
-		case FINDING_DATABASE_UNUSABLE:
-		case FINDING_DATABASE_NOT_CHECKED:
-		case FINDING_PROGRAM_MISSING:
-		case FINDING_FILE_MISSING:
-		case FINDING_CERTIFICATE_INVALID:
-		case FINDING_NO_SLOT_FOR_CLONE:
+		case COVERED_BY_PROBE:
 			return check->is_probing;
-		case FINDING_TOO_FEW_STANDBYS:
-			return check->lacks_quorum;
-		case FINDING_NODE_SILENT:
-			return ctl_check_is_replica(check, finding->node_id);
-		case FINDING_PAUSED:
-		case FINDING_ONE_COPY:
-		case FINDING_FEWER_COPIES:
-		case FINDING_TOO_FEW_VOTERS:
-		case FINDING_ROLE_NOT_WANTED:
-		case FINDING_THIRD_NODE_NEEDED:
-		case FINDING_TOO_FEW_NODES:
-		case FINDING_ONLY_VOTER:
+		case COVERED_BY_COMPARISON:
+			return check->is_probing && do_all_answer(check);
+		case COVERED_BY_MEMBERSHIP:
 			return check->is_stored;
-		default:
-			return false;
+		case COVERED_BY_QUORUM:
+			return check->lacks_quorum;
+		case COVERED_FOR_REPLICA:
+			return ctl_check_is_replica(check, finding->node_id);
+		case COVERED_NEVER:
+			break;
 	}
+	return false;
 }
 
 /*
- * Has another server already reported the same finding about the cluster, or
- * about a third node?  The texts are usually not compared, since they may
- * differ in a duration.  They are for a failed login, whose text names the
- * node that refuses it, and for max_* settings that differ between nodes.
+ * Has another server already reported the same finding about the cluster, about
+ * a third node, or about a login at the same node?  Findings about settings that
+ * differ have to name the same values.
  */
 static bool
 is_repeated(const CtlCheck *check, int server, const Finding *finding, bool is_about_self)
 {
-	bool		goes_by_text = finding->code == FINDING_LOGIN_FAILED || finding->code == FINDING_LIMITS_DIFFER;
+	bool		is_comparison = finding_kinds[finding->code].coverage == COVERED_BY_COMPARISON;
 
-	if (finding->code == FINDING_CODES || (is_about_self && !goes_by_text))
+	if (finding->code == FINDING_CODES || (is_about_self && !is_comparison && finding->code != FINDING_LOGIN_FAILED))
 		return false;
 	for (int i = 0; i < check->finding_count; i++)
 	{
 		const Finding *other = &check->findings[i].record;
 
 		if (check->findings[i].server != server && other->code == finding->code && other->node_id == finding->node_id &&
-			(!goes_by_text || strcmp(other->text, finding->text) == 0))
+			other->other_id == finding->other_id && (!is_comparison || finding_is_alike(other, finding)))
 			return true;
 	}
 	return false;

@@ -9,8 +9,8 @@
 
 #include "bin/check/check.h"
 #include "bin/cluster/members.h"
-#include "bin/lib/user.h"
 #include "bin/cluster/view.h"
+#include "common/remedy.h"
 #include "common/tags.h"
 
 /* ----------
@@ -55,22 +55,6 @@ id_in(const PGresult *rows, int row)
 }
 
 /*
- * Returns the remedy for a node that is permanently lost.  With failover we
- * suggest replacing the node, because a removal would leave the cluster
- * smaller, and needs a majority without that node.
- */
-const char *
-ctl_check_loss_remedy(CtlCheck *check, int id)
-{
-	if (check->has_failover && ctl_user_is_in_container())
-		return "If its volume is permanently lost, start it with an empty one.";
-	return ctl_check_text(check, check->has_failover ?
-						  "If its host is permanently lost, run \"pg_leaderctl join FILE --replace=%s\" on a new one." :
-						  "If it is permanently lost, run \"pg_leaderctl remove %s\".",
-						  ctl_members_name(check->ctl, id));
-}
-
-/*
  * Records the present role of the member in this row, and the "wanted" role
  * that it is configured to have.  Adds a finding if they differ.
  */
@@ -83,16 +67,20 @@ take_node(CtlCheck *check, int told_by, const PGresult *rows, int row)
 	int			id = id_in(rows, row);
 	bool		needs_third = ctl_check_find(check, told_by, FINDING_THIRD_NODE_NEEDED, id) != NULL;
 	RaftMember *member = &check->membership.members[id];
+	Finding    *finding;
 
 	member->role = read_role(role);
 	member->wanted = read_role(wanted);
-	if (strcmp(role, wanted) != 0)
-		ctl_check_add(check, needs_third ? FINDING_THIRD_NODE_NEEDED : FINDING_ROLE_NOT_WANTED, CTL_NONE, id,
-					  ctl_check_text(check, "node %d is a %s instead of a %s: %s", id,
-									 membership_role_in_words(member), membership_wanted_in_words(member), note),
-					  needs_third ? NULL :
-					  ctl_check_text(check, "It gets the role once it runs and has caught up.  %s",
-									 ctl_check_loss_remedy(check, id)));
+	if (strcmp(role, wanted) == 0)
+		return;
+	finding = ctl_check_add(check, needs_third ? FINDING_THIRD_NODE_NEEDED : FINDING_ROLE_NOT_WANTED, CTL_NONE, id,
+							ctl_check_text(check, "node %d is a %s instead of a %s: %s", id,
+										   membership_role_in_words(member), membership_wanted_in_words(member), note));
+	if (!needs_third)
+	{
+		finding->action = ACTION_AWAIT_ROLE;
+		finding->next_action = ctl_check_advise_on_loss(check);
+	}
 }
 
 bool
@@ -108,7 +96,7 @@ ctl_check_members(CtlCheck *check, const CtlNode *told_by)
 	check->membership.is_paused = paused && paused[0] == 't';
 	if (check->membership.is_paused)
 		ctl_check_add(check, FINDING_PAUSED, CTL_NONE, CTL_NONE,
-					  "the cluster is paused, so no other node takes over", NULL);
+					  "the cluster is paused, so no other node takes over");
 	if (!ctl_view_is_stored(told_by))
 	{
 		make_nodes(check, check->member_count, RAFT_NODE_VOTER);
@@ -122,10 +110,12 @@ ctl_check_members(CtlCheck *check, const CtlNode *told_by)
 	ctl_view_ask_nodes(check->ctl, told_by, &answer);
 	if (answer.state != CTL_ANSWERED)
 	{
-		ctl_check_add(check, FINDING_NOT_CHECKED, CTL_NONE, CTL_NONE,
-					  ctl_check_text(check, "could not read the membership at %s: %s", told_by->server->name,
-									 answer.message),
-					  "Connect as a member of pg_monitor, or allow more time with --node-timeout.")->check = "node";
+		Finding    *finding = ctl_check_add(check, FINDING_NOT_CHECKED, CTL_NONE, CTL_NONE,
+											ctl_check_text(check, "could not read the membership at %s: %s",
+														   told_by->server->name, answer.message));
+
+		finding->check = "node";
+		finding->action = ACTION_MONITOR_OR_ALLOW_TIME;
 		ctl_query_end(&answer, 1);
 		return false;
 	}
@@ -157,15 +147,14 @@ count_wanted_voting(const RaftMembership *membership)
 		membership_count_wanted(membership, RAFT_NODE_WITNESS);
 }
 
-#define THIRD_NODE		"a third node, which may be a witness"
-
 /*
- * Returns the remedy for too few voters.  It suggests promoting enough
- * replicas to have three nodes with a vote, and at least one replica.  If
- * there are not enough replicas, it suggests that a new node join.
+ * Gives a finding the action for too few voters, or with "is_third" for the
+ * lack of a third node.  It suggests promoting enough replicas to have three
+ * nodes with a vote, and at least one replica.  If there are not enough
+ * replicas, it suggests that a new node join.
  */
-static const char *
-voter_remedy(CtlCheck *check, const char *what_to_add)
+static void
+advise_more_nodes(CtlCheck *check, Finding *finding, bool is_third)
 {
 	int			missing = Max(3 - count_wanted_voting(&check->membership), 1);
 	const char *commands = NULL;
@@ -179,32 +168,36 @@ voter_remedy(CtlCheck *check, const char *what_to_add)
 		missing--;
 	}
 	if (missing == 0)
-		return ctl_check_text(check, "Add %s, or run %s.", what_to_add, commands);
-	return ctl_check_text(check, "Add %s: run \"pg_leaderctl join FILE\" on its host.%s", what_to_add,
-						  missing > 1 ? "  It takes two of them." : "");
+	{
+		finding->action = is_third ? ACTION_PROMOTE_TO_THIRD_NODE : ACTION_PROMOTE_TO_VOTER;
+		finding->argument = commands;
+	}
+	else
+		finding->action = is_third ? ACTION_ADD_THIRD_NODE : ACTION_ADD_VOTER;
+	if (missing > 1)
+		finding->next_action = ACTION_ADD_TWO;
 }
 
 /*
- * Reports that the cluster has too few nodes for something.  A remedy of NULL
- * means that it is enough to bring nodes back.  If a voting node is reported
- * as down in that case, the text is appended to that finding, as its
- * consequence, instead of becoming a finding of its own.
+ * Reports that the cluster has too few nodes for something.  If it is enough to
+ * bring nodes back, and a voting node is reported as down, the text is appended
+ * to that finding, as its consequence, instead of becoming a finding of its own.
  */
 static void
-add_shortage(CtlCheck *check, FindingCode code, const char *text, const char *remedy)
+add_shortage(CtlCheck *check, Finding shortage)
 {
-	for (int id = 0; !remedy && id < check->membership.count; id++)
+	for (int id = 0; !remedy_changes_plan(shortage.action) && id < check->membership.count; id++)
 	{
 		Finding    *down = ctl_check_reported(check, FINDING_NODE_DOWN, id);
 
 		if (down && !ctl_check_is_replica(check, id))
 		{
-			down->text = ctl_check_text(check, "%s; %s", down->text, text);
-			down->severity = Min(down->severity, finding_kinds[code].severity);
+			down->text = ctl_check_text(check, "%s; %s", down->text, shortage.text);
+			down->severity = Min(down->severity, shortage.severity);
 			return;
 		}
 	}
-	ctl_check_add(check, code, CTL_NONE, CTL_NONE, text, remedy);
+	ctl_check_append(check, CTL_NONE, shortage);
 }
 
 void
@@ -213,22 +206,30 @@ ctl_check_copies(CtlCheck *check)
 	int			voters = membership_count_role(&check->membership, RAFT_NODE_VOTER);
 	int			copies = membership_copies(&check->membership).needed;
 	int			wanted = readiness_wanted_copies(&check->membership);
+	Finding		shortage;
 
 	if (voters < check->membership.min_copies)
-		ctl_check_add(check, FINDING_TOO_FEW_VOTERS, CTL_NONE, CTL_NONE,
-					  ctl_check_text(check, "commits wait for %d voters, but the cluster has %d",
-									 check->membership.min_copies, voters),
-					  ctl_check_text(check, "Bring back the nodes that do not have their wanted roles.  "
-									 "Or run \"pg_leaderctl min-copies %d\".", voters));
+	{
+		shortage = finding_make(FINDING_TOO_FEW_VOTERS, CTL_NONE,
+								ctl_check_text(check, "commits wait for %d voters, but the cluster has %d",
+											   check->membership.min_copies, voters));
+		shortage.action = ACTION_RESTORE_VOTERS;
+		shortage.argument = ctl_check_text(check, "%d", voters);
+		ctl_check_append(check, CTL_NONE, shortage);
+	}
 	else if (copies == 1)
-		add_shortage(check, FINDING_ONE_COPY,
-					 "new commits are guaranteed to be on one node only, so no other node can take over",
-					 wanted == 1 ? voter_remedy(check, "a voter") :
-					 count_wanted_voting(&check->membership) < 3 ? voter_remedy(check, THIRD_NODE) : NULL);
+	{
+		shortage = finding_make(FINDING_ONE_COPY, CTL_NONE,
+								"new commits are guaranteed to be on one node only, so no other node can take over");
+		if (wanted == 1 || count_wanted_voting(&check->membership) < 3)
+			advise_more_nodes(check, &shortage, wanted != 1);
+		add_shortage(check, shortage);
+	}
 	else if (copies < wanted)
-		add_shortage(check, FINDING_FEWER_COPIES,
-					 ctl_check_text(check, "new commits are guaranteed to be on %d nodes instead of %d", copies,
-									wanted), NULL);
+		add_shortage(check, finding_make(FINDING_FEWER_COPIES, CTL_NONE,
+										 ctl_check_text(check,
+														"new commits are guaranteed to be on %d nodes instead of %d",
+														copies, wanted)));
 }
 
 /*
@@ -267,26 +268,40 @@ ctl_check_quorum(CtlCheck *check)
 	int			voting = membership_count_role(membership, RAFT_NODE_VOTER) +
 	membership_count_role(membership, RAFT_NODE_WITNESS);
 	Readiness	readiness = judge(check);
+	Finding		shortage;
 
 	check->lacks_quorum = readiness.lack == READINESS_LACKS_MAJORITY || readiness.lack == READINESS_LACKS_VOTERS;
 	if (voting == 2 && check->is_stored)
-		add_shortage(check, FINDING_TOO_FEW_NODES,
-					 "the two voting nodes need each other: if either fails, there is no leader",
-					 count_wanted_voting(membership) < 3 ? voter_remedy(check, THIRD_NODE) : NULL);
+	{
+		shortage = finding_make(FINDING_TOO_FEW_NODES, CTL_NONE,
+								"the two voting nodes need each other: if either fails, there is no leader");
+		if (count_wanted_voting(membership) < 3)
+			advise_more_nodes(check, &shortage, true);
+		add_shortage(check, shortage);
+	}
 	else if (readiness.lack == READINESS_LACKS_MAJORITY)
-		add_shortage(check, FINDING_TOO_FEW_STANDBYS,
-					 describe_shortage(check, "node", readiness.ready_nodes, readiness.majority),
-					 count_wanted_voting(membership) < 3 ? "Use at least three nodes." : NULL);
+	{
+		shortage = finding_make(FINDING_TOO_FEW_STANDBYS, CTL_NONE,
+								describe_shortage(check, "node", readiness.ready_nodes, readiness.majority));
+		if (count_wanted_voting(membership) < 3)
+			shortage.action = ACTION_USE_THREE_NODES;
+		add_shortage(check, shortage);
+	}
 	else if (readiness.lack == READINESS_LACKS_VOTERS)
-		add_shortage(check, FINDING_TOO_FEW_STANDBYS,
-					 describe_shortage(check, "voter", readiness.ready_voters, readiness.least_voters),
-					 membership_count_wanted(membership, RAFT_NODE_VOTER) > readiness.least_voters ? NULL :
-					 readiness.least_voters > 1 ?
-					 ctl_check_text(check, "%s  Or lower min_copies.", voter_remedy(check, "a voter")) :
-					 voter_remedy(check, "a voter"));
+	{
+		shortage = finding_make(FINDING_TOO_FEW_STANDBYS, CTL_NONE,
+								describe_shortage(check, "voter", readiness.ready_voters, readiness.least_voters));
+		if (membership_count_wanted(membership, RAFT_NODE_VOTER) <= readiness.least_voters)
+		{
+			advise_more_nodes(check, &shortage, false);
+			if (readiness.least_voters > 1)
+				shortage.next_action = ACTION_LOWER_MIN_COPIES;
+		}
+		add_shortage(check, shortage);
+	}
 	else if (readiness.lack == READINESS_LACKS_PRIORITY && !check->has_failover)
 		ctl_check_add(check, FINDING_NO_SUCCESSOR, CTL_NONE, CTL_NONE,
-					  "all nodes that could take over have priority 0", NULL);
+					  "all nodes that could take over have priority 0");
 }
 
 /* ----------
@@ -312,7 +327,7 @@ check_zone(CtlCheck *check, const char *const *zones, const char *zone)
 	int			voters = 0;
 	bool		lacks_others = false;
 	const char *lack = NULL;
-	const char *remedy;
+	Finding    *finding = NULL;
 	Readiness	rest;
 
 	ctl_check_facts(check, facts);
@@ -338,15 +353,17 @@ check_zone(CtlCheck *check, const char *const *zones, const char *zone)
 	else if (rest.lack == READINESS_LACKS_PRIORITY && !check->has_failover)
 		lack = "all other voters have priority 0";
 
-	remedy = lacks_others ? "Bring back the nodes that are down or not ready, and check again." : NULL;
 	if (check->has_failover && voters >= copies)
-		ctl_check_add(check, FINDING_ZONE_HOLDS_COMMITS, CTL_NONE, CTL_NONE,
-					  ctl_check_text(check, "the loss of zone \"%s\" would stop the cluster, and could lose commits: "
-									 "it has %d of the voters, and a commit waits for %d",
-									 zone, voters, copies), remedy);
+		finding = ctl_check_add(check, FINDING_ZONE_HOLDS_COMMITS, CTL_NONE, CTL_NONE,
+								ctl_check_text(check, "the loss of zone \"%s\" would stop the cluster, and could lose "
+											   "commits: it has %d of the voters, and a commit waits for %d",
+											   zone, voters, copies));
 	else if (lack)
-		ctl_check_add(check, FINDING_ZONE_NEEDED, CTL_NONE, CTL_NONE,
-					  ctl_check_text(check, "the loss of zone \"%s\" would stop the cluster: %s", zone, lack), remedy);
+		finding = ctl_check_add(check, FINDING_ZONE_NEEDED, CTL_NONE, CTL_NONE,
+								ctl_check_text(check, "the loss of zone \"%s\" would stop the cluster: %s", zone,
+											   lack));
+	if (finding && lacks_others)
+		finding->action = ACTION_RESTORE_NODES;
 }
 
 void
@@ -379,7 +396,7 @@ ctl_check_zones(CtlCheck *check)
 		if (zones[id][0] == '\0')
 			ctl_check_add(check, FINDING_ZONE_UNKNOWN, CTL_NONE, id,
 						  ctl_check_text(check, "node %d %s, so it may be lost along with any zone", id,
-										 has_answered[id] ? "has no tag \"zone\"" : "has not told its zone"), NULL);
+										 has_answered[id] ? "has no tag \"zone\"" : "has not told its zone"));
 		else if (first == id)
 			check_zone(check, zones, zones[id]);
 	}

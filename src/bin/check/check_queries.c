@@ -15,19 +15,23 @@
 #include "bin/client/extension.h"
 #include "bin/cluster/view.h"
 #include "bin/lib/clock.h"
+#include "common/remedy.h"
 
+/* The columns of the queries in query_checks. */
 typedef enum FindingColumn
 {
 	COLUMN_PEER,
 	COLUMN_TEXT,
-	COLUMN_REMEDY,				/* NULL: the default remedy of the kind */
-	COLUMN_SEVERITY,			/* from here on: only in rows of
-								 * pg_leader_check() and pg_leader_probe() */
-	COLUMN_CHECK,
-	COLUMN_CODE					/* not in version 0.3 */
+	COLUMN_ACTION				/* NULL: the usual one of the kind */
 } FindingColumn;
 
-#define FUNCTION_COLUMNS	"peer, finding, remedy, severity, check_name"
+/* CTL_EVIDENCE_COLUMNS as far as pg_leader_check() and pg_leader_probe() have them. */
+#define OLDER_COLUMNS(code)	code ", check_name, severity, peer, NULL, NULL, NULL, NULL, NULL, finding, NULL, remedy"
+
+#define PROBE_QUERY \
+"SELECT " CTL_IF_MAY_CALL("pg_leader_probe_evidence(interval, text)", \
+						  CTL_EVIDENCE_COLUMNS " FROM pg_leader_probe_evidence", \
+						  OLDER_COLUMNS("code") " FROM pg_leader_probe") "(%s, %s)"
 
 typedef struct QueryCheck
 {
@@ -112,9 +116,7 @@ static const QueryCheck query_checks[] = {
 		" format('%s%s of WAL would have to be replayed before a promotion',"
 		"  CASE WHEN paused THEN 'replay is paused; ' WHEN held THEN 'a query holds up replay; ' END,"
 		" pg_size_pretty(lag)),"
-		" CASE WHEN paused THEN 'Find the reason in the server log, then call pg_wal_replay_resume().'"
-		"  WHEN held THEN 'End the queries that hold it up (see pg_stat_activity), or lower "
-		"max_standby_streaming_delay.' END"
+		" CASE WHEN paused THEN 'resume_replay' WHEN held THEN 'end_conflicting_queries' END"
 		" FROM s WHERE CASE WHEN paused OR lag > " LAG_LIMIT " THEN true"
 		"  WHEN lag = 0 OR behind_time < '5 s' THEN false"
 	"  WHEN pg_sleep(1)::text = '' THEN pg_last_wal_replay_lsn() < received END"},
@@ -140,8 +142,7 @@ static const QueryCheck query_checks[] = {
 	{FINDING_SLOT_HOLDS_WAL, true,
 		"SELECT NULL, format('%sreplication slot \"%s\" holds %s of WAL',"
 		"  CASE WHEN NOT (active OR own) THEN 'inactive ' END, slot_name, pg_size_pretty(held)),"
-		" CASE WHEN own THEN 'It keeps WAL for nodes that do not stream,"
-		" and for the archive: bring these up to date.' END"
+		" CASE WHEN own THEN 'update_wal_consumers' END"
 	FROM_SLOTS " WHERE holds ORDER BY slot_name"},
 
 	{FINDING_SLOT_STAYS_BEHIND, true,
@@ -232,13 +233,11 @@ add_obstacle(CtlCheck *check, int server, const char *what, bool exists, const c
 {
 	if (exists)
 		ctl_check_add(check, FINDING_NOT_CHECKED, server, CTL_NONE,
-					  ctl_check_text(check, "could not check %s: permission denied for function %s", what, function),
-					  NULL);
+					  ctl_check_text(check, "could not check %s: permission denied for function %s", what, function));
 	else
 		ctl_check_add(check, FINDING_NOT_CHECKED, server, CTL_NONE,
 					  ctl_check_text(check, "could not check %s: the extension is older than version %s", what,
-									 version),
-					  "Upgrade pg_leader on all nodes, then run ALTER EXTENSION pg_leader UPDATE.");
+									 version))->action = ACTION_UPDATE_EXTENSION;
 }
 
 void
@@ -269,40 +268,22 @@ ctl_check_find_probes(CtlCheck *check)
  */
 
 /*
- * Converts a row of FindingColumn into a finding.  "code" is its code, unless
- * the row has the further columns that pg_leader_check() and
- * pg_leader_probe() return.
+ * Converts a row of FindingColumn into a finding with that code.  If the code is
+ * FINDING_CODES, the row has CTL_EVIDENCE_COLUMNS instead.
  */
 static Finding
 read_finding(CtlCheck *check, FindingCode code, const PGresult *rows, int row)
 {
-	Finding		finding = finding_make(code, CTL_NONE, ctl_check_text(check, "%s", PQgetvalue(rows, row, COLUMN_TEXT)));
+	Finding		finding;
 
+	if (code == FINDING_CODES)
+		return ctl_check_read_evidence(check, rows, row);
+	finding = finding_make(code, CTL_NONE, ctl_check_text(check, "%s", PQgetvalue(rows, row, COLUMN_TEXT)));
 	if (!PQgetisnull(rows, row, COLUMN_PEER))
 		finding.node_id = (int) strtol(PQgetvalue(rows, row, COLUMN_PEER), NULL, 10);
-	if (!PQgetisnull(rows, row, COLUMN_REMEDY))
-		finding.remedy = ctl_check_text(check, "%s", PQgetvalue(rows, row, COLUMN_REMEDY));
-	if (PQnfields(rows) > COLUMN_CHECK)
-	{
-		finding.severity = ctl_check_severity(PQgetvalue(rows, row, COLUMN_SEVERITY));
-		finding.check = ctl_check_text(check, "%s", PQgetvalue(rows, row, COLUMN_CHECK));
-		finding.code = PQnfields(rows) > COLUMN_CODE ? ctl_check_code(PQgetvalue(rows, row, COLUMN_CODE)) :
-			ctl_check_old_code(&finding);
-	}
+	if (remedy_action_named(PQgetvalue(rows, row, COLUMN_ACTION)) != ACTION_NONE)
+		finding.action = remedy_action_named(PQgetvalue(rows, row, COLUMN_ACTION));
 	return finding;
-}
-
-/*
- * Is this a finding that a host lacks something, such as a library or a
- * locale?  If the primary has the same finding, a failover makes nothing
- * worse.
- */
-static bool
-is_lack_of_host(FindingCode code)
-{
-	return code == FINDING_LOCALE_MISSING || code == FINDING_COLLATION_VERSION || code == FINDING_LIBRARY_MISSING ||
-		code == FINDING_PROGRAM_MISSING || code == FINDING_FILE_MISSING || code == FINDING_DATABASE_UNUSABLE ||
-		code == FINDING_PLUGIN_MISSING || code == FINDING_NO_SLOT_FOR_CLONE || code == FINDING_NO_WALSENDER_FOR_CLONE;
 }
 
 /* Does a finding that was added earlier already report the same problem? */
@@ -327,10 +308,11 @@ is_repeated(const CtlCheck *check, const Finding *finding)
 		 * Report missing privileges for pg_rewind only once, since one GRANT
 		 * on the primary fixes them for all pairs of nodes.
 		 */
-		if (finding->code == FINDING_REWIND_RIGHTS && strcmp(other->remedy, finding->remedy) == 0)
+		if (finding->code == FINDING_REWIND_RIGHTS && other->argument && finding->argument &&
+			strcmp(other->argument, finding->argument) == 0)
 			return true;
-		if (is_lack_of_host(finding->code) && check->findings[i].server == ctl_check_leader_server(check) &&
-			strcmp(other->text, finding->text) == 0)
+		if (finding_has_trait(finding, TRAIT_OF_HOST) && server == ctl_check_leader_server(check) &&
+			finding_is_alike(other, finding))
 			return true;
 	}
 	return false;
@@ -338,7 +320,7 @@ is_repeated(const CtlCheck *check, const Finding *finding)
 
 /*
  * Adds the findings that one server has returned, except for repetitions.
- * "code" is for rows that have no code.
+ * "code" is as for read_finding().
  */
 static void
 take_rows(CtlCheck *check, int server, const PGresult *rows, FindingCode code)
@@ -353,7 +335,7 @@ take_rows(CtlCheck *check, int server, const PGresult *rows, FindingCode code)
 		 * logical replication client may have settings by which it finds the
 		 * plugin.
 		 */
-		if (server == ctl_check_leader_server(check) && is_lack_of_host(finding.code))
+		if (server == ctl_check_leader_server(check) && finding_has_trait(&finding, TRAIT_OF_HOST))
 			finding.severity = finding.code == FINDING_PLUGIN_MISSING ? SEVERITY_NOTICE : SEVERITY_WARNING;
 		if (!is_repeated(check, &finding))
 			ctl_check_append(check, server, finding);
@@ -389,7 +371,7 @@ is_still_checking(const PGresult *rows)
 {
 	for (int row = 0; row < PQntuples(rows); row++)
 	{
-		if (ctl_check_code(PQgetvalue(rows, row, COLUMN_CODE)) == FINDING_STILL_CHECKING)
+		if (ctl_check_code(PQgetvalue(rows, row, 0)) == FINDING_STILL_CHECKING)
 			return true;
 	}
 	return false;
@@ -432,7 +414,7 @@ call_probes(CtlCheck *check, const char *query, int64 limit_us)
 	{
 		int			server = server_at_place(check, place);
 
-		take_rows(check, server, answers[server], FINDING_NOT_CHECKED);
+		take_rows(check, server, answers[server], FINDING_CODES);
 		PQclear(answers[server]);
 	}
 	pg_free(answers);
@@ -470,12 +452,11 @@ call_functions(CtlCheck *check)
 	const char *timeout = ctl_check_text(check, INT64_FORMAT " * interval '1 us'", check->ctl->limit_us * 2 / 3);
 	int64		limit_us = check->ctl->limit_us * Max(15, 8 * (check->member_count - 1) + 1) / 6;
 
-	call_probes(check, ctl_check_text(check, "SELECT " FUNCTION_COLUMNS ", code FROM pg_leader_probe(%s, %s)",
-									  timeout, find_plugins(check)),
-				limit_us);
+	call_probes(check, ctl_check_text(check, PROBE_QUERY, timeout, find_plugins(check)), limit_us);
 	ask_members(check, WITH_CHECK_ONLY, "server",
-				ctl_check_text(check, "SELECT " FUNCTION_COLUMNS " FROM pg_leader_check(%s)", timeout), limit_us);
-	take_findings(check, FINDING_NOT_CHECKED);
+				ctl_check_text(check, "SELECT " OLDER_COLUMNS("NULL") " FROM pg_leader_check(%s)", timeout),
+				limit_us);
+	take_findings(check, FINDING_CODES);
 }
 
 void

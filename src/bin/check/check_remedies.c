@@ -1,13 +1,10 @@
 /*-------------------------------------------------------------------------
  *
  * check_remedies.c
- *		Adapts the commands in remedies to the way in which the servers are run.
+ *		Chooses the actions that follow from what this program has seen, and has the remedies put into words.
  *
- * The remedies are written for a server that pg_ctl starts, and many come from the servers, which do not
- * know how they were started.  Debian has no pg_ctl in the path.  A container ends with its server, so
- * neither pg_ctl nor "join" nor "reinit" works there.  The servers do not know of a major upgrade either.
- *
- * A server also speaks of "this node" and "that node", which a reader on a third host cannot tell apart.
+ * A server cannot know how it was started, from which host its findings are read, or whether a major upgrade is under
+ * way.  So it only names an action, and this file gives the circumstances to common/remedy.h.
  *
  *-------------------------------------------------------------------------
  */
@@ -16,116 +13,213 @@
 #include "bin/check/check.h"
 #include "bin/cluster/members.h"
 #include "bin/lib/user.h"
+#include "common/remedy.h"
 
-/*
- * Phrases of remedies, and what takes their place in a container.  They are replaced in this order.
- * t/666_remedies_complete.pl checks that they leave no such command in common/finding_list.h.
+/* ----------
+ * A server that this program cannot ask
+ * ----------
  */
-static const char *const in_container[][2] = {
-	{"its server, with \"pg_ctl start\" on its host", "its container"},
-	{"the servers that are down, with \"pg_ctl start\" on their hosts", "the containers that are down"},
-	{"node's server with \"pg_ctl start\"", "node's container"},
-	{"with \"pg_ctl start\"", "through the container runtime"},
-	{"with \"pg_ctl stop\"", "through the container runtime"},
-	{"sudo du -xh -d 2 $(sudo stat", "du -xh -d 2 $(stat"},
-	{"with \"pg_leaderctl join FILE\"", "by extending PG_LEADER_NODES"},
-	{"run \"pg_leaderctl join FILE\" on its host", "append it to PG_LEADER_NODES, and start its container"},
-	{"run \"pg_leaderctl join FILE\" here, with the primary's join file", "copy pgpass from the primary's volume"},
-	{"\"pg_leaderctl join FILE\" renews its password and", "The arguments of its container give"},
-	{"Run \"pg_leaderctl join FILE\" with the new cluster's join file", "Let this node join the new cluster"},
-	{"save them first, and add --replace-data", "save them first.  It joins when it is started with an empty volume"},
-	{"stop the server, delete its data, and run \"pg_leaderctl join\"", "start its container with an empty volume"},
-	{"  If pg_leader.failover is on, \"pg_leaderctl leave\" on its host makes it an ordinary standby.", ""},
-	{"Run \"pg_leaderctl init\" on that host, which moves the secret without a restart", "Give it an empty volume"},
-	{"Repeat its \"pg_leaderctl join\", which moves the secret without a restart", "Give it an empty volume"},
-	{"run pg_leaderctl reinit there", "start its container with an empty volume"}
-};
 
-/* Returns the text with the first occurrence of "phrase" replaced, or the text itself if there is none. */
-static const char *
-replace(CtlCheck *check, const char *text, const char *phrase, const char *replacement)
+/* Does this program log in at the server as the nodes do at each other? */
+static bool
+has_login_of_nodes(const CtlServer *server)
 {
-	const char *place = strstr(text, phrase);
-
-	if (!place)
-		return text;
-	return ctl_check_text(check, "%.*s%s%s", (int) (place - text), text, replacement, place + strlen(phrase));
+	return server->is_found && server->login;
 }
 
-/* Replaces each occurrence of "phrase" in the finding's remedy. */
-static void
-fill_in(CtlCheck *check, Finding *finding, const char *phrase, const char *value)
+static bool
+rejects_login_of_nodes(const CtlServer *server, LoginFailure failure)
 {
-	const char *rest = finding->remedy;
-	const char *done = "";
-
-	for (const char *place; (place = strstr(rest, phrase)) != NULL; rest = place + strlen(phrase))
-		done = ctl_check_text(check, "%s%.*s%s", done, (int) (place - rest), rest, value);
-	finding->remedy = ctl_check_text(check, "%s%s", done, rest);
+	return has_login_of_nodes(server) && (failure == LOGIN_FAILURE_PASSWORD || failure == LOGIN_FAILURE_ROLE);
 }
 
-/*
- * Makes the remedy for a failed login name both nodes, and fills in the placeholders for their names, hosts
- * and ports, as far as these are known.  The output turns "node 2" into that node's name.
- */
-static void
-name_both_ends(CtlCheck *check, Finding *finding, int own, int other)
+FindingAction
+ctl_check_advise_on_server(const CtlCheck *check, const CtlNode *node)
 {
-	const Ctl  *ctl = check->ctl;
+	/* A member's database "postgres" had the extension when it was set up. */
+	bool		asks_own_database = check->ctl->local_node && !check->ctl->servers->has_database;
 
-	fill_in(check, finding, "This node", ctl_check_text(check, "Node %d", own));
-	fill_in(check, finding, "this node", ctl_check_text(check, "node %d", own));
-	fill_in(check, finding, " here,", ctl_check_text(check, " on node %d,", own));
-	fill_in(check, finding, "that node", ctl_check_text(check, "node %d", other));
-	fill_in(check, finding, "That server", ctl_check_text(check, "The server of node %d", other));
-	fill_in(check, finding, "restart NODE", ctl_check_text(check, "restart %s", ctl_members_name(ctl, other)));
+	if (rejects_login_of_nodes(node->server, node->failure))
+		return ACTION_REPAIR_LOGIN;
+	if (node->state == CTL_UNREACHABLE)
+		return asks_own_database && node->failure == LOGIN_FAILURE_NO_DATABASE ?
+			ACTION_RESTORE_DATABASE : remedy_for_client(node->failure);
+	if (asks_own_database && node->lacks_extension)
+		return ACTION_RESTORE_EXTENSION;
+	return node->hint ? ACTION_TOLD : ACTION_MONITOR_OR_UPDATE;
+}
+
+/* ----------
+ * A node that is not heard
+ * ----------
+ */
+
+static const CtlMember *
+find_member(const Ctl *ctl, int id)
+{
 	for (const CtlMember *member = ctl->members; member < ctl->members + ctl->member_count; member++)
 	{
-		if (member->node_id == other && member->port != 0)
-			fill_in(check, finding, "--dport PORT", ctl_check_text(check, "--dport %d", member->port));
-		if (member->node_id == own)
-			fill_in(check, finding, "-s THIS_HOST", ctl_check_text(check, "-s %s", member->host));
+		if (member->node_id == id)
+			return member;
+	}
+	return NULL;
+}
+
+static bool
+is_numeric(const char *host)
+{
+	return host && (strchr(host, ':') || host[strspn(host, "0123456789.")] == '\0');
+}
+
+void
+ctl_check_advise_on_drop(const CtlCheck *check, Finding *finding, const Finding *drop)
+{
+	finding->other_id = drop->node_id;
+	finding->seen = drop->seen;
+	finding->argument = drop->argument;
+	if (drop->action == ACTION_CORRECT_HOST_NAME && check->is_stored && is_numeric(check->nodes[drop->node_id].host))
+		finding->action = ACTION_ALTER_ADDRESS;
+	else if (drop->action != ACTION_OF(FINDING_DATAGRAMS_DROPPED))
+		finding->action = drop->action;
+}
+
+FindingAction
+ctl_check_advise_on_loss(const CtlCheck *check)
+{
+	/*
+	 * A removal would leave a database with fewer copies, and needs a
+	 * majority without that node.
+	 */
+	return check->has_failover ? ACTION_REPLACE_LOST_NODE : ACTION_REMOVE_LOST_NODE;
+}
+
+/* Returns a server's finding that tells why it drops the node's datagrams, or NULL. */
+static const Finding *
+find_drop(const CtlCheck *check, int id)
+{
+	for (int server = 0; server < check->ctl->count; server++)
+	{
+		const Finding *drop = ctl_check_find(check, server, FINDING_DATAGRAMS_DROPPED, id);
+
+		if (check->servers[server].is_member && drop && drop->seen != LOGIN_FAILURE_NONE)
+			return drop;
+	}
+	return NULL;
+}
+
+/* Returns the server that was tried at the node's address, and does not answer for that node; or CTL_NONE. */
+static int
+find_server_at(const CtlCheck *check, int id)
+{
+	const CtlMember *member = find_member(check->ctl, id);
+
+	for (int server = 0; server < check->ctl->count; server++)
+	{
+		const CtlCheckedServer *checked = &check->servers[server];
+		const CtlServer *address = check->ctl->nodes[server].server;
+
+		if ((checked->is_unreachable || checked->is_plain) && ctl_check_guess_node(check, server) == id)
+			return server;
+		if (checked->is_foreign && member && address->host && pg_strcasecmp(address->host, member->host) == 0 &&
+			strtol(address->port, NULL, 10) == member->port)
+			return server;
+	}
+	return CTL_NONE;
+}
+
+/* Does the server reject the nodes' login, although another member accepts it?  All members have the same roles. */
+static bool
+has_other_roles(const CtlCheck *check, int server)
+{
+	bool		is_login_right = false;
+
+	for (int other = 0; other < check->ctl->count; other++)
+		is_login_right |= check->servers[other].is_member && has_login_of_nodes(check->ctl->nodes[other].server);
+	return is_login_right && rejects_login_of_nodes(check->ctl->nodes[server].server, check->servers[server].failure);
+}
+
+static void
+add_fact(CtlCheck *check, Finding *down, const char *fact)
+{
+	down->text = ctl_check_text(check, "%s, and %s", down->text, fact);
+}
+
+/*
+ * Advises on a server of another cluster at a member's address.  Unless this cluster has a leader, the other may be
+ * the one that matters, and so must not be given up.
+ */
+static void
+advise_on_stranger(CtlCheck *check, Finding *down, const char *fact)
+{
+	add_fact(check, down, fact);
+	down->seen = LOGIN_FAILURE_OTHER_CLUSTER;
+	down->action = check->is_stored && check->has_failover && check->leader_id != CTL_NONE &&
+		check->leader_id != down->node_id ? ACTION_REPLACE_STRANGER : ACTION_IDENTIFY_STRANGER;
+}
+
+/* Advises on a node at whose address no server seems to run. */
+static void
+advise_on_no_server(const CtlCheck *check, Finding *down)
+{
+	const RaftMember *member = &check->membership.members[down->node_id];
+
+	if (down->seen != LOGIN_FAILURE_NONE)
+		down->action = down->seen == LOGIN_FAILURE_NOT_LISTENING ? ACTION_START_SERVER : ACTION_REACH_HOST;
+	if (!check->is_stored || check->leader_id == CTL_NONE)
+		return;
+	down->next_action = ctl_check_advise_on_loss(check);
+
+	/* A node is added as a replica before its server is made. */
+	if (down->action == ACTION_START_SERVER && check->has_failover && member->role == RAFT_NODE_REPLICA &&
+		member->wanted != member->role && !check->nodes[down->node_id].was_heard)
+	{
+		down->action = ACTION_FINISH_JOIN_OR_LEAVE;
+		down->next_action = ACTION_START_SERVER;
 	}
 }
 
-/* Names the nodes that the remedy of a server's finding means. */
-static void
-name_nodes(CtlCheck *check, CtlFinding *finding)
+/* A datagram counts for more than a login, as it shows that the node runs, wherever it is. */
+void
+ctl_check_advise_on_absence(CtlCheck *check, Finding *down)
 {
-	FindingCode code = finding->record.code;
-	int			own = finding->server != CTL_NONE ? check->servers[finding->server].node_id : CTL_NONE;
-	int			other = ctl_check_other_end(finding);
+	const Finding *drop = find_drop(check, down->node_id);
+	int			server = find_server_at(check, down->node_id);
 
-	if (own == CTL_NONE)
-		return;
-	if (code == FINDING_SLOT_NOT_COPIED)
-		fill_in(check, &finding->record, "restart NODE",
-				ctl_check_text(check, "restart %s", ctl_members_name(check->ctl, own)));
-	else if (other != CTL_NONE && (code == FINDING_CANNOT_STREAM || code == FINDING_NOT_LISTENING ||
-								   code == FINDING_STREAM_FAILED || code == FINDING_LOGIN_FAILED ||
-								   code == FINDING_REWIND_LOGIN))
-		name_both_ends(check, &finding->record, own, other);
+	down->other_id = down->node_id;
+	down->seen = server != CTL_NONE ? check->servers[server].failure : LOGIN_FAILURE_NONE;
+	if (server != CTL_NONE && has_other_roles(check, server))
+		advise_on_stranger(check, down, "the server at its address seems to belong to another cluster, "
+						   "as it rejects the password that the others accept");
+	else if (server != CTL_NONE && check->servers[server].is_foreign)
+		advise_on_stranger(check, down, "the server at its address belongs to another cluster");
+	else if (drop && drop->seen == LOGIN_FAILURE_OTHER_CLUSTER && check->is_stored)
+		advise_on_stranger(check, down, "the datagrams from its address belong to another cluster");
+	else if (drop)
+	{
+		add_fact(check, down, ctl_check_text(check, "its datagrams are dropped: %s", drop->detail));
+		ctl_check_advise_on_drop(check, down, drop);
+	}
+	else if (down->seen == LOGIN_FAILURE_OTHER_CLUSTER)
+	{
+		advise_on_stranger(check, down, "another server answers at its address");
+		down->next_action = ACTION_FINISH_JOIN_OR_LEAVE;
+	}
+	else if (server != CTL_NONE && check->servers[server].is_plain)
+	{
+		add_fact(check, down, "its server runs without pg_leader");
+		down->action = ACTION_FINISH_JOIN_OR_LEAVE;
+		down->next_action = ACTION_RESTORE_PRELOAD;
+	}
+	else if (LOGIN_FAILURE_IS_ABSENCE(down->seen))
+		advise_on_no_server(check, down);
+	else
+		down->action = down->seen == LOGIN_FAILURE_NOT_READY ? ACTION_AWAIT_START : ACTION_OPEN_UDP_PORT;
 }
 
-#define UPGRADE_REMEDY \
-"Wait if \"pg_leaderctl upgrade\" still runs on all hosts.  Otherwise, run it again to finish, or run " \
-"\"pg_leaderctl upgrade --undo\" on each host to keep the old version."
-
-/*
- * Makes a finding name the unfinished major upgrade of this host's node, if the finding reports the pause, or
- * why there is no leader during the pause.  An upgrade pauses the cluster, and ends the pause by itself.
+/* ----------
+ * A pause
+ * ----------
  */
-static void
-name_upgrade(CtlCheck *check, CtlFinding *finding)
-{
-	Finding    *record = &finding->record;
-
-	if (record->code != FINDING_PAUSED && !finding->is_outage)
-		return;
-	record->text = ctl_check_text(check, "a major upgrade is unfinished, and %s", record->text);
-	record->remedy = ctl_check_text(check, UPGRADE_REMEDY "  %s", record->code == FINDING_PAUSED ?
-									"End the pause yourself only if the primary's host is lost." : record->remedy);
-}
 
 /*
  * Returns whether a major upgrade can be ruled out as the reason for a pause.  Only a node's files tell of an
@@ -138,26 +232,65 @@ rules_out_upgrade(const CtlCheck *check)
 	return check->ctl->local_node && !check->ctl->is_upgrading && check->leader_id != CTL_NONE;
 }
 
+/*
+ * An upgrade pauses the cluster, and ends the pause by itself.  So it is named by the finding that reports the pause,
+ * or why there is no leader during the pause.
+ */
 void
-ctl_check_adapt_remedies(CtlCheck *check)
+ctl_check_advise_on_pause(CtlCheck *check)
 {
-	for (int i = 0; i < check->finding_count; i++)
+	for (int i = 0; i < check->finding_count && check->membership.is_paused; i++)
 	{
-		Finding    *finding = &check->findings[i].record;
+		Finding    *record = &check->findings[i].record;
 
-		if (!finding->remedy)
-			continue;
-		if (check->ctl->is_upgrading && check->membership.is_paused)
-			name_upgrade(check, &check->findings[i]);
-		if (finding->code == FINDING_PAUSED && rules_out_upgrade(check))
-			finding->remedy = "Run \"pg_leaderctl resume\".";
-		for (size_t row = 0; ctl_user_is_in_container() && row < lengthof(in_container); row++)
-			finding->remedy = replace(check, finding->remedy, in_container[row][0], in_container[row][1]);
-		if (check->start_command)
+		if (check->ctl->is_upgrading && (record->code == FINDING_PAUSED || check->findings[i].is_outage))
 		{
-			finding->remedy = replace(check, finding->remedy, "pg_ctl start", check->start_command);
-			finding->remedy = replace(check, finding->remedy, "pg_ctl stop", check->stop_command);
+			record->text = ctl_check_text(check, "a major upgrade is unfinished, and %s", record->text);
+			record->next_action = record->code == FINDING_PAUSED ? ACTION_KEEP_PAUSE : record->action;
+			record->action = ACTION_FINISH_UPGRADE;
 		}
-		name_nodes(check, &check->findings[i]);
+		else if (record->code == FINDING_PAUSED && rules_out_upgrade(check))
+			record->action = ACTION_RESUME;
 	}
+}
+
+/* ----------
+ * Words
+ * ----------
+ */
+
+#define MENTION_SIZE	32
+
+/* Returns what is known of a node.  "mention" gets words such as "node 2", which the output turns into its name. */
+static RemedyNode
+describe_node(const CtlCheck *check, int id, char mention[MENTION_SIZE])
+{
+	const CtlMember *member = find_member(check->ctl, id);
+	RemedyNode	node = {0};
+
+	if (id < 0 || id >= check->membership.count)
+		return node;
+	snprintf(mention, MENTION_SIZE, "node %d", id);
+	node.mention = mention;
+	node.name = ctl_members_name(check->ctl, id);
+	node.host = check->nodes[id].host ? check->nodes[id].host : member ? member->host : NULL;
+	node.port = member ? member->port : 0;
+	node.udp_port = check->nodes[id].udp_port;
+	return node;
+}
+
+char *
+ctl_check_remedy(const CtlCheck *check, const CtlFinding *finding)
+{
+	char		own[MENTION_SIZE];
+	char		other[MENTION_SIZE];
+	RemedyPlace place = {
+		.is_container = ctl_user_is_in_container(),
+		.unit = check->unit,
+		.own = describe_node(check, finding->server != CTL_NONE ? check->servers[finding->server].node_id : CTL_NONE,
+							 own),
+		.other = describe_node(check, ctl_check_other_end(finding), other)
+	};
+
+	return remedy_text(&finding->record, &place);
 }

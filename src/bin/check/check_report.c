@@ -15,6 +15,7 @@
 #include "bin/cluster/print.h"
 #include "bin/output/table.h"
 #include "common/named_text.h"
+#include "common/remedy.h"
 #include "mb/pg_wchar.h"
 
 #define BRIEF_WIDTH		80
@@ -62,13 +63,9 @@ ctl_check_append(CtlCheck *check, int server, Finding record)
 }
 
 Finding *
-ctl_check_add(CtlCheck *check, FindingCode code, int server, int peer, const char *text, const char *remedy)
+ctl_check_add(CtlCheck *check, FindingCode code, int server, int peer, const char *text)
 {
-	Finding		record = finding_make(code, peer, text);
-
-	if (remedy)
-		record.remedy = remedy;
-	return ctl_check_append(check, server, record);
+	return ctl_check_append(check, server, finding_make(code, peer, text));
 }
 
 Finding *
@@ -80,39 +77,6 @@ ctl_check_reported(CtlCheck *check, FindingCode code, int peer)
 			return &check->findings[i].record;
 	}
 	return NULL;
-}
-
-static const char *
-remedy_for_connection(LoginFailure failure)
-{
-	switch (failure)
-	{
-		case LOGIN_FAILURE_NOT_LISTENING:
-			return "The server is not running, or not listening there.  "
-				"Start it, or check the host, the port and listen_addresses.  "
-				"If it does not start, see its server log.";
-		case LOGIN_FAILURE_TIMEOUT:
-			return "Check that the server runs and can be reached, or allow more time with --node-timeout.";
-		case LOGIN_FAILURE_NOT_READY:
-			return "The server is starting or stopping.  Wait, or see its server log.";
-		case LOGIN_FAILURE_EXHAUSTED:
-			return "End the sessions that hold many locks or much memory, from the application or with "
-				"\"kill -TERM PID\" on that host.";
-		case LOGIN_FAILURE_FULL:
-			return "All of its connections are in use.  End some sessions, or connect as a superuser.";
-		case LOGIN_FAILURE_NO_RULE:
-			return "Admit this client in that server's pg_hba.conf, or run the command with sudo on a node.";
-		case LOGIN_FAILURE_IDENTITY:
-		case LOGIN_FAILURE_ROLE:
-			return "Run the command with sudo on a node, or name a role that is a member of pg_monitor with -U.";
-		case LOGIN_FAILURE_PASSWORD:
-			return "Check this client's user name, and its password in the password file or PGPASSWORD.";
-		case LOGIN_FAILURE_CERTIFICATE:
-		case LOGIN_FAILURE_TLS:
-			return "Check this client's sslmode and certificates, and the server's certificate.";
-		default:
-			return "Check that the server runs and admits this client.";
-	}
 }
 
 /* Returns whether root has asked a server of this host under its own name, because no node was found here. */
@@ -140,26 +104,15 @@ ctl_check_add_failure(CtlCheck *check, const char *name, int server)
 {
 	const CtlNode *node = &check->ctl->nodes[server];
 	bool		is_plain = means_plain_server(check->ctl, node);
-	const char *remedy = node->hint;
-	Finding    *finding;
+	Finding    *finding = ctl_check_add(check, FINDING_NOT_CHECKED, server, CTL_NONE, "could not check");
 
 	if (node->state == CTL_UNREACHABLE && node->failure == LOGIN_FAILURE_ROLE && is_root_without_node(check, node))
-		remedy = "If this server is not a node yet, run \"pg_leaderctl init\" or \"pg_leaderctl join FILE\".  "
-			"Otherwise, name its data directory with -D, or a role that is a member of pg_monitor with -U.";
-	else if (is_plain)
-		remedy = "Run the command on the host of a node, or name a node with -h.  To make this server a node, run "
-			"\"pg_leaderctl init\" or \"pg_leaderctl join FILE\".";
-	else if (node->server->login && node->server->is_found &&
-			 (node->failure == LOGIN_FAILURE_PASSWORD || node->failure == LOGIN_FAILURE_ROLE))
-		remedy = "If role pgleader was changed, run \"pg_leaderctl repair-login\" on the leader's host.  If only this "
-			"node has a wrong password file, run \"pg_leaderctl join FILE\" here, with another node's join file.";
-	else if (node->state == CTL_UNREACHABLE)
-		remedy = remedy_for_connection(node->failure);
-	else if (!remedy)
-		remedy = "Connect as a member of pg_monitor.  If an upgrade is under way, finish it on all nodes, and run "
-			"ALTER EXTENSION pg_leader UPDATE.";
-	finding = ctl_check_add(check, FINDING_NOT_CHECKED, server, CTL_NONE, "could not check",
-							ctl_check_text(check, "%s", remedy));
+		finding->action = ACTION_NAME_DATA_DIRECTORY;
+	else
+		finding->action = is_plain ? ACTION_NAME_NODE : ctl_check_advise_on_server(check, node);
+	if (finding->action == ACTION_TOLD)
+		finding->argument = ctl_check_text(check, "%s", node->hint);
+	finding->seen = node->failure;
 	finding->check = name;
 	if (is_plain)
 	{
@@ -216,9 +169,7 @@ rank_of(const Finding *finding)
 {
 	int			group = 1;
 
-	if (finding->severity > SEVERITY_WARNING || finding->code == FINDING_TOO_FEW_STANDBYS ||
-		finding->code == FINDING_ONE_COPY || finding->code == FINDING_FEWER_COPIES ||
-		finding->code == FINDING_TOO_FEW_VOTERS || finding->code == FINDING_COMMITS_WAITING)
+	if (finding->severity > SEVERITY_WARNING || finding_has_trait(finding, TRAIT_SHORTAGE))
 		group = 2;
 	else if (finding->code == FINDING_NODE_DOWN)
 		group = 0;
@@ -425,6 +376,7 @@ print_findings(const CtlCheck *check, FILE *file, bool is_brief)
 	{
 		bool		is_notice = finding->record.severity == SEVERITY_NOTICE;
 		PQExpBuffer remedy;
+		char	   *words;
 
 		if (is_brief && is_notice && finding->record.code != FINDING_NODE_LAST_RESORT)
 			continue;
@@ -436,7 +388,9 @@ print_findings(const CtlCheck *check, FILE *file, bool is_brief)
 		print_line(file, describe(check, finding), is_brief);
 		remedy = createPQExpBuffer();
 		appendPQExpBufferStr(remedy, "  Remedy: ");
-		append_named(check, remedy, finding->record.remedy);
+		words = ctl_check_remedy(check, finding);
+		append_named(check, remedy, words);
+		pg_free(words);
 		print_line(file, remedy, is_brief);
 	}
 	if (left_out > 0)
@@ -532,6 +486,7 @@ ctl_check_add_json(const CtlCheck *check, PQExpBuffer json)
 		const CtlFinding *finding = &check->findings[i];
 		const Finding *record = &finding->record;
 		char	   *text = whole_text(record);
+		char	   *remedy = ctl_check_remedy(check, finding);
 
 		ctl_json_open(json, '{');
 		add_text(json, "severity", severity_names[record->severity]);
@@ -541,12 +496,17 @@ ctl_check_add_json(const CtlCheck *check, PQExpBuffer json)
 		ctl_json_node_id(json, "node_id", node_of(check, finding));
 		ctl_json_node_id(json, "peer", record->node_id);
 		add_text(json, "finding", text);
-		add_text(json, "remedy", record->remedy);
-		add_text(json, "code", record->code < FINDING_CODES ? finding_kinds[record->code].name : NULL);
+		add_text(json, "remedy", remedy);
+		add_text(json, "code", finding_kinds[record->code].name);
 		add_text(json, "follows_from",
 				 finding->cause == CTL_NONE ? NULL : finding_kinds[check->findings[finding->cause].record.code].name);
+		ctl_json_node_id(json, "other_node_id", record->other_id);
+		add_text(json, "seen", login_failure_class(record->seen));
+		add_text(json, "action", remedy_action_name(record->action));
+		add_text(json, "next_action", remedy_action_name(record->next_action));
 		appendPQExpBufferChar(json, '}');
 		pg_free(text);
+		pg_free(remedy);
 	}
 	appendPQExpBufferChar(json, ']');
 }

@@ -254,10 +254,10 @@ compare_setting(Comparison *comparison, int first, int row)
 	{
 		static const char *const unshared[] = {PER_NODE_SETTINGS, NULL};
 		Finding    *finding = ctl_check_add(check, FINDING_SETTING_DIFFERS, CTL_NONE, CTL_NONE,
-											ctl_check_text(check, "%s differs: %s", name, text->data), NULL);
+											ctl_check_text(check, "%s differs: %s", name, text->data));
 
 		if (ctl_word_list_contains(name, unshared))
-			finding->remedy = "This setting cannot be shared, so correct it on each node, as with ALTER SYSTEM.";
+			finding->action = ACTION_SET_ON_EACH_NODE;
 
 		/*
 		 * A difference is only a notice for a setting that merely tunes
@@ -307,7 +307,7 @@ ctl_check_settings(CtlCheck *check)
 		 */
 		if (count_rows(check, server) > 0 && find_row(check, server, "shared_preload_libraries") == CTL_NONE)
 			ctl_check_add(check, FINDING_NOT_CHECKED, server, CTL_NONE,
-						  "could not check all settings: permission denied", NULL)->check = "settings";
+						  "could not check all settings: permission denied")->check = "settings";
 		for (int row = 0; row < count_rows(check, server); row++)
 		{
 			if (has_to_agree(check, server, field(check, server, row, SETTING_NAME)))

@@ -37,11 +37,16 @@ status_of(const CtlCheck *check, int server, CtlStatusColumn column)
 static bool
 lacks_room(const CtlCheck *check, int server)
 {
-	int			id = check->servers[server].node_id;
+	const Findings *findings = &check->servers[server].findings;
 
-	return ctl_check_find(check, server, FINDING_DISK_FULL, id) ||
-		ctl_check_find(check, server, FINDING_DISK_FILLED_BY_SESSIONS, id) ||
-		ctl_check_find(check, server, FINDING_STATE_DISK_FULL, id);
+	for (int i = 0; i < findings->count; i++)
+	{
+		const Finding *finding = &findings->items[i];
+
+		if (finding_has_trait(finding, TRAIT_FULL_DISK) && finding->node_id == check->servers[server].node_id)
+			return true;
+	}
+	return false;
 }
 
 /*
@@ -57,7 +62,7 @@ add_obstacle(CtlCheck *check, int id, const char *reason)
 	ctl_check_add(check, FINDING_NODE_UNFIT, CTL_NONE, id,
 				  ctl_check_text(check, ctl_check_is_replica(check, id) ?
 								 "node %d, a replica, does not follow the leader: %s" :
-								 "node %d is not ready for a failover: %s", id, reason), NULL);
+								 "node %d is not ready for a failover: %s", id, reason));
 }
 
 void
@@ -225,7 +230,7 @@ ctl_check_verdicts(CtlCheck *check)
 		if (verdict->takeover == TAKEOVER_LAST_RESORT && !node->never_leads && id != check->leader_id)
 			ctl_check_add(check, FINDING_NODE_LAST_RESORT, CTL_NONE, id,
 						  ctl_check_text(check, "node %d takes over only as a last resort: it %s", id,
-										 verdict->takeover_reason), NULL);
+										 verdict->takeover_reason));
 	}
 }
 

@@ -55,6 +55,7 @@ typedef struct CtlNode
 	bool		sent;			/* the query may have reached the server */
 	bool		has_timed_out;	/* CTL_UNREACHABLE because of the time limit */
 	LoginFailure failure;		/* why it is CTL_UNREACHABLE; otherwise NONE */
+	bool		lacks_extension;	/* if CTL_REFUSED: its database has none */
 	PGresult   *plain;			/* if CTL_REFUSED: the answer to the fallback
 								 * query of ctl_view_ask_status(), or NULL */
 	char	   *reason;			/* the error's reason code (common/refusal.h),

@@ -107,6 +107,7 @@ forget_answer(CtlNode *node)
 	pg_free(node->reason);
 	node->message = node->detail = node->hint = node->warning = node->reason = NULL;
 	node->sqlstate[0] = '\0';
+	node->lacks_extension = false;
 	node->state = CTL_IDLE;
 
 	/*
@@ -347,6 +348,7 @@ explain_error(CtlNode *node)
 	pg_free(node->message);
 	pg_free(node->detail);
 	pg_free(node->hint);
+	node->lacks_extension = !installed;
 	if (installed)
 	{
 		const char *schema = PQgetvalue(extension, 0, CTL_EXTENSION_SCHEMA);
@@ -385,6 +387,7 @@ conclude(const CtlServers *servers, CtlNode *node)
 		forget_answer(node);
 		node->sent = false;
 		ctl_connection_give_up(node, "the server at this address is not the expected node of this cluster");
+		node->failure = LOGIN_FAILURE_OTHER_CLUSTER;
 	}
 	else
 	{

@@ -167,7 +167,8 @@ ctl_join_check_local_server(Join *join, bool is_member)
 				 psprintf("Node %s leads it.", ctl_sql_text(status, "leader_id")),
 				 ctl_sql_integer(status, "node_count") == 1 ?
 				 "It is the only node.  To give up its data, stop it, and run this command with --replace-data." :
-				 "Stop that cluster, or remove this node from it.");
+				 "Check that the join file is that of the right cluster.  If this node is really to move, first "
+				 "run \"pg_leaderctl leave\" here.");
 }
 
 bool

@@ -178,6 +178,23 @@ format_tags(const Tags *tags)
 	return text.data;
 }
 
+/* Returns the word for the column "State" of a node that has not answered. */
+static const char *
+state_without_answer(const CtlCheck *check, int id)
+{
+	if (id >= 0 && id < check->membership.count && check->nodes[id].is_down)
+		return "down";
+	for (int server = 0; server < check->ctl->count; server++)
+	{
+		LoginFailure failure = check->servers[server].failure;
+
+		if (check->servers[server].is_unreachable && failure >= LOGIN_FAILURE_NOT_READY &&
+			ctl_check_guess_node(check, server) == id)
+			return login_failure_class(failure);
+	}
+	return "no answer";
+}
+
 /* Fills in the remaining cells of a node's line in the table of "list". */
 static void
 complete(ListedNode *listed, CtlCheck *check)
@@ -197,8 +214,7 @@ complete(ListedNode *listed, CtlCheck *check)
 		listed->cells[CELL_STATE] = pg_strdup("cloning");
 	}
 	else if (!listed->has_answered)
-		listed->cells[CELL_STATE] = pg_strdup(id >= 0 && id < check->membership.count && check->nodes[id].is_down ?
-											  "down" : "no answer");
+		listed->cells[CELL_STATE] = pg_strdup(state_without_answer(check, id));
 	listed->cells[CELL_LAG] = listed->lag < 0 ? pg_strdup("") : size_text(listed->lag);
 	listed->cells[CELL_RESTART] = pg_strdup(listed->is_pending > 0 ? "pending" : "");
 	listed->cells[CELL_TAGS] = format_tags(&listed->tags);

@@ -369,15 +369,15 @@ compare_describe(Findings *findings)
 	{
 		int			warning_seconds;
 		const char *subject;
-		const char *remedy;
+		FindingAction action;
 	}			kinds[EXPIRY_OF_PASSWORD] = {
-		[EXPIRY_OF_SERVED] = {WARNING_SECONDS, "the certificate that it serves"},
-		[EXPIRY_OF_AUTHORITY] = {WARNING_SECONDS, "the authority in its ssl_ca_file"},
-		[EXPIRY_OF_REVOCATIONS] = {0, "the revocation list in its ssl_crl_file", "Install a current list, and reload."},
+		[EXPIRY_OF_SERVED] = {WARNING_SECONDS, "the certificate that it serves", ACTION_NONE},
+		[EXPIRY_OF_AUTHORITY] = {WARNING_SECONDS, "the authority in its ssl_ca_file", ACTION_NONE},
+		[EXPIRY_OF_REVOCATIONS] = {0, "the revocation list in its ssl_crl_file", ACTION_RENEW_REVOCATION_LIST},
 		[EXPIRY_OF_LOGIN_CERTIFICATE] = {WARNING_SECONDS, "the certificate with which it logs in at other nodes",
-		"Renew the file that sslcert in primary_conninfo names."},
+		ACTION_RENEW_LOGIN_CERTIFICATE},
 		[EXPIRY_OF_LOGIN_AUTHORITY] = {WARNING_SECONDS, "the authority by which it verifies other nodes",
-		"Renew the file that sslrootcert in primary_conninfo names."}
+		ACTION_RENEW_LOGIN_AUTHORITY}
 	};
 
 	for (ExpiryKind kind = 0; kind < EXPIRY_OF_PASSWORD; kind++)
@@ -389,15 +389,15 @@ compare_describe(Findings *findings)
 			continue;
 		finding = findings_add(findings, is_invalid ? FINDING_CERTIFICATE_INVALID : FINDING_CERTIFICATE_EXPIRY,
 							   guc_node_id, describe_end(kinds[kind].subject, kind));
-		if (kinds[kind].remedy != NULL)
-			finding->remedy = kinds[kind].remedy;
+		if (kinds[kind].action != ACTION_NONE)
+			finding->action = kinds[kind].action;
 	}
 	compare_observe_password();
 	if (ends_within(EXPIRY_OF_PASSWORD, WARNING_SECONDS))
 	{
 		const char *text = describe_end("the password with which the nodes log in at each other", EXPIRY_OF_PASSWORD);
 
-		findings_add(findings, FINDING_PASSWORD_EXPIRY, FINDING_NO_NODE, text)->remedy =
-			psprintf("On the primary: ALTER ROLE %s VALID UNTIL 'infinity';", quote_identifier(nodes_role()));
+		findings_add(findings, FINDING_PASSWORD_EXPIRY, FINDING_NO_NODE, text)->argument =
+			pstrdup(quote_identifier(nodes_role()));
 	}
 }

@@ -113,14 +113,12 @@ follow_meets_torn_record(const Turn *turn)
 void
 follow_forget_failure(const Turn *turn)
 {
-	char		present[SHARED_NOTE_SIZE];
-	const char *prefix;
+	StoredNote	present;
 
 	if (turn->life.receiver.source == turn->leader_id)
 		return;
-	prefix = psprintf(STREAM_CONNECTION_FAILURE, turn->life.receiver.source);
-	failover_note_get(NOTE_STANDBY, present);
-	if (strncmp(present, prefix, strlen(prefix)) == 0)
+	present = failover_note_read(NOTE_STANDBY);
+	if (present.code == FINDING_STREAM_FAILED && present.other_id == turn->life.receiver.source)
 		failover_note_set(NOTE_STANDBY, "");
 }
 

@@ -20,6 +20,7 @@
 #include "access/xact.h"
 #include "access/xlog.h"
 #include "access/xlogrecovery.h"
+#include "common/remedy.h"
 #include "failover/peer/peer_login.h"
 #include "failover/peer/peer_probe.h"
 #include "failover/server/shutdown.h"
@@ -180,7 +181,7 @@ record_result(int32 node_id, const PeerProbeResult *result, uint64 now_ns)
 		ereport(WARNING,
 				(errmsg("node %d cannot log in at node %d for replication", guc_node_id, node_id),
 				 errdetail_internal("%s", peer->error),
-				 errhint("%s", login_advice(peer->failure, 0))));
+				 errhint("%s", remedy_of_action(remedy_for_replication(peer->failure)))));
 }
 
 /*
@@ -279,7 +280,7 @@ report_status(bool has_reloaded)
 		PostedNote	note = {
 			FINDING_LOGIN_FAILED,
 			psprintf("It cannot log in at node %d for replication%s", refusing, cause != NULL ? cause : ""),
-			peers[refusing].error, peers[refusing].failure
+			peers[refusing].error, peers[refusing].failure, refusing, true
 		};
 
 		failover_note_post(NOTE_LOGIN, note);

@@ -11,6 +11,7 @@
 
 #include <time.h>
 
+#include "common/remedy.h"
 #include "datatype/timestamp.h"
 #include "failover/archive/archive_held.h"
 #include "failover/fetch/archive_restore.h"
@@ -490,7 +491,7 @@ has_room(RejoinPlan *plan, RejoinCopy *copy)
 			(errcode(ERRCODE_DISK_FULL),
 			 errmsg("node %d has no room for a base backup", guc_node_id),
 			 errdetail("%s.", clone_rules_describe_shortage(&plan->shortage)),
-			 errhint("%s", finding_kinds[FINDING_NO_ROOM_FOR_CLONE].remedy)));
+			 errhint("%s", remedy_of_action(ACTION_OF(FINDING_NO_ROOM_FOR_CLONE)))));
 	return false;
 }
 

@@ -167,8 +167,8 @@ report_failure(int32 leader_id, const char *error)
 	LoginFailure failure = login_failure_in(error, false);
 	const char *cause = login_cause(failure);
 	PostedNote	note = {
-		FINDING_STREAM_FAILED, psprintf(STREAM_CONNECTION_FAILURE "%s", leader_id, cause != NULL ? cause : ""),
-		pchomp(error), cause != NULL ? failure : LOGIN_FAILURE_NONE
+		FINDING_STREAM_FAILED, psprintf("Connecting to node %d failed%s", leader_id, cause != NULL ? cause : ""),
+		pchomp(error), cause != NULL ? failure : LOGIN_FAILURE_NONE, leader_id, true
 	};
 
 	failover_note_post(NOTE_STANDBY, note);

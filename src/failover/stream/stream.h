@@ -10,9 +10,6 @@
 #ifndef PG_LEADER_STREAM_H
 #define PG_LEADER_STREAM_H
 
-/* The format of the finding about a failed connection to the leader; it takes the leader's node ID. */
-#define STREAM_CONNECTION_FAILURE	"Connecting to node %d failed"
-
 /* Makes the walreceiver talk to its sender through this module.  The postmaster calls this in _PG_init(). */
 extern void stream_install(void);
 

@@ -16,6 +16,7 @@
 
 #include <cmocka.h>
 
+#include "common/remedy.h"
 #include "port/clock.h"
 #include "failover/room/room_rules.h"
 #include "report/shortage.h"
@@ -166,7 +167,7 @@ remedy_for(const char *directory)
 	strlcpy(volume->directory, directory, sizeof(volume->directory));
 	assert_int_equal(settle(0, 0), RAFT_ROOM_NONE);
 	shortage_describe(&findings, &room, 1, 0);
-	return findings.items[0].remedy;
+	return remedy_text(&findings.items[0], NULL);
 }
 
 static void
@@ -176,8 +177,8 @@ test_remedy_names_only_a_plain_path(void **state)
 
 	assert_non_null(strstr(remedy_for("/srv/pg-15/main_1.a"), "$(sudo stat -c %m /srv/pg-15/main_1.a)\""));
 	for (size_t i = 0; i < lengthof(unfit); i++)
-		assert_string_equal(remedy_for(unfit[i]), finding_kinds[FINDING_DISK_FULL].remedy);
-	assert_string_equal(remedy_for(psprintf("/%0200d", 0)), finding_kinds[FINDING_DISK_FULL].remedy);
+		assert_string_equal(remedy_for(unfit[i]), remedy_of_action(ACTION_OF(FINDING_DISK_FULL)));
+	assert_string_equal(remedy_for(psprintf("/%0200d", 0)), remedy_of_action(ACTION_OF(FINDING_DISK_FULL)));
 }
 
 static void

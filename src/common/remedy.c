@@ -1,0 +1,235 @@
+/*-------------------------------------------------------------------------
+ *
+ * remedy.c
+ *		Chooses the action for a failed contact, and puts the actions of a finding into words.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef FRONTEND
+#include "postgres.h"
+#else
+#include "postgres_fe.h"
+#endif
+
+#include "common/remedy.h"
+#include "lib/stringinfo.h"
+
+/* A row of action_list.h. */
+typedef struct ActionKind
+{
+	const char *name;
+	const char *words;
+	bool		changes_plan;
+} ActionKind;
+
+static const ActionKind action_kinds[FINDING_ACTIONS] = {
+#define ACTION(symbol, name, ...) [symbol] = {name, .words = __VA_ARGS__},
+#include "common/action_list.h"
+#undef ACTION
+};
+
+const char *
+remedy_action_name(FindingAction action)
+{
+	return action < ACTION_NONE ? finding_kinds[action].name : action_kinds[action].name;
+}
+
+FindingAction
+remedy_action_named(const char *name)
+{
+	for (FindingAction action = 0; action < FINDING_ACTIONS; action++)
+	{
+		if (action != ACTION_NONE && strcmp(remedy_action_name(action), name) == 0)
+			return action;
+	}
+	return ACTION_NONE;
+}
+
+bool
+remedy_changes_plan(FindingAction action)
+{
+	return action_kinds[action].changes_plan;
+}
+
+/* ----------
+ * Failed logins
+ * ----------
+ */
+
+/* What follows from each failure of a login, for a node and for a client. */
+static const struct
+{
+	FindingAction of_node;
+	FindingAction of_client;
+}			login_actions[LOGIN_FAILURES] = {
+
+	[LOGIN_FAILURE_NONE] = {ACTION_OF(FINDING_LOGIN_FAILED), ACTION_CHECK_CONNECTION},
+	[LOGIN_FAILURE_NETWORK] = {ACTION_OPEN_TCP_PORT_OR_CHECK_TLS, ACTION_CHECK_CONNECTION},
+	[LOGIN_FAILURE_UNREACHED] = {ACTION_OPEN_TCP_PORT, ACTION_REACH_SERVER},
+	[LOGIN_FAILURE_NOT_LISTENING] = {ACTION_START_OR_LISTEN, ACTION_START_OR_CORRECT_ADDRESS},
+	[LOGIN_FAILURE_TIMEOUT] = {ACTION_OPEN_TCP_PORT, ACTION_REACH_SERVER},
+	[LOGIN_FAILURE_SLOW] = {ACTION_RELIEVE_SERVER, ACTION_REACH_SERVER},
+	[LOGIN_FAILURE_NOT_READY] = {ACTION_AWAIT_SERVER, ACTION_AWAIT_START},
+	[LOGIN_FAILURE_EXHAUSTED] = {ACTION_END_GREEDY_SESSIONS, ACTION_KILL_GREEDY_SESSIONS},
+	[LOGIN_FAILURE_FULL] = {ACTION_END_SESSIONS, ACTION_FREE_CONNECTION},
+	[LOGIN_FAILURE_NO_WAL_SENDER] = {ACTION_RAISE_WAL_SENDERS, ACTION_FREE_CONNECTION},
+	[LOGIN_FAILURE_TRANSACTION_TIMEOUT] = {ACTION_OF(FINDING_LOGIN_FAILED), ACTION_CHECK_CONNECTION},
+	[LOGIN_FAILURE_OPTIONS] = {ACTION_OF(FINDING_LOGIN_FAILED), ACTION_CHECK_CONNECTION},
+	[LOGIN_FAILURE_REFUSED] = {ACTION_OF(FINDING_LOGIN_FAILED), ACTION_CHECK_CONNECTION},
+	[LOGIN_FAILURE_NO_DATABASE] = {ACTION_RESTORE_DATABASE, ACTION_CHECK_CONNECTION},
+	[LOGIN_FAILURE_NO_RULE] = {ACTION_ADMIT_NODE, ACTION_ADMIT_CLIENT},
+	[LOGIN_FAILURE_IDENTITY] = {ACTION_ADMIT_NODE, ACTION_CHOOSE_ROLE},
+	[LOGIN_FAILURE_ROLE] = {ACTION_REPAIR_ROLE, ACTION_CHOOSE_ROLE},
+	[LOGIN_FAILURE_PASSWORD] = {ACTION_RENEW_PASSWORD, ACTION_CORRECT_CLIENT_PASSWORD},
+	[LOGIN_FAILURE_CERTIFICATE] = {ACTION_CHECK_CERTIFICATES, ACTION_CHECK_CLIENT_TLS},
+	[LOGIN_FAILURE_TLS] = {ACTION_CHECK_CERTIFICATES, ACTION_CHECK_CLIENT_TLS},
+	[LOGIN_FAILURE_OTHER_CLUSTER] = {ACTION_SHARE_CLUSTER_NAME, ACTION_NAME_SERVER},
+	[LOGIN_FAILURE_OTHER_ADDRESS] = {ACTION_CORRECT_HOST_NAME, ACTION_NAME_SERVER},
+	[LOGIN_FAILURE_OTHER_SECRET] = {ACTION_SHARE_SECRET, ACTION_CHECK_CONNECTION}
+};
+
+FindingAction
+remedy_for_replication(LoginFailure failure)
+{
+	return login_actions[failure].of_node;
+}
+
+/* This login is tried only after that for replication has worked, so its role and its password are right. */
+FindingAction
+remedy_for_rewind(LoginFailure failure)
+{
+	if (failure == LOGIN_FAILURE_NO_RULE || failure == LOGIN_FAILURE_IDENTITY)
+		return ACTION_ADMIT_REWIND;
+	if (failure == LOGIN_FAILURE_PASSWORD)
+		return ACTION_EXTEND_PASSWORD_FILE;
+	return failure == LOGIN_FAILURE_REFUSED ? ACTION_OF(FINDING_REWIND_LOGIN) : login_actions[failure].of_node;
+}
+
+FindingAction
+remedy_for_client(LoginFailure failure)
+{
+	return login_actions[failure].of_client;
+}
+
+/* ----------
+ * Words
+ * ----------
+ */
+
+/* Appends "before" and the text, and returns true, unless the text is NULL. */
+static bool
+put_text(StringInfo out, const char *before, const char *text)
+{
+	if (text != NULL)
+		appendStringInfo(out, "%s%s", before, text);
+	return text != NULL;
+}
+
+/* Appends "before" and the port, and returns true, unless the port is 0. */
+static bool
+put_port(StringInfo out, const char *before, int port)
+{
+	if (port != 0)
+		appendStringInfo(out, "%s%d", before, port);
+	return port != 0;
+}
+
+/* Appends how a server is started or stopped, and returns true, unless pg_ctl does that. */
+static bool
+put_control(StringInfo out, const char *verb, const RemedyPlace *place)
+{
+	if (place->is_container)
+		appendStringInfoString(out, "through the container runtime");
+	else if (place->unit != NULL)
+		appendStringInfo(out, "with \"sudo systemctl %s %s\"", verb, place->unit);
+	return place->is_container || place->unit != NULL;
+}
+
+/* Appends the value of a placeholder, and returns true, if it is known. */
+static bool
+fill_in(StringInfo out, const char *key, const RemedyPlace *place)
+{
+	const RemedyNode *own = &place->own;
+	const RemedyNode *other = &place->other;
+
+	if (strcmp(key, "with \"pg_ctl start\"") == 0)
+		return put_control(out, "start", place);
+	if (strcmp(key, "with \"pg_ctl stop\"") == 0)
+		return put_control(out, "stop", place);
+	if (strcmp(key, "this node") == 0)
+		return put_text(out, "", own->mention);
+	if (strcmp(key, "This node") == 0)
+		return own->mention != NULL && put_text(out, "N", own->mention + 1);
+	if (strcmp(key, "here") == 0)
+		return put_text(out, "on ", own->mention);
+	if (strcmp(key, "THIS_HOST") == 0)
+		return put_text(out, "", own->host);
+	if (strcmp(key, "THIS_UDP_PORT") == 0)
+		return put_port(out, "", own->udp_port);
+	if (strcmp(key, "that node") == 0)
+		return put_text(out, "", other->mention);
+	if (strcmp(key, "That server") == 0)
+		return put_text(out, "The server of ", other->mention);
+	if (strcmp(key, "OTHER_HOST") == 0)
+		return put_text(out, "", other->host);
+	if (strcmp(key, "OTHER_PORT") == 0)
+		return put_port(out, "", other->port);
+	if (strcmp(key, "PostgreSQL's TCP port") == 0)
+		return put_port(out, "TCP port ", other->port);
+	if (strcmp(key, "OTHER_UDP_PORT") == 0)
+		return put_port(out, "", other->udp_port);
+	return strcmp(key, "NODE") == 0 && put_text(out, "", other->name != NULL ? other->name : own->name);
+}
+
+/* Appends the words of an action.  A value is never read as notation. */
+static void
+put_action(StringInfo out, FindingAction action, const char *argument, const RemedyPlace *place)
+{
+	const char *rest = action < ACTION_NONE ? finding_kinds[action].remedy : action_kinds[action].words;
+	bool		is_skipping = false;
+
+	for (; *rest != '\0'; rest++)
+	{
+		if (*rest == '[' || *rest == '|' || *rest == ']')
+			is_skipping = *rest == (place->is_container ? '[' : '|');
+		else if (!is_skipping && *rest != '{')
+			appendStringInfoChar(out, *rest);
+		else if (!is_skipping)
+		{
+			char	   *key = pnstrdup(rest + 1, strcspn(rest + 1, "}"));
+
+			if (key[0] == '=')
+				appendStringInfoString(out, argument != NULL ? argument : key + 1);
+			else if (!fill_in(out, key, place))
+				appendStringInfoString(out, key);
+			rest += strlen(key) + 1;
+			pfree(key);
+		}
+	}
+}
+
+char *
+remedy_text(const Finding *finding, const RemedyPlace *place)
+{
+	static const RemedyPlace anywhere = {0};
+	StringInfoData out;
+
+	initStringInfo(&out);
+	if (place == NULL)
+		place = &anywhere;
+	put_action(&out, finding->action, finding->argument, place);
+	if (finding->next_action != ACTION_NONE)
+	{
+		appendStringInfoString(&out, "  ");
+		put_action(&out, finding->next_action, finding->argument, place);
+	}
+	return out.data;
+}
+
+char *
+remedy_of_action(FindingAction action)
+{
+	Finding		finding = {.action = action,.next_action = ACTION_NONE};
+
+	return remedy_text(&finding, NULL);
+}

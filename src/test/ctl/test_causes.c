@@ -1,0 +1,298 @@
+/*-------------------------------------------------------------------------
+ *
+ * test_causes.c
+ *		Unit tests of how "check" reasons about findings, none of which has its true words here.
+ *
+ * If this broke, rewording a message would change a cause, an exit status or an action, or "check" would raise an
+ * alarm during each switchover.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+#include "bin/check/check.h"
+#include "common/remedy.h"
+
+#define NODES		3
+
+/* These rows take the place of the product's.  They have no remedies, so that code which read one would crash. */
+#pragma GCC diagnostic ignored "-Woverride-init"
+const FindingKind finding_kinds[FINDING_CODES + 1] = {
+#define FINDING(symbol, name, check, severity, ...) \
+	[symbol] = {name, check, severity, .remedy = __VA_ARGS__, .remedy = NULL},
+#include "common/finding_list.h"
+#undef FINDING
+};
+
+static CtlServer addresses[NODES];
+static CtlNode answers[NODES];
+static Ctl	ctl = {.nodes = answers,.count = NODES};
+static CtlCheck *check;
+
+/* The text of all findings. */
+static const char *words = "";
+
+/* Begins a check of three voters that answer, and of which node 0 leads. */
+static void
+begin(void)
+{
+	if (check)
+		ctl_check_free(check);
+	check = pg_malloc0(sizeof(CtlCheck));
+	check->ctl = &ctl;
+	check->servers = pg_malloc0(NODES * sizeof(CtlCheckedServer));
+	check->nodes = pg_malloc0(NODES * sizeof(CtlCheckedNode));
+	check->membership.count = check->member_count = NODES;
+	check->is_stored = check->has_failover = true;
+	for (int id = 0; id < NODES; id++)
+	{
+		addresses[id].node_id = check->servers[id].node_id = check->nodes[id].server = id;
+		addresses[id].is_found = id != 0;
+		addresses[id].login = "user=pgleader";
+		answers[id].server = &addresses[id];
+		check->servers[id].is_member = true;
+		check->membership.members[id].role = check->membership.members[id].wanted = RAFT_NODE_VOTER;
+	}
+}
+
+static Finding *
+add(FindingCode code, int server, int node_id)
+{
+	return ctl_check_add(check, code, server, node_id, words);
+}
+
+/* Makes a node one that is not heard, and whose server cannot be asked for that reason. */
+static Finding *
+lose(int id, LoginFailure failure)
+{
+	Finding    *down = add(FINDING_NODE_DOWN, CTL_NONE, id);
+
+	check->nodes[id].server = CTL_NONE;
+	check->nodes[id].is_down = check->servers[id].is_unreachable = true;
+	check->servers[id].is_member = false;
+	check->servers[id].failure = failure;
+	ctl_check_advise_on_absence(check, down);
+	return down;
+}
+
+static void
+conclude(void)
+{
+	ctl_check_rank(check);
+	ctl_check_find_causes(check);
+}
+
+static const CtlFinding *
+find(FindingCode code)
+{
+	for (int i = 0; i < check->finding_count; i++)
+	{
+		if (check->findings[i].record.code == code)
+			return &check->findings[i];
+	}
+	fail();
+	return NULL;
+}
+
+/* Returns a digest of all that is concluded from findings of these kinds. */
+static uint64
+judge(FindingCode one, FindingCode other, int shape)
+{
+	uint64		digest;
+
+	begin();
+	add(one, shape & 1 ? 1 : CTL_NONE, shape & 1 ? CTL_NONE : 1)->other_id = shape & 2 ? 2 : CTL_NONE;
+	add(other, 2, shape & 2 ? 1 : CTL_NONE);
+	conclude();
+	digest = ctl_check_exit_status(check) * 10 + check->writes;
+	for (const CtlFinding *finding = check->findings; finding < check->findings + check->finding_count; finding++)
+		digest = (((digest * 7 + finding->cause + 1) * 211 + finding->record.code) * 401 + finding->record.action) * 5 +
+			finding->record.severity;
+	return digest;
+}
+
+static void
+test_no_words_change_a_conclusion(void **state)
+{
+	for (FindingCode one = 0; one < FINDING_CODES; one++)
+	{
+		for (int i = 0; i < 4 * FINDING_CODES; i++)
+		{
+			uint64		digest;
+
+			words = "";
+			digest = judge(one, i / 4, i % 4);
+			words = "at node 2, min_copies is paused; node 1 is down or cut off: Connection refused";
+			assert_int_equal(judge(one, i / 4, i % 4), digest);
+		}
+	}
+}
+
+static void
+test_a_failed_login_follows_from_its_other_end(void **state)
+{
+	for (int other = 0; other <= 2; other += 2)
+	{
+		begin();
+		lose(2, LOGIN_FAILURE_TIMEOUT);
+		add(FINDING_LOGIN_FAILED, 1, CTL_NONE)->other_id = other;
+		conclude();
+		assert_int_equal(find(FINDING_LOGIN_FAILED)->cause != CTL_NONE, other == 2);
+	}
+}
+
+static void
+test_a_planned_shortage_is_no_consequence(void **state)
+{
+	for (int is_planned = 0; is_planned <= 1; is_planned++)
+	{
+		begin();
+		lose(2, LOGIN_FAILURE_TIMEOUT);
+		add(FINDING_ONE_COPY, CTL_NONE, CTL_NONE)->action = is_planned ? ACTION_ADD_VOTER : ACTION_OF(FINDING_ONE_COPY);
+		conclude();
+		assert_int_equal(find(FINDING_ONE_COPY)->cause == CTL_NONE, is_planned);
+	}
+}
+
+static void
+test_the_action_follows_from_what_was_seen(void **state)
+{
+	static const struct
+	{
+		LoginFailure failure;
+		FindingAction action;
+	}			cases[] = {
+
+		{LOGIN_FAILURE_NONE, ACTION_OF(FINDING_NODE_DOWN)},
+		{LOGIN_FAILURE_TIMEOUT, ACTION_REACH_HOST},
+		{LOGIN_FAILURE_NOT_LISTENING, ACTION_START_SERVER},
+		{LOGIN_FAILURE_NOT_READY, ACTION_AWAIT_START},
+		{LOGIN_FAILURE_FULL, ACTION_OPEN_UDP_PORT},
+		{LOGIN_FAILURE_PASSWORD, ACTION_REPLACE_STRANGER},
+		{LOGIN_FAILURE_OTHER_CLUSTER, ACTION_REPLACE_STRANGER}
+	};
+
+	for (size_t i = 0; i < lengthof(cases); i++)
+	{
+		begin();
+		assert_int_equal(lose(2, cases[i].failure)->action, cases[i].action);
+	}
+
+	/* No other server shows that the password is right. */
+	begin();
+	lose(1, LOGIN_FAILURE_TIMEOUT);
+	assert_int_equal(lose(2, LOGIN_FAILURE_PASSWORD)->action, ACTION_OPEN_UDP_PORT);
+
+	/* The join of this node has never got as far as its server. */
+	for (int was_heard = 0; was_heard <= 1; was_heard++)
+	{
+		begin();
+		check->membership.members[2].role = RAFT_NODE_REPLICA;
+		check->nodes[2].was_heard = was_heard;
+		assert_int_equal(lose(2, LOGIN_FAILURE_NOT_LISTENING)->action,
+						 was_heard ? ACTION_START_SERVER : ACTION_FINISH_JOIN_OR_LEAVE);
+	}
+}
+
+static void
+test_nodes_that_may_be_well_are_not_given_up(void **state)
+{
+	static const struct
+	{
+		LoginFailure failure;
+		FindingAction action;
+		FindingAction next_action;
+	}			cases[] = {
+
+		{LOGIN_FAILURE_NOT_LISTENING, ACTION_START_SERVERS, ACTION_FORCE_BY_COMMAND},
+		{LOGIN_FAILURE_TIMEOUT, ACTION_REACH_HOSTS, ACTION_NONE},
+		{LOGIN_FAILURE_PASSWORD, ACTION_OPEN_UDP_PORT, ACTION_NONE},
+		{LOGIN_FAILURE_OTHER_CLUSTER, ACTION_IDENTIFY_STRANGER, ACTION_NONE}
+	};
+
+	for (size_t i = 0; i < lengthof(cases); i++)
+	{
+		begin();
+		check->leader_id = CTL_NONE;
+		lose(1, LOGIN_FAILURE_TIMEOUT);
+		lose(2, cases[i].failure);
+		add(FINDING_LEADER_MISSING, CTL_NONE, CTL_NONE);
+		conclude();
+		assert_int_equal(check->findings[0].record.action, cases[i].action);
+		assert_int_equal(check->findings[0].record.next_action, cases[i].next_action);
+	}
+}
+
+/* Returns the severity of the lack of a primary beside a server's wait with that action, and a further finding. */
+static Severity
+severity_beside(FindingAction action, FindingCode further)
+{
+	begin();
+	add(FINDING_LEADER_MISSING, 0, CTL_NONE);
+	add(FINDING_SERVER_WAITING, 0, CTL_NONE)->action = action;
+	add(further, 1, CTL_NONE);
+	conclude();
+	assert_int_equal(ctl_check_exit_status(check), CTL_NO);
+	return find(FINDING_LEADER_MISSING)->record.severity;
+}
+
+static void
+test_only_a_change_that_goes_well_is_excused(void **state)
+{
+	assert_int_equal(severity_beside(ACTION_WAIT, FINDING_NO_PRIMARY_YET), SEVERITY_WARNING);
+	assert_int_equal(severity_beside(ACTION_WAIT, FINDING_LOGIN_FAILED), SEVERITY_CRITICAL);
+	assert_int_equal(severity_beside(ACTION_OF(FINDING_SERVER_WAITING), FINDING_NOT_VOTING_YET), SEVERITY_CRITICAL);
+
+	/* What has nothing to do with the change stays as it is. */
+	assert_int_equal(severity_beside(ACTION_WAIT, FINDING_LIBRARY_MISSING), SEVERITY_WARNING);
+	assert_int_equal(find(FINDING_LIBRARY_MISSING)->record.severity, SEVERITY_CRITICAL);
+
+	for (int has_new_role = 0; has_new_role <= 1; has_new_role++)
+	{
+		begin();
+		check->has_new_role = has_new_role;
+		add(FINDING_TOO_FEW_STANDBYS, CTL_NONE, CTL_NONE);
+		conclude();
+		assert_int_equal(check->findings[0].record.severity, has_new_role ? SEVERITY_WARNING : SEVERITY_CRITICAL);
+	}
+}
+
+static void
+test_a_restart_is_not_shown_as_critical(void **state)
+{
+	for (int has_fault = 0; has_fault <= 1; has_fault++)
+	{
+		begin();
+		add(FINDING_NOT_VOTING_YET, 1, CTL_NONE);
+		add(FINDING_TOO_FEW_STANDBYS, CTL_NONE, CTL_NONE);
+		if (has_fault)
+			add(FINDING_NODE_SILENT, 0, 1);
+		conclude();
+		assert_int_equal(find(FINDING_TOO_FEW_STANDBYS)->record.severity,
+						 has_fault ? SEVERITY_CRITICAL : SEVERITY_WARNING);
+		assert_int_equal(find(FINDING_TOO_FEW_STANDBYS)->cause == CTL_NONE, has_fault);
+	}
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_no_words_change_a_conclusion),
+		cmocka_unit_test(test_a_failed_login_follows_from_its_other_end),
+		cmocka_unit_test(test_a_planned_shortage_is_no_consequence),
+		cmocka_unit_test(test_the_action_follows_from_what_was_seen),
+		cmocka_unit_test(test_nodes_that_may_be_well_are_not_given_up),
+		cmocka_unit_test(test_only_a_change_that_goes_well_is_excused),
+		cmocka_unit_test(test_a_restart_is_not_shown_as_critical),
+	};
+
+	cmocka_set_message_output(CM_OUTPUT_TAP);
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,123 @@
+/*-------------------------------------------------------------------------
+ *
+ * test_remedy.c
+ *		Unit tests of the rows of findings and actions, and of the words that are made from them.
+ *
+ * If this broke, a remedy would name a command that fails where it is read, or would show its notation.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+#include "common/remedy.h"
+
+static const RemedyPlace debian = {
+	.unit = "postgresql@15-main",
+	.own = {"node 0", "db0", "host0", 5432, 5433},
+	.other = {"node 1", "db1", "host1", 6432, 6433}
+};
+
+static const RemedyPlace container = {.is_container = true};
+
+static void
+assert_words(FindingAction action, const RemedyPlace *place, const char *part, bool is_wanted)
+{
+	Finding		finding = {.action = action,.next_action = ACTION_NONE};
+	char	   *words = remedy_text(&finding, place);
+
+	if ((strstr(words, part) != NULL) != is_wanted)
+		fail_msg("%s, and \"%s\": %s", remedy_action_name(action), part, words);
+	pfree(words);
+}
+
+static void
+test_each_action_suits_each_place(void **state)
+{
+	static const char *const of_hosts[] = {"sudo", "pg_ctl", "pg_leaderctl join", "reinit", "pg_leaderctl leave"};
+	static const char *const unfilled[] = {"{", "}", "pg_ctl", "THIS_", "OTHER_", " NODE", "=NODE"};
+
+	for (FindingAction action = 0; action < FINDING_ACTIONS; action++)
+	{
+		if (action == ACTION_NONE)
+			continue;
+		assert_int_equal(remedy_action_named(remedy_action_name(action)), action);
+		for (size_t i = 0; i < lengthof(of_hosts); i++)
+			assert_words(action, &container, of_hosts[i], false);
+		for (size_t i = 0; i < lengthof(unfilled); i++)
+			assert_words(action, &debian, unfilled[i], false);
+	}
+	assert_int_equal(remedy_action_named("of_a_later_version"), ACTION_NONE);
+}
+
+static void
+test_words_follow_the_place(void **state)
+{
+	assert_words(ACTION_START_SERVER, NULL, "Start its server, with \"pg_ctl start\" on its host.  If", true);
+	assert_words(ACTION_START_SERVER, &debian, "with \"sudo systemctl start postgresql@15-main\" on its", true);
+	assert_words(ACTION_START_SERVER, &container, "Start its container.  If", true);
+	assert_words(ACTION_OPEN_TCP_PORT, NULL, "TCP port on that node for this node", true);
+	assert_words(ACTION_OPEN_TCP_PORT, &debian, "Open TCP port 6432 on node 1 for node 0", true);
+	assert_words(ACTION_OPEN_TCP_PORT, &debian, "-s host0 --dport 6432 ", true);
+}
+
+static void
+test_an_argument_is_not_notation(void **state)
+{
+	Finding		finding = {.action = ACTION_TOLD,.next_action = ACTION_RESUME,.argument = "[a|b] {this node}."};
+	char	   *words = remedy_text(&finding, &debian);
+
+	assert_string_equal(words, "[a|b] {this node}.  Run \"pg_leaderctl resume\".");
+	pfree(words);
+}
+
+/* A missing entry of a table would be 0, which is the action of the first code. */
+static void
+test_each_failure_has_a_class_and_actions(void **state)
+{
+	assert_null(login_failure_class(LOGIN_FAILURE_NONE));
+	for (LoginFailure failure = LOGIN_FAILURE_NETWORK; failure < LOGIN_FAILURES; failure++)
+	{
+		const char *class = login_failure_class(failure);
+
+		assert_string_equal(login_failure_class(login_failure_of_class(class)), class);
+		assert_int_not_equal(remedy_for_replication(failure), 0);
+		assert_int_not_equal(remedy_for_client(failure), 0);
+	}
+	assert_int_equal(remedy_for_rewind(LOGIN_FAILURE_NO_RULE), ACTION_ADMIT_REWIND);
+	assert_int_equal(remedy_for_rewind(LOGIN_FAILURE_FULL), ACTION_END_SESSIONS);
+	assert_int_equal(remedy_for_rewind(LOGIN_FAILURE_TLS), ACTION_CHECK_CERTIFICATES);
+}
+
+static void
+test_each_topic_has_one_usual_code(void **state)
+{
+	for (NoteTopic topic = 0; topic < NOTE_TOPICS; topic++)
+	{
+		int			count = 0;
+
+		for (FindingCode code = 0; code < FINDING_CODES; code++)
+			count += (finding_kinds[code].topics & TOPIC(topic)) != 0;
+		assert_int_equal(count, 1);
+	}
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_each_action_suits_each_place),
+		cmocka_unit_test(test_words_follow_the_place),
+		cmocka_unit_test(test_an_argument_is_not_notation),
+		cmocka_unit_test(test_each_failure_has_a_class_and_actions),
+		cmocka_unit_test(test_each_topic_has_one_usual_code),
+	};
+
+	cmocka_set_message_output(CM_OUTPUT_TAP);
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
