@@ -170,7 +170,8 @@ $line = changes(
 		$database->reload($old, stall_timeout => '2s');
 		$database->begin_fault($old, 'disk_hangs');
 	});
-is($line->{writes_stopped}, undef, 'nobody knows since when a disk hangs');
+ok(defined $line->{writes_stopped},
+	'the time of a disk that hangs counts from the last commit');
 $database->set($old, stall_timeout => '10s');
 $database->end_fault($old, 'disk_hangs');
 
@@ -181,6 +182,7 @@ is($line->{requested_by}, undef, 'an earlier request is not blamed');
 
 # After a checkpoint, the lines can only come from the files.
 my $before = lines_of($primary);
+my $began = $database->value($primary, q{SELECT date_trunc('second', now())});
 $database->ask($primary, 'CHECKPOINT');
 wait_for_files($database->ids);
 $database->stop('fast', $database->others($primary), $primary);
@@ -192,9 +194,15 @@ my $lines = lines_of($primary);
 is_deeply([ @$lines[ 0 .. $#$before ] ],
 	$before, 'the lines survive a restart of all nodes');
 is_deeply(
-	[ @{ $lines->[-1] }{qw(old_primary_id reason writes_stopped)} ],
-	[ $before->[-1]{primary_id}, 'no primary at start', undef ],
-	'... of which nobody knows how long it took');
+	[ @{ $lines->[-1] }{qw(old_primary_id reason)} ],
+	[ $before->[-1]{primary_id}, 'no primary at start' ],
+	'... which gets a line');
+$database->value_is(
+	$primary,
+	"SELECT writes_stopped > '0' AND changed_at - writes_stopped >= '$began'"
+	  . ' FROM pg_leader_primary_changes ORDER BY term DESC LIMIT 1',
+	't',
+	'... with the time since the last checkpoint');
 $database->wait_for_log($old, qr/ignoring file .* because it is damaged/);
 eventually
 {

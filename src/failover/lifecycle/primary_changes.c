@@ -22,8 +22,9 @@
  *   shutdown is signed in advance (pipeline/exit_resignation.h), so it cannot name its cause.  These
  *   two facts go into a "farewell" record in the WAL, all of which the successor has in both cases.
  *
- * Either source counts only if it is about the timeline that the new primary continues.  No decision depends
- * on anything in this file.
+ * Either source counts only if it is about the timeline that the new primary continues.  If neither tells when
+ * writes stopped, as after a restart of all nodes, the time of the old primary's last commit or checkpoint stands
+ * in.  No decision depends on anything in this file.
  *
  *-------------------------------------------------------------------------
  */
@@ -35,7 +36,9 @@
 #include "access/timeline.h"
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
+#include "access/xlogrecovery.h"
 #include "common/atomic_file.h"
+#include "common/controldata_utils.h"
 #include "common/server_files.h"
 #include "failover/lifecycle/primary_changes.h"
 #include "failover/room/room_watch.h"
@@ -43,6 +46,7 @@
 #include "failover/wal/wal_message.h"
 #include "guc_values.h"
 #include "internals/redo_hook.h"
+#include "miscadmin.h"
 #include "port/checksum.h"
 #include "port/clock.h"
 #include "postmaster/interrupt.h"
@@ -146,6 +150,12 @@ typedef struct SharedChanges
 	 * needs no counter.
 	 */
 	Farewell	farewell;
+
+	/*
+	 * The last checkpoint that the control file had at the start, or that was
+	 * replayed since.  This needs no counter either.
+	 */
+	CheckPoint	checkpoint;
 
 	ChangeCount heard_changes;
 	HeardPrimary heard;
@@ -447,6 +457,29 @@ describe_end(PrimaryChange *line, TimeLineID parent, const RaftView *view)
 }
 
 /*
+ * Returns the milliseconds from the last sign that a primary was at work until "now", for a change of which
+ * describe_end() cannot tell the time without writes.  "last_line" is the latest change so far, and "committed_at" the
+ * time of the last commit that was replayed, or 0.  A checkpoint in a later term than that line's does not count, as
+ * no primary has accepted writes there.
+ */
+static int64
+estimate_stop(const PrimaryChange *last_line, TimestampTz committed_at, TimestampTz now)
+{
+	TimestampTz worked_at = Max(last_line->changed_at, committed_at);
+	HeardPrimary heard;
+	int64		stopped_ms;
+
+	if (shared->checkpoint.ThisTimeLineID <= last_line->term)
+		worked_at = Max(worked_at, time_t_to_timestamptz(shared->checkpoint.time));
+	stopped_ms = Max(now - worked_at, 0) / 1000;
+	if (change_try_copy(&shared->heard_changes, &heard, &shared->heard, sizeof(heard)) &&
+		heard.term == last_line->term && heard.refused_ms >= 0)
+		return Min(stopped_ms,
+				   heard.refused_ms + (int64) (clock_elapsed_ns(heard.at_ns, clock_now_ns()) / CLOCK_NS_PER_MS));
+	return stopped_ms;
+}
+
+/*
  * Returns the timeline that has the last WAL before "timeline" begins.  That need not be the last ancestor in the
  * history file, since a timeline can be abandoned before it has any record.
  */
@@ -482,6 +515,8 @@ primary_changes_add(const RaftView *view, uint32 term)
 			line.from = old->to;
 	}
 	describe_end(&line, parent, view);
+	if (line.stopped_ms < 0 && list->count > 0)
+		line.stopped_ms = estimate_stop(&list->lines[list->count - 1], GetLatestXTime(), line.changed_at);
 
 	/*
 	 * If PostgreSQL refuses writes on this server too, the time without
@@ -515,6 +550,12 @@ redo_message(XLogReaderState *record)
 	(void) merge(&shared->list, bytes, size);
 	change_end(&shared->list_changes);
 	shared_state_announce_change();
+}
+
+static void
+redo_checkpoint(XLogReaderState *record)
+{
+	memcpy(&shared->checkpoint, XLogRecGetData(record), sizeof(CheckPoint));
 }
 
 /* ----------
@@ -556,13 +597,19 @@ void
 primary_changes_prepare(void)
 {
 	bool		found;
+	bool		is_sound;
+	ControlFileData *control = get_controlfile(DataDir, &is_sound);
 
 	shared = ShmemInitStruct(LIST_PREFIX, sizeof(*shared), &found);
 	memset(shared, 0, sizeof(*shared));
 	change_init(&shared->list_changes);
 	change_init(&shared->heard_changes);
+	if (is_sound)
+		shared->checkpoint = control->checkPointCopy;
+	pfree(control);
 	load_list();
 	redo_hook_after(REDO_LOGICAL_MESSAGE, redo_message);
+	redo_hook_after(REDO_CHECKPOINT, redo_checkpoint);
 }
 
 /*

@@ -149,6 +149,38 @@ test_a_question_tells_no_time(void **state)
 	assert_line(1700, TERM, CAUSE_RESIGNED, -1);
 }
 
+/* The times are in seconds; the last line is of second 100, and it is now second 1000. */
+static int64
+estimate_s(uint32 last_term, int committed_s, TimeLineID checkpoint_timeline, int checkpoint_s)
+{
+	PrimaryChange last_line = {.changed_at = time_t_to_timestamptz(100),.term = last_term};
+
+	memory.checkpoint.ThisTimeLineID = checkpoint_timeline;
+	memory.checkpoint.time = checkpoint_s;
+	return estimate_stop(&last_line, time_t_to_timestamptz(committed_s), time_t_to_timestamptz(1000)) / 1000;
+}
+
+TimestampTz
+time_t_to_timestamptz(pg_time_t seconds)
+{
+	return seconds * USECS_PER_SEC;
+}
+
+static void
+test_the_last_sign_of_work_stands_in(void **state)
+{
+	now_ms = 60000;
+	assert_int_equal(estimate_s(TERM + 1, 0, TERM, 50), 900);
+	assert_int_equal(estimate_s(TERM + 1, 300, TERM + 1, 200), 700);
+	assert_int_equal(estimate_s(TERM + 1, 300, TERM + 1, 400), 600);
+	assert_int_equal(estimate_s(TERM + 1, 300, TERM + 2, 400), 700);
+	assert_int_equal(estimate_s(TERM + 1, 2000, TERM, 50), 0);
+
+	/* The primary of this term was heard a minute ago. */
+	assert_int_equal(estimate_s(TERM, 300, TERM, 50), 60);
+	assert_int_equal(estimate_s(TERM, 990, TERM, 50), 10);
+}
+
 int
 main(void)
 {
@@ -159,6 +191,7 @@ main(void)
 		cmocka_unit_test_setup(test_exit_resignation_has_no_time_of_its_own, set_up),
 		cmocka_unit_test_setup(test_exit_resignation_of_a_primary_that_cannot_serve, set_up),
 		cmocka_unit_test_setup(test_a_question_tells_no_time, set_up),
+		cmocka_unit_test_setup(test_the_last_sign_of_work_stands_in, set_up),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);
