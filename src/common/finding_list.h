@@ -27,6 +27,9 @@ FINDING(FINDING_TICKER_DOWN, "ticker_down", "note", SEVERITY_WARNING,
 		.traits = TRAIT_BREAKS_CONTACT)
 FINDING(FINDING_WORKER_DOWN, "worker_down", "note", SEVERITY_WARNING,
 		"A worker restarts after a second.  If this lasts, see the server log, and check max_worker_processes.")
+FINDING(FINDING_RESULT_UNKNOWN, "result_unknown", "note", SEVERITY_WARNING,
+		"Look for a volume or a name server that does not respond, and check that the host can start processes.  "
+		"The server log names the process.")
 FINDING(FINDING_HTTP_NOT_LISTENING, "http_not_listening", "note", SEVERITY_WARNING,
 		"Correct pg_leader.http_address, or free the port.",
 		.topics = TOPIC(NOTE_HTTP))

@@ -547,7 +547,7 @@ wait_for_something(uint64 now_ns)
 	{
 		long		files_ms = preload_keeper_watch();
 		long		signal_ms = standby_signal_watch();
-		long		names_ms = guc_witness ? name_watch(now_ns) : files_ms;
+		long		names_ms = guc_witness ? name_watch() : files_ms;
 
 		clear_password_watch();
 		files_ms = Min(Min(files_ms, signal_ms), names_ms);

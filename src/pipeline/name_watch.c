@@ -17,12 +17,9 @@
 #include "port/clock.h"
 #include "process/child_process.h"
 #include "process/client.h"
-#include "process/job.h"
+#include "process/periodic.h"
 #include "report/node_names.h"
 #include "shared/shared_state.h"
-
-#define IDLE_MS				1000
-#define BUSY_MS				20
 
 #define ANSWER_LIMIT_NS		(10 * CLOCK_NS_PER_S)
 #define FIRST_RETRY_NS		(2 * CLOCK_NS_PER_S)
@@ -49,7 +46,8 @@ typedef struct NameReport
 	NodeNames	names;
 } NameReport;
 
-static Job	job;
+/* The source of the last fetch. */
+static NameSource asked;
 
 /* Returns the nodes' names as the primary has them, one per line, or NULL if it cannot be asked. */
 static const char *
@@ -111,57 +109,53 @@ find_source(void)
 }
 
 /*
- * Publishes the nodes' names in shared memory if the child process has sent them, and schedules the
- * next fetch.
+ * The first child runs even without a primary, because after a crash the local file with the nodes' names may be
+ * newer than the postmaster's copy of them.
  */
-static void
-take_report(uint64 now_ns)
+static bool
+prepare_source(const void *context)
 {
-	static NameReport report;
-	JobStatus	job_status = job_receive(&job, &report, sizeof(report));
+	static bool has_begun = false;
+	const NameSource *source = context;
 
-	if (job_status == JOB_IS_SILENT)
-		return;
-	job_stop(&job);
-	if (job_status == JOB_HAS_REPORTED)
-		node_names_publish(&report.names);
-	if (job_status == JOB_HAS_REPORTED && report.is_fetched)
-		job.retry_at_ns = now_ns + INTERVAL_NS;
-	else
-		job_back_off(&job, FIRST_RETRY_NS, INTERVAL_NS);
+	if (has_begun && source->host == NULL)
+		return false;
+	has_begun = true;
+	asked = *source;
+	return true;
 }
 
-long
-name_watch(uint64 now_ns)
+static uint64
+take_names(const void *child_report, const void *context)
 {
-	static NameSource asked;
-	static bool has_begun = false;
+	const NameReport *report = child_report;
+
+	node_names_publish(&report->names);
+	return report->is_fetched ? INTERVAL_NS : PERIODIC_RETRY;
+}
+
+static Periodic fetch = {
+	.plan = {.title = "names",.end = CHILD_ENDS_AT_ONCE,.run = run_fetch,.argument = &asked},
+	.report_size = sizeof(NameReport),
+	.check = PERIODIC_NAMES,
+	.first_pause_ns = FIRST_RETRY_NS,
+	.longest_pause_ns = INTERVAL_NS,
+	.prepare = prepare_source,
+	.take = take_names
+};
+
+long
+name_watch(void)
+{
 	NameSource	source = find_source();
-	ChildPlan	plan = {.title = "names",.end = CHILD_ENDS_AT_ONCE,.run = run_fetch,.argument = &source};
 
-	if (job.is_running)
-		take_report(now_ns);
-	if (!job_is_idle(&job))
-		return BUSY_MS;
 	if (source.host != NULL && (source.term != asked.term || source.reloads != asked.reloads))
-		job_retry_now(&job);
-
-	/*
-	 * The first call runs the child even without a primary, because after a
-	 * crash the local file with the nodes' names may be newer than the
-	 * postmaster's copy of them.
-	 */
-	if (has_begun && (source.host == NULL || now_ns < job.retry_at_ns))
-		return IDLE_MS;
-	has_begun = true;
-	asked = source;
-	if (!job_start(&job, &plan))
-		job_back_off(&job, FIRST_RETRY_NS, INTERVAL_NS);
-	return BUSY_MS;
+		periodic_retry_now(&fetch);
+	return periodic_advance(&fetch, &source);
 }
 
 void
 name_watch_end(void)
 {
-	job_end(&job, clock_now_ns());
+	job_end(&fetch.job, clock_now_ns());
 }

@@ -14,7 +14,7 @@
  * Starts or reaps the child that fetches the names, as needed.  Returns the
  * milliseconds after which it is to be called again.
  */
-extern long name_watch(uint64 now_ns);
+extern long name_watch(void);
 
 /* Ends a running child.  To be called when the launcher exits. */
 extern void name_watch_end(void);

@@ -14,7 +14,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "port/clock.h"
 #include "process/child_process.h"
 #include "process/job.h"
 
@@ -77,18 +76,4 @@ bool
 job_is_idle(Job *job)
 {
 	return !has_child(job) && !job->is_running;
-}
-
-void
-job_back_off(Job *job, uint64 first_pause_ns, uint64 longest_pause_ns)
-{
-	job->pause_ns = job->pause_ns == 0 ? first_pause_ns : Min(2 * job->pause_ns, longest_pause_ns);
-	job->retry_at_ns = clock_now_ns() + job->pause_ns;
-}
-
-void
-job_retry_now(Job *job)
-{
-	job->pause_ns = 0;
-	job->retry_at_ns = 0;
 }

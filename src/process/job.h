@@ -8,7 +8,7 @@
  * stopped child may take long to exit if it is blocked on a device, and until then the job is not started
  * again.
  *
- * Of these functions, only job_end() waits.
+ * For a child that is started again and again, use periodic.h.  Of these functions, only job_end() waits.
  *
  *-------------------------------------------------------------------------
  */
@@ -24,8 +24,6 @@ typedef struct Job
 	int			socket;			/* valid while the job runs; readable when a
 								 * report has arrived */
 	pid_t		child;			/* 0: there is none, or it has been reaped */
-	uint64		retry_at_ns;
-	uint64		pause_ns;		/* the last pause of job_back_off(); 0: none */
 } Job;
 
 typedef enum JobStatus
@@ -62,12 +60,5 @@ extern void job_end(Job *job, uint64 since_ns);
  * it in each iteration of the worker's loop.
  */
 extern bool job_is_idle(Job *job);
-
-/*
- * job_back_off() sets job->retry_at_ns to the end of a pause, which doubles with each call, from
- * first_pause_ns up to longest_pause_ns.  job_retry_now() cancels the pause, and resets its length.
- */
-extern void job_back_off(Job *job, uint64 first_pause_ns, uint64 longest_pause_ns);
-extern void job_retry_now(Job *job);
 
 #endif							/* PG_LEADER_JOB_H */

@@ -79,8 +79,8 @@ typedef enum RaftRoom
 typedef enum RaftMisfit
 {
 	RAFT_MISFIT_UNTOLD = 0,
-	RAFT_MISFIT_UNASSESSED,		/* only in an ACK: the node has not assessed
-								 * its host yet */
+	RAFT_MISFIT_UNASSESSED,		/* the node has not assessed its host yet, or
+								 * the result is stale */
 	RAFT_MISFIT_NONE,
 
 	/* Added for each missing program or file that a setting names. */

@@ -154,6 +154,7 @@ init_state(SharedState *state)
 	state->lifecycle.since = GetCurrentTimestamp();
 	state->lifecycle.since_ns = state->lifecycle.progress_ns = clock_now_ns();
 	failover_state_init(&state->failover);
+	pg_atomic_init_u32(&state->stale_checks, 0);
 	pg_atomic_init_u32(&state->session_signs.started, 0);
 	pg_atomic_init_u32(&state->session_signs.late, 0);
 	pg_atomic_init_u32(&state->session_signs.failed, 0);

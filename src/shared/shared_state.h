@@ -23,6 +23,7 @@
  *	logger				ticker			atomics			atomics; untold: the ticker
  *	control				see control_slot.h
  *	failover			see failover_state.h, atomics
+ *	stale_checks		the worker of each check, atomics
  *
  * Nothing but copying is done under "lock", and no other lock is acquired.  The
  * ticker, as the only writer of "published", reads that field without the lock.
@@ -175,6 +176,7 @@ typedef struct SharedState
 	FitState	fit;
 	RenewalState renewal;
 	SessionSigns session_signs;
+	pg_atomic_uint32 stale_checks;	/* see process/periodic.h */
 } SharedState;
 
 /* The shared state; NULL if the library was not preloaded, or pg_leader is disabled. */

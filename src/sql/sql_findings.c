@@ -22,6 +22,7 @@
 #include "internals/server_slot.h"
 #include "miscadmin.h"
 #include "port/clock.h"
+#include "process/periodic.h"
 #include "report/diagnosis.h"
 #include "report/member_notes.h"
 #include "report/node_names.h"
@@ -333,6 +334,7 @@ gather(const PublishedState *state, bool live, uint64 now_ns)
 		findings_add(&findings, FINDING_CONSUMERS_WAITING, guc_node_id,
 					 "replication clients wait for WAL that is not known to be on a majority of the nodes");
 	add_missing_workers(&findings);
+	periodic_describe(&findings);
 	add_awaited_sslmode(&findings);
 	if (guc_failover)
 	{

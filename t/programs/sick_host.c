@@ -9,6 +9,8 @@
  *	disk_hangs		fdatasync() does not return, and the kernel does not tell what others write to that disk
  *	wal_hangs		likewise, but only for segments of WAL
  *	history_hangs	the file with the changes of primary is not renamed into place
+ *	child_stops		a worker's child whose title the file has is suspended when it sends something
+ *	child_hangs		likewise, but the child waits as for a device, so that no signal ends it
  *	disk_is_slow	each fdatasync() of a file in pg_wal takes 0.4 s
  *	syncs_are_slow	each fsync() and fdatasync() takes as many milliseconds as the file says
  *	log_is_slow		each line of the log about a resignation takes 0.1 s
@@ -36,6 +38,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -162,6 +165,50 @@ write(int fd, const void *bytes, size_t count)
 	if (fd == STDERR_FILENO && memmem(bytes, count, " resigns ", strlen(" resigns ")) && HAS("log_is_slow"))
 		usleep(100000);
 	return syscall(SYS_write, fd, bytes, count);
+}
+
+/*
+ * Returns whether this process is a worker's child, and the file of that fault has its title.  The kernel keeps only
+ * the first five letters of a title.  Shorter titles are passed over, as they could be part of another.
+ */
+static int
+is_named_in(const char *path)
+{
+	static const char prefix[] = "pg_leader ";
+	char		name[16] = "";
+	char		titles[256] = "";
+	int			saved_errno = errno;
+	int			is_named = 0;
+	int			fault;
+
+	if (prctl(PR_GET_NAME, name) == 0 && strncmp(name, prefix, strlen(prefix)) == 0 &&
+		strlen(name) == sizeof(name) - 1 &&
+		(fault = open(path, O_RDONLY | O_CLOEXEC)) >= 0)
+	{
+		is_named = read(fault, titles, sizeof(titles) - 1) > 0 && strstr(titles, name + strlen(prefix)) != NULL;
+		close(fault);
+	}
+	errno = saved_errno;
+	return is_named;
+}
+
+ssize_t
+send(int fd, const void *bytes, size_t count, int flags)
+{
+	if (is_named_in("../child_stops"))
+		raise(SIGSTOP);
+	if (is_named_in("../child_hangs"))
+	{
+		sigset_t	all;
+		sigset_t	usual;
+
+		sigfillset(&all);
+		sigprocmask(SIG_SETMASK, &all, &usual);
+		while (HAS("child_hangs"))
+			usleep(50000);
+		sigprocmask(SIG_SETMASK, &usual, NULL);
+	}
+	return sendto(fd, bytes, count, flags, NULL, 0);
 }
 
 int

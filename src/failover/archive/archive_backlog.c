@@ -19,7 +19,7 @@
 #include "guc_values.h"
 #include "port/clock.h"
 #include "process/child_process.h"
-#include "process/job.h"
+#include "process/periodic.h"
 #include "shared/shared_state.h"
 #include "storage/fd.h"
 
@@ -52,9 +52,8 @@ typedef struct Fetch
 	SegmentRange missing;
 } Fetch;
 
-static Job	attempt;
+static Fetch next_fetch;
 static int32 source = RAFT_NO_NODE;
-static uint64 stalled_at_ns;
 
 /*
  * False once the directory for fetched segments is known to be gone.  It starts as true, because a power
@@ -94,39 +93,57 @@ fetch_backlog(int socket, const void *argument)
 	wal_fetch_close();
 }
 
-/* Starts a child that fetches the missing segments from the present leader. */
-static void
-begin_attempt(List *history, SegmentRange missing, const PublishedState *published)
+/* Chooses the present leader as the source of the next child, and returns false if it cannot be one. */
+static bool
+prepare_attempt(const void *context)
 {
-	Fetch		fetch = {.history = history,.missing = missing};
-	const ChildPlan plan = {
-		.title = "backlog",
-		.end = CHILD_ENDS_AT_ONCE,
-		.output_fd = STDERR_FILENO,
-		.run = fetch_backlog,
-		.argument = &fetch
-	};
+	const PublishedState *published = context;
+	int32		leader = published->raft.leader_id;
 
-	source = published->raft.leader_id;
-	wal_fetch_prepare(&fetch.source, published, source, "pg_leader backlog");
-	job_back_off(&attempt, FIRST_PAUSE_NS, LONGEST_PAUSE_NS);
-	stalled_at_ns = clock_now_ns() + STALL_NS;
+	if (may_have_directory || leader == RAFT_NO_NODE || leader == guc_node_id ||
+		published->peers[leader].advertised_port == 0)
+		return false;
+	source = leader;
+	memset(&next_fetch.source, 0, sizeof(next_fetch.source));
+	wal_fetch_prepare(&next_fetch.source, published, source, "pg_leader backlog");
 	may_have_directory = true;
 	ereport(LOG,
 			(errmsg("fetching the WAL from %X/%X to %X/%X from node %d",
-					LSN_FORMAT_ARGS((XLogRecPtr) missing.begin * wal_segment_size),
-					LSN_FORMAT_ARGS((XLogRecPtr) missing.end * wal_segment_size), source),
+					LSN_FORMAT_ARGS((XLogRecPtr) next_fetch.missing.begin * wal_segment_size),
+					LSN_FORMAT_ARGS((XLogRecPtr) next_fetch.missing.end * wal_segment_size), source),
 			 errdetail("It is not known to be archived, and this standby does not have it.")));
-	if (!job_start(&attempt, &plan))
+	return true;
+}
+
+static void
+end_attempt(PeriodicMiss how, const void *context)
+{
+	if (how == PERIODIC_NOT_STARTED)
 		ereport(LOG,
 				(errmsg("could not start a process to fetch WAL: %m")));
 }
 
+static Periodic attempt = {
+	.plan = {
+		.title = "backlog",
+		.end = CHILD_ENDS_AT_ONCE,
+		.output_fd = STDERR_FILENO,
+		.run = fetch_backlog,
+		.argument = &next_fetch
+	},
+	.stall_ns = STALL_NS,
+	.first_pause_ns = FIRST_PAUSE_NS,
+	.longest_pause_ns = LONGEST_PAUSE_NS,
+	.prepare = prepare_attempt,
+	.miss = end_attempt
+};
+
 void
 archive_backlog_cancel(void)
 {
-	job_stop(&attempt);
-	if (!job_is_idle(&attempt) || !may_have_directory)
+	if (periodic_is_running(&attempt))
+		periodic_restart(&attempt);
+	if (!periodic_is_idle(&attempt) || !may_have_directory)
 		return;
 	if (access(DIRECTORY, F_OK) == 0)
 		(void) rmtree(DIRECTORY, true);
@@ -151,10 +168,10 @@ take_segments(List *history, SegmentRange missing)
 		snprintf(path, sizeof(path), XLOGDIR "/%s", name);
 		if (!wal_files_is_segment(fetched, segment))
 			continue;
-		stalled_at_ns = clock_now_ns() + STALL_NS;
+		periodic_renew(&attempt);
 		if (link(fetched, path) == 0)
 		{
-			attempt.pause_ns = 0;
+			attempt.schedule.pause_ns = 0;
 			if (XLogArchivingAlways())
 				XLogArchiveNotify(name);
 			else
@@ -169,21 +186,6 @@ take_segments(List *history, SegmentRange missing)
 }
 
 /*
- * Takes the segments that the running child has fetched into pg_wal, and ends the attempt if the child has
- * exited or stalled.
- */
-static void
-watch_attempt(List *history, SegmentRange missing)
-{
-	char		nothing;
-	bool		has_ended = job_receive(&attempt, &nothing, 1) == JOB_HAS_ENDED;
-
-	take_segments(history, missing);
-	if (has_ended || clock_now_ns() >= stalled_at_ns)
-		archive_backlog_cancel();
-}
-
-/*
  * Watches the attempt to fetch the missing segments, or begins one if it is due and there is a leader to
  * fetch from.
  */
@@ -191,22 +193,28 @@ static void
 fetch_missing(List *history, SegmentRange missing)
 {
 	PublishedState *published = palloc(sizeof(*published));
-	int32		leader;
+	bool		was_running = periodic_is_running(&attempt);
 
 	if (!shared_state_read(published))
 		return;
-	leader = published->raft.leader_id;
-	if (attempt.is_running)
-		watch_attempt(history, missing);
-	else if (!may_have_directory && clock_now_ns() >= attempt.retry_at_ns && leader != RAFT_NO_NODE &&
-			 leader != guc_node_id && published->peers[leader].advertised_port != 0)
-		begin_attempt(history, missing, published);
+
+	/*
+	 * Take the segments before the time limit is judged, as they are the only
+	 * sign of progress, and once more if the child has just ended.
+	 */
+	if (was_running)
+		take_segments(history, missing);
+	next_fetch.history = history;
+	next_fetch.missing = missing;
+	(void) periodic_advance(&attempt, published);
+	if (was_running && !periodic_is_running(&attempt))
+		take_segments(history, missing);
 
 	/*
 	 * Stop fetching from a node that no longer leads.  It may be gone, or its
 	 * shutdown may be waiting for this stream to end.
 	 */
-	if (!attempt.is_running || leader != source)
+	if (!periodic_is_running(&attempt) || published->raft.leader_id != source)
 		archive_backlog_cancel();
 }
 
@@ -221,7 +229,7 @@ archive_backlog_watch(List *history, SegmentRange wanted)
 	static uint64 missing_since_ns = 0;
 	SegmentRange missing = wanted;
 
-	if (!attempt.is_running)
+	if (!periodic_is_running(&attempt))
 		archive_backlog_cancel();
 	if (wanted.begin >= present.begin)
 		missing.begin = Max(wanted.begin, present.end);

@@ -24,7 +24,7 @@
 #include "internals/archiver.h"
 #include "port/clock.h"
 #include "process/child_process.h"
-#include "process/job.h"
+#include "process/periodic.h"
 #include "shared/shared_state.h"
 #include "storage/fd.h"
 #include "utils/memutils.h"
@@ -56,10 +56,7 @@ typedef struct SendReport
 	bool		is_archived;
 } SendReport;
 
-static Job	attempt;
-
-/* While a child runs, the deadline for its next report; otherwise, when the next attempt is due. */
-static uint64 due_ns = 0;
+static SendJob next_job;
 static SendReport last_report;
 
 /* The segments that the children of this worker have archived, as a list of SegmentRange. */
@@ -258,24 +255,22 @@ run_child(int socket, const void *argument)
  */
 
 /*
- * Starts a child that archives the orphans, the segments that this server has preserved and the primary lacks.
- * It begins after the segment that was tried last, and takes the earlier ones at the end, so that a segment
- * which always fails does not hold up all others.
+ * Lists the orphans for the next child, and returns whether there are any.  The list begins after the segment that
+ * was tried last, and has the earlier ones at the end, so that a segment which always fails does not hold up all
+ * others.
  */
-static void
-begin_attempt(List *orphans)
+static bool
+prepare_attempt(const void *known)
 {
-	SendJob		job = {.system_identifier = GetSystemIdentifier(),.first_for_slots = archive_held_first_for_slots()};
-	const ChildPlan plan = {
-		.title = "archive",
-		.end = CHILD_ENDS_AT_ONCE,
-		.output_fd = STDERR_FILENO,
-		.run = run_child,
-		.argument = &job
-	};
+	List	   *orphans = XLogArchivingActive() ? archive_held_orphans(known) : NIL;
 	List	   *earlier = NIL;
 	ListCell   *cell;
 
+	if (orphans == NIL)
+		return false;
+	next_job.system_identifier = GetSystemIdentifier();
+	next_job.first_for_slots = archive_held_first_for_slots();
+	next_job.segments = NIL;
 	foreach(cell, orphans)
 	{
 		HeldSegment *segment = lfirst(cell);
@@ -283,13 +278,10 @@ begin_attempt(List *orphans)
 		if (segment->number <= last_report.segment)
 			earlier = lappend(earlier, segment);
 		else
-			job.segments = lappend(job.segments, segment);
+			next_job.segments = lappend(next_job.segments, segment);
 	}
-	job.segments = list_concat(job.segments, earlier);
-	if (!job_start(&attempt, &plan))
-		ereport(LOG,
-				(errmsg("could not start a process to archive held files: %m")));
-	due_ns = clock_now_ns() + (attempt.is_running ? STALL_NS : PAUSE_NS);
+	next_job.segments = list_concat(next_job.segments, earlier);
+	return true;
 }
 
 /* Adds a segment to the list of those that have been archived. */
@@ -309,24 +301,21 @@ observe_archived(XLogSegNo segment)
 	MemoryContextSwitchTo(context);
 }
 
-/* Takes the reports of the running child, and ends the attempt if the child has exited or stalled. */
-static void
-watch_attempt(void)
+static uint64
+take_report(const void *report, const void *context)
 {
-	SendReport	report;
-	JobStatus	job_status;
+	last_report = *(const SendReport *) report;
+	if (last_report.is_archived)
+		observe_archived(last_report.segment);
+	return PERIODIC_GOES_ON;
+}
 
-	while ((job_status = job_receive(&attempt, &report, sizeof(report))) == JOB_HAS_REPORTED)
-	{
-		last_report = report;
-		due_ns = clock_now_ns() + STALL_NS;
-		if (report.is_archived)
-			observe_archived(report.segment);
-	}
-	if (job_status == JOB_IS_SILENT && clock_now_ns() < due_ns)
-		return;
-	job_stop(&attempt);
-	due_ns = clock_now_ns() + PAUSE_NS;
+static void
+end_attempt(PeriodicMiss how, const void *context)
+{
+	if (how == PERIODIC_NOT_STARTED)
+		ereport(LOG,
+				(errmsg("could not start a process to archive held files: %m")));
 }
 
 /*
@@ -360,21 +349,31 @@ void
 archive_orphans_step(const ArchiveProgress *known)
 {
 	static TimestampTz reload_time = 0;
-	List	   *orphans;
-
-	if (attempt.is_running)
-		watch_attempt();
+	static Periodic attempt = {
+		.plan = {
+			.title = "archive",
+			.end = CHILD_ENDS_AT_ONCE,
+			.output_fd = STDERR_FILENO,
+			.run = run_child,
+			.argument = &next_job
+		},
+		.report_size = sizeof(SendReport),
+		.stall_ns = STALL_NS,
+		.first_pause_ns = PAUSE_NS,
+		.longest_pause_ns = PAUSE_NS,
+		.prepare = prepare_attempt,
+		.take = take_report,
+		.miss = end_attempt
+	};
 
 	/*
-	 * Try again when the pause is over, and at once after a reload, since the
-	 * operator may have repaired the archive.
+	 * Try again at once after a reload, since the operator may have repaired
+	 * the archive.
 	 */
-	if (job_is_idle(&attempt) && (clock_now_ns() >= due_ns || reload_time != PgReloadTime) &&
-		XLogArchivingActive() && (orphans = archive_held_orphans(known)) != NIL)
-	{
-		reload_time = PgReloadTime;
-		begin_attempt(orphans);
-	}
+	if (reload_time != PgReloadTime)
+		periodic_ask(&attempt, 0);
+	reload_time = PgReloadTime;
+	(void) periodic_advance(&attempt, known);
 	tell_primary(known->gap);
 	failover_note_set(NOTE_HELD_WAL, archive_held_describe(known));
 }

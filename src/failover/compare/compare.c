@@ -24,12 +24,12 @@
 #include "failover/compare/certificates.h"
 #include "failover/compare/compare.h"
 #include "failover/compare/setting_list.h"
-#include "failover/server/turn.h"
 #include "guc_values.h"
 #include "internals/auth_files.h"
 #include "port/clock.h"
 #include "process/child_process.h"
-#include "process/job.h"
+#include "process/periodic.h"
+#include "shared/shared_state.h"
 #include "storage/fd.h"
 #include "storage/lmgr.h"
 #include "utils/builtins.h"
@@ -43,7 +43,6 @@
 #define WARNING_SECONDS		(14 * SECS_PER_DAY)
 #define HANDSHAKE_TIMEOUT_MS	5000
 #define FIRST_RETRY_NS		CLOCK_NS_PER_S
-#define POLL_MS				10
 
 /*
  * How often the certificate files that primary_conninfo names are examined. libpq reads them for each
@@ -143,7 +142,6 @@ compare_authorities_are_unloaded(void)
  * ----------
  */
 
-static Job	job;
 static Request request;
 
 /* The main function of the child: examines what "request" asks for, and sends a Report to the worker. */
@@ -200,37 +198,42 @@ publish(const Report *report)
 	}
 }
 
-/*
- * Collects the child's report on the certificates and authentication files, if it has finished, and schedules
- * the next examination: soon if something is still unanswered, periodically if primary_conninfo names
- * certificate files, and otherwise not before the next reload.
- */
-static void
-take_report(void)
+static bool
+prepare_request(const void *context)
 {
-	Report		report;
-	JobStatus	job_status = job_receive(&job, &report, sizeof(report));
+	request.address = certificates_own_address();
+	request.host = members_address(guc_node_id)->host;
+	return true;
+}
 
-	if (job_status == JOB_IS_SILENT)
-		return;
-	job_stop(&job);
-	if (job_status == JOB_HAS_REPORTED)
-		publish(&report);
+/*
+ * Publishes the child's report.  The next examination follows soon if something is still unanswered, periodically if
+ * primary_conninfo names certificate files, and otherwise not before the next reload.
+ */
+static uint64
+take_report(const void *report, const void *context)
+{
+	publish(report);
 	if (request.wants_files || request.wants_handshake)
-		job_back_off(&job, FIRST_RETRY_NS, FILES_INTERVAL_NS);
-	else if (connstr_value(PrimaryConnInfo, "sslcert") != NULL ||
-			 connstr_value(PrimaryConnInfo, "sslrootcert") != NULL)
-		job.retry_at_ns = clock_now_ns() + FILES_INTERVAL_NS;
-	else
-		job.retry_at_ns = PG_UINT64_MAX;
+		return PERIODIC_RETRY;
+	if (connstr_value(PrimaryConnInfo, "sslcert") != NULL || connstr_value(PrimaryConnInfo, "sslrootcert") != NULL)
+		return FILES_INTERVAL_NS;
+	return SCHEDULE_NEVER;
 }
 
 long
 compare_watch(void)
 {
 	static TimestampTz known_reload = 0;
-	static uint64 started_ns = 0;
-	const ChildPlan plan = {.title = "reload check",.end = CHILD_ENDS_AT_ONCE,.run = examine};
+	static Periodic examination = {
+		.plan = {.title = "reload check",.end = CHILD_ENDS_AT_ONCE,.run = examine},
+		.report_size = sizeof(Report),
+		.check = PERIODIC_CERTIFICATES,
+		.first_pause_ns = FIRST_RETRY_NS,
+		.longest_pause_ns = FILES_INTERVAL_NS,
+		.prepare = prepare_request,
+		.take = take_report
+	};
 
 	if (known_reload != PgReloadTime)
 	{
@@ -243,25 +246,9 @@ compare_watch(void)
 		request.wants_handshake = true;
 		known_reload = PgReloadTime;
 		pg_atomic_write_u64(&shared_state->failover.status_table.own_settings, setting_list_digest());
-		job_stop(&job);
-		job_retry_now(&job);
+		periodic_restart(&examination);
 	}
-	if (job.is_running)
-		take_report();
-	if (job_is_idle(&job) && clock_now_ns() >= job.retry_at_ns)
-	{
-		request.address = certificates_own_address();
-		request.host = members_address(guc_node_id)->host;
-		started_ns = clock_now_ns();
-		if (!job_start(&job, &plan))
-			job_back_off(&job, FIRST_RETRY_NS, FILES_INTERVAL_NS);
-	}
-
-	/*
-	 * Poll frequently only in the child's first second.  A child that takes
-	 * longer is probably waiting for a disk.
-	 */
-	return job_is_idle(&job) || clock_now_ns() - started_ns > CLOCK_NS_PER_S ? TURN_IDLE_MS : POLL_MS;
+	return periodic_advance(&examination, NULL);
 }
 
 /* ----------
@@ -323,13 +310,15 @@ compare_observe_password(void)
 
 /*
  * Returns whether the certificate, revocation list or password of the given kind has expired, or will within
- * that many seconds.
+ * that many seconds.  What the child has found does not count while it is stale.
  */
 static bool
 ends_within(ExpiryKind kind, int seconds)
 {
 	pg_time_t	ends_at = (pg_time_t) pg_atomic_read_u64(&LOADED->ends_at[kind]);
 
+	if (kind != EXPIRY_OF_PASSWORD && periodic_is_stale(PERIODIC_CERTIFICATES))
+		return false;
 	return ends_at != 0 && ends_at <= time(NULL) + seconds;
 }
 

@@ -29,7 +29,8 @@
  * "pg_leaderctl check" has no probes of its own for these things.  It asks for a new assessment, and
  * waits for the result (sql/sql_assessment.c).
  *
- * If the files or a database cannot be examined, their previous result stays in force.
+ * If a database cannot be examined, its previous result stays in force.  That of the files does so only until it is
+ * stale (process/periodic.h).  A node without any other fault then counts as not assessed.
  *
  *-------------------------------------------------------------------------
  */
@@ -45,7 +46,7 @@
 #include "guc_values.h"
 #include "port/clock.h"
 #include "process/child_process.h"
-#include "process/job.h"
+#include "process/periodic.h"
 #include "utils/timestamp.h"
 
 /*
@@ -61,15 +62,6 @@
 #define SHORT_INTERVAL_NS		(10 * CLOCK_NS_PER_S)
 #define CHILD_INTERVAL_NS		(60 * CLOCK_NS_PER_S)
 
-/* The child that checks the files is stopped if it has not reported within this time. */
-#define CHILD_LIMIT_NS			(30 * CLOCK_NS_PER_S)
-
-/* The child's report does not set the worker's latch, so the worker polls for it at this interval. */
-#define CHILD_POLL_MS			20
-
-static Job	files_job;
-static uint64 files_began_ns = 0;	/* when the last child was started; 0:
-									 * never */
 static uint64 files_found_ns = 0;	/* start time of the last child that has
 									 * reported */
 static FitList files_found;
@@ -107,45 +99,37 @@ run_files(int socket, const void *argument)
 	(void) child_process_send(socket, &found, sizeof(found));
 }
 
-/*
- * Takes the report of the child process that looks for files missing on this host, if it has arrived.
- * Stops the child if it has reported, ended or run out of time.
- */
-static void
-take_files(uint64 now_ns)
-{
-	FitList    *report = palloc(sizeof(FitList));
-	JobStatus	job_status = job_receive(&files_job, report, sizeof(FitList));
+static uint64 take_files(const void *report, const void *context);
 
-	if (job_status == JOB_HAS_REPORTED)
-	{
-		files_found = *report;
-		files_found_ns = files_began_ns;
-	}
-	if (job_status != JOB_IS_SILENT || now_ns - files_began_ns >= CHILD_LIMIT_NS)
-		job_stop(&files_job);
+static bool
+prepare_files(const void *context)
+{
+	return true;
 }
 
-/*
- * Collects the result of a running check that this host has the files which the settings name, and
- * starts a new check if one is due.  Returns the milliseconds until the next call is due.
- */
-static long
-watch_files(uint64 now_ns)
+static void
+forget_files(void)
 {
-	static const ChildPlan plan = {.title = "files",.end = CHILD_ENDS_AT_ONCE,.run = run_files};
-	uint64		interval_ns;
+	memset(&files_found, 0, sizeof(files_found));
+}
 
-	if (files_job.is_running)
-		take_files(now_ns);
-	interval_ns = files_found.count == 0 && files_found_ns == files_began_ns ? CHILD_INTERVAL_NS : SHORT_INTERVAL_NS;
-	if (job_is_idle(&files_job) &&
-		(files_began_ns <= Max(reloaded_ns, asked_ns) || now_ns - files_began_ns >= interval_ns))
-	{
-		files_began_ns = now_ns;
-		(void) job_start(&files_job, &plan);
-	}
-	return !job_is_idle(&files_job) && now_ns - files_began_ns < CLOCK_NS_PER_S ? CHILD_POLL_MS : TURN_IDLE_MS;
+static Periodic files_check = {
+	.plan = {.title = "files",.end = CHILD_ENDS_AT_ONCE,.run = run_files},
+	.report_size = sizeof(FitList),
+	.check = PERIODIC_FILES,
+	.first_pause_ns = SHORT_INTERVAL_NS,
+	.longest_pause_ns = SHORT_INTERVAL_NS,
+	.prepare = prepare_files,
+	.take = take_files,
+	.forget = forget_files
+};
+
+static uint64
+take_files(const void *report, const void *context)
+{
+	files_found = *(const FitList *) report;
+	files_found_ns = files_check.schedule.began_ns;
+	return files_found.count == 0 ? CHILD_INTERVAL_NS : SHORT_INTERVAL_NS;
 }
 
 /* ----------
@@ -207,7 +191,7 @@ log_change(const FitList *summary)
 	static RaftMisfit logged = RAFT_MISFIT_NONE;
 	Findings	findings = {0};
 
-	if (fit_list_misfit(summary) == logged)
+	if (fit_list_misfit(summary) == logged || periodic_is_stale(PERIODIC_FILES))
 		return;
 	logged = fit_list_misfit(summary);
 	fit_list_report_own(summary, &findings, guc_node_id);
@@ -232,7 +216,8 @@ publish(uint64 now_ns)
 	FitList    *summary = palloc0(sizeof(FitList));
 	bool		has_result;
 
-	is_assessed |= (catalogs.progress.is_complete || catalogs.progress.lacks_slot) && files_found_ns != 0;
+	is_assessed |= (catalogs.progress.is_complete || catalogs.progress.lacks_slot) &&
+		(files_found_ns != 0 || periodic_is_stale(PERIODIC_FILES));
 	catalog_round_summarize(&catalogs, summary, now_ns);
 	fit_list_summarize(summary, &files_found);
 	has_result = is_assessed || fit_list_misfit(summary) > fit_list_misfit(&fit->summary);
@@ -263,6 +248,8 @@ tell_misfit(void)
 {
 	RaftMisfit	misfit = raft_misfit_sum(fit_list_misfit(&shared_state->fit.summary), compare_misfit());
 
+	if (misfit <= RAFT_MISFIT_NONE && (periodic_is_stale(PERIODIC_FILES) || periodic_is_stale(PERIODIC_CERTIFICATES)))
+		misfit = RAFT_MISFIT_UNASSESSED;
 	if (is_assessed || misfit > RAFT_MISFIT_NONE)
 		peer_status_set_misfit(&shared_state->failover.status_table, guc_node_id, misfit);
 }
@@ -287,7 +274,8 @@ long
 assessment_watch(const Turn *turn)
 {
 	static TimestampTz reload_time = 0;
-	bool		was_busy = files_job.is_running || !catalogs.progress.is_complete;
+	bool		was_stale = periodic_is_stale(PERIODIC_FILES);
+	bool		was_busy = periodic_is_running(&files_check) || !catalogs.progress.is_complete;
 	long		wait_ms;
 	long		catalogs_ms;
 
@@ -305,9 +293,11 @@ assessment_watch(const Turn *turn)
 		asked_ns = shared_state->fit.asked_ns;
 	shared_state_unlock();
 
-	wait_ms = watch_files(turn->now_ns);
+	if (files_check.schedule.began_ns <= Max(reloaded_ns, asked_ns))
+		periodic_ask(&files_check, 0);
+	wait_ms = periodic_advance(&files_check, NULL);
 	catalogs_ms = watch_catalogs(turn);
-	if (was_busy || !catalogs.progress.is_complete)
+	if (was_busy || !catalogs.progress.is_complete || was_stale != periodic_is_stale(PERIODIC_FILES))
 		publish(turn->now_ns);
 	tell_misfit();
 	return Min(wait_ms, catalogs_ms);

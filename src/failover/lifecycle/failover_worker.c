@@ -572,8 +572,7 @@ pg_leader_failover_main(Datum main_arg)
 			wait_ms = sooner(wait_ms, assessment_watch(turn));
 			wait_ms = sooner(wait_ms, renewal_watch(turn));
 			tablespace_place_watch();
-			if (turn->life.state == SERVER_PRIMARY || turn->life.state == SERVER_STREAMING)
-				rejoin_watch();
+			rejoin_watch(turn);
 			if (turn->life.state == SERVER_PRIMARY)
 				unlogged_warn();
 		}

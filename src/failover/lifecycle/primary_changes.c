@@ -42,7 +42,6 @@
 #include "common/server_files.h"
 #include "failover/lifecycle/primary_changes.h"
 #include "failover/room/room_watch.h"
-#include "failover/server/turn.h"
 #include "failover/wal/wal_message.h"
 #include "guc_values.h"
 #include "internals/redo_hook.h"
@@ -51,7 +50,7 @@
 #include "port/clock.h"
 #include "postmaster/interrupt.h"
 #include "process/child_process.h"
-#include "process/job.h"
+#include "process/periodic.h"
 #include "shared/shared_state.h"
 #include "storage/shmem.h"
 #include "utils/timestamp.h"
@@ -625,58 +624,57 @@ write_file(int socket, const void *list)
 	(void) child_process_send(socket, &error, sizeof(error));
 }
 
-/*
- * Collects the result of the running child, if it has finished.  Returns true if the file has been written.
- * Only the first of several failures in a row is logged.
- */
-static bool
-take_report(Job *job)
-{
-	int			error = 0;
-	JobStatus	job_status = job_receive(job, &error, sizeof(error));
+/* The list that the child writes, and the counts of changes of that list and of the one in the file. */
+static PrimaryChanges list_to_write;
+static uint64 attempted = 0;
+static uint64 written = 0;
 
-	if (job_status == JOB_IS_SILENT)
-		return false;
-	job_stop(job);
-	if (job_status == JOB_HAS_REPORTED && error == 0)
-	{
-		job_retry_now(job);
-		return true;
-	}
-	if (error != 0 && job->pause_ns == FIRST_PAUSE_NS)
+/* Starts no child if the file is current, nor during a promotion, which should have the disk to itself. */
+static bool
+prepare_list(const void *context)
+{
+	attempted = pg_atomic_read_u64(&shared->list_changes.value);
+	return attempted != written && !lifecycle_has(GATE_OPENING) &&
+		change_try_copy(&shared->list_changes, &list_to_write, &shared->list, sizeof(list_to_write));
+}
+
+/* Takes the errno of the child.  Only the first of several failures in a row is logged. */
+static uint64
+take_error(const void *report, const void *context)
+{
+	static bool has_failed = false;
+	int			error = *(const int *) report;
+
+	if (error != 0 && !has_failed)
 		ereport(LOG,
 				(errmsg("could not write file \"%s\": %s", PRIMARY_CHANGES_FILE, strerror(error)),
 				 errdetail("The server keeps trying.")));
-	return false;
+	has_failed = error != 0;
+	if (has_failed)
+		return PERIODIC_RETRY;
+	written = attempted;
+	return 0;
+}
+
+static void
+forget_file(void)
+{
+	written = 0;
 }
 
 long
 primary_changes_watch(void)
 {
-	static Job	job;
-	static uint64 attempted = 0;
-	static uint64 written = 0;
-	uint64		present = pg_atomic_read_u64(&shared->list_changes.value);
-	ChildPlan	plan = {.title = "history writer",.end = CHILD_ENDS_AT_ONCE,.run = write_file};
-	PrimaryChanges *list;
+	static Periodic writer = {
+		.plan = {.title = "history writer",.end = CHILD_ENDS_AT_ONCE,.run = write_file,.argument = &list_to_write},
+		.report_size = sizeof(int),
+		.check = PERIODIC_HISTORY,
+		.first_pause_ns = FIRST_PAUSE_NS,
+		.longest_pause_ns = LONGEST_PAUSE_NS,
+		.prepare = prepare_list,
+		.take = take_error,
+		.forget = forget_file
+	};
 
-	if (job.is_running && take_report(&job))
-		written = attempted;
-	if (!job_is_idle(&job))
-		return TURN_WATCH_MS;
-
-	/*
-	 * Start no child if the file is current or a retry is not due yet, nor
-	 * during a promotion, which should have the disk to itself.
-	 */
-	if (present == written || clock_now_ns() < job.retry_at_ns || lifecycle_has(GATE_OPENING))
-		return TURN_IDLE_MS;
-	plan.argument = list = palloc(sizeof(*list));
-	if (change_try_copy(&shared->list_changes, list, &shared->list, sizeof(*list)))
-	{
-		attempted = present;
-		job_back_off(&job, FIRST_PAUSE_NS, LONGEST_PAUSE_NS);
-		(void) job_start(&job, &plan);
-	}
-	return TURN_WATCH_MS;
+	return periodic_advance(&writer, NULL);
 }

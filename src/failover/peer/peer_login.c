@@ -28,7 +28,7 @@
 #include "guc_values.h"
 #include "port/clock.h"
 #include "process/child_process.h"
-#include "process/job.h"
+#include "process/periodic.h"
 #include "report/diagnosis.h"
 #include "report/login_advice.h"
 #include "shared/members.h"
@@ -81,7 +81,6 @@ typedef struct Peer
 /* The probe that is under way. */
 typedef struct Attempt
 {
-	Job			job;
 	PeerProbe	probe;
 
 	/*
@@ -93,6 +92,7 @@ typedef struct Attempt
 
 static Peer peers[RAFT_MAX_NODES];
 static Attempt attempt;
+static Periodic prober;
 static PublishedState published;
 static uint64 look_at_ns = 0;
 
@@ -123,18 +123,11 @@ run_probe(int socket, const void *argument)
 static bool
 start_probe(int32 node_id, LoginCheck check, uint64 now_ns)
 {
-	ChildPlan	plan = {
-		.title = "login check",
-		.end = CHILD_ENDS_AT_ONCE,
-		.run = run_probe,
-		.argument = &attempt.probe
-	};
-
 	peer_probe_prepare(&attempt.probe, &published, node_id);
 	attempt.probe.wants_limits = !peers[node_id].has_limits;
 	attempt.check = check;
 	peers[node_id].due_ns = now_ns + FIRST_RETRY_NS;
-	return job_start(&attempt.job, &plan);
+	return periodic_start(&prober, NULL);
 }
 
 /*
@@ -184,29 +177,53 @@ record_result(int32 node_id, const PeerProbeResult *result, uint64 now_ns)
 				 errhint("%s", remedy_of_action(remedy_for_replication(peer->failure)))));
 }
 
-/*
- * Collects the result of the running test login, if it has finished, and passes it on to the primary if the
- * primary has asked for it.
- */
-static void
-take_result(uint64 now_ns)
+/* Takes the result of a probe, and passes it on to the primary if the primary has asked for it. */
+static uint64
+take_result(const void *report, const void *context)
 {
-	PeerProbeResult result;
-	JobStatus	job_status = job_receive(&attempt.job, &result, sizeof(result));
+	const PeerProbeResult *result = report;
 
-	if (job_status == JOB_IS_SILENT)
-		return;
-	job_stop(&attempt.job);
-	if (job_status == JOB_HAS_ENDED)
-	{
-		memset(&result, 0, sizeof(result));
-		strlcpy(result.error, "the process that tried it has failed", sizeof(result.error));
-	}
-	record_result(attempt.probe.node_id, &result, now_ns);
+	record_result(attempt.probe.node_id, result, clock_now_ns());
 	if (attempt.check != 0 && attempt.check == peer_status_check(STATUS_TABLE))
-		peer_status_answer(STATUS_TABLE, guc_node_id, attempt.check, result.works ? ANSWER_WORKS : ANSWER_FAILS);
+		peer_status_answer(STATUS_TABLE, guc_node_id, attempt.check, result->works ? ANSWER_WORKS : ANSWER_FAILS);
+	look_at_ns = 0;
+	return SCHEDULE_NEVER;
+}
+
+/* A probe that has hung says nothing about the login.  The other nodes are probed before it is repeated. */
+static void
+miss_result(PeriodicMiss how, const void *context)
+{
+	static const PeerProbeResult failed = {.error = "the process that tried it has failed"};
+
+	if (how == PERIODIC_EXITED)
+		(void) take_result(&failed, context);
+	else if (how == PERIODIC_OVERDUE)
+		peers[attempt.probe.node_id].due_ns = clock_now_ns() + FIRST_RETRY_NS;
+}
+
+/* While one probe hangs, no node is probed, so the results for all of them go stale. */
+static void
+forget_results(void)
+{
+	for (int32 id = 0; id < RAFT_MAX_NODES; id++)
+	{
+		peers[id].works = false;
+		peers[id].failures = 0;
+		peers[id].due_ns = 0;
+	}
 	look_at_ns = 0;
 }
+
+/* Each node has its own time for the next probe, so look_around() and serve_check() start this child. */
+static Periodic prober = {
+	.plan = {.title = "login check",.end = CHILD_ENDS_AT_ONCE,.run = run_probe,.argument = &attempt.probe},
+	.report_size = sizeof(PeerProbeResult),
+	.check = PERIODIC_LOGINS,
+	.take = take_result,
+	.miss = miss_result,
+	.forget = forget_results
+};
 
 /* ----------
  * What is reported
@@ -389,9 +406,9 @@ observe_peer(int32 node_id, bool is_suspected, bool has_reloaded, bool is_urgent
 		 * Stop a routine probe of this node that is under way, as its result
 		 * would be out of date.
 		 */
-		if (attempt.job.is_running && attempt.check == 0 && attempt.probe.node_id == node_id)
+		if (periodic_is_running(&prober) && attempt.check == 0 && attempt.probe.node_id == node_id)
 		{
-			job_stop(&attempt.job);
+			periodic_cancel(&prober);
 			peer->due_ns = PG_UINT64_MAX;
 		}
 		peer->works = false;
@@ -437,6 +454,7 @@ look_around(uint64 now_ns)
 	bool		is_suspected = refused_term != known_refused_term;
 	Lifecycle	life = lifecycle_read();
 	int32		next = RAFT_NO_NODE;
+	bool		is_awaited = false;
 
 	look_at_ns = clock_next_multiple_ns(now_ns, LOOK_INTERVAL_NS);
 	reload_time = PgReloadTime;
@@ -445,6 +463,7 @@ look_around(uint64 now_ns)
 	{
 		if (id == guc_node_id || !observe_peer(id, is_suspected, has_reloaded, is_refused, now_ns))
 			continue;
+		is_awaited |= id == attempt.probe.node_id;
 
 		/*
 		 * Do not try the login at the leader until this node streams from it.
@@ -456,9 +475,13 @@ look_around(uint64 now_ns)
 		else if (peers[id].due_ns <= now_ns && (next == RAFT_NO_NODE || peers[id].due_ns < peers[next].due_ns))
 			next = id;
 	}
+
+	/* A probe that has had no result is not repeated if its node has gone. */
+	if (!is_awaited && !periodic_is_running(&prober))
+		periodic_cancel(&prober);
 	report_status(has_reloaded);
 	report_differences();
-	if (next != RAFT_NO_NODE && job_is_idle(&attempt.job) &&
+	if (next != RAFT_NO_NODE && periodic_is_idle(&prober) &&
 		served_check == peer_status_check(STATUS_TABLE) && is_settled(&life, now_ns))
 		(void) start_probe(next, 0, now_ns);
 }
@@ -482,8 +505,8 @@ serve_check(LoginCheck check, uint64 now_ns)
 	if (check == 0 || target != guc_node_id)
 		peer_status_answer(STATUS_TABLE, guc_node_id, check, ANSWER_NONE);
 	if (needs_probe || attempt.check != 0)
-		job_stop(&attempt.job);
-	if (needs_probe && !job_is_idle(&attempt.job))
+		periodic_cancel(&prober);
+	if (needs_probe && !periodic_is_idle(&prober))
 		return;
 	served_check = check;
 	if (needs_probe && !start_probe(target, check, now_ns))
@@ -499,8 +522,7 @@ peer_login_watch(void)
 	uint64		now_ns = clock_now_ns();
 	LoginCheck	check = peer_status_check(STATUS_TABLE);
 
-	if (attempt.job.is_running)
-		take_result(now_ns);
+	(void) periodic_advance(&prober, NULL);
 	if ((check != served_check || now_ns >= look_at_ns) && shared_state_read(&published))
 	{
 		if (check != served_check)
@@ -508,9 +530,9 @@ peer_login_watch(void)
 		if (now_ns >= look_at_ns)
 			look_around(now_ns);
 	}
-	if (check != served_check || (attempt.job.is_running && attempt.check != 0))
+	if (check != served_check || (periodic_is_running(&prober) && attempt.check != 0))
 		return CHECK_POLL_MS;
-	return job_is_idle(&attempt.job) ? TURN_IDLE_MS : TURN_WATCH_MS;
+	return periodic_is_idle(&prober) ? TURN_IDLE_MS : TURN_WATCH_MS;
 }
 
 void

@@ -22,7 +22,7 @@
 #include "postmaster/postmaster.h"
 #include "process/child_process.h"
 #include "process/client.h"
-#include "process/job.h"
+#include "process/periodic.h"
 #include "process/program.h"
 #include "shared/members.h"
 #include "shared/shared_state.h"
@@ -36,6 +36,8 @@
 
 /* The role's privileges are checked less often, because that takes a connection, which the server may log. */
 #define PRIVILEGES_INTERVAL_NS	(600 * CLOCK_NS_PER_S)
+
+#define FIRST_RETRY_NS		(5 * CLOCK_NS_PER_S)
 
 #define ANSWER_LIMIT_NS		(30 * CLOCK_NS_PER_S)
 
@@ -55,10 +57,8 @@ typedef struct Outcome
 	char		sentence[SHARED_NOTE_SIZE]; /* the obstacle, or empty */
 } Outcome;
 
-static Job	job;
-static uint64 due_ns = 0;
+static Checks next_checks;
 static uint64 privileges_due_ns = 0;
-static TimestampTz reload_time;
 
 /* ----------
  * The child
@@ -166,87 +166,82 @@ report(const char *sentence)
 				 errdetail_internal("%s", sentence)));
 }
 
-/*
- * Takes the outcome of the child process that looks for obstacles to a rewind or clone, if it has
- * arrived, reports it, and schedules the next checks.
- */
-static void
-take_outcome(uint64 now_ns)
+static uint64
+take_outcome(const void *child_report, const void *context)
 {
-	Outcome		outcome;
-	JobStatus	job_status = job_receive(&job, &outcome, sizeof(outcome));
+	const Outcome *outcome = child_report;
 
-	if (job_status == JOB_IS_SILENT)
-		return;
-	job_stop(&job);
-	due_ns = now_ns + INTERVAL_NS;
-	if (job_status == JOB_HAS_ENDED)
-		return;
-	if (outcome.are_privileges_settled)
-		privileges_due_ns = now_ns + PRIVILEGES_INTERVAL_NS;
-	report(outcome.sentence);
+	if (outcome->are_privileges_settled)
+		privileges_due_ns = clock_now_ns() + PRIVILEGES_INTERVAL_NS;
+	report(outcome->sentence);
+	return INTERVAL_NS;
+}
+
+static void
+forget_outcome(void)
+{
+	failover_note_set(NOTE_REJOIN, "");
+}
+
+static bool
+may_check(const Turn *turn)
+{
+	return turn->life.state == SERVER_PRIMARY || turn->life.state == SERVER_STREAMING;
 }
 
 /*
- * Starts the child process that looks for obstacles to a restart, a rewind or a clone.  Only a primary
- * that has other members, and has pg_leader.rejoin on, is checked as a source for other nodes' rewinds
- * and clones.
+ * Chooses the checks of the next child.  Only a primary that has other members, and has pg_leader.rejoin on, is
+ * checked as a source for other nodes' rewinds and clones.
  */
-static void
-start_checks(uint64 now_ns)
+static bool
+prepare_checks(const void *turn)
 {
-	Checks		checks = {
-		.of_source = lifecycle_has(GATE_OPEN) && guc_rejoin &&
-		!membership_is_only(&members_current()->membership, guc_node_id),
-		.of_role = now_ns >= privileges_due_ns
-	};
-	ChildPlan	plan = {
-		.title = "rejoin checks",
-		.end = CHILD_ENDS_AT_ONCE,
-		.run = run_checks,
-		.argument = &checks
-	};
-
-	due_ns = now_ns + INTERVAL_NS;
-	(void) job_start(&job, &plan);
+	next_checks.of_source = lifecycle_has(GATE_OPEN) && guc_rejoin &&
+		!membership_is_only(&members_current()->membership, guc_node_id);
+	next_checks.of_role = clock_now_ns() >= privileges_due_ns;
+	return may_check(turn);
 }
 
 void
-rejoin_watch(void)
+rejoin_watch(const Turn *turn)
 {
+	static Periodic task = {
+		.plan = {.title = "rejoin checks",.end = CHILD_ENDS_AT_ONCE,.run = run_checks,.argument = &next_checks},
+		.report_size = sizeof(Outcome),
+		.check = PERIODIC_REJOIN,
+		.first_pause_ns = FIRST_RETRY_NS,
+		.longest_pause_ns = INTERVAL_NS,
+		.prepare = prepare_checks,
+		.take = take_outcome,
+		.forget = forget_outcome
+	};
+	static TimestampTz reload_time = 0;
 	static bool was_open = false;
-	uint64		now_ns = clock_now_ns();
 
 	/*
-	 * Schedule the first checks for obstacles to a rewind or clone after the
-	 * failover worker's start, and again when the server has become a primary
-	 * or has ceased to be one.
+	 * Schedule the first checks after the failover worker's start, and again
+	 * when the server has become a primary or has ceased to be one.
 	 */
-	if (due_ns == 0 || was_open != lifecycle_has(GATE_OPEN))
+	if (may_check(turn) && (reload_time == 0 || was_open != lifecycle_has(GATE_OPEN)))
 	{
 		was_open = lifecycle_has(GATE_OPEN);
-		due_ns = now_ns + FIRST_DELAY_NS;
+		task.schedule.due_ns = turn->now_ns + FIRST_DELAY_NS;
 		reload_time = PgReloadTime;
 	}
-	if (job.is_running)
-		take_outcome(now_ns);
-	if (!job_is_idle(&job))
-		return;
 
 	/*
 	 * After a reload, make all checks, including that of the role's
 	 * privileges.  If there is an obstacle, make them immediately, so that
 	 * the operator need not wait to see that a fix has worked.
 	 */
-	if (reload_time != PgReloadTime)
+	if (may_check(turn) && reload_time != PgReloadTime && periodic_is_idle(&task))
 	{
 		char		obstacle[SHARED_NOTE_SIZE];
 
 		failover_note_get(NOTE_REJOIN, obstacle);
 		reload_time = PgReloadTime;
-		due_ns = obstacle[0] != '\0' ? now_ns : Min(due_ns, now_ns + TURN_RELOAD_DELAY_NS);
+		periodic_ask(&task, obstacle[0] != '\0' ? 0 : turn->now_ns + TURN_RELOAD_DELAY_NS);
 		privileges_due_ns = 0;
 	}
-	if (now_ns >= due_ns)
-		start_checks(now_ns);
+	(void) periodic_advance(&task, turn);
 }

@@ -12,10 +12,12 @@
 #ifndef PG_LEADER_REJOIN_WATCH_H
 #define PG_LEADER_REJOIN_WATCH_H
 
+#include "failover/server/turn.h"
+
 /*
- * Starts the checks every minute and after a reload, and reports their result.  The failover worker calls
- * this in each iteration of its loop while the server is a primary or streams.
+ * Starts the checks every minute and after a reload, while the server is a primary or streams, and reports their
+ * result.  The failover worker calls this in each turn.
  */
-extern void rejoin_watch(void);
+extern void rejoin_watch(const Turn *turn);
 
 #endif							/* PG_LEADER_REJOIN_WATCH_H */

@@ -57,7 +57,7 @@
 #include "port/clock.h"
 #include "postmaster/postmaster.h"
 #include "process/child_process.h"
-#include "process/job.h"
+#include "process/periodic.h"
 #include "report/node_names.h"
 #include "shared/shared_state.h"
 #include "utils/timestamp.h"
@@ -94,10 +94,14 @@
  */
 #define FAILURES_TO_REPORT	3
 
-static Job	job;
-static bool is_due = true;
+static Periodic sync_child;
 static int	failures = 0;
-static uint64 repeat_at_ns = PG_UINT64_MAX;
+
+/* The input of the child, which is renewed in each turn. */
+static SyncTask next_task;
+
+/* Since when a run has been put off because the server's state has not settled; 0: none has. */
+static uint64 put_off_ns = 0;
 
 /*
  * The change that is on probation.  A restarted worker has lost this, so its child then restores the
@@ -178,53 +182,74 @@ take_news_of_start(const SyncReport *report)
 }
 
 /*
- * Takes the report of the child process that fetches the shared configuration, if it has arrived,
- * updates the node's status note and the log, and schedules the next fetch.
+ * Updates the node's status note and the log by what a run of the child has found, and returns the interval until
+ * the next one.
  */
-static void
-take_report(const Turn *turn)
+static uint64
+conclude(const SyncReport *report, const Turn *turn)
 {
-	SyncReport	report = {.version = -1,.problem = "the process that tried it has failed"};
-	JobStatus	job_status = job_receive(&job, &report, sizeof(report));
+	bool		is_shared = report->is_shared || (report->version < 0 && turn->life.has_shared_config);
+	uint64		interval_ns = is_shared ? INTERVAL_NS : UNSHARED_INTERVAL_NS;
 
-	if (job_status == JOB_IS_SILENT)
-		return;
-	job_stop(&job);
-	if (job_status == JOB_HAS_REPORTED)
-		node_names_publish(&report.names);
-	take_news_of_probation(&report);
-	take_news_of_start(&report);
-	config_rules_log_news(report.news_of_rules);
-	report.is_shared |= report.version < 0 && turn->life.has_shared_config;
-	repeat_at_ns = turn->now_ns + (report.is_shared ? INTERVAL_NS : UNSHARED_INTERVAL_NS);
-	if (report.version < 0 && report.problem[0] != '\0')
+	take_news_of_probation(report);
+	take_news_of_start(report);
+	config_rules_log_news(pstrdup(report->news_of_rules));
+
+	/*
+	 * The pauses between retries grow longer if the cluster is not known to
+	 * have a shared configuration, because a cluster that was set up by hand
+	 * may never admit this login.
+	 */
+	sync_child.longest_pause_ns = interval_ns;
+	if (report->version < 0 && report->problem[0] != '\0')
 	{
-		/*
-		 * Retry fetching the shared configuration with growing pauses.  They
-		 * grow longer if the cluster is not known to have one, because a
-		 * cluster that was set up by hand may never admit this login.
-		 */
-		job_back_off(&job, FIRST_RETRY_NS, report.is_shared ? INTERVAL_NS : UNSHARED_INTERVAL_NS);
-		repeat_at_ns = job.retry_at_ns;
-		if (++failures >= FAILURES_TO_REPORT && report.is_shared)
-			post(FINDING_CONFIG_NOT_FETCHED, "It cannot update its shared configuration", report.problem);
+		if (++failures >= FAILURES_TO_REPORT && is_shared)
+			post(FINDING_CONFIG_NOT_FETCHED, "It cannot update its shared configuration", report->problem);
+		return PERIODIC_RETRY;
 	}
-	if (report.version < 0)
-		return;
+	if (report->version < 0)
+		return interval_ns;
 
 	failures = 0;
-	job_retry_now(&job);
-	if (report.is_refused)
+	if (report->is_refused)
 		post(FINDING_CONFIG_REFUSED,
-			 psprintf("It refuses version " INT64_FORMAT " of the shared configuration", report.version),
-			 report.problem);
+			 psprintf("It refuses version " INT64_FORMAT " of the shared configuration", report->version),
+			 report->problem);
 	else
 		failover_note_set(NOTE_SHARED_CONFIG, "");
-	if (!report.is_refused && report.version > 0 && report.version != turn->life.config_version)
+	if (!report->is_refused && report->version > 0 && report->version != turn->life.config_version)
 		ereport(LOG,
 				(errmsg("node %d has version %lld of the shared configuration",
-						guc_node_id, (long long) report.version)));
-	LIFECYCLE_SET(config_version, report.version);
+						guc_node_id, (long long) report->version)));
+	LIFECYCLE_SET(config_version, report->version);
+	return interval_ns;
+}
+
+static uint64
+take_report(const void *child_report, const void *turn)
+{
+	const SyncReport *report = child_report;
+
+	node_names_publish(&report->names);
+	return conclude(report, turn);
+}
+
+/* A child that was stopped has a finding of its own, and one that was never started has changed nothing. */
+static void
+miss_report(PeriodicMiss how, const void *turn)
+{
+	SyncReport	report = {.version = -1};
+
+	if (how == PERIODIC_EXITED)
+		strlcpy(report.problem, "the process that tried it has failed", sizeof(report.problem));
+	if (how != PERIODIC_NOT_STARTED)
+		(void) conclude(&report, turn);
+}
+
+static void
+forget_report(void)
+{
+	failover_note_set(NOTE_SHARED_CONFIG, "");
 }
 
 /*
@@ -297,40 +322,45 @@ needs_watching(const SyncTask *task)
 		 (task->accepts_sessions && (task->logins.session != PROBE_WORKS || task->logins.replication != PROBE_WORKS)));
 }
 
+/* Returns whether a run that is due may begin. */
+static bool
+prepare_run(const void *context)
+{
+	const Turn *turn = context;
+
+	if (put_off_ns == 0)
+		put_off_ns = turn->now_ns;
+	if (turn->life.has_start_failed ||
+		(clock_elapsed_ns(turn->life.since_ns, turn->now_ns) < SETTLED_NS &&
+		 turn->now_ns - put_off_ns < LONGEST_DELAY_NS))
+		return false;
+	put_off_ns = 0;
+	return true;
+}
+
+static Periodic sync_child = {
+	.plan = {.title = "configuration",.end = CHILD_ENDS_AT_ONCE,.run = config_apply_run,.argument = &next_task},
+	.report_size = sizeof(SyncReport),
+	.check = PERIODIC_CONFIGURATION,
+	.first_pause_ns = FIRST_RETRY_NS,
+	.longest_pause_ns = INTERVAL_NS,
+	.prepare = prepare_run,
+	.take = take_report,
+	.miss = miss_report,
+	.forget = forget_report
+};
+
 long
 config_sync_watch(const Turn *turn)
 {
-	static uint64 started_ns = 0;
-	static uint64 due_since_ns = 0;
-	SyncTask	task;
-	ChildPlan	plan = {.title = "configuration",.end = CHILD_ENDS_AT_ONCE,.run = config_apply_run,.argument = &task};
+	long		wait_ms;
 
-	if (job.is_running)
-	{
-		take_report(turn);
-
-		/*
-		 * The child's report may have changed the server's shared state
-		 * (Lifecycle), of which "turn" has an older copy, so go on in the
-		 * next iteration.
-		 */
-		if (!job.is_running)
-			return TURN_URGENT_MS;
-	}
 	observe_proposal(turn);
-	task = make_task(turn);
-	is_due |= has_news(turn, &task) || turn->now_ns >= repeat_at_ns ||
-		(needs_watching(&task) && turn->now_ns - started_ns >= WATCH_INTERVAL_NS);
-	if (is_due && due_since_ns == 0)
-		due_since_ns = turn->now_ns;
-	if (job_is_idle(&job) && is_due && !turn->life.has_start_failed &&
-		(clock_elapsed_ns(turn->life.since_ns, turn->now_ns) >= SETTLED_NS ||
-		 turn->now_ns - due_since_ns >= LONGEST_DELAY_NS) && job_start(&job, &plan))
-	{
-		is_due = false;
-		due_since_ns = 0;
-		started_ns = turn->now_ns;
-		repeat_at_ns = PG_UINT64_MAX;
-	}
-	return is_due || !job_is_idle(&job) ? TURN_WATCH_MS : TURN_IDLE_MS;
+	next_task = make_task(turn);
+	if (has_news(turn, &next_task) ||
+		(needs_watching(&next_task) && !periodic_is_running(&sync_child) &&
+		 clock_elapsed_ns(sync_child.schedule.began_ns, turn->now_ns) >= WATCH_INTERVAL_NS))
+		periodic_ask(&sync_child, 0);
+	wait_ms = periodic_advance(&sync_child, turn);
+	return put_off_ns != 0 ? Min(wait_ms, TURN_WATCH_MS) : wait_ms;
 }

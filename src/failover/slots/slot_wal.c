@@ -27,7 +27,7 @@
 #include "internals/server_slot.h"
 #include "port/clock.h"
 #include "process/child_process.h"
-#include "process/job.h"
+#include "process/periodic.h"
 #include "report/diagnosis.h"
 #include "shared/members.h"
 #include "utils/memutils.h"
@@ -73,8 +73,8 @@ typedef struct WatchedSlot
 static WatchedSlot *slots = NULL;
 static int	slot_count = 0;
 
-static Job	attempt;
-static uint64 heard_ns;
+static Periodic attempt;
+static RepairJob next_repair;
 static RepairReport report;		/* the last report, of the running or the last
 								 * attempt */
 static char failure[SHARED_NOTE_SIZE];	/* why the last attempt has failed; or
@@ -139,7 +139,7 @@ read_slots(void *argument)
 		else if (slot_label_get(NameStr(entry->name)) == SLOT_COPY)
 		{
 			slot->since_ns = clock_now_ns();
-			job_retry_now(&attempt);
+			periodic_retry_now(&attempt);
 		}
 		else
 			slot->state = SLOT_COMPLETE;
@@ -205,14 +205,10 @@ list_sources(const Turn *turn, RepairJob *repair)
 	repair->first_source = (int) (attempts++ % Max(repair->source_count, 1));
 }
 
-/*
- * Stops the child that fetches WAL for slots, and resets the slots that it has not completed.  "reason" is why
- * it has failed, or ""; after a failure, the next attempt is delayed.
- */
+/* Resets the slots that an attempt has not completed.  "reason" is why it has failed, or "". */
 static void
 end_attempt(const char *reason)
 {
-	job_stop(&attempt);
 	for (int i = 0; i < slot_count; i++)
 	{
 		if (slots[i].state == SLOT_CHECKING)
@@ -222,22 +218,13 @@ end_attempt(const char *reason)
 		ereport(WARNING,
 				(errmsg("could not get the WAL that a replication slot needs: %s", reason)));
 	strlcpy(failure, reason, sizeof(failure));
-	if (reason[0] != '\0')
-		job_back_off(&attempt, FIRST_PAUSE_NS, LONGEST_PAUSE_NS);
 }
 
-/* Starts a child that checks all unchecked slots for missing WAL and mapping files, and restores those. */
-static void
-begin_attempt(const Turn *turn)
+/* Prepares a child that checks all unchecked slots for missing WAL and mapping files, and restores those. */
+static bool
+prepare_attempt(const void *turn)
 {
 	RepairJob	repair = {.system_identifier = GetSystemIdentifier()};
-	const ChildPlan plan = {
-		.title = "slot repair",
-		.end = CHILD_ENDS_AT_ONCE,
-		.output_fd = STDERR_FILENO,
-		.run = slot_repair_run,
-		.argument = &repair
-	};
 	TimeLineID	timeline;
 
 	repair.end = RecoveryInProgress() ? GetXLogReplayRecPtr(&timeline) : GetFlushRecPtr(&timeline);
@@ -255,9 +242,8 @@ begin_attempt(const Turn *turn)
 	memset(&report, 0, sizeof(report));
 	report.source = RAFT_NO_NODE;
 	report.complete_from = PG_UINT64_MAX;
-	heard_ns = turn->now_ns;
-	if (!job_start(&attempt, &plan))
-		end_attempt(psprintf("could not start a process: %m"));
+	next_repair = repair;
+	return true;
 }
 
 /*
@@ -292,39 +278,66 @@ is_attempt_useless(void)
 	return true;
 }
 
-/*
- * Takes the child's reports, and ends the attempt if it has finished, failed, stalled or become
- * useless.
- */
+static uint64
+take_report(const void *next, const void *context)
+{
+	report = *(const RepairReport *) next;
+	if (!report.is_final)
+		return PERIODIC_GOES_ON;
+	conclude_attempt();
+	return failure[0] != '\0' ? PERIODIC_RETRY : 0;
+}
+
+static void
+miss_report(PeriodicMiss how, const void *context)
+{
+	if (how == PERIODIC_NOT_STARTED)
+		end_attempt(psprintf("could not start a process: %m"));
+	else if (how == PERIODIC_EXITED)
+		end_attempt("the process that fetches it has failed");
+	else
+		end_attempt(psprintf("nothing has arrived for %d s", STALL_S));
+}
+
+static Periodic attempt = {
+	.plan = {
+		.title = "slot repair",
+		.end = CHILD_ENDS_AT_ONCE,
+		.output_fd = STDERR_FILENO,
+		.run = slot_repair_run,
+		.argument = &next_repair
+	},
+	.report_size = sizeof(RepairReport),
+	.stall_ns = STALL_S * CLOCK_NS_PER_S,
+	.first_pause_ns = FIRST_PAUSE_NS,
+	.longest_pause_ns = LONGEST_PAUSE_NS,
+	.prepare = prepare_attempt,
+	.take = take_report,
+	.miss = miss_report
+};
+
+/* Advances the running attempt, and ends it if it has become useless. */
 static void
 watch_attempt(const Turn *turn)
 {
-	RepairReport next;
-	JobStatus	job_status;
-
-	while ((job_status = job_receive(&attempt, &next, sizeof(next))) == JOB_HAS_REPORTED)
+	(void) periodic_advance(&attempt, turn);
+	if (!periodic_is_running(&attempt))
+		return;
+	if (is_attempt_useless())
 	{
-		report = next;
-		heard_ns = turn->now_ns;
-		if (report.is_final)
-		{
-			conclude_attempt();
-			return;
-		}
-	}
-	if (job_status == JOB_HAS_ENDED)
-		end_attempt("the process that fetches it has failed");
-	else if (turn->now_ns - heard_ns >= STALL_S * CLOCK_NS_PER_S)
-		end_attempt(psprintf("nothing has arrived for %d s", STALL_S));
-	else if (is_attempt_useless())
+		periodic_restart(&attempt);
 		end_attempt("");
+	}
 
 	/*
 	 * Stop if the source is no longer available.  A server that is shutting
 	 * down waits for its walsenders, so the fetch would delay its shutdown.
 	 */
 	else if (report.source != RAFT_NO_NODE && !can_be_source(turn, report.source))
+	{
+		periodic_give_up(&attempt);
 		end_attempt(psprintf("node %d is no longer available", report.source));
+	}
 }
 
 /* ----------
@@ -449,18 +462,18 @@ look(const Turn *turn)
 	 * is ignored here, because slot_copies.c reports it.
 	 */
 	(void) server_slot_attempt(read_slots, NULL);
-	if (!job_is_idle(&attempt))
+	if (!periodic_is_idle(&attempt))
 		return;
 	for (int i = 0; i < slot_count; i++)
 	{
 		is_wanted |= slots[i].state == SLOT_UNCHECKED;
 		if (has_passed_gap(&slots[i]))
-			job_retry_now(&attempt);
+			periodic_retry_now(&attempt);
 	}
 	if (is_wanted && has_news(turn))
-		job_retry_now(&attempt);
-	if (is_wanted && turn->now_ns >= attempt.retry_at_ns)
-		begin_attempt(turn);
+		periodic_retry_now(&attempt);
+	if (is_wanted)
+		(void) periodic_advance(&attempt, turn);
 }
 
 long
@@ -468,7 +481,7 @@ slot_wal_watch(const Turn *turn)
 {
 	static uint64 due_ns = 0;
 	static bool is_cleaned = false;
-	bool		has_changed = attempt.is_running;
+	bool		has_changed = periodic_is_running(&attempt);
 	bool		is_idle;
 
 	/*
@@ -476,12 +489,12 @@ slot_wal_watch(const Turn *turn)
 	 * server.  It may go on through an election, because it only adds WAL
 	 * that has been replayed already.
 	 */
-	if (attempt.is_running)
+	if (periodic_is_running(&attempt))
 	{
 		watch_attempt(turn);
 		is_cleaned = false;
 	}
-	is_idle = job_is_idle(&attempt);
+	is_idle = periodic_is_idle(&attempt);
 	publish_mappings();
 	if (turn->life.state != SERVER_STREAMING && turn->life.state != SERVER_PRIMARY)
 		return TURN_IDLE_MS;
@@ -498,7 +511,7 @@ slot_wal_watch(const Turn *turn)
 	}
 	if (has_changed)
 		publish(turn->now_ns);
-	if (!job_is_idle(&attempt))
+	if (!periodic_is_idle(&attempt))
 		return CHILD_POLL_MS;
 	return slot_count > 0 ? (long) (LOOK_INTERVAL_NS / CLOCK_NS_PER_MS) : TURN_IDLE_MS;
 }

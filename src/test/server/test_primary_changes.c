@@ -14,6 +14,8 @@
 
 #include <cmocka.h>
 
+#include "error_fixture.h"
+
 #define TERM		7
 #define TOLD(cause, ms)	((RaftLeaderReport) {.end_cause = (cause),.tells_refusal = true,.refused_ms = (ms)})
 #define ASKS		((RaftLeaderReport) {.question = RAFT_QUESTION_FAULTS})
@@ -26,6 +28,13 @@ uint64_t
 clock_now_ns(void)
 {
 	return now_ms * CLOCK_NS_PER_MS;
+}
+
+/* No test calls this, but AddressSanitizer keeps the child's descriptor, which needs it, from being dropped. */
+const char *
+atomic_file_write(const char *path, const void *bytes, size_t size, int flags)
+{
+	abort();
 }
 
 uint64

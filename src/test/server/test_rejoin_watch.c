@@ -16,6 +16,7 @@
 
 #include <cmocka.h>
 
+#include "error_fixture.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/varlena.h"
@@ -37,7 +38,19 @@ __asan_default_options(void)
 	return "detect_leaks=0";
 }
 
-/* No test calls these three, but AddressSanitizer keeps a table that needs them from being dropped. */
+/* No test calls these five, but AddressSanitizer keeps the variables that need them from being dropped. */
+void
+failover_note_get(NoteTopic topic, char sentence[SHARED_NOTE_SIZE])
+{
+	abort();
+}
+
+void
+failover_note_set(NoteTopic topic, const char *sentence)
+{
+	abort();
+}
+
 bool
 SplitDirectoriesString(char *rawstring, char separator, List **namelist)
 {
