@@ -457,7 +457,7 @@ static const EventField later_message_fields[] = {
 	NAMED("misses_peer", RaftMessage, restart.misses_peer, FIELD_BOOL, NULL),
 	NAMED("settings_digest", RaftMessage, of_leader.settings_digest, FIELD_SESSION, NULL),
 	NAMED("restored", RaftMessage, is_restored, FIELD_BOOL, NULL),
-	FIELD(RaftMessage, clear_password, FIELD_UINT8, NULL)
+	FIELD(RaftMessage, reads_reports, FIELD_BOOL, NULL)
 };
 
 static const EventField member_init_fields[] = {

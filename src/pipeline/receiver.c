@@ -14,8 +14,9 @@
  * tag and ranges (wire.h), cluster ID, session, socket and sequence number
  * (session.h).  A member list (pieces.h) may come from any address, as it is
  * how a node learns of its peers, but waits for a member to confirm it
- * (offers.h).  No input can make the receiver fail.  drops.c counts and logs
- * what is dropped.
+ * (offers.h).  The values of a report (value_report.h) go straight to shared
+ * memory.  No input can make the receiver fail.  drops.c counts and logs what
+ * is dropped.
  *
  * The receiver exits if the ticker has gone or the socket no longer works.
  * The launcher then restarts the whole pipeline.
@@ -50,6 +51,7 @@
 #include "wire/offers.h"
 #include "wire/pieces.h"
 #include "wire/session.h"
+#include "wire/value_report.h"
 #include "wire/wire.h"
 
 /* Signals are checked after at most this many datagrams. */
@@ -71,6 +73,9 @@
 #define CONTEST_INTERVAL_NS		(800 * CLOCK_NS_PER_MS)
 
 StaticAssertDecl(MEMBER_LIST_MAX_SIZE <= PIECES_MAX_LENGTH, "every member list can be sent");
+StaticAssertDecl(VALUE_REPORT_MAX_SIZE <= PIECE_MAX_SIZE, "every report can be received");
+
+#define STATUS_TABLE	(&shared_state->failover.status_table)
 
 static int	udp_socket;
 static dsm_segment *segment;
@@ -88,6 +93,7 @@ static RaftMembership membership;	/* the membership as the ticker has
 static WireConfig wire_config;
 static uint64 opening_end_ns;	/* see SESSION_OPENING_NS */
 static SessionTable sessions;
+static ValuesHeard values_heard[RAFT_MAX_NODES];
 static KnownAddresses addresses;
 static uint64 addresses_changes = 0;
 static uint64 contest_ns[RAFT_MAX_NODES];	/* by peer: when a challenge was
@@ -157,6 +163,18 @@ digest_source(const Datagram *datagram)
 	return session_digest_source(&datagram->source.address, datagram->source.length);
 }
 
+/* Tells the sender whether a believed message comes from a reader of reports.  Any other node reports nothing. */
+static void
+observe_reader(const RaftMessage *message)
+{
+	const ValueReport nothing = {.from = message->from};
+
+	if (value_report_observe(&values_heard[message->from], message))
+		peer_status_learn_values(STATUS_TABLE, &nothing);
+	else if (message->reads_reports)
+		pg_atomic_write_u64(&STATUS_TABLE->readers[message->from], message->from_session);
+}
+
 /*
  * Runs all checks on a datagram.  Returns WIRE_OK and fills in the message, or returns the reason
  * to drop it.  A PROBE from a sender that has not yet proved to be alive passes, marked as a
@@ -190,6 +208,7 @@ check_datagram(const Datagram *datagram, WireHeader *header,
 	{
 		case SESSION_ACCEPTED:
 			offers_observe_peer(&offers, &membership, message, clock_now_ns());
+			observe_reader(message);
 			if (was_contested)
 				drops_log_end_of_contest(message->from);
 			return WIRE_OK;
@@ -391,6 +410,37 @@ handle_piece(const Datagram *datagram)
 		drops_count(drop, datagram, &header);
 }
 
+/* Runs all checks on a report.  Returns WIRE_OK and fills in the report, or returns the reason to drop it. */
+static WireDrop
+check_report(const Datagram *datagram, WireHeader *header, ValueReport *report)
+{
+	WireDrop	drop = value_report_decode(&wire_config, datagram->bytes, datagram->length, header, report);
+	SessionResult result;
+
+	if (drop != WIRE_OK)
+		return drop;
+	if (!peers_same_host(&datagram->source, &addresses.nodes[report->from]))
+		return WIRE_DROP_ADDRESS;
+	result = session_check_report(&sessions, report, digest_source(datagram));
+	return result == SESSION_ACCEPTED ? WIRE_OK : result == SESSION_DROP_REPLAY ? WIRE_DROP_REPLAY : WIRE_DROP_SESSION;
+}
+
+static void
+handle_report(const Datagram *datagram)
+{
+	WireHeader	header;
+	ValueReport report;
+	WireDrop	drop = check_report(datagram, &header, &report);
+
+	if (drop != WIRE_OK)
+		drops_count(drop, datagram, &header);
+	else if (value_report_take(&values_heard[report.from], &report))
+	{
+		pg_atomic_write_u64(&STATUS_TABLE->readers[report.from], report.from_session);
+		peer_status_learn_values(STATUS_TABLE, &report);
+	}
+}
+
 /*
  * Checks a datagram that carries a message, and queues it for the election worker (ticker), or
  * counts it as dropped.
@@ -510,6 +560,8 @@ receive_batch(void)
 		pg_atomic_fetch_add_u64(&shared_state->receiver.datagrams, 1);
 		if (pieces_recognize(datagram.bytes, datagram.length))
 			handle_piece(&datagram);
+		else if (value_report_recognize(datagram.bytes, datagram.length))
+			handle_report(&datagram);
 		else
 			handle_message(&datagram);
 	}

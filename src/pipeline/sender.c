@@ -48,6 +48,7 @@
 #include "utils/guc.h"
 #include "utils/wait_event.h"
 #include "wire/pieces.h"
+#include "wire/value_report.h"
 
 /* Signals and the postmaster's death are checked after at most this many messages. */
 #define BATCH_SIZE		64
@@ -312,6 +313,35 @@ send_member_list(int32 to)
 	}
 }
 
+/*
+ * Sends this node's report after a message, if one is due.  Only the members of a replicated database have something
+ * to report.  A failure is not logged, since the next message will fail too.
+ */
+static void
+send_report(const RaftMessage *message)
+{
+	static ValuesSent sent[RAFT_MAX_NODES];
+	PeerStatusTable *table = &shared_state->failover.status_table;
+	int32		to = message->to;
+	ValueReport report = {
+		.from = message->from,.to = to,.from_session = message->from_session,.to_session = message->to_session
+	};
+	uint8_t		datagram[VALUE_REPORT_MAX_SIZE];
+	size_t		size;
+
+	if (!(guc_failover || guc_witness) || exit_resignation.is_sent)
+		return;
+	peer_status_tell_values(table, &report, auth_enabled());
+	if (!value_report_is_due(&sent[to], &report, pg_atomic_read_u64(&table->readers[to]), clock_now_ns()))
+		return;
+	report.sequence = ++sequences[to];
+	size = value_report_encode(&wire_config, &report, datagram);
+	if (size != 0 && send_bytes(&addresses.nodes[to], datagram, size))
+		pg_atomic_fetch_add_u64(&shared_state->sender.datagrams, 1);
+	else
+		pg_atomic_fetch_add_u64(&shared_state->sender.errors, 1);
+}
+
 static bool
 can_reach(int32 to)
 {
@@ -382,6 +412,7 @@ send_message(const RaftMessage *message)
 	if (message->type == RAFT_MESSAGE_HEARTBEAT)
 		exit_resignation_prepare(&exit_resignation, &wire_config, message, ++sequences[to],
 								 &addresses.nodes[to]);
+	send_report(message);
 }
 
 /*

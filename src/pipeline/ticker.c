@@ -329,6 +329,7 @@ send_message(const RaftMessage *message)
 	 * algorithm log yields the same.
 	 */
 	event_log_message(message);
+	completed.reads_reports = true;
 	member_request_tell(&completed);
 	if (guc_failover && !database_complete_message(&ticker.drive.view, &completed))
 		return;

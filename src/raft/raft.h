@@ -324,7 +324,7 @@ typedef struct RaftMessage
 	uint8_t		conditions;		/* all but TERM_REPORT: CONDITION_... */
 	uint8_t		refused_by;		/* all but TERM_REPORT: 1 + a node at which
 								 * the sender cannot log in, or 0 */
-	uint8_t		clear_password; /* a RaftClearPassword */
+	bool		reads_reports;	/* all but HEARTBEAT; see wire/value_report.h */
 	uint8_t		login_round;	/* HEARTBEAT, ACK: number of a login check; 0:
 								 * none */
 	RaftLeaderReport of_leader; /* HEARTBEAT, RESIGN, TIMEOUT_NOW */

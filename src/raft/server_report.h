@@ -31,16 +31,6 @@
 #define CONDITION_RELOADS		0xc0	/* counts reloads, and wraps around */
 #define CONDITION_ONE_RELOAD	0x40
 
-/* Whether a node's pg_hba.conf may ask the other nodes for their password in clear. */
-typedef enum RaftClearPassword
-{
-	RAFT_CLEAR_UNTOLD = 0,		/* by a version before 0.6, or without a
-								 * secret */
-	RAFT_CLEAR_PENDING,			/* not known yet */
-	RAFT_CLEAR_NEVER,
-	RAFT_CLEAR_POSSIBLE
-} RaftClearPassword;
-
 /* What a leader asks the other nodes to find out about their own servers. */
 typedef enum RaftQuestion
 {

@@ -43,7 +43,8 @@ peer_status_init(PeerStatusTable *status_table)
 		pg_atomic_init_u64(&status_table->archived[i], 0);
 		pg_atomic_init_u32(&status_table->rooms[i], RAFT_ROOM_UNTOLD);
 		pg_atomic_init_u32(&status_table->misfits[i], RAFT_MISFIT_UNTOLD);
-		pg_atomic_init_u32(&status_table->clear_passwords[i], RAFT_CLEAR_PENDING);
+		pg_atomic_init_u32(&status_table->clear_passwords[i], CLEAR_PASSWORD_PENDING);
+		pg_atomic_init_u64(&status_table->readers[i], 0);
 		pg_atomic_init_u32(&status_table->slow_sessions[i], false);
 	}
 	pg_atomic_init_u64(&status_table->own_settings, 0);
@@ -81,16 +82,32 @@ peer_status_write(PeerStatusTable *status_table, int32 node_id, PeerStatus statu
 	pg_atomic_write_u32(&status_table->statuses[node_id], pack(status));
 }
 
-RaftClearPassword
+ClearPassword
 peer_status_clear_password(PeerStatusTable *status_table, int32 node_id)
 {
-	return (RaftClearPassword) pg_atomic_read_u32(&status_table->clear_passwords[node_id]);
+	return (ClearPassword) pg_atomic_read_u32(&status_table->clear_passwords[node_id]);
 }
 
 void
-peer_status_set_clear_password(PeerStatusTable *status_table, int32 node_id, RaftClearPassword report)
+peer_status_set_clear_password(PeerStatusTable *status_table, int32 node_id, ClearPassword report)
 {
 	pg_atomic_write_u32(&status_table->clear_passwords[node_id], report);
+}
+
+void
+peer_status_tell_values(PeerStatusTable *status_table, ValueReport *report, bool is_signed)
+{
+	if (is_signed)
+		report->values[VALUE_CLEAR_PASSWORD] = peer_status_clear_password(status_table, report->from);
+}
+
+void
+peer_status_learn_values(PeerStatusTable *status_table, const ValueReport *report)
+{
+	uint64		clear_password = Min(report->values[VALUE_CLEAR_PASSWORD], CLEAR_PASSWORD_POSSIBLE);
+
+	if (clear_password != CLEAR_PASSWORD_PENDING)
+		peer_status_set_clear_password(status_table, report->from, (ClearPassword) clear_password);
 }
 
 uint8
@@ -184,7 +201,6 @@ peer_status_tell(PeerStatusTable *status_table, RaftMessage *message)
 
 	message->conditions = own.conditions | CONDITION_REPORTED;
 	message->refused_by = own.refused_by;
-	message->clear_password = (uint8) peer_status_clear_password(status_table, message->from);
 	if (message->known_leader_term != 0 &&
 		message->known_leader_term == pg_atomic_read_u64(&status_table->refused_term))
 		message->conditions |= CONDITION_NO_STREAM;
@@ -285,8 +301,6 @@ peer_status_learn(PeerStatusTable *status_table, const RaftMessage *message)
 	 */
 	if (message->stranger || message->type == RAFT_MESSAGE_TERM_REPORT)
 		return false;
-	if (message->clear_password != RAFT_CLEAR_PENDING)
-		peer_status_set_clear_password(status_table, message->from, (RaftClearPassword) message->clear_password);
 	has_news = pg_atomic_exchange_u32(&status_table->statuses[message->from], pack(status)) != pack(status);
 	if (message->type == RAFT_MESSAGE_HEARTBEAT)
 		return learn_heartbeat(status_table, message) || has_news;

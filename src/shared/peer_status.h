@@ -21,6 +21,7 @@
 
 #include "port/atomics.h"
 #include "raft/raft.h"
+#include "wire/value_report.h"
 
 typedef struct PeerStatus
 {
@@ -65,10 +66,16 @@ typedef struct PeerStatusTable
 	pg_atomic_uint64 archived[RAFT_MAX_NODES];
 	pg_atomic_uint32 rooms[RAFT_MAX_NODES];
 	pg_atomic_uint32 misfits[RAFT_MAX_NODES];
-	pg_atomic_uint32 clear_passwords[RAFT_MAX_NODES];	/* the launcher writes
-														 * this node's */
 	pg_atomic_uint32 slow_sessions[RAFT_MAX_NODES]; /* only for this node; set
 													 * by the ticker */
+
+	/*
+	 * What travels in the reports of wire/value_report.h.  The launcher
+	 * writes this node's elements, and the receiver those of the other nodes.
+	 */
+	pg_atomic_uint32 clear_passwords[RAFT_MAX_NODES];
+	pg_atomic_uint64 readers[RAFT_MAX_NODES];	/* the last session that is
+												 * known to read reports */
 
 	/*
 	 * Digests of the settings that applications' sessions get, or 0 if not
@@ -156,9 +163,13 @@ extern bool peer_status_set_slow_sessions(PeerStatusTable *status_table, int32 n
  */
 extern RaftMisfit peer_status_leader_misfit(PeerStatusTable *status_table);
 
-/* Returns whether a node may ask for the nodes' password in clear, by its last report; RAFT_CLEAR_PENDING if none. */
-extern RaftClearPassword peer_status_clear_password(PeerStatusTable *status_table, int32 node_id);
-extern void peer_status_set_clear_password(PeerStatusTable *status_table, int32 node_id, RaftClearPassword report);
+/* Returns whether a node may ask for the nodes' password in clear, by its last report, if there was one. */
+extern ClearPassword peer_status_clear_password(PeerStatusTable *status_table, int32 node_id);
+extern void peer_status_set_clear_password(PeerStatusTable *status_table, int32 node_id, ClearPassword report);
+
+/* The first fills in the values of an outgoing report, for the sender.  The second stores them, for the receiver. */
+extern void peer_status_tell_values(PeerStatusTable *status_table, ValueReport *report, bool is_signed);
+extern void peer_status_learn_values(PeerStatusTable *status_table, const ValueReport *report);
 
 /* Fills in the status fields of an outgoing message.  Ticker only. */
 extern void peer_status_tell(PeerStatusTable *status_table, RaftMessage *message);

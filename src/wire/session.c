@@ -399,6 +399,20 @@ session_check(SessionTable *table, const RaftMessage *message, uint64_t source,
 	return echoes_us && peer->accepted == 0 ? SESSION_UNPROVEN : SESSION_DROP_SESSION;
 }
 
+SessionResult
+session_check_report(SessionTable *table, const ValueReport *report, uint64_t source)
+{
+	SessionPeer *peer;
+
+	if (report->from < 0 || report->from >= table->node_count)
+		return SESSION_DROP_SESSION;
+	peer = &table->peers[report->from];
+	if (peer->accepted == 0 || report->from_session != peer->accepted || report->to_session != table->own_session ||
+		peer->source != source)
+		return SESSION_DROP_SESSION;
+	return take_sequence(peer, report->sequence) ? SESSION_ACCEPTED : SESSION_DROP_REPLAY;
+}
+
 RaftMessage
 session_make_probe(const RaftMessage *message, uint64_t challenge)
 {

@@ -113,6 +113,7 @@
 #include <stdint.h>
 
 #include "raft/raft.h"
+#include "wire/value_report.h"
 
 /*
  * The width of the window of sequence numbers.  A number that is this much or more below the greatest
@@ -234,6 +235,12 @@ extern uint64_t session_digest_source(const void *socket_address, size_t length)
  */
 extern SessionResult session_check(SessionTable *table, const RaftMessage *message, uint64_t source,
 								   uint64_t sequence, uint64_t draw);
+
+/*
+ * Decides whether a verified report is believed, and records its sequence number.  A report is believed only where a
+ * message would be without any proof.  It opens no session, and moves none to another socket.
+ */
+extern SessionResult session_check_report(SessionTable *table, const ValueReport *report, uint64_t source);
 
 /*
  * Returns a stranger's PROBE, which makes the core send that challenge to the known address of the

@@ -61,10 +61,6 @@
 #define OFFSET_TAG					(OFFSET_FORMER_GENERATION + 8)
 #define OFFSET_END					(OFFSET_TAG + WIRE_TAG_SIZE)
 
-/* The parts of the byte at OFFSET_PROVES_STREAMS. */
-#define CLEAR_PASSWORD_SHIFT		6
-#define PROOFS_MASK					((1 << CLEAR_PASSWORD_SHIFT) - 1)
-
 /* Version 2 of the layout has these further fields where version 1 has its tag.  The tag follows them. */
 #define OFFSET_CLUSTER_ID			OFFSET_TAG
 #define OFFSET_INCARNATION			(OFFSET_CLUSTER_ID + 8)
@@ -81,6 +77,7 @@
 #define OFFSET_OTHERS_HEARD			(OFFSET_IS_FOR_STOP + 1)
 #define OFFSET_MISSES_PEER			(OFFSET_OTHERS_HEARD + 1)
 #define OFFSET_SETTINGS_DIGEST		(WIRE_MAX_SIZE - WIRE_TAG_SIZE - 8)
+#define OFFSET_READS_REPORTS		OFFSET_SETTINGS_DIGEST
 #define OFFSET_IS_RESTORED			(OFFSET_SETTINGS_DIGEST - 1)
 #define OFFSET_MISFIT				(OFFSET_IS_RESTORED - 2)
 
@@ -507,6 +504,8 @@ put_membership(uint8_t *d, const RaftMessage *message)
 		put_number(d + OFFSET_MISFIT, 2, message->of_leader.misfit);
 		put_number(d + OFFSET_SETTINGS_DIGEST, 8, message->of_leader.settings_digest);
 	}
+	else
+		d[OFFSET_READS_REPORTS] = message->reads_reports;
 	if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK)
 		put_number(d + OFFSET_MISFIT, 2, message->of_follower.misfit);
 }
@@ -535,6 +534,8 @@ get_membership(const uint8_t *d, RaftMessage *message)
 		message->of_leader.misfit = (uint16_t) get_number(d + OFFSET_MISFIT, 2);
 		message->of_leader.settings_digest = get_number(d + OFFSET_SETTINGS_DIGEST, 8);
 	}
+	else
+		message->reads_reports = d[OFFSET_READS_REPORTS] != 0;
 	if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK)
 		message->of_follower.misfit = (uint16_t) get_number(d + OFFSET_MISFIT, 2);
 }
@@ -604,9 +605,7 @@ wire_encode(const WireConfig *config, const RaftMessage *message,
 	put_number(d + OFFSET_POSITION, 8, message->position.timeline);
 	put_number(d + OFFSET_POSITION + 8, 8, message->position.lsn);
 	d[OFFSET_DATA_STATE] = (uint8_t) message->data_state;
-	d[OFFSET_PROVES_STREAMS] = message->proves_streams & PROOFS_MASK;
-	if (d[OFFSET_PROVES_STREAMS] != 0)
-		d[OFFSET_PROVES_STREAMS] |= (uint8_t) (message->clear_password << CLEAR_PASSWORD_SHIFT);
+	d[OFFSET_PROVES_STREAMS] = message->proves_streams;
 	if (message->type != RAFT_MESSAGE_TERM_REPORT)
 	{
 		d[OFFSET_CONDITIONS] = message->conditions;
@@ -737,9 +736,7 @@ wire_decode_body(const WireConfig *config,
 	decoded.position.timeline = get_number(d + OFFSET_POSITION, 8);
 	decoded.position.lsn = get_number(d + OFFSET_POSITION + 8, 8);
 	decoded.data_state = (RaftDataState) d[OFFSET_DATA_STATE];
-	decoded.proves_streams = d[OFFSET_PROVES_STREAMS] & PROOFS_MASK;
-	if (decoded.proves_streams != 0)
-		decoded.clear_password = d[OFFSET_PROVES_STREAMS] >> CLEAR_PASSWORD_SHIFT;
+	decoded.proves_streams = d[OFFSET_PROVES_STREAMS];
 	if (decoded.type != RAFT_MESSAGE_TERM_REPORT)
 	{
 		decoded.conditions = d[OFFSET_CONDITIONS];

@@ -53,9 +53,8 @@
  *	160		8		position: LSN
  *	168		1		data state, RaftDataState; versions without failover write
  *					zero, and ignore it
- *	169		1		bits 0-5: proves streams, PROOFS_... of failover/peer/member_name.h;
- *					unless these are zero, bits 6-7: clear_password.  Earlier versions
- *					take any value that they do not know for their newest kind of proof
+ *	169		1		proves streams: PROOFS_... of failover/peer/member_name.h; versions
+ *					that know only one kind take any but zero for it
  *	170		1		TERM_REPORT: wal_origin; HEARTBEAT: login_target; ACK:
  *					login_answer in bits 0-5, lacks_slot_copy in 6,
  *					lacks_slot_wal in 7
@@ -85,9 +84,12 @@
  *	244		1		restart: misses_peer: not zero
  *	245		2		HEARTBEAT, ACK: the whole misfit
  *	247		1		is_restored: not zero
- *	248		8		HEARTBEAT: settings_digest
+ *	248		8		HEARTBEAT: settings_digest; all others: reads_reports in
+ *					the first byte, not zero
  *	256		32		tag over the bytes 0 ... 255; all zero: not signed
  *	288				end
+ *
+ * Both layouts are final.  What nodes have to tell each other besides goes into the report of value_report.h.
  *
  * Bytes that the table assigns to certain types of message are zero in all other types, and in the
  * datagrams of releases that do not know them.

@@ -138,12 +138,12 @@ check_layers()
 		}' "${1-}"
 }
 
-# The rest of the extension sees the core and the wire through five headers.
+# The rest of the extension sees the core and the wire through six headers.
 check_private_includes()
 {
 	printf '%s\n' "${product_files[@]}" | grep -vE '^src/(raft|wire|bin)/' |
 		xargs grep -HoE '^#include "(raft|wire)/[^"]+"' |
-		{ grep -vE '"(raft/raft|wire/(wire|session|pieces|offers))\.h"' || true; } |
+		{ grep -vE '"(raft/raft|wire/(wire|session|pieces|offers|value_report))\.h"' || true; } |
 		sed -E 's/:#include "(.*)"/ includes \1, which is private to core or wire/'
 }
 

@@ -13,7 +13,7 @@ FUZZ_MAIN := $(BUILD)/test/fuzz/fuzz_main.o
 FUZZERS := $(patsubst $(BUILD)/test/fuzz/fuzz_%.o,$(BUILD)/fuzz/%,$(filter-out $(FUZZ_MAIN),$(FUZZ_OBJS)))
 
 # Those that need nothing of PostgreSQL's; where there are no headers, the only ones.
-CORE_FUZZERS := $(addprefix $(BUILD)/fuzz/,cluster core pieces wire)
+CORE_FUZZERS := $(addprefix $(BUILD)/fuzz/,cluster core pieces report wire)
 SERVER_FUZZERS := $(filter-out $(CORE_FUZZERS),$(FUZZERS))
 ifeq ($(SERVER_INCLUDE),)
 FUZZERS := $(CORE_FUZZERS)

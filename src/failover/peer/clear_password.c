@@ -30,7 +30,7 @@
 #define STATUS_TABLE	(&shared_state->failover.status_table)
 
 /* Reads this node's pg_hba.conf.  If that has errors, the server keeps former rules, which are not known. */
-static RaftClearPassword
+static ClearPassword
 judge_own_rules(void)
 {
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "pg_leader rules", ALLOCSET_DEFAULT_SIZES);
@@ -42,7 +42,7 @@ judge_own_rules(void)
 
 	MemoryContextSwitchTo(former);
 	MemoryContextDelete(context);
-	return may_ask ? RAFT_CLEAR_POSSIBLE : RAFT_CLEAR_NEVER;
+	return may_ask ? CLEAR_PASSWORD_POSSIBLE : CLEAR_PASSWORD_NEVER;
 }
 
 /*
@@ -57,11 +57,11 @@ is_wanted(bool exists)
 
 	for (int32 id = 0; id < members_count(); id++)
 	{
-		RaftClearPassword report = peer_status_clear_password(STATUS_TABLE, id);
+		ClearPassword report = peer_status_clear_password(STATUS_TABLE, id);
 
-		if (members_role(id) == RAFT_NODE_NONE || report == RAFT_CLEAR_PENDING)
+		if (members_role(id) == RAFT_NODE_NONE || report == CLEAR_PASSWORD_PENDING)
 			continue;
-		if (report != RAFT_CLEAR_NEVER)
+		if (report != CLEAR_PASSWORD_NEVER)
 			return false;
 		agreeing++;
 	}

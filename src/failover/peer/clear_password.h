@@ -5,7 +5,7 @@
  *
  * Whatever listens at the port of a stopped member could ask for that password.  libpq refuses with require_auth,
  * but that must not break a login by "password", LDAP or PAM that an administrator has chosen on any node.  So each
- * node reports in its signed datagrams whether its own pg_hba.conf may ask for it in clear.  While none does,
+ * node says in its signed reports (wire/value_report.h) whether its pg_hba.conf may ask in clear.  While none does,
  * the file STATE_REQUIRE_AUTH_NAME exists.  The postmaster and pg_leaderctl can see a file too, and it outlasts
  * a restart during which a member is down.
  *

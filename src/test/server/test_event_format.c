@@ -203,7 +203,7 @@ test_generations_that_are_none(void **state)
 static void
 set_booleans(RaftMessage *message)
 {
-	message->stranger = message->is_witness = message->offers_membership = true;
+	message->stranger = message->is_witness = message->offers_membership = message->reads_reports = true;
 	message->of_leader.hurries_replay = message->of_leader.cancels_queries = message->of_leader.tells_refusal = true;
 	message->of_follower.can_store = message->of_follower.says_new = true;
 	message->of_follower.lacks_slot_copy = message->of_follower.lacks_slot_wal = true;

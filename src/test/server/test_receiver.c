@@ -947,6 +947,72 @@ test_answer_needs_a_fresh_token(void **state)
 	run(steps);
 }
 
+/* ----- reports ----- */
+
+static void
+report_from(int host_number, uint64 clear_password)
+{
+	WireConfig	config = wire;
+	Incoming   *incoming = &network[network_count++];
+	ValueReport report = {1, SELF, ++former.sequence, former.session, OWN_SESSION};
+
+	config.node_id = 1;
+	report.values[VALUE_CLEAR_PASSWORD] = clear_password;
+	incoming->length = value_report_encode(&config, &report, incoming->bytes);
+	incoming->source = host(host_number);
+}
+
+static void
+expect_values(ClearPassword clear_password, uint64 reader)
+{
+	assert_int_equal(peer_status_clear_password(&shared_state->failover.status_table, 1), clear_password);
+	assert_int_equal(pg_atomic_read_u64(&shared_state->failover.status_table.readers[1]), reader);
+}
+
+static void
+speak_as_earlier_version(void)
+{
+	expect_values(CLEAR_PASSWORD_PENDING, 0);
+	former.session++;
+	say(&former, RAFT_MESSAGE_PROBE, 0);
+}
+
+static void
+send_reports(void)
+{
+	expect_values(CLEAR_PASSWORD_UNTOLD, 0);
+	report_from(1, CLEAR_PASSWORD_POSSIBLE);
+	report_from(1, CLEAR_PASSWORD_NEVER);
+	network[network_count++] = network[0];
+	report_from(1, CLEAR_PASSWORD_PENDING);
+	report_from(2, CLEAR_PASSWORD_POSSIBLE);
+}
+
+static void
+send_value_of_later_version(void)
+{
+	expect_values(CLEAR_PASSWORD_NEVER, former.session);
+	assert_int_equal(dropped(WIRE_DROP_REPLAY), 1);
+	assert_int_equal(dropped(WIRE_DROP_ADDRESS), 1);
+	report_from(1, UINT64CONST(1) << 32 | CLEAR_PASSWORD_NEVER);
+}
+
+static void
+expect_caution(void)
+{
+	expect_values(CLEAR_PASSWORD_POSSIBLE, former.session);
+}
+
+static void
+test_reports(void **state)
+{
+	static const Step steps[] = {
+		speak_as_earlier_version, send_reports, send_value_of_later_version, expect_caution, NULL
+	};
+
+	run(steps);
+}
+
 #define TEST(function) \
 	cmocka_unit_test_setup_teardown(function, set_up, tear_down)
 
@@ -969,6 +1035,7 @@ main(void)
 		TEST(test_answer_of_version_0_4),
 		TEST(test_list_of_a_member),
 		TEST(test_answer_needs_a_fresh_token),
+		TEST(test_reports),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

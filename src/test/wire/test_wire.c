@@ -454,20 +454,6 @@ assert_bytes(const RaftMessage *message, int offset, const char *bytes, size_t c
 	assert_memory_equal(d + offset, bytes, count);
 }
 
-/* Earlier versions would take a byte with only these bits for the announcement of proofs. */
-static void
-test_clear_password_travels_only_with_proofs(void **state)
-{
-	RaftMessage m = make_message(RAFT_MESSAGE_HEARTBEAT);
-
-	(void) state;
-	m.clear_password = RAFT_CLEAR_NEVER;
-	m.proves_streams = 2;
-	assert_bytes(&m, 169, "\x82", 1);
-	m.proves_streams = 0;
-	assert_bytes(&m, 169, "\0", 1);
-}
-
 /* Version 0.4 reads these bits, so their places are pinned. */
 static void
 test_bits_of_a_leader(void **state)
@@ -872,7 +858,6 @@ main(void)
 		cmocka_unit_test(test_receivers_fields_stay),
 		cmocka_unit_test(test_golden_datagram),
 		cmocka_unit_test(test_fields_of_one_type),
-		cmocka_unit_test(test_clear_password_travels_only_with_proofs),
 		cmocka_unit_test(test_bits_of_a_leader),
 		cmocka_unit_test(test_bits_of_a_follower),
 		cmocka_unit_test(test_tag_covers_all),

@@ -86,7 +86,8 @@ my @layout = (
 	[ incarnation       => 'Q<' ],
 	[ to_incarnation    => 'Q<' ],
 	[ stamp             => 'a22' ],
-	[ is_witness        => 'C x17' ]);
+	[ is_witness        => 'C x9' ],
+	[ reads_reports     => 'C x7' ]);
 
 my $format = join ' ', map { $_->[1] } @layout;
 
@@ -147,6 +148,34 @@ sub decode
 	  pack 'a' . SIGNED_SIZE, substr $datagram, 0, -32;
 	$fields{tag} = substr $datagram, -32;
 	return %fields;
+}
+
+=item PgLeader::Datagram::encode_report($secret, %fields), PgLeader::Datagram::decode_report($datagram)
+
+Likewise for the report of src/wire/value_report.h.  C<values> is a hash of keys and bytes.
+
+=cut
+
+my @report_fields = qw(from to fingerprint sequence from_session to_session);
+my $report_format = 'a4 C x3 L<2 Q<4 (S< C/a)*';
+
+sub encode_report
+{
+	my ($secret, %fields) = @_;
+
+	my $signed = pack $report_format, 'PGLR', 1, @fields{@report_fields},
+	  %{ $fields{values} };
+	return $signed . tag($secret, $signed);
+}
+
+sub decode_report
+{
+	my ($datagram) = @_;
+	my %fields;
+
+	(@fields{ qw(magic version), @report_fields }, my %values) =
+	  unpack $report_format, substr $datagram, 0, -32;
+	return (%fields, values => \%values);
 }
 
 =item PgLeader::Datagram::fingerprint($cluster_name)

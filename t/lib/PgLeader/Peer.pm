@@ -27,7 +27,7 @@ use PgLeader::Datagram;
 =item PgLeader::Peer->new(cluster => $cluster, id => $id, to => $to)
 
 Takes the port of node C<$id>, which must be stopped, until C<close>; C<$to>
-is the node that is spoken to, which must run.
+is the node that is spoken to, which must run.  C<secret> is needed if C<init> has made one.
 
 =cut
 
@@ -37,6 +37,7 @@ sub new
 
 	my $self    = bless { %params, sequence => 1, to_session => 0 }, $class;
 	my $cluster = $self->{cluster};
+	$self->{secret} //= $PgLeader::Cluster::secret;
 	$self->{socket} = IO::Socket::INET->new(
 		Proto     => 'udp',
 		LocalAddr => '127.0.0.1',
@@ -148,7 +149,42 @@ sub _next
 
 	# The pieces of a member list have another layout.
 	return $self->_next($seconds) if $datagram =~ /^PGLM/;
+	if ($datagram =~ /^PGLR/)
+	{
+		push @{ $self->{reports} },
+		  { PgLeader::Datagram::decode_report($datagram) };
+		return $self->_next($seconds);
+	}
 	return { PgLeader::Datagram::decode($datagram), datagram => $datagram };
+}
+
+=item $peer->reports($session)
+
+The reports for that session that C<receive> and C<pending> have come across, each a hash.
+
+=item $peer->report($session, %values)
+
+A report with these keys and bytes, signed and with a sequence number of its own.
+
+=cut
+
+sub reports
+{
+	my ($self, $session) = @_;
+	return grep { $_->{to_session} == $session } @{ $self->{reports} // [] };
+}
+
+sub report
+{
+	my ($self, $session, %values) = @_;
+
+	return PgLeader::Datagram::encode_report(
+		$self->{secret},
+		$self->identity,
+		from_session => $session,
+		to_session   => $self->{to_session},
+		sequence     => $self->{sequence}++,
+		values       => \%values);
 }
 
 =item $peer->message($session, %fields)
@@ -164,7 +200,7 @@ sub message
 	my ($self, $session, %fields) = @_;
 
 	return PgLeader::Datagram::encode(
-		$PgLeader::Cluster::secret,
+		$self->{secret},
 		type => PgLeader::Datagram::PROBE,
 		$self->identity,
 		from_session => $session,
