@@ -192,6 +192,8 @@ startup_begin(void)
 		on_proc_exit(retry_restart, (Datum) 0);
 	if (getenv(TRIAL_VARIABLE) != NULL)
 		return;
+	if (guc_enabled() && config_files_follow_move())
+		restart_server();
 	config_files_begin_start();
 	config_start_begin();
 	on_proc_exit(retry_with_earlier_settings, BoolGetDatum(server_settings_is_restart()));

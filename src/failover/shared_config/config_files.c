@@ -20,14 +20,18 @@
  */
 #include "postgres.h"
 
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/atomic_file.h"
 #include "common/server_files.h"
+#include "common/string.h"
+#include "failover/guard/config_lines.h"
 #include "failover/shared_config/config_files.h"
 #include "failover/shared_config/config_rules.h"
 #include "guc_values.h"
 #include "internals/process_flags.h"
+#include "miscadmin.h"
 #include "internals/setting_info.h"
 #include "lib/stringinfo.h"
 #include "process/marker_file.h"
@@ -224,6 +228,80 @@ config_files_refusal(const ConfigFiles *files)
 }
 
 /* ----------
+ * A data directory that has been moved
+ * ----------
+ */
+
+/* The file beside postgresql.conf into which pg_leaderctl writes. */
+#define INCLUDING_FILE		"pg_leader.conf"
+
+static bool
+is_same_file(const char *one, const char *other)
+{
+	struct stat of_one;
+	struct stat of_other;
+
+	return stat(one, &of_one) == 0 && stat(other, &of_other) == 0 &&
+		of_one.st_dev == of_other.st_dev && of_one.st_ino == of_other.st_ino;
+}
+
+/*
+ * Returns whether the configuration, which includes the shared settings as "included", now belongs to this data
+ * directory.  It does not if somebody starts a copy of the data with the configuration of the original.
+ */
+static bool
+has_moved_here(const char *included)
+{
+	const ConfigVariable *line = config_lines_find_last("data_directory", false);
+
+	if (is_same_file(included, SHARED_CONFIG_FILE))
+		return false;
+	return line != NULL ? is_same_file(line->value, DataDir) : access(included, F_OK) != 0;
+}
+
+/*
+ * Corrects the line that ctl_editor_share() has written, and returns whether it had to.  A path that needs escapes is
+ * left to the failover worker's child, which corrects it after the start.
+ */
+static bool
+correct_inclusion(void)
+{
+	static const char directive[] = "\ninclude_if_exists = '";
+	char	   *directory = pstrdup(ConfigFileName);
+	const char *path;
+	const char *text;
+
+	get_parent_directory(directory);
+	path = psprintf("%s/" INCLUDING_FILE, directory);
+	if (strpbrk(DataDir, "'\\\n") != NULL || access(path, R_OK) != 0)
+		return false;
+	text = config_store_read(path);
+	for (const char *place = strstr(text, directive); place != NULL; place = strstr(place, directive))
+	{
+		const char *included;
+		const char *failed_step;
+
+		place += strlen(directive);
+		included = pnstrdup(place, strcspn(place, "'\n"));
+		if (!is_absolute_path(included) || !pg_str_endswith(included, "/" SHARED_CONFIG_FILE) ||
+			!has_moved_here(included))
+			continue;
+		text = psprintf("%.*s%s/" SHARED_CONFIG_FILE "%s", (int) (place - text), text, DataDir,
+						place + strlen(included));
+		if ((failed_step = atomic_file_write(path, text, strlen(text), ATOMIC_FILE_KEEP_READERS)) != NULL)
+			ereport(ERROR,
+					(errcode_for_file_access(),
+					 errmsg("could not %s file \"%s\": %m", failed_step, path),
+					 errdetail("The data directory has been moved, so the shared settings are not in effect.")));
+		ereport(LOG,
+				(errmsg("the data directory has been moved"),
+				 errdetail("File \"%s\" now includes the shared settings from their new place.", path)));
+		return true;
+	}
+	return false;
+}
+
+/* ----------
  * A start that fails
  * ----------
  */
@@ -381,6 +459,12 @@ call_without_error(bool (*function) (void))
 	PG_END_TRY();
 	(void) process_flags_set_exiting(was_exiting);
 	return result;
+}
+
+bool
+config_files_follow_move(void)
+{
+	return call_without_error(correct_inclusion);
 }
 
 bool

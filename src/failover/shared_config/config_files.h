@@ -89,4 +89,11 @@ extern bool config_files_has_fallen_back(void);
 /* Returns false if other shared settings have arrived since the server was started. */
 extern bool config_files_are_as_at_start(void);
 
+/*
+ * A pg_leader.conf outside the data directory includes the shared settings by their absolute path.  If the data
+ * directory has been moved, this corrects that path and returns true.  The server has then read its configuration
+ * without those settings, and has to start again.  For the postmaster; an error is only logged.
+ */
+extern bool config_files_follow_move(void);
+
 #endif							/* PG_LEADER_CONFIG_FILES_H */

@@ -321,7 +321,7 @@ sub run
 	_remove($site);
 	_restore($site, @rows);
 
-	# 404_discard_commits.pl, 832_standby_recipes.pl and PgLeader::Runbook::Recovery follow these.
+	# 404_discard_commits.pl, 807_moved_data.pl, 832_standby_recipes.pl and PgLeader::Runbook::Recovery follow these.
 	my %recipes = (
 		'disaster.md' => [
 			'Point-in-time recovery',
@@ -329,7 +329,10 @@ sub run
 		],
 		'switchover.md' => ['A preferred primary'],
 		'nodes.md'      => [
-			'Join from a standby', 'Join from a backup', 'A delayed standby'
+			'Join from a standby',
+			'Join from a backup',
+			'A delayed standby',
+			'Move the data directory'
 		]);
 	is(join('', $site->left_out($_, @{ $recipes{$_} // [] })),
 		'', "all commands of $_ were run")

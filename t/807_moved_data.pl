@@ -1,0 +1,77 @@
+# The manual's procedure for moving a data directory, with Debian's layout.
+#
+# If this broke, a moved server would run without the shared settings that need a restart, such
+# as archive_mode, or would go on reading those in the former directory.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
+use PgLeader::Hosts;
+use PgLeader::Runbook;
+use Test::More;
+
+plan skip_all => 'postgresql-common is not installed'
+  unless -x '/usr/bin/pg_createcluster';
+
+my $site = PgLeader::Runbook->new('Debian');
+
+$site->create_archive;
+$site->create_database;
+$site->follow('setup.md', 'Create the cluster');
+
+my $primary = $site->settle;
+my $moved   = ($primary + 1) % 3;
+
+$site->run([$primary], 'pg_leaderctl config set max_files_per_process=777');
+$site->wait_for_value(
+	$moved,
+	q{SELECT pending_restart FROM pg_settings WHERE name = 'max_files_per_process'},
+	't');
+
+sub check_server
+{
+	my ($directory, $corrections, $about) = @_;
+
+	$site->wait_for_value($moved, 'SHOW data_directory', $directory);
+	is( $site->value(
+			$moved,
+			q{SELECT setting, sourcefile FROM pg_settings WHERE name = 'max_files_per_process'}
+		),
+		"777|$directory/pg_leader.shared.conf",
+		"$about starts with the shared settings");
+	is_now(
+		scalar(
+			() = $site->log_of($moved) =~ /data directory has been moved/g),
+		$corrections,
+		'... and has corrected their path only where needed');
+	return;
+}
+
+# /mnt is another file system.
+$site->follow(
+	'nodes.md', 'Move the data directory',
+	host    => $moved,
+	replace => { '/srv/postgresql' => '/mnt' });
+check_server('/mnt/main', 1, 'a moved server');
+$site->check_rows('a moved data directory');
+
+$site->run([$moved], "control stop\ncontrol start");
+check_server('/mnt/main', 1, 'a server that has stayed');
+
+# The former directory still has the file, and the configuration does not lead to the copy at first.
+$site->run([$moved], <<'END');
+control stop
+cp -a /mnt/main /mnt/copy
+pg_ctl -D "$CONF" -o '-c data_directory=/mnt/copy' -l /mnt/log start
+pg_ctl -D /mnt/copy stop
+grep -q /mnt/main/pg_leader.shared.conf "$CONF/pg_leader.conf"
+pg_conftool $PG_MAJOR main set data_directory /mnt/copy
+control start
+END
+check_server('/mnt/copy', 2, 'a copied server');
+$site->run([$moved], 'control stop');
+
+done_testing();
