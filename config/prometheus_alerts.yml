@@ -13,6 +13,23 @@ groups:
         annotations:
           summary: 'Cluster {{ $labels.cluster }} has no primary'
 
+      # The nodes are scraped at different moments, so a switchover can look like this for one interval.
+      - alert: PgLeaderTwoPrimaries
+        expr: sum by (cluster) (pg_leader_takes_writes) > 1
+        for: 30s
+        labels:
+          severity: critical
+        annotations:
+          summary: '{{ $value }} servers of cluster {{ $labels.cluster }} accept writes'
+
+      # More than one node has accepted writes lately.  No counter would do, as a former primary restarts.
+      - alert: PgLeaderPrimaryChanged
+        expr: count by (cluster) (max by (cluster, instance) (max_over_time(pg_leader_takes_writes[10m])) == 1) > 1
+        labels:
+          severity: info
+        annotations:
+          summary: 'The primary of cluster {{ $labels.cluster }} has changed: see pg_leaderctl history'
+
       - alert: PgLeaderNodeDown
         expr: up{job="pg_leader"} == 0
         for: 2m

@@ -79,6 +79,13 @@ cmp_ok($series->{patroni_xlog_location},
 cmp_ok(abs($series->{patroni_postmaster_start_time} - $started),
 	'<', 0.001, '... and the time of its start');
 
+$cluster->ask_primary("SELECT pg_leader_rename_node($_, 'host$_')")
+  foreach $cluster->ids;
+check_metrics(
+	$_,
+	"node $_ tells its name",
+	qq(pg_leader_node_info{node="host$_"}) => 1) foreach $cluster->ids;
+
 check_metrics(
 	$standby, 'a standby',
 	pg_leader_is_leader             => 0,

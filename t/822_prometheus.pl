@@ -1,4 +1,4 @@
-# The shipped configuration and alert rules for Prometheus.
+# The shipped configuration and alert rules for Prometheus, and the queries of the dashboard.
 #
 # If this broke, the shipped alert rules would stay silent about a real fault, or never
 # end.  A real Prometheus scrapes three nodes with the files of config/.
@@ -100,10 +100,15 @@ sub ask
 	  : {};
 }
 
+sub escape
+{
+	return $_[0] =~ s/(\W)/sprintf '%%%02X', ord $1/ger;
+}
+
 sub wait_for_value
 {
 	my ($query, $value) = @_;
-	my $escaped = $query =~ s/(\W)/sprintf '%%%02X', ord $1/ger;
+	my $escaped = escape($query);
 
 	$database->wait_for(
 		sub {
@@ -170,6 +175,17 @@ wait_for_value(
 	1);
 wait_for_value('count(count by (name) (patroni_postgres_streaming == 1))', 2);
 pass("queries for Patroni's series find the primary and its standbys");
+
+my $dashboard = decode_json(slurp_file("$config/grafana_dashboard.json"));
+my @targets   = map { @{ $_->{targets} } } @{ $dashboard->{panels} };
+my $began     = time;
+
+$_->{expr} =~ s/\$cluster/main/g foreach @targets;
+$database->ask_primary("SELECT pg_leader_rename_node($primary, 'anna')");
+wait_for_value(
+	qq{$targets[0]{expr} and on (node) pg_leader_node_info{node="anna"}}, 2);
+wait_for_value("count($targets[0]{expr} == 1)", 2);
+pass('the dashboard shows the primary by its name, and two standbys');
 
 my $series = wait_for_metrics($primary);
 is( join(' ',
@@ -296,6 +312,44 @@ $database->ask_primary(
 	'DO $$BEGIN FOR n IN 1..5000 LOOP PERFORM pg_current_xact_id(); ROLLBACK; END LOOP; END$$'
 );
 check_alert('Wraparound', 'if too many IDs are used', kind => 'transaction');
+
+#
+# Each query of the dashboard has had data by now, with the labels of its legend.
+#
+foreach my $target (@targets)
+{
+	my $query = escape($target->{expr});
+	my $found = ask(
+		"query_range?query=$query&start=$began&end=@{[ time + 1 ]}&step=0.5")
+	  ->{result} // [];
+	my @labels = $target->{legendFormat} =~ /\{\{(\w+)\}\}/g;
+
+	ok(@$found && !grep({ !defined $found->[0]{metric}{$_} } @labels),
+		"there is data for $target->{expr}");
+}
+my ($metric, $label) = $dashboard->{templating}{list}[1]{query} =~
+  /^label_values\((\w+), (\w+)\)$/;
+is_deeply(ask("label/$label/values?match%5B%5D=$metric"),
+	['main'], 'the dashboard offers the cluster');
+
+#
+# Another primary, and then a second one, of a cluster that was made by mistake
+#
+$database->make_primary($standby);
+$primary = $standby;
+check_alert('PrimaryChanged', 'after a switchover');
+
+my $stray =
+  PgLeader::Cluster->new(nodes => 1, prefix => 'stray', wal_segment_mb => 1);
+my $stray_http = PgLeader::Http->new($stray);
+
+$stray->start_database;
+adapt('prometheus.yml',
+	sub { s/targets: \[/$&'@{[ $stray_http->address(0) ]}', / });
+$prometheus->signal('HUP');
+wait_for_value('sum(up)', 4);
+check_alert('TwoPrimaries', 'if two servers accept writes');
+$stray->stop_all('immediate');
 
 #
 # No primary

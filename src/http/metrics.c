@@ -24,6 +24,7 @@
 #include "internals/server_slot.h"
 #include "port/clock.h"
 #include "report/diagnosis.h"
+#include "report/node_names.h"
 #include "report/shortage.h"
 #include "shared/members.h"
 #include "shared/shared_state.h"
@@ -250,6 +251,14 @@ write_patroni(SeriesWriter *out, const NodeStatus *status)
 static void
 write_role(SeriesWriter *out, const NodeStatus *status)
 {
+	const char *name = node_names_get(guc_node_id);
+
+	/*
+	 * The name is no label of the other series, because renaming a node would
+	 * then interrupt them all.
+	 */
+	series_begin(out, "pg_leader_node_info", "Always 1; the label has the name of this node.");
+	series_add_labeled(out, "node", name[0] != '\0' ? name : status->name, 1);
 	series_begin(out, "pg_leader_build_info", "Always 1; the label has the version of pg_leader.");
 	series_add_labeled(out, "version", status->version, 1);
 	series_write(out, "pg_leader_is_leader", "Whether this node holds the leader lease.", status->is_leader);

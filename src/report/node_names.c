@@ -98,6 +98,12 @@ current_names(void)
 	return &known;
 }
 
+const char *
+node_names_get(int node_id)
+{
+	return pstrdup(current_names()->of[node_id]);
+}
+
 char *
 node_names_add(const char *text)
 {

@@ -8,7 +8,7 @@
  * that fetches the shared configuration (failover/shared_config/config_sync.c).  A witness has no
  * such session, and logs in for the names alone (pipeline/name_watch.c).  A node keeps one copy in
  * shared memory, and one in the state directory for a start without a primary.  These copies affect
- * only the wording of messages.
+ * only the wording of messages, and a label of the metrics.
  *
  * The file has a line "node_ID=NAME" for each node.  Other lines are ignored.
  *
@@ -32,6 +32,9 @@ extern void node_names_install(void);
  * text is NULL.
  */
 extern char *node_names_add(const char *text);
+
+/* Returns a palloc'd copy of a node's name, which is empty if none is known. */
+extern const char *node_names_get(int node_id);
 
 /* The query for the names at the primary.  Any role may run it, and it works with every version of the extension. */
 #define NODE_NAMES_QUERY \

@@ -43,6 +43,43 @@ tests:
           - exp_labels: {cluster: no_answer, severity: critical}
             exp_annotations: {summary: 'Cluster no_answer has no primary'}
 
+  - name: several primaries
+    interval: 30s
+    input_series:
+      - series: pg_leader_takes_writes{cluster="healthy",instance="a"}
+        values: 1 1 0 1x30
+      - series: pg_leader_takes_writes{cluster="healthy",instance="b"}
+        values: 0x33
+      - series: pg_leader_takes_writes{cluster="switchover",instance="c"}
+        values: 1 1 1 1 1 0x28
+      - series: pg_leader_takes_writes{cluster="switchover",instance="d"}
+        values: 0 0 0 0 1x29
+      - series: pg_leader_takes_writes{cluster="crash",instance="e"}
+        values: 1 1 stale
+      - series: pg_leader_takes_writes{cluster="crash",instance="f"}
+        values: 0 0 0 1x30
+      - series: pg_leader_takes_writes{cluster="rebuilt",instance="g"}
+        values: 1x33
+      - series: pg_leader_takes_writes{cluster="rebuilt",instance="h"}
+        values: 0 1 1 1 1 1 0x27
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: PgLeaderTwoPrimaries
+        exp_alerts:
+          - exp_labels: {cluster: rebuilt, severity: critical}
+            exp_annotations: {summary: '2 servers of cluster rebuilt accept writes'}
+      - eval_time: 5m
+        alertname: PgLeaderPrimaryChanged
+        exp_alerts:
+          - exp_labels: {cluster: switchover, severity: info}
+            exp_annotations: {summary: 'The primary of cluster switchover has changed: see pg_leaderctl history'}
+          - exp_labels: {cluster: crash, severity: info}
+            exp_annotations: {summary: 'The primary of cluster crash has changed: see pg_leaderctl history'}
+          - exp_labels: {cluster: rebuilt, severity: info}
+            exp_annotations: {summary: 'The primary of cluster rebuilt has changed: see pg_leaderctl history'}
+      - eval_time: 14m
+        alertname: PgLeaderPrimaryChanged
+
   - name: node down
     interval: 30s
     input_series:
