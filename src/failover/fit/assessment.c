@@ -171,9 +171,10 @@ watch_catalogs(const Turn *turn)
 		return TURN_IDLE_MS;
 
 	catalog_round_advance(&catalogs, turn->now_ns);
-	if (progress->is_complete)
-		ended_ns = turn->now_ns;
-	return progress->is_complete ? TURN_URGENT_MS : progress->lacks_slot && !is_awaited ? TURN_IDLE_MS : TURN_WATCH_MS;
+	if (!catalogs.progress.is_complete)
+		return progress->lacks_slot && !is_awaited ? TURN_IDLE_MS : TURN_WATCH_MS;
+	ended_ns = turn->now_ns;
+	return TURN_URGENT_MS;
 }
 
 /* ----------
