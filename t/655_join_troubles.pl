@@ -135,7 +135,13 @@ set_up_fails(
 # --- A server that admits the client and says no more, and a clone that stalls
 
 my ($silent) = mock(message('R', pack 'N', 0) . message('Z', 'I'));
-my $unanswered = begin_join($third, $silent, 1, \my $silence);
+my $silence;
+my $unanswered = do
+{
+	# The server never answers.
+	local $ENV{PGCONNECT_TIMEOUT} = 10;
+	begin_join($third, $silent, 1, \$silence);
+};
 
 # The clone waits for its checkpoint, until pg_basebackup has been stopped.
 my $checkpointer =
@@ -157,7 +163,7 @@ $_->finish foreach $unanswered, $stalled;
 @stopped = ();
 like(
 	$silence,
-	qr/does not answer.*has not answered for 10 s.*MTU/s,
+	qr/does not answer.*no answer within 10 s.*MTU/s,
 	'join gives up on a silent server');
 like(
 	$stall,

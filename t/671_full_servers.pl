@@ -141,7 +141,9 @@ typed_ok($database, $third, [ 'switchover', $standby ],
 	0, qr/primary/, 'a switchover from the host of a third node');
 is($database->wait_for_primary, $standby, '... has moved the primary');
 
-# That node has restarted with the higher limit.
+# That node restarts with the higher limit.
+$database->wait_for_sql($primary,
+	q{SELECT server_state = 'streaming' FROM pg_leader_status});
 leave_free(1, $standby, $third);
 typed_ok(
 	$database, $primary, [qw(restart --pending)], 0,

@@ -106,8 +106,7 @@ typedef struct Ctl
 	const char *command;		/* the name of the command */
 	int64		began_us;		/* when the program started */
 	int64		limit_us;		/* time limit for each node's answer */
-	int64		timeout_us;		/* time limit of the whole wait or action; -1
-								 * if not given */
+	int64		timeout_us;		/* --timeout, or -1; lib/wait.h applies it */
 	int64		watch_us;		/* interval at which the output is repeated; 0
 								 * prints it once */
 	bool		json;

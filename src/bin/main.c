@@ -25,6 +25,7 @@
 #include "bin/cluster/print.h"
 #include "bin/lib/clock.h"
 #include "bin/lib/user.h"
+#include "bin/lib/wait.h"
 #include "bin/output/json_error.h"
 #include "bin/output/say.h"
 #include "bin/process/child.h"
@@ -97,9 +98,9 @@ resolve_name(Ctl *ctl, const CtlCommand *command)
 static bool
 waits_for_any_primary(const Ctl *ctl, const CtlCommand *command)
 {
-	return command->run == ctl_commands_wait && ctl->goal == CTL_GOAL_WRITABLE && ctl->timeout_us != 0 &&
-		ctl_user_is_in_container() && !ctl->servers->has_host && !ctl->servers->list->hostaddr &&
-		!ctl->local->directory;
+	return command->run == ctl_commands_wait && ctl->goal == CTL_GOAL_WRITABLE &&
+		ctl_wait_limit_us(CTL_WAIT_FOREVER) != 0 && ctl_user_is_in_container() &&
+		!ctl->servers->has_host && !ctl->servers->list->hostaddr && !ctl->local->directory;
 }
 
 /*
@@ -111,16 +112,15 @@ waits_for_any_primary(const Ctl *ctl, const CtlCommand *command)
 static SimpleStringList
 await_login(Ctl *ctl)
 {
+	CtlWait		wait = ctl_wait_begin(CTL_WAIT_FOREVER);
 	SimpleStringList others = ctl_local_node_find(ctl);
 
+	wait.interval_us = LOGIN_INTERVAL_US;
 	while (!ctl->local_node && ctl->servers->count == 1 && getenv("PGDATA") &&
-		   (ctl->timeout_us < 0 || ctl_clock_now_us() < ctl->began_us + ctl->timeout_us))
-	{
-		pg_usleep(LOGIN_INTERVAL_US);
+		   ctl_wait_for(&wait, "this node to join its cluster"))
 		others = ctl_local_node_find(ctl);
-	}
-	if (ctl->timeout_us > 0)
-		ctl->timeout_us = Max(ctl->began_us + ctl->timeout_us - ctl_clock_now_us(), 0);
+	if (ctl_wait_has_timeout())
+		ctl_wait_set_timeout(ctl_wait_left_us(&wait));
 	return others;
 }
 
@@ -171,6 +171,7 @@ run_with_servers(const CtlArguments *arguments)
 		ctl_arguments_refuse();
 	}
 
+	ctl_wait_set_voice(ctl.quiet || ctl.json ? CTL_WAIT_SILENT : CTL_WAIT_AS_NOTICE);
 	ctl.command = arguments->command->name;
 	ctl.began_us = ctl_clock_now_us();
 	ctl.replaced_primary_id = -1;
@@ -237,6 +238,7 @@ main(int argc, char **argv)
 	if (argc == 3 && strcmp(argv[1], CTL_UNIT_CLEANUP_OPTION) == 0)
 		return ctl_lock_files_remove_empty(argv[2]);
 	arguments = ctl_arguments_read(argc, argv);
+	ctl_wait_set_timeout(arguments->ctl.timeout_us);
 	ctl_user_choose_role();
 	if (arguments->command->scope != CTL_SCOPE_CONTAINER)
 		allow_open_files();

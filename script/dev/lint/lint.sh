@@ -293,6 +293,10 @@ check_banned()
 	grep -nHE '_to_xml|\bxpath\(|\bxmltable\(' "${product_files[@]}" || true
 	grep -rnE --include='*.c' '\bPQexec(Params)?\([a-z]' src/bin || true
 
+	# pg_leaderctl waits by lib/wait.h, except for its own children.
+	grep -rnE --include='*.c' --exclude={clock,child,program}.c '\bpg_usleep\(' src/bin || true
+	grep -rnE --include='*.c' --exclude={main,arguments}.c '[>.]timeout_us\b' src/bin || true
+
 	# pg_leaderctl reaps only the children that ctl_child_fork() has started.
 	grep -rnE --include='*.c' --exclude=child.c '\b(v?fork|posix_spawnp?)\(' src/bin || true
 }

@@ -13,18 +13,20 @@
 #include "bin/cluster/print.h"
 #include "bin/cluster/ticket.h"
 #include "bin/lib/clock.h"
+#include "bin/lib/wait.h"
 #include "common/logging.h"
 
+/* How long the other nodes are asked whether the handover has succeeded after all, when the time is up. */
+#define LAST_LOOK_US	INT64CONST(500000)
+
 /*
- * Returns how long to wait for the leader to hand over to another node.  That
- * is --timeout, if given.  Otherwise it is the sum of the limit that the
- * leader reports for a handover and the time for one answer.
+ * Returns how long to wait by default for the leader to hand over to another
+ * node.  That is the sum of the limit that the leader reports for a handover
+ * and the time for one answer.
  */
 static int64
 handover_limit(const Ctl *ctl, const CtlNode *leader)
 {
-	if (ctl->timeout_us >= 0)
-		return ctl->timeout_us;
 	return ctl->limit_us +
 		1000000 * ctl_view_number(leader, CTL_STATUS_TRANSFER_LIMIT, 10);
 }
@@ -111,11 +113,12 @@ ask_for_next_leader(const Ctl *ctl, int64 former_term, int64 end_us, bool *still
  */
 static int
 hand_over(Ctl *ctl, const CtlSummary *summary, const char *statement,
-		  int64 limit_us, bool awaits_election, CtlExit *status)
+		  int64 default_us, bool awaits_election, CtlExit *status)
 {
 	CtlNode    *leader = summary->leader;
 	bool		restarts = ctl_view_has_failover(leader);
-	int64		end_us = ctl_clock_now_us() + limit_us;
+	CtlWait		wait = ctl_wait_begin(default_us);
+	int64		end_us = ctl_wait_end_us(&wait);
 	int64		now_us;
 	bool		still_leads = false;
 	int			next_id;
@@ -136,12 +139,12 @@ hand_over(Ctl *ctl, const CtlSummary *summary, const char *statement,
 		leader->warning = NULL;
 	}
 	ctl_request_print_warning(ctl, leader);
-	if (leader->state == CTL_ANSWERED)
-		return next_id;
 	if (restarts && leader->state == CTL_UNREACHABLE && leader->sent)
-		next_id = ask_for_next_leader(ctl, summary->term,
+		next_id = ask_for_next_leader(ctl, summary->term, leader->has_timed_out ? now_us + LAST_LOOK_US :
 									  Max(end_us, now_us + ctl->limit_us), &still_leads);
-	if (next_id >= 0)
+	if (next_id < 0 && ctl_wait_is_over(&wait))
+		ctl_wait_give_up(&wait, "the leader to hand over");
+	if (next_id >= 0 || leader->state == CTL_ANSWERED)
 		return next_id;
 
 	/*
@@ -213,7 +216,7 @@ static bool
 has_stepped_down(Ctl *ctl, CtlTicket *ticket, Outcome *outcome)
 {
 	bool		is_elsewhere = ctl->count > ctl->servers->count && ticket->leader_id != ctl->nodes->server->node_id;
-	int64		end_us = ctl_clock_now_us() + (is_elsewhere && !ctl_run_memo_is_attended() ? ctl->limit_us : 0);
+	CtlWait		wait = ctl_wait_begin_optional(is_elsewhere && !ctl_run_memo_is_attended() ? ctl->limit_us : 0);
 	CtlSummary	summary;
 
 	while (ticket->leader_id >= 0)
@@ -227,9 +230,9 @@ has_stepped_down(Ctl *ctl, CtlTicket *ticket, Outcome *outcome)
 			outcome->sentence = psprintf("node %d has stepped down meanwhile", ticket->leader_id);
 			return true;
 		}
-		if (ctl_clock_now_us() >= end_us)
+		if (ctl_wait_is_over(&wait))
 			break;
-		ctl_ticket_yield(ticket, ctl_request_queue_limit(ctl));
+		ctl_ticket_yield(ticket, ctl_request_queue_limit());
 	}
 	return false;
 }
@@ -240,7 +243,7 @@ ctl_commands_step_down(Ctl *ctl)
 	Outcome		outcome = {.status = CTL_YES,.key = "successor"};
 	CtlSummary	summary;
 	CtlNode    *leader;
-	int64		limit_us = ctl->timeout_us < 0 ? ctl->limit_us : ctl->timeout_us;
+	int64		limit_us = ctl->limit_us;
 	int			next_id;
 
 	/*

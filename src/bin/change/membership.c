@@ -13,6 +13,7 @@
 #include "bin/cluster/print.h"
 #include "bin/cluster/ticket.h"
 #include "bin/lib/clock.h"
+#include "bin/lib/wait.h"
 #include "common/logging.h"
 #include "common/refusal.h"
 
@@ -90,14 +91,12 @@ quote(const char *text)
 }
 
 /*
- * Returns how long to wait for a change of the membership: --timeout, or else
- * a little longer than the server itself tries to make the change.
+ * Returns how long to wait by default for a change of the membership: a little
+ * longer than the server itself tries to make the change.
  */
 static int64
 limit_of(const Ctl *ctl, const CtlNode *node)
 {
-	if (ctl->timeout_us >= 0)
-		return ctl->timeout_us;
 	return ctl->limit_us + TRANSFER_LIMITS * INT64CONST(1000000) * ctl_view_number(node, CTL_STATUS_TRANSFER_LIMIT, 10);
 }
 
@@ -165,7 +164,7 @@ ask_leader(Ctl *ctl, const char *statement, MadeBefore made_before, Outcome *out
 		return NULL;
 	}
 	has_failover = ctl_view_has_failover(leader);
-	(void) ctl_request_send(ctl, leader, statement, limit_of(ctl, leader));
+	(void) ctl_request_await(ctl, leader, statement, limit_of(ctl, leader), "the leader to make the change");
 	if (leader->state == CTL_ANSWERED)
 		return leader;
 	if (made_before && leader->state == CTL_REFUSED && (former = made_before(ctl, leader)) != NULL)
@@ -347,14 +346,16 @@ ctl_commands_pause(Ctl *ctl)
 static bool
 await_verdict(Ctl *ctl, CtlSummary *summary, Outcome *outcome)
 {
-	int64		start_us = ctl_clock_now_us();
+	CtlWait		wait = ctl_wait_begin(0);
 
+	wait.interval_us = LOOK_INTERVAL_US;
 	while (ctl_request_ask_who_leads(ctl, summary, outcome))
 	{
-		if (summary->leadership != CTL_LEADERSHIP_NAMED ||
-			ctl_clock_now_us() - start_us >= limit_of(ctl, summary->told_by) / TRANSFER_LIMITS)
+		if (summary->leadership != CTL_LEADERSHIP_NAMED)
 			return true;
-		pg_usleep(LOOK_INTERVAL_US);
+		ctl_wait_set_default(&wait, limit_of(ctl, summary->told_by) / TRANSFER_LIMITS);
+		if (!ctl_wait_for(&wait, "the leader to answer, or the other nodes to miss it"))
+			return true;
 	}
 	return false;
 }
@@ -384,11 +385,15 @@ has_voter_resumed(const CtlNode *nodes, int count, const void *about)
 static bool
 ask_voters(Ctl *ctl, const CtlNode *told_by, Outcome *outcome)
 {
+	CtlWait		wait = ctl_wait_begin(limit_of(ctl, told_by));
+
 	ctl_query_ask(ctl->servers, ctl->nodes, ctl->count,
 				  RESUME " FROM pg_leader_get_membership() WHERE paused AND node_role = 'voter'",
-				  ctl_clock_now_us() + limit_of(ctl, told_by), has_voter_resumed, NULL);
+				  ctl_wait_end_us(&wait), has_voter_resumed, NULL);
 	if (has_voter_resumed(ctl->nodes, ctl->count, NULL))
 		return true;
+	if (ctl_wait_is_over(&wait))
+		ctl_wait_give_up(&wait, "a voter to be elected");
 	for (int i = 0; i < ctl->count; i++)
 	{
 		if (is_refused_for(&ctl->nodes[i], REFUSAL_NOT_LEADER, "is not the leader") ||

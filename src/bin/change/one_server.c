@@ -10,7 +10,7 @@
 #include "bin/change/commands.h"
 #include "bin/change/request.h"
 #include "bin/cluster/print.h"
-#include "bin/lib/clock.h"
+#include "bin/lib/wait.h"
 #include "bin/output/json.h"
 #include "common/logging.h"
 
@@ -34,9 +34,8 @@ ctl_commands_forget_state(Ctl *ctl)
 	CtlNode    *node = &ctl->nodes[0];
 	const char *seconds;
 
-	seconds = ctl_request_send(ctl, node,
-							   "SELECT ceil(extract(epoch FROM pg_leader_forget_state()))",
-							   ctl->timeout_us < 0 ? ctl->limit_us : ctl->timeout_us);
+	seconds = ctl_request_await(ctl, node, "SELECT ceil(extract(epoch FROM pg_leader_forget_state()))", ctl->limit_us,
+								"the node to forget its state");
 	if (node->state != CTL_ANSWERED)
 		outcome.status = ctl_request_explain_failure(ctl, node);
 	else
@@ -49,24 +48,26 @@ ctl_commands_forget_state(Ctl *ctl)
 }
 
 /*
- * Asks for the permission to stop until the server has it, or until end_us.  Returns NULL if it has, and
+ * Asks for the permission to stop until the server has it, or the time is up.  Returns NULL if it has, and
  * otherwise the last reason why not; or anything if the node's state is not CTL_ANSWERED.  A primary that is
  * deposed meanwhile ends its sessions, so a lost connection is made again.  A server that is starting, as a
  * former primary is after a switchover, is waited for as well.
  */
 static const char *
-await_stop(Ctl *ctl, CtlNode *node, int64 end_us)
+await_stop(Ctl *ctl, CtlNode *node)
 {
+	CtlWait		wait = ctl_wait_begin(STOP_LIMIT_US);
+	CtlWait		comeback = ctl_wait_begin_fixed(RETURN_LIMIT_US);
 	int64		answer_us = Max(ctl->limit_us, RETURN_LIMIT_US);
-	int64		silent_until_us = ctl_clock_now_us() + SILENT_WAIT_US;
-	int64		retry_end_us = 0;
+	bool		is_there = false;
 	bool		is_first = true;
-	const char *said = "";
+	const char *reason;
 
-	for (;; pg_usleep(LOOK_INTERVAL_US))
+	wait.interval_us = LOOK_INTERVAL_US;
+	wait.quiet_us = SILENT_WAIT_US;
+	do
 	{
-		const char *reason = NULL;
-		int64		now_us;
+		reason = NULL;
 
 		/*
 		 * The first call makes a checkpoint, and may take the whole time.  So
@@ -77,24 +78,19 @@ await_stop(Ctl *ctl, CtlNode *node, int64 end_us)
 		if (!is_first || node->state == CTL_ANSWERED)
 		{
 			reason = ctl_request_send(ctl, node, psprintf(PREPARE_STOP, is_first ? "true" : "false"),
-									  is_first ? Max(0, end_us - ctl_clock_now_us()) + ctl->limit_us : answer_us);
-			retry_end_us = Min(end_us, ctl_clock_now_us() + RETURN_LIMIT_US);
+									  is_first ? ctl_wait_left_us(&wait) + ctl->limit_us : answer_us);
+			ctl_wait_renew(&comeback);
+			is_there = true;
 		}
-		now_us = ctl_clock_now_us();
+		is_there |= node->failure == LOGIN_FAILURE_NOT_READY;
 		is_first = node->state != CTL_ANSWERED;
-		if (retry_end_us == 0 && node->failure == LOGIN_FAILURE_NOT_READY)
-			retry_end_us = Min(end_us, now_us + RETURN_LIMIT_US);
 		if (node->state == CTL_REFUSED && strcmp(node->sqlstate, CTL_RECOVERY_CONFLICT) != 0)
 			return NULL;
-		if (node->state == CTL_ANSWERED ? !reason || now_us >= end_us : now_us >= retry_end_us)
+		if (node->state == CTL_ANSWERED ? !reason : !is_there || ctl_wait_is_over(&comeback))
 			return reason;
-		if (reason && now_us >= silent_until_us && strcmp(reason, said) != 0 && !ctl->quiet)
-		{
-			pg_log_info("waiting for the primary to grant the stop");
-			pg_log_info_detail("%s", reason);
-			said = pg_strdup(reason);
-		}
-	}
+		wait.detail = reason;
+	} while (ctl_wait_for(&wait, "the primary to grant the stop"));
+	return reason;
 }
 
 /* The command "prepare-stop": waits until the cluster can do without the server, so that it may be stopped. */
@@ -103,8 +99,7 @@ ctl_commands_prepare_stop(Ctl *ctl)
 {
 	Outcome		outcome = {.status = CTL_YES,.key = "server"};
 	CtlNode    *node = &ctl->nodes[0];
-	int64		end_us = ctl_clock_now_us() + (ctl->timeout_us >= 0 ? ctl->timeout_us : STOP_LIMIT_US);
-	const char *reason = await_stop(ctl, node, end_us);
+	const char *reason = await_stop(ctl, node);
 	PQExpBuffer name = createPQExpBuffer();
 
 	ctl_json_text(name, node->server->name);

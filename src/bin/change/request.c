@@ -9,8 +9,10 @@
 
 #include "bin/change/request.h"
 #include "bin/cluster/print.h"
+#include "bin/cluster/roster.h"
 #include "bin/cluster/ticket.h"
 #include "bin/lib/clock.h"
+#include "bin/lib/wait.h"
 #include "bin/output/json.h"
 #include "bin/output/message.h"
 #include "common/logging.h"
@@ -46,8 +48,7 @@ ctl_request_ask_who_leads(Ctl *ctl, CtlSummary *summary, Outcome *outcome)
 {
 	const char *message;
 
-	ctl_query_ask(ctl->servers, ctl->nodes, ctl->count, psprintf(WITH_CLUSTER_ID, ctl_view_leader_query),
-				  ctl_clock_now_us() + ctl->limit_us, have_leader_and_majority_answered, NULL);
+	ctl_roster_ask(ctl, psprintf(WITH_CLUSTER_ID, ctl_view_leader_query), NULL, have_leader_and_majority_answered);
 	*summary = ctl_view_judge(ctl->nodes, ctl->count);
 	if (!summary->told_by)
 		return true;
@@ -115,6 +116,17 @@ ctl_request_send(Ctl *ctl, CtlNode *node, const char *statement, int64 limit_us)
 	return ctl_view_field(node, 0);
 }
 
+const char *
+ctl_request_await(Ctl *ctl, CtlNode *node, const char *statement, int64 default_us, const char *awaited)
+{
+	CtlWait		wait = ctl_wait_begin(default_us);
+	const char *field = ctl_request_send(ctl, node, statement, ctl_wait_limit_us(default_us));
+
+	if (node->has_timed_out)
+		ctl_wait_give_up(&wait, awaited);
+	return field;
+}
+
 CtlExit
 ctl_request_explain_failure(const Ctl *ctl, const CtlNode *node)
 {
@@ -165,13 +177,13 @@ ctl_request_report(const Ctl *ctl, const CtlNode *node, Outcome *outcome)
 }
 
 int64
-ctl_request_queue_limit(const Ctl *ctl)
+ctl_request_queue_limit(void)
 {
-	return ctl->timeout_us >= 0 ? ctl->timeout_us : QUEUE_LIMIT_US;
+	return ctl_wait_limit_us(QUEUE_LIMIT_US);
 }
 
 CtlTicket *
 ctl_request_take_ticket(const Ctl *ctl, const char *queue)
 {
-	return ctl_ticket_take(ctl, queue, ctl_request_queue_limit(ctl), NULL);
+	return ctl_ticket_take(ctl, queue, ctl_request_queue_limit(), NULL);
 }

@@ -51,6 +51,10 @@ extern void ctl_request_print_warning(const Ctl *ctl, const CtlNode *node);
  */
 extern const char *ctl_request_send(Ctl *ctl, CtlNode *node, const char *statement, int64 limit_us);
 
+/* Does the same with a statement that waits in the server, as ctl_wait_begin() and ctl_wait_for() would. */
+extern const char *ctl_request_await(Ctl *ctl, CtlNode *node, const char *statement, int64 default_us,
+									 const char *awaited);
+
 /* Prints why the node has not acted, and returns the exit status. */
 extern CtlExit ctl_request_explain_failure(const Ctl *ctl, const CtlNode *node);
 
@@ -61,7 +65,7 @@ extern CtlExit ctl_request_explain_failure(const Ctl *ctl, const CtlNode *node);
 extern CtlExit ctl_request_report(const Ctl *ctl, const CtlNode *node, Outcome *outcome);
 
 /* Returns how long a run waits for the runs of the same command on other hosts. */
-extern int64 ctl_request_queue_limit(const Ctl *ctl);
+extern int64 ctl_request_queue_limit(void);
 
 /*
  * Joins the queue (cluster/ticket.h), and waits for the runs ahead, for at most

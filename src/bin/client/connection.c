@@ -130,7 +130,7 @@ ctl_connection_cancel(CtlNode *node)
 	while (cancel)
 	{
 		(void) PQcancel(cancel, error, sizeof(error));
-		pg_usleep(CANCEL_INTERVAL_US);
+		ctl_clock_pause(CANCEL_INTERVAL_US);
 	}
 	_exit(0);
 }

@@ -54,6 +54,7 @@ typedef struct CtlNode
 	char	   *warning;		/* the server's last warning, or NULL */
 	bool		sent;			/* the query may have reached the server */
 	bool		has_timed_out;	/* CTL_UNREACHABLE because of the time limit */
+	bool		was_admitted;	/* if so: the login had succeeded by then */
 	LoginFailure failure;		/* why it is CTL_UNREACHABLE; otherwise NONE */
 	bool		lacks_extension;	/* if CTL_REFUSED: its database has none */
 	PGresult   *plain;			/* if CTL_REFUSED: the answer to the fallback
@@ -68,12 +69,17 @@ typedef struct CtlNode
 								 * so cannot share a session */
 	bool		was_full;		/* a route was given up because the server had
 								 * no connection for it */
+	int64		last_chance_us; /* set by a caller for one query, or 0: if the
+								 * last query has timed out, the deadline of
+								 * the next one is no later than this */
+	int			version;		/* the server's PostgreSQL version number; 0
+								 * before the first login */
+	char	   *first_failure;	/* libpq's whole message about the first route
+								 * that failed, or NULL */
 
 	/* The remaining fields are private to query.c and connection.c. */
 	const CtlServer *route;		/* the route that is in use */
-	char	   *first_failure;	/* error message of the first route that
-								 * failed */
-	LoginFailure first_cause;	/* the kind of that failure */
+	LoginFailure first_cause;	/* the kind of first_failure */
 	char	   *full_error;		/* the error with which a full server has
 								 * refused this route */
 	bool		as_walsender;	/* the present login is that of a walsender */
@@ -81,7 +87,6 @@ typedef struct CtlNode
 	int64		resume_us;		/* when CTL_PAUSING ends */
 	bool		is_guest;		/* the session was opened by another node, and
 								 * this one has not used it yet */
-	int			version;		/* the server's PostgreSQL version number */
 	bool		is_pooler;		/* the server rejects startup options, as a
 								 * connection pooler does */
 	bool		limits_transactions;	/* the server has a
@@ -100,7 +105,7 @@ typedef struct CtlNode
 	int			results;		/* number of results with rows that the last
 								 * message has produced */
 	bool		lost;			/* the server has ended the connection */
-	int64		deadline_us;	/* ctl_query_repeat(): when the answer is due */
+	int64		deadline_us;	/* when the answer is due */
 	int64		next_query_us;	/* ctl_query_repeat(): earliest time of the
 								 * next query; 0 before the first */
 	pid_t		canceler;		/* the child that sends cancel requests; not

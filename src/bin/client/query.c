@@ -197,9 +197,15 @@ invoker(void)
 static void
 send_query(const CtlServers *servers, CtlNode *node)
 {
-	PQExpBuffer text = createPQExpBuffer();
+	PQExpBuffer text;
 	bool		sent;
 
+	if (!node->query)
+	{
+		node->state = CTL_ANSWERED;
+		return;
+	}
+	text = createPQExpBuffer();
 	node->state = CTL_ASKING;
 	node->lost = false;
 	node->results = 0;
@@ -594,11 +600,26 @@ end_question(CtlNode *node, int64 limit_us)
 
 	message = psprintf("%s within %g s", missing[node->state],
 					   (limit_us + 500) / 1000 / 1000.0);
+	node->was_admitted = node->state == CTL_ASKING;
 	forget_answer(node);
 	ctl_connection_give_up(node, message);
 	node->has_timed_out = true;
 	node->failure = LOGIN_FAILURE_TIMEOUT;
 	pg_free(message);
+}
+
+/* Returns the latest deadline of the queries that are under way, or 0 if there are none. */
+static int64
+last_deadline(const CtlNode *nodes, int count)
+{
+	int64		last_us = 0;
+
+	for (const CtlNode *node = nodes; node < nodes + count; node++)
+	{
+		if (is_under_way(node))
+			last_us = Max(last_us, node->deadline_us);
+	}
+	return last_us;
 }
 
 /*
@@ -614,20 +635,25 @@ ask(const CtlServers *servers, CtlNode *nodes, int count, const bool *chosen,
 {
 	int64		limit_us = deadline_us - ctl_clock_now_us();
 	bool		enough = false;
+	int64		until_us;
 	int			i;
 
 	for (i = 0; i < count; i++)
 	{
-		if (!chosen || chosen[i])
-			start(servers, &nodes[i], query, is_repeatable);
-		else
-			forget_answer(&nodes[i]);
+		CtlNode    *node = &nodes[i];
+		bool		is_hurried = node->has_timed_out && node->last_chance_us != 0;
+
+		node->deadline_us = is_hurried ? Min(deadline_us, node->last_chance_us) : deadline_us;
+		node->last_chance_us = 0;
+		if (chosen && !chosen[i])
+			forget_answer(node);
+		else if (!is_hurried || node->deadline_us > ctl_clock_now_us())
+			start(servers, node, query, is_repeatable);
 	}
 
-	while (!enough && is_any_under_way(nodes, count) &&
-		   ctl_clock_now_us() < deadline_us)
+	while (!enough && (until_us = last_deadline(nodes, count)) > ctl_clock_now_us())
 	{
-		wait_and_go_on(servers, nodes, count, deadline_us);
+		wait_and_go_on(servers, nodes, count, until_us);
 		enough = settled && settled(nodes, count, about);
 	}
 

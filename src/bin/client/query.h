@@ -21,7 +21,8 @@ typedef bool (*CtlSettled) (const CtlNode *nodes, int count, const void *about);
  * functions and views need no schema in it (client/extension.h).  Returns when
  * each node has answered or failed, at the deadline, or as soon as settled(),
  * which may be NULL, returns true.  Nodes that have not answered by the
- * deadline become CTL_UNREACHABLE.
+ * deadline become CTL_UNREACHABLE.  If "query" is NULL, the login alone makes a
+ * node CTL_ANSWERED, so it may be one for replication.
  */
 extern void ctl_query_ask(const CtlServers *servers, CtlNode *nodes, int count,
 						  const char *query, int64 deadline_us,

@@ -13,14 +13,18 @@
 #include "bin/client/extension.h"
 #include "bin/client/session.h"
 #include "bin/client/sql.h"
+#include "bin/lib/clock.h"
 #include "bin/lib/steps.h"
 #include "common/connstr.h"
 #include "pqexpbuffer.h"
 
 #define PARAMETERS_MAX	8
 
-/* How often a statement is sent to a standby that cancels it. */
+#define CONNECT_TIMEOUT_S	5
+
+/* How often a statement is sent to a standby that cancels it, and the pause in between. */
 #define CONFLICT_ATTEMPTS	20
+#define CONFLICT_PAUSE_US	50000
 
 #define SESSION_OPTIONS CTL_SESSION_OPTIONS " -c search_path=" CTL_SEARCH_PATH " -c statement_timeout=2min"
 
@@ -122,7 +126,7 @@ ctl_sql_open(const char *conninfo)
 		if (last_login_failure != LOGIN_FAILURE_FULL || attempt == LOGIN_ATTEMPTS_IF_FULL)
 			return connection;
 		PQfinish(connection);
-		pg_usleep(LOGIN_PAUSE_IF_FULL_US);
+		ctl_clock_pause(LOGIN_PAUSE_IF_FULL_US);
 	}
 }
 
@@ -133,11 +137,12 @@ ctl_sql_login_failure(void)
 }
 
 long
-ctl_sql_given_connect_timeout(void)
+ctl_sql_connect_timeout(void)
 {
-	const char *seconds = getenv("PGCONNECT_TIMEOUT");
+	const char *text = getenv("PGCONNECT_TIMEOUT");
+	long		seconds = text ? strtol(text, NULL, 10) : 0;
 
-	return seconds ? Max(0, strtol(seconds, NULL, 10)) : 0;
+	return seconds > 0 ? Min(seconds, PG_INT32_MAX) : CONNECT_TIMEOUT_S;
 }
 
 PGconn *
@@ -146,7 +151,7 @@ ctl_sql_connect(const char *host, int port, const char *database, const char *us
 {
 	const char *const keywords[] = {"host", "dbname", "user", "password", "connect_timeout", "replication"};
 	const char *const values[] = {
-		host, database, user, password, ctl_sql_given_connect_timeout() > 0 ? NULL : "5", database ? NULL : "true"
+		host, database, user, password, psprintf("%ld", ctl_sql_connect_timeout()), database ? NULL : "true"
 	};
 	const char *conninfo = psprintf("%s port=%d " CTL_SQL_KEEPALIVES, tls, port);
 	PGconn	   *connection;
@@ -262,7 +267,7 @@ execute(PGconn *connection, const char *statement, va_list arguments)
 		if (attempts == CONFLICT_ATTEMPTS || !is_recovery_conflict(connection, result))
 			return result;
 		PQclear(result);
-		ctl_steps_pause();
+		ctl_clock_pause(CONFLICT_PAUSE_US);
 	}
 }
 

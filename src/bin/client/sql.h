@@ -31,8 +31,8 @@ extern PGconn *ctl_sql_open(const char *conninfo);
 extern PGconn *ctl_sql_connect(const char *host, int port, const char *database, const char *user,
 							   const char *password, const char *tls, char **error);
 
-/* Returns the seconds that PGCONNECT_TIMEOUT allows a login, or 0 if it sets no limit. */
-extern long ctl_sql_given_connect_timeout(void);
+/* Returns the seconds that a login may take: those of PGCONNECT_TIMEOUT, or a default if that sets no limit. */
+extern long ctl_sql_connect_timeout(void);
 
 /* Returns why the last call of ctl_sql_open() or ctl_sql_connect() failed. */
 extern LoginFailure ctl_sql_login_failure(void);

@@ -9,15 +9,17 @@
 #include "postgres_fe.h"
 
 #include "bin/cluster/members.h"
+#include "bin/cluster/roster.h"
 #include "bin/cluster/survey.h"
 #include "bin/lib/clock.h"
+#include "bin/lib/wait.h"
 #include "common/logging.h"
 #include "common/shared_config.h"
 
 #define PAUSE_US		100000
 
-/* How many seconds we wait for a primary by default, in case a failover is in progress. */
-#define ELECTION_S		5
+/* How long we wait for a primary by default, in case a failover is in progress. */
+#define ELECTION_US		(5 * US_PER_S)
 
 /*
  * The query that each node gets.  Its last five columns are only used in the
@@ -57,12 +59,18 @@ ctl_survey_asked_us(void)
 	return asked_us;
 }
 
+static void
+ask_during(Ctl *ctl, const CtlWait *wait)
+{
+	asked_us = ctl_clock_now_us();
+	ctl_roster_ask(ctl, SURVEY_QUERY, wait, NULL);
+	ctl_view_exclude_foreign(ctl->nodes, ctl->count, cluster_id);
+}
+
 void
 ctl_survey_ask(Ctl *ctl)
 {
-	asked_us = ctl_clock_now_us();
-	ctl_query_ask(ctl->servers, ctl->nodes, ctl->count, SURVEY_QUERY, ctl_clock_now_us() + ctl->limit_us, NULL, NULL);
-	ctl_view_exclude_foreign(ctl->nodes, ctl->count, cluster_id);
+	ask_during(ctl, NULL);
 }
 
 int64
@@ -121,19 +129,13 @@ ctl_survey_is_missing(const Ctl *ctl, const CtlNode *node)
 	return node->state != CTL_ANSWERED && !ctl_survey_lists(ctl, "witnesses", ctl_survey_node_id(node));
 }
 
-int64
-ctl_survey_deadline(const Ctl *ctl, int default_s)
-{
-	return ctl_clock_now_us() + (ctl->timeout_us >= 0 ? ctl->timeout_us : default_s * INT64CONST(1000000));
-}
-
 bool
-ctl_survey_again(Ctl *ctl, int64 end_us)
+ctl_survey_again(Ctl *ctl, CtlWait *wait, const char *awaited)
 {
-	if (ctl_clock_now_us() >= end_us)
+	wait->interval_us = PAUSE_US;
+	if (!ctl_wait_for(wait, awaited))
 		return false;
-	pg_usleep(PAUSE_US);
-	ctl_survey_ask(ctl);
+	ask_during(ctl, wait);
 	return true;
 }
 
@@ -151,14 +153,14 @@ has_any_data(const Ctl *ctl)
 CtlNode *
 ctl_survey_begin(Ctl *ctl)
 {
-	int64		end_us = ctl_survey_deadline(ctl, ELECTION_S);
+	CtlWait		wait = ctl_wait_begin(ELECTION_US);
 	CtlExit		status = CTL_NO;
 	CtlNode    *primary;
 	const CtlNode *rival;
 
 	ctl_survey_ask(ctl);
 	while ((primary = ctl_view_find_primary(ctl->nodes, ctl->count, &rival)) == NULL &&
-		   has_any_data(ctl) && ctl_survey_again(ctl, end_us))
+		   has_any_data(ctl) && ctl_survey_again(ctl, &wait, "a primary"))
 		;
 	cluster_id = pg_strdup(ctl_view_text(primary, "cluster_id"));
 	for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count; node++)
@@ -209,13 +211,15 @@ have_verdicts(const Ctl *ctl)
 /*
  * Waits until two consecutive surveys (status queries of all nodes) show that
  * all nodes have applied or refused the primary's version of the shared
- * configuration.  Returns false at end_us.  One survey is not enough, because
+ * configuration.  Returns false when the time is up.  One survey is not enough, because
  * its answers are not simultaneous: the primary may have undone a change of
  * the configuration after it answered.
  */
 bool
-ctl_survey_await_verdicts(Ctl *ctl, int64 end_us)
+ctl_survey_await_verdicts(Ctl *ctl, int64 default_us)
 {
+	CtlWait		wait = ctl_wait_begin(default_us);
+
 	ctl_survey_ask(ctl);
 	do
 	{
@@ -224,7 +228,7 @@ ctl_survey_await_verdicts(Ctl *ctl, int64 end_us)
 		ctl_survey_ask(ctl);
 		if (have_verdicts(ctl))
 			return true;
-	} while (ctl_survey_again(ctl, end_us));
+	} while (ctl_survey_again(ctl, &wait, "all nodes to fetch the shared configuration"));
 	return false;
 }
 

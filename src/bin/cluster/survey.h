@@ -10,6 +10,7 @@
 #define CTL_SURVEY_H
 
 #include "bin/cluster/view.h"
+#include "bin/lib/wait.h"
 
 /* Queries all nodes.  Each node that answers then has the columns of SURVEY_QUERY in survey.c. */
 extern void ctl_survey_ask(Ctl *ctl);
@@ -51,19 +52,13 @@ extern CtlNode *ctl_survey_begin(Ctl *ctl);
 
 /*
  * Repeats the survey until each node that answers has applied or refused the
- * primary's version of the shared configuration.  Returns false if the
- * deadline comes first.
+ * primary's version of the shared configuration.  Returns false if that
+ * takes longer than --timeout, or else default_us.
  */
-extern bool ctl_survey_await_verdicts(Ctl *ctl, int64 end_us);
+extern bool ctl_survey_await_verdicts(Ctl *ctl, int64 default_us);
 
-/* Pauses, and repeats the survey.  Returns false instead if the deadline has passed. */
-extern bool ctl_survey_again(Ctl *ctl, int64 end_us);
-
-/*
- * Returns the deadline for a wait that begins now: after --timeout if that was
- * given, or else after default_s.
- */
-extern int64 ctl_survey_deadline(const Ctl *ctl, int default_s);
+/* Calls ctl_wait_for(), and then repeats the survey.  Returns false instead if the time is up. */
+extern bool ctl_survey_again(Ctl *ctl, CtlWait *wait, const char *awaited);
 
 /*
  * Runs a query in the session that surveys the node.  Returns a new CtlNode

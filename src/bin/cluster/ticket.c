@@ -17,9 +17,8 @@
 #include "bin/cluster/ticket.h"
 #include "bin/cluster/view.h"
 #include "bin/lib/clock.h"
+#include "bin/lib/wait.h"
 #include "common/logging.h"
-
-#define PAUSE_US		50000
 
 /*
  * The time limit for a server's first answer.  It is short, because a hung
@@ -92,7 +91,7 @@ find_leader(const CtlTicket *ticket)
 }
 
 /*
- * Runs of a command on several hosts queue by number numbers, and each
+ * Runs of a command on several hosts queue by numbers, and each
  * announces at the servers its number, its "purpose" (a digest of its
  * arguments), when it began and which node led then.  This parses the other
  * runs' announcements in one server's answer, and updates *others.
@@ -287,9 +286,9 @@ CtlTicket *
 ctl_ticket_take(const Ctl *ctl, const char *queue, int64 limit_us, bool (*is_interrupted) (void))
 {
 	CtlTicket  *ticket = make_ticket(ctl, queue);
-	int64		end_us = ctl_clock_now_us() + limit_us;
+	CtlWait		wait = ctl_wait_begin_fixed(limit_us);
 	int64		answer_us = Min(ANSWER_LIMIT_US, ctl->limit_us);
-	bool		has_told = ticket->is_silent;
+	char		awaited[NAMEDATALEN];
 	Others		others;
 
 	if (ticket->count == 0)
@@ -309,15 +308,11 @@ ctl_ticket_take(const Ctl *ctl, const char *queue, int64 limit_us, bool (*is_int
 	if (ticket->told_leader_id < 0)
 		ticket->told_leader_id = find_leader(ticket);
 	ticket->number = others.last_number + 1;
-	while (announce(ticket, answer_us, &others) > 0 && others.is_one_ahead && ctl_clock_now_us() < end_us &&
-		   !(is_interrupted && is_interrupted()))
-	{
-		if (!has_told)
-			pg_log_info("waiting for another run of \"%s\"", queue);
-		has_told = true;
-		pg_usleep(PAUSE_US);
+	snprintf(awaited, sizeof(awaited), "another run of \"%s\"", queue);
+	wait.quiet_us = 0;
+	while (announce(ticket, answer_us, &others) > 0 && others.is_one_ahead &&
+		   !(is_interrupted && is_interrupted()) && ctl_wait_for(&wait, ticket->is_silent ? NULL : awaited))
 		answer_us = ctl->limit_us;
-	}
 	adopt(ticket);
 	return ticket;
 }
@@ -325,15 +320,15 @@ ctl_ticket_take(const Ctl *ctl, const char *queue, int64 limit_us, bool (*is_int
 void
 ctl_ticket_yield(CtlTicket *ticket, int64 limit_us)
 {
-	int64		end_us = ctl_clock_now_us() + limit_us;
+	CtlWait		wait = ctl_wait_begin_fixed(limit_us);
 	Others		others;
 
 	ticket->number = 0;
 	(void) announce(ticket, ticket->answer_us, &others);
 	ticket->number = others.last_number + 1;
-	do
-		pg_usleep(PAUSE_US);
-	while (announce(ticket, ticket->answer_us, &others) > 0 && others.is_one_ahead && ctl_clock_now_us() < end_us);
+	(void) ctl_wait_for(&wait, NULL);
+	while (announce(ticket, ticket->answer_us, &others) > 0 && others.is_one_ahead && ctl_wait_for(&wait, NULL))
+		;
 	adopt(ticket);
 }
 

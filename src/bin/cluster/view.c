@@ -80,8 +80,9 @@ const char *const ctl_view_leader_query =
  * lease, which a new primary holds some moments before it accepts writes.
  */
 const char *const ctl_view_writable_query =
-"SELECT " LEADER_COLUMNS ", takes_writes, takes_writes OR CASE WHEN token IS NOT NULL AND " HAS_FAILOVER
-" THEN (" SERVER_STATE " = 'primary') IS TRUE ELSE false END AS is_primary, " CTL_STARTED_AT " AS started_at"
+"SELECT " LEADER_COLUMNS ", takes_writes, "
+CTL_PRIMARY_RULE("takes_writes", "token IS NOT NULL", "CASE WHEN " HAS_FAILOVER " THEN " SERVER_STATE " END")
+" IS TRUE AS is_primary, " CTL_STARTED_AT " AS started_at"
 " FROM pg_leader_fencing_token() AS token, LATERAL (SELECT CASE WHEN pg_is_in_recovery() THEN false"
 " WHEN " HAS_FAILOVER " THEN coalesce((" TAKES_WRITES ")::boolean, token IS NOT NULL AND"
 " coalesce(" DATABASE_ROLE ", 'primary') = 'primary') ELSE true END AS takes_writes) AS writes";
@@ -99,6 +100,7 @@ const char *const ctl_view_status_query =
 " trim_scale(round(" LATER_INTERVAL("behind_time") ", 3)) || ' s',"
 " " LATER("server_state") ", " LATER("takes_writes") ", " IS_WITNESS ","
 " " LATER("membership_version") ", " LATER("paused") ", " LATER("min_copies") ", " CTL_CLUSTER_ID ","
+" " CTL_PRIMARY_RULE("(" LATER("takes_writes") ")::boolean", "is_leader", "(" LATER("server_state") ")") ","
 " jsonb_set_lax(data, '{behind_time}', to_jsonb(" LATER_INTERVAL("behind_time") "), false)"
 " || jsonb_build_object("
 SECONDS("lease_remaining") ", " SECONDS("recovers_in") ", "
@@ -471,22 +473,19 @@ ctl_view_has_failover(const CtlNode *node)
  * Returns whether the node's server is a primary that is open for writes.  A
  * server before version 0.3 does not report this, so it is inferred: with
  * failover, a former primary refuses writes until it is a standby, and a new
- * one until it has the database role "primary".  A primary still counts as
- * open if PostgreSQL itself refuses writes, as for lack of disk space, as in
- * CTL_IS_PRIMARY.
+ * one until it has the database role "primary".
  */
 bool
 ctl_view_is_open_primary(const CtlNode *node)
 {
 	const char *role = ctl_view_field(node, CTL_STATUS_DATABASE_ROLE);
 	const char *in_recovery = ctl_view_field(node, CTL_STATUS_IN_RECOVERY);
-	const char *told = ctl_view_field(node, CTL_STATUS_TAKES_WRITES);
-	const char *state = ctl_view_field(node, CTL_STATUS_SERVER_STATE);
+	const char *told = ctl_view_field(node, CTL_STATUS_IS_PRIMARY);
 
 	if (node->plain)
 		return PQgetvalue(node->plain, 0, PLAIN_TAKES_WRITES)[0] == 't';
-	if (told)
-		return told[0] == 't' || (state && strcmp(state, "primary") == 0 && ctl_view_is_leader(node));
+	if (ctl_view_field(node, CTL_STATUS_TAKES_WRITES))
+		return told && told[0] == 't';
 	return in_recovery && strcmp(in_recovery, "no") == 0 && (!role || strcmp(role, "primary") == 0) &&
 		(!ctl_view_has_failover(node) || ctl_view_is_leader(node));
 }

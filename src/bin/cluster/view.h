@@ -14,7 +14,7 @@
  * server/local_node.c supplies the server and the login.  A command has three
  * steps.
  *
- * Ask.  client/query.c sends one statement to all servers at once, from one
+ * Ask.  One statement goes to all servers at once (roster.h), from one
  * process and under one time limit.  Afterwards each CtlNode holds rows, or
  * the server's error, or the reason why there was no answer.  A command may
  * stop waiting as soon as it knows enough, so that a server that hangs delays
@@ -47,11 +47,23 @@
 CTL_IF_MAY_CALL("pg_leader_get_servers()", "(SELECT cluster_id FROM pg_leader_get_servers() LIMIT 1)", "NULL::text")
 
 /*
- * The column "is_primary", for a query of pg_leader_status AS s.  takes_writes
- * alone would not do: a primary that has run out of disk space or transaction
- * IDs takes no writes, but the commands still have to find it.
+ * The definition of the primary, from SQL expressions for the columns of
+ * pg_leader_status that have these names.  takes_writes alone would not do: a
+ * primary that has run out of disk space or transaction IDs takes no writes,
+ * but the commands still have to find it.
  */
-#define CTL_IS_PRIMARY "(s.takes_writes OR s.is_leader AND s.server_state = 'primary') AS is_primary"
+#define CTL_PRIMARY_RULE(takes_writes, is_leader, server_state) \
+"(" takes_writes " OR " is_leader " AND " server_state " = 'primary')"
+
+/* The column "is_primary", for a query of pg_leader_status AS s. */
+#define CTL_IS_PRIMARY CTL_PRIMARY_RULE("s.takes_writes", "s.is_leader", "s.server_state") " AS is_primary"
+
+/*
+ * The column "is_promoted", which is also true of a leader that has left
+ * recovery, but is not the primary yet because too few standbys follow it.
+ * Only a command that is about to give it such a standby may settle for that.
+ */
+#define CTL_IS_PROMOTED "(s.is_leader AND NOT pg_is_in_recovery()) AS is_promoted"
 
 /*
  * A condition on a row of pg_settings: would a restart change this setting?
@@ -127,6 +139,7 @@ typedef enum CtlStatusColumn
 	CTL_STATUS_PAUSED,			/* true or false */
 	CTL_STATUS_MIN_COPIES,
 	CTL_STATUS_CLUSTER_ID,
+	CTL_STATUS_IS_PRIMARY,		/* t or f; NULL before version 0.3 */
 	CTL_STATUS_JSON				/* the view's whole row, with times in seconds */
 } CtlStatusColumn;
 

@@ -15,6 +15,7 @@
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
+#include "bin/lib/wait.h"
 #include "common/atomic_file.h"
 #include "common/file_utils.h"
 #include "pqexpbuffer.h"
@@ -22,8 +23,8 @@
 /* The largest file that ctl_file_read() accepts.  It is generous, as a generated configuration file may be long. */
 #define FILE_MAX_BYTES	(16 * CTL_INPUT_MAX_BYTES)
 
-/* How often a lock is tried.  The children of a command that was just killed hold its lock for a moment longer. */
-#define LOCK_ATTEMPTS	40
+/* How long a lock is tried.  The children of a command that was just killed hold its lock for a moment longer. */
+#define LOCK_LIMIT_US	(2 * US_PER_S)
 
 bool
 ctl_file_exists(const char *path)
@@ -137,11 +138,12 @@ ctl_file_lock(const char *path)
 void
 ctl_file_lock_open(int fd, const char *path)
 {
-	for (int attempts = 1; flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK; attempts++)
+	CtlWait		wait = ctl_wait_begin_fixed(LOCK_LIMIT_US);
+
+	while (flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
 	{
-		if (attempts == LOCK_ATTEMPTS)
+		if (!ctl_wait_for(&wait, NULL))
 			pg_fatal("another pg_leaderctl is working on \"%s\"", path);
-		ctl_steps_pause();
 	}
 }
 

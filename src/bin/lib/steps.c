@@ -14,8 +14,6 @@
 #include "bin/output/say.h"
 #include "bin/process/child.h"
 
-#define PAUSE_US	50000
-
 typedef struct Step
 {
 	struct Step *previous;
@@ -123,10 +121,4 @@ ctl_steps_set_unfinished(const char *lines)
 	unfinished = lines;
 	if (!lines)
 		ctl_steps_keep();
-}
-
-void
-ctl_steps_pause(void)
-{
-	pg_usleep(PAUSE_US);
 }

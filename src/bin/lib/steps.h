@@ -43,7 +43,4 @@ extern void ctl_steps_keep(void);
  */
 extern void ctl_steps_set_unfinished(const char *lines);
 
-/* Sleeps for a moment, between two polls of a server or a lock. */
-extern void ctl_steps_pause(void);
-
 #endif							/* CTL_STEPS_H */

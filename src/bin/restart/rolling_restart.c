@@ -25,6 +25,7 @@
 #include "bin/cluster/ticket.h"
 #include "bin/lib/clock.h"
 #include "bin/lib/steps.h"
+#include "bin/lib/wait.h"
 #include "bin/output/json_error.h"
 #include "bin/output/say.h"
 #include "bin/process/child.h"
@@ -35,19 +36,19 @@
 #include "pqexpbuffer.h"
 
 /* The default time limit for one restart, which includes a checkpoint. */
-#define RESTART_LIMIT_S		300
+#define RESTART_LIMIT_US	(300 * US_PER_S)
 
 /*
  * The default wait for a node that has just started, or has yet to fetch the
  * last change of the configuration.
  */
-#define SETTLE_LIMIT_S		15
+#define SETTLE_LIMIT_US		(15 * US_PER_S)
 
 /*
  * The limit for waits whose event may never come, such as the answer of a
- * missing node.  --timeout does not change it.
+ * missing node.
  */
-#define NEWS_LIMIT_US		INT64CONST(8000000)
+#define NEWS_LIMIT_US		(8 * US_PER_S)
 
 /*
  * How long a node may already have been down when the command learns that its
@@ -63,6 +64,23 @@
 #define RESTART_STATEMENT \
 "SET LOCAL client_connection_check_interval = 100;" \
 "SELECT CASE WHEN " CTL_STARTED_AT " = %s THEN pg_leader_restart(false) END"
+
+/* Why the cluster cannot do without a node. */
+typedef enum Objection
+{
+	OBJECTION_NONE,
+	OBJECTION_NO_PRIMARY,
+	OBJECTION_MIN_COPIES,
+	OBJECTION_MAJORITY,
+	OBJECTION_STANDBYS
+} Objection;
+
+static const char *const objection_texts[] = {
+	[OBJECTION_NO_PRIMARY] = "there is no primary",
+	[OBJECTION_MIN_COPIES] = "commits would wait for it because of min_copies",
+	[OBJECTION_MAJORITY] = "the cluster would have no majority",
+	[OBJECTION_STANDBYS] = "too few standbys would confirm commits",
+};
 
 /* Measures how long the primary could not commit. */
 typedef struct Pause
@@ -119,16 +137,16 @@ is_one_restarting(const Ctl *ctl)
 }
 
 /*
- * Queries the status of all nodes again, after a pause.  Returns false at
- * end_us.  First it registers this run of the command again at all servers,
+ * Queries the status of all nodes again, after a pause.  Returns false when
+ * the time is up.  First it registers this run of the command again at all servers,
  * where runs on other hosts see it and wait, because a restarted server has
  * lost that entry.
  */
 static bool
-ask_again(Ctl *ctl, int64 end_us)
+ask_again(Ctl *ctl, CtlWait *wait, const char *awaited)
 {
 	ctl_ticket_renew(ticket);
-	return ctl_survey_again(ctl, end_us);
+	return ctl_survey_again(ctl, wait, awaited);
 }
 
 /* Does the command line ask for a restart of this node? */
@@ -179,12 +197,12 @@ streams(const Ctl *ctl, int node_id)
 }
 
 /*
- * Returns the reason why the cluster cannot do without this node now, or NULL
- * if the node may restart.  This is judged here from the nodes' last answers,
+ * Returns the reason why the cluster cannot do without this node now, if there
+ * is one.  This is judged here from the nodes' last answers,
  * because a primary of an older version does not itself decide whether a node
  * may restart.
  */
-static const char *
+static Objection
 find_objection(const Ctl *ctl, const CtlNode *node)
 {
 	const CtlNode *primary = ctl_survey_primary(ctl);
@@ -193,12 +211,11 @@ find_objection(const Ctl *ctl, const CtlNode *node)
 	Verdict		verdict;
 
 	if (!primary)
-		return "there is no primary";
+		return OBJECTION_NO_PRIMARY;
 
 	/*
-	 * Ignore min_copies, the least number of voters that must have a commit,
-	 * for a primary that restarts without a switchover, since writes stop in
-	 * any case.
+	 * Ignore min_copies for a primary that restarts without a switchover,
+	 * since writes stop in any case.
 	 */
 	membership.min_copies = node == primary && !has_successor(ctl) ? 1 : (int) ctl_survey_number(primary, "min_copies");
 	for (int id = 0; id < RAFT_MAX_NODES; id++)
@@ -216,12 +233,11 @@ find_objection(const Ctl *ctl, const CtlNode *node)
 								ctl_survey_node_id(node) % RAFT_MAX_NODES);
 	if (verdict.is_dispensable || verdict.is_needed_anyway ||
 		(node == primary && count_listed(ctl, "voters") == 1))
-		return NULL;
+		return OBJECTION_NONE;
 	if (count_listed(ctl, "voters") <= membership.min_copies &&
 		ctl_survey_lists(ctl, "voters", ctl_survey_node_id(node)))
-		return "commits would wait for it because of min_copies";
-	return verdict.lack == READINESS_LACKS_MAJORITY ? "the cluster would have no majority" :
-		"too few standbys would confirm commits";
+		return OBJECTION_MIN_COPIES;
+	return verdict.lack == READINESS_LACKS_MAJORITY ? OBJECTION_MAJORITY : OBJECTION_STANDBYS;
 }
 
 /*
@@ -314,26 +330,27 @@ handle_interrupt(int number)
 
 /*
  * Waits until the cluster can do without the node.  Ends the program if that
- * takes too long, or if commits would need the node because of min_copies,
- * the least number of voters that must have a commit.  The wait is extended
- * while another node is restarting.
+ * takes too long, or if commits would need the node because of min_copies.
+ * The wait is extended while another node is restarting.
  */
 static void
 await_dispensable(Ctl *ctl, const CtlNode *node)
 {
-	int64		end_us = ctl_survey_deadline(ctl, SETTLE_LIMIT_S);
-	int64		last_end_us = ctl_survey_deadline(ctl, RESTART_LIMIT_S);
-	const char *objection;
+	const char *name = ctl_survey_name(ctl, node);
+	const char *awaited = psprintf("the cluster to be able to do without %s", name);
+	CtlWait		wait = ctl_wait_begin(SETTLE_LIMIT_US);
+	CtlWait		extension = ctl_wait_begin(RESTART_LIMIT_US);
+	Objection	objection;
 
-	while (!has_restarted(node) && (objection = find_objection(ctl, node)) != NULL)
+	while (!has_restarted(node) && (objection = find_objection(ctl, node)) != OBJECTION_NONE)
 	{
 		if (is_one_restarting(ctl))
-			end_us = Min(last_end_us, ctl_survey_deadline(ctl, SETTLE_LIMIT_S));
-		if (strstr(objection, "min_copies") && !is_one_restarting(ctl))
-			ctl_fail(psprintf("cannot restart %s, as %s", ctl_survey_name(ctl, node), objection), NULL,
+			ctl_wait_renew(&wait);
+		if (objection == OBJECTION_MIN_COPIES && !is_one_restarting(ctl))
+			ctl_fail(psprintf("cannot restart %s, as %s", name, objection_texts[objection]), NULL,
 					 "Add a voter, or run \"pg_leaderctl min-copies\" with a lower number, first.");
-		if (!ask_again(ctl, end_us))
-			ctl_fail(psprintf("cannot restart %s, as %s", ctl_survey_name(ctl, node), objection), NULL,
+		if (!ask_again(ctl, ctl_wait_is_over(&extension) ? &extension : &wait, awaited))
+			ctl_fail(psprintf("cannot restart %s, as %s", name, objection_texts[objection]), NULL,
 					 "Start or repair the nodes that are not ready first; \"pg_leaderctl list\" shows them.");
 	}
 }
@@ -345,8 +362,11 @@ await_dispensable(Ctl *ctl, const CtlNode *node)
 static void
 try_start(const Ctl *ctl, const CtlNode *node)
 {
-	const CtlNode *answer = ctl_survey_call(ctl, node, "SELECT pg_leader_restart(true)",
-											ctl_survey_deadline(ctl, RESTART_LIMIT_S));
+	CtlWait		wait = ctl_wait_begin(RESTART_LIMIT_US);
+	const CtlNode *answer = ctl_survey_call(ctl, node, "SELECT pg_leader_restart(true)", ctl_wait_end_us(&wait));
+
+	if (answer->has_timed_out)
+		ctl_wait_give_up(&wait, psprintf("%s to test its configuration", ctl_survey_name(ctl, node)));
 
 	/*
 	 * Tolerate a missing answer while a restart is in progress: another
@@ -376,13 +396,14 @@ has_become_leader(const CtlNode *node, bool was_primary)
 static void
 call_restart(Ctl *ctl, const CtlNode *node, const char *former_start, bool is_primary)
 {
-	int64		end_us = ctl_survey_deadline(ctl, RESTART_LIMIT_S);
+	CtlWait		wait = ctl_wait_begin(RESTART_LIMIT_US);
+	const char *awaited = psprintf("the primary to grant the restart of %s", ctl_survey_name(ctl, node));
 	const CtlNode *answer;
 
 	do
 	{
-		answer = ctl_survey_call(ctl, node, psprintf(RESTART_STATEMENT, former_start), end_us);
-	} while (strcmp(answer->sqlstate, CTL_RECOVERY_CONFLICT) == 0 && ctl_clock_now_us() < end_us);
+		answer = ctl_survey_call(ctl, node, psprintf(RESTART_STATEMENT, former_start), ctl_wait_end_us(&wait));
+	} while (strcmp(answer->sqlstate, CTL_RECOVERY_CONFLICT) == 0 && ctl_wait_for(&wait, awaited));
 	if (answer->state == CTL_ANSWERED ||
 		(answer->state == CTL_UNREACHABLE && answer->sent && !answer->has_timed_out))
 		return;
@@ -390,6 +411,8 @@ call_restart(Ctl *ctl, const CtlNode *node, const char *former_start, bool is_pr
 	if (has_become_leader(node, is_primary) || has_restarted(node) ||
 		(node->state == CTL_UNREACHABLE && is_one_restarting(ctl)))
 		return;
+	if (answer->has_timed_out)
+		ctl_wait_give_up(&wait, awaited);
 	if (answer->has_timed_out && answer->sent)
 		ctl_fail(psprintf("the restart of %s has not begun in time", ctl_survey_name(ctl, node)),
 				 ctl_view_text(node, "note"), "Allow more time with --timeout.");
@@ -459,7 +482,8 @@ static bool
 await_return(Ctl *ctl, const CtlNode *node, const char *former_start, bool was_voter, bool was_primary)
 {
 	const char *name = ctl_survey_name(ctl, node);
-	int64		end_us = ctl_survey_deadline(ctl, RESTART_LIMIT_S);
+	const char *awaited = psprintf("%s to return", name);
+	CtlWait		wait = ctl_wait_begin(RESTART_LIMIT_US);
 	Pause		pause = {ctl_clock_now_us() - ANSWER_DELAY_US};
 
 	ctl_survey_ask(ctl);
@@ -468,7 +492,7 @@ await_return(Ctl *ctl, const CtlNode *node, const char *former_start, bool was_v
 	{
 		if (has_become_leader(node, was_primary) && strcmp(ctl_view_text(node, "started_at"), former_start) == 0)
 			return false;
-		if (!ask_again(ctl, end_us))
+		if (!ask_again(ctl, &wait, awaited))
 			ctl_fail(psprintf("%s has not returned", name),
 					 node->state != CTL_ANSWERED ? node->message :
 					 psprintf("Its state is \"%s\".  %s", ctl_view_text(node, "server_state"),
@@ -583,12 +607,14 @@ choose_next(const Ctl *ctl, const bool *is_due)
 static void
 await_missing(Ctl *ctl)
 {
-	int64		end_us = ctl_clock_now_us() + NEWS_LIMIT_US;
-	int64		last_end_us = Max(end_us, ctl_survey_deadline(ctl, RESTART_LIMIT_S));
+	CtlWait		news = ctl_wait_begin_optional(NEWS_LIMIT_US);
+	CtlWait		restarting = ctl_wait_begin(RESTART_LIMIT_US);
 
 	for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count; node++)
 	{
-		while (ctl_survey_is_missing(ctl, node) && ask_again(ctl, is_one_restarting(ctl) ? last_end_us : end_us))
+		while (ctl_survey_is_missing(ctl, node) &&
+			   (is_one_restarting(ctl) ? ask_again(ctl, &restarting, "a node that is restarting") :
+				ask_again(ctl, &news, NULL)))
 			;
 	}
 }
@@ -613,9 +639,9 @@ count_notes(const Ctl *ctl)
 static void
 await_news(Ctl *ctl, int former_notes)
 {
-	int64		end_us = ctl_clock_now_us() + NEWS_LIMIT_US;
+	CtlWait		wait = ctl_wait_begin_optional(NEWS_LIMIT_US);
 
-	while (count_notes(ctl) > former_notes && ctl_survey_again(ctl, end_us))
+	while (count_notes(ctl) > former_notes && ctl_survey_again(ctl, &wait, NULL))
 		;
 }
 
@@ -654,11 +680,10 @@ ctl_commands_restart(Ctl *ctl)
 	if (signal(SIGINT, handle_interrupt) == SIG_IGN)
 		(void) signal(SIGINT, SIG_IGN);
 	(void) signal(SIGTERM, handle_interrupt);
-	ticket = ctl_ticket_take(ctl, "restart",
-							 (ctl->count + 1) * (ctl_survey_deadline(ctl, RESTART_LIMIT_S) - ctl_clock_now_us()), NULL);
+	ticket = ctl_ticket_take(ctl, "restart", (ctl->count + 1) * ctl_wait_limit_us(RESTART_LIMIT_US), NULL);
 	(void) ctl_survey_begin(ctl);
 	await_missing(ctl);
-	if (!ctl_survey_await_verdicts(ctl, ctl_survey_deadline(ctl, SETTLE_LIMIT_S)) && ctl->node_id < 0)
+	if (!ctl_survey_await_verdicts(ctl, SETTLE_LIMIT_US) && ctl->node_id < 0)
 		ctl_fail("not all nodes have fetched the shared configuration", NULL, "See \"pg_leaderctl config show\".");
 	is_due = choose_nodes(ctl);
 	if (ticket->is_shared)

@@ -29,6 +29,7 @@
 #include "bin/lib/files.h"
 #include "bin/lib/program.h"
 #include "bin/lib/steps.h"
+#include "bin/lib/wait.h"
 #include "bin/output/say.h"
 #include "bin/process/child.h"
 #include "bin/run/run.h"
@@ -105,7 +106,7 @@ end_descendants(void)
 	{
 		if (ctl_clock_now_us() >= began_us + GRACE_US)
 			kill_children();
-		pg_usleep(LOOK_US);
+		ctl_clock_pause(LOOK_US);
 	}
 }
 
@@ -241,12 +242,13 @@ is_kept_from_starting(const Run *run)
 static void
 await_start(Run *run)
 {
+	CtlWait		wait = ctl_wait_begin_fixed(CTL_WAIT_FOREVER);
+
+	wait.quiet_us = 0;
 	if (!is_kept_from_starting(run))
-		pg_usleep(RESTART_US);
-	else
-		ctl_say("waiting for \"pg_leaderctl upgrade\"; if it has ended, run it again in this container");
+		ctl_clock_pause(RESTART_US);
 	while (is_kept_from_starting(run))
-		ctl_steps_pause();
+		(void) ctl_wait_for(&wait, "\"pg_leaderctl upgrade\"; if it has ended, run it again in this container");
 }
 
 /*

@@ -12,12 +12,14 @@
 #include <netdb.h>
 #include <unistd.h>
 
+#include "bin/cluster/roster.h"
 #include "bin/lib/address.h"
 #include "bin/lib/clock.h"
 #include "bin/lib/files.h"
 #include "bin/lib/hex.h"
 #include "bin/lib/program.h"
 #include "bin/lib/steps.h"
+#include "bin/lib/wait.h"
 #include "bin/output/say.h"
 #include "bin/run/commands.h"
 #include "bin/run/run.h"
@@ -36,7 +38,7 @@
 
 #define ROUND_US			1000000L
 #define RETRY_MAX_ROUNDS	10
-#define REMINDER_US			INT64CONST(60000000)
+#define PING_LIMIT_US		(2 * US_PER_S)
 
 /*
  * The outcomes of a roll call: a server was found, or this node may create the
@@ -224,21 +226,31 @@ require(Run *run, void (*work) (Run *run))
 		exit(CTL_NO);
 }
 
+/* Begins a wait without an end, since a container that ends is only started again. */
+static CtlWait
+begin_wait(void)
+{
+	CtlWait		wait = ctl_wait_begin_fixed(CTL_WAIT_FOREVER);
+
+	wait.interval_us = ROUND_US;
+	wait.quiet_us = 0;
+	return wait;
+}
+
 static void
 await_own_address(Run *run)
 {
-	for (int rounds = 0; !ctl_address_is_local(run->self->host); rounds++)
-	{
-		if (rounds % (REMINDER_US / ROUND_US) == 0)
-			ctl_say("waiting for the name \"%s\" to lead to this host", run->self->host);
-		pg_usleep(ROUND_US);
-	}
+	const char *awaited = psprintf("the name \"%s\" to lead to this host", run->self->host);
+	CtlWait		wait = begin_wait();
+
+	while (!ctl_address_is_local(run->self->host))
+		(void) ctl_wait_for(&wait, awaited);
 }
 
 static void
 await_round(Run *run)
 {
-	pg_usleep(ROUND_US);
+	ctl_clock_pause(ROUND_US);
 }
 
 /*
@@ -251,15 +263,25 @@ await_round(Run *run)
 static void
 look_around(Run *run)
 {
+	SimpleStringList servers = {0};
+	const LoginFailure *ping;
+
 	for (const RunNode *node = run->nodes; node < run->nodes + run->count; node++)
 	{
-		if (node != run->self &&
-			PQping(psprintf("host=%s port=%d user=" NODE_ROLE " dbname=postgres connect_timeout=2", node->host,
-							node->port)) <= PQPING_REJECT)
+		if (node != run->self)
+			simple_string_list_append(&servers, ctl_address_join(node->host, node->port));
+	}
+	ping = ctl_roster_ping(&servers, PING_LIMIT_US);
+	for (const RunNode *node = run->nodes; node < run->nodes + run->count; node++)
+	{
+		if (node == run->self)
+			continue;
+		if (CTL_ROSTER_RUNS(*ping))
 		{
 			ctl_say("a server runs at %s, so this node joins its cluster", node->name);
 			exit(FOUND_SERVER);
 		}
+		ping++;
 	}
 	ctl_roll_call_ask(run);
 	await_round(run);
@@ -283,22 +305,14 @@ join(Run *run)
 	ctl_commands_join_without_start(run->ctl, run->file, observe_login, run);
 }
 
-/* Logs what this node is waiting for, if that has changed or was last logged REMINDER_US ago. */
 static void
-say_obstacles(const Run *run, const char *obstacles)
+say_obstacles(const Run *run, CtlWait *wait, const char *obstacles)
 {
-	static char *said = NULL;
-	static int64 said_us = 0;
+	char	   *awaited = obstacles[0] == '\0' ? psprintf("%s to create the cluster", run->nodes->name) :
+	psprintf("a server to join, or for all nodes to be empty: %s", obstacles);
 
-	if (said && strcmp(said, obstacles) == 0 && ctl_clock_now_us() < said_us + REMINDER_US)
-		return;
-	if (obstacles[0] == '\0')
-		ctl_say("waiting for %s to create the cluster", run->nodes->name);
-	else
-		ctl_say("waiting for a server to join, or for all nodes to be empty: %s", obstacles);
-	pg_free(said);
-	said = pg_strdup(obstacles);
-	said_us = ctl_clock_now_us();
+	ctl_wait_announce(wait, awaited);
+	pg_free(awaited);
 }
 
 /*
@@ -310,6 +324,7 @@ say_obstacles(const Run *run, const char *obstacles)
 static int
 call_roll(Run *run)
 {
+	CtlWait		wait = begin_wait();
 	int			outcome = 0;
 
 	require(run, await_own_address);
@@ -324,7 +339,7 @@ call_roll(Run *run)
 		if (outcome == EXIT_SUCCESS && obstacles[0] == '\0' && run->creation)
 			outcome = MAY_FOUND;
 		else if (outcome == EXIT_SUCCESS)
-			say_obstacles(run, obstacles);
+			say_obstacles(run, &wait, obstacles);
 		pg_free(obstacles);
 	}
 	close(run->socket);

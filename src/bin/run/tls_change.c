@@ -22,6 +22,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "bin/cluster/roster.h"
+#include "bin/cluster/view.h"
+#include "bin/lib/clock.h"
 #include "bin/lib/conninfo.h"
 #include "bin/lib/steps.h"
 #include "bin/output/say.h"
@@ -37,8 +40,7 @@
 #define REMINDER_ROUNDS		30
 
 #define STATUS_QUERY \
-"SELECT is_leader AND NOT pg_is_in_recovery() AS is_primary," \
-" current_setting('pg_leader.witness') = 'on' AS is_witness FROM pg_leader_status"
+"SELECT " CTL_IS_PROMOTED ", current_setting('pg_leader.witness') = 'on' AS is_witness FROM pg_leader_status AS s"
 
 static const char *
 sslmode_of(const char *tls)
@@ -79,47 +81,46 @@ ctl_tls_change_is_awaited(const Run *run)
  * ----------
  */
 
-/*
- * Logs in at a node with these TLS parameters, and returns its answer to
- * STATUS_QUERY.  On failure, returns NULL and sets *error.
- */
-static const PGresult *
-ask(const Run *run, const RunNode *node, const char *tls, char **error)
+/* Logs in at all nodes with these TLS parameters, and returns the roster with their answers to STATUS_QUERY. */
+static const Ctl *
+ask(const Run *run, const char *tls)
 {
 	const char *directory = run->local->data_directory;
-	PGconn	   *connection = ctl_sql_connect(node->host, node->port, "postgres", NODE_ROLE,
-											 ctl_node_secrets_read(run->local)->password,
-											 ctl_tls_resolve(tls, directory, directory), error);
-	const PGresult *status = connection ? ctl_sql_try(connection, STATUS_QUERY, NULL) : NULL;
+	const char *login = psprintf("%s user=" NODE_ROLE " dbname=postgres", ctl_tls_resolve(tls, directory, directory));
+	Ctl		   *roster = ctl_roster_make(connstr_add(login, "password", ctl_node_secrets_read(run->local)->password),
+										 ctl_roster_default_limit_us());
 
-	if (connection && !status)
-		*error = ctl_answer_error(connection);
-	PQfinish(connection);
-	return status;
+	for (const RunNode *node = run->nodes; node < run->nodes + run->count; node++)
+		(void) ctl_roster_node(roster, node->host, node->port);
+	ctl_roster_ask(roster, STATUS_QUERY, NULL, NULL);
+	ctl_roster_end(roster);
+	return roster;
 }
 
 /*
  * Returns the reason why this node cannot change its connections to other
  * nodes from libpq's TLS parameters "present" to "wanted" yet, or NULL if it
  * can.  The primary must accept "wanted", and no node may accept only
- * "present", except for a witness, which only votes, and needs no
- * certificate.
+ * "present", except for a witness, which needs no certificate.
  */
 static const char *
 find_obstacle(const Run *run, const char *present, const char *wanted)
 {
+	const Ctl  *with_wanted = ask(run, wanted);
+	const Ctl  *with_present = NULL;
 	bool		has_primary = false;
 
-	for (const RunNode *node = run->nodes; node < run->nodes + run->count; node++)
+	for (int i = 0; i < with_wanted->count; i++)
 	{
-		char	   *error;
-		char	   *ignored;
-		const PGresult *status = ask(run, node, wanted, &error);
+		const CtlNode *node = &with_wanted->nodes[i];
 
-		if (status)
-			has_primary |= ctl_sql_is(status, "is_primary");
-		else if ((status = ask(run, node, present, &ignored)) != NULL && !ctl_sql_is(status, "is_witness"))
-			return error;
+		has_primary |= ctl_sql_is(node->result, "is_promoted");
+		if (node->state == CTL_ANSWERED)
+			continue;
+		if (!with_present)
+			with_present = ask(run, present);
+		if (with_present->nodes[i].state == CTL_ANSWERED && !ctl_sql_is(with_present->nodes[i].result, "is_witness"))
+			return ctl_roster_error(node);
 	}
 	return has_primary ? NULL : "No primary has answered.";
 }
@@ -284,7 +285,7 @@ ctl_tls_change_await(Run *run)
 	{
 		pid_t		child;
 
-		pg_usleep(ROUND_US);
+		ctl_clock_pause(ROUND_US);
 		if ((child = ctl_child_fork(SIGKILL)) == 0)
 			exit(try_to_finish(run, round % REMINDER_ROUNDS == 0) ? EXIT_SUCCESS : EXIT_FAILURE);
 		if (child > 0)

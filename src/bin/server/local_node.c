@@ -96,6 +96,22 @@ observe_members(HostNode *node, const CtlLocal *local, int file)
 	}
 }
 
+/* Adds the members whose ports the node has recorded.  Each line of that file has a host, a UDP and a TCP port. */
+static void
+observe_recorded(HostNode *node, const CtlLocal *local)
+{
+	for (char *rest = ctl_file_read(ctl_local_data_file(local, SERVER_LIST_FILE), NULL); rest;)
+	{
+		char	   *line = strsep(&rest, "\n");
+		const char *host = strsep(&line, " ");
+		int			udp_port = line ? (int) strtol(line, &line, 10) : 0;
+		int			port = line ? (int) strtol(line, NULL, 10) : 0;
+
+		if (port > 0 && (udp_port != ctl_identity_udp_port(local) || strcmp(host, node->address) != 0))
+			observe_server(node, ctl_address_join(host, port));
+	}
+}
+
 /*
  * Fills in *node from the files of the server that "options" selects.  This runs in the child process, which
  * becomes the server's owner, and exits with an error if "init" or "join" has not set up the server.  If the
@@ -165,6 +181,7 @@ describe(const CtlLocalOptions *options, bool is_named, HostNode *node)
 	}
 	for (const SimpleStringListCell *cell = file->servers.head->next; cell; cell = cell->next)
 		observe_server(node, cell->val);
+	observe_recorded(node, local);
 	observe_members(node, local, 0);
 	observe_members(node, local, 1);
 }

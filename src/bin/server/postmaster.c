@@ -19,6 +19,7 @@
 #include "bin/lib/path.h"
 #include "bin/lib/program.h"
 #include "bin/lib/steps.h"
+#include "bin/lib/wait.h"
 #include "bin/output/say.h"
 #include "bin/server/container.h"
 #include "bin/server/installation.h"
@@ -35,10 +36,10 @@
 #define STOP_ATTEMPTS	2
 
 /*
- * How often to pause for a server's locks to go.  The processes of a server that was just killed need a moment
+ * How long to wait for a server's locks to go.  The processes of a server that was just killed need a moment
  * to exit.
  */
-#define HIDDEN_SERVER_PAUSES	60
+#define HIDDEN_SERVER_LIMIT_US	(3 * US_PER_S)
 
 /* How long a start waits for the server to accept connections. */
 #define START_WAIT_S	10
@@ -110,13 +111,10 @@ ctl_postmaster_pid(const CtlLocal *local)
 
 	if (pid == 0 && seen_pid != 0 && strcmp(seen_directory, local->data_directory) == 0)
 	{
-		int64		end_us = ctl_clock_now_us() + REAPPEAR_LIMIT_US;
+		CtlWait		wait = ctl_wait_begin_fixed(REAPPEAR_LIMIT_US);
 
-		while (pid == 0 && is_alive(seen_pid) && ctl_clock_now_us() < end_us)
-		{
-			ctl_steps_pause();
+		while (pid == 0 && is_alive(seen_pid) && ctl_wait_for(&wait, NULL))
 			pid = look_for_postmaster(local);
-		}
 		seen_pid = 0;
 	}
 	if (pid != 0)
@@ -161,16 +159,16 @@ ctl_postmaster_refuse_hidden_server(const CtlLocal *local)
 {
 	const char *configured = ctl_editor_get(ctl_local_editor(local), "pg_leader.state_directory", "pg_leader");
 	const char *state = ctl_local_data_file(local, configured);
+	CtlWait		wait = ctl_wait_begin_fixed(HIDDEN_SERVER_LIMIT_US);
 
 	if (!ctl_path_below(local->node_directory, state) && !ctl_path_below(local->data_directory, state))
 		state = NULL;
-	for (int pauses = 0; ctl_container_has_server(local->node_directory, state); pauses++)
+	while (ctl_container_has_server(local->node_directory, state))
 	{
-		if (pauses == HIDDEN_SERVER_PAUSES)
+		if (!ctl_wait_for(&wait, NULL))
 			ctl_fail(psprintf("data directory \"%s\" is in use by a server", local->data_directory),
 					 "Its processes hold a lock, but its postmaster has ended or is in another container.",
 					 "Run the command in the server's container, or stop that server.");
-		ctl_steps_pause();
 	}
 }
 
@@ -222,11 +220,11 @@ static char *
 start_unit(const CtlLocal *local)
 {
 	char	   *output = ctl_unit_start();
-	int64		end_us = ctl_clock_now_us() + START_WAIT_S * INT64CONST(1000000);
+	CtlWait		wait = ctl_wait_begin_fixed(START_WAIT_S * US_PER_S);
 
 	while ((!ctl_postmaster_is_running(local) || ctl_postmaster_is_starting(local)) && ctl_unit_may_be_starting() &&
-		   ctl_clock_now_us() < end_us)
-		ctl_steps_pause();
+		   ctl_wait_for(&wait, NULL))
+		;
 	return output;
 }
 
@@ -238,12 +236,15 @@ start_unit(const CtlLocal *local)
 static void
 await_slow_start(const CtlLocal *local, int64 began_us)
 {
-	if (ctl_clock_now_us() - began_us < START_WAIT_S * INT64CONST(1000000) || ctl_postmaster_is_running(local))
+	int64		waited_us = ctl_clock_now_us() - began_us;
+	CtlWait		wait = ctl_wait_begin_fixed(APPEAR_LIMIT_US - waited_us);
+
+	if (waited_us < START_WAIT_S * US_PER_S)
 		return;
-	ctl_say("waiting for the server to appear");
+	wait.quiet_us = 0;
 	while (!ctl_postmaster_is_running(local) && (!local->unit || ctl_unit_may_be_starting()) &&
-		   ctl_clock_now_us() - began_us < APPEAR_LIMIT_US)
-		ctl_steps_pause();
+		   ctl_wait_for(&wait, "the server to appear"))
+		;
 }
 
 /*

@@ -3,8 +3,8 @@
  * primary.c
  *		Finds the primary for a server of this host.
  *
- * The search lists candidate servers, first those of -h and -p, and asks each.  How it asks depends on
- * the login that this host has.
+ * The search lists candidate servers, first those of -h and -p, and asks them all at once
+ * (cluster/roster.h).  What it can ask depends on the login that this host has.
  *
  * A server that is to join has the role of the join file, which allows SQL.  Any node can name the
  * leader.  The leader has to be promoted and hold the lease, so there can be no second one.  It need
@@ -18,12 +18,14 @@
  */
 #include "postgres_fe.h"
 
+#include "bin/cluster/roster.h"
+#include "bin/cluster/view.h"
 #include "bin/lib/address.h"
-#include "bin/lib/clock.h"
 #include "bin/lib/conninfo.h"
 #include "bin/lib/files.h"
 #include "bin/lib/hex.h"
 #include "bin/lib/steps.h"
+#include "bin/lib/wait.h"
 #include "bin/server/installation.h"
 #include "bin/server/login_error.h"
 #include "bin/server/postmaster.h"
@@ -31,12 +33,11 @@
 #include "bin/server/tls.h"
 #include "pqexpbuffer.h"
 
-/* How long to keep looking for a primary, which allows for an election to finish. */
-#define JOIN_PATIENCE_US	INT64CONST(15000000)
-#define STANDBY_PATIENCE_US	INT64CONST(20000000)
-
 /* The time limits of a standby's connections to other servers, unless its primary_conninfo sets its own. */
-#define TIME_LIMITS		"connect_timeout=5 " CTL_SQL_KEEPALIVES
+#define CONNECT_TIMEOUT_S	5
+#define TIME_LIMITS			"connect_timeout=" CppAsString2(CONNECT_TIMEOUT_S) " " CTL_SQL_KEEPALIVES
+
+#define STATUS_QUERY		"SELECT s.*, " CTL_IS_PROMOTED " FROM pg_leader_status AS s"
 
 #define CONFIGURATION_QUERY	"SELECT kind, name, value FROM pg_leader_get_configuration()"
 
@@ -179,6 +180,25 @@ set_server(CtlPrimary *candidate, const char *server)
 	candidate->host = ctl_address_split(server, &candidate->port);
 }
 
+static CtlNode *
+node_of(Ctl *roster, const char *server)
+{
+	int			port;
+	const char *host = ctl_address_split(server, &port);
+
+	return ctl_roster_node(roster, host, port);
+}
+
+static Ctl *
+make_roster(const Search *search, const char *login, int64 limit_us)
+{
+	Ctl		   *roster = ctl_roster_make(login, limit_us);
+
+	for (const SimpleStringListCell *cell = search->servers.head; cell; cell = cell->next)
+		(void) node_of(roster, cell->val);
+	return roster;
+}
+
 /*
  * Runs IDENTIFY_SYSTEM on a replication connection, and stores the system identifier and the timeline in the
  * candidate.  Returns false on failure, and then the connection has the error message.
@@ -198,67 +218,87 @@ identify_system(PGconn *connection, CtlPrimary *candidate)
  * ----------
  */
 
-/*
- * Connects to a server that may be the primary, and returns its row of pg_leader_status.  On failure, returns
- * NULL, and records the error in the search if it is the most informative one so far.
- */
-static PGresult *
-ask_status(Search *search, CtlPrimary *candidate)
+/* Records the failure of a server in the search, if it is the most informative one so far. */
+static void
+observe_failure(Search *search, const char *server, LoginFailure failure, const char *error)
 {
-	PGresult   *status = NULL;
-	char	   *error = NULL;
-	LoginFailure failure;
-
-	PQfinish(candidate->connection);
-	candidate->connection = ctl_sql_connect(candidate->host, candidate->port, "postgres", NODE_ROLE,
-											search->file->password, search->tls, &error);
-	if (candidate->connection &&
-		!(status = ctl_sql_try(candidate->connection,
-							   "SELECT *, is_leader AND NOT pg_is_in_recovery() AS is_source FROM pg_leader_status",
-							   NULL)))
-		error = ctl_answer_error(candidate->connection);
-	failure = ctl_answer_is_overdue(candidate->connection) ? LOGIN_FAILURE_TIMEOUT : ctl_sql_login_failure();
-	if (!status && (!search->error || failure > search->failure))
-	{
-		search->failed_server = candidate->name;
-		search->error = error;
-		search->failure = failure;
-	}
-	return status;
+	if (search->error && failure <= search->failure)
+		return;
+	search->failed_server = server;
+	search->error = error;
+	search->failure = failure;
 }
 
 /*
- * Asks the server in *candidate for the leader, and changes *candidate to that leader.  Returns whether the
- * leader confirms that it is the primary.  Fails if it belongs to another cluster.
+ * Connects to the server that a node has named as the leader, at the address that the new node will use.  Returns
+ * whether the server confirms that it has been promoted.  Fails if it belongs to another cluster.
  */
 static bool
 ask_for_join(Search *search, CtlPrimary *candidate)
 {
-	PGresult   *status = ask_status(search, candidate);
-	const char *leader;
+	PGresult   *status = NULL;
+	char	   *error = NULL;
 
+	candidate->connection = ctl_sql_connect(candidate->host, candidate->port, "postgres", NODE_ROLE,
+											search->file->password, search->tls, &error);
+	if (candidate->connection && !(status = ctl_sql_try(candidate->connection, STATUS_QUERY, NULL)))
+		error = ctl_answer_error(candidate->connection);
 	if (!status)
-		return false;
-	search->note = psprintf("Server %s reports: %s", candidate->name, ctl_sql_text(status, "note"));
-	if (ctl_sql_integer(status, "leader_port") == 0)
-		return false;
-
-	/*
-	 * Reconnect even if the candidate is the leader itself under another
-	 * address, since this is the one that the new node will use.
-	 */
-	leader = ctl_address_join(ctl_sql_text(status, "leader_host"), ctl_sql_integer(status, "leader_port"));
-	if (strcmp(leader, ctl_address_join(candidate->host, candidate->port)) != 0)
-	{
-		set_server(candidate, leader);
-		status = ask_status(search, candidate);
-	}
-	if (!status || !ctl_sql_is(status, "is_source"))
+		observe_failure(search, candidate->name,
+						ctl_answer_is_overdue(candidate->connection) ? LOGIN_FAILURE_TIMEOUT : ctl_sql_login_failure(),
+						error);
+	if (!ctl_sql_is(status, "is_promoted"))
 		return false;
 	if (strcmp(ctl_sql_text(status, "cluster_name"), search->file->cluster_name) != 0)
 		pg_fatal("server %s belongs to cluster \"%s\", not \"%s\"", candidate->name,
 				 ctl_sql_text(status, "cluster_name"), search->file->cluster_name);
 	return true;
+}
+
+/* A CtlSettled: has some node named a leader? */
+static bool
+is_leader_named(const CtlNode *nodes, int count, const void *about)
+{
+	for (int i = 0; i < count; i++)
+	{
+		if (nodes[i].state == CTL_ANSWERED && ctl_sql_integer(nodes[i].result, "leader_port") != 0)
+			return true;
+	}
+	return false;
+}
+
+/* Asks the listed servers once for the leader, and returns that if it has been promoted, or else NULL. */
+static CtlPrimary *
+search_for_join(Search *search, Ctl *roster, const CtlWait *wait)
+{
+	SimpleStringList leaders = {0};
+
+	search->error = search->note = NULL;
+	ctl_roster_ask(roster, STATUS_QUERY, wait, is_leader_named);
+	ctl_roster_end(roster);
+	for (const SimpleStringListCell *cell = search->servers.head; cell; cell = cell->next)
+	{
+		const CtlNode *node = node_of(roster, cell->val);
+		const char *leader;
+		CtlPrimary *candidate;
+
+		if (node->state == CTL_REFUSED || node->state == CTL_UNREACHABLE)
+			observe_failure(search, cell->val, ctl_roster_failure(node), ctl_roster_error(node));
+		if (node->state != CTL_ANSWERED)
+			continue;
+		search->note = psprintf("Server %s reports: %s", cell->val, ctl_sql_text(node->result, "note"));
+		leader = ctl_address_join(ctl_sql_text(node->result, "leader_host"),
+								  ctl_sql_integer(node->result, "leader_port"));
+		if (ctl_sql_integer(node->result, "leader_port") == 0 || simple_string_list_member(&leaders, leader))
+			continue;
+		simple_string_list_append(&leaders, leader);
+		candidate = pg_malloc0(sizeof(CtlPrimary));
+		set_server(candidate, leader);
+		if (ask_for_join(search, candidate))
+			return candidate;
+		PQfinish(candidate->connection);
+	}
+	return NULL;
 }
 
 /*
@@ -345,11 +385,11 @@ ctl_primary_read(const CtlPrimary *primary, const char *name, size_t *length)
  */
 
 /*
- * Returns the local primary_conninfo, redirected to the given server.  An application_name of the form
- * "pg_leader_..." is removed, since only pg_leader itself may identify a connection as a member's.
+ * Returns the local primary_conninfo without its server.  An application_name of the form "pg_leader_..." is
+ * removed, since only pg_leader itself may identify a connection as a member's.
  */
-char *
-ctl_primary_conninfo(const CtlLocal *local, const CtlPrimary *primary)
+static char *
+own_parameters(const CtlLocal *local)
 {
 	const char *own = ctl_editor_get(ctl_local_editor(local), "primary_conninfo", "");
 	bool		is_member_name = strncmp(ctl_conninfo_get(own, "application_name"), "pg_leader_",
@@ -359,18 +399,27 @@ ctl_primary_conninfo(const CtlLocal *local, const CtlPrimary *primary)
 		NULL
 	};
 
-	return psprintf("%s port=%d %s", connstr_add("", "host", primary->host), primary->port,
-					ctl_conninfo_select(own, replaced, false));
+	return ctl_conninfo_select(own, replaced, false);
+}
+
+char *
+ctl_primary_conninfo(const CtlLocal *local, const CtlPrimary *primary)
+{
+	return psprintf("%s port=%d %s", connstr_add("", "host", primary->host), primary->port, own_parameters(local));
+}
+
+char *
+ctl_primary_login(const CtlLocal *local)
+{
+	return ctl_tls_resolve(own_parameters(local), local->data_directory, local->data_directory);
 }
 
 /* Connects to a server with the local primary_conninfo and further parameters.  The connection may have failed. */
 static PGconn *
 connect_with(const CtlLocal *local, const CtlPrimary *primary, const char *parameters)
 {
-	return ctl_sql_open(psprintf(TIME_LIMITS " %s %s",
-								 ctl_tls_resolve(ctl_primary_conninfo(local, primary), local->data_directory,
-												 local->data_directory),
-								 parameters));
+	return ctl_sql_open(psprintf(TIME_LIMITS " %s port=%d %s %s", connstr_add("", "host", primary->host),
+								 primary->port, ctl_primary_login(local), parameters));
 }
 
 PGconn *
@@ -434,11 +483,14 @@ find_problem(const Search *search, CtlPrimary *candidate)
 	return NULL;
 }
 
-/* Returns whether the candidate is the primary.  If not, adds a line with the reason to search->problems. */
+/*
+ * Returns whether the candidate is the primary.  If not, adds a line with the reason to search->problems.  "node"
+ * has the outcome of a login at that server.
+ */
 static bool
-ask_for_standby(Search *search, CtlPrimary *candidate)
+ask_for_standby(Search *search, const CtlNode *node, CtlPrimary *candidate)
 {
-	const char *problem = find_problem(search, candidate);
+	const char *problem = node->state == CTL_ANSWERED ? find_problem(search, candidate) : ctl_roster_error(node);
 
 	if (problem)
 		appendPQExpBuffer(search->problems, "%s%s: %.*s", search->problems->len > 0 ? "\n" : "",
@@ -470,12 +522,32 @@ choose(CtlPrimary *one, CtlPrimary *other)
  */
 
 /*
- * Asks each listed server once, and returns the primary or NULL.  The search for a node that joins ends at the
- * first primary; that for an existing standby always asks all servers.
+ * Logs in at all listed servers, and returns the roster with the outcomes.  It is kept as long as the list stays
+ * the same, since it knows which servers were silent.
  */
-static CtlPrimary *
-search_once(Search *search)
+static Ctl *
+try_logins(const Search *search, const CtlWait *wait)
 {
+	static Ctl *roster = NULL;
+	static const char *roster_key = "";
+	const char *login = psprintf("%s replication=true", ctl_primary_login(search->local));
+	const char *key = login;
+
+	for (const SimpleStringListCell *cell = search->servers.head; cell; cell = cell->next)
+		key = psprintf("%s %s", key, cell->val);
+	if (strcmp(key, roster_key) != 0)
+		roster = make_roster(search, login, CONNECT_TIMEOUT_S * US_PER_S);
+	roster_key = key;
+	ctl_roster_ask(roster, NULL, wait, NULL);
+	ctl_roster_end(roster);
+	return roster;
+}
+
+/* Asks each listed server once whether it is the primary for this standby, and returns that, or NULL. */
+static CtlPrimary *
+search_for_standby(Search *search, const CtlWait *wait)
+{
+	Ctl		   *roster = try_logins(search, wait);
 	CtlPrimary *found = NULL;
 
 	for (const SimpleStringListCell *cell = search->servers.head; cell; cell = cell->next)
@@ -483,12 +555,10 @@ search_once(Search *search)
 		CtlPrimary *candidate = pg_malloc0(sizeof(CtlPrimary));
 
 		set_server(candidate, cell->val);
-		if (!(search->file ? ask_for_join(search, candidate) : ask_for_standby(search, candidate)))
-			PQfinish(candidate->connection);
-		else if (search->file)
-			return candidate;
-		else
+		if (ask_for_standby(search, node_of(roster, cell->val), candidate))
 			found = found ? choose(found, candidate) : candidate;
+		else
+			PQfinish(candidate->connection);
 	}
 	return found;
 }
@@ -525,7 +595,8 @@ ctl_primary_find_for_join(const Ctl *ctl, const CtlJoinFile *file, const char *t
 {
 	const CtlLocalOptions *options = ctl->local;
 	Search		search = {.file = file,.tls = tls};
-	int64		end_us = ctl_clock_now_us() + JOIN_PATIENCE_US;
+	CtlWait		wait = ctl_wait_begin(CTL_PRIMARY_LIMIT_US);
+	Ctl		   *roster;
 	int			port;
 	const char *first_host = ctl_address_split(file->servers.head->val, &port);
 	CtlPrimary *primary;
@@ -533,16 +604,23 @@ ctl_primary_find_for_join(const Ctl *ctl, const CtlJoinFile *file, const char *t
 	if (options->hosts || options->ports)
 		add_given(&search, options->hosts ? options->hosts : first_host, options->ports, port);
 	add_from_file(&search, file);
-	while ((primary = search_once(&search)) == NULL)
+	roster = make_roster(&search, connstr_add(psprintf("%s user=" NODE_ROLE " dbname=postgres", tls), "password",
+											  file->password), ctl_roster_default_limit_us());
+	while ((primary = search_for_join(&search, roster, &wait)) == NULL)
 	{
-		if (search.error && (!search.note || LOGIN_FAILURE_IS_LASTING(search.failure)))
+		bool		is_lasting = search.error && LOGIN_FAILURE_IS_LASTING(search.failure);
+
+		/*
+		 * If no server answers at all, the address is more likely wrong than
+		 * the cluster is starting, unless the user has asked for a wait.
+		 */
+		if (!is_lasting && (search.note || ctl_wait_has_timeout()) && ctl_wait_for(&wait, "a primary"))
+			continue;
+		if (is_lasting || !search.note)
 			ctl_login_error_report(search.failed_server, search.failure, search.error);
-		if (ctl_clock_now_us() >= end_us)
-			ctl_fail("could not find a primary",
-					 search.error ? psprintf("%s\n%s", search.note, search.error) : search.note,
-					 "Option -h names another node.");
-		search.error = search.note = NULL;
-		ctl_steps_pause();
+		ctl_fail("could not find a primary",
+				 search.error ? psprintf("%s\n%s", search.note, search.error) : search.note,
+				 "Option -h names another node.");
 	}
 	read_history(&search, primary);
 
@@ -557,7 +635,8 @@ ctl_primary_find_for_join(const Ctl *ctl, const CtlJoinFile *file, const char *t
 }
 
 CtlPrimary *
-ctl_primary_find_for_standby(const Ctl *ctl, const CtlLocal *local, PGconn *own, char **problems)
+ctl_primary_find_for_standby(const Ctl *ctl, const CtlLocal *local, PGconn *own, const CtlWait *wait,
+							 char **problems)
 {
 	Search		search = {
 		.local = local,
@@ -567,13 +646,7 @@ ctl_primary_find_for_standby(const Ctl *ctl, const CtlLocal *local, PGconn *own,
 	CtlPrimary *primary;
 
 	add_for_standby(&search, ctl->local, own);
-	primary = search_once(&search);
+	primary = search_for_standby(&search, wait);
 	*problems = search.problems->data;
 	return primary;
-}
-
-int64
-ctl_primary_deadline(const Ctl *ctl)
-{
-	return ctl_clock_now_us() + (ctl->timeout_us >= 0 ? ctl->timeout_us : STANDBY_PATIENCE_US);
 }

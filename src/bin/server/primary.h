@@ -9,8 +9,12 @@
 #define CTL_PRIMARY_H
 
 #include "bin/ctl.h"
+#include "bin/lib/wait.h"
 #include "bin/server/join_file.h"
 #include "bin/server/local.h"
+
+/* How long to look for a primary by default, which allows for an election to finish. */
+#define CTL_PRIMARY_LIMIT_US	(20 * US_PER_S)
 
 typedef struct CtlPrimary
 {
@@ -65,11 +69,13 @@ extern const char *ctl_primary_show(const CtlPrimary *primary, const char *name)
  * Looks once for another server that has the local server's database and is not in recovery.  "own" is a
  * connection to the local server, or NULL.  If there is no such server, returns NULL, and *problems says why.
  * Fails if there are several, unless pg_leader manages them all; then the one with the latest timeline counts.
+ * "wait" is the wait for which the caller looks.
  */
-extern CtlPrimary *ctl_primary_find_for_standby(const Ctl *ctl, const CtlLocal *local, PGconn *own, char **problems);
+extern CtlPrimary *ctl_primary_find_for_standby(const Ctl *ctl, const CtlLocal *local, PGconn *own,
+												const CtlWait *wait, char **problems);
 
-/* Returns the time until which to keep looking for a primary: as long as an election may take, or --timeout. */
-extern int64 ctl_primary_deadline(const Ctl *ctl);
+/* Returns the parameters with which the local server logs in at other nodes, with the paths in them made absolute. */
+extern char *ctl_primary_login(const CtlLocal *local);
 
 /* Returns the local server's primary_conninfo, with the host and port of the given primary. */
 extern char *ctl_primary_conninfo(const CtlLocal *local, const CtlPrimary *primary);

@@ -10,8 +10,8 @@
 #include <signal.h>
 #include <sys/stat.h>
 
-#include "bin/lib/clock.h"
 #include "bin/lib/steps.h"
+#include "bin/lib/wait.h"
 #include "bin/server/local.h"
 #include "bin/server/postmaster.h"
 #include "bin/server/superuser.h"
@@ -30,7 +30,7 @@ PGconn *
 ctl_superuser_connect(const CtlLocal *local)
 {
 	const char *const keywords[] = {"host", "port", "dbname", "user", "connect_timeout", NULL};
-	int64		end_us = ctl_clock_now_us() + PATIENCE_S * INT64CONST(1000000);
+	CtlWait		wait = ctl_wait_begin_fixed(PATIENCE_S * US_PER_S);
 	int			refusals = 0;
 	PGconn	   *connection;
 	char	   *error;
@@ -49,12 +49,11 @@ ctl_superuser_connect(const CtlLocal *local)
 		 */
 		ctl_postmaster_check_running(local);
 		refusals = PQpingParams(keywords, values, false) == PQPING_OK ? refusals + 1 : 0;
-		if (refusals == 2 || ctl_clock_now_us() >= end_us)
+		if (refusals == 2 || !ctl_wait_for(&wait, "the local server to accept connections"))
 			ctl_fail("could not connect to the local server", error,
 					 ctl_sql_login_failure() == LOGIN_FAILURE_FULL ? CTL_FULL_HINT :
 					 "The command needs a superuser in the database \"postgres\".  "
 					 "Name one with -U, and put any password in a password file.");
-		ctl_steps_pause();
 	}
 	if (!PQparameterStatus(connection, "is_superuser") ||
 		strcmp(PQparameterStatus(connection, "is_superuser"), "on") != 0)

@@ -16,12 +16,12 @@
 #include <unistd.h>
 
 #include "bin/lib/address.h"
-#include "bin/lib/clock.h"
 #include "bin/lib/directory.h"
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
 #include "bin/lib/program.h"
 #include "bin/lib/steps.h"
+#include "bin/lib/wait.h"
 #include "bin/lib/word_list.h"
 #include "bin/server/installation.h"
 #include "bin/server/plan.h"
@@ -512,15 +512,14 @@ ctl_trial_tls(const CtlLocal *local, const char *host, const char *tls)
 	const char *target = psprintf("hostaddr=127.0.0.1 port=%d connect_timeout=30 gssencmode=disable", port);
 	const char *conninfo = connstr_add(psprintf("%s %s", tls, target), "host", host);
 	pid_t		server = start_empty_server(local, port, log_file);
-	int64		end_us = ctl_clock_now_us() + START_LIMIT_US;
+	CtlWait		wait = ctl_wait_begin_fixed(START_LIMIT_US);
 	const char *error = NULL;
 
 	while (PQping(psprintf("%s sslmode=disable", target)) != PQPING_OK)
 	{
-		if (waitpid(server, NULL, WNOHANG) != 0 || ctl_clock_now_us() >= end_us)
+		if (waitpid(server, NULL, WNOHANG) != 0 || !ctl_wait_for(&wait, NULL))
 			ctl_fail("could not start a temporary server to check the certificate", ctl_file_read(log_file, NULL),
 					 NULL);
-		ctl_steps_pause();
 	}
 	if (PQping(conninfo) != PQPING_OK)
 		error = PQerrorMessage(PQconnectdb(conninfo));

@@ -8,6 +8,9 @@
 #include "postgres_fe.h"
 
 #include "bin/cluster/members.h"
+#include "bin/cluster/roster.h"
+#include "bin/lib/address.h"
+#include "bin/lib/wait.h"
 #include "bin/setup/clone_plan.h"
 #include "common/clone_standby.h"
 
@@ -61,16 +64,17 @@ static bool
 is_near(const CtlPrimary *standby, int node_id, const char *tags, const CtlPrimary *primary, const char *position)
 {
 	const PGresult *row = ctl_sql_try(standby->connection, psprintf(CLONE_TAGS_QUERY, node_id), NULL);
+	CtlWait		wait = ctl_wait_begin_optional(CLONE_STANDBY_WAIT_MS * INT64CONST(1000));
 
 	if (PQntuples(row) != 1 || !clone_standby_is_near(tags, PQgetvalue(row, 0, 0)))
 		return false;
-	for (int waited_ms = 0; waited_ms < CLONE_STANDBY_WAIT_MS; waited_ms += CLONE_STANDBY_LOOK_MS)
+	wait.interval_us = CLONE_STANDBY_LOOK_MS * INT64CONST(1000);
+	while (ask_vouch(primary, position, node_id) != 't')
 	{
-		if (ask_vouch(primary, position, node_id) == 't')
-			return true;
-		pg_usleep(CLONE_STANDBY_LOOK_MS * 1000L);
+		if (!ctl_wait_for(&wait, NULL))
+			return false;
 	}
-	return false;
+	return true;
 }
 
 CtlPrimary *
@@ -78,18 +82,29 @@ ctl_clone_find_standby(const CtlSetup *setup, const CtlPrimary *primary)
 {
 	const char *tags = own_value(setup, "pg_leader.tags");
 	Ctl			cluster = {0};
+	SimpleStringList servers = {0};
+	const LoginFailure *ping;
 	const char *position;
 
 	if (!clone_standby_is_near(tags, tags))
 		return NULL;
 	position = ctl_sql_text(ctl_sql(primary->connection, "SELECT pg_current_wal_flush_lsn() AS lsn", NULL), "lsn");
 	ctl_members_take(&cluster, ctl_sql_try(primary->connection, ctl_members_query, NULL));
+	for (CtlMember *member = cluster.members; member < cluster.members + cluster.member_count; member++)
+	{
+		if (member->node_id == setup->node_id || member->port == 0 ||
+			ask_vouch(primary, position, member->node_id) == '\0')
+			member->port = 0;
+		else
+			simple_string_list_append(&servers, ctl_address_join(member->host, member->port));
+	}
+	ping = ctl_roster_ping(&servers, ctl_roster_default_limit_us());
 	for (const CtlMember *member = cluster.members; member < cluster.members + cluster.member_count; member++)
 	{
+		LoginFailure outcome = member->port != 0 ? *ping++ : LOGIN_FAILURE_NOT_LISTENING;
 		CtlPrimary *standby;
 
-		if (member->node_id == setup->node_id || member->port == 0 ||
-			ask_vouch(primary, position, member->node_id) == '\0' ||
+		if (!CTL_ROSTER_RUNS(outcome) ||
 			!(standby = ctl_primary_open_standby(member->host, member->port, setup->file, ctl_setup_tls(setup))))
 			continue;
 		if (is_near(standby, member->node_id, tags, primary, position))

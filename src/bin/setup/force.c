@@ -8,6 +8,7 @@
  */
 #include "postgres_fe.h"
 
+#include "bin/cluster/roster.h"
 #include "bin/lib/address.h"
 #include "bin/lib/files.h"
 #include "bin/lib/steps.h"
@@ -20,8 +21,8 @@
 #include "common/server_files.h"
 #include "common/shared_config.h"
 
-/* How long to wait for another server's answer to a ping, in seconds. */
-#define PING_TIMEOUT	"5"
+/* How long to wait for another server's answer to a ping. */
+#define PING_LIMIT_US	(5 * US_PER_S)
 
 static const CtlForceRefusal *
 refuse(const char *detail, const char *hint, const char *message)
@@ -60,22 +61,22 @@ is_among(const PGresult *reached, int column, const char *value)
 /*
  * Returns whether a server is running at HOST:PORT that is not among the nodes in "reached", which are those
  * in contact with the server from which a new cluster is to be formed.  A server that rejects connections
- * counts as running, since it may be replaying its WAL, and have no pg_leader workers yet.
+ * counts as running, since it may be replaying its WAL, and have no pg_leader workers yet.  "ping" is the
+ * outcome of ctl_roster_ping().
  */
 static bool
-runs_unreached(const CtlSetup *setup, const char *server, const PGresult *reached)
+runs_unreached(const CtlSetup *setup, const char *server, LoginFailure ping, const PGresult *reached)
 {
 	int			port;
 	const char *host = ctl_address_split(server, &port);
-	const char *const keywords[] = {"host", "port", "user", "dbname", "connect_timeout", NULL};
-	const char *const values[] = {host, psprintf("%d", port), NODE_ROLE, "postgres", PING_TIMEOUT, NULL};
-	PGPing		ping = PQpingParams(keywords, values, false);
 	char	   *error;
 	PGconn	   *connection;
 	PGresult   *status;
 
-	if (ping != PQPING_OK)
-		return ping == PQPING_REJECT && !is_among(reached, 1, host);
+	if (!CTL_ROSTER_RUNS(ping))
+		return false;
+	if (ping == LOGIN_FAILURE_NOT_READY)
+		return !is_among(reached, 1, host);
 	connection = ctl_sql_connect(host, port, "postgres", NODE_ROLE, setup->file->password,
 								 ctl_setup_tls(setup), &error);
 
@@ -99,15 +100,17 @@ static const CtlForceRefusal *
 check_all_are_reached(const CtlSetup *setup, SimpleStringList *servers, const PGresult *reached)
 {
 	const char *own = ctl_address_join(setup->host, setup->pg_port);
+	const LoginFailure *ping;
 
 	for (const SimpleStringListCell *cell = setup->file->servers.head; cell; cell = cell->next)
 	{
 		if (!simple_string_list_member(servers, cell->val))
 			simple_string_list_append(servers, cell->val);
 	}
-	for (const SimpleStringListCell *cell = servers->head; cell; cell = cell->next)
+	ping = ctl_roster_ping(servers, PING_LIMIT_US);
+	for (const SimpleStringListCell *cell = servers->head; cell; cell = cell->next, ping++)
 	{
-		if (strcmp(cell->val, own) != 0 && runs_unreached(setup, cell->val, reached))
+		if (strcmp(cell->val, own) != 0 && runs_unreached(setup, cell->val, *ping, reached))
 			return refuse("It may belong to a cluster that has a leader, or have newer data.",
 						  "Wait until it has started, or fix the network.  To go on without it, stop it.  "
 						  "For a drill on copies, leave it running, and block its port on this host.",

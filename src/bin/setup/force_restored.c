@@ -15,10 +15,11 @@
 
 #include "bin/client/extension.h"
 #include "bin/client/query.h"
+#include "bin/cluster/view.h"
 #include "bin/lib/address.h"
-#include "bin/lib/clock.h"
 #include "bin/lib/files.h"
 #include "bin/lib/steps.h"
+#include "bin/lib/wait.h"
 #include "bin/output/say.h"
 #include "bin/server/access.h"
 #include "bin/server/postmaster.h"
@@ -31,7 +32,6 @@
  */
 #define RESTORING_FILE		"restoring"
 
-#define US_PER_S			INT64CONST(1000000)
 #define DEFAULT_LIMIT_US	(120 * US_PER_S)
 #define HEARING_LIMIT_US	(10 * US_PER_S)
 
@@ -60,8 +60,6 @@ typedef struct Restore
 {
 	CtlSetup   *setup;
 	PGconn	   *connection;		/* to the local server */
-	int64		end_us;			/* the deadline of the present wait */
-	char	   *said;
 } Restore;
 
 /*
@@ -84,29 +82,14 @@ ask_local(Restore *restore, const char *query)
 	return rows;
 }
 
-static void
-begin_wait(Restore *restore)
+/* Begins a wait that says at once what it is for, since the user is waiting for the end of an outage. */
+static CtlWait
+begin_wait(void)
 {
-	int64		given_us = restore->setup->ctl->timeout_us;
+	CtlWait		wait = ctl_wait_begin(DEFAULT_LIMIT_US);
 
-	restore->end_us = ctl_clock_now_us() + (given_us >= 0 ? given_us : DEFAULT_LIMIT_US);
-}
-
-/*
- * Pauses before the next poll, and prints what is awaited if that has changed.  Returns false once the deadline
- * passes.
- */
-static bool
-wait_for(Restore *restore, const char *what)
-{
-	if (ctl_clock_now_us() >= restore->end_us)
-		return false;
-	if (!restore->said || strcmp(restore->said, what) != 0)
-		ctl_say("waiting for %s", what);
-	pg_free(restore->said);
-	restore->said = pg_strdup(what);
-	ctl_steps_pause();
-	return true;
+	wait.quiet_us = 0;
+	return wait;
 }
 
 static PGconn *
@@ -149,10 +132,11 @@ is_follower(const PGresult *state)
 static bool
 await_other_force(Restore *restore)
 {
-	begin_wait(restore);
+	CtlWait		wait = begin_wait();
+
 	while (is_follower(ask_local(restore, STATE_QUERY)))
 	{
-		if (!wait_for(restore, "another node to finish its force"))
+		if (!ctl_wait_for(&wait, "another node to finish its force"))
 			return false;
 	}
 	return true;
@@ -165,7 +149,8 @@ await_other_force(Restore *restore)
 static PGresult *
 await_comparison(Restore *restore)
 {
-	begin_wait(restore);
+	CtlWait		wait = begin_wait();
+
 	for (;;)
 	{
 		PGresult   *state = ask_local(restore, STATE_QUERY);
@@ -176,7 +161,7 @@ await_comparison(Restore *restore)
 			awaited = psprintf("%s to start", silent);
 		else if (ctl_sql_text(state, "newest")[0] == '\0' && ctl_sql_is(state, "hears_others"))
 			awaited = "all nodes to replay their WAL";
-		if (!ctl_sql_is(state, "needs_force") || !awaited || !wait_for(restore, awaited))
+		if (!ctl_sql_is(state, "needs_force") || !awaited || !ctl_wait_for(&wait, awaited))
 			return state;
 		PQclear(state);
 	}
@@ -225,12 +210,12 @@ connect_to_newest(Restore *restore, int id)
 static PGconn *
 await_newest(Restore *restore, int id)
 {
-	int64		end_us = ctl_clock_now_us() + HEARING_LIMIT_US;
+	CtlWait		wait = ctl_wait_begin(HEARING_LIMIT_US);
 	PGconn	   *connection;
 
-	while (!(connection = connect_to_newest(restore, id)) && ctl_clock_now_us() < end_us)
+	while (!(connection = connect_to_newest(restore, id)) &&
+		   ctl_wait_for(&wait, psprintf("node %d to hear from this node", id)))
 	{
-		ctl_steps_pause();
 		if (!ctl_sql_is(ask_local(restore, STATE_QUERY), "needs_force"))
 			break;
 	}
@@ -244,13 +229,12 @@ await_newest(Restore *restore, int id)
 static bool
 is_overtaken(Restore *restore)
 {
-	int64		end_us = ctl_clock_now_us() + 3 * US_PER_S;
+	CtlWait		wait = ctl_wait_begin_optional(3 * US_PER_S);
 
 	while (ctl_sql_is(ask_local(restore, STATE_QUERY), "needs_force"))
 	{
-		if (ctl_clock_now_us() >= end_us)
+		if (!ctl_wait_for(&wait, NULL))
 			return false;
-		ctl_steps_pause();
 	}
 	return true;
 }
@@ -301,21 +285,21 @@ force_newest(Restore *restore, int id)
  */
 
 /*
- * Returns whether the leader that "progress" names accepts writes.  It is asked directly, as no other node
+ * Returns whether the leader that "progress" names is the primary.  It is asked directly, as no other node
  * knows that.
  */
 static bool
-takes_writes(const CtlSetup *setup, const PGresult *progress)
+is_primary(const CtlSetup *setup, const PGresult *progress)
 {
 	char	   *error;
 	int			port = ctl_sql_integer(progress, "leader_port");
 	PGconn	   *primary = port != 0 ?
 	connect_as_node(setup, ctl_sql_text(progress, "leader_host"), port, &error) : NULL;
-	bool		does = primary &&
-	ctl_sql_is(ctl_sql_try(primary, "SELECT takes_writes FROM pg_leader_status", NULL), "takes_writes");
+	bool		is_so = primary &&
+	ctl_sql_is(ctl_sql_try(primary, "SELECT " CTL_IS_PRIMARY " FROM pg_leader_status s", NULL), "is_primary");
 
 	PQfinish(primary);
-	return does;
+	return is_so;
 }
 
 /*
@@ -327,15 +311,15 @@ await_cluster(Restore *restore)
 {
 	const PGresult *progress;
 	bool		has_primary = false;
+	CtlWait		wait = begin_wait();
 
-	begin_wait(restore);
 	do
 	{
 		progress = ask_local(restore, PROGRESS_QUERY);
-		has_primary = has_primary || takes_writes(restore->setup, progress);
+		has_primary = has_primary || is_primary(restore->setup, progress);
 	} while ((!has_primary || ctl_sql_text(progress, "leader_id")[0] == '\0' ||
 			  ctl_sql_text(progress, "pending")[0] != '\0') &&
-			 wait_for(restore, has_primary ? "the other nodes to follow" : "the new cluster to accept writes"));
+			 ctl_wait_for(&wait, has_primary ? "the other nodes to follow" : "the new cluster to accept writes"));
 
 	if (!has_primary || ctl_sql_text(progress, "leader_id")[0] == '\0')
 		ctl_fail("the new cluster accepts no writes yet", ctl_sql_text(progress, "note"),

@@ -7,6 +7,7 @@
  */
 #include "postgres_fe.h"
 
+#include "bin/cluster/roster.h"
 #include "bin/lib/address.h"
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
@@ -150,26 +151,26 @@ find_harm(const CtlSetup *setup, const CtlFormerServers *servers, const char **o
 	return ctl_rules_recovery_harm(&facts);
 }
 
-/*
- * Tries to connect to a server, and fails with the given detail and hint if it runs.  Any answer counts, also a
- * refused login.  Returns true if the server is the local one, or if its host reports that nothing listens at
- * its port.  Returns false if the host is silent.
- */
 static bool
-is_stopped(const CtlSetup *setup, const char *server, const char *detail, const char *hint)
+is_own(const CtlSetup *setup, const char *server)
 {
 	int			port;
 	const char *host = ctl_address_split(server, &port);
-	char	   *error;
-	LoginFailure failure;
 
-	if (port == setup->pg_port && (ctl_address_is_same(host, setup->host) || ctl_address_is_of_interface(host)))
-		return true;
-	PQfinish(ctl_sql_connect(host, port, "postgres", NODE_ROLE, NULL, "", &error));
-	failure = ctl_sql_login_failure();
-	if (failure == LOGIN_FAILURE_NONE || failure > LOGIN_FAILURE_TIMEOUT)
+	return port == setup->pg_port && (ctl_address_is_same(host, setup->host) || ctl_address_is_of_interface(host));
+}
+
+/*
+ * Judges the outcome of a ping, and fails with the given detail and hint if the server runs.  Any answer counts,
+ * also a refused login.  Returns true if its host reports that nothing listens at its port, and false if the host
+ * is silent.
+ */
+static bool
+is_stopped(const char *server, LoginFailure ping, const char *detail, const char *hint)
+{
+	if (CTL_ROSTER_RUNS(ping))
 		ctl_fail(psprintf("server %s of the former cluster is still running", server), detail, hint);
-	return failure == LOGIN_FAILURE_NOT_LISTENING;
+	return ping == LOGIN_FAILURE_NOT_LISTENING;
 }
 
 const char *
@@ -180,19 +181,28 @@ ctl_former_servers_check(const CtlSetup *setup, const CtlFormerServers *servers)
 	const char *hint = psprintf("Stop all servers of that cluster.  To make a separate cluster beside it, add%s.",
 								options);
 	SimpleStringList of_host = servers->of_host;
+	SimpleStringList others = {0};
+	const LoginFailure *ping;
 	const char *silent = NULL;
 
 	for (const SimpleStringListCell *cell = of_host.head; cell; cell = cell->next)
 	{
-		if (!is_stopped(setup, cell->val, "The new cluster would take the place of that one.",
-						"Stop all its servers, including any witness.  "
-						"To restore only this node, restore it as a standby, and run \"pg_leaderctl join\"."))
-			silent = silent ? psprintf("%s, %s", silent, cell->val) : cell->val;
+		if (!is_own(setup, cell->val))
+			simple_string_list_append(&others, cell->val);
 	}
 	for (const SimpleStringListCell *cell = servers->of_data.head; cell; cell = cell->next)
 	{
-		if (harm && !simple_string_list_member(&of_host, cell->val) &&
-			!is_stopped(setup, cell->val, harm, hint))
+		if (harm && !simple_string_list_member(&of_host, cell->val) && !is_own(setup, cell->val))
+			simple_string_list_append(&others, cell->val);
+	}
+	ping = ctl_roster_ping(&others, ctl_roster_default_limit_us());
+	for (const SimpleStringListCell *cell = others.head; cell; cell = cell->next, ping++)
+	{
+		bool		is_of_host = simple_string_list_member(&of_host, cell->val);
+
+		if (!is_stopped(cell->val, *ping, is_of_host ? "The new cluster would take the place of that one." : harm,
+						is_of_host ? "Stop all its servers, including any witness.  "
+						"To restore only this node, restore it as a standby, and run \"pg_leaderctl join\"." : hint))
 			silent = silent ? psprintf("%s, %s", silent, cell->val) : cell->val;
 	}
 	if (silent)

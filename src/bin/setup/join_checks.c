@@ -13,6 +13,7 @@
 #include "bin/lib/address.h"
 #include "bin/lib/files.h"
 #include "bin/lib/steps.h"
+#include "bin/lib/wait.h"
 #include "bin/server/identity.h"
 #include "bin/server/installation.h"
 #include "bin/server/postmaster.h"
@@ -41,11 +42,11 @@ is_running(const Join *join, const PGresult *node)
 {
 	const PGresult *peer = node;
 	const char *first = NULL;
+	CtlWait		wait = ctl_wait_begin_fixed(CTL_WAIT_FOREVER);
 
-	while (ctl_sql_is(peer, "reachable"))
+	wait.interval_us = LISTEN_INTERVAL_US;
+	while (ctl_sql_is(peer, "reachable") && (first == NULL || ctl_wait_for(&wait, NULL)))
 	{
-		if (first != NULL)
-			pg_usleep(LISTEN_INTERVAL_US);
 		peer = ctl_sql(join->primary->connection,
 					   "SELECT reachable, is_self, messages_received FROM pg_leader_peers WHERE node_id = $1::integer",
 					   ctl_sql_text(node, "node_id"), NULL);

@@ -26,11 +26,11 @@
 
 #include "bin/client/sql.h"
 #include "bin/ctl.h"
-#include "bin/lib/clock.h"
 #include "bin/lib/directory.h"
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
+#include "bin/lib/wait.h"
 #include "bin/output/say.h"
 #include "bin/server/changes.h"
 #include "bin/server/identity.h"
@@ -298,8 +298,7 @@ drop_extension(PGconn *own)
 static void
 await_stream(const Leave *leave, PGconn *own)
 {
-	int64		end_us = ctl_primary_deadline(leave->ctl);
-	char	   *replayed = "";
+	CtlWait		wait = ctl_wait_begin(CTL_PRIMARY_LIMIT_US);
 
 	for (;;)
 	{
@@ -308,15 +307,10 @@ await_stream(const Leave *leave, PGconn *own)
 
 		if (ctl_sql_is(row, "is_streaming"))
 			return;
-		if (!ctl_sql_equals(row, "replayed", replayed))
-		{
-			replayed = pg_strdup(ctl_sql_text(row, "replayed"));
-			end_us = ctl_primary_deadline(leave->ctl);
-		}
-		else if (ctl_clock_now_us() >= end_us)
+		if (!ctl_wait_observe_progress(&wait, ctl_sql_text(row, "replayed")) &&
+			!ctl_wait_for(&wait, "this server to stream from the primary"))
 			ctl_fail("this server has left the cluster, but does not stream from the primary", NULL,
 					 psprintf("See \"%s\".", leave->local->log_file));
-		ctl_steps_pause();
 	}
 }
 

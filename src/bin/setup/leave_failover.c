@@ -14,8 +14,8 @@
 #include "bin/client/extension.h"
 #include "bin/client/sql.h"
 #include "bin/ctl.h"
-#include "bin/lib/clock.h"
 #include "bin/lib/steps.h"
+#include "bin/lib/wait.h"
 #include "bin/output/say.h"
 #include "bin/server/primary.h"
 #include "bin/server/superuser.h"
@@ -113,7 +113,7 @@ connect_to_own_primary(const Leave *leave)
 static PGconn *
 connect_to_current_primary(const Leave *leave)
 {
-	int64		end_us = ctl_primary_deadline(leave->ctl);
+	CtlWait		wait = ctl_wait_begin(CTL_PRIMARY_LIMIT_US);
 	const CtlPrimary *primary = leave->primary;
 
 	for (;;)
@@ -124,12 +124,11 @@ connect_to_current_primary(const Leave *leave)
 		if (ctl_leave_is_primary_node(connection))
 			return connection;
 		PQfinish(connection);
-		if (ctl_clock_now_us() >= end_us)
+		if (!ctl_wait_for(&wait, "a primary"))
 			pg_fatal("could not connect to the primary, %s", leave->primary->name);
-		ctl_steps_pause();
 
 		connection = ctl_superuser_try_connect(leave->local, "postgres", &problems);
-		primary = ctl_primary_find_for_standby(leave->ctl, leave->local, connection, &problems);
+		primary = ctl_primary_find_for_standby(leave->ctl, leave->local, connection, &wait, &problems);
 		PQfinish(connection);
 		if (primary)
 			PQfinish(primary->connection);
@@ -148,6 +147,9 @@ restore_failover(void *argument)
 {
 	const Leave *leave = argument;
 	PGconn	   *leader = leave->primary ? connect_to_current_primary(leave) : connect_to_own_primary(leave);
+	const char *statement = "SELECT pg_leader_alter_cluster(NULL::boolean, $1::integer)";
+	const char *min_copies = ctl_sql_text(leave->cluster, "min_copies");
+	CtlWait		wait;
 
 	if (!leader)
 		return;
@@ -155,13 +157,12 @@ restore_failover(void *argument)
 	for (int row = PQntuples(leave->others) - 1; row >= 0; row--)
 		ctl_sql(leader, "SELECT pg_leader_alter_node($1::integer, NULL::text, $2::text)",
 				PQgetvalue(leave->others, row, 0), PQgetvalue(leave->others, row, 2), NULL);
-	for (int64 end_us = ctl_primary_deadline(leave->ctl); ctl_sql_integer(leave->cluster, "min_copies") > 1;
-		 ctl_steps_pause())
+	wait = ctl_wait_begin(CTL_PRIMARY_LIMIT_US);
+	while (ctl_sql_integer(leave->cluster, "min_copies") > 1 && !ctl_sql_try(leader, statement, min_copies, NULL))
 	{
-		if ((ctl_clock_now_us() < end_us ?
-			 ctl_sql_try : ctl_sql) (leader, "SELECT pg_leader_alter_cluster(NULL::boolean, $1::integer)",
-									 ctl_sql_text(leave->cluster, "min_copies"), NULL))
-			break;
+		if (!ctl_wait_for(&wait, "enough voters for min_copies"))
+			ctl_fail("could not restore min_copies", ctl_answer_error(leader),
+					 psprintf("Run \"pg_leaderctl min-copies %s\" when the other nodes vote again.", min_copies));
 	}
 }
 
@@ -169,29 +170,28 @@ bool
 ctl_leave_has_ended_elsewhere(const Leave *leave)
 {
 	PGconn	   *own = leave->primary ? ctl_superuser_connect(leave->local) : NULL;
-	int64		end_us = ctl_clock_now_us() + OTHER_HOST_US;
+	CtlWait		wait = ctl_wait_begin_optional(OTHER_HOST_US);
 	bool		has_ended = false;
 
-	for (; own && !has_ended && ctl_clock_now_us() < end_us; ctl_steps_pause())
+	while (own)
 	{
 		char	   *problems;
-		CtlPrimary *primary = ctl_primary_find_for_standby(leave->ctl, leave->local, own, &problems);
+		CtlPrimary *primary = ctl_primary_find_for_standby(leave->ctl, leave->local, own, &wait, &problems);
 
 		has_ended = find_only_voter(own) == leave->primary->node_id ||
 			(primary && primary->node_id < 0 && primary->timeline == leave->primary->timeline);
 		if (primary)
-		{
 			PQfinish(primary->connection);
+		if (primary || has_ended || !ctl_wait_for(&wait, NULL))
 			break;
-		}
 	}
 	PQfinish(own);
 	return has_ended;
 }
 
 /*
- * Makes all nodes other than the leader replicas, which have no vote, after lowering min_copies, the number of
- * nodes for which a commit waits, to 1.  Returns false at the first change that fails.
+ * Makes all nodes other than the leader replicas, which have no vote, after lowering min_copies to 1.
+ * Returns false at the first change that fails.
  */
 static bool
 demote_others(const Leave *leave, PGconn *leader)
@@ -212,7 +212,7 @@ demote_others(const Leave *leave, PGconn *leader)
 void
 ctl_leave_end_failover(Leave *leave)
 {
-	int64		end_us = ctl_primary_deadline(leave->ctl);
+	CtlWait		wait = ctl_wait_begin(CTL_PRIMARY_LIMIT_US);
 	bool		has_begun = false;
 	bool		has_ended = false;
 
@@ -227,7 +227,7 @@ ctl_leave_end_failover(Leave *leave)
 		has_begun |= leader != NULL;
 		is_demoted = demote_others(leave, leader);
 		has_ended = (is_demoted && ctl_leave_has_only_one_voter(leader)) || ctl_leave_has_ended_elsewhere(leave);
-		if (!has_ended && (!leave->primary || PQstatus(leader) == CONNECTION_OK || ctl_clock_now_us() >= end_us))
+		if (!has_ended && (!leave->primary || PQstatus(leader) == CONNECTION_OK || !ctl_wait_for(&wait, "the primary")))
 		{
 			if (!leader)
 				pg_fatal("could not connect to the primary, %s", leave->primary->name);
@@ -236,7 +236,5 @@ ctl_leave_end_failover(Leave *leave)
 			ctl_fail("somebody else has changed the membership meanwhile", NULL, "Run the command again.");
 		}
 		PQfinish(leader);
-		if (!has_ended)
-			ctl_steps_pause();
 	}
 }

@@ -8,9 +8,9 @@
 #include "postgres_fe.h"
 
 #include "bin/client/sql.h"
-#include "bin/lib/clock.h"
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
+#include "bin/lib/wait.h"
 #include "bin/output/say.h"
 #include "bin/server/local.h"
 #include "bin/server/postmaster.h"
@@ -34,24 +34,21 @@
 "Run CREATE EXTENSION pg_leader, or ALTER EXTENSION pg_leader UPDATE, in database \"postgres\" of the primary."
 
 /*
- * Records that the server that leaves the cluster is a witness, a node without data, and fails if the cluster
+ * Records that the server that leaves the cluster is a witness, and fails if the cluster
  * may still need its vote.  A witness has no login at the primary with which to take the votes from the other
  * nodes, so with --yes it waits a little for "leave" on another host to do that.
  */
 static void
 prepare_witness(Leave *leave, PGconn *own, const PGresult *status)
 {
-	int64		end_us = ctl_clock_now_us() + OTHER_HOST_US;
+	CtlWait		wait = ctl_wait_begin_optional(OTHER_HOST_US);
 	LeaveRefusal refusal;
 
 	leave->role = AS_WITNESS;
 	while (leave->ctl->is_confirmed && ctl_sql_equals(status, "node_role", "witness") &&
 		   !ctl_sql_equals(status, "leader_id", "") &&
-		   ctl_clock_now_us() < end_us)
-	{
-		ctl_steps_pause();
+		   ctl_wait_for(&wait, "\"pg_leaderctl leave\" on a node with data"))
 		status = ctl_sql(own, STATUS_QUERY, NULL);
-	}
 	refusal = ctl_rules_leave_as_witness(ctl_sql_text(status, "node_role"), !ctl_sql_equals(status, "leader_id", ""),
 										 leave->ctl->is_confirmed);
 	if (refusal != LEAVE_ALLOWED)
@@ -117,7 +114,7 @@ is_outside(PGconn *own, PGconn *leader)
 static bool
 check_is_heard(const Leave *leave, PGconn *own, PGconn *leader)
 {
-	int64		end_us = ctl_primary_deadline(leave->ctl);
+	CtlWait		wait = ctl_wait_begin(CTL_PRIMARY_LIMIT_US);
 
 	while (!ctl_sql_equals(ctl_sql_try(own, STATUS_QUERY, NULL), "leader_id",
 						   psprintf("%d", leave->primary->node_id)) &&
@@ -125,11 +122,10 @@ check_is_heard(const Leave *leave, PGconn *own, PGconn *leader)
 	{
 		if (PQstatus(leader) != CONNECTION_OK || PQstatus(own) != CONNECTION_OK)
 			return false;
-		if (ctl_clock_now_us() >= end_us)
+		if (!ctl_wait_for(&wait, "this server to hear the primary"))
 			ctl_fail(psprintf("this server does not hear the primary, %s", leave->primary->name),
 					 "It may run on a copy of a node's disk, and would end failover for the original cluster.",
 					 "Repair the network, or run \"pg_leaderctl leave\" on the primary first.");
-		ctl_steps_pause();
 	}
 	return true;
 }
@@ -211,7 +207,7 @@ prepare_standby(Leave *leave, PGconn *own, const PGresult *status, char **proble
  * standby or a witness.  Returns whether it has succeeded; if not, *problems says why.
  */
 static bool
-try_to_prepare(Leave *leave, PGconn *own, char **problems)
+try_to_prepare(Leave *leave, PGconn *own, const CtlWait *wait, char **problems)
 {
 	const PGresult *status = ctl_sql_try(own, STATUS_QUERY, NULL);
 
@@ -247,7 +243,7 @@ try_to_prepare(Leave *leave, PGconn *own, char **problems)
 	if (ctl_sql_equals(status, "server_state", "starting") ||
 		(ctl_sql_equals(status, "server_state", "recovering") && ctl_sql_equals(status, "lsn", "")))
 		return false;
-	leave->primary = ctl_primary_find_for_standby(leave->ctl, leave->local, own, problems);
+	leave->primary = ctl_primary_find_for_standby(leave->ctl, leave->local, own, wait, problems);
 	return leave->primary && prepare_standby(leave, own, status, problems);
 }
 
@@ -258,40 +254,39 @@ try_to_prepare(Leave *leave, PGconn *own, char **problems)
 static void
 await_release(const Leave *leave)
 {
-	int64		end_us = ctl_primary_deadline(leave->ctl);
+	CtlWait		wait = ctl_wait_begin(CTL_PRIMARY_LIMIT_US);
 
-	if (ctl_held_wal_exists(leave->local))
-		ctl_say("waiting for the WAL that this node holds to be archived");
-	while (ctl_held_wal_exists(leave->local) && ctl_clock_now_us() < end_us)
-		ctl_steps_pause();
+	wait.quiet_us = 0;
+	while (ctl_held_wal_exists(leave->local) && ctl_wait_for(&wait, "the WAL that this node holds to be archived"))
+		;
 	ctl_held_wal_check(leave->local);
 }
 
 void
 ctl_leave_choose_role(Leave *leave)
 {
-	int64		end_us = 0;
+	CtlWait		wait = {0};
 	char	   *problems;
 
 	ctl_postmaster_start_member(leave->local, leave->ctl->dry_run);
-	for (;;)
+	for (bool is_first = true;; is_first = false)
 	{
 		PGconn	   *own = ctl_superuser_connect(leave->local);
 		bool		is_decided;
 
 		await_release(leave);
-		if (end_us == 0)
-			end_us = ctl_primary_deadline(leave->ctl);
-		is_decided = try_to_prepare(leave, own, &problems);
+		if (is_first)
+			wait = ctl_wait_begin(CTL_PRIMARY_LIMIT_US);
+		is_decided = try_to_prepare(leave, own, &wait, &problems);
 		PQfinish(own);
 		if (is_decided)
 			return;
-		if (ctl_clock_now_us() >= end_us && leave->primary)
+		if (ctl_wait_for(&wait, "a primary"))
+			continue;
+		if (leave->primary)
 			ctl_fail(psprintf("could not get an answer from the primary, %s", leave->primary->name), problems,
 					 "Run the command again.");
-		if (ctl_clock_now_us() >= end_us)
-			ctl_fail("this server does not accept writes, and no other primary was found", problems,
-					 "Start enough nodes to elect one.  If the primary has left already, name it with -h and -p.");
-		ctl_steps_pause();
+		ctl_fail("this server does not accept writes, and no other primary was found", problems,
+				 "Start enough nodes to elect one.  If the primary has left already, name it with -h and -p.");
 	}
 }

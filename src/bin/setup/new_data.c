@@ -21,6 +21,7 @@
 #include "bin/lib/program.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/user.h"
+#include "bin/lib/wait.h"
 #include "bin/lib/word_list.h"
 #include "bin/output/say.h"
 #include "bin/server/installation.h"
@@ -592,7 +593,7 @@ make_conninfo(const CtlNewData *data, const CtlPrimary *source, const char *tls)
 {
 	const CtlLocal *local = data->local;
 	char	   *conninfo = psprintf("user=" NODE_ROLE " port=%d connect_timeout=%ld " CTL_SQL_KEEPALIVES " %s",
-									source->port, Max(LOGIN_LIMIT_S, ctl_sql_given_connect_timeout()), tls);
+									source->port, Max(LOGIN_LIMIT_S, ctl_sql_connect_timeout()), tls);
 
 	conninfo = connstr_add(connstr_add(conninfo, "host", source->host), "passfile",
 						   ctl_local_node_file(local, NODE_PASSWORD_FILE));
@@ -680,13 +681,15 @@ copy_primary(const CtlNewData *data, const CtlPrimary *primary, const char *tls)
 	{
 		int64		failed_us = ctl_clock_now_us();
 		int			pause_s;
+		CtlWait		wait;
 
 		*wasted_s = clone_rules_add_waste(*wasted_s, (failed_us - began_us) / 1000000);
 		pause_s = *wasted_s >= CLONE_COSTLY_S ? clone_rules_pause_s(*wasted_s) : 0;
 		if (pause_s > 0)
 			pg_log_warning("the clone has failed; waiting for %d s to spare the primary", pause_s);
-		while (ctl_clock_now_us() < failed_us + pause_s * INT64CONST(1000000))
-			ctl_steps_pause();
+		wait = ctl_wait_begin_fixed(pause_s * US_PER_S);
+		while (ctl_wait_for(&wait, NULL))
+			;
 	}
 	ctl_fail("could not clone the primary", stall, stall ? CTL_SILENCE_HINT : NULL);
 }

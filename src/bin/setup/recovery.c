@@ -9,11 +9,11 @@
 
 #include "access/xlog_internal.h"
 #include "bin/lib/address.h"
-#include "bin/lib/clock.h"
 #include "bin/lib/directory.h"
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
+#include "bin/lib/wait.h"
 #include "bin/lib/word_list.h"
 #include "bin/output/say.h"
 #include "bin/server/installation.h"
@@ -26,7 +26,6 @@
 #include "bin/setup/recovery.h"
 #include "common/shared_config.h"
 
-#define US_PER_S			INT64CONST(1000000)
 
 /* How long to wait for the next segment.  An archive in cold storage can be very slow. */
 #define STALL_LIMIT_US		(3600 * US_PER_S)
@@ -251,28 +250,22 @@ last_restored_segment(const CtlLocal *local)
 
 /* Waits until the server accepts connections, and shows its progress.  Fails if it ends, or makes no progress. */
 static void
-await_replay(const CtlSetup *setup, const CtlLocal *local)
+await_replay(const CtlLocal *local)
 {
-	int64		limit_us = setup->ctl->timeout_us >= 0 ? setup->ctl->timeout_us : STALL_LIMIT_US;
-	int64		looked_us = ctl_clock_now_us();
-	int64		advanced_us = looked_us;
-	const char *shown = "";
+	CtlWait		wait = ctl_wait_begin(STALL_LIMIT_US);
+	CtlWait		next_look = ctl_wait_begin_fixed(PROGRESS_INTERVAL_US);
 
-	for (; ctl_postmaster_is_starting(local); ctl_steps_pause())
+	while (ctl_postmaster_is_starting(local))
 	{
 		const char *segment;
 
-		if (ctl_clock_now_us() - looked_us < Min(PROGRESS_INTERVAL_US, limit_us))
+		if (ctl_wait_for(&wait, NULL) && !ctl_wait_is_over(&next_look))
 			continue;
-		looked_us = ctl_clock_now_us();
+		ctl_wait_renew(&next_look);
 		segment = last_restored_segment(local);
-		if (strcmp(segment, shown) != 0)
-		{
+		if (ctl_wait_observe_progress(&wait, segment))
 			ctl_say("replaying WAL segment %s", segment);
-			shown = segment;
-			advanced_us = looked_us;
-		}
-		else if (looked_us - advanced_us >= limit_us)
+		else if (ctl_wait_is_over(&wait))
 			ctl_fail("the recovery makes no progress", "The server is left running.",
 					 psprintf("See \"%s\".", local->log_file));
 	}
@@ -303,7 +296,7 @@ ctl_recovery_replay(const CtlSetup *setup)
 
 	ctl_say("recovering the database from the archive");
 	ctl_postmaster_start(&started);
-	await_replay(setup, &started);
+	await_replay(&started);
 	connection = ctl_superuser_connect(&started);
 	last = ctl_sql_text(ctl_sql(connection, "SELECT pg_last_xact_replay_timestamp() AS last", NULL), "last");
 	ctl_say("the recovery has ended%s%s", last[0] != '\0' ? ", with the transaction of " : "", last);

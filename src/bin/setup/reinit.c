@@ -19,6 +19,7 @@
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
+#include "bin/lib/wait.h"
 #include "bin/output/say.h"
 #include "bin/server/changes.h"
 #include "bin/server/identity.h"
@@ -68,9 +69,9 @@ CTL_IF_MAY_CALL("pg_leader_get_findings()", \
 /* The state of the wait for another node, which the same command on another host has taken out of service. */
 typedef struct CloneQueue
 {
-	char	   *progress;		/* last result of OTHERS_QUERY, or NULL */
-	int64		end_us;			/* the deadline, unless that result changes */
-	int64		last_end_us;	/* the deadline of --timeout, in any case */
+	bool		has_others;		/* OTHERS_QUERY has had a result */
+	CtlWait		patience;		/* renewed whenever that result changes */
+	CtlWait		whole;			/* ends at --timeout in any case */
 } CloneQueue;
 
 /*
@@ -88,20 +89,19 @@ refuse_primary(const CtlLocal *local)
 static CtlPrimary *
 find_primary(const Ctl *ctl, const CtlLocal *local, PGconn *own)
 {
-	int64		end_us = ctl_primary_deadline(ctl);
+	CtlWait		wait = ctl_wait_begin(CTL_PRIMARY_LIMIT_US);
 	CtlPrimary *primary;
 	char	   *problems;
 
 	for (;;)
 	{
 		refuse_primary(local);
-		if ((primary = ctl_primary_find_for_standby(ctl, local, own, &problems)) != NULL)
+		if ((primary = ctl_primary_find_for_standby(ctl, local, own, &wait, &problems)) != NULL)
 			return primary;
-		if (ctl_clock_now_us() >= end_us)
+		if (!ctl_wait_for(&wait, "a primary"))
 			ctl_fail("could not find a primary to clone",
 					 psprintf("This node may have the only copy of acknowledged commits.\n%s", problems),
 					 "If there is one, name it with -h and -p.");
-		ctl_steps_pause();
 	}
 }
 
@@ -117,20 +117,12 @@ await_others(const Ctl *ctl, const CtlLocal *local, const CtlPrimary *primary, C
 	PGresult   *rows = connection ? ctl_sql_try(connection, OTHERS_QUERY, NULL) : NULL;
 	const char *progress = rows ? ctl_sql_text(rows, "progress") : "";
 
-	if (progress[0] != '\0' && (!queue->progress || strcmp(progress, queue->progress) != 0))
-	{
-		if (!queue->progress)
-			ctl_say("waiting for another node to return");
-		pg_free(queue->progress);
-		queue->progress = pg_strdup(progress);
-		queue->end_us = ctl_clock_now_us() + QUEUE_PATIENCE_US;
-	}
+	if (progress[0] != '\0')
+		queue->has_others |= ctl_wait_observe_progress(&queue->patience, progress);
 	PQclear(rows);
 	PQfinish(connection);
-	if (ctl_clock_now_us() >= Min(queue->end_us, queue->last_end_us))
-		return false;
-	pg_usleep(QUEUE_INTERVAL_US);
-	return true;
+	return queue->has_others &&
+		ctl_wait_for(ctl_wait_is_over(&queue->patience) ? &queue->patience : &queue->whole, "another node to return");
 }
 
 static PGconn *
@@ -287,6 +279,7 @@ await_clone(const CtlLocal *local, const CtlPrimary *primary)
 {
 	PGconn	   *connection = primary ? ctl_primary_connect(local, primary) : NULL;
 	int64		reported_us = ctl_clock_now_us();
+	CtlWait		wait = ctl_wait_begin_fixed(CTL_WAIT_FOREVER);
 	const char *failure;
 
 	while (ctl_file_exists(ctl_local_data_file(local, REINIT_REQUEST_FILE)))
@@ -297,7 +290,7 @@ await_clone(const CtlLocal *local, const CtlPrimary *primary)
 			report_progress(connection);
 			reported_us = ctl_clock_now_us();
 		}
-		ctl_steps_pause();
+		(void) ctl_wait_for(&wait, NULL);
 	}
 	PQfinish(connection);
 	ctl_steps_set_unfinished(NULL);
@@ -352,8 +345,10 @@ ctl_commands_reinit(Ctl *ctl)
 	CtlLocal   *local = ctl_local_find(ctl->local);
 	const char *request = ctl_local_data_file(local, REINIT_REQUEST_FILE);
 	const CtlPrimary *primary = NULL;
-	CloneQueue	queue = {.last_end_us = ctl->timeout_us >= 0 ? ctl_clock_now_us() + ctl->timeout_us : PG_INT64_MAX};
+	CloneQueue	queue = {.patience = ctl_wait_begin(QUEUE_PATIENCE_US),.whole = ctl_wait_begin(CTL_WAIT_FOREVER)};
 
+	queue.whole.interval_us = QUEUE_INTERVAL_US;
+	queue.whole.quiet_us = 0;
 	ctl_changes_refuse_upgrade(local);
 	if (ctl_identity_node_id(local) < 0 ||
 		!ctl_editor_get_boolean(ctl_local_editor(local), "pg_leader.failover", false))

@@ -16,11 +16,13 @@
  */
 #include "postgres_fe.h"
 
+#include "bin/cluster/roster.h"
 #include "bin/cluster/view.h"
-#include "bin/lib/clock.h"
+#include "bin/lib/address.h"
 #include "bin/lib/conninfo.h"
 #include "bin/lib/files.h"
 #include "bin/lib/steps.h"
+#include "bin/lib/wait.h"
 #include "bin/output/say.h"
 #include "bin/server/access.h"
 #include "bin/server/identity.h"
@@ -176,22 +178,29 @@ static void
 verify_standbys(const Repair *repair)
 {
 	const PGresult *standbys = ctl_sql_try(repair->connection, UNTRIED_QUERY, NULL);
-	int64		end_us = ctl_clock_now_us() + REPLAY_US;
+	SimpleStringList servers = {0};
+	const LoginFailure *ping;
+	CtlWait		wait = ctl_wait_begin_optional(REPLAY_US);
 	const char *refused_id = NULL;
 	const char *reason = NULL;
 	int			refused = 0;
 
 	for (int i = 0; i < PQntuples(standbys); i++)
+		simple_string_list_append(&servers, ctl_address_join(PQgetvalue(standbys, i, 1),
+															 (int) strtol(PQgetvalue(standbys, i, 2), NULL, 10)));
+	ping = ctl_roster_ping(&servers, ctl_roster_default_limit_us());
+	for (int i = 0; i < PQntuples(standbys); i++)
 	{
 		const char *id = PQgetvalue(standbys, i, 0);
 		int			port = (int) strtol(PQgetvalue(standbys, i, 2), NULL, 10);
 		const PGresult *refusal = NULL;
-		PGconn	   *standby;
+		PGconn	   *standby = NULL;
 		char	   *error;
 
-		while (!(standby = log_in(repair, PQgetvalue(standbys, i, 1), port, "postgres", &error)) &&
-			   ctl_clock_now_us() < end_us)
-			ctl_steps_pause();
+		while (CTL_ROSTER_RUNS(ping[i]) &&
+			   !(standby = log_in(repair, PQgetvalue(standbys, i, 1), port, "postgres", &error)) &&
+			   ctl_wait_for(&wait, NULL))
+			;
 		if (standby)
 			refusal = ctl_sql_try(standby, REFUSAL_QUERY, psprintf("%d", ctl_identity_node_id(repair->local)), NULL);
 		PQfinish(standby);
@@ -265,7 +274,7 @@ ctl_commands_repair_login(Ctl *ctl)
 {
 	const CtlLocal *local = ctl_local_find(ctl->local);
 	const CtlEditor *editor = ctl_local_editor(local);
-	int64		end_us = ctl_clock_now_us() + (ctl->timeout_us >= 0 ? ctl->timeout_us : LIMIT_US);
+	CtlWait		wait = ctl_wait_begin(LIMIT_US);
 	Repair		repair = {
 		.ctl = ctl,
 		.local = local,
@@ -298,12 +307,11 @@ ctl_commands_repair_login(Ctl *ctl)
 		}
 		if (advance(&repair))
 			break;
-		if (ctl_clock_now_us() >= end_us)
+		if (!ctl_wait_for(&wait, repair.is_made ? "a quorum to confirm the repair" : "a leader"))
 			ctl_fail(repair.is_made ? "the repair is made here, but no quorum has confirmed it" :
 					 "could not repair the login in time", repair.obstacle,
 					 "\"pg_leaderctl list\" on the other hosts shows what their nodes lack.  One that has another "
 					 "password needs \"pg_leaderctl join FILE\", with the leader's join file.");
-		ctl_steps_pause();
 	}
 	PQfinish(repair.connection);
 	return CTL_YES;

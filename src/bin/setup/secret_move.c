@@ -9,13 +9,13 @@
 
 #include <sys/stat.h>
 
-#include "bin/lib/clock.h"
 #include "bin/lib/conninfo.h"
 #include "bin/lib/directory.h"
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/user.h"
+#include "bin/lib/wait.h"
 #include "bin/lib/word_list.h"
 #include "bin/output/say.h"
 #include "bin/server/container.h"
@@ -211,7 +211,7 @@ use_copies(const CtlLocal *local, SimpleStringList *originals, PGconn *connectio
 	const char *conninfo = ctl_editor_get(editor, "primary_conninfo", "");
 	const ConnstrItem items[] = {{"passfile", ctl_local_node_file(local, NODE_PASSWORD_FILE)}, {NULL}};
 	const char *secret_file = ctl_local_node_file(local, NODE_SECRET_FILE);
-	int64		end_us = ctl_clock_now_us() + RELOAD_LIMIT_US;
+	CtlWait		wait = ctl_wait_begin_fixed(RELOAD_LIMIT_US);
 
 	if (names_original(local, originals, ctl_conninfo_get(conninfo, "passfile")))
 		ctl_editor_set(editor, "primary_conninfo", connstr_change(conninfo, items, NULL));
@@ -230,11 +230,10 @@ use_copies(const CtlLocal *local, SimpleStringList *originals, PGconn *connectio
 			 !names_original(local, originals, ctl_sql_text(row, "secret_file"))) &&
 			!names_original(local, originals, ctl_conninfo_get(ctl_sql_text(row, "conninfo"), "passfile")))
 			return;
-		if (ctl_clock_now_us() >= end_us)
+		if (!ctl_wait_for(&wait, "the server to reload its configuration"))
 			ctl_fail(psprintf("the server does not use the secrets in \"%s\" yet", local->node_directory),
 					 "Its configuration may have an error, or its command line may override it.",
 					 "Correct that, and restart the server.");
-		ctl_steps_pause();
 	}
 }
 

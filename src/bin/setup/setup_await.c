@@ -11,9 +11,8 @@
 #include "bin/client/extension.h"
 #include "bin/cluster/view.h"
 #include "bin/lib/address.h"
-#include "bin/lib/clock.h"
 #include "bin/lib/steps.h"
-#include "bin/output/say.h"
+#include "bin/lib/wait.h"
 #include "bin/server/local.h"
 #include "bin/server/login_error.h"
 #include "bin/server/postmaster.h"
@@ -21,7 +20,6 @@
 #include "bin/setup/setup.h"
 #include "common/finding.h"
 
-#define US_PER_S			INT64CONST(1000000)
 #define DEFAULT_LIMIT_US	(120 * US_PER_S)
 
 /*
@@ -57,15 +55,13 @@ ctl_setup_await_node(const CtlSetup *setup)
 	return ctl_setup_await(setup, false, "run", is_up, NULL);
 }
 
-/* What ctl_setup_await() has last seen of the node's progress, and what it has last printed. */
+/* What ctl_setup_await() has last seen of the node's progress. */
 typedef struct Progress
 {
-	int64		at_us;
+	CtlWait		wait;
 	char	   *lsn;
 	int64		least_behind;
-	int64		reminded_us;
 	char	   *note;
-	char	   *shown;
 } Progress;
 
 /*
@@ -110,7 +106,7 @@ observe(Progress *progress, const PGresult *status)
 	if (strcmp(state, "streaming") == 0 ? behind > 0 && behind < progress->least_behind :
 		strcmp(progress->lsn, ctl_sql_text(status, "lsn")) != 0)
 	{
-		progress->at_us = ctl_clock_now_us();
+		ctl_wait_renew(&progress->wait);
 		progress->lsn = pg_strdup(ctl_sql_text(status, "lsn"));
 		progress->least_behind = behind > 0 ? behind : PG_INT64_MAX;
 	}
@@ -169,14 +165,14 @@ check_refusal(const CtlLocal *local, PGconn *connection, const char *note)
 PGconn *
 ctl_setup_await(const CtlSetup *setup, bool as_node, const char *goal, CtlReached reached, void *about)
 {
-	int64		given_us = setup->ctl->timeout_us;
-	Progress	progress = {ctl_clock_now_us(), "", PG_INT64_MAX, ctl_clock_now_us(), "", ""};
+	const char *awaited = psprintf("the node to %s", goal);
+	Progress	progress = {ctl_wait_begin(DEFAULT_LIMIT_US), "", PG_INT64_MAX, ""};
 	PGconn	   *connection = NULL;
 
+	progress.wait.quiet_us = REMINDER_INTERVAL_US;
 	for (;;)
 	{
 		PGresult   *status = NULL;
-		int64		limit_us;
 
 		if (!connection && !(connection = try_to_connect(setup, as_node, &progress.note)) &&
 			is_refused_for_good(setup, ctl_sql_login_failure()))
@@ -197,21 +193,14 @@ ctl_setup_await(const CtlSetup *setup, bool as_node, const char *goal, CtlReache
 			PQfinish(connection);
 			connection = NULL;
 		}
-		limit_us = given_us >= 0 ? given_us : !status && ctl_postmaster_is_starting(setup->local) ?
-			SILENCE_LIMIT_US : DEFAULT_LIMIT_US;
+		ctl_wait_set_default(&progress.wait,
+							 !status && ctl_postmaster_is_starting(setup->local) ? SILENCE_LIMIT_US : DEFAULT_LIMIT_US);
 		PQclear(status);
 
-		if (ctl_clock_now_us() - progress.at_us >= limit_us)
+		progress.wait.detail = progress.note;
+		if (!ctl_wait_for(&progress.wait, awaited))
 			ctl_fail(psprintf("the node does not %s", goal), progress.note,
 					 psprintf("See \"%s\".", setup->local->log_file));
-		if (ctl_clock_now_us() - progress.reminded_us >= REMINDER_INTERVAL_US &&
-			strcmp(progress.note, progress.shown) != 0)
-		{
-			ctl_say("waiting for the node to %s.  %s", goal, progress.note);
-			progress.shown = progress.note;
-			progress.reminded_us = ctl_clock_now_us();
-		}
-		ctl_steps_pause();
 	}
 }
 
@@ -235,11 +224,11 @@ is_about_to_be_ready(PGconn *connection)
 void
 ctl_setup_await_peers(PGconn *connection)
 {
-	int64		end_us = ctl_clock_now_us() + NEWS_LIMIT_US;
+	CtlWait		wait = ctl_wait_begin_optional(NEWS_LIMIT_US);
 	const PGresult *before;
 
-	while (is_about_to_be_ready(connection) && ctl_clock_now_us() < end_us)
-		ctl_steps_pause();
+	while (is_about_to_be_ready(connection) && ctl_wait_for(&wait, NULL))
+		;
 	before = ctl_sql_try(connection,
 						 "SELECT node_id, coalesce(messages_sent, 0), coalesce(messages_received, 0)"
 						 " FROM pg_leader_peers"
@@ -252,8 +241,8 @@ ctl_setup_await_peers(PGconn *connection)
 									 " AND messages_received > $3::bigint) IS NOT TRUE",
 									 PQgetvalue(before, row, 0), PQgetvalue(before, row, 1), PQgetvalue(before, row, 2),
 									 NULL)) > 0 &&
-			   ctl_clock_now_us() < end_us)
-			ctl_steps_pause();
+			   ctl_wait_for(&wait, NULL))
+			;
 	}
 
 	/*

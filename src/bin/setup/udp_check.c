@@ -10,8 +10,8 @@
 #include <poll.h>
 
 #include "bin/lib/address.h"
-#include "bin/lib/clock.h"
 #include "bin/lib/steps.h"
+#include "bin/lib/wait.h"
 #include "bin/server/primary.h"
 #include "bin/setup/setup.h"
 #include "bin/setup/udp_check.h"
@@ -22,29 +22,21 @@
 
 #define DATAGRAM_LIMIT_US	INT64CONST(15000000)
 
-static int64
-datagram_deadline(const CtlSetup *setup)
-{
-	return ctl_clock_now_us() +
-		(setup->ctl->timeout_us >= 0 ? Min(setup->ctl->timeout_us, DATAGRAM_LIMIT_US) : DATAGRAM_LIMIT_US);
-}
-
 void
 ctl_udp_check_sending(const CtlPrimary *primary, const CtlSetup *setup, int fd)
 {
 	const char *address = ctl_sql_text(ctl_sql(primary->connection, "SELECT address FROM pg_leader_nodes WHERE is_self",
 											   NULL), "address");
 	const char *before = ctl_sql_text(ctl_sql(primary->connection, DROPS_QUERY, NULL), "dropped");
-	int64		end_us = datagram_deadline(setup);
+	CtlWait		wait = ctl_wait_begin(DATAGRAM_LIMIT_US);
 
 	do
 	{
-		if (ctl_clock_now_us() >= end_us)
+		ctl_address_send(fd, address, UDP_PROBE);
+		if (!ctl_wait_for(&wait, "a datagram of this host to arrive at the primary"))
 			ctl_fail(psprintf("UDP port %s of the primary is closed", address),
 					 "Datagrams from this host do not arrive there.",
 					 "Open the UDP ports of all nodes in the firewalls between them.");
-		ctl_address_send(fd, address, UDP_PROBE);
-		ctl_steps_pause();
 	} while (strcmp(before, ctl_sql_text(ctl_sql(primary->connection, DROPS_QUERY, NULL), "dropped")) == 0);
 }
 
@@ -52,10 +44,14 @@ void
 ctl_udp_check_receiving(const CtlPrimary *primary, const CtlSetup *setup, int fd)
 {
 	struct pollfd awaited = {.fd = fd,.events = POLLIN};
+	CtlWait		wait = ctl_wait_begin(DATAGRAM_LIMIT_US);
 
-	if (poll(&awaited, 1, (int) ((datagram_deadline(setup) - ctl_clock_now_us()) / 1000) + 1) == 0)
-		ctl_fail(psprintf("UDP port %s of this host is closed", ctl_address_join(setup->host, setup->udp_port)),
-				 psprintf("No datagram of server %s arrives here.", primary->name),
-				 "Open the UDP ports of all nodes in the firewalls between them, or name another address with "
-				 "--address.");
+	while (poll(&awaited, 1, 0) == 0)
+	{
+		if (!ctl_wait_for(&wait, "a datagram of the primary"))
+			ctl_fail(psprintf("UDP port %s of this host is closed", ctl_address_join(setup->host, setup->udp_port)),
+					 psprintf("No datagram of server %s arrives here.", primary->name),
+					 "Open the UDP ports of all nodes in the firewalls between them, or name another address with "
+					 "--address.");
+	}
 }

@@ -23,6 +23,7 @@
 #include "bin/cluster/survey.h"
 #include "bin/lib/clock.h"
 #include "bin/lib/hex.h"
+#include "bin/lib/wait.h"
 #include "bin/lib/word_list.h"
 #include "bin/process/child.h"
 #include "bin/shared_config/commands.h"
@@ -44,8 +45,6 @@
  */
 #define LIFETIME_S		30
 #define PATIENCE_S		20
-
-#define US_PER_S		INT64CONST(1000000)
 
 #define SQLSTATE_CHANGED_MEANWHILE	"40001"
 
@@ -132,10 +131,15 @@ static const CtlNode *
 send_change(const Ctl *ctl, const CtlNode *node, const ConfigChange *change, const char *function,
 			const char *arguments, int limit_s)
 {
-	return ctl_concealed_call(ctl, node,
-							  psprintf("SELECT %s(" CTL_CONCEALED "::json, %s, %s) AS version",
-									   function, arguments, quote(change->signature)),
-							  change->changes, ctl_survey_deadline(ctl, limit_s));
+	CtlWait		wait = ctl_wait_begin(limit_s * US_PER_S);
+	const CtlNode *answer = ctl_concealed_call(ctl, node,
+											   psprintf("SELECT %s(" CTL_CONCEALED "::json, %s, %s) AS version",
+														function, arguments, quote(change->signature)),
+											   change->changes, ctl_wait_end_us(&wait));
+
+	if (answer->has_timed_out)
+		ctl_wait_give_up(&wait, psprintf("%s to take the change", ctl_survey_name(ctl, node)));
+	return answer;
 }
 
 static bool
@@ -283,7 +287,7 @@ commit(const Ctl *ctl, ConfigChange *change)
 static void
 verify_and_commit(Ctl *ctl, ConfigChange *change, const SimpleStringList *names)
 {
-	int64		end_us = ctl_survey_deadline(ctl, QUEUE_LIMIT_S);
+	CtlWait		wait = ctl_wait_begin(QUEUE_LIMIT_S * US_PER_S);
 	SimpleStringList warnings;
 	const CtlNode *answer;
 	bool		is_sent;
@@ -300,7 +304,7 @@ verify_and_commit(Ctl *ctl, ConfigChange *change, const SimpleStringList *names)
 		if (is_sent)
 			answer = commit(ctl, change);
 	} while (answer && strcmp(answer->sqlstate, SQLSTATE_CHANGED_MEANWHILE) == 0 && !is_interrupted &&
-			 ctl_clock_now_us() < end_us);
+			 ctl_wait_for(&wait, "other changes of the configuration"));
 
 	if (answer && answer->state != CTL_ANSWERED)
 	{
@@ -363,21 +367,21 @@ exclude_silent_nodes(Ctl *ctl)
 
 /*
  * Waits until the nodes have applied or refused a change of the shared
- * configuration.  Standbys get until end_us, and at most PATIENCE_S.  The
+ * configuration.  Standbys get PATIENCE_S, or a shorter --timeout.  The
  * primary gets all of LIFETIME_S, after which an unconfirmed change expires,
  * whatever --timeout says, because the test login that follows proves nothing
  * until the primary has the change.
  */
 static void
-await_verdicts(Ctl *ctl, const ConfigChange *change, int64 end_us)
+await_verdicts(Ctl *ctl, const ConfigChange *change)
 {
-	int64		now_us = ctl_clock_now_us();
-	int64		standbys_end_us = Min(end_us, now_us + PATIENCE_S * US_PER_S);
+	CtlWait		standbys = ctl_wait_begin_optional(PATIENCE_S * US_PER_S);
+	CtlWait		primary = ctl_wait_begin_fixed(LIFETIME_S * US_PER_S);
 
 	ctl_survey_ask(ctl);
 	while (!is_interrupted && !have_verdicts(ctl, change) &&
-		   ctl_survey_again(ctl, has_verdict(ctl_survey_primary(ctl), change) ?
-							standbys_end_us : now_us + LIFETIME_S * US_PER_S))
+		   (has_verdict(ctl_survey_primary(ctl), change) ? ctl_survey_again(ctl, &standbys, NULL) :
+			ctl_survey_again(ctl, &primary, "the primary to apply the change")))
 		;
 }
 
@@ -473,7 +477,7 @@ tell_primary(Ctl *ctl, const ConfigChange *change, const char *statement)
 	if (has_reason(primary, REFUSAL_UNDONE))
 	{
 		message = pg_strdup(primary->message);
-		(void) ctl_survey_await_verdicts(ctl, ctl_survey_deadline(ctl, STEP_LIMIT_S));
+		(void) ctl_survey_await_verdicts(ctl, STEP_LIMIT_S * US_PER_S);
 		pg_fatal("%s", message);
 	}
 	if (primary->state != CTL_ANSWERED)
@@ -511,7 +515,7 @@ decide(Ctl *ctl, const ConfigChange *change)
 	{
 		const char *refusal = pg_strdup(ctl_view_text(primary, "refusal"));
 
-		(void) ctl_survey_await_verdicts(ctl, ctl_survey_deadline(ctl, STEP_LIMIT_S));
+		(void) ctl_survey_await_verdicts(ctl, STEP_LIMIT_S * US_PER_S);
 		pg_fatal("the change was undone, as %s", refusal);
 	}
 	if (change->is_proposal)
@@ -546,7 +550,7 @@ CtlExit
 ctl_commands_change_config(Ctl *ctl, const char *changes, SimpleStringList *names)
 {
 	ConfigChange change = {.changes = changes,.was_superuser = pg_malloc0(ctl->count * sizeof(bool))};
-	int64		end_us;
+	CtlWait		wait;
 	bool		is_settled;
 
 	change.has_rules = strstr(changes, "\"" SHARED_HBA_NAME "\"") != NULL;
@@ -558,12 +562,12 @@ ctl_commands_change_config(Ctl *ctl, const char *changes, SimpleStringList *name
 				 "nothing was changed; the nodes would start with this configuration");
 		return CTL_YES;
 	}
-	end_us = ctl_survey_deadline(ctl, STEP_LIMIT_S);
+	wait = ctl_wait_begin(STEP_LIMIT_S * US_PER_S);
 	exclude_silent_nodes(ctl);
-	await_verdicts(ctl, &change, end_us);
+	await_verdicts(ctl, &change);
 	decide(ctl, &change);
 	while ((!have_verdicts(ctl, &change) || is_on_probation(ctl, &change)) && !is_interrupted &&
-		   ctl_survey_again(ctl, end_us))
+		   ctl_survey_again(ctl, &wait, "all nodes to apply the change"))
 		;
 	is_settled = have_verdicts(ctl, &change);
 	if (!ctl_survey_primary(ctl))

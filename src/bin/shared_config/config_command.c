@@ -9,7 +9,7 @@
 
 #include "bin/cluster/survey.h"
 #include "bin/cluster/ticket.h"
-#include "bin/lib/clock.h"
+#include "bin/lib/wait.h"
 #include "bin/output/json.h"
 #include "bin/server/config_editor.h"
 #include "bin/shared_config/commands.h"
@@ -102,7 +102,7 @@ ctl_commands_config(Ctl *ctl)
 	 * invocation has yet to confirm or undo.
 	 */
 	if (!shows && ctl->word_count > 1)
-		(void) ctl_ticket_take(ctl, "config", ctl_survey_deadline(ctl, QUEUE_LIMIT_S) - ctl_clock_now_us(), NULL);
+		(void) ctl_ticket_take(ctl, "config", ctl_wait_limit_us(QUEUE_LIMIT_S * US_PER_S), NULL);
 	if (is_hba)
 		return ctl_commands_config_rules(ctl, ctl->word_count == 2 ? ctl->words[1] : NULL);
 	if (!shows && ctl->word_count == 1)

@@ -12,6 +12,7 @@
 
 #include "bin/cluster/print.h"
 #include "bin/lib/clock.h"
+#include "bin/lib/wait.h"
 #include "bin/output/json.h"
 #include "bin/output/message.h"
 #include "bin/show/commands.h"
@@ -306,35 +307,39 @@ is_reached(const CtlNode *nodes, int count, const void *about)
 static bool
 wait_for_goal(Ctl *ctl)
 {
+	static const char *const goals[] = {
+		[CTL_GOAL_LEADER] = "a leader",
+		[CTL_GOAL_NO_LEADER] = "the end of the leadership",
+		[CTL_GOAL_WRITABLE] = "a server that accepts writes",
+		[CTL_GOAL_NODE] = "that node to lead",
+	};
 	const char *question = ctl->goal == CTL_GOAL_WRITABLE ?
 	ctl_view_writable_query : ctl_view_leader_query;
+	CtlWait		wait = ctl_wait_begin(CTL_WAIT_FOREVER);
 	CtlRepetition repetition = {
 		.first_query = question,
 		.query = question,
-		.limit_us = ctl->limit_us,
+		.limit_us = Min(ctl->limit_us, ctl_wait_limit_us(ctl->limit_us)),
 		.interval_us = WAIT_INTERVAL_US,
-		.end_us = PG_INT64_MAX,
+		.end_us = ctl_wait_end_us(&wait),
 	};
 	char	   *query = NULL;
 	bool		reached;
 
-	if (ctl->timeout_us == 0)
+	if (repetition.limit_us == 0)
 	{
 		(void) ask(ctl, question, ctl->limit_us, NULL);
 		return is_reached(ctl->nodes, ctl->count, ctl);
 	}
 
-	if (ctl->timeout_us > 0)
-	{
-		repetition.end_us = ctl_clock_now_us() + ctl->timeout_us;
-		repetition.limit_us = Min(ctl->limit_us, ctl->timeout_us);
-	}
 	if (ctl->goal == CTL_GOAL_LEADER)
 		repetition.query = query =
 			ctl_view_wait_query(Min(WAIT_IN_SERVER_US, repetition.limit_us / 2));
 	reached = ctl_query_repeat(ctl->servers, ctl->nodes, ctl->count, &repetition,
 							   is_reached, ctl);
 	pg_free(query);
+	if (!reached)
+		ctl_wait_give_up(&wait, goals[ctl->goal]);
 	return reached;
 }
 

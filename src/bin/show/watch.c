@@ -60,7 +60,7 @@ ctl_watch(Ctl *ctl, CtlLook look, const char *title, bool follows_members)
 
 		left_us = next_us - ctl_clock_now_us();
 		if (left_us > 0)
-			pg_usleep((long) left_us);
+			ctl_clock_pause(left_us);
 		if (follows_members)
 			(void) ctl_members_find(ctl);
 	}

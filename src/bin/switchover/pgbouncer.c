@@ -20,6 +20,7 @@
 #include "bin/client/query.h"
 #include "bin/lib/clock.h"
 #include "bin/lib/program.h"
+#include "bin/lib/wait.h"
 #include "bin/switchover/pgbouncer.h"
 #include "common/connstr.h"
 #include "pqexpbuffer.h"
@@ -539,8 +540,9 @@ ctl_pgbouncer_check(CtlPooler *pooler, const CtlPoolerTarget *primary, char *con
 static void
 await_logins(CtlPooler *pooler)
 {
-	int64		deadline_us = ctl_clock_now_us() + LOGINS_LIMIT_US;
+	CtlWait		wait = ctl_wait_begin_fixed(LOGINS_LIMIT_US);
 
+	wait.interval_us = LOGINS_INTERVAL_US;
 	for (;;)
 	{
 		PGresult   *pools = ask(pooler, "SHOW POOLS");
@@ -549,9 +551,8 @@ await_logins(CtlPooler *pooler)
 		for (int row = 0; row < PQntuples(pools); row++)
 			logs_in = logs_in || strtol(field(pools, row, "sv_login"), NULL, 10) > 0;
 		PQclear(pools);
-		if (!logs_in || ctl_clock_now_us() >= deadline_us)
+		if (!logs_in || !ctl_wait_for(&wait, NULL))
 			return;
-		pg_usleep(LOGINS_INTERVAL_US);
 	}
 }
 

@@ -19,6 +19,7 @@
 
 #include "bin/lib/clock.h"
 #include "bin/lib/files.h"
+#include "bin/lib/wait.h"
 #include "bin/switchover/pooler_file.h"
 #include "common/atomic_file.h"
 #include "common/string.h"
@@ -97,17 +98,18 @@ static char *
 lock_directory(CtlPoolerFile *file, int64 deadline_us)
 {
 	char	   *directory = pg_strdup(file->path);
+	CtlWait		wait = ctl_wait_begin_fixed(deadline_us - ctl_clock_now_us());
 
 	get_parent_directory(directory);
 	file->lock = open(directory[0] ? directory : ".", O_RDONLY | O_CLOEXEC);
 	pg_free(directory);
 	if (file->lock < 0)
 		return psprintf("could not open the directory of file \"%s\": %m", file->path);
+	wait.interval_us = LOOK_INTERVAL_US;
 	while (flock(file->lock, LOCK_EX | LOCK_NB) != 0)
 	{
-		if (errno != EWOULDBLOCK || ctl_clock_now_us() >= deadline_us)
+		if (errno != EWOULDBLOCK || !ctl_wait_for(&wait, NULL))
 			return psprintf("could not lock the directory of file \"%s\": %m", file->path);
-		pg_usleep(LOOK_INTERVAL_US);
 	}
 	return NULL;
 }

@@ -32,18 +32,13 @@
 
 #include "bin/cluster/ticket.h"
 #include "bin/lib/clock.h"
+#include "bin/lib/wait.h"
 #include "bin/output/json_error.h"
 #include "bin/switchover/commands.h"
 #include "bin/switchover/pgbouncer.h"
 #include "bin/switchover/supervisor.h"
 #include "bin/switchover/switchover.h"
 #include "bin/switchover/zone_move.h"
-
-int64
-ctl_switchover_deadline(const Ctl *ctl, int64 default_us)
-{
-	return ctl_clock_now_us() + (ctl->timeout_us >= 0 ? ctl->timeout_us : default_us);
-}
 
 /*
  * Has the primary that this switchover was to replace already been replaced,
@@ -88,7 +83,11 @@ change_primary(Switchover *run)
 		run->primary_index = run->former_index;
 		run->answered_us = ctl_clock_now_us();
 		if (ctl->pooler_count > 0 && !ctl->dry_run)
-			ctl_switchover_repoint_poolers(run, ctl_switchover_deadline(ctl, SWITCH_LIMIT_US));
+		{
+			CtlWait		wait = ctl_wait_begin(SWITCH_LIMIT_US);
+
+			ctl_switchover_repoint_poolers(run, &wait);
+		}
 		ctl_switchover_judge(run);
 		return;
 	}
@@ -97,11 +96,13 @@ change_primary(Switchover *run)
 
 	if (ctl_switchover_pause_poolers(run))
 	{
-		int64		end_us = ctl_switchover_deadline(ctl, SWITCH_LIMIT_US);
+		CtlWait		wait = ctl_wait_begin(SWITCH_LIMIT_US);
 
-		if (ctl_switchover_request(run, end_us) && ctl->pooler_count > 0 && run->primary.term != run->former.term)
-			ctl_switchover_repoint_poolers(run, end_us);
+		if (ctl_switchover_request(run, &wait) && ctl->pooler_count > 0 && run->primary.term != run->former.term)
+			ctl_switchover_repoint_poolers(run, &wait);
 		ctl_switchover_resume_poolers(run);
+		if (ctl_wait_is_over(&wait) && (run->primary.node_id < 0 || run->primary.term == run->former.term))
+			ctl_wait_give_up(&wait, "the successor to become the primary");
 		ctl_switchover_correct_pause(run);
 		ctl_switchover_judge(run);
 	}
@@ -151,14 +152,13 @@ change_zone(Switchover *run)
 		return;
 	}
 
-	if (ctl_zone_move_raise(&move, ctl_switchover_deadline(ctl, SWITCH_LIMIT_US)) || fail_at_move(run, &move))
+	if (ctl_zone_move_raise(&move, SWITCH_LIMIT_US) || fail_at_move(run, &move))
 		change_primary(run);
 	has_arrived = run->primary.node_id >= 0 && move.after[run->primary.node_id % RAFT_MAX_NODES] == RAFT_NODE_VOTER;
 	if (has_arrived)
-		is_settled = ctl_zone_move_lower(&move, ctl_switchover_deadline(ctl, SWITCH_LIMIT_US)) ||
-			fail_at_move(run, &move);
+		is_settled = ctl_zone_move_lower(&move, SWITCH_LIMIT_US) || fail_at_move(run, &move);
 	else
-		is_settled = ctl_zone_move_undo(&move, ctl_clock_now_us() + SWITCH_LIMIT_US);
+		is_settled = ctl_zone_move_undo(&move, SWITCH_LIMIT_US);
 	if (is_settled && (has_arrived || !move.is_resumed))
 		ctl_zone_move_forget(&move);
 	if (!is_settled)
@@ -177,8 +177,7 @@ change_zone(Switchover *run)
 static void
 switch_over(Switchover *run)
 {
-	run->ticket = ctl_ticket_take(run->ctl, "switchover",
-								  ctl_switchover_deadline(run->ctl, PREPARE_LIMIT_US) - ctl_clock_now_us(),
+	run->ticket = ctl_ticket_take(run->ctl, "switchover", ctl_wait_limit_us(PREPARE_LIMIT_US),
 								  ctl_supervisor_is_interrupted);
 	if (run->ctl->zones.head)
 		change_zone(run);
@@ -197,13 +196,13 @@ switch_over(Switchover *run)
 static void
 clean_up(Switchover *run)
 {
-	int64		end_us = ctl_switchover_deadline(run->ctl, SWITCH_LIMIT_US);
+	CtlWait		wait = ctl_wait_begin(SWITCH_LIMIT_US);
 
 	run->answered_us = ctl_clock_now_us();
 	run->lost = true;
-	if (run->progress->requested_term > 0 && ctl_switchover_await_primary(run, NULL, end_us) &&
+	if (run->progress->requested_term > 0 && ctl_switchover_await_primary(run, NULL, &wait) &&
 		run->primary.term != run->progress->requested_term)
-		ctl_switchover_repoint_poolers(run, end_us);
+		ctl_switchover_repoint_poolers(run, &wait);
 	ctl_switchover_resume_poolers(run);
 	(void) ctl_switchover_fail(run, CTL_CANNOT_TELL, pg_strdup("the process that ran the switchover has died"),
 							   NULL, "Check \"status\".");

@@ -10,6 +10,7 @@
 
 #include "bin/cluster/ticket.h"
 #include "bin/cluster/view.h"
+#include "bin/lib/wait.h"
 #include "bin/switchover/pgbouncer.h"
 #include "common/readiness.h"
 
@@ -86,11 +87,6 @@ typedef struct Switchover
 	int			failure_count;
 } Switchover;
 
-/* switchover/switchover.c */
-
-/* Returns the end of a wait that begins now, and lasts for --timeout or else for default_us. */
-extern int64 ctl_switchover_deadline(const Ctl *ctl, int64 default_us);
-
 /* switchover/switchover_report.c */
 
 /* Like pg_strdup(), but returns NULL for NULL. */
@@ -147,10 +143,10 @@ extern char *ctl_switchover_cluster_id(const Switchover *run);
 extern void ctl_switchover_look(Switchover *run, CtlNode *nodes, int count);
 
 /*
- * Sleeps briefly, and queries all servers again.  Returns false, without a
- * query, after end_us or a signal.
+ * Calls ctl_wait_for(), and queries all servers again.  Returns false, without
+ * a query, if the time is up or after a signal.
  */
-extern bool ctl_switchover_look_again(Switchover *run, int64 end_us);
+extern bool ctl_switchover_look_again(Switchover *run, CtlWait *wait, const char *awaited);
 
 /*
  * Finds the current primary and sets run->former, or records a failure and
@@ -171,13 +167,13 @@ extern bool ctl_switchover_prepare(Switchover *run);
  * polled independently, so a former primary that hangs or answers late causes
  * no delay.
  */
-extern bool ctl_switchover_await_primary(Switchover *run, const char *statement, int64 end_us);
+extern bool ctl_switchover_await_primary(Switchover *run, const char *statement, const CtlWait *wait);
 
 /*
  * Requests the transfer, and returns whether a primary was found afterwards.  Every server gets the statement,
  * but only the primary that was found before acts on it, and only in that term.
  */
-extern bool ctl_switchover_request(Switchover *run, int64 end_us);
+extern bool ctl_switchover_request(Switchover *run, const CtlWait *wait);
 
 /* switchover/switchover_poolers.c */
 
@@ -195,7 +191,7 @@ extern bool ctl_switchover_pause_poolers(Switchover *run);
  * Points the poolers at run->primary, and repeats that if a failover has
  * changed the primary meanwhile.
  */
-extern void ctl_switchover_repoint_poolers(Switchover *run, int64 end_us);
+extern void ctl_switchover_repoint_poolers(Switchover *run, const CtlWait *wait);
 
 /*
  * Resumes the poolers, retrying until the time limit.  Records a failure for

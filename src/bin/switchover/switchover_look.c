@@ -9,7 +9,9 @@
 
 #include "bin/client/extension.h"
 #include "bin/cluster/print.h"
+#include "bin/cluster/roster.h"
 #include "bin/lib/clock.h"
+#include "bin/lib/wait.h"
 #include "bin/switchover/pgbouncer.h"
 #include "bin/switchover/supervisor.h"
 #include "bin/switchover/switchover.h"
@@ -96,12 +98,13 @@ is_changing(const Switchover *run)
 }
 
 bool
-ctl_switchover_look_again(Switchover *run, int64 end_us)
+ctl_switchover_look_again(Switchover *run, CtlWait *wait, const char *awaited)
 {
-	if (ctl_supervisor_is_interrupted() || ctl_clock_now_us() >= end_us)
+	wait->interval_us = LOOK_INTERVAL_US;
+	if (ctl_supervisor_is_interrupted() || !ctl_wait_for(wait, awaited))
 		return false;
-	pg_usleep(LOOK_INTERVAL_US);
-	ctl_switchover_look(run, run->ctl->nodes, run->ctl->count);
+	ctl_roster_ask(run->ctl, run->look_query, wait, NULL);
+	ctl_view_exclude_foreign(run->ctl->nodes, run->ctl->count, ctl_switchover_cluster_id(run));
 	return true;
 }
 
@@ -112,11 +115,11 @@ ctl_switchover_find_primary(Switchover *run)
 	int			answered = 0;
 	const CtlNode *primary;
 	const CtlNode *rival;
-	int64		end_us = ctl_switchover_deadline(ctl, SETTLE_LIMIT_US);
+	CtlWait		wait = ctl_wait_begin(SETTLE_LIMIT_US);
 
 	run->former.node_id = -1;
 	ctl_switchover_look(run, ctl->nodes, ctl->count);
-	while (is_changing(run) && ctl_switchover_look_again(run, end_us))
+	while (is_changing(run) && ctl_switchover_look_again(run, &wait, "a primary"))
 		;
 	for (int i = 0; i < ctl->count; i++)
 	{

@@ -10,6 +10,7 @@
 #include "bin/client/connection.h"
 #include "bin/ctl.h"
 #include "bin/lib/clock.h"
+#include "bin/lib/wait.h"
 #include "bin/switchover/pgbouncer.h"
 #include "bin/switchover/supervisor.h"
 #include "bin/switchover/switchover.h"
@@ -72,7 +73,7 @@ is_still_primary(Switchover *run)
 }
 
 void
-ctl_switchover_repoint_poolers(Switchover *run, int64 end_us)
+ctl_switchover_repoint_poolers(Switchover *run, const CtlWait *wait)
 {
 	Ctl		   *ctl = run->ctl;
 	bool	   *done = pg_malloc0(ctl->pooler_count * sizeof(bool));
@@ -81,7 +82,7 @@ ctl_switchover_repoint_poolers(Switchover *run, int64 end_us)
 	{
 		for (int i = 0; i < ctl->pooler_count; i++)
 			done[i] = ctl_pgbouncer_repoint(&ctl->poolers[i], &run->primary);
-	} while (!is_still_primary(run) && ctl_switchover_await_primary(run, NULL, end_us));
+	} while (!is_still_primary(run) && ctl_switchover_await_primary(run, NULL, wait));
 
 	for (int i = 0; i < ctl->pooler_count; i++)
 	{
@@ -95,17 +96,16 @@ void
 ctl_switchover_resume_poolers(Switchover *run)
 {
 	Ctl		   *ctl = run->ctl;
-	int64		end_us = ctl_switchover_deadline(ctl, SWITCH_LIMIT_US);
+	CtlWait		wait = ctl_wait_begin(SWITCH_LIMIT_US);
 	bool		all;
 
+	wait.interval_us = RESUME_INTERVAL_US;
 	do
 	{
 		all = true;
 		for (int i = 0; i < ctl->pooler_count; i++)
 			all = ctl_pgbouncer_resume(&ctl->poolers[i]) && all;
-		if (!all)
-			pg_usleep(RESUME_INTERVAL_US);
-	} while (!all && ctl_clock_now_us() < end_us);
+	} while (!all && ctl_wait_for(&wait, NULL));
 
 	if (ctl->pooler_count > 0 && (run->resumed_us > 0 || run->progress->requested_term == 0))
 		run->resumed_us = all ? ctl_clock_now_us() : 0;

@@ -11,6 +11,7 @@
 #include "bin/client/query.h"
 #include "bin/cluster/view.h"
 #include "bin/lib/clock.h"
+#include "bin/lib/wait.h"
 #include "bin/switchover/pgbouncer.h"
 #include "bin/switchover/supervisor.h"
 #include "bin/switchover/switchover.h"
@@ -46,20 +47,20 @@ failure_of(const Ctl *ctl, int node_id)
 }
 
 /*
- * Returns the parameters for polling the servers' status until end_us.  If
+ * Returns the parameters for polling the servers' status during the wait.  If
  * "statement" is not NULL, each server gets that statement first, and it is
- * canceled at a signal or at end_us.
+ * canceled at a signal or when the time is up.
  */
 static CtlRepetition
-make_repetition(const Switchover *run, const char *statement, int64 end_us)
+make_repetition(const Switchover *run, const char *statement, const CtlWait *wait)
 {
 	return (CtlRepetition)
 	{
 		.first_query = statement ? statement : run->look_query,
 			.query = run->look_query,
-			.limit_us = end_us - ctl_clock_now_us() + run->ctl->limit_us,
+			.limit_us = ctl_wait_left_us(wait) + run->ctl->limit_us,
 			.interval_us = LOOK_INTERVAL_US,
-			.end_us = end_us,
+			.end_us = ctl_wait_end_us(wait),
 			.is_interrupted = statement ? ctl_supervisor_is_interrupted : NULL,
 			.grace_us = run->ctl->limit_us,
 	};
@@ -94,7 +95,7 @@ ctl_switchover_prepare(Switchover *run)
 	Ctl		   *ctl = run->ctl;
 	CtlNode    *former = &ctl->nodes[run->former_index];
 	bool		can_prepare = ctl_view_text(former, "can_prepare")[0] == 't';
-	int64		end_us = ctl_switchover_deadline(ctl, PREPARE_LIMIT_US);
+	CtlWait		wait = ctl_wait_begin(PREPARE_LIMIT_US);
 	CtlRepetition repetition;
 	char	   *query;
 
@@ -105,13 +106,15 @@ ctl_switchover_prepare(Switchover *run)
 	if (!ctl_switchover_may_go_on(run))
 		return false;
 	query = make_prepare_query(ctl, can_prepare);
-	repetition = make_repetition(run, query, end_us);
+	repetition = make_repetition(run, query, &wait);
 	ctl_query_end(former, 1);
 	(void) ctl_query_repeat(ctl->servers, former, 1, &repetition, is_any_answer, NULL);
 	pg_free(query);
 	if (!ctl_switchover_may_go_on(run))
 		return false;
-	if (former->state != CTL_UNREACHABLE && ctl_clock_now_us() >= end_us)
+	if (ctl_wait_is_over(&wait))
+		ctl_wait_give_up(&wait, "the primary to check its successor");
+	if (former->state != CTL_UNREACHABLE && ctl_wait_is_over(&wait))
 		return ctl_switchover_fail(run, CTL_NO, pg_strdup("timed out before the switchover began"), NULL,
 								   "Allow more time with --timeout.");
 	if (former->state != CTL_ANSWERED)
@@ -140,9 +143,9 @@ ctl_switchover_prepare(Switchover *run)
 	 * Give the successor some more time, since a server that has just
 	 * restarted streams before it accepts sessions.
 	 */
-	end_us = ctl_switchover_deadline(ctl, SETTLE_LIMIT_US);
+	wait = ctl_wait_begin(SETTLE_LIMIT_US);
 	while (!has_answered(ctl, run->successor_id) && failure_of(ctl, run->successor_id) &&
-		   ctl_switchover_look_again(run, end_us))
+		   ctl_switchover_look_again(run, &wait, "the successor to answer"))
 		;
 	return has_answered(ctl, run->successor_id) ||
 		ctl_switchover_fail(run, CTL_NO,
@@ -210,11 +213,11 @@ has_settled(const CtlNode *nodes, int count, const void *about)
 }
 
 bool
-ctl_switchover_await_primary(Switchover *run, const char *statement, int64 end_us)
+ctl_switchover_await_primary(Switchover *run, const char *statement, const CtlWait *wait)
 {
 	Ctl		   *ctl = run->ctl;
 	CtlNode    *nodes = pg_malloc0(ctl->count * sizeof(CtlNode));
-	CtlRepetition repetition = make_repetition(run, statement, end_us);
+	CtlRepetition repetition = make_repetition(run, statement, wait);
 	bool		found;
 
 	for (int i = 0; i < ctl->count; i++)
@@ -228,7 +231,7 @@ ctl_switchover_await_primary(Switchover *run, const char *statement, int64 end_u
 }
 
 bool
-ctl_switchover_request(Switchover *run, int64 end_us)
+ctl_switchover_request(Switchover *run, const CtlWait *wait)
 {
 	char	   *statement;
 	bool		found;
@@ -237,11 +240,11 @@ ctl_switchover_request(Switchover *run, int64 end_us)
 						 INT64_FORMAT " AND " CTL_STARTED_AT " = " INT64_FORMAT " THEN pg_leader_transfer(%d) END",
 						 run->former.node_id, run->former.term, run->former_started_at, run->successor_id);
 	run->progress->requested_term = run->former.term;
-	found = ctl_switchover_await_primary(run, statement, end_us);
+	found = ctl_switchover_await_primary(run, statement, wait);
 	pg_free(statement);
 	if (ctl_supervisor_is_interrupted())
 		run->canceled = "interrupted";
-	else if (ctl_clock_now_us() >= end_us)
+	else if (ctl_wait_is_over(wait))
 		run->canceled = "timed out";
 
 	/*
@@ -252,7 +255,7 @@ ctl_switchover_request(Switchover *run, int64 end_us)
 	{
 		run->lost = run->lost || run->answered_us == 0;
 		run->answered_us = ctl_clock_now_us();
-		found = ctl_switchover_await_primary(run, NULL, end_us);
+		found = ctl_switchover_await_primary(run, NULL, wait);
 	}
 	return found;
 }

@@ -10,8 +10,9 @@
 #include "bin/client/extension.h"
 #include "bin/cluster/members.h"
 #include "bin/cluster/print.h"
+#include "bin/cluster/roster.h"
 #include "bin/cluster/view.h"
-#include "bin/lib/clock.h"
+#include "bin/lib/wait.h"
 #include "bin/switchover/zone_move.h"
 #include "common/logging.h"
 #include "common/tags.h"
@@ -83,6 +84,10 @@ static ZoneNode nodes[RAFT_MAX_NODES];
 /* True if the last refusal is permanent, so that there is no point in trying again. */
 static bool is_final;
 
+/* The wait within which the present step is retried, and what it is for. */
+static CtlWait step_wait;
+static const char *step_goal;
+
 static bool refuse(CtlZoneMove *move, const char *detail, const char *hint,
 				   const char *format,...) pg_attribute_printf(4, 5);
 
@@ -101,17 +106,24 @@ refuse(CtlZoneMove *move, const char *detail, const char *hint, const char *form
 	return false;
 }
 
+static void
+begin_step(CtlWait wait, const char *awaited)
+{
+	step_wait = wait;
+	step_wait.interval_us = LOOK_INTERVAL_US;
+	step_goal = awaited;
+}
+
 /*
- * Sleeps briefly, and returns whether to retry a failed step: not after a
- * signal, a failure that a retry cannot mend (is_final), or end_us.
+ * Pauses, and returns whether to retry a failed step: not after a signal or a
+ * failure that a retry cannot mend (is_final), nor when the time is up.
  */
 static bool
-may_try_again(CtlZoneMove *move, int64 end_us)
+may_try_again(CtlZoneMove *move)
 {
 	if (move->is_interrupted())
 		return refuse(move, NULL, NULL, "interrupted");
-	pg_usleep(LOOK_INTERVAL_US);
-	return !is_final && ctl_clock_now_us() < end_us;
+	return !is_final && ctl_wait_for(&step_wait, step_goal);
 }
 
 /* ----------
@@ -185,7 +197,7 @@ look(CtlZoneMove *move, CtlSettled settled)
 	const char *failure = NULL;
 	const CtlNode *rival;
 
-	ctl_query_ask(ctl->servers, ctl->nodes, ctl->count, look_query, ctl_clock_now_us() + ctl->limit_us, settled, NULL);
+	ctl_roster_ask(ctl, look_query, &step_wait, settled);
 	ctl_view_exclude_foreign(ctl->nodes, ctl->count, cluster_id);
 	memset(nodes, 0, sizeof(nodes));
 	memset(&membership, 0, sizeof(membership));
@@ -329,12 +341,12 @@ format_end(const RaftNodeRole *roles)
 
 /*
  * Stores a memo at the primary that votes are being moved between zones, so
- * that an interrupted move can be finished.  Retries until end_us.  "plan" is
+ * that an interrupted move can be finished.  Retries until the time is up.  "plan" is
  * an SQL expression for its text; an empty text removes the memo.  Nothing
  * is stored before version 0.5 of the extension, or if the user lacks the grant.
  */
 static bool
-write_memo(CtlZoneMove *move, const char *plan, int64 end_us)
+write_memo(CtlZoneMove *move, const char *plan)
 {
 	char	   *statement = psprintf(IF_MAY_STORE_MEMO("SELECT pg_leader_note_zone_move((%s)::text)", "SELECT 1"),
 									 plan);
@@ -343,11 +355,11 @@ write_memo(CtlZoneMove *move, const char *plan, int64 end_us)
 	{
 		if (!look(move, has_primary))
 			continue;
-		ctl_query_act(move->ctl->servers, primary, statement, end_us + move->ctl->limit_us);
+		ctl_query_act(move->ctl->servers, primary, statement, ctl_wait_end_us(&step_wait) + move->ctl->limit_us);
 		if (primary->state == CTL_ANSWERED)
 			return true;
 		(void) refuse(move, primary->detail, NULL, "%s: %s", ctl_print_server(primary), primary->message);
-	} while (may_try_again(move, end_us));
+	} while (may_try_again(move));
 	return false;
 }
 
@@ -653,12 +665,12 @@ try_plan(CtlZoneMove *move)
 bool
 ctl_zone_move_plan(CtlZoneMove *move)
 {
-	int64		end_us = ctl_clock_now_us() + (move->ctl->timeout_us >= 0 ? move->ctl->timeout_us : SETTLE_LIMIT_US);
 	bool		is_planned;
 
+	begin_step(ctl_wait_begin(SETTLE_LIMIT_US), "the nodes to be ready for the move");
 	do
 		is_planned = try_plan(move);
-	while (!is_planned && may_try_again(move, end_us));
+	while (!is_planned && may_try_again(move));
 	for (int id = 0; id < RAFT_MAX_NODES && move->moves_votes && !move->ctl->quiet; id++)
 	{
 		if (membership.members[id].wanted == RAFT_NODE_REPLICA && !nodes[id].answer)
@@ -697,7 +709,7 @@ ctl_zone_move_show(const CtlZoneMove *move)
  * call can safely be repeated.
  */
 static bool
-try_role(CtlZoneMove *move, int id, RaftNodeRole role, int64 end_us)
+try_role(CtlZoneMove *move, int id, RaftNodeRole role)
 {
 	char		statement[128];
 
@@ -707,7 +719,7 @@ try_role(CtlZoneMove *move, int id, RaftNodeRole role, int64 end_us)
 		return true;
 	snprintf(statement, sizeof(statement), "SELECT pg_leader_alter_node(%d, NULL::text, '%s'::text)", id,
 			 membership_role_name(role));
-	ctl_query_act(move->ctl->servers, primary, statement, end_us + move->ctl->limit_us);
+	ctl_query_act(move->ctl->servers, primary, statement, ctl_wait_end_us(&step_wait) + move->ctl->limit_us);
 	is_final = id == primary_id;
 	if (primary->state != CTL_ANSWERED)
 		return refuse(move, primary->detail, NULL, "%s: %s", ctl_print_server(primary), primary->message);
@@ -717,17 +729,16 @@ try_role(CtlZoneMove *move, int id, RaftNodeRole role, int64 end_us)
 
 /*
  * Gives the role "new" to each node that is a replica in "low" and has "role"
- * in "high".  Retries until end_us, and returns false on failure.
+ * in "high".  Retries until the time is up, and returns false on failure.
  */
 static bool
-set_roles(CtlZoneMove *move, const RaftNodeRole *low, const RaftNodeRole *high, RaftNodeRole role, RaftNodeRole new,
-		  int64 end_us)
+set_roles(CtlZoneMove *move, const RaftNodeRole *low, const RaftNodeRole *high, RaftNodeRole role, RaftNodeRole new)
 {
 	for (int id = 0; id < RAFT_MAX_NODES; id++)
 	{
-		while (low[id] == RAFT_NODE_REPLICA && high[id] == role && !try_role(move, id, new, end_us))
+		while (low[id] == RAFT_NODE_REPLICA && high[id] == role && !try_role(move, id, new))
 		{
-			if (!may_try_again(move, end_us))
+			if (!may_try_again(move))
 				return false;
 		}
 	}
@@ -753,24 +764,25 @@ have_votes(CtlZoneMove *move)
 }
 
 static bool
-await_votes(CtlZoneMove *move, int64 end_us)
+await_votes(CtlZoneMove *move)
 {
 	while (!look(move, has_primary) || !have_votes(move))
 	{
-		if (!may_try_again(move, end_us))
+		if (!may_try_again(move))
 			return false;
 	}
 	return true;
 }
 
 bool
-ctl_zone_move_raise(CtlZoneMove *move, int64 end_us)
+ctl_zone_move_raise(CtlZoneMove *move, int64 default_us)
 {
+	begin_step(ctl_wait_begin(default_us), "the nodes of the zone to get their votes");
 	return write_memo(move, psprintf("extract(epoch FROM now())::bigint || ' %s %s'",
-									 format_end(move->origin), format_end(move->after)), end_us) &&
-		set_roles(move, move->before, move->after, RAFT_NODE_VOTER, RAFT_NODE_VOTER, end_us) &&
-		set_roles(move, move->before, move->after, RAFT_NODE_WITNESS, RAFT_NODE_WITNESS, end_us) &&
-		await_votes(move, end_us);
+									 format_end(move->origin), format_end(move->after))) &&
+		set_roles(move, move->before, move->after, RAFT_NODE_VOTER, RAFT_NODE_VOTER) &&
+		set_roles(move, move->before, move->after, RAFT_NODE_WITNESS, RAFT_NODE_WITNESS) &&
+		await_votes(move);
 }
 
 /*
@@ -780,16 +792,19 @@ ctl_zone_move_raise(CtlZoneMove *move, int64 end_us)
  * demoted voters that were slow to follow it.
  */
 bool
-ctl_zone_move_lower(CtlZoneMove *move, int64 end_us)
+ctl_zone_move_lower(CtlZoneMove *move, int64 default_us)
 {
-	return await_votes(move, end_us) &&
-		set_roles(move, move->after, move->before, RAFT_NODE_WITNESS, RAFT_NODE_REPLICA, end_us) &&
-		set_roles(move, move->after, move->before, RAFT_NODE_VOTER, RAFT_NODE_REPLICA, end_us);
+	begin_step(ctl_wait_begin(default_us), "the other nodes to lose their votes");
+	return await_votes(move) &&
+		set_roles(move, move->after, move->before, RAFT_NODE_WITNESS, RAFT_NODE_REPLICA) &&
+		set_roles(move, move->after, move->before, RAFT_NODE_VOTER, RAFT_NODE_REPLICA);
 }
 
 bool
-ctl_zone_move_undo(CtlZoneMove *move, int64 end_us)
+ctl_zone_move_undo(CtlZoneMove *move, int64 limit_us)
 {
+	begin_step(ctl_wait_begin_fixed(limit_us), "the nodes to get their former roles back");
+
 	/*
 	 * Take back the votes that the target zone's nodes have got only if the
 	 * primary is one of the previous voters.  If the successor was a voter
@@ -797,8 +812,8 @@ ctl_zone_move_undo(CtlZoneMove *move, int64 end_us)
 	 * does not count as undone.
 	 */
 	return look(move, has_primary) && move->before[primary_id] == RAFT_NODE_VOTER &&
-		set_roles(move, move->before, move->after, RAFT_NODE_WITNESS, RAFT_NODE_REPLICA, end_us) &&
-		set_roles(move, move->before, move->after, RAFT_NODE_VOTER, RAFT_NODE_REPLICA, end_us) &&
+		set_roles(move, move->before, move->after, RAFT_NODE_WITNESS, RAFT_NODE_REPLICA) &&
+		set_roles(move, move->before, move->after, RAFT_NODE_VOTER, RAFT_NODE_REPLICA) &&
 		(move->before[move->successor_id] != RAFT_NODE_VOTER ||
 		 memcmp(move->before, move->after, sizeof(move->after)) == 0);
 }
@@ -811,5 +826,6 @@ ctl_zone_move_undo(CtlZoneMove *move, int64 end_us)
 void
 ctl_zone_move_forget(CtlZoneMove *move)
 {
-	(void) write_memo(move, "''", ctl_clock_now_us());
+	begin_step(ctl_wait_begin_fixed(0), NULL);
+	(void) write_memo(move, "''");
 }

@@ -62,12 +62,13 @@ typedef struct CtlZoneMove
  * The steps of a move.  "plan" fills in the plan, and changes nothing.
  * "raise" gives the zone's nodes their votes, "lower" takes the votes of the
  * other nodes, and "undo" takes back those that "raise" has given.  Each
- * returns false on failure, and replaces the answers in ctl->nodes.
+ * returns false on failure, and replaces the answers in ctl->nodes.  --timeout
+ * replaces default_us, but does not cut the undoing short.
  */
 extern bool ctl_zone_move_plan(CtlZoneMove *move);
-extern bool ctl_zone_move_raise(CtlZoneMove *move, int64 end_us);
-extern bool ctl_zone_move_lower(CtlZoneMove *move, int64 end_us);
-extern bool ctl_zone_move_undo(CtlZoneMove *move, int64 end_us);
+extern bool ctl_zone_move_raise(CtlZoneMove *move, int64 default_us);
+extern bool ctl_zone_move_lower(CtlZoneMove *move, int64 default_us);
+extern bool ctl_zone_move_undo(CtlZoneMove *move, int64 limit_us);
 
 /*
  * Removes the note of the move from the database.  Call this when the move is

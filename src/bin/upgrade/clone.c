@@ -62,7 +62,7 @@ make_request(const Upgrade *upgrade, const UpgradeMember *primary)
 	const PGresult *tablespaces = ctl_sql(primary->connection, TABLESPACES_QUERY, NULL);
 	const PGresult *settings = ctl_sql(upgrade->self->connection, SETTINGS_QUERY, NULL);
 	CloneRequest request = {
-		.source.conninfo = primary->conninfo,
+		.source.conninfo = ctl_upgrade_conninfo(upgrade, primary),
 		.source.service_file = ctl_upgrade_path(upgrade, WORK_SERVICE),
 		.source.has_default_service = getenv("PGSERVICE") != NULL,
 		.data.target = ctl_upgrade_path(upgrade, WORK_BACKUP),

@@ -15,6 +15,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "bin/cluster/roster.h"
 #include "bin/lib/directory.h"
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
@@ -159,9 +160,10 @@ locate(Upgrade *upgrade)
 	if (record->old_node[0] != '\0')
 		local->node_directory = present_path(record->old_node);
 
-	/* The connection strings have the path of the password file. */
-	for (UpgradeMember *member = upgrade->members; member; member = member->next)
-		member->conninfo = NULL;
+	/* The roster's login has the path of the password file. */
+	if (upgrade->roster)
+		ctl_roster_end(upgrade->roster);
+	upgrade->roster = NULL;
 }
 
 void

@@ -9,6 +9,7 @@
 
 #include "bin/client/extension.h"
 #include "bin/lib/steps.h"
+#include "bin/lib/wait.h"
 #include "bin/output/say.h"
 #include "bin/upgrade/upgrade.h"
 #include "common/string.h"
@@ -152,7 +153,7 @@ ctl_upgrade_lead(Upgrade *upgrade)
 void
 ctl_upgrade_lead_witness(Upgrade *upgrade)
 {
-	UpgradeWait wait = {0};
+	CtlWait		wait = ctl_upgrade_begin_wait();
 	const char *is_first = "true";
 
 	for (;;)

@@ -10,9 +10,9 @@
 #include <signal.h>
 #include <unistd.h>
 
-#include "bin/lib/clock.h"
 #include "bin/lib/files.h"
 #include "bin/lib/steps.h"
+#include "bin/lib/wait.h"
 #include "bin/output/say.h"
 #include "bin/server/container.h"
 #include "bin/server/installation.h"
@@ -62,7 +62,7 @@ seal(const Upgrade *upgrade)
 void
 ctl_upgrade_start_server(Upgrade *upgrade)
 {
-	int64		end_us = ctl_clock_now_us() + START_LIMIT_US;
+	CtlWait		wait = ctl_wait_begin_fixed(START_LIMIT_US);
 
 	ctl_upgrade_unseal(upgrade);
 	if (!upgrade->is_supervised)
@@ -77,8 +77,8 @@ ctl_upgrade_start_server(Upgrade *upgrade)
 	}
 	upgrade->hold = -1;
 	while ((!ctl_postmaster_is_running(upgrade->local) || ctl_postmaster_is_starting(upgrade->local)) &&
-		   ctl_clock_now_us() < end_us)
-		ctl_steps_pause();
+		   ctl_wait_for(&wait, NULL))
+		;
 	if (!ctl_postmaster_is_running(upgrade->local))
 		ctl_fail("could not start the server", NULL, "See the log of the container.");
 }
@@ -88,7 +88,7 @@ static void
 stop_supervised(Upgrade *upgrade)
 {
 	const CtlLocal *local = upgrade->local;
-	int64		end_us = ctl_clock_now_us() + STOP_LIMIT_US;
+	CtlWait		wait = ctl_wait_begin_fixed(STOP_LIMIT_US);
 	pid_t		signaled = 0;
 
 	if (upgrade->hold < 0)
@@ -102,9 +102,8 @@ stop_supervised(Upgrade *upgrade)
 			ctl_say("stopping the server");
 			(void) kill(signaled = postmaster, SIGINT);
 		}
-		if (ctl_clock_now_us() >= end_us)
+		if (!ctl_wait_for(&wait, NULL))
 			ctl_fail("could not stop the server", NULL, "See the log of the container.");
-		ctl_steps_pause();
 	}
 }
 

@@ -17,11 +17,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "bin/lib/clock.h"
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
 #include "bin/lib/program.h"
 #include "bin/lib/steps.h"
+#include "bin/lib/wait.h"
 #include "bin/server/installation.h"
 #include "bin/server/postmaster.h"
 #include "bin/server/trial.h"
@@ -129,15 +129,14 @@ ctl_upgrade_private_start(const Upgrade *upgrade, const CtlLocal *server)
 	const char *log_file = ctl_upgrade_path(upgrade, LOG_FILE);
 	int			log = open(log_file, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, S_IRUSR | S_IWUSR);
 	pid_t		postmaster = ctl_program_begin(arguments, log);
-	int64		end_us = ctl_clock_now_us() + START_LIMIT_US;
+	CtlWait		wait = ctl_wait_begin_fixed(START_LIMIT_US);
 
 	close(log);
 	while (PQpingParams(keywords, values, false) != PQPING_OK)
 	{
-		if (waitpid(postmaster, NULL, WNOHANG) != 0 || ctl_clock_now_us() >= end_us)
+		if (waitpid(postmaster, NULL, WNOHANG) != 0 || !ctl_wait_for(&wait, NULL))
 			ctl_fail(psprintf("could not start a temporary server of PostgreSQL %d", server->version),
 					 ctl_file_read(log_file, NULL), NULL);
-		ctl_steps_pause();
 	}
 	return postmaster;
 }
@@ -168,15 +167,15 @@ end_server(const Upgrade *upgrade, const char *name)
 {
 	const CtlLocal *server = ctl_upgrade_private_server(upgrade, name);
 	pid_t		postmaster = ctl_postmaster_pid(server);
-	int64		end_us = ctl_clock_now_us() + END_LIMIT_US;
+	CtlWait		wait = ctl_wait_begin_fixed(END_LIMIT_US);
 
+	wait.interval_us = LOOK_US;
 	if (postmaster != 0)
 		(void) kill(postmaster, SIGQUIT);
 	while (ctl_postmaster_is_running(server))
 	{
-		if (ctl_clock_now_us() >= end_us)
+		if (!ctl_wait_for(&wait, NULL))
 			pg_fatal("could not stop the temporary server in \"%s\"", server->data_directory);
-		pg_usleep(LOOK_US);
 	}
 }
 

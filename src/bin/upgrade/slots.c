@@ -11,10 +11,10 @@
  */
 #include "postgres_fe.h"
 
-#include "bin/lib/clock.h"
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
+#include "bin/lib/wait.h"
 #include "bin/server/superuser.h"
 #include "bin/upgrade/upgrade.h"
 
@@ -90,8 +90,9 @@ void
 ctl_upgrade_slots_await(const Upgrade *upgrade, const PGresult *slots)
 {
 	const char *end = current_position(upgrade->self->connection);
-	int64		end_us = ctl_upgrade_deadline(upgrade, DRAIN_LIMIT_US);
+	CtlWait		wait = ctl_wait_begin(DRAIN_LIMIT_US);
 
+	wait.interval_us = DRAIN_LOOK_US;
 	for (int i = 0; i < PQntuples(slots); i++)
 	{
 		const char *name = field(slots, i, "slot_name");
@@ -100,10 +101,10 @@ ctl_upgrade_slots_await(const Upgrade *upgrade, const PGresult *slots)
 
 		if (!connection)
 			ctl_fail(psprintf("could not connect to database \"%s\"", field(slots, i, "database")), error, NULL);
-		while (ctl_clock_now_us() < end_us &&
-			   PQntuples(ctl_sql(connection, "SELECT FROM pg_replication_slots WHERE slot_name = $1 AND active"
-								 " AND confirmed_flush_lsn < $2::pg_lsn", name, end, NULL)) > 0)
-			pg_usleep(DRAIN_LOOK_US);
+		while (PQntuples(ctl_sql(connection, "SELECT FROM pg_replication_slots WHERE slot_name = $1 AND active"
+								 " AND confirmed_flush_lsn < $2::pg_lsn", name, end, NULL)) > 0 &&
+			   ctl_wait_for(&wait, psprintf("the consumer of slot \"%s\" to catch up", name)))
+			;
 		if (has_changes(connection, name, end))
 			refuse_undrained(name);
 		PQfinish(connection);

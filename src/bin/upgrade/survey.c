@@ -11,28 +11,31 @@
  */
 #include "postgres_fe.h"
 
+#include "bin/cluster/roster.h"
+#include "bin/cluster/view.h"
 #include "bin/lib/clock.h"
 #include "bin/lib/steps.h"
+#include "bin/lib/wait.h"
 #include "bin/output/message.h"
 #include "bin/output/say.h"
 #include "bin/server/postmaster.h"
 #include "bin/server/primary.h"
 #include "bin/server/superuser.h"
-#include "bin/server/tls.h"
 #include "bin/upgrade/upgrade.h"
-
-#define US_PER_S		INT64CONST(1000000)
+#include "common/connstr.h"
 
 /* How long a command waits without --timeout, while no other command shows that it is at work. */
 #define PATIENCE_US		(600 * US_PER_S)
 
-/* A server that has let an attempt to connect time out is left alone for a while, or it would delay each survey. */
-#define SILENCE_US		US_PER_S
+/*
+ * The time that a server has for its answer.  One that has let it pass gets less the next time, and is left alone
+ * in between, or it would delay each survey.
+ */
+#define ANSWER_LIMIT_US	(10 * US_PER_S)
+#define RETRY_LIMIT_US	(3 * US_PER_S)
 #define LEAVE_ALONE_US	(10 * US_PER_S)
 
-/* The pause between two surveys grows with the length of the wait, within these bounds. */
-#define SHORTEST_PAUSE_US	50000
-#define LONGEST_PAUSE_US	500000
+#define STATE_QUERY	"SELECT server_state, " CTL_IS_PRIMARY " FROM pg_leader_status AS s"
 
 #define GREETING	"pg_leaderctl upgrade of node %d to %d"
 
@@ -78,7 +81,6 @@ read_members(Upgrade *upgrade, const PGresult *rows)
 		{
 			member->host = pg_strdup(PQgetvalue(rows, i, 2));
 			member->port = port;
-			member->conninfo = NULL;
 		}
 		member->is_voter = strcmp(PQgetvalue(rows, i, 4), "voter") == 0;
 		member->is_witness = strcmp(PQgetvalue(rows, i, 4), "witness") == 0;
@@ -88,41 +90,82 @@ read_members(Upgrade *upgrade, const PGresult *rows)
 	}
 }
 
-/* Tries to connect to another member's server as the nodes' role. */
+/* Records the row of STATE_QUERY that a member's server has given.  Without one, this closes the connection. */
 static void
-connect_to(const Upgrade *upgrade, UpgradeMember *member)
+observe_state(UpgradeMember *member, const PGresult *row)
 {
-	const CtlLocal *local = upgrade->local;
-	const CtlPrimary server = {.host = member->host,.port = member->port};
-	int64		began_us = ctl_clock_now_us();
-
-	if (member->port == 0 || began_us < member->retry_us)
-		return;
-	if (!member->conninfo)
-		member->conninfo = psprintf("connect_timeout=3 " CTL_SQL_KEEPALIVES " %s dbname=postgres",
-									ctl_tls_resolve(ctl_primary_conninfo(local, &server), local->data_directory,
-													local->data_directory));
-	member->connection = ctl_sql_open(member->conninfo);
-	member->is_greeted = false;
-	if (PQstatus(member->connection) != CONNECTION_OK && ctl_clock_now_us() - began_us >= SILENCE_US)
-		member->retry_us = ctl_clock_now_us() + LEAVE_ALONE_US;
-}
-
-/* Asks a member's server for its state, and closes the connection if it gives no answer. */
-static void
-ask(UpgradeMember *member)
-{
-	PGresult   *row = PQstatus(member->connection) != CONNECTION_OK ? NULL :
-	ctl_sql_try(member->connection, "SELECT server_state FROM pg_leader_status", NULL);
-
 	member->version = row ? PQserverVersion(member->connection) / 10000 : 0;
-	member->is_primary = ctl_sql_equals(row, "server_state", "primary");
+	member->is_primary = ctl_sql_is(row, "is_primary");
 	member->is_streaming = ctl_sql_equals(row, "server_state", "streaming");
-	PQclear(row);
-	if (member->version == 0)
+	if (!row)
 	{
 		PQfinish(member->connection);
 		member->connection = NULL;
+	}
+}
+
+char *
+ctl_upgrade_conninfo(const Upgrade *upgrade, const UpgradeMember *member)
+{
+	return psprintf("connect_timeout=3 " CTL_SQL_KEEPALIVES " %s port=%d %s dbname=postgres",
+					connstr_add("", "host", member->host), member->port, ctl_primary_login(upgrade->local));
+}
+
+/* Returns whether a session works.  It may be left from before a restart of its server. */
+static bool
+works(PGconn *connection)
+{
+	PGresult   *row = PQstatus(connection) == CONNECTION_OK ? ctl_sql_try(connection, "SELECT", NULL) : NULL;
+	bool		has_answered = row != NULL;
+
+	PQclear(row);
+	return has_answered;
+}
+
+/* Sees that the command has a session of its own at a server that has just answered.  Returns false if it fails. */
+static bool
+keep_session(const Upgrade *upgrade, UpgradeMember *member)
+{
+	if (works(member->connection))
+		return true;
+	PQfinish(member->connection);
+	member->is_greeted = false;
+	member->connection = ctl_sql_open(ctl_upgrade_conninfo(upgrade, member));
+	return PQstatus(member->connection) == CONNECTION_OK;
+}
+
+/* Asks the servers of all other members for their states, as the nodes' role. */
+static void
+ask_others(Upgrade *upgrade)
+{
+	bool		is_retry_due = ctl_clock_now_us() >= upgrade->retry_us;
+	const CtlWait retry = ctl_wait_begin_fixed(is_retry_due ? RETRY_LIMIT_US : 0);
+
+	if (!upgrade->roster)
+		upgrade->roster = ctl_roster_make(psprintf("%s dbname=postgres", ctl_primary_login(upgrade->local)),
+										  ANSWER_LIMIT_US);
+	for (const UpgradeMember *member = upgrade->members; member; member = member->next)
+	{
+		if (member != upgrade->self && member->port != 0)
+			(void) ctl_roster_node(upgrade->roster, member->host, member->port);
+	}
+	ctl_roster_ask(upgrade->roster, STATE_QUERY, &retry, NULL);
+	for (UpgradeMember *member = upgrade->members; member; member = member->next)
+	{
+		const CtlNode *node;
+
+		if (member == upgrade->self || member->port == 0)
+			continue;
+		node = ctl_roster_node(upgrade->roster, member->host, member->port);
+		if (node->has_timed_out && is_retry_due)
+			upgrade->retry_us = ctl_clock_now_us() + LEAVE_ALONE_US;
+
+		/*
+		 * The two sessions have different versions if the server has just
+		 * been upgraded.
+		 */
+		observe_state(member, node->state == CTL_ANSWERED && keep_session(upgrade, member) &&
+					  PQserverVersion(member->connection) == node->version ? node->result : NULL);
 	}
 }
 
@@ -131,7 +174,7 @@ static PGconn *
 ask_own_server(Upgrade *upgrade)
 {
 	PGconn	   *own = upgrade->self ? upgrade->self->connection : NULL;
-	UpgradeWait wait = {0};
+	CtlWait		wait = ctl_wait_begin(PATIENCE_US);
 
 	for (;;)
 	{
@@ -156,8 +199,6 @@ ask_own_server(Upgrade *upgrade)
 			if (upgrade->self)
 				return own;
 		}
-		if (wait.began_us == 0)
-			wait.said = pg_strdup("this node to know its cluster");
 		ctl_upgrade_wait(upgrade, &wait, "this node to know its cluster", "See \"pg_leaderctl list\".");
 	}
 }
@@ -168,22 +209,18 @@ ctl_upgrade_survey(Upgrade *upgrade)
 	do
 	{
 		PGconn	   *own = ask_own_server(upgrade);
+		PGresult   *row = ctl_sql_try(own, STATE_QUERY, NULL);
 
 		upgrade->self->connection = own;
-		ask(upgrade->self);
+		observe_state(upgrade->self, row);
+		PQclear(row);
 	} while (!upgrade->self->connection);
 
+	ask_others(upgrade);
 	for (UpgradeMember *member = upgrade->members; member; member = member->next)
 	{
 		if (member == upgrade->self)
 			continue;
-		if (member->connection)
-			ask(member);
-		if (!member->connection)
-		{
-			connect_to(upgrade, member);
-			ask(member);
-		}
 		if (upgrade->greets && member->version == upgrade->record.old_version && !member->is_greeted &&
 			(member->is_primary || upgrade->self->is_primary))
 			member->is_greeted = ctl_sql_try(member->connection, "SELECT set_config('application_name', $1, false)",
@@ -234,14 +271,11 @@ ctl_upgrade_later_version(Upgrade *upgrade)
 	read_members(upgrade, rows);
 	PQclear(rows);
 	PQfinish(own);
-	for (UpgradeMember *member = upgrade->members; member; member = member->next)
+	ask_others(upgrade);
+	for (const UpgradeMember *member = upgrade->members; member; member = member->next)
 	{
-		if (member == upgrade->self)
-			continue;
-		if (!member->connection)
-			connect_to(upgrade, member);
-		ask(member);
-		latest = Max(latest, member->version);
+		if (member != upgrade->self)
+			latest = Max(latest, member->version);
 	}
 	return latest > NEW_VERSION ? latest : 0;
 }
@@ -256,28 +290,18 @@ ctl_upgrade_resume(Upgrade *upgrade, const UpgradeMember *primary)
 	upgrade->record.resumes = false;
 }
 
-int64
-ctl_upgrade_deadline(const Upgrade *upgrade, int64 default_us)
+CtlWait
+ctl_upgrade_begin_wait(void)
 {
-	return ctl_clock_now_us() + (upgrade->ctl->timeout_us >= 0 ? upgrade->ctl->timeout_us : default_us);
+	CtlWait		wait = ctl_wait_begin(PATIENCE_US);
+
+	wait.quiet_us = 0;
+	return wait;
 }
 
 void
-ctl_upgrade_wait(const Upgrade *upgrade, UpgradeWait *wait, const char *what, const char *hint)
+ctl_upgrade_wait(const Upgrade *upgrade, CtlWait *wait, const char *what, const char *hint)
 {
-	int64		now_us = ctl_clock_now_us();
-
-	if (wait->began_us == 0)
-		wait->began_us = now_us;
-	if (wait->end_us == 0)
-		wait->end_us = ctl_upgrade_deadline(upgrade, PATIENCE_US);
-	if (now_us > wait->end_us)
+	if (!ctl_wait_for(wait, what))
 		ctl_fail(psprintf("gave up waiting for %s", what), ctl_upgrade_room_describe(upgrade), hint);
-	if (!wait->said || strcmp(wait->said, what) != 0)
-	{
-		ctl_say("waiting for %s", what);
-		pg_free(wait->said);
-		wait->said = pg_strdup(what);
-	}
-	pg_usleep(Min(SHORTEST_PAUSE_US + (now_us - wait->began_us) / 200, LONGEST_PAUSE_US));
 }

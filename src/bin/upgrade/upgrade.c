@@ -15,6 +15,7 @@
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
+#include "bin/lib/wait.h"
 #include "bin/output/say.h"
 #include "bin/server/changes.h"
 #include "bin/server/container.h"
@@ -23,8 +24,6 @@
 #include "bin/server/postmaster.h"
 #include "bin/upgrade/commands.h"
 #include "bin/upgrade/upgrade.h"
-
-#define US_PER_S	INT64CONST(1000000)
 
 /* How long a node that is done waits for the others, before it keeps the kit for them. */
 #define STRAGGLERS_US	(10 * US_PER_S)
@@ -155,7 +154,8 @@ refuse_undo(void)
 static void
 resume_old_version(Upgrade *upgrade)
 {
-	UpgradeWait wait = {0};
+	CtlWait		wait = ctl_upgrade_begin_wait();
+	CtlWait		hearing = ctl_wait_begin_optional(STRAGGLERS_US);
 	const UpgradeMember *primary;
 
 	for (;;)
@@ -171,8 +171,7 @@ resume_old_version(Upgrade *upgrade)
 		/* The port of a node is not known before it has been heard. */
 		for (const UpgradeMember *member = upgrade->members; member; member = member->next)
 			is_unclear |= member != upgrade->self && member->port == 0;
-		if (!ctl_upgrade_rules_can_elect_old(upgrade) &&
-			(!is_unclear || (wait.began_us != 0 && ctl_clock_now_us() > wait.began_us + STRAGGLERS_US)))
+		if (!ctl_upgrade_rules_can_elect_old(upgrade) && (!is_unclear || ctl_wait_is_over(&hearing)))
 		{
 			if (may_be_paused(upgrade->self))
 				ctl_say("the cluster stays paused until \"pg_leaderctl upgrade --undo\" has run on the other hosts, "
@@ -338,13 +337,13 @@ observe_primary(Upgrade *upgrade)
 }
 
 /*
- * Verifies the host, and waits for this node's turn.  Returns with the old database sealed, and the new one
+ * Verifies the host, and waits until this node can go on.  Returns with the old database sealed, and the new one
  * ready to be put in place.  The node's role is examined again and again, since a failover may change it.
  */
 static void
 prepare(Upgrade *upgrade)
 {
-	UpgradeWait wait = {0};
+	CtlWait		wait;
 	bool		has_rehearsed = false;
 	bool		was_streaming = false;
 
@@ -371,6 +370,7 @@ prepare(Upgrade *upgrade)
 	observe_primary(upgrade);
 	ctl_upgrade_room_reserve_wal(upgrade);
 	upgrade->greets = true;
+	wait = ctl_upgrade_begin_wait();
 	while (upgrade->record.phase == UPGRADE_PREPARING)
 	{
 		const char *awaited = NULL;
@@ -397,14 +397,14 @@ prepare(Upgrade *upgrade)
 			ctl_upgrade_rehearse(upgrade);
 			ctl_upgrade_convert_begin(upgrade);
 			has_rehearsed = true;
-			wait.end_us = 0;
+			ctl_wait_renew(&wait);
 		}
 		else if ((awaited = ctl_upgrade_lead_obstacle(upgrade)) == NULL)
 			ctl_upgrade_lead(upgrade);
 		if (awaited && !upgrade->self->is_primary && is_greeted(upgrade))
 		{
 			/* The primary's command is at work, and needs this node's replay. */
-			wait.end_us = 0;
+			ctl_wait_renew(&wait);
 			if (!upgrade->is_witness)
 				ctl_upgrade_clear_way(upgrade);
 		}
@@ -421,7 +421,7 @@ prepare(Upgrade *upgrade)
 static void
 await_election(Upgrade *upgrade)
 {
-	UpgradeWait wait = {0};
+	CtlWait		wait = ctl_upgrade_begin_wait();
 	int64		heard_us = ctl_clock_now_us();
 
 	for (ctl_upgrade_survey(upgrade); !ctl_upgrade_primary(upgrade, NEW_VERSION); ctl_upgrade_survey(upgrade))
@@ -482,7 +482,7 @@ report_statistics(const Upgrade *upgrade)
 static const UpgradeMember *
 find_straggler(Upgrade *upgrade)
 {
-	int64		end_us = ctl_clock_now_us() + STRAGGLERS_US;
+	CtlWait		wait = ctl_wait_begin_optional(STRAGGLERS_US);
 
 	if (upgrade->is_witness)
 		return NULL;
@@ -493,9 +493,8 @@ find_straggler(Upgrade *upgrade)
 		ctl_upgrade_survey(upgrade);
 		for (member = upgrade->members; member && (member->is_witness || member->version == NEW_VERSION);)
 			member = member->next;
-		if (!member || ctl_clock_now_us() >= end_us)
+		if (!member || !ctl_wait_for(&wait, NULL))
 			return member;
-		ctl_steps_pause();
 	}
 }
 
@@ -503,7 +502,7 @@ find_straggler(Upgrade *upgrade)
 static void
 finish(Upgrade *upgrade)
 {
-	UpgradeWait wait = {0};
+	CtlWait		wait;
 	const UpgradeMember *straggler;
 	bool		is_removed;
 
@@ -515,6 +514,7 @@ finish(Upgrade *upgrade)
 	ctl_say("removing the old files");
 	is_removed = ctl_upgrade_remove_old(upgrade);
 	ctl_upgrade_survey(upgrade);
+	wait = ctl_upgrade_begin_wait();
 	while (!upgrade->is_witness && !upgrade->self->is_primary && !upgrade->self->is_streaming)
 	{
 		ctl_upgrade_wait(upgrade, &wait, "this node to stream from the primary", "See \"pg_leaderctl list\".");

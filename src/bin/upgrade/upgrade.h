@@ -10,6 +10,7 @@
 #ifndef CTL_UPGRADE_H
 #define CTL_UPGRADE_H
 
+#include "bin/lib/wait.h"
 #include "bin/server/local.h"
 
 #define NEW_VERSION		PG_MAJORVERSION_NUM
@@ -109,9 +110,7 @@ typedef struct UpgradeMember
 	bool		is_voter;		/* by the role that it is meant to have */
 	bool		is_witness;
 	bool		is_heard;		/* this node gets its datagrams */
-	char	   *conninfo;
 	PGconn	   *connection;		/* NULL if the server does not answer */
-	int64		retry_us;		/* no new attempt to connect before this time */
 	bool		is_greeted;		/* the session shows that this command runs */
 	int			version;		/* 0 if the server does not answer */
 	bool		is_primary;
@@ -136,6 +135,8 @@ typedef struct Upgrade
 	bool		has_room;		/* see ctl_upgrade_room_verify_data() */
 	UpgradeMember *members;
 	UpgradeMember *self;
+	Ctl		   *roster;			/* the servers of the other members, or NULL */
+	int64		retry_us;		/* when the silent ones are asked again */
 
 	/* These are set by ctl_upgrade_read_catalogs(). */
 	const char *owner;			/* the superuser that initdb has made */
@@ -145,14 +146,6 @@ typedef struct Upgrade
 	char	  **relations;		/* the sorted paths of the users' relations */
 	size_t		relation_count;
 } Upgrade;
-
-/* A wait with a time limit.  It begins as all zero. */
-typedef struct UpgradeWait
-{
-	int64		began_us;
-	int64		end_us;			/* set it to 0 to begin the limit anew */
-	char	   *said;
-} UpgradeWait;
 
 /* upgrade/record.c */
 
@@ -375,6 +368,9 @@ extern bool ctl_upgrade_private_discard(const Upgrade *upgrade);
 /* Reads the membership from the local server, and asks each member's server for its state. */
 extern void ctl_upgrade_survey(Upgrade *upgrade);
 
+/* Returns the connection string with which this node logs in at a member's server. */
+extern char *ctl_upgrade_conninfo(const Upgrade *upgrade, const UpgradeMember *member);
+
 /* Returns the primary of that major version, or NULL if the last survey has found none. */
 extern UpgradeMember *ctl_upgrade_primary(const Upgrade *upgrade, int version);
 
@@ -390,11 +386,11 @@ extern int	ctl_upgrade_later_version(Upgrade *upgrade);
 /* Ends the pause of the cluster at that primary, if the upgrade has begun it.  This writes no record. */
 extern void ctl_upgrade_resume(Upgrade *upgrade, const UpgradeMember *primary);
 
-/* Returns when a wait that begins now has to end: after --timeout, or else after the given time. */
-extern int64 ctl_upgrade_deadline(const Upgrade *upgrade, int64 default_us);
+/* Begins a wait for the other nodes or their commands, which says at once what it is for. */
+extern CtlWait ctl_upgrade_begin_wait(void);
 
-/* Says what the command waits for if that has changed, and pauses.  Fails, with the hint, when the time is up. */
-extern void ctl_upgrade_wait(const Upgrade *upgrade, UpgradeWait *wait, const char *what, const char *hint);
+/* Calls ctl_wait_for().  Fails, with the hint, when the time is up. */
+extern void ctl_upgrade_wait(const Upgrade *upgrade, CtlWait *wait, const char *what, const char *hint);
 
 /* upgrade/verify.c */
 

@@ -10,11 +10,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "bin/lib/clock.h"
 #include "bin/lib/directory.h"
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
+#include "bin/lib/wait.h"
 #include "bin/output/say.h"
 #include "bin/server/installation.h"
 #include "bin/server/postmaster.h"
@@ -290,7 +290,7 @@ verify_archive(const Upgrade *upgrade)
 {
 	const CtlLocal *local = upgrade->local;
 	const char *statuses = ctl_local_data_file(local, "pg_wal/archive_status");
-	int64		end_us = ctl_upgrade_deadline(upgrade, ARCHIVE_LIMIT_US);
+	CtlWait		wait = ctl_wait_begin(ARCHIVE_LIMIT_US);
 	const char *hint = "Repair the archive, or turn archive_mode off.  \"pg_leaderctl check\" says more.";
 
 	if (ctl_sql_equals(ctl_sql(upgrade->self->connection, "SHOW archive_mode", NULL), "archive_mode", "off"))
@@ -301,10 +301,9 @@ verify_archive(const Upgrade *upgrade)
 
 		while (pg_str_endswith(*name, ".ready") && ctl_file_exists(path))
 		{
-			if (ctl_clock_now_us() >= end_us)
+			if (!ctl_wait_for(&wait, "the WAL to be archived"))
 				ctl_fail(psprintf("file \"%.*s\" is not archived", (int) (strlen(*name) - strlen(".ready")), *name),
 						 NULL, hint);
-			ctl_steps_pause();
 		}
 	}
 }

@@ -71,7 +71,8 @@ ctl_primary_find_for_join(const Ctl *ctl, const CtlJoinFile *file, const char *t
 }
 
 CtlPrimary *
-ctl_primary_find_for_standby(const Ctl *ctl, const CtlLocal *local, PGconn *own, char **problems)
+ctl_primary_find_for_standby(const Ctl *ctl, const CtlLocal *local, PGconn *own, const CtlWait *wait,
+							 char **problems)
 {
 	*problems = pg_strdup("");
 	event("search");

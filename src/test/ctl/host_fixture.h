@@ -53,11 +53,13 @@
 
 #include <cmocka.h>
 
+#include "bin/cluster/roster.h"
 #include "bin/cluster/verdict.h"
 #include "bin/lib/address.h"
 #include "bin/lib/clock.h"
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
+#include "bin/lib/wait.h"
 #include "bin/lib/steps.h"
 #include "bin/server/container.h"
 #include "bin/server/identity.h"
@@ -326,10 +328,10 @@ run_in_child(CtlExit (*command) (Ctl *ctl), int output)
 		.discard_unlogged = holds("--discard-unlogged"),
 		.wal_directory = holds("--waldir") ? on_host(fact("--waldir", NULL)) : NULL
 	};
-	Ctl			ctl = {.local = &options,.timeout_us = -1,.is_confirmed = holds("--yes"),.dry_run = holds("--dry-run")};
+	Ctl			ctl = {.local = &options,.is_confirmed = holds("--yes"),.dry_run = holds("--dry-run")};
 
 	if (holds("--timeout"))
-		ctl.timeout_us = strtol(fact("--timeout", NULL), NULL, 10) * INT64CONST(1000000);
+		ctl_wait_set_timeout(strtol(fact("--timeout", NULL), NULL, 10) * US_PER_S);
 
 	/* A crash must not return to cmocka. */
 	signal(SIGSEGV, SIG_DFL);
@@ -551,9 +553,9 @@ ctl_clock_now_us(void)
 	return now_us;
 }
 
-/* A pause is an event that is not printed. */
+/* A pause is an event that is not printed.  Each takes a second. */
 void
-ctl_steps_pause(void)
+ctl_clock_pause(int64 pause_us)
 {
 	take_steps_at("pause");
 	pg_usleep(1000000);
@@ -852,6 +854,31 @@ ctl_sql_command(PGconn *connection, const char *command)
 
 	return !rows ? PQmakeEmptyPGresult(NULL, PGRES_FATAL_ERROR) :
 		after(command, "START_REPLICATION") ? PQmakeEmptyPGresult(NULL, PGRES_COPY_BOTH) : rows;
+}
+
+int64
+ctl_roster_default_limit_us(void)
+{
+	return US_PER_S;
+}
+
+/* A fact with the name of a host says what its server does.  Without one, the server is down. */
+LoginFailure *
+ctl_roster_ping(const SimpleStringList *servers, int64 limit_us)
+{
+	LoginFailure *outcomes = pg_malloc(lengthof(steps) * sizeof(LoginFailure));
+	int			count = 0;
+
+	for (const SimpleStringListCell *cell = servers->head; cell; cell = cell->next)
+	{
+		const char *state = fact(pnstrdup(cell->val, strcspn(cell->val, ":")), fact("any server", "down"));
+
+		outcomes[count++] = strcmp(state, "down") == 0 ? LOGIN_FAILURE_NOT_LISTENING :
+			strcmp(state, "silent") == 0 ? LOGIN_FAILURE_UNREACHED :
+			strcmp(state, "starting") == 0 ? LOGIN_FAILURE_NOT_READY :
+			strcmp(state, "running") == 0 ? LOGIN_FAILURE_NONE : LOGIN_FAILURE_PASSWORD;
+	}
+	return outcomes;
 }
 
 Verdict

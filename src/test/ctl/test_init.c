@@ -26,16 +26,6 @@
 
 static const char *const node[] = {A_NODE, RUNNING, BESIDE_OTHERS, NULL};
 
-/* A server is down unless a fact with the name of its host says "running", "starting" or "refusing". */
-PGPing
-PQpingParams(const char *const *keywords, const char *const *values, int expand_dbname)
-{
-	const char *server = fact(values[0], "down");
-
-	return strcmp(server, "down") == 0 ? PQPING_NO_RESPONSE :
-		strcmp(server, "starting") == 0 ? PQPING_REJECT : PQPING_OK;
-}
-
 PGconn *
 ctl_sql_connect(const char *host, int port, const char *database, const char *user,
 				const char *password, const char *tls, char **error)
@@ -142,7 +132,7 @@ force_restored(Ctl *ctl)
 }
 
 static const char *const restored[] = {
-	"--yes", "h2=running", RESTORED("2", ALL_HEARD), PROGRESS("2", ""), "?h2: SELECT takes_writes => takes_writes=t",
+	"--yes", "h2=running", RESTORED("2", ALL_HEARD), PROGRESS("2", ""), "?h2: *AS is_primary FROM => is_primary=t",
 	"?host, port FROM => host=h1,port=5433", "?get_servers() WHERE*<2> => host=h2,port=5432,cluster_id=7",
 	"?SELECT address*<1> => address=h1:5433", "?SELECT address*<2> => address=h2:5433",
 	"?h2: *cluster_id = $2*p.reachable AND code = 'nodes_restored' <2> <7> <1> => may_force=t",
@@ -182,7 +172,7 @@ test_node_with_the_newest_data_is_forced(void **state)
 		{"done: *node 2 is the primary", {"?init($1 => error", "at force: " NEW_CLUSTER}},
 
 		/* The command succeeds only with a primary. */
-		{"failed: *accepts no writes yet", {"?SELECT takes_writes => takes_writes=f", "=" MARKER}},
+		{"failed: *accepts no writes yet", {"?AS is_primary FROM => is_primary=f", "=" MARKER}},
 		{"failed: *accepts no writes yet", {PROGRESS("", "")}},
 		{"done: *not all nodes have their roles", {PROGRESS("2", "node 0")}}
 	};
@@ -382,7 +372,7 @@ test_node_is_forced_only_after_the_checks(void **state)
 LoginFailure
 ctl_sql_login_failure(void)
 {
-	return holds("former cluster runs") ? LOGIN_FAILURE_NONE : LOGIN_FAILURE_NOT_LISTENING;
+	return LOGIN_FAILURE_NOT_LISTENING;
 }
 
 void
@@ -403,7 +393,7 @@ test_backup_does_not_harm_its_cluster(void **state)
 	static const Case cases[] = {
 		{"done: *<start*recovery has ended*<hold*<start*<creation", {"!data/" RECOVERY_FILE, "!node/" CREATING_FILE}},
 		{"done: *nothing was changed", {"--dry-run", "~<start", "!data/" RECOVERY_FILE}},
-		{"refused: *former cluster is still running", {"former cluster runs"}},
+		{"refused: *former cluster is still running", {"any server=running"}},
 		{"refused: *would not start", {"trial fails", "~<start"}},
 		{"refused: *restored for an archive recovery", {"no --force"}},
 		{"refused: *server of a container", {"in a container"}},
@@ -413,7 +403,7 @@ test_backup_does_not_harm_its_cluster(void **state)
 	};
 	static const Case of_copy[] = {
 		{FIRST_NODE},
-		{"refused: *write into its archive", {"former cluster runs"}}
+		{"refused: *write into its archive", {"any server=running"}}
 	};
 
 	RUN_CASES(ctl_commands_init, backup, NULL, cases);

@@ -176,11 +176,17 @@ test_reinit(void **state)
 	}
 }
 
+char *
+ctl_upgrade_conninfo(const Upgrade *upgrade, const UpgradeMember *member)
+{
+	return pg_strdup("");
+}
+
 /* Exchanges the database for an empty one of a later version, and removes the old one, or goes back. */
 static CtlExit
 upgrade_files(Ctl *ctl)
 {
-	UpgradeMember member = {.conninfo = "",.connection = TO_PRIMARY};
+	UpgradeMember member = {.connection = TO_PRIMARY};
 	Upgrade		upgrade = {
 		.ctl = ctl,.local = ctl_local_find(ctl->local),.self = &member,.record = ctl_upgrade_record_parse(NULL)
 	};

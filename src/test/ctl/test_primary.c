@@ -49,14 +49,66 @@ PQhostaddr(const PGconn *conn)
 	return pg_strdup(fact(psprintf("address of %s", (const char *) conn), (const char *) conn));
 }
 
+Ctl *
+ctl_roster_make(const char *login, int64 limit_us)
+{
+	return pg_malloc0(sizeof(Ctl));
+}
+
+CtlNode *
+ctl_roster_node(Ctl *roster, const char *host, int port)
+{
+	CtlServer  *server = pg_malloc0(sizeof(CtlServer));
+
+	for (int i = 0; i < roster->count; i++)
+	{
+		if (strcmp(roster->nodes[i].server->host, host) == 0)
+			return &roster->nodes[i];
+	}
+	server->host = pg_strdup(host);
+	roster->nodes = pg_realloc(roster->nodes, (roster->count + 1) * sizeof(CtlNode));
+	memset(&roster->nodes[roster->count], 0, sizeof(CtlNode));
+	roster->nodes[roster->count].server = server;
+	return &roster->nodes[roster->count++];
+}
+
+void
+ctl_roster_ask(Ctl *roster, const char *query, const CtlWait *wait, CtlSettled settled)
+{
+	for (CtlNode *node = roster->nodes; node < roster->nodes + roster->count; node++)
+	{
+		PGconn	   *connection = ctl_sql_connect(node->server->host, 0, "postgres", NULL, NULL, "", &node->message);
+
+		node->result = connection && query ? ctl_sql_try(connection, query, NULL) : NULL;
+		node->state = !connection ? CTL_UNREACHABLE : query && !node->result ? CTL_REFUSED : CTL_ANSWERED;
+	}
+}
+
+void
+ctl_roster_end(Ctl *roster)
+{
+}
+
+LoginFailure
+ctl_roster_failure(const CtlNode *node)
+{
+	return node->state == CTL_UNREACHABLE ? ctl_sql_login_failure() : LOGIN_FAILURE_NONE;
+}
+
+const char *
+ctl_roster_error(const CtlNode *node)
+{
+	return node->message;
+}
+
 /* ----------
  * For a server that is to join
  * ----------
  */
 
-#define STATUS(host, leader_port, is_source, cluster) \
-	"?" host ": *is_leader AND NOT pg_is_in_recovery() AS is_source => note=Note.,leader_host=h0,leader_port=" \
-	leader_port ",is_source=" is_source ",cluster_name=" cluster
+#define STATUS(host, leader_port, is_promoted, cluster) \
+	"?" host ": *is_leader AND NOT pg_is_in_recovery()) AS is_promoted => note=Note.,leader_host=h0,leader_port=" \
+	leader_port ",is_promoted=" is_promoted ",cluster_name=" cluster
 #define CONFIGURATION(rows)	"?pg_leader_get_configuration => " rows
 
 char *
@@ -68,7 +120,7 @@ ctl_join_file_checksum(const CtlJoinFile *file)
 static CtlExit
 find_for_join(Ctl *ctl)
 {
-	CtlJoinFile file = {.cluster_name = "test"};
+	CtlJoinFile file = {.cluster_name = "test",.password = "word"};
 	const CtlPrimary *primary;
 
 	simple_string_list_append(&file.servers, "h2:5432");
@@ -98,6 +150,11 @@ test_primary_of_the_join_file(void **state)
 		{"refused: *could not find a primary", {"h0 is down"}},
 		{"refused: *does not accept the password", {"h0 is down", "wrong password"}},
 		{"refused: *could not connect to server h2", {"h0 is down", "h2 is down"}},
+		{"refused: *waited 20.0 s for a primary*could not find", {"h0 is down"}},
+		{"refused: *waited 120.0 s for a primary*could not find", {"h0 is down", "--timeout=120"}},
+		{"refused: waited 2.0 s for a primary*could not connect", {"h0 is down", "h2 is down", "--timeout=2"}},
+		{FOUND("h0"), {"h0 is down", "h2 is down", "--timeout=2", "at pause: no h0 is down"}},
+		{"refused: *does not accept the password", {"h0 is down", "wrong password", "--timeout=2", "~waited"}},
 		{"refused: *belongs to cluster \"other\"", {STATUS("h0", "5432", "t", "other")}},
 		{"refused: *could not connect to server h0", {"replication is refused"}},
 		{"refused: *IDENTIFY_SYSTEM", {"?IDENTIFY_SYSTEM => error"}},
@@ -137,7 +194,7 @@ find_for_standby(Ctl *ctl)
 {
 	const CtlLocal *local = ctl_local_find(ctl->local);
 	char	   *problems;
-	const CtlPrimary *primary = ctl_primary_find_for_standby(ctl, local, TO_OWN, &problems);
+	const CtlPrimary *primary = ctl_primary_find_for_standby(ctl, local, TO_OWN, NULL, &problems);
 
 	if (primary)
 		printf("%s is node %d: %s", primary->name, primary->node_id, ctl_primary_conninfo(local, primary));
@@ -159,6 +216,7 @@ test_primary_of_a_standby(void **state)
 		{FOUND("h0") "is node 0"},
 		{FOUND("h0") "is node -1", {IS_PLAIN("h0")}},
 		{"refused: h0:5432: The server has refused", {"h0 is lost"}},
+		{"refused: h0:5432: The login has failed", {"h0 is down"}},
 		{"refused: h0:5432: it has another database", {SYSTEM("h0", "43", "3")}},
 		{"refused: h0:5432: it is a standby", {IS_STANDBY("h0")}},
 		{"refused: h0:5432: it is a standby", {"?SHOW in_hot_standby => error"}},

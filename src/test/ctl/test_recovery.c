@@ -22,25 +22,6 @@
 
 static const char *const backup[] = {A_NODE, "+data/recovery.signal", "+data/pg_logical/", NULL};
 
-/* A server is down unless a fact with the name of its host says "running", "refusing" or "silent". */
-static const char *asked;
-
-PGconn *
-ctl_sql_connect(const char *host, int port, const char *database, const char *user,
-				const char *password, const char *tls, char **error)
-{
-	asked = fact(host, "");
-	return NULL;
-}
-
-LoginFailure
-ctl_sql_login_failure(void)
-{
-	return strcmp(asked, "running") == 0 ? LOGIN_FAILURE_NONE :
-		strcmp(asked, "refusing") == 0 ? LOGIN_FAILURE_SLOW :
-		strcmp(asked, "silent") == 0 ? LOGIN_FAILURE_TIMEOUT : LOGIN_FAILURE_NOT_LISTENING;
-}
-
 char *
 ctl_address_of_host(void)
 {

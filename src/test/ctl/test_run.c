@@ -301,12 +301,6 @@ ctl_run_process_serve(Run *run)
 	exit(CTL_YES);
 }
 
-PGPing
-PQping(const char *conninfo)
-{
-	return strstr(conninfo, "host=h2 ") ? (PGPing) strtol(fact("ping", "2"), NULL, 10) : PQPING_OK;
-}
-
 /* The other node answers as the fact "answer" says, or else agrees.  The command ends after three roll calls. */
 int
 ctl_run_process_work(Run *run, void (*work) (Run *run))
@@ -433,7 +427,7 @@ test_creation(void **state)
 {
 	static const char *const empty[] = {"+data/", NULL};
 	const char *const has_data = psprintf("at roll call: at roll call: answer=%d", ANSWER_HAS_DATA);
-	const char *const runs = psprintf("ping=%d", PQPING_OK);
+	const char *const runs = "h2=running";
 	const Case	cases[] = {
 		{
 			"done: <roll call>*<initdb*<start*<scripts after*<stop*<sync*<init *<stop*<roll call*been created*<serve",
@@ -457,7 +451,7 @@ test_creation(void **state)
 
 		/* A server runs on the other node. */
 		{"done: *<join>*<serve", {runs, "~<initdb"}},
-		{"done: *<join>*<serve", {psprintf("ping=%d", PQPING_REJECT), "~<initdb"}},
+		{"done: *<join>*<serve", {"h2=starting", "~<initdb"}},
 		{"done: *<init *removing the unfinished*<join>", {psprintf("at roll call: at roll call: %s", runs)}},
 		{"refused: *could not join", {runs, "join fails"}},
 		{"failed: *could not join", {runs, "join fails", "login works", "=node/" RUN_PLEDGE_FILE "=" PLEDGE_MEMBER}},

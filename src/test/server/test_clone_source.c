@@ -15,10 +15,10 @@
 
 #include <cmocka.h>
 
+#include "bin/lib/wait.c"
 #include "bin/setup/base_backup.c"
 #include "bin/setup/clone_plan.c"
 
-#define US_PER_S	INT64CONST(1000000)
 #define LIMIT_S		40
 #define LOOK_S		(LIMIT_S / LOOKS_PER_LIMIT)
 #define BACKUP_S	7200
@@ -28,6 +28,7 @@ static const char *progress_value;
 static bool sends_files;
 static bool is_overdue;
 static int	now_s;
+static int64 paused_us;
 
 /* The answers about node 2.  Each time the primary is asked, it takes the next letter; a blank is SQL's NULL. */
 static const char *vouches;
@@ -36,6 +37,7 @@ static const char *own_tags;	/* also what --set gives any other setting */
 static const char *configured;
 static int	standby_port;
 static bool standby_answers;
+static bool is_standby_silent;
 
 const char *const ctl_members_query = "";
 
@@ -144,12 +146,40 @@ ctl_answer_is_overdue(const PGconn *connection)
 int64
 ctl_clock_now_us(void)
 {
-	return now_s * US_PER_S;
+	return now_s * US_PER_S + paused_us;
 }
 
 void
-pg_usleep(long pause_us)
+ctl_clock_pause(int64 pause_us)
 {
+	paused_us += pause_us;
+}
+
+void
+ctl_say(const char *format,...)
+{
+}
+
+char *
+ctl_address_join(const char *host, int port)
+{
+	return psprintf("%s:%d", host, port);
+}
+
+int64
+ctl_roster_default_limit_us(void)
+{
+	return US_PER_S;
+}
+
+LoginFailure *
+ctl_roster_ping(const SimpleStringList *servers, int64 limit_us)
+{
+	static LoginFailure outcomes[4];
+
+	for (int i = 0; i < lengthof(outcomes); i++)
+		outcomes[i] = is_standby_silent ? LOGIN_FAILURE_UNREACHED : LOGIN_FAILURE_PASSWORD;
+	return outcomes;
 }
 
 /* The backup succeeds after BACKUP_S, unless it is terminated. */
@@ -279,6 +309,7 @@ test_the_primary_has_to_vouch_for_a_standby_of_the_zone(void **state)
 		int			port;
 		bool		answers;
 		bool		is_chosen;
+		bool		is_silent;
 	}			rows[] = {
 		{"zone=a", "zone=a", "t", 3, 2, true, true},
 		{"zone=a", "zone=a", "ffft", 3, 2, true, true},
@@ -290,7 +321,8 @@ test_the_primary_has_to_vouch_for_a_standby_of_the_zone(void **state)
 		{"", "", "t", 3, 2, true, false},
 		{"zone=a", "zone=a", "t", 2, 2, true, false},
 		{"zone=a", "zone=a", "t", 3, 0, true, false},
-		{"zone=a", "zone=a", "t", 3, 2, false, false}
+		{"zone=a", "zone=a", "t", 3, 2, false, false},
+		{"zone=a", "zone=a", "t", 3, 2, true, false, true}
 	};
 	const CtlPrimary primary = {0};
 
@@ -303,6 +335,7 @@ test_the_primary_has_to_vouch_for_a_standby_of_the_zone(void **state)
 		vouches = rows[i].vouches;
 		standby_port = rows[i].port;
 		standby_answers = rows[i].answers;
+		is_standby_silent = rows[i].is_silent;
 		assert_int_equal(ctl_clone_find_standby(&setup, &primary) != NULL, rows[i].is_chosen);
 	}
 }

@@ -9,6 +9,7 @@
  *-------------------------------------------------------------------------
  */
 #define FRONTEND
+#include "bin/lib/wait.c"
 #include "bin/server/postmaster.c"
 
 #include <setjmp.h>
@@ -98,7 +99,7 @@ ctl_clock_now_us(void)
 }
 
 void
-ctl_steps_pause(void)
+ctl_clock_pause(int64 pause_us)
 {
 	if (++pauses == 3 && meanwhile != NULL)
 		meanwhile();

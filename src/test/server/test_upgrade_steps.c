@@ -594,7 +594,8 @@ test_the_primary_refuses_to_lose_anything(void **state)
 		{"\"00000004.history\" is not archived",.file = {"wal/archive_status/00000004.history.ready"}},
 		{"could not read directory",.removed = "wal/archive_status",.file = {"wal/archive_status"}},
 		{"for \"pg_leaderctl upgrade\" on node 1",.answer = {"application_name = $1", ""}},
-		{"for node 1 to stream",.server = STANDBY,.answer = {"SELECT server_state", "server_state|following"}},
+		{"for node 1 to stream",.server = STANDBY,
+		.answer = {"SELECT server_state", "server_state is_primary|following f"}},
 		{"would wait for node 2 to have the primary's",.server = 2,.answer = {"data_checksums", "is_so|f"},
 		.options = "--dry-run"},
 		{"for 4 of the 3 voters to run",.answer = {"min_copies", "min_copies|4"}},
@@ -1276,7 +1277,7 @@ test_no_server_is_asked_for_slots_if_there_are_none(void **state)
 static void
 test_a_later_version_keeps_its_subscriptions(void **state)
 {
-	Ctl			ctl = {.timeout_us = -1};
+	Ctl			ctl = {0};
 	UpgradeMember self = {0};
 	Upgrade		upgrade = {.ctl = &ctl,.self = &self,.record.old_version = SUBSCRIPTIONS_VERSION};
 

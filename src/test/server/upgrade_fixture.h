@@ -60,6 +60,7 @@ static bool lacks_fallocate(void);
 #include "bin/lib/files.c"
 #include "bin/lib/path.c"
 #include "bin/lib/steps.c"
+#include "bin/lib/wait.c"
 
 /* A write may take fewer bytes than it is given. */
 #define write(fd, bytes, length)	(is_broken(fd, "write") ? -1 : write(fd, bytes, Min(length, 50000)))
@@ -1003,7 +1004,7 @@ ctl_clock_now_us(void)
 }
 
 void
-pg_usleep(long pause_us)
+ctl_clock_pause(int64 pause_us)
 {
 	if (--world->fatal_pause == 0)
 		_exit(KILLED);
@@ -1274,7 +1275,8 @@ answer_by_state(const PGconn *session, const char *statement, const char *parame
 		return rows;
 	}
 	if (strstr(statement, "SELECT server_state"))
-		return psprintf("server_state|%s", world->servers[session->server].state);
+		return psprintf("server_state is_primary|%s %c", world->servers[session->server].state,
+						strcmp(world->servers[session->server].state, "primary") == 0 ? 't' : 'f');
 	if (strstr(statement, "paused => "))
 	{
 		world->is_paused = strstr(statement, "true") != NULL;
@@ -1469,22 +1471,54 @@ ctl_sql_equals(const PGresult *rows, const char *column, const char *text)
 	return strcmp(ctl_sql_text(rows, column), text) == 0;
 }
 
-char *
-ctl_primary_conninfo(const CtlLocal *local, const CtlPrimary *server)
-{
-	return psprintf("port=%d", server->port);
-}
-
-char *
-ctl_tls_resolve(const char *tls, const char *directory, const char *moved)
-{
-	return pg_strdup(tls);
-}
-
 PGconn *
 ctl_sql_open(const char *conninfo)
 {
 	return make_session(atoi(strstr(conninfo, "port=") + strlen("port=")) - FIRST_PORT, "postgres");
+}
+
+char *
+ctl_primary_login(const CtlLocal *local)
+{
+	return "";
+}
+
+/* The nodes of the roster are indexed by their IDs.  Those that were not added have no query. */
+Ctl *
+ctl_roster_make(const char *login, int64 limit_us)
+{
+	Ctl		   *roster = pg_malloc0(sizeof(Ctl));
+
+	roster->node_login = login;
+	roster->count = lengthof(world->servers);
+	roster->nodes = pg_malloc0(roster->count * sizeof(CtlNode));
+	return roster;
+}
+
+CtlNode *
+ctl_roster_node(Ctl *roster, const char *host, int port)
+{
+	roster->nodes[port - FIRST_PORT].query = "";
+	return &roster->nodes[port - FIRST_PORT];
+}
+
+void
+ctl_roster_end(Ctl *roster)
+{
+}
+
+void
+ctl_roster_ask(Ctl *roster, const char *query, const CtlWait *wait, CtlSettled settled)
+{
+	for (int id = 0; id < roster->count; id++)
+	{
+		CtlNode    *node = &roster->nodes[id];
+		PGconn	   *session = node->query ? make_session(id, "postgres") : NULL;
+
+		node->result = answer(session, query, NULL);
+		node->state = node->result ? CTL_ANSWERED : CTL_UNREACHABLE;
+		node->version = node->result ? PQserverVersion(session) : 0;
+	}
 }
 
 PGconn *
@@ -1609,7 +1643,7 @@ static int
 run_command(const char *options)
 {
 	const CtlLocalOptions local = {.undo = strstr(options, "--undo"),.unit = strstr(options, "--unit")};
-	Ctl			ctl = {.local = &local,.dry_run = strstr(options, "--dry-run"),.timeout_us = 40 * US_PER_S};
+	Ctl			ctl = {.local = &local,.dry_run = strstr(options, "--dry-run")};
 	FILE	   *output = tmpfile();
 	int			status;
 	pid_t		child;
@@ -1621,6 +1655,7 @@ run_command(const char *options)
 	if ((child = fork()) == 0)
 	{
 		is_command = true;
+		ctl_wait_set_timeout(40 * US_PER_S);
 		signal(SIGSEGV, SIG_DFL);
 		dup2(fileno(output), STDERR_FILENO);
 		exit(ctl_commands_upgrade(&ctl));

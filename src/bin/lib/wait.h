@@ -1,0 +1,107 @@
+/*-------------------------------------------------------------------------
+ *
+ * wait.h
+ *		The one way in which a command waits for something.
+ *
+ * A command looks for its event in a loop, and calls ctl_wait_for() each time that the event is missing:
+ *
+ *	CtlWait		wait = ctl_wait_begin(LIMIT_US);
+ *
+ *	while (!has_primary())
+ *	{
+ *		if (!ctl_wait_for(&wait, "a primary"))
+ *			ctl_fail("could not find a primary", NULL, NULL);
+ *	}
+ *
+ * The last pause ends at the time limit, so the command looks once more at that moment, and never later.  If a
+ * server does the waiting instead, its statement gets ctl_wait_end_us() as the deadline.
+ *
+ * Only this module applies option --timeout to a wait.  The three functions that begin one differ in how they do so.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef CTL_WAIT_H
+#define CTL_WAIT_H
+
+#define US_PER_S	INT64CONST(1000000)
+
+/* A limit that is never reached, and that can still be added to the time of the clock. */
+#define CTL_WAIT_FOREVER	(PG_INT64_MAX / 4)
+
+/* Where the lines that say what is awaited are printed. */
+typedef enum CtlWaitVoice
+{
+	CTL_WAIT_SILENT,
+	CTL_WAIT_AS_PROGRESS,		/* among the command's lines of progress */
+	CTL_WAIT_AS_NOTICE			/* on the standard error, as the standard
+								 * output has the command's result */
+} CtlWaitVoice;
+
+typedef struct CtlWait
+{
+	/* The caller may change these. */
+	int64		interval_us;	/* the first pause; later ones are longer */
+	int64		quiet_us;		/* the least time before a line, and between
+								 * two lines */
+	const char *detail;			/* sentences that the line is to end with, or
+								 * NULL */
+
+	/* These are private to wait.c. */
+	int64		began_us;
+	int64		renewed_us;		/* when the limit began to count */
+	int64		limit_us;
+	int64		said_us;
+	uint64		said;			/* digest of the last line */
+	uint64		progress;		/* digest of the last sign of progress */
+	bool		is_given_up;
+} CtlWait;
+
+/* Sets the value of --timeout, which is negative if the option was not given. */
+extern void ctl_wait_set_timeout(int64 timeout_us);
+extern bool ctl_wait_has_timeout(void);
+
+extern void ctl_wait_set_voice(CtlWaitVoice voice);
+
+/* Returns the value of --timeout, or default_us if the option was not given. */
+extern int64 ctl_wait_limit_us(int64 default_us);
+
+/* Begins a wait for something that the command needs of the cluster.  --timeout replaces the limit. */
+extern CtlWait ctl_wait_begin(int64 default_us);
+
+/* Begins a wait after which the command goes on in any case.  --timeout can only shorten it. */
+extern CtlWait ctl_wait_begin_optional(int64 limit_us);
+
+/*
+ * Begins a wait that --timeout does not change.  This is for processes and files of this host, and for steps that it
+ * would do harm to leave half done.
+ */
+extern CtlWait ctl_wait_begin_fixed(int64 limit_us);
+
+/*
+ * Pauses, and returns true, or returns false if the time is up.  "awaited" completes the phrase "waiting for".  It is
+ * printed if the wait takes long, and when the time is up.  NULL prints nothing.
+ */
+extern bool ctl_wait_for(CtlWait *wait, const char *awaited);
+
+/* These are the two kinds of line of ctl_wait_for(), for a caller that pauses in another way. */
+extern void ctl_wait_announce(CtlWait *wait, const char *awaited);
+extern void ctl_wait_give_up(CtlWait *wait, const char *awaited);
+
+/* Lets the limit count from now. */
+extern void ctl_wait_renew(CtlWait *wait);
+
+/* Renews the wait, and returns true, if "sign" differs from that of the last call.  At first, that is "". */
+extern bool ctl_wait_observe_progress(CtlWait *wait, const char *sign);
+
+/* Changes the limit with which ctl_wait_begin() has begun the wait. */
+extern void ctl_wait_set_default(CtlWait *wait, int64 default_us);
+
+/* Returns when the time is up, by ctl_clock_now_us(). */
+extern int64 ctl_wait_end_us(const CtlWait *wait);
+
+/* Returns the time that is left, which is never negative. */
+extern int64 ctl_wait_left_us(const CtlWait *wait);
+
+extern bool ctl_wait_is_over(const CtlWait *wait);
+
+#endif							/* CTL_WAIT_H */

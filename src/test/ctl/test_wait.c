@@ -1,0 +1,193 @@
+/*-------------------------------------------------------------------------
+ *
+ * test_wait.c
+ *		Unit tests of how the commands of pg_leaderctl wait.
+ *
+ * If this broke, a command would give up before --timeout, hang beyond it, or not say what it is waiting for.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <setjmp.h>
+
+#include <cmocka.h>
+
+#include "bin/lib/clock.h"
+#include "bin/lib/wait.h"
+#include "bin/output/say.h"
+
+#define NO_TIMEOUT	(-1)
+
+static int64 now_us;
+static int64 longest_pause_us;
+static char lines[4096];
+
+int64
+ctl_clock_now_us(void)
+{
+	return now_us;
+}
+
+void
+ctl_clock_pause(int64 pause_us)
+{
+	assert_true(pause_us > 0);
+	longest_pause_us = Max(longest_pause_us, pause_us);
+	now_us += pause_us;
+}
+
+/* Records a line after the whole seconds of the clock. */
+void
+ctl_say(const char *format,...)
+{
+	va_list		arguments;
+	char		line[200];
+
+	va_start(arguments, format);
+	vsnprintf(line, sizeof(line), format, arguments);
+	va_end(arguments);
+	strlcat(lines, psprintf("%d: %s\n", (int) (now_us / US_PER_S), line), sizeof(lines));
+}
+
+static void
+begin(int64 timeout_us)
+{
+	now_us = longest_pause_us = 0;
+	lines[0] = '\0';
+	ctl_wait_set_timeout(timeout_us);
+	ctl_wait_set_voice(CTL_WAIT_AS_PROGRESS);
+}
+
+/* Waits in vain, and returns the time of the clock at the end. */
+static int64
+wait_out(CtlWait wait, const char *awaited)
+{
+	while (ctl_wait_for(&wait, awaited))
+		;
+	assert_false(ctl_wait_for(&wait, awaited));
+	return now_us;
+}
+
+static void
+test_each_kind_ends_exactly_at_its_limit(void **state)
+{
+	static const struct
+	{
+		CtlWait		(*begin_wait) (int64 limit_us);
+		int64		timeout_us;
+		int64		end_us;
+	}			rows[] = {
+		{ctl_wait_begin, NO_TIMEOUT, 15000000},
+		{ctl_wait_begin, 0, 0},
+		{ctl_wait_begin, 1234567, 1234567},
+		{ctl_wait_begin, 120000001, 120000001},
+		{ctl_wait_begin_optional, NO_TIMEOUT, 15000000},
+		{ctl_wait_begin_optional, 1234567, 1234567},
+		{ctl_wait_begin_optional, 120000001, 15000000},
+		{ctl_wait_begin_fixed, 0, 15000000},
+		{ctl_wait_begin_fixed, 120000001, 15000000},
+	};
+
+	for (int i = 0; i < lengthof(rows); i++)
+	{
+		begin(rows[i].timeout_us);
+		assert_int_equal(wait_out(rows[i].begin_wait(15 * US_PER_S), NULL), rows[i].end_us);
+		assert_string_equal(lines, "");
+	}
+}
+
+static void
+test_only_progress_renews_the_limit(void **state)
+{
+	CtlWait		wait;
+
+	begin(2 * US_PER_S);
+	wait = ctl_wait_begin(CTL_WAIT_FOREVER);
+	now_us = US_PER_S;
+	assert_false(ctl_wait_observe_progress(&wait, ""));
+	assert_int_equal(ctl_wait_left_us(&wait), US_PER_S);
+	assert_true(ctl_wait_observe_progress(&wait, "0/10"));
+	now_us = 2 * US_PER_S;
+	assert_false(ctl_wait_observe_progress(&wait, "0/10"));
+	assert_int_equal(wait_out(wait, NULL), 3 * US_PER_S);
+}
+
+static void
+test_a_new_default_yields_to_the_option(void **state)
+{
+	for (int64 timeout_us = NO_TIMEOUT; timeout_us <= 0; timeout_us++)
+	{
+		CtlWait		wait;
+
+		begin(timeout_us);
+		wait = ctl_wait_begin(US_PER_S);
+		ctl_wait_set_default(&wait, 9 * US_PER_S);
+		assert_int_equal(ctl_wait_end_us(&wait), timeout_us == NO_TIMEOUT ? 9 * US_PER_S : 0);
+	}
+}
+
+static void
+test_a_long_wait_says_what_it_is_for(void **state)
+{
+	begin(NO_TIMEOUT);
+	(void) wait_out(ctl_wait_begin(130 * US_PER_S), "a primary");
+	assert_string_equal(lines, "3: waiting for a primary\n63: waiting for a primary\n123: waiting for a primary\n"
+						"130: waited 130.0 s for a primary\n");
+	assert_int_equal(longest_pause_us, US_PER_S / 2);
+}
+
+static void
+test_a_short_wait_says_only_that_it_has_failed(void **state)
+{
+	begin(US_PER_S);
+	(void) wait_out(ctl_wait_begin(CTL_WAIT_FOREVER), "a primary");
+	assert_string_equal(lines, "1: waited 1.0 s for a primary\n");
+
+	begin(0);
+	(void) wait_out(ctl_wait_begin(CTL_WAIT_FOREVER), "a primary");
+	assert_string_equal(lines, "");
+}
+
+static void
+test_a_line_is_printed_when_it_changes(void **state)
+{
+	CtlWait		wait;
+
+	begin(NO_TIMEOUT);
+	wait = ctl_wait_begin(CTL_WAIT_FOREVER);
+	wait.quiet_us = 0;
+	ctl_wait_announce(&wait, "node 1");
+	ctl_wait_announce(&wait, "node 1");
+	wait.detail = "It is down.";
+	ctl_wait_announce(&wait, "node 1");
+	ctl_wait_announce(&wait, "node 2");
+	assert_string_equal(lines, "0: waiting for node 1\n0: waiting for node 1.  It is down.\n"
+						"0: waiting for node 2.  It is down.\n");
+}
+
+static void
+test_a_quiet_command_says_nothing(void **state)
+{
+	begin(NO_TIMEOUT);
+	ctl_wait_set_voice(CTL_WAIT_SILENT);
+	(void) wait_out(ctl_wait_begin(60 * US_PER_S), "a primary");
+	assert_string_equal(lines, "");
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_each_kind_ends_exactly_at_its_limit),
+		cmocka_unit_test(test_only_progress_renews_the_limit),
+		cmocka_unit_test(test_a_new_default_yields_to_the_option),
+		cmocka_unit_test(test_a_long_wait_says_what_it_is_for),
+		cmocka_unit_test(test_a_short_wait_says_only_that_it_has_failed),
+		cmocka_unit_test(test_a_line_is_printed_when_it_changes),
+		cmocka_unit_test(test_a_quiet_command_says_nothing),
+	};
+
+	cmocka_set_message_output(CM_OUTPUT_TAP);
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
