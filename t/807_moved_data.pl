@@ -62,6 +62,7 @@ $site->run([$moved], "control stop\ncontrol start");
 check_server('/mnt/main', 1, 'a server that has stayed');
 
 # The former directory still has the file, and the configuration does not lead to the copy at first.
+# Then only -D leads to pg_hba.conf, which has to hold when the server begins its start again.
 $site->run([$moved], <<'END');
 control stop
 cp -a /mnt/main /mnt/copy
@@ -69,9 +70,10 @@ pg_ctl -D "$CONF" -o '-c data_directory=/mnt/copy' -l /mnt/log start
 pg_ctl -D /mnt/copy stop
 grep -q /mnt/main/pg_leader.shared.conf "$CONF/pg_leader.conf"
 pg_conftool $PG_MAJOR main set data_directory /mnt/copy
-control start
+pg_conftool $PG_MAJOR main remove hba_file
+pg_ctl -D "$CONF" -l /var/log/postgresql/postgresql-$PG_MAJOR-main.log start
 END
 check_server('/mnt/copy', 2, 'a copied server');
-$site->run([$moved], 'control stop');
+$site->run([$moved], 'pg_ctl -D /mnt/copy stop');
 
 done_testing();

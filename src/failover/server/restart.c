@@ -110,6 +110,29 @@ add_option(char **arguments, int count, const char *option, const char *value)
 }
 
 /*
+ * Appends the options that lead to the data and to the configuration, and returns the new count.  If -D or PGDATA has
+ * named a directory that has only the configuration, -D has to name it again, because pg_hba.conf and pg_ident.conf
+ * are by default looked for there.
+ */
+static int
+add_directories(char **arguments, int count)
+{
+	char	   *directory;
+
+	if (ConfigFileName == NULL || path_is_prefix_of_path(DataDir, ConfigFileName))
+		return add_option(arguments, count, "-D", DataDir);
+	for (int i = 1; i < count; i++)
+	{
+		if (strstr(arguments[i], "config_file=") != NULL || strstr(arguments[i], "config-file=") != NULL)
+			return add_option(arguments, add_option(arguments, count, "-D", DataDir),
+							  "-c", psprintf("config_file=%s", ConfigFileName));
+	}
+	directory = pstrdup(ConfigFileName);
+	get_parent_directory(directory);
+	return add_option(arguments, count, "-D", directory);
+}
+
+/*
  * Returns whether the entry "name" of /proc/self/fd is the lock on the data volume.  The server inherits that
  * lock from "pg_leaderctl run", and it keeps other containers from using the volume.
  */
@@ -262,9 +285,7 @@ restart_server(void)
 				 errmsg("could not read file \"%s\": %m", COMMAND_LINE_FILE)));
 	ereport(LOG,
 			(errmsg("pg_leader restarts the server in place")));
-	count = add_option(arguments, count, "-D", DataDir);
-	if (ConfigFileName != NULL && !path_is_prefix_of_path(DataDir, ConfigFileName))
-		count = add_option(arguments, count, "-c", psprintf("config_file=%s", ConfigFileName));
+	count = add_directories(arguments, count);
 	arguments[count] = NULL;
 
 	if (restart_observer != NULL)

@@ -176,16 +176,20 @@ test_arguments(void **state)
 	assert_string_equal(files_read("arguments"), psprintf("-D\ndata\n-D\n%s\n", DataDir));
 }
 
-/* As Debian has it. */
+/* Debian names the file.  Otherwise -D has named its directory, in which pg_hba.conf is looked for too. */
 static void
 test_configuration_elsewhere(void **state)
 {
 	char	   *arguments[] = {"postgres", "-D", "data", NULL};
+	char	   *with_file[] = {"postgres", "-D", "data", "-c", "config_file=a.conf", NULL};
 
 	assert_int_equal(setenv(CONFIG_VARIABLE, "/etc/main/postgresql.conf", 1), 0);
-	restart(arguments);
+	restart(with_file);
 	assert_string_equal(files_read("arguments"),
-						psprintf("-D\ndata\n-D\n%s\n-c\nconfig_file=/etc/main/postgresql.conf\n", DataDir));
+						psprintf("-D\ndata\n-c\nconfig_file=a.conf\n"
+								 "-D\n%s\n-c\nconfig_file=/etc/main/postgresql.conf\n", DataDir));
+	restart(arguments);
+	assert_string_equal(files_read("arguments"), "-D\ndata\n-D\n/etc/main\n");
 	assert_int_equal(setenv(CONFIG_VARIABLE, psprintf("%s/postgresql.conf", DataDir), 1), 0);
 	restart(arguments);
 	assert_string_equal(files_read("arguments"), psprintf("-D\ndata\n-D\n%s\n", DataDir));
