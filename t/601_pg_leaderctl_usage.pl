@@ -35,8 +35,9 @@ foreach my $command (@commands)
 is_deeply(
 	[ grep { !$is_taken{$_} } $help =~ /^  (?:-.,|   ) (--[\w-]+=?)/mg ],
 	[], 'each option belongs to a command');
-is(join(' ', grep { /force|replace|json/ } @{ $options{init} }),
-	'--force', 'the help of init has no options of others');
+is( join(' ', grep { /force|replace|json/ } @{ $options{init} }),
+	'--force --json',
+	'the help of init has no options of others');
 
 # --- Abbreviations
 
@@ -92,7 +93,7 @@ foreach my $case (
 	[ 3, qr/"-x" is unknown/,      qw(list -xq --json) ],
 	[ 3, qr/invalid value "\\"/,   'pause', '--timeout=\\', '--js' ],
 	[ 3, qr/needs a node/,         qw(remove --json) ],
-	[ 3, qr/has no option/,        qw(init --json) ],
+	[ 3, qr/has no option/,        qw(run --json) ],
 	[ 2, qr/which node is "anna"/, qw(switchover anna --json) ],
 	[ 2, qr/primary/,              qw(restart --json) ],
 	[ 2, qr/./,                    qw(config show --json) ])

@@ -8,6 +8,7 @@ use warnings;
 
 use File::Copy qw(copy);
 use FindBin;
+use JSON::PP;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Ctl;
 use PgLeader::Setup;
@@ -39,7 +40,29 @@ foreach my $arguments (
 		3, "wrong usage: @$arguments");
 }
 
-set_up_ok($first, qw(init --allow=127.0.0.0/8));
+my @init = qw(init --allow=127.0.0.0/8);
+is(set_up_changes($first, @init, '--dry-run'), 1, 'init would change a host');
+is(set_up_changes($first, @init),              1, 'and changes it');
+is(set_up_changes($first, @init, '--dry-run'), 0, 'it would not do so again');
+is_deeply(
+	decode_json(set_up_ok($first, @init, '--json')),
+	{
+		done      => JSON::PP::true,
+		changed   => JSON::PP::false,
+		node_id   => 0,
+		join_file => join_file($first)
+	},
+	'nor does it');
+foreach my $option (qw(--name=first --set=work_mem=5MB))
+{
+	is( join(' ',
+			map { set_up_changes($first, @init, $option, @$_) }['--dry-run'],
+			[],
+			['--dry-run'],
+			[]),
+		'1 1 0 0',
+		"init $option changes a node once");
+}
 copy(join_file($first), $file) or die "could not copy the join file: $!";
 mkdir "$folder/first";
 $first->safe_psql('postgres',
@@ -102,6 +125,21 @@ like(
 	set_up_ok($witness, 'join', $file, '--role=witness'),
 	qr/node 2 has joined as a witness/,
 	'a witness joins');
+like(
+	set_up_ok($witness, 'join', $file),
+	qr/nothing was changed; node 2 \S* ?is a witness\n\z/,
+	'a repetition claims no change');
+is(set_up_changes($witness, 'join', $file, '--dry-run'),
+	0, 'nor does its dry run');
+is( join(
+		' ',
+		map {
+			set_up_changes($second, 'join', $file, '--set=work_mem=6MB', @$_)
+		}['--dry-run'],
+		[],
+		[]),
+	'1 1 0',
+	'join changes a member once');
 is($witness->safe_psql('postgres', "SELECT to_regclass('kept') IS NULL"),
 	't', 'it has no data');
 like(

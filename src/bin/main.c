@@ -27,6 +27,7 @@
 #include "bin/lib/user.h"
 #include "bin/lib/wait.h"
 #include "bin/output/json_error.h"
+#include "bin/output/result.h"
 #include "bin/output/say.h"
 #include "bin/process/child.h"
 #include "bin/server/local_node.h"
@@ -192,6 +193,20 @@ run_with_servers(const CtlArguments *arguments)
 	return status;
 }
 
+/* Runs a command that works on a server or a file of this host.  Returns the exit status. */
+static CtlExit
+run_on_host(const CtlCommand *command, Ctl *ctl)
+{
+	CtlExit		status;
+
+	ctl_answer_set_timeout(ctl->timeout_us);
+	ctl_say_set_output(ctl->quiet || ctl->json, ctl->verbose || ctl->dry_run);
+	status = command->run(ctl);
+	if (status == CTL_YES && ctl->json)
+		ctl_result_print();
+	return end_output(status);
+}
+
 /*
  * Opens /dev/null, read-only, in place of each standard stream that is closed.  Otherwise the first connections
  * would get those descriptors, and the program's output and errors would be sent to a server.
@@ -244,7 +259,5 @@ main(int argc, char **argv)
 		allow_open_files();
 	if (arguments->command->scope == CTL_SCOPE_CLUSTER || arguments->command->scope == CTL_SCOPE_SERVERS)
 		return run_with_servers(arguments);
-	ctl_answer_set_timeout(arguments->ctl.timeout_us);
-	ctl_say_set_output(arguments->ctl.quiet, arguments->ctl.verbose || arguments->ctl.dry_run);
-	return end_output(arguments->command->run(&arguments->ctl));
+	return run_on_host(arguments->command, &arguments->ctl);
 }

@@ -18,6 +18,8 @@
 #include "bin/cluster/ticket.h"
 #include "bin/lib/clock.h"
 #include "bin/lib/hex.h"
+#include "bin/output/result.h"
+#include "bin/output/say.h"
 #include "bin/secret/commands.h"
 #include "bin/secret/secret.h"
 #include "bin/server/local_node.h"
@@ -92,6 +94,13 @@ make_secret(const char *path, char *const *secrets, int count)
 	return secret;
 }
 
+/* The CtlNewSecret of a dry run, which must leave nothing at the servers. */
+static char *
+make_unused(const char *path, char *const *secrets, int count)
+{
+	return ctl_hex_random();
+}
+
 /*
  * Runs "secret STEP FILE".  After the steps "use" and "drop", it joins the queue in which runs on several
  * hosts wait for each other, and leaves it at once.  That only replaces the memo that the last run has left at
@@ -100,13 +109,17 @@ make_secret(const char *path, char *const *secrets, int count)
 CtlExit
 ctl_commands_secret(Ctl *ctl)
 {
-	CtlExit		status = ctl_secret_change(ctl->words[0], ctl->words[1], make_secret);
+	CtlExit		status = ctl_secret_change(ctl->words[0], ctl->words[1], ctl->dry_run ? make_unused : make_secret,
+										   ctl->dry_run);
 	Ctl			cluster = {0};
 	CtlTicket  *ticket = NULL;
 
-	if (status == CTL_YES && strcmp(ctl->words[0], "add") != 0)
+	if (status == CTL_YES && !ctl->dry_run && strcmp(ctl->words[0], "add") != 0)
 		ticket = take_ticket(&cluster, ctl->words[1], "secret");
 	if (ticket)
 		(void) ctl_ticket_end(ticket);
+	if (status == CTL_YES && ctl->dry_run)
+		ctl_say("nothing was changed; without --dry-run, the file would %s",
+				ctl_result_has_changed() ? "change" : "stay as it is");
 	return status;
 }

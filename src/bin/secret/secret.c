@@ -11,6 +11,7 @@
 
 #include <limits.h>
 
+#include "bin/output/result.h"
 #include "bin/secret/secret.h"
 #include "common/atomic_file.h"
 #include "common/logging.h"
@@ -190,11 +191,12 @@ use_newest(SecretFile *file)
 }
 
 CtlExit
-ctl_secret_change(const char *step, const char *path, CtlNewSecret make_secret)
+ctl_secret_change(const char *step, const char *path, CtlNewSecret make_secret, bool dry_run)
 {
 	SecretFile	content = {0};
 	SecretFile *file = &content;
 	bool		is_done;
+	bool		changes;
 
 	if (strcmp(step, "add") != 0 && strcmp(step, "use") != 0 && strcmp(step, "drop") != 0)
 	{
@@ -209,6 +211,7 @@ ctl_secret_change(const char *step, const char *path, CtlNewSecret make_secret)
 		pg_log_error("secret file \"%s\" does not exist", path);
 		return CTL_NO;
 	}
+	changes = step[0] != 'd' || file->count > 1;
 	if (step[0] == 'a')
 		is_done = add_secret(file, path, make_secret);
 	else if (step[0] == 'u')
@@ -218,5 +221,9 @@ ctl_secret_change(const char *step, const char *path, CtlNewSecret make_secret)
 		file->count = Min(file->count, 1);
 		is_done = true;
 	}
-	return is_done && write_secrets(file) ? CTL_YES : CTL_NO;
+	if (!is_done || (!dry_run && !write_secrets(file)))
+		return CTL_NO;
+	if (changes)
+		ctl_result_mark_changed();
+	return CTL_YES;
 }

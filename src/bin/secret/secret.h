@@ -21,8 +21,8 @@ typedef char *(*CtlNewSecret) (const char *path, char *const *secrets, int count
  *	use		move the last secret to the top, so that the node signs with it
  *	drop	remove all secrets but the first
  *
- * The file keeps its owner and permissions, and is replaced atomically.
+ * The file keeps its owner and permissions, and is replaced atomically.  A dry run leaves it alone.
  */
-extern CtlExit ctl_secret_change(const char *step, const char *path, CtlNewSecret make_secret);
+extern CtlExit ctl_secret_change(const char *step, const char *path, CtlNewSecret make_secret, bool dry_run);
 
 #endif							/* CTL_SECRET_H */

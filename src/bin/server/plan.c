@@ -181,6 +181,21 @@ has_same_bytes(FileContents one, FileContents other)
 	return one.length == other.length && memcmp(one.bytes, other.bytes, one.length) == 0;
 }
 
+bool
+ctl_plan_is_idle(void)
+{
+	for (const FileChange *change = changes; change; change = change->next)
+	{
+		FileContents present = read_present(change->path);
+		FileContents planned = read_planned(change->path);
+
+		if (change->is_directory || change->link || change->former_link || !has_same_bytes(present, planned) ||
+			present.mode != planned.mode)
+			return false;
+	}
+	return true;
+}
+
 /*
  * Returns the entry for a path in the list of planned file changes.  Its last entry is reused if it is no link
  * and belongs to the current stage, the group of changes in which a later one replaces an earlier one.

@@ -27,6 +27,9 @@ extern mode_t ctl_plan_mode(const char *path);
 /* Returns whether a change of the file is planned. */
 extern bool ctl_plan_changes(const char *path);
 
+/* Returns whether the planned changes would leave all files as they are. */
+extern bool ctl_plan_is_idle(void);
+
 /*
  * These plan to write a file, to make a symbolic link, and to make a directory.  The arguments are as in
  * files.h.  Missing parent directories will be created.

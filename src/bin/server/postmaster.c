@@ -20,6 +20,7 @@
 #include "bin/lib/program.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
+#include "bin/output/result.h"
 #include "bin/output/say.h"
 #include "bin/server/container.h"
 #include "bin/server/installation.h"
@@ -275,6 +276,7 @@ ctl_postmaster_start(const CtlLocal *local)
 		ctl_postmaster_allow_start();
 	if (ctl_postmaster_is_running(local))
 		return;
+	ctl_result_mark_changed();
 	ctl_say("starting the server, with log \"%s\"", local->log_file);
 	began_us = ctl_clock_now_us();
 	if (local->unit)

@@ -404,6 +404,12 @@ ctl_unit_plan_restart(bool is_wanted)
 				   is_wanted ? "write" : "remove", drop_in);
 }
 
+bool
+ctl_unit_has_plan(void)
+{
+	return planned != UNIT_NOTHING;
+}
+
 static void
 undo_drop_in(void *argument)
 {

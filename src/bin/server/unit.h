@@ -42,6 +42,9 @@ extern bool ctl_unit_may_be_starting(void);
  */
 extern void ctl_unit_plan_restart(bool is_wanted);
 
+/* Returns whether ctl_unit_apply() has something to do. */
+extern bool ctl_unit_has_plan(void);
+
 /* Makes the change that ctl_unit_plan_restart() has planned, if any.  It is undone if the command fails. */
 extern void ctl_unit_apply(void);
 

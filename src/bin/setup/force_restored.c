@@ -20,6 +20,7 @@
 #include "bin/lib/files.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
+#include "bin/output/result.h"
 #include "bin/output/say.h"
 #include "bin/server/access.h"
 #include "bin/server/postmaster.h"
@@ -264,9 +265,12 @@ force_newest(Restore *restore, int id)
 		return;
 	ctl_force_fail_if(refusal);
 	ctl_force_confirm(setup);
+	ctl_result_mark_changed();
 	if (setup->ctl->dry_run)
 	{
 		ctl_say("nothing was changed; without --dry-run, the command would make a new cluster from node %d", id);
+		if (setup->ctl->json)
+			ctl_result_print();
 		exit(CTL_YES);
 	}
 

@@ -19,6 +19,7 @@
 #include "bin/lib/hex.h"
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
+#include "bin/output/result.h"
 #include "bin/output/say.h"
 #include "bin/server/access.h"
 #include "bin/server/changes.h"
@@ -429,6 +430,7 @@ prepare_for_joins(const CtlSetup *setup, PGconn *connection, bool has_new_passwo
 
 	if (ctl_sql_integer(status, "membership_version") == 0)
 	{
+		ctl_result_mark_changed();
 		ctl_say("storing the membership, which replaces pg_leader.cluster");
 		ctl_sql(connection, "SELECT pg_leader_store_membership()", NULL);
 	}
@@ -464,6 +466,7 @@ finish(const CtlSetup *setup, PGconn *connection, bool has_new_password, bool ke
 	ctl_say("node %d at %s %s", setup->node_id, ctl_address_join(setup->host, setup->udp_port),
 			ctl_sql_is(status, "is_primary") ? "is the primary" : "belongs to a cluster");
 	ctl_secret_move(setup->local, setup->safe_directory, connection);
+	ctl_result_set_text("join_file", ctl_local_node_file(local, NODE_JOIN_FILE));
 	ctl_say("\nTo add a node, copy this secret file to its host, and run \"pg_leaderctl join FILE\" there:\n    %s",
 			ctl_local_node_file(local, NODE_JOIN_FILE));
 }
@@ -658,6 +661,8 @@ init(const Ctl *ctl, const CtlJoinFile *secrets)
 	if (setup->options->networks.head)
 		setup->file->networks = setup->options->networks;
 	ctl_setup_choose_tls(setup, NULL);
+	ctl_result_set_node_id("node_id", setup->node_id);
+	ctl_result_set_text("join_file", ctl_local_node_file(local, NODE_JOIN_FILE));
 	if (!new_data && (stage == RECOVERY_REPLAYING || stage == RECOVERY_REPLAYED))
 	{
 		ctl_setup_check_cluster_name(setup, NULL);
@@ -680,9 +685,12 @@ init(const Ctl *ctl, const CtlJoinFile *secrets)
 		connection = plan_server(setup, new_data, is_configured, is_plain);
 	if (is_set_up)
 		ctl_name_check(setup, connection);
+	if (creates)
+		ctl_result_mark_changed();
 	if (ctl->dry_run)
 	{
-		ctl_say("nothing was changed; without --dry-run, the command would %s",
+		ctl_say("nothing was changed%s; without --dry-run, the command would %s",
+				ctl_result_has_changed() ? "" : ", and nothing needs to be",
 				new_data ?
 				psprintf("create a database in \"%s\", as the first node of a cluster", local->data_directory) :
 				!is_set_up ? "restart the server as the first node of a cluster" :

@@ -18,6 +18,7 @@
 #include "bin/lib/path.h"
 #include "bin/lib/program.h"
 #include "bin/lib/steps.h"
+#include "bin/output/result.h"
 #include "bin/output/say.h"
 #include "bin/server/access.h"
 #include "bin/server/changes.h"
@@ -590,9 +591,14 @@ ctl_commands_join(Ctl *ctl)
 	ctl_setup_check_networks(setup, join.primary->connection);
 	ctl_name_check(setup, join.primary->connection);
 	PQfinish(join.superuser);
+	if (ctl_file_exists(ctl_local_node_file(local, JOINING_FILE)) ||
+		ctl_file_exists(ctl_local_node_file(local, FORMER_SLOT_FILE)))
+		ctl_result_mark_changed();
 	if (ctl->dry_run)
 	{
-		ctl_say("nothing was changed; without --dry-run, the server would %s",
+		ctl_result_set_node_id("node_id", self ? setup->node_id : -1);
+		ctl_say("nothing was changed%s; without --dry-run, the server would %s",
+				ctl_result_has_changed() ? "" : ", and nothing needs to be",
 				setup->is_update ? "reload its configuration" :
 				psprintf("join at %s as a %s, with %s", ctl_address_join(setup->host, setup->udp_port), join.role,
 						 !needs_new_data(&join) ? "its own data" : setup->is_witness ?
@@ -628,7 +634,11 @@ ctl_commands_join(Ctl *ctl)
 	ctl_name_store(setup, connection, join.primary->connection,
 				   !setup->is_update && !self && !ctl_join_is_entered(&join));
 	ctl_secret_move(setup->local, setup->safe_directory, connection);
-	if (join.awaits_third)
+	ctl_result_set_node_id("node_id", setup->node_id);
+	if (!ctl_result_has_changed())
+		ctl_say("nothing was changed; node %d %s a %s%s", setup->node_id, join.awaits_third ? "becomes" : "is",
+				join.role, join.awaits_third ? " when a third node has joined" : "");
+	else if (join.awaits_third)
 		ctl_say("node %d has joined, and becomes a %s when a third node has joined; until then there is no failover",
 				setup->node_id, join.role);
 	else

@@ -31,6 +31,7 @@
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
+#include "bin/output/result.h"
 #include "bin/output/say.h"
 #include "bin/server/changes.h"
 #include "bin/server/identity.h"
@@ -382,9 +383,12 @@ ctl_commands_leave(Ctl *ctl)
 		 * Remove a pg_leader.conf that is no longer included, if a run was
 		 * interrupted just before it would have removed the file.
 		 */
-		if (!ctl->dry_run && !ctl_editor_has_own_file(editor) && (left = ctl_file_read(own_file, NULL)) != NULL &&
-			strstr(left, LEAVING))
-			ctl_file_remove(own_file);
+		if (!ctl_editor_has_own_file(editor) && (left = ctl_file_read(own_file, NULL)) != NULL && strstr(left, LEAVING))
+		{
+			ctl_result_mark_changed();
+			if (!ctl->dry_run)
+				ctl_file_remove(own_file);
+		}
 		ctl_say("this server does not run pg_leader; there is nothing to do");
 		return CTL_YES;
 	}
@@ -410,6 +414,7 @@ ctl_commands_leave(Ctl *ctl)
 	if (leave.others)
 		ctl_say("%s failover: node %s stays the primary, and all other nodes become replicas",
 				ctl->dry_run ? "would end" : "ending", ctl_sql_text(leave.cluster, "node_id"));
+	ctl_result_mark_changed();
 	if (ctl->dry_run)
 	{
 		ctl_say("nothing was changed; without --dry-run, this %s would leave the cluster", leave.role);

@@ -15,6 +15,7 @@
 #include "bin/cluster/view.h"
 #include "bin/lib/steps.h"
 #include "bin/output/message.h"
+#include "bin/output/result.h"
 #include "bin/output/say.h"
 #include "bin/setup/name.h"
 
@@ -40,22 +41,6 @@ ctl_name_lookup(PGconn *connection, const char *name)
 	return ctl_members_lookup(read_members(connection), name);
 }
 
-void
-ctl_name_check(const CtlSetup *setup, PGconn *connection)
-{
-	const char *name = setup->options->name;
-	int			holder;
-
-	if (!name)
-		return;
-	if (PQntuples(ctl_sql(connection, MAY_RENAME, NULL)) == 0)
-		ctl_fail("option --name needs version 0.4 of the extension", NULL,
-				 "On the primary, run ALTER EXTENSION pg_leader UPDATE, and then \"pg_leaderctl init\".");
-	holder = ctl_name_lookup(connection, name);
-	if (holder >= 0 && holder != setup->node_id && !setup->options->force)
-		pg_fatal("node %d is named \"%s\" already", holder, name);
-}
-
 /*
  * Returns the name that the node is to get, from --name or else from the host's name, or NULL if it is to keep
  * its present one.
@@ -79,6 +64,34 @@ choose(const CtlSetup *setup, PGconn *primary, bool has_moved)
 	return name ? ctl_members_free_name(read_members(primary), name, setup->node_id) : NULL;
 }
 
+/* Returns whether "name", which may be NULL, differs from the name that is stored for the node. */
+static bool
+is_new_name(const CtlSetup *setup, PGconn *connection, const char *name)
+{
+	return name &&
+		PQntuples(ctl_sql_try(connection,
+							  "SELECT FROM pg_leader_get_servers() WHERE node_id = $1::integer AND name = $2",
+							  psprintf("%d", setup->node_id), name, NULL)) == 0;
+}
+
+void
+ctl_name_check(const CtlSetup *setup, PGconn *connection)
+{
+	const char *name = setup->options->name;
+	int			holder;
+
+	if (setup->ctl->dry_run && setup->is_update && is_new_name(setup, connection, choose(setup, connection, false)))
+		ctl_result_mark_changed();
+	if (!name)
+		return;
+	if (PQntuples(ctl_sql(connection, MAY_RENAME, NULL)) == 0)
+		ctl_fail("option --name needs version 0.4 of the extension", NULL,
+				 "On the primary, run ALTER EXTENSION pg_leader UPDATE, and then \"pg_leaderctl init\".");
+	holder = ctl_name_lookup(connection, name);
+	if (holder >= 0 && holder != setup->node_id && !setup->options->force)
+		pg_fatal("node %d is named \"%s\" already", holder, name);
+}
+
 /*
  * Chooses the node's name, and stores it on the primary.  Returns NULL on success or if there is no name to
  * store, or else the reason for the failure.
@@ -89,6 +102,7 @@ store(const CtlSetup *setup, PGconn *primary, bool has_moved)
 	for (int attempt = 0; attempt < ATTEMPTS; attempt++)
 	{
 		const char *name = choose(setup, primary, has_moved);
+		bool		is_new = is_new_name(setup, primary, name);
 
 		if (!name)
 			return NULL;
@@ -97,6 +111,8 @@ store(const CtlSetup *setup, PGconn *primary, bool has_moved)
 		if (ctl_sql_try(primary, "SELECT pg_leader_rename_node($1::integer, $2::text)", psprintf("%d", setup->node_id),
 						name, NULL))
 		{
+			if (is_new)
+				ctl_result_mark_changed();
 			ctl_message_set_name(setup->node_id, name);
 			ctl_say("node %d is named \"%s\"", setup->node_id, name);
 			return NULL;

@@ -20,6 +20,7 @@
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
+#include "bin/output/result.h"
 #include "bin/output/say.h"
 #include "bin/server/changes.h"
 #include "bin/server/identity.h"
@@ -366,6 +367,7 @@ ctl_commands_reinit(Ctl *ctl)
 	}
 	ctl_trial_run(local, NULL, &ctl->local->settings);
 	ctl_trial_end();
+	ctl_result_mark_changed();
 	if (ctl->dry_run)
 	{
 		ctl_say("nothing was changed; without --dry-run, the command would %s",

@@ -23,6 +23,7 @@
 #include "bin/lib/files.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
+#include "bin/output/result.h"
 #include "bin/output/say.h"
 #include "bin/server/access.h"
 #include "bin/server/identity.h"
@@ -240,6 +241,7 @@ advance(Repair *repair)
 		ctl_fail("this node is not the primary", NULL, "Run the command on the host of the leader.");
 	if (ctl_sql_is(server, "is_standby"))
 		return try_from_standby(repair, status);
+	ctl_result_mark_changed();
 	if (repair->ctl->dry_run)
 	{
 		ctl_say("nothing was changed; without --dry-run, the command would give role \"" NODE_ROLE "\" the password "

@@ -17,6 +17,7 @@
 #include "bin/lib/user.h"
 #include "bin/lib/wait.h"
 #include "bin/lib/word_list.h"
+#include "bin/output/result.h"
 #include "bin/output/say.h"
 #include "bin/server/container.h"
 #include "bin/server/node_directory.h"
@@ -115,7 +116,10 @@ ctl_secret_move_plan(const CtlLocal *local, const CtlLocalOptions *options, bool
 	if (ctl_container_is_supervised(local->node_directory))
 		safe_directory = NULL;
 	if (safe_directory && dry_run)
+	{
+		ctl_result_mark_changed();
 		ctl_say("%s, so the secrets would be moved to \"%s\"", exposure, safe_directory);
+	}
 	return safe_directory;
 }
 
@@ -267,6 +271,7 @@ ctl_secret_move(CtlLocal *local, const char *safe_directory, PGconn *connection)
 	}
 	if (!exposure && !list_originals(local).head)
 		return;
+	ctl_result_mark_changed();
 	ctl_steps_set_unfinished("Run the command again to finish moving the secrets.\n");
 	if (exposure)
 		copy_secrets(local, safe_directory);

@@ -18,6 +18,7 @@
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/word_list.h"
+#include "bin/output/result.h"
 #include "bin/server/access.h"
 #include "bin/server/changes.h"
 #include "bin/server/identity.h"
@@ -83,6 +84,7 @@ ctl_setup_begin(const Ctl *ctl)
 			ctl_fail(psprintf("an interrupted run has left \"%s\" half replaced", local->data_directory), NULL,
 					 "Run the command without --dry-run.");
 		ctl_changes_lock(local);
+		ctl_result_mark_changed();
 		ctl_new_data_resume(local);
 		ctl_local_examine(local, ctl->local);
 	}
@@ -766,4 +768,6 @@ ctl_setup_verify(CtlSetup *setup, const char *control)
 	if (checks_tls && ctl_tls_demands(setup->file->tls, "require"))
 		ctl_trial_tls(local, setup->host, ctl_setup_tls(setup));
 	ctl_trial_end();
+	if (!setup->is_update || !ctl_plan_is_idle() || ctl_unit_has_plan() || !ctl_postmaster_is_running(local))
+		ctl_result_mark_changed();
 }

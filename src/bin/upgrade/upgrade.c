@@ -16,6 +16,7 @@
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
+#include "bin/output/result.h"
 #include "bin/output/say.h"
 #include "bin/server/changes.h"
 #include "bin/server/container.h"
@@ -238,6 +239,9 @@ undo(Upgrade *upgrade)
 		ctl_upgrade_survey(upgrade);
 	if (!ctl_upgrade_rules_may_undo(phase, upgrade->local->version, ctl_upgrade_primary(upgrade, NEW_VERSION) != NULL))
 		refuse_undo();
+	if (phase != UPGRADE_NONE ||
+		ctl_file_exists(ctl_path_parent(ctl_local_data_file(upgrade->local, UPGRADE_DIRECTORY))))
+		ctl_result_mark_changed();
 	if (upgrade->ctl->dry_run)
 	{
 		ctl_say("nothing was changed; without --dry-run, this node would keep PostgreSQL " INT64_FORMAT,
@@ -552,7 +556,10 @@ tidy_up(Upgrade *upgrade)
 		ctl_fail(psprintf("nothing to rehearse: this node has PostgreSQL %d, which this pg_leaderctl is for",
 						  NEW_VERSION), NULL, INSTALL_HINT);
 	if (ctl_file_exists(work) && is_running && !find_straggler(upgrade))
+	{
+		ctl_result_mark_changed();
 		remove_work(upgrade, !ctl_upgrade_remove_old(upgrade));
+	}
 	ctl_say("this node has PostgreSQL %d already; for a later version, run the pg_leaderctl of that version",
 			NEW_VERSION);
 	return CTL_YES;
@@ -567,6 +574,7 @@ ctl_commands_upgrade(Ctl *ctl)
 		return undo(upgrade);
 	if (upgrade->record.old_version == NEW_VERSION)
 		return tidy_up(upgrade);
+	ctl_result_mark_changed();
 	if (ctl->dry_run)
 		return dry_run(upgrade);
 	if (upgrade->record.phase <= UPGRADE_PREPARING)

@@ -590,7 +590,7 @@ ctl_arguments_read(int argc, char **argv)
 
 	/*
 	 * Do not check the options of the command "secret", since scripts may
-	 * rely on its ignoring them all.
+	 * rely on its ignoring those that it does not have.
 	 */
 	if (parsed.command->scope != CTL_SCOPE_FILE)
 		check_options(&parsed, &given);

@@ -28,9 +28,9 @@
 static const char *const of_scope[] = {
 	[CTL_SCOPE_CLUSTER] = OF_CONNECTIONS,
 	[CTL_SCOPE_SERVERS] = OF_CONNECTIONS,
-	[CTL_SCOPE_HOST] = OF_CHANGES " dry-run verbose pgdata cluster unit username",
+	[CTL_SCOPE_HOST] = OF_CHANGES " dry-run json verbose pgdata cluster unit username",
 	[CTL_SCOPE_CONTAINER] = "verbose pgdata",
-	[CTL_SCOPE_FILE] = "",
+	[CTL_SCOPE_FILE] = "dry-run json",
 };
 
 const CtlCommand ctl_syntax_commands[] = {

@@ -85,7 +85,7 @@ take_step(const char *step)
 	bool		is_taken;
 
 	FUZZ_CHECK(link(path, former_path) == 0);
-	is_taken = ctl_secret_change(step, path, make_secret) == CTL_YES;
+	is_taken = ctl_secret_change(step, path, make_secret, false) == CTL_YES;
 	auth_reload(path, LOG);
 	FUZZ_CHECK(accepts(before));
 	after = sign();
@@ -140,7 +140,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	{
 		write_file(input);
 		if (!start_server())
-			(void) ctl_secret_change(steps[i], path, make_secret);
+			(void) ctl_secret_change(steps[i], path, make_secret, false);
 		else if (i == 0)
 			rotate();
 		else

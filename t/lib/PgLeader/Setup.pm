@@ -24,6 +24,7 @@ use warnings;
 
 use Exporter 'import';
 use File::Path                 qw(remove_tree);
+use JSON::PP                   qw(decode_json);
 use PgLeader::Cluster::Servers ();
 use PgLeader::Ctl;
 use PgLeader::Limits;
@@ -33,7 +34,8 @@ use PostgreSQL::Test::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-our @EXPORT = qw(server options_of set_up set_up_ok set_up_fails join_file
+our @EXPORT =
+  qw(server options_of set_up set_up_ok set_up_changes set_up_fails join_file
   server_log halt wait_until plain_server wipe is_running files_of refuses_ok
   check_interruptions);
 
@@ -110,6 +112,20 @@ sub set_up_ok
 
 	die "pg_leaderctl @arguments failed: $errors" if $status != 0;
 	return $output;
+}
+
+=item set_up_changes($server, @arguments)
+
+Calls set_up_ok() with --json, and returns 1 if the command says that it has changed
+something, or else 0.
+
+=cut
+
+sub set_up_changes
+{
+	my $changed = decode_json(set_up_ok(@_, '--json'))->{changed};
+
+	return $changed ? 1 : defined $changed ? 0 : undef;
 }
 
 =item set_up_fails($server, \@arguments, $pattern, $name)
