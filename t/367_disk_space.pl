@@ -173,7 +173,7 @@ is($http->code($primary, '/primary'),
 ctl_answers(
 	[ 'list', $all ],
 	0,
-	qr/primary +read-only.*?\n\nCRITICAL [^\n]* $disk is full/s,
+	qr/primary +read-only.*?\n\nCRITICAL [^\n]* $disk is full.*need room in the full tablespace/s,
 	'"list" says so, and names the disk first');
 
 $database->note_ok(

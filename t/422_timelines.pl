@@ -274,7 +274,8 @@ sub settle
 	my ($third) = grep { $_ != $next } @standbys;
 	insert(1);
 
-	my $words = qr/has WAL that node $next does not have: run pg_rewind/;
+	my $words =
+	  qr/has WAL that node $next does not have: run pg_rewind.*pg_leader\.rejoin/;
 
 	# It stays diverged until the end of this case.
 	$database->set($former, rejoin => 'off');

@@ -217,6 +217,8 @@ ACTION(ACTION_READ_LOGS, "read_logs",
 	   "(troubleshooting.md).")
 
 /* The host and its files */
+ACTION(ACTION_USE_OTHER_TABLESPACE, "use_other_tablespace",
+	   "Meanwhile, new data can go into another tablespace.")
 ACTION(ACTION_ALLOW_ASSESSMENT, "allow_assessment",
 	   "Allow more time, raise max_worker_processes, or see the server log.")
 ACTION(ACTION_LISTEN_FOR_TLS, "listen_for_tls",

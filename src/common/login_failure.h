@@ -20,8 +20,8 @@
 #include "libpq-fe.h"
 
 /*
- * Why a login, or another contact with a node, has failed.  libpq may try several addresses, each with and without TLS.  If these attempts fail
- * for different reasons, the reason that comes last in this list counts.
+ * Why a login, or another contact with a node, has failed.  libpq may try several addresses, each with and
+ * without TLS.  If these attempts fail for different reasons, the reason that comes last in this list counts.
  */
 typedef enum LoginFailure
 {

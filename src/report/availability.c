@@ -249,7 +249,12 @@ find_handicap(const AvailabilityFacts *facts, int id)
 	if (lacks != 0)
 		return (lacks & LACKS_SLOT_COPY) ? "lacks a copy of a replication slot" :
 			"lacks WAL that a replication slot needs";
-	if (id != facts->node_id && facts->peers[id].ranks_last)
+
+	/*
+	 * A leader in trouble itself ranks each standby last that has not shown
+	 * yet that it would serve better, which is no fault of that standby.
+	 */
+	if (id != facts->node_id && facts->peers[id].ranks_last && !(leads(facts) && facts->has_trouble))
 		return "has recently given way as the leader, or else has a problem with its host or its replay";
 	return NULL;
 }

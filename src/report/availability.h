@@ -47,6 +47,7 @@ typedef struct AvailabilityFacts
 
 	/* The remaining fields matter only on a primary. */
 	bool		has_lease;
+	bool		has_trouble;	/* it has trouble serving clients */
 	bool		commit_quorum;
 	uint32		abandoned_commits;
 	FollowerStatus followers[RAFT_MAX_NODES];

@@ -125,6 +125,8 @@ describe_volume(Findings *findings, const Volume *volume, int node_id)
 	}
 	finding = findings_add(findings, code, node_id, text);
 	finding->detail = psprintf("\"%s\"", volume->directory);
+	if (code != FINDING_DISK_SPACE_LOW && (volume->uses & ~VOLUME_STATE) == VOLUME_TABLESPACE)
+		finding->next_action = ACTION_USE_OTHER_TABLESPACE;
 	name_directory(finding, volume);
 }
 

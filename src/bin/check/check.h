@@ -58,6 +58,7 @@ typedef enum CtlWrites
 	CTL_WRITES_REFUSED,
 	CTL_WRITES_REFUSED_HERE,	/* refused by the servers that answer, which
 								 * are a minority */
+	CTL_WRITES_NO_TABLESPACE,	/* refused only in a full tablespace */
 	CTL_WRITES_WAIT,			/* commits wait for standbys */
 	CTL_WRITES_NO_SESSION,		/* the primary cannot start a session */
 	CTL_WRITES_READ_ONLY,		/* transactions are read-only by default */

@@ -594,6 +594,23 @@ excuse_transition(CtlCheck *check)
  * ----------
  */
 
+/* Is a full tablespace the only fault that the server reports of itself? */
+static bool
+lacks_only_tablespace(const CtlCheck *check, int server)
+{
+	bool		lacks_tablespace = false;
+
+	for (const CtlFinding *finding = check->findings; finding < check->findings + check->finding_count; finding++)
+	{
+		if (finding->server != server || depth_of(finding) != DEPTH_FAULT)
+			continue;
+		if (finding->record.next_action != ACTION_USE_OTHER_TABLESPACE)
+			return false;
+		lacks_tablespace = true;
+	}
+	return lacks_tablespace;
+}
+
 /* Concludes from the findings what would happen to a client's write. */
 static CtlWrites
 judge_writes(const CtlCheck *check)
@@ -646,7 +663,9 @@ judge_writes(const CtlCheck *check)
 	 * A primary that has run out of disk space or transaction IDs still
 	 * leads, but refuses writes.
 	 */
-	if (check->leader_refuses_writes || (leader_server == CTL_NONE && find_first(check, FINDING_NO_PRIMARY_YET)))
+	if (check->leader_refuses_writes)
+		return lacks_only_tablespace(check, leader_server) ? CTL_WRITES_NO_TABLESPACE : CTL_WRITES_REFUSED;
+	if (leader_server == CTL_NONE && find_first(check, FINDING_NO_PRIMARY_YET))
 		return CTL_WRITES_REFUSED;
 	return find_first(check, FINDING_READ_ONLY) ? CTL_WRITES_READ_ONLY : CTL_WRITES_TAKEN;
 }

@@ -408,6 +408,7 @@ print_service(const CtlCheck *check, FILE *file)
 	static const char *const outages[] = {
 		[CTL_WRITES_REFUSED] = "The database takes no writes.",
 		[CTL_WRITES_REFUSED_HERE] = "The database takes no writes on any server that answers.",
+		[CTL_WRITES_NO_TABLESPACE] = "The database takes no writes that need room in the full tablespace.",
 		[CTL_WRITES_WAIT] = "The database takes no writes: commits wait for standbys.",
 		[CTL_WRITES_NO_SESSION] = "The database takes no writes from new sessions.",
 		[CTL_WRITES_READ_ONLY] = "The database takes no writes: transactions are read-only by default.",

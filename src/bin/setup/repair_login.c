@@ -168,6 +168,9 @@ renew_privileges(Repair *repair)
 		return false;
 	}
 	ctl_say("the repair is committed");
+
+	/* A reload of the leader makes all nodes retry their failed logins. */
+	(void) ctl_sql_try(repair->connection, "SELECT pg_reload_conf()", NULL);
 	return true;
 }
 

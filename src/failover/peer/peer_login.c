@@ -441,6 +441,7 @@ look_around(uint64 now_ns)
 {
 	static TimestampTz reload_time = 0;
 	static uint64 known_refused_term = 0;
+	static uint8 leader_reloads = 0;
 	uint64		refused_term = pg_atomic_read_u64(&STATUS_TABLE->refused_term);
 	bool		has_reloaded = reload_time != PgReloadTime;
 
@@ -459,6 +460,22 @@ look_around(uint64 now_ns)
 	look_at_ns = clock_next_multiple_ns(now_ns, LOOK_INTERVAL_NS);
 	reload_time = PgReloadTime;
 	known_refused_term = refused_term;
+
+	/*
+	 * A repair of the role on the leader reaches all nodes by replication, so
+	 * retry each failed login when the leader has reloaded.
+	 */
+	if (published.raft.leader_id != RAFT_NO_NODE)
+	{
+		uint8		reloads = peer_status_read(STATUS_TABLE, published.raft.leader_id).conditions & CONDITION_RELOADS;
+
+		for (int32 id = 0; id < members_count() && reloads != leader_reloads; id++)
+		{
+			if (peers[id].failures > 0)
+				peers[id].due_ns = 0;
+		}
+		leader_reloads = reloads;
+	}
 	for (int32 id = 0; id < members_count(); id++)
 	{
 		if (id == guc_node_id || !observe_peer(id, is_suspected, has_reloaded, is_refused, now_ns))

@@ -43,6 +43,7 @@ availability_facts_gather(const PublishedState *state, const RaftMembership *mem
 		.has_failover_worker = shared_state_worker_pid(WORKER_FAILOVER) != 0,
 		.leader_misfit = peer_status_leader_misfit(&shared_state->failover.status_table),
 		.has_lease = lease_cell_valid_term(&shared_state->lease, NULL) != 0,
+		.has_trouble = failover_note_read(NOTE_SERVICE).sentence[0] != '\0',
 		.commit_quorum = guc_commit_quorum,
 		.abandoned_commits = pg_atomic_read_u32(&shared_state->failover.abandoned)
 	};

@@ -72,9 +72,10 @@ report_divergence(int32 sender, TimeLineID sender_timeline, TimeLineID replayed_
 		failover_note_post(NOTE_STANDBY, obstacle);
 	else
 		failover_note_set(NOTE_STANDBY,
-						  psprintf(will_rejoin ? "It has WAL that node %d does not have, and will be rewound." :
-								   "It has WAL that node %d does not have: run pg_rewind, or take a new base backup.",
-								   sender));
+						  will_rejoin ?
+						  psprintf("It has WAL that node %d does not have, and will be rewound.", sender) :
+						  psprintf("It has WAL that node %d does not have: run pg_rewind, take a new base backup, "
+								   "or turn on pg_leader.rejoin.", sender));
 	ereport(LOG,
 			(errmsg("node %d cannot follow node %d, because its data has diverged",
 					guc_node_id, sender),
@@ -214,7 +215,8 @@ divergence_observe_removed_wal(int32 sender, TimeLineID sender_timeline)
 		failover_note_set(NOTE_STANDBY,
 						  psprintf(rejoin_plan_may_begin(term) ?
 								   "Node %d has removed WAL that it needs, so it takes a new base backup." :
-								   "Node %d has removed WAL that it needs: take a new base backup.",
+								   "Node %d has removed WAL that it needs: take a new base backup, "
+								   "or turn on pg_leader.rejoin.",
 								   sender));
 	observe_too_old(term);
 	need_rejoin(REJOIN_TOO_OLD);

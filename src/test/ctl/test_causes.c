@@ -280,6 +280,20 @@ test_a_restart_is_not_shown_as_critical(void **state)
 	}
 }
 
+static void
+test_a_full_tablespace_stops_only_some_writes(void **state)
+{
+	for (int is_data_full = 0; is_data_full <= 1; is_data_full++)
+	{
+		begin();
+		check->leader_refuses_writes = true;
+		add(FINDING_DISK_FULL, 0, CTL_NONE)->next_action = ACTION_USE_OTHER_TABLESPACE;
+		add(FINDING_DISK_FULL, is_data_full ? 0 : 1, CTL_NONE);
+		conclude();
+		assert_int_equal(check->writes, is_data_full ? CTL_WRITES_REFUSED : CTL_WRITES_NO_TABLESPACE);
+	}
+}
+
 int
 main(void)
 {
@@ -291,6 +305,7 @@ main(void)
 		cmocka_unit_test(test_nodes_that_may_be_well_are_not_given_up),
 		cmocka_unit_test(test_only_a_change_that_goes_well_is_excused),
 		cmocka_unit_test(test_a_restart_is_not_shown_as_critical),
+		cmocka_unit_test(test_a_full_tablespace_stops_only_some_writes),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

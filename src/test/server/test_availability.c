@@ -555,6 +555,13 @@ test_verdicts(void **state)
 	assert_string_equal(verdict_on(1).takeover_reason, readiness_misfit_phrase(RAFT_MISFIT_LIBRARY));
 	assert_int_equal(verdict_on(2).takeover, TAKEOVER_LAST_RESORT);
 
+	/* A leader in trouble ranks its standbys last by itself. */
+	make_acknowledging();
+	peers[2].ranks_last = true;
+	assert_int_equal(verdict_on(2).takeover, TAKEOVER_LAST_RESORT);
+	facts.has_trouble = true;
+	assert_int_equal(verdict_on(2).takeover, TAKEOVER_YES);
+
 	make_acknowledging();
 	inflict(NO_STREAM);
 	assert_string_equal(verdict_on(1).needed_reason, "is needed to confirm commits");
