@@ -1,0 +1,265 @@
+# One table of incidents: on each host, "pg_leaderctl list" names what was seen, and its first remedy works.
+#
+# If this broke, an administrator would be told to start a server that runs, or to give up a healthy cluster.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use JSON::PP;
+use PgLeader::Cluster;
+use PgLeader::Ctl;
+use PgLeader::Hosts;
+use PgLeader::Process;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+my $database = PgLeader::Cluster->new(conf => "listen_addresses = '*'\n");
+my $hosts    = PgLeader::Hosts->new($database);
+$hosts->introduce($database);
+$database->start_database;
+$database->ask_primary("SELECT pg_leader_rename_node($_, 'db$_')")
+  foreach $database->ids;
+
+# In a session that has set test.scramble, the servers' findings have other words.
+foreach my $function ([ 'get_evidence', '', '' ],
+	[ 'probe_evidence', 'interval, text, ', '$1, $2' ])
+{
+	my ($name, $types, $arguments) = @$function;
+	my $scrambled = join ', ', map {
+		"CASE WHEN current_setting('test.scramble', true) = 'on' THEN 'at node 0, ' || md5($_) ELSE $_ END"
+	} qw(finding detail remedy);
+
+	$database->ask_primary(<<"END");
+ALTER FUNCTION pg_leader_$name RENAME TO true_$name;
+CREATE FUNCTION pg_leader_$name($types OUT code text, OUT check_name text, OUT severity text,
+  OUT node_id integer, OUT other_node_id integer, OUT seen text, OUT action text, OUT next_action text,
+  OUT argument text, OUT finding text, OUT detail text, OUT remedy text)
+RETURNS SETOF record LANGUAGE sql AS \$\$
+  SELECT code, check_name, severity, node_id, other_node_id, seen, action, next_action, argument, $scrambled
+  FROM public.true_$name($arguments)
+\$\$
+END
+}
+
+my ($primary, $victim, $third, @sessions, $was_scrambled);
+
+# Runs pg_leaderctl as it is typed on that node's host.
+sub ctl_on
+{
+	my ($id, @arguments) = @_;
+	local @PgLeader::Ctl::launcher = $database->launcher($id);
+
+	delete local @ENV{qw(PGHOST PGPORT PGDATABASE)};
+	return ctl('-D', $database->node($id)->data_dir, @arguments);
+}
+
+# Runs a command of a remedy.
+sub type_on
+{
+	my ($id, $command) = @_;
+	my (undef, @words) = split ' ', $command;
+
+	is((ctl_on($id, @words))[0], 0, "$command works");
+	return;
+}
+
+# The short time limit ends the wait for a silent host.  All callers ask again if it ends another.
+sub report_on
+{
+	my ($id,     $command) = @_;
+	my ($status, $output)  = ctl_on($id, $command, qw(--json -t 2));
+
+	return { %{ decode_json($output) }, status => $status };
+}
+
+# Returns all that "check" concludes on the primary's host, without any words.
+sub conclusions
+{
+	local $ENV{PGOPTIONS} = "-c test.scramble=$_[0]";
+	my $report = report_on($primary, 'check');
+
+	$was_scrambled ||=
+	  grep { $_->{finding} =~ /[0-9a-f]{32}/ } @{ $report->{findings} };
+	return join "\n", $report->{status}, map {
+		join ' ',
+		  map { $_ // '-' }
+		  @$_{
+			qw(code severity node_id peer follows_from seen action next_action)
+		  }
+	} @{ $report->{findings} };
+}
+
+sub point_name
+{
+	my ($id, $address) = @_;
+
+	$hosts->name(
+		$id,
+		'127.0.0.1 localhost',
+		"$address db$victim",
+		map { "10.9.0.1$_ db$_" } $primary, $third);
+	return;
+}
+
+# "first" has the code, the class and the action of the first finding, and the victim's state in the table.
+# "at_victim" is the same for the victim's own host, if it differs.  "follow" gets the commands of the remedy.
+my @incidents = (
+	{
+		name   => 'a stopped server',
+		begin  => sub { $database->stop('fast', $victim) },
+		first  => 'node_down refused start_server down',
+		words  => qr/Start its server(?!.*firewall)/,
+		follow => sub {
+			my $node = $database->node($victim);
+
+			system_or_bail(
+				split(' ', $_[0]), '-D', $node->data_dir, '-l',
+				$node->logfile);
+			$database->note_whether_running($victim);
+		}
+	},
+	{
+		name      => 'a silent host',
+		begin     => sub { $hosts->unplug($victim) },
+		first     => 'node_down silent reach_host down',
+		at_victim => 'leader_missing - reach_hosts',
+		words     => qr/epair the network/,
+		follow    => sub { $hosts->ip($victim, 'link set eth0 up') }
+	},
+	{
+		name  => 'a wrong password',
+		begin => sub {
+			$database->ask($primary, q{ALTER ROLE pgleader PASSWORD 'other'});
+		},
+
+		# A server's own attempt to log in may have failed too, which then comes first.
+		first =>
+		  '\w+ wrong_password re(?:pair_login|new_password) wrong_password',
+		at_victim =>
+		  '\w+ wrong_password re(?:pair_login|new_password) streaming',
+		words  => qr/password authentication failed/,
+		follow => sub {
+			type_on($primary, grep { /repair-login/ } @_);
+		}
+	},
+	{
+		name  => 'a full pool',
+		begin => sub {
+			until (
+				$database->value(
+					$primary,
+					q{SELECT count(*) FROM pg_leader_findings WHERE code = 'connections_exhausted'}
+				))
+			{
+				push @sessions, $database->open_session($primary);
+				$sessions[-1]->query('SELECT 1') or die $sessions[-1]->error;
+			}
+		},
+		first  => 'connections_exhausted - connections_exhausted streaming',
+		words  => qr/connections are exhausted(?!.*pg_hba)/,
+		follow => sub {
+			type_on($victim, s/=N/'=' . (@sessions + 20)/er) foreach @_;
+			$_->close foreach @sessions;
+		}
+	},
+	{
+		name  => 'a stale address',
+		begin => sub {
+			$hosts->ip($victim, "address del 10.9.0.1$victim/24 dev eth0");
+			$hosts->ip($victim, "address add 10.9.0.2$victim/24 dev eth0");
+			point_name($victim, "10.9.0.2$victim");
+		},
+		first     => 'node_down other_address correct_host_name down',
+		at_victim => 'udp_rejected other_address correct_host_name',
+		words     => qr/from 10\.9\.0\.2\d.*make the name db\d lead there/,
+		follow    =>
+		  sub { point_name($_, "10.9.0.2$victim") foreach $primary, $third }
+	},
+	{
+		name  => 'a host that was rebuilt as another cluster',
+		begin => sub {
+			$database->stop('immediate', $victim);
+			$database->empty_data($victim);
+			@$_ = grep { !/\A(?:include|max_connections)/ } @$_
+			  for $database->{given}[$victim];
+			system_or_bail(
+				'find',
+				$database->node_directory($victim),
+				qw(-mindepth 1 ! -name server.log -delete));
+			is(($database->try_set_up($victim, 'init'))[0], 0, 'init works');
+		},
+		first => 'node_down other_cluster replace_stranger down',
+
+		# That host is no member, and knows nothing of the cluster.
+		at_victim => '',
+		words     => qr/another cluster.*save what was written there/,
+		follow    => sub {
+			my (undef, @words) = split ' ', $_[0];
+
+			$database->stop('fast', $victim);
+			is( (   $database->try_set_up(
+						$victim,
+						map {
+								$_ eq 'FILE'
+							  ? $database->join_file($primary)
+							  : $_
+						} @words))[0],
+				0,
+				"$_[0] works");
+		}
+	});
+
+foreach my $incident (@incidents)
+{
+	my $name = $incident->{name};
+	my (%remedies, $report, $first, @pair);
+
+	$primary = $database->wait_until_healthy;
+	($victim, $third) = $database->others($primary);
+	$incident->{begin}->();
+	foreach my $id ($primary, $third, $victim)
+	{
+		my $wanted = $id == $victim ? $incident->{at_victim} : undef;
+
+		next unless $wanted //= $incident->{first};
+		ok( PgLeader::Process::poll(
+				sub {
+					$report = report_on($id, 'list');
+					($first) =
+					  grep { !$_->{follows_from} } @{ $report->{findings} };
+					return $first
+					  && join(' ',
+						(map { $_ // '-' } @$first{qw(code seen action)}),
+						$report->{nodes}[$victim]{state} // '') =~
+					  /\A$wanted\b/
+					  && "$first->{finding} $first->{remedy}" =~
+					  $incident->{words};
+				}),
+			"$name, on host $id: $wanted") or die explain $report;
+		unlike($first->{remedy}, qr/--force/,
+			'... and the cluster is not to be given up');
+		$remedies{ join "\n", sort $first->{remedy} =~ /"(.*?)"/g } = 1
+		  if $wanted eq $incident->{first};
+	}
+	is(scalar keys %remedies, 1, "$name: the hosts name the same commands");
+	ok( PgLeader::Process::poll(
+			sub {
+				@pair = map { conclusions($_) } qw(off on);
+				return $pair[0] eq $pair[1];
+			}),
+		"$name: other words change no conclusion") or diag explain \@pair;
+
+	$incident->{follow}->(split /\n/, (keys %remedies)[0]);
+	foreach my $id ($database->ids)
+	{
+		ok( PgLeader::Process::poll(
+				sub { !@{ ($report = report_on($id, 'list'))->{findings} } }),
+			"$name, on host $id: gone after the remedy"
+		) or die explain $report;
+	}
+}
+ok($was_scrambled, 'the words were scrambled');
+
+done_testing();
