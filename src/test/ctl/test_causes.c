@@ -294,6 +294,23 @@ test_a_full_tablespace_stops_only_some_writes(void **state)
 	}
 }
 
+static void
+test_only_a_members_own_database_is_to_be_restored(void **state)
+{
+	CtlServers	servers = {0};
+	CtlNode		bare = {.server = addresses,.state = CTL_REFUSED,.lacks_extension = true,.hint = "Create it."};
+	CtlNode		missing = {.server = addresses,.state = CTL_UNREACHABLE,.failure = LOGIN_FAILURE_NO_DATABASE};
+
+	begin();
+	ctl.servers = &servers;
+	ctl.local_node = answers;
+	assert_int_equal(ctl_check_advise_on_server(check, &bare), ACTION_RESTORE_EXTENSION);
+	assert_int_equal(ctl_check_advise_on_server(check, &missing), ACTION_RESTORE_DATABASE);
+	servers.has_database = true;
+	assert_int_equal(ctl_check_advise_on_server(check, &bare), ACTION_TOLD);
+	assert_int_equal(ctl_check_advise_on_server(check, &missing), ACTION_CHECK_CONNECTION);
+}
+
 int
 main(void)
 {
@@ -306,6 +323,7 @@ main(void)
 		cmocka_unit_test(test_only_a_change_that_goes_well_is_excused),
 		cmocka_unit_test(test_a_restart_is_not_shown_as_critical),
 		cmocka_unit_test(test_a_full_tablespace_stops_only_some_writes),
+		cmocka_unit_test(test_only_a_members_own_database_is_to_be_restored),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);
