@@ -10,6 +10,7 @@ use lib "$FindBin::RealBin/lib";
 use IO::Select;
 use IO::Socket::INET;
 use IPC::Run;
+use PgLeader::Build;
 use PgLeader::Cluster;
 use PgLeader::Ctl;
 use PostgreSQL::Test::Utils;
@@ -147,6 +148,19 @@ like(
 	qr/awaiting leader/,
 	'a stopped node knows the servers of the others');
 
+# As with libpq, neither a slow lookup nor a silent first address hides a server.
+my $port = $database->node($standby)->port;
+my $dead_end =
+  IO::Socket::INET->new(LocalAddr => "127.0.0.2:$port", Listen => 5)
+  or die "could not listen: $!";
+my $searched;
+my $search = do
+{
+	local $ENV{LD_PRELOAD} = PgLeader::Build::module('odd_name');
+	begin(\$searched, qw(reinit --dry-run --timeout=0 --host=odd.test),
+		"--port=$port", on_host($primary));
+};
+
 my @here = on_host($standby);
 waits_ok(
 	[ 'a leader',                     'wait',                      @here ],
@@ -157,6 +171,12 @@ waits_ok(
 	[ 'a primary',                    qw(leave --yes),             @here ],
 	[ 'a primary',                    'reinit', on_host($third) ],
 	[ 'a primary', 'join', $join_file, "--pgdata=$folder/new" ]);
+
+$search->finish;
+like(
+	$searched,
+	qr/odd.test:$port: it is a standby/,
+	'a server is found at the second address of a slow name');
 
 # --- Two hosts are silent
 

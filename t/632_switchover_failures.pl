@@ -371,7 +371,7 @@ $database->ask($primary, 'SELECT pg_advisory_lock(1)');
 is_withdrawn(
 	'the time limit',
 	start_ctl($next, $all, '--timeout=0.2'),
-	qr/\A1 .*timed out before the switchover began/);
+	qr/\A1 .*timed out before the switchover began/s);
 $database->ask_primary(<<'END');
 DROP FUNCTION pg_leader_prepare_switchover;
 ALTER FUNCTION real_prepare RENAME TO pg_leader_prepare_switchover

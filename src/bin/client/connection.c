@@ -300,7 +300,11 @@ handle_failed_login(const CtlServers *servers, CtlNode *node)
 static void
 connect_to(const CtlServers *servers, CtlNode *node, const char *hostaddr)
 {
-	node->connection = ctl_servers_connect(servers, node->route, hostaddr, node->is_pooler ? NULL :
+	char	   *addresses = hostaddr ? pg_strdup(hostaddr) : NULL;
+
+	pg_free(node->addresses);
+	node->addresses = addresses;
+	node->connection = ctl_servers_connect(servers, node->route, addresses, node->is_pooler ? NULL :
 										   node->limits_transactions ?
 										   CTL_SESSION_OPTIONS CTL_NO_TRANSACTION_TIMEOUT : CTL_SESSION_OPTIONS,
 										   node->as_walsender);
@@ -343,6 +347,34 @@ ctl_connection_begin(const CtlServers *servers, CtlNode *node)
 	node->was_full = node->as_walsender = false;
 	node->full_count = 0;
 	take_route(servers, node, node->server->route ? node->server->route : node->server);
+}
+
+LoginFailure
+ctl_connection_timeout_cause(const CtlNode *node)
+{
+	if (node->state == CTL_ASKING)
+		return LOGIN_FAILURE_TIMEOUT;
+	if (node->as_walsender || node->full_count > 0)
+		return LOGIN_FAILURE_FULL;
+	return PQconnectionUsedPassword(node->connection) ? LOGIN_FAILURE_SLOW : LOGIN_FAILURE_UNREACHED;
+}
+
+/* PQconnectPoll() goes on to the next address after an error, but has no time limit. */
+bool
+ctl_connection_try_next_address(const CtlServers *servers, CtlNode *node)
+{
+	const char *present = PQhostaddr(node->connection);
+	char	   *rest = node->addresses;
+
+	if (node->state != CTL_CONNECTING || ctl_connection_timeout_cause(node) != LOGIN_FAILURE_UNREACHED)
+		return false;
+	while (rest && strcmp(strsep(&rest, ","), present) != 0)
+		;
+	if (!rest)
+		return false;
+	ctl_connection_end(node);
+	connect_to(servers, node, rest);
+	return true;
 }
 
 /* Advances the login by one step.  Returns true if the login is complete. */

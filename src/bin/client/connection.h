@@ -54,7 +54,8 @@ typedef struct CtlNode
 	char	   *warning;		/* the server's last warning, or NULL */
 	bool		sent;			/* the query may have reached the server */
 	bool		has_timed_out;	/* CTL_UNREACHABLE because of the time limit */
-	bool		was_admitted;	/* if so: the login had succeeded by then */
+	LoginFailure timeout_cause; /* if so: what was seen until then; see
+								 * ctl_connection_timeout_cause() */
 	LoginFailure failure;		/* why it is CTL_UNREACHABLE; otherwise NONE */
 	bool		lacks_extension;	/* if CTL_REFUSED: its database has none */
 	PGresult   *plain;			/* if CTL_REFUSED: the answer to the fallback
@@ -95,6 +96,11 @@ typedef struct CtlNode
 	const char *query;			/* the current query */
 	PGconn	   *connection;		/* kept open from one query to the next */
 	CtlResolver resolver;
+	char	   *addresses;		/* those of the host that are being tried, or
+								 * NULL */
+	bool		is_hurried;		/* last_chance_us applies to the current query */
+	bool		was_resolving;	/* the node was CTL_RESOLVING before the last
+								 * poll() */
 	short		awaited;		/* POLLIN or POLLOUT, while connecting */
 	bool		reused;			/* the connection is from an earlier query; if
 								 * it proves lost, reconnect and retry */
@@ -123,6 +129,18 @@ extern void ctl_connection_begin(const CtlServers *servers, CtlNode *node);
  * over.  Returns true if the login is complete, so that a query can be sent.
  */
 extern bool ctl_connection_continue(const CtlServers *servers, CtlNode *node);
+
+/*
+ * Gives up the address at which a login has timed out, and begins one at the host's next address.  Returns false if
+ * there is none, or if a server has answered at the present one.
+ */
+extern bool ctl_connection_try_next_address(const CtlServers *servers, CtlNode *node);
+
+/*
+ * Returns what is known about a server whose time is up: LOGIN_FAILURE_UNREACHED if nothing has been heard from it,
+ * LOGIN_FAILURE_TIMEOUT if it fell silent after the login, and otherwise how far the login has come.
+ */
+extern LoginFailure ctl_connection_timeout_cause(const CtlNode *node);
 
 /* Has the node a connection that is not known to be lost? */
 extern bool ctl_connection_is_open(const CtlNode *node);

@@ -83,6 +83,9 @@ static const char *const own_name =
  */
 #define PARTING_US	INT64CONST(100000)
 
+/* The time for the lookup of a host name if it does not count otherwise.  It allows for several dead name servers. */
+#define LOOKUP_LIMIT_US	INT64CONST(30000000)
+
 /* The longest time between two calls of CtlRepetition.is_interrupted. */
 #define CHECK_INTERVAL_US	100000
 
@@ -600,7 +603,7 @@ end_question(CtlNode *node, int64 limit_us)
 
 	message = psprintf("%s within %g s", missing[node->state],
 					   (limit_us + 500) / 1000 / 1000.0);
-	node->was_admitted = node->state == CTL_ASKING;
+	node->timeout_cause = ctl_connection_timeout_cause(node);
 	forget_answer(node);
 	ctl_connection_give_up(node, message);
 	node->has_timed_out = true;
@@ -608,18 +611,34 @@ end_question(CtlNode *node, int64 limit_us)
 	pg_free(message);
 }
 
-/* Returns the latest deadline of the queries that are under way, or 0 if there are none. */
+/*
+ * Ends the queries whose time is up, and returns the earliest deadline of those that are still under way, or 0 if
+ * there are none.  This also moves the deadlines for CtlServers.limits_each_address.
+ */
 static int64
-last_deadline(const CtlNode *nodes, int count)
+apply_deadlines(const CtlServers *servers, CtlNode *nodes, int count, int64 limit_us)
 {
-	int64		last_us = 0;
+	int64		now_us = ctl_clock_now_us();
+	int64		earliest_us = 0;
 
-	for (const CtlNode *node = nodes; node < nodes + count; node++)
+	for (CtlNode *node = nodes; node < nodes + count; node++)
 	{
-		if (is_under_way(node))
-			last_us = Max(last_us, node->deadline_us);
+		if (servers->limits_each_address && !node->is_hurried)
+		{
+			bool		is_resolving = node->state == CTL_RESOLVING;
+
+			if (is_resolving != node->was_resolving)
+				node->deadline_us = now_us + (is_resolving ? Max(limit_us, LOOKUP_LIMIT_US) : limit_us);
+			else if (now_us >= node->deadline_us && ctl_connection_try_next_address(servers, node))
+				node->deadline_us = now_us + limit_us;
+			node->was_resolving = is_resolving;
+		}
+		if (is_under_way(node) && now_us >= node->deadline_us)
+			end_question(node, limit_us);
+		if (is_under_way(node) && (earliest_us == 0 || node->deadline_us < earliest_us))
+			earliest_us = node->deadline_us;
 	}
-	return last_us;
+	return earliest_us;
 }
 
 /*
@@ -641,17 +660,18 @@ ask(const CtlServers *servers, CtlNode *nodes, int count, const bool *chosen,
 	for (i = 0; i < count; i++)
 	{
 		CtlNode    *node = &nodes[i];
-		bool		is_hurried = node->has_timed_out && node->last_chance_us != 0;
 
-		node->deadline_us = is_hurried ? Min(deadline_us, node->last_chance_us) : deadline_us;
+		node->is_hurried = node->has_timed_out && node->last_chance_us != 0;
+		node->was_resolving = false;
+		node->deadline_us = node->is_hurried ? Min(deadline_us, node->last_chance_us) : deadline_us;
 		node->last_chance_us = 0;
 		if (chosen && !chosen[i])
 			forget_answer(node);
-		else if (!is_hurried || node->deadline_us > ctl_clock_now_us())
+		else if (!node->is_hurried || node->deadline_us > ctl_clock_now_us())
 			start(servers, node, query, is_repeatable);
 	}
 
-	while (!enough && (until_us = last_deadline(nodes, count)) > ctl_clock_now_us())
+	while (!enough && (until_us = apply_deadlines(servers, nodes, count, limit_us)) != 0)
 	{
 		wait_and_go_on(servers, nodes, count, until_us);
 		enough = settled && settled(nodes, count, about);
@@ -663,13 +683,8 @@ ask(const CtlServers *servers, CtlNode *nodes, int count, const bool *chosen,
 	{
 		if (!is_under_way(&nodes[i]))
 			continue;
-		if (enough)
-		{
-			ctl_connection_end(&nodes[i]);
-			forget_answer(&nodes[i]);
-		}
-		else
-			end_question(&nodes[i], limit_us);
+		ctl_connection_end(&nodes[i]);
+		forget_answer(&nodes[i]);
 	}
 }
 
@@ -873,6 +888,7 @@ ctl_query_end(CtlNode *nodes, int count)
 		forget_answer(&nodes[i]);
 		pg_free(nodes[i].first_failure);
 		pg_free(nodes[i].full_error);
-		nodes[i].first_failure = nodes[i].full_error = NULL;
+		pg_free(nodes[i].addresses);
+		nodes[i].first_failure = nodes[i].full_error = nodes[i].addresses = NULL;
 	}
 }

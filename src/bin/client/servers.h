@@ -49,6 +49,10 @@ typedef struct CtlServers
 	bool		hostaddr_elsewhere; /* the environment or the service file
 									 * sets hostaddr */
 	bool		has_application_name;	/* the user has set application_name */
+	bool		limits_each_address;	/* the time limit of a query works as
+										 * libpq's connect_timeout does: it
+										 * leaves out the lookup, and counts
+										 * anew for each address of a host */
 	char	   *session_options;	/* the user's parameter "options" */
 
 	/* Which parameters the user has set, explicitly or in the environment. */

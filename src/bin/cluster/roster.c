@@ -30,6 +30,7 @@ ctl_roster_make(const char *login, int64 limit_us)
 	roster->servers = pg_malloc0(sizeof(CtlServers));
 	roster->servers->options = PQconninfoParse("", NULL);
 	roster->servers->session_options = pg_strdup("");
+	roster->servers->limits_each_address = true;
 
 	/*
 	 * A primary without a quorum recognizes this program by its name, and
@@ -74,7 +75,7 @@ ctl_roster_failure(const CtlNode *node)
 	if (node->state != CTL_UNREACHABLE)
 		return LOGIN_FAILURE_NONE;
 	if (node->has_timed_out)
-		return node->was_admitted ? LOGIN_FAILURE_TIMEOUT : LOGIN_FAILURE_UNREACHED;
+		return node->timeout_cause;
 
 	/* If the host's name leads nowhere, no login has failed. */
 	return node->failure != LOGIN_FAILURE_NONE ? node->failure : LOGIN_FAILURE_NETWORK;

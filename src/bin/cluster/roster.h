@@ -20,7 +20,8 @@
 
 /*
  * Returns an empty roster.  "login" is a connection string without a host or a port.  Each server has the time of
- * its connect_timeout for an answer, or else limit_us.
+ * its connect_timeout for an answer, or else limit_us.  As with libpq, that counts for each address of its host, and
+ * not for the lookup, so that a server that libpq would reach is not taken for absent.
  */
 extern Ctl *ctl_roster_make(const char *login, int64 limit_us);
 
@@ -55,7 +56,7 @@ extern const char *ctl_roster_error(const CtlNode *node);
 extern LoginFailure *ctl_roster_ping(const SimpleStringList *servers, int64 limit_us);
 
 /* Does an outcome of ctl_roster_ping() show that a server runs?  One that refuses the login does. */
-#define CTL_ROSTER_RUNS(outcome)	((outcome) == LOGIN_FAILURE_NONE || (outcome) > LOGIN_FAILURE_TIMEOUT)
+#define CTL_ROSTER_RUNS(outcome)	((outcome) == LOGIN_FAILURE_NONE || !LOGIN_FAILURE_IS_ABSENCE(outcome))
 
 /* The time that a server has for its answer, unless the user has set PGCONNECT_TIMEOUT. */
 extern int64 ctl_roster_default_limit_us(void);

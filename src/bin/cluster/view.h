@@ -62,6 +62,9 @@ CTL_IF_MAY_CALL("pg_leader_get_servers()", "(SELECT cluster_id FROM pg_leader_ge
  * The column "is_promoted", which is also true of a leader that has left
  * recovery, but is not the primary yet because too few standbys follow it.
  * Only a command that is about to give it such a standby may settle for that.
+ *
+ * The login of a standby may be unable to read the view, or to run SQL at all.
+ * So "reinit" and "leave" have to look for a server that is not in recovery.
  */
 #define CTL_IS_PROMOTED "(s.is_leader AND NOT pg_is_in_recovery()) AS is_promoted"
 

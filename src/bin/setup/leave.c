@@ -26,6 +26,7 @@
 
 #include "bin/client/sql.h"
 #include "bin/ctl.h"
+#include "bin/lib/clock.h"
 #include "bin/lib/directory.h"
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
@@ -308,8 +309,9 @@ await_stream(const Leave *leave, PGconn *own)
 
 		if (ctl_sql_is(row, "is_streaming"))
 			return;
-		if (!ctl_wait_observe_progress(&wait, ctl_sql_text(row, "replayed")) &&
-			!ctl_wait_for(&wait, "this server to stream from the primary"))
+		if (ctl_wait_observe_progress(&wait, ctl_sql_text(row, "replayed")))
+			ctl_clock_pause(wait.interval_us);
+		else if (!ctl_wait_for(&wait, "this server to stream from the primary"))
 			ctl_fail("this server has left the cluster, but does not stream from the primary", NULL,
 					 psprintf("See \"%s\".", leave->local->log_file));
 	}

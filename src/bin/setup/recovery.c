@@ -266,8 +266,11 @@ await_replay(const CtlLocal *local)
 		if (ctl_wait_observe_progress(&wait, segment))
 			ctl_say("replaying WAL segment %s", segment);
 		else if (ctl_wait_is_over(&wait))
+		{
+			ctl_wait_give_up(&wait, "the next segment of WAL");
 			ctl_fail("the recovery makes no progress", "The server is left running.",
 					 psprintf("See \"%s\".", local->log_file));
+		}
 	}
 	ctl_postmaster_check_running(local);
 }

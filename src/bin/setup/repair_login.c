@@ -184,7 +184,7 @@ verify_standbys(const Repair *repair)
 	const PGresult *standbys = ctl_sql_try(repair->connection, UNTRIED_QUERY, NULL);
 	SimpleStringList servers = {0};
 	const LoginFailure *ping;
-	CtlWait		wait = ctl_wait_begin_optional(REPLAY_US);
+	CtlWait		wait;
 	const char *refused_id = NULL;
 	const char *reason = NULL;
 	int			refused = 0;
@@ -193,6 +193,7 @@ verify_standbys(const Repair *repair)
 		simple_string_list_append(&servers, ctl_address_join(PQgetvalue(standbys, i, 1),
 															 (int) strtol(PQgetvalue(standbys, i, 2), NULL, 10)));
 	ping = ctl_roster_ping(&servers, ctl_roster_default_limit_us());
+	wait = ctl_wait_begin_fixed(REPLAY_US);
 	for (int i = 0; i < PQntuples(standbys); i++)
 	{
 		const char *id = PQgetvalue(standbys, i, 0);

@@ -150,6 +150,11 @@ ask_others(Upgrade *upgrade)
 			(void) ctl_roster_node(upgrade->roster, member->host, member->port);
 	}
 	ctl_roster_ask(upgrade->roster, STATE_QUERY, &retry, NULL);
+	for (int i = 0; is_retry_due && i < upgrade->roster->count; i++)
+	{
+		if (upgrade->roster->nodes[i].has_timed_out)
+			upgrade->retry_us = ctl_clock_now_us() + LEAVE_ALONE_US;
+	}
 	for (UpgradeMember *member = upgrade->members; member; member = member->next)
 	{
 		const CtlNode *node;
@@ -157,8 +162,6 @@ ask_others(Upgrade *upgrade)
 		if (member == upgrade->self || member->port == 0)
 			continue;
 		node = ctl_roster_node(upgrade->roster, member->host, member->port);
-		if (node->has_timed_out && is_retry_due)
-			upgrade->retry_us = ctl_clock_now_us() + LEAVE_ALONE_US;
 
 		/*
 		 * The two sessions have different versions if the server has just

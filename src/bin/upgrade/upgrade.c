@@ -156,14 +156,14 @@ static void
 resume_old_version(Upgrade *upgrade)
 {
 	CtlWait		wait = ctl_upgrade_begin_wait();
-	CtlWait		hearing = ctl_wait_begin_optional(STRAGGLERS_US);
+	CtlWait		hearing;
 	const UpgradeMember *primary;
 
-	for (;;)
+	ctl_upgrade_survey(upgrade);
+	for (hearing = ctl_wait_begin_optional(STRAGGLERS_US);; ctl_upgrade_survey(upgrade))
 	{
 		bool		is_unclear = false;
 
-		ctl_upgrade_survey(upgrade);
 		if ((primary = ctl_upgrade_primary(upgrade, (int) upgrade->record.old_version)) != NULL)
 			break;
 		if (ctl_upgrade_primary(upgrade, NEW_VERSION))
