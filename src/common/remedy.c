@@ -185,7 +185,7 @@ fill_in(StringInfo out, const char *key, const RemedyPlace *place)
 static void
 put_action(StringInfo out, FindingAction action, const char *argument, const RemedyPlace *place)
 {
-	const char *rest = action < ACTION_NONE ? finding_kinds[action].remedy : action_kinds[action].words;
+	const char *rest = action_kinds[action].words != NULL ? action_kinds[action].words : finding_kinds[action].remedy;
 	bool		is_skipping = false;
 
 	for (; *rest != '\0'; rest++)
