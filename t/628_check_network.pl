@@ -45,8 +45,7 @@ expect_check(
 	'a host that answers nothing',
 	[ '-t', 1.5, @$all ],
 	1,
-	qr/^critical node - $other: .* -- .*UDP port $PgLeader::Hosts::port on db$other in the firewall/
-);
+	qr/^critical node - $other: .* -- Start its host, or repair the network/);
 $hosts->ip($other, 'link set eth0 up');
 
 done_testing();
