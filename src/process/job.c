@@ -57,8 +57,12 @@ job_stop(Job *job)
 		return;
 	job->is_running = false;
 	close(job->socket);
-	if (has_child(job))
-		(void) kill(job->child, SIGTERM);
+	if (!has_child(job))
+		return;
+
+	/* A child that was suspended acts on SIGTERM only when it continues. */
+	(void) kill(job->child, SIGTERM);
+	(void) kill(job->child, SIGCONT);
 }
 
 void

@@ -44,8 +44,8 @@ extern bool job_start(Job *job, const ChildPlan *plan);
 extern JobStatus job_receive(Job *job, void *report, size_t size);
 
 /*
- * If the job is running, closes its socket and sends its child SIGTERM.  It does not wait for the
- * child.
+ * If the job is running, closes its socket and sends its child SIGTERM and SIGCONT.  It does not wait
+ * for the child.
  */
 extern void job_stop(Job *job);
 

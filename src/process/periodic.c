@@ -9,8 +9,6 @@
  */
 #include "postgres.h"
 
-#include <signal.h>
-
 #include "guc_values.h"
 #include "port/clock.h"
 #include "process/periodic.h"
@@ -69,7 +67,8 @@ set_stale(Periodic *task, bool is_stale)
 		return;
 	if (!is_stale)
 	{
-		(void) pg_atomic_fetch_and_u32(&shared_state->stale_checks, ~(1U << task->check));
+		if (task->awaits_more == NULL || !task->awaits_more())
+			(void) pg_atomic_fetch_and_u32(&shared_state->stale_checks, ~(1U << task->check));
 		return;
 	}
 	(void) pg_atomic_fetch_or_u32(&shared_state->stale_checks, 1U << task->check);
@@ -136,10 +135,6 @@ stop_overdue_child(Periodic *task, const void *context)
 	end_without_result(task, PERIODIC_OVERDUE, context);
 	if (task->check != PERIODIC_NO_CHECK)
 		schedule_allow_more(&task->schedule);
-
-	/* A child that was suspended acts on SIGTERM only when it continues. */
-	if (!periodic_is_idle(task))
-		(void) kill(task->job.child, SIGCONT);
 }
 
 long
@@ -165,8 +160,13 @@ periodic_advance(Periodic *task, const void *context)
 		stop_overdue_child(task, context);
 	if (was_running && !periodic_is_running(task))
 		return AT_ONCE_MS;
-	if (verdict.is_due && task->prepare != NULL && task->prepare(context))
-		(void) periodic_start(task, context);
+	if (verdict.is_due && task->prepare != NULL)
+	{
+		if (task->prepare(context))
+			(void) periodic_start(task, context);
+		else
+			periodic_cancel(task);
+	}
 
 	waited_ns = clock_elapsed_ns(task->schedule.stepped_ns, clock_now_ns());
 	if (periodic_is_idle(task))
@@ -181,6 +181,13 @@ periodic_start(Periodic *task, const void *context)
 	if (!job_start(&task->job, &task->plan))
 		end_without_result(task, PERIODIC_NOT_STARTED, context);
 	return periodic_is_running(task);
+}
+
+bool
+periodic_is_blocked(Periodic *task)
+{
+	return !periodic_is_running(task) && !periodic_is_idle(task) &&
+		clock_elapsed_ns(task->schedule.stepped_ns, clock_now_ns()) >= limit_of(task);
 }
 
 void

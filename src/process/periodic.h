@@ -11,7 +11,7 @@
  * There are two sorts of children:
  *
  * - A *check* has a result that stands until the next run.  If that result goes stale, the feature forgets it, so
- *   that it is neither shown nor acted on, and the finding "result_unknown" takes its place.
+ *   that it is no longer shown, and the finding "result_unknown" takes its place.  Only a fault in the misfit stays.
  * - A *transfer* copies WAL as long as there is some to copy.  Its limit is on the time without progress.  It has
  *   no result that could go stale, because its feature reports what is still to be copied.
  *
@@ -68,8 +68,8 @@ typedef struct Periodic
 
 	/*
 	 * Prepares the child's input when a run is due.  Returns false to put the
-	 * run off until the next call.  If this is NULL, only periodic_start()
-	 * begins a run.
+	 * run off until the next call; no result is awaited meanwhile.  If this
+	 * is NULL, only periodic_start() begins a run.
 	 */
 	bool		(*prepare) (const void *context);
 
@@ -81,6 +81,12 @@ typedef struct Periodic
 
 	/* If not NULL, discards the last result, which has gone stale. */
 	void		(*forget) (void);
+
+	/*
+	 * For a check whose runs each renew only a part of the result: returns
+	 * whether some part is still awaited.  A stale result stays so meanwhile.
+	 */
+	bool		(*awaits_more) (void);
 
 	/* The state, which begins as zero. */
 	Job			job;
@@ -126,6 +132,9 @@ periodic_is_idle(Periodic *task)
 {
 	return job_is_idle(&task->job);
 }
+
+/* Returns whether a stopped child has prevented the next run for the time limit. */
+extern bool periodic_is_blocked(Periodic *task);
 
 /* Returns whether the result of that check is stale.  For any process with shared memory. */
 extern bool periodic_is_stale(PeriodicCheck check);

@@ -142,7 +142,7 @@ void
 archive_backlog_cancel(void)
 {
 	if (periodic_is_running(&attempt))
-		periodic_restart(&attempt);
+		periodic_give_up(&attempt);
 	if (!periodic_is_idle(&attempt) || !may_have_directory)
 		return;
 	if (access(DIRECTORY, F_OK) == 0)

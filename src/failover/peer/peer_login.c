@@ -68,6 +68,7 @@ typedef struct Peer
 	uint64		session;
 	uint8		reloads;
 	uint64		due_ns;
+	bool		is_awaited;		/* a probe has begun, and had no result yet */
 
 	/* The last probe has worked, and nothing has cast doubt on that since. */
 	bool		works;
@@ -127,6 +128,7 @@ start_probe(int32 node_id, LoginCheck check, uint64 now_ns)
 	attempt.probe.wants_limits = !peers[node_id].has_limits;
 	attempt.check = check;
 	peers[node_id].due_ns = now_ns + FIRST_RETRY_NS;
+	peers[node_id].is_awaited = true;
 	return periodic_start(&prober, NULL);
 }
 
@@ -140,6 +142,7 @@ record_result(int32 node_id, const PeerProbeResult *result, uint64 now_ns)
 	Peer	   *peer = &peers[node_id];
 	bool		is_leader = node_id == published.raft.leader_id;
 
+	peer->is_awaited = false;
 	peer->works = result->works;
 	if (result->has_limits)
 	{
@@ -190,7 +193,17 @@ take_result(const void *report, const void *context)
 	return SCHEDULE_NEVER;
 }
 
-/* A probe that has hung says nothing about the login.  The other nodes are probed before it is repeated. */
+/* Discards a node's stale result.  The other nodes that are due are probed before this one. */
+static void
+forget_result(Peer *peer)
+{
+	peer->works = false;
+	peer->failures = 0;
+	peer->is_awaited = true;
+	peer->due_ns = clock_now_ns() + FIRST_RETRY_NS;
+}
+
+/* A probe that has hung, or could not be started, says nothing about the login at its node, or at any other. */
 static void
 miss_result(PeriodicMiss how, const void *context)
 {
@@ -198,21 +211,19 @@ miss_result(PeriodicMiss how, const void *context)
 
 	if (how == PERIODIC_EXITED)
 		(void) take_result(&failed, context);
-	else if (how == PERIODIC_OVERDUE)
-		peers[attempt.probe.node_id].due_ns = clock_now_ns() + FIRST_RETRY_NS;
+	else if (periodic_is_stale(PERIODIC_LOGINS))
+		forget_result(&peers[attempt.probe.node_id]);
 }
 
-/* While one probe hangs, no node is probed, so the results for all of them go stale. */
-static void
-forget_results(void)
+static bool
+is_any_awaited(void)
 {
-	for (int32 id = 0; id < RAFT_MAX_NODES; id++)
+	for (int32 id = 0; id < members_count(); id++)
 	{
-		peers[id].works = false;
-		peers[id].failures = 0;
-		peers[id].due_ns = 0;
+		if (peers[id].is_awaited)
+			return true;
 	}
-	look_at_ns = 0;
+	return false;
 }
 
 /* Each node has its own time for the next probe, so look_around() and serve_check() start this child. */
@@ -222,7 +233,7 @@ static Periodic prober = {
 	.check = PERIODIC_LOGINS,
 	.take = take_result,
 	.miss = miss_result,
-	.forget = forget_results
+	.awaits_more = is_any_awaited
 };
 
 /* ----------
@@ -455,7 +466,7 @@ look_around(uint64 now_ns)
 	bool		is_suspected = refused_term != known_refused_term;
 	Lifecycle	life = lifecycle_read();
 	int32		next = RAFT_NO_NODE;
-	bool		is_awaited = false;
+	bool		may_probe = is_settled(&life, now_ns);
 
 	look_at_ns = clock_next_multiple_ns(now_ns, LOOK_INTERVAL_NS);
 	reload_time = PgReloadTime;
@@ -480,7 +491,10 @@ look_around(uint64 now_ns)
 	{
 		if (id == guc_node_id || !observe_peer(id, is_suspected, has_reloaded, is_refused, now_ns))
 			continue;
-		is_awaited |= id == attempt.probe.node_id;
+		if (periodic_is_blocked(&prober))
+			forget_result(&peers[id]);
+		if (!may_probe)
+			peers[id].is_awaited = false;
 
 		/*
 		 * Do not try the login at the leader until this node streams from it.
@@ -488,18 +502,21 @@ look_around(uint64 now_ns)
 		 * are more informative.
 		 */
 		if (id == published.raft.leader_id && life.state != SERVER_STREAMING)
+		{
 			peers[id].failures = 0;
+			peers[id].is_awaited = false;
+		}
 		else if (peers[id].due_ns <= now_ns && (next == RAFT_NO_NODE || peers[id].due_ns < peers[next].due_ns))
 			next = id;
 	}
 
-	/* A probe that has had no result is not repeated if its node has gone. */
-	if (!is_awaited && !periodic_is_running(&prober))
+	/* No result is missed if its probe is not going to be repeated. */
+	if (!is_any_awaited() && !periodic_is_running(&prober))
 		periodic_cancel(&prober);
 	report_status(has_reloaded);
 	report_differences();
-	if (next != RAFT_NO_NODE && periodic_is_idle(&prober) &&
-		served_check == peer_status_check(STATUS_TABLE) && is_settled(&life, now_ns))
+	if (next != RAFT_NO_NODE && may_probe && periodic_is_idle(&prober) &&
+		served_check == peer_status_check(STATUS_TABLE))
 		(void) start_probe(next, 0, now_ns);
 }
 
