@@ -20,6 +20,7 @@
 #include "shared/shared_state.h"
 #include "utils/guc.h"
 #include "wire/pieces.h"
+#include "wire/value_report.h"
 #include "wire/wire.h"
 
 /*
@@ -51,6 +52,12 @@ void
 drops_expect_some(void)
 {
 	quiet_until_ns = clock_now_ns() + LIST_GRACE_NS;
+}
+
+static bool
+is_report(const Datagram *datagram)
+{
+	return value_report_recognize(datagram->bytes, datagram->length);
 }
 
 /*
@@ -90,7 +97,7 @@ explain_drop(WireDrop drop, const Datagram *datagram,
 {
 	char		text[NI_MAXHOST];
 	bool		is_piece = pieces_recognize(datagram->bytes, datagram->length);
-	bool		is_stored = is_piece || header->version == WIRE_VERSION_STORED;
+	bool		is_stored = is_piece || is_report(datagram) || header->version == WIRE_VERSION_STORED;
 
 	*hint = NULL;
 	switch (drop)
@@ -106,7 +113,7 @@ explain_drop(WireDrop drop, const Datagram *datagram,
 			*hint = "Install the same version of pg_leader on all nodes.";
 			return psprintf("It has format version %d, but this node uses version %d.",
 							header->version,
-							is_piece ? PIECE_VERSION :
+							is_piece ? PIECE_VERSION : is_report(datagram) ? VALUE_REPORT_VERSION :
 							membership_is_stored(membership) ? WIRE_VERSION_STORED : WIRE_VERSION);
 		case WIRE_DROP_FINGERPRINT:
 			if (is_stored && header->fingerprint != wire_config->name_fingerprint)
@@ -179,7 +186,7 @@ is_catching_up(WireDrop drop, const Datagram *datagram, const WireHeader *header
 {
 	if (pieces_recognize(datagram->bytes, datagram->length))
 		return drop == WIRE_DROP_QUEUE_FULL;
-	if (header->version != WIRE_VERSION_STORED)
+	if (!is_report(datagram) && header->version != WIRE_VERSION_STORED)
 		return false;
 	if (drop == WIRE_DROP_ADDRESS && addresses->nodes[header->from].length == 0)
 		return true;
@@ -267,7 +274,10 @@ drops_count(WireDrop drop, const Datagram *datagram, const WireHeader *header)
 	if (datagram->length == strlen(UDP_PROBE) && memcmp(datagram->bytes, UDP_PROBE, strlen(UDP_PROBE)) == 0)
 		return;
 
-	if (drop == WIRE_DROP_ADDRESS)
+	/* The message that a report follows tells more about its sender. */
+	if (is_report(datagram))
+		suspect = RAFT_NO_NODE;
+	else if (drop == WIRE_DROP_ADDRESS)
 		suspect = header->from;
 	else
 		suspect = find_suspect(datagram, header);

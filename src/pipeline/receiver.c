@@ -243,7 +243,7 @@ needs_loopback(void)
 	return !auth_enabled() && !guc_allow_unauthenticated;
 }
 
-/* Queues an encoded member list for the ticker, the process that runs the elections. */
+/* Queues an encoded member list for the ticker. */
 static WireDrop
 hand_over_list(const uint8 *bytes, size_t length, uint64 cluster_id)
 {
@@ -425,6 +425,10 @@ check_report(const Datagram *datagram, WireHeader *header, ValueReport *report)
 	return result == SESSION_ACCEPTED ? WIRE_OK : result == SESSION_DROP_REPLAY ? WIRE_DROP_REPLAY : WIRE_DROP_SESSION;
 }
 
+/*
+ * Takes the values of a report, or counts it as dropped.  One of a session that is not accepted is ignored instead.
+ * Its sender cannot know that, and the message before it was either a stranger's PROBE, or has been counted.
+ */
 static void
 handle_report(const Datagram *datagram)
 {
@@ -432,6 +436,8 @@ handle_report(const Datagram *datagram)
 	ValueReport report;
 	WireDrop	drop = check_report(datagram, &header, &report);
 
+	if (drop == WIRE_DROP_SESSION)
+		return;
 	if (drop != WIRE_OK)
 		drops_count(drop, datagram, &header);
 	else if (value_report_take(&values_heard[report.from], &report))

@@ -1013,6 +1013,46 @@ test_reports(void **state)
 	run(steps);
 }
 
+/* A report follows a stranger's PROBE, and another one a message from the wrong host. */
+static void
+report_as_stranger(void)
+{
+	store_version(1);
+
+	/* An echo no longer suffices, and no list of another test is recent. */
+	now_ns += 3600 * CLOCK_NS_PER_S;
+	say(&former, RAFT_MESSAGE_PROBE, 0);
+	report_from(1, CLEAR_PASSWORD_NEVER);
+	say_from(9, &former, RAFT_MESSAGE_PROBE, 0);
+	report_from(9, CLEAR_PASSWORD_NEVER);
+}
+
+static void
+report_in_later_version(void)
+{
+	expect_values(CLEAR_PASSWORD_PENDING, 0);
+	assert_int_equal(dropped(WIRE_DROP_SESSION), 0);
+	assert_int_equal(dropped(WIRE_DROP_ADDRESS), 2);
+	assert_string_equal(shared_state->receiver.peer_source[1], "10.0.0.9:0");
+	assert_non_null(strstr(error.hint, "pg_leader_nodes"));
+	report_from(1, CLEAR_PASSWORD_NEVER);
+	network[0].bytes[strlen("PGLR")] = 9;
+}
+
+static void
+expect_version_of_reports(void)
+{
+	assert_string_equal(error.detail, "It has format version 9, but this node uses version 1.");
+}
+
+static void
+test_dropped_reports(void **state)
+{
+	static const Step steps[] = {report_as_stranger, report_in_later_version, expect_version_of_reports, NULL};
+
+	run(steps);
+}
+
 #define TEST(function) \
 	cmocka_unit_test_setup_teardown(function, set_up, tear_down)
 
@@ -1036,6 +1076,7 @@ main(void)
 		TEST(test_list_of_a_member),
 		TEST(test_answer_needs_a_fresh_token),
 		TEST(test_reports),
+		TEST(test_dropped_reports),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);
