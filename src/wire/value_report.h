@@ -10,6 +10,7 @@
  * A node sends reports only to a session that has shown that it reads them, since any other would count them as
  * dropped.  A session shows that by RaftMessage.reads_reports, or by sending a report.  A heartbeat has no room for
  * that flag, so a follower learns it from the report with which the leader answers its acknowledgement.
+ * Version 1 of the layout has no room for it either, so there are no reports until the membership is stored.
  *
  * A report follows a message, and takes the next sequence number of the same session.  So it is protected against
  * replay as messages are; see session_check_report().  Each report has all values, and replaces the one before.
