@@ -33,6 +33,9 @@
 #define COMMAND_LINE_MAX	65536
 #define ARGUMENTS_MAX		1024
 
+/* The postmaster's options that take no value, and so may precede another one in the same argument. */
+#define SWITCHES			"bEeFijlnOPsT"
+
 /* How long restart_end_children() waits. */
 #define CHILDREN_LIMIT_MS	20000
 
@@ -88,48 +91,66 @@ read_arguments(char **arguments)
 	return count;
 }
 
-/*
- * Appends an option and its value to the "count" arguments, unless they are there already.  Returns the new
- * count.
- *
- * The caller uses this to add absolute paths, since the server has left the directory in which it was
- * started, and relative paths no longer work.  The original option can stay: if an option is given twice, the
- * last one counts.
- */
-static int
-add_option(char **arguments, int count, const char *option, const char *value)
+/* Returns the value of the last -D, or else of PGDATA, or NULL. */
+static const char *
+find_directory(char **arguments, int count)
 {
-	for (int i = 1; i + 1 < count; i++)
+	const char *directory = getenv("PGDATA");
+
+	for (int i = 1; i < count; i++)
 	{
-		if (strcmp(arguments[i], option) == 0 && strcmp(arguments[i + 1], value) == 0)
-			return count;
+		const char *letter = arguments[i][0] == '-' ? arguments[i] + strspn(arguments[i], "-" SWITCHES) : "";
+
+		if (letter[0] == 'D' && arguments[i][1] != '-')
+			directory = letter[1] != '\0' || i + 1 == count ? letter + 1 : arguments[++i];
 	}
-	arguments[count++] = unconstify(char *, option);
-	arguments[count++] = unconstify(char *, value);
-	return count;
+	return directory;
+}
+
+/* Returns the last value that the arguments give to config_file, or NULL. */
+static const char *
+find_config_file(char **arguments, int count)
+{
+	const char *file = NULL;
+
+	for (int i = 1; i < count; i++)
+	{
+		const char *setting = arguments[i] + (arguments[i][0] == '-' && arguments[i][1] != '\0' ? 2 : 0);
+
+		if (pg_strncasecmp(setting, "config_file=", strlen("config_file=")) == 0 ||
+			pg_strncasecmp(setting, "config-file=", strlen("config-file=")) == 0)
+			file = strchr(setting, '=') + 1;
+	}
+	return file;
 }
 
 /*
- * Appends the options that lead to the data and to the configuration, and returns the new count.  If -D or PGDATA has
- * named a directory that has only the configuration, -D has to name it again, because pg_hba.conf and pg_ident.conf
- * are by default looked for there.
+ * Appends absolute paths for a relative -D, PGDATA or config_file, and returns the new count.  The server has left the
+ * directory in which it was started, so those no longer work.  The original option can stay, as the last one counts.
+ *
+ * -D must go on naming the same directory, which need not be that of the data, because pg_hba.conf and pg_ident.conf
+ * are by default looked for there.  It has postgresql.conf too, unless config_file is given.
  */
 static int
 add_directories(char **arguments, int count)
 {
-	char	   *directory;
+	const char *directory = find_directory(arguments, count);
+	const char *file = find_config_file(arguments, count);
 
-	if (ConfigFileName == NULL || path_is_prefix_of_path(DataDir, ConfigFileName))
-		return add_option(arguments, count, "-D", DataDir);
-	for (int i = 1; i < count; i++)
+	if (directory == NULL || !is_absolute_path(directory))
 	{
-		if (strstr(arguments[i], "config_file=") != NULL || strstr(arguments[i], "config-file=") != NULL)
-			return add_option(arguments, add_option(arguments, count, "-D", DataDir),
-							  "-c", psprintf("config_file=%s", ConfigFileName));
+		char	   *parent = pstrdup(ConfigFileName);
+
+		get_parent_directory(parent);
+		arguments[count++] = "-D";
+		arguments[count++] = file == NULL ? parent : DataDir;
 	}
-	directory = pstrdup(ConfigFileName);
-	get_parent_directory(directory);
-	return add_option(arguments, count, "-D", directory);
+	if (file != NULL && !is_absolute_path(file))
+	{
+		arguments[count++] = "-c";
+		arguments[count++] = psprintf("config_file=%s", ConfigFileName);
+	}
+	return count;
 }
 
 /*

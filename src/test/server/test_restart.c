@@ -117,7 +117,8 @@ set_up(void **state)
 {
 	files_begin();
 	assert_int_equal(setenv(FOLDER_VARIABLE, DataDir, 1), 0);
-	assert_int_equal(unsetenv(CONFIG_VARIABLE), 0);
+	assert_int_equal(setenv(CONFIG_VARIABLE, psprintf("%s/postgresql.conf", DataDir), 1), 0);
+	assert_int_equal(unsetenv("PGDATA"), 0);
 	assert_int_equal(unsetenv(STOP_VARIABLE), 0);
 	assert_int_equal(unsetenv(LOCK_VARIABLE), 0);
 	return 0;
@@ -195,6 +196,34 @@ test_configuration_elsewhere(void **state)
 	assert_string_equal(files_read("arguments"), psprintf("-D\ndata\n-D\n%s\n", DataDir));
 }
 
+/* -D has named the place of pg_hba.conf, wherever the data and postgresql.conf are. */
+static void
+test_the_same_directory_is_named_again(void **state)
+{
+	char	   *with_file[] = {"postgres", "-D", "/conf", "-c", "config_file=/conf/postgresql.conf", NULL};
+	char	   *with_relative_file[] = {"postgres", "-D/conf", "--config-file=postgresql.conf", NULL};
+	char	   *without[] = {"postgres", "-i", NULL};
+	char	   *relative_last[] = {"postgres", "-D", "/conf", "-iDconf", NULL};
+
+	assert_int_equal(setenv(CONFIG_VARIABLE, "/conf/postgresql.conf", 1), 0);
+	restart(with_file);
+	assert_string_equal(files_read("arguments"), "-D\n/conf\n-c\nconfig_file=/conf/postgresql.conf\n");
+	restart(with_relative_file);
+	assert_string_equal(files_read("arguments"),
+						"-D/conf\n--config-file=postgresql.conf\n-c\nconfig_file=/conf/postgresql.conf\n");
+
+	/* The configuration is in a directory within that of the data. */
+	assert_int_equal(setenv(CONFIG_VARIABLE, psprintf("%s/conf/postgresql.conf", DataDir), 1), 0);
+	assert_int_equal(setenv("PGDATA", "conf", 1), 0);
+	restart(without);
+	assert_string_equal(files_read("arguments"), psprintf("-i\n-D\n%s/conf\n", DataDir));
+	assert_int_equal(setenv("PGDATA", psprintf("%s/conf", DataDir), 1), 0);
+	restart(without);
+	assert_string_equal(files_read("arguments"), "-i\n");
+	restart(relative_last);
+	assert_string_equal(files_read("arguments"), psprintf("-D\n/conf\n-iDconf\n-D\n%s/conf\n", DataDir));
+}
+
 /* Its log goes where it went before there was a collector. */
 static void
 test_first_words(void **state)
@@ -242,6 +271,7 @@ main(int argc, char **argv)
 	const struct CMUnitTest tests[] = {
 		TEST(test_arguments),
 		TEST(test_configuration_elsewhere),
+		TEST(test_the_same_directory_is_named_again),
 		TEST(test_first_words),
 		TEST(test_request_to_stop_is_passed_on),
 		TEST(test_only_the_lock_of_the_volume_is_kept),
