@@ -58,6 +58,17 @@ $site->follow(
 check_server('/mnt/main', 1, 'a moved server');
 $site->check_rows('a moved data directory');
 
+# While the former directory exists, this server could be a copy that was started by mistake.
+my $try_reinit = 'pg_leaderctl reinit --dry-run -D "$CONF"';
+like(
+	$site->run([$moved], qq{mkdir "\$PGDATA"\n$try_reinit 2>&1 || true}),
+	qr/is not a node with pg_leader.failover/,
+	'pg_leaderctl disowns the server while the former directory exists');
+like(
+	$site->run([$moved], qq{rmdir "\$PGDATA"\n$try_reinit 2>&1}),
+	qr/the command would replace the data/,
+	'... and knows it as the node once that is gone');
+
 $site->run([$moved], "control stop\ncontrol start");
 check_server('/mnt/main', 1, 'a server that has stayed');
 
