@@ -1,7 +1,7 @@
 # A periodic check that hangs is stopped, and its result is reported as unknown.
 #
-# If this broke, a node would go on showing what it found long ago, and would be ranked by that, or
-# a volume that hangs would fill the host with processes.
+# If this broke, a node would go on showing what it found long ago, or would lose a known fault and
+# so rise in rank, or a volume that hangs would fill the host with processes.
 
 use strict;
 use warnings;
@@ -52,7 +52,6 @@ my $is_last_resort = "SELECT can_take_over = 'last resort' "
 $database->begin_fault($standby, 'child_hangs', 'history writer');
 $database->make_primary($primary);
 $database->wait_for_standbys($primary);
-my $unkillable = $database->wait_for_process($standby, qr/history writer/);
 
 $database->reload_with($standby,
 	"recovery_end_command = 'no_such_program'\n");
@@ -64,7 +63,7 @@ $database->value_is(
 	$standby, has_finding('result_unknown', ''),
 	'f',      'within the time limit, no result is unknown');
 
-# --- All children hang
+# --- All children hang.  A reload may cancel one that is suspended already, which then has to exit.
 
 my $titles = join ',', map { $_->[1] } grep { $_->[1] !~ /history/ } @checks;
 foreach my $id ($standby, $witness)
@@ -89,8 +88,11 @@ foreach my $check (@checks)
 $database->value_is(
 	$standby, has_finding('program_missing', ''),
 	'f',      'a stale result is no longer shown');
-$database->value_is($primary, $is_last_resort, 'f',
-	'... nor held against the node');
+$database->value_is($primary, $is_last_resort, 't',
+	'... but its fault still counts against the node');
+
+# Only now is it certain that this is the child which hangs.
+my ($unkillable) = children_named($standby, 'history writer');
 
 # --- The cause has gone.  The suspended children are left for the scheduler to end.
 

@@ -70,7 +70,7 @@ typedef enum RaftMisfit
 {
 	RAFT_MISFIT_UNTOLD = 0,
 	RAFT_MISFIT_UNASSESSED,		/* the node has not assessed its host yet, or
-								 * the result is stale */
+								 * a result without faults is stale */
 	RAFT_MISFIT_NONE,
 
 	/* Added for each missing program or file that a setting names. */

@@ -310,15 +310,13 @@ compare_observe_password(void)
 
 /*
  * Returns whether the certificate, revocation list or password of the given kind has expired, or will within
- * that many seconds.  What the child has found does not count while it is stale.
+ * that many seconds, by what was last found.
  */
 static bool
 ends_within(ExpiryKind kind, int seconds)
 {
 	pg_time_t	ends_at = (pg_time_t) pg_atomic_read_u64(&LOADED->ends_at[kind]);
 
-	if (kind != EXPIRY_OF_PASSWORD && periodic_is_stale(PERIODIC_CERTIFICATES))
-		return false;
 	return ends_at != 0 && ends_at <= time(NULL) + seconds;
 }
 
@@ -369,7 +367,8 @@ compare_describe(Findings *findings)
 		ACTION_RENEW_LOGIN_AUTHORITY}
 	};
 
-	for (ExpiryKind kind = 0; kind < EXPIRY_OF_PASSWORD; kind++)
+	/* A stale result is not shown, although it stays in the misfit. */
+	for (ExpiryKind kind = 0; kind < EXPIRY_OF_PASSWORD && !periodic_is_stale(PERIODIC_CERTIFICATES); kind++)
 	{
 		bool		is_invalid = kind == EXPIRY_OF_SERVED && ends_within(kind, 0);
 		Finding    *finding;

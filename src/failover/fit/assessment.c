@@ -29,8 +29,8 @@
  * "pg_leaderctl check" has no probes of its own for these things.  It asks for a new assessment, and
  * waits for the result (sql/sql_assessment.c).
  *
- * If a database cannot be examined, its previous result stays in force.  That of the files does so only until it is
- * stale (process/periodic.h).  A node without any other fault then counts as not assessed.
+ * If the files or a database cannot be examined, their previous faults stay in the misfit.  Once the result for the
+ * files is stale (process/periodic.h), its findings are hidden, and a node without any fault counts as not assessed.
  *
  *-------------------------------------------------------------------------
  */
@@ -62,6 +62,13 @@
 #define SHORT_INTERVAL_NS		(10 * CLOCK_NS_PER_S)
 #define CHILD_INTERVAL_NS		(60 * CLOCK_NS_PER_S)
 
+/*
+ * A reload ends a check of the files that has lasted this long, since the check may hang on a path that the settings
+ * no longer name.  The time doubles until there is a result, so that frequent reloads cannot starve a slow check.
+ */
+#define FIRST_PATIENCE_NS		CLOCK_NS_PER_S
+
+static uint64 patience_ns = FIRST_PATIENCE_NS;
 static uint64 files_found_ns = 0;	/* start time of the last child that has
 									 * reported */
 static FitList files_found;
@@ -107,10 +114,11 @@ prepare_files(const void *context)
 	return true;
 }
 
+/* Drops the items, which are the findings.  The causes stay, or a check that hangs would improve the node's rank. */
 static void
 forget_files(void)
 {
-	memset(&files_found, 0, sizeof(files_found));
+	files_found.count = 0;
 }
 
 static Periodic files_check = {
@@ -129,7 +137,25 @@ take_files(const void *report, const void *context)
 {
 	files_found = *(const FitList *) report;
 	files_found_ns = files_check.schedule.began_ns;
+	patience_ns = FIRST_PATIENCE_NS;
 	return files_found.count == 0 ? CHILD_INTERVAL_NS : SHORT_INTERVAL_NS;
+}
+
+/* Drives the check of the files, and returns the milliseconds until the next call is due. */
+static long
+watch_files(uint64 now_ns)
+{
+	uint64		began_ns = files_check.schedule.began_ns;
+
+	if (began_ns <= Max(reloaded_ns, asked_ns))
+		periodic_ask(&files_check, 0);
+	if (periodic_is_running(&files_check) && began_ns <= reloaded_ns &&
+		clock_elapsed_ns(began_ns, now_ns) >= patience_ns)
+	{
+		periodic_restart(&files_check);
+		patience_ns *= 2;
+	}
+	return periodic_advance(&files_check, NULL);
 }
 
 /* ----------
@@ -280,6 +306,9 @@ assessment_watch(const Turn *turn)
 	long		wait_ms;
 	long		catalogs_ms;
 
+	/* A restarted worker begins with what its predecessor has found. */
+	if (files_check.schedule.began_ns == 0)
+		files_found = shared_state->fit.files;
 	if (has_leader_recovered() || reload_time != PgReloadTime)
 		reloaded_ns = turn->now_ns - 1;
 	reload_time = PgReloadTime;
@@ -294,9 +323,7 @@ assessment_watch(const Turn *turn)
 		asked_ns = shared_state->fit.asked_ns;
 	shared_state_unlock();
 
-	if (files_check.schedule.began_ns <= Max(reloaded_ns, asked_ns))
-		periodic_ask(&files_check, 0);
-	wait_ms = periodic_advance(&files_check, NULL);
+	wait_ms = watch_files(turn->now_ns);
 	catalogs_ms = watch_catalogs(turn);
 	if (was_busy || !catalogs.progress.is_complete || was_stale != periodic_is_stale(PERIODIC_FILES))
 		publish(turn->now_ns);
