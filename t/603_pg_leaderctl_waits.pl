@@ -148,7 +148,7 @@ like(
 	qr/awaiting leader/,
 	'a stopped node knows the servers of the others');
 
-# As with libpq, neither a slow lookup nor a silent first address hides a server.
+# As with libpq, neither a slow lookup nor a silent first address hides a server; see odd_name.c.
 my $port = $database->node($standby)->port;
 my $dead_end =
   IO::Socket::INET->new(LocalAddr => "127.0.0.2:$port", Listen => 5)
