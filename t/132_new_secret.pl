@@ -57,10 +57,17 @@ sub dropped
 
 foreach my $step ('add', 'use', 'drop')
 {
-	command_ok([ 'pg_leaderctl', 'secret', $step, $files[0] ],
-		"secret $step");
+	my @command = ('pg_leaderctl', 'secret', $step, $files[0], '--json');
+	my $former  = slurp_file($files[0]);
+
+	command_like([ @command, '--dry-run' ],
+		qr/"changed":true/, "secret $step would change the file");
+	is(slurp_file($files[0]), $former, '... but a dry run does not');
+	command_like(\@command, qr/"changed":true/, "secret $step");
 	distribute_secret($step);
 }
+command_like([ qw(pg_leaderctl secret drop --json), $files[0] ],
+	qr/"changed":false/, 'a second drop changes nothing');
 is_deeply_now(
 	[ @{ $database->status($primary) }{qw(term leader_id since)} ],
 	[ @{$before}{qw(term leader_id since)} ],

@@ -669,8 +669,11 @@ is($status, 0, 'transfer to the leader: nothing to do');
 
 ($status, $out) =
   ctl_until($cluster, sub { $_[0] == 0 }, 'transfer', '--json', '1', $all);
+$answer = $json->decode($out);
+ok(JSON::PP::is_bool(delete $answer->{changed}),
+	'transfer --json says whether it has changed the leader');
 is_deeply(
-	$json->decode($out),
+	$answer,
 	{ done => JSON::PP::true, leader_id => 1, message => undef },
 	'transfer --json');
 ($status, $out, $err) =
@@ -688,6 +691,7 @@ is_deeply(
 	$json->decode($out),
 	{
 		done      => JSON::PP::false,
+		changed   => JSON::PP::false,
 		leader_id => undef,
 		message   => 'there is no node 3 in the cluster'
 	},
@@ -712,7 +716,8 @@ cmp_ok($next_term, '>', $term, '... and another term begins');
 ($status, $out) =
   ctl_until($cluster, sub { $_[0] == 0 }, 'step-down', '--json', $all);
 $answer = $json->decode($out);
-ok($answer->{done} && exists $answer->{successor}, 'step-down --json');
+ok($answer->{done} && $answer->{changed} && exists $answer->{successor},
+	'step-down --json');
 
 ($status, $out, $err) = ctl('wait', '--for=node=9', '--timeout=0', $all);
 is($status, 1, 'wait: in vain');
@@ -1294,7 +1299,10 @@ like($out, qr/^\S+: the node will be readmitted in at most \d+ s$/,
 ($status, $out) =
   ctl('forget-state', '--yes', '--json', $cluster->connstr($gone[1]));
 $answer = $json->decode($out);
-ok($status == 0 && $answer->{done} && $answer->{takes_part_in} > 0,
+ok( $status == 0
+	  && $answer->{done}
+	  && $answer->{changed}
+	  && $answer->{takes_part_in} > 0,
 	'forget-state --json');
 
 $cluster->stop_all;

@@ -204,6 +204,12 @@ like(
 is( "$status $out",
 	"0 node $next can take over from node $primary\n",
 	'switchover --dry-run');
+like((ctl(qw(switchover --dry-run --json), $all))[1],
+	qr/"changed":true/, '... which would be a change');
+like(
+	(ctl($_, $primary, '--json', $all))[1],
+	qr/"done":true.*"changed":false/,
+	"$_ to the primary is none") foreach qw(switchover transfer);
 ($status, $out, $err) = ctl('switchover', 2, $all);
 like(
 	"$status $out$err",
@@ -223,6 +229,7 @@ is_deeply(
 	$result,
 	{
 		done           => JSON::PP::true,
+		changed        => JSON::PP::true,
 		former_primary => $primary,
 		successor      => $next,
 		primary        => $next,
@@ -290,7 +297,12 @@ $database->wait_for(
 is($run->full_result(0) >> 8, 0, 'transfer: the connection is lost');
 is_deeply(
 	$json->decode($out),
-	{ done => JSON::PP::true, leader_id => $next, message => undef },
+	{
+		done      => JSON::PP::true,
+		changed   => JSON::PP::true,
+		leader_id => $next,
+		message   => undef
+	},
 	'... and the other nodes know what came of it');
 is($err, '', '... so that there is nothing to complain of');
 is($json->decode($seen)->{several_primaries},

@@ -267,7 +267,7 @@ like(on(2, qw(switchover bob)), qr/^0:/, '... nor switchover');
 $cluster->wait_for(sub { on(0, qw(switchover anna --dry-run)) =~ /^0:/ },
 	'a successor');
 is( on(1, qw(transfer anna --json)),
-	qq(0: {"done":true,"leader_id":0,"message":null}\n),
+	qq(0: {"done":true,"leader_id":0,"message":null,"changed":true}\n),
 	'a transfer reports no crash');
 
 done_testing();

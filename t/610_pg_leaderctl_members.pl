@@ -36,6 +36,18 @@ sub answers
 		$expected, $pattern, $name // "@$arguments");
 }
 
+# Tests that a command says that it has changed something, and its repetition does not.
+sub changes_once
+{
+	my (@arguments) = @_;
+	local $Test::Builder::Level = $Test::Builder::Level + 1;
+
+	answers([ @arguments, '--json' ], 0, qr/"changed":true/);
+	answers([ @arguments, '--json' ],
+		0, qr/"changed":false/, '... but only once');
+	return;
+}
+
 sub roles
 {
 	my (undef, $output) = ctl(servers(), 'nodes', '--json');
@@ -67,13 +79,18 @@ $cluster->ask_primary('ALTER EXTENSION pg_leader UPDATE');
 $cluster->wait_for_standbys($primary);
 
 # The leader hears of the reload with the next acknowledgement.
+my $stored;
 $cluster->wait_for(
 	sub {
-		my ($status, undef, $errors) = ctl(servers(), 'store-membership');
+		(my $status, $stored, my $errors) =
+		  ctl(servers(), qw(store-membership --json));
 		die $errors if $status != 0 && $errors !~ /initial_state/;
 		return $status == 0;
 	},
 	'the membership to be stored');
+like($stored, qr/"changed":true/, 'storing the membership is a change');
+answers([qw(store-membership --json)],
+	0, qr/"changed":false/, '... but only once');
 $cluster->wait_for_roles;
 answers(['nodes'], 0, qr/has version 1, and min_copies is 1/);
 $cluster->stop_all('immediate');
@@ -99,7 +116,8 @@ answers([ 'remove', 7 ],        1, qr/no such node.*pg_leaderctl nodes/s);
 answers([ 'remove', $primary ], 1, qr/Run "pg_leaderctl switchover" first/);
 unlike((ctl(servers(), 'remove', 7))[2],
 	qr/error:.*error:/s, 'a refusal is printed once');
-answers([ 'min-copies', 4, '--json' ], 1, qr/"done":false.*min_copies/);
+answers([ 'min-copies', 4, '--json' ],
+	1, qr/"done":false.*min_copies.*"changed":false/);
 like(
 	(ctl(servers($standby), 'remove', 7))[2],
 	qr/no such node/,
@@ -112,6 +130,10 @@ answers(
 # --- A replica
 
 answers([ 'alter', $spare, '--role=replica' ], 0, qr/was changed/);
+answers([ 'alter', $spare, '--role=replica' ],
+	0, qr/has these values already/);
+changes_once('pause');
+changes_once('resume');
 $cluster->wait_for_roles;
 is(roles()->{$spare}, 'replica', 'alter changes a role');
 expect_check('two voters', [ servers() ],
@@ -121,14 +143,16 @@ expect_check('two voters', [ servers() ],
 
 my ($mistaken, $port) = map { PgLeader::Cluster::free_udp_port() } 1 .. 2;
 answers([ 'add', "127.0.0.1:$mistaken", '--role=witness', '--json' ],
-	0, qr/"done":true,"node_id":3,/);
+	0, qr/"done":true,"node_id":3,.*"changed":true/);
+answers([ 'add', "127.0.0.1:$mistaken", '--role=witness' ],
+	0, qr/was added already/);
 expect_check(
 	'a node that has not started',
 	[ servers() ],
 	1,
 	qr/^critical node - 3: node 3 is down.*two voting nodes need each other.*--replace=id3/
 );
-answers([ 'alter', 3, "--address=127.0.0.1:$port" ], 0, qr/was changed/);
+changes_once('alter', 3, "--address=127.0.0.1:$port");
 $cluster->{udp_ports}[3] = $port;
 $cluster->make_server(3, role => 'witness');
 $cluster->set_up(3);
@@ -153,7 +177,8 @@ expect_check(
 
 # --- A removed node leaves a gap
 
-answers([ 'remove', $spare ], 0, qr/was removed/);
+answers([ 'remove', $spare ], 0, qr/was removed;/);
+answers([ 'remove', $spare, '--json' ], 0, qr/"changed":false/);
 $cluster->start($spare);
 expect_check(
 	'a removed node',
@@ -183,12 +208,14 @@ expect_check(
 	1, qr/^critical quorum .*needs 2 voters .* only 1 is ready/);
 answers([ 'alter', $standby, '--role=witness' ],
 	1, qr/pg_leaderctl min-copies/);
-answers([ 'min-copies', 1 ], 0, qr/min_copies is 1/);
+changes_once('min-copies', 1);
 answers([ 'alter', $standby, '--role=witness' ], 0, qr/was changed/);
 expect_check('one voter', [ servers() ],
 	1, qr/^critical copies .*on one node only.* -- Add a voter/);
 answers([ 'alter', $standby, '--role=voter' ], 0, qr/was changed/);
 $cluster->wait_until_healthy;
+
+changes_once(qw(alter 3 --name=other));
 
 # --- A pause, which ends without a leader
 
@@ -200,12 +227,12 @@ is(scalar(grep { /paused/ } @findings), 1, 'is reported once');
 
 $cluster->stop('fast', $primary);
 answers(['nodes'], 1, qr/No leader has answered/);
-answers(['resume'], 0, qr/is resumed/, 'resume works without a leader');
+answers(['resume'], 0, qr/is resumed$/, 'resume works without a leader');
 is($cluster->wait_for_primary, $standby, 'and the standby takes over');
 expect_check(
 	'a voter that is down',
 	[ servers($standby, 3) ],
 	1, qr/^critical node - $primary: .* is down.*on one node only/);
-answers(['resume'], 0, qr/is resumed/, 'resume can be repeated');
+answers(['resume'], 0, qr/is resumed already/, 'resume can be repeated');
 
 done_testing();

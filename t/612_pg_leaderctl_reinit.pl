@@ -80,6 +80,9 @@ my $starts = $database->starts($standby);
 answers($standby, [qw(reinit --dry-run)], 0,
 	qr/would replace the data by a clone of server 127/,
 	'a dry run');
+answers($standby, [ $_, qw(--dry-run --json) ],
+	0, qr/"changed":true/, "says that $_ would change the node")
+  foreach qw(reinit leave);
 is_now($database->starts($standby), $starts, 'leaves the server alone');
 
 $database->stop('fast', $standby);
@@ -235,7 +238,9 @@ foreach my $id ($database->ids)
 	is_deeply([ grep { /^pg_leader(?!\.saved)/ } slurp_dir(data($id)) ],
 		[], 'without files of pg_leader');
 }
-answers($primary, ['leave'],  0, qr/nothing to do/, 'leave can be repeated');
+answers($primary, ['leave'], 0, qr/nothing to do/, 'leave can be repeated');
+answers($primary, [qw(leave --json)], 0, qr/"changed":false/,
+	'... which is no change');
 answers($standby, ['reinit'], 1, qr/is not a node/, 'reinit needs a node');
 $database->stop_all('immediate');
 

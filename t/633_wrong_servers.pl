@@ -76,7 +76,7 @@ foreach my $command ('step-down', 'transfer 1', 'remove 2', 'pause')
 		like(
 			join(' ',
 				ctl(options_for(@$servers), '--json', split ' ', $command)),
-			qr/\A1 \{"done":false.*do not belong to one cluster"\}/,
+			qr/\A1 \{"done":false.*do not belong to one cluster","changed":false\}/,
 			"$command refuses that primary among ${\ scalar @$servers} servers"
 		);
 	}

@@ -38,12 +38,29 @@ like(
 	qr/cannot set NOLOGIN/,
 	'a witness protects the role of the nodes');
 $cluster->ask(2, q{ALTER ROLE pgleader PASSWORD 'other'});
+typed_ok($cluster, 2, [qw(repair-login --dry-run --json)],
+	0, qr/"changed":true/, '... would repair its password');
 typed_ok(
 	$cluster, 2, ['repair-login'], 0,
 	qr/can log in here/,
 	'... and repairs it, so that the commands below reach it');
+typed_ok($cluster, $_, [qw(repair-login --json)], 0, qr/"changed":false/,
+	"node $_ needs no repair then")
+  foreach 0 .. 2;
+$cluster->ask(0,
+	'REVOKE EXECUTE ON FUNCTION pg_leader_step_down() FROM pgleader');
+typed_ok($cluster, 0, [ $_, qw(--dry-run --json) ],
+	0, qr/"changed":true/, "$_ would renew a privilege")
+  foreach qw(init repair-login);
+typed_ok($cluster, 0, [qw(repair-login --json)], 0, qr/"changed":true/,
+	'and that is a change');
 
 restarts_ok(['--pending'], 0, qr/no node waits/, '', 'nothing is pending');
+restarts_ok(
+	[qw(--pending --json)], 0, qr/"changed":false/, '',
+	'so that is no change');
+restarts_ok([qw(--dry-run --json)], 0, qr/"changed":true/, '',
+	'but a restart of all would be');
 typed_ok(
 	$cluster, 2, [qw(config set max_connections=15)],
 	0,
@@ -93,7 +110,7 @@ $cluster->wait_for_state(0, 'streaming');
 $cluster->ask(0, 'ALTER SYSTEM SET max_files_per_process = 900');
 $cluster->reload(0);
 restarts_ok([qw(--pending --json)], 0,
-	qr/\{"done": true, "restarted": \[0\]\}/,
+	qr/\{"done": true, "restarted": \[0\],"changed":true\}/,
 	'0', 'a setting of one node is pending');
 
 $cluster->ask(1,

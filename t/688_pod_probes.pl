@@ -69,7 +69,8 @@ sub is_refused
 #
 
 $cluster->start_database;
-is(prepare_stop(2)->finish->statuses, '0', 'a witness gets a grant');
+typed_ok($cluster, 2, [qw(prepare-stop --json)], 0, qr/"changed":true/,
+	'a witness gets a grant');
 is_refused(1, 'restart of node 2\b.* is not over', 'a standby waits for it');
 
 # The command logs in as that role if the superuser has another name than the server's owner.
@@ -79,8 +80,8 @@ is($cluster->value($_, $may_call), 't', "the nodes' role may ask on node $_")
   foreach 0, 2;
 $cluster->ask(0, "ALTER EXTENSION pg_leader UPDATE TO '0.4'");
 typed_ok(
-	$cluster, 0, ['prepare-stop'], 1,
-	qr/Run ALTER EXTENSION/,
+	$cluster, 0, [qw(prepare-stop --json)], 1,
+	qr/"changed":false.*Run ALTER EXTENSION/s,
 	'an older extension lacks the function');
 $cluster->ask(0, 'ALTER EXTENSION pg_leader UPDATE');
 is($cluster->value(0, $may_call), 't', '... and its update grants that');

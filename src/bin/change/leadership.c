@@ -14,6 +14,7 @@
 #include "bin/cluster/ticket.h"
 #include "bin/lib/clock.h"
 #include "bin/lib/wait.h"
+#include "bin/output/result.h"
 #include "common/logging.h"
 
 /* How long the other nodes are asked whether the handover has succeeded after all, when the time is up. */
@@ -145,7 +146,10 @@ hand_over(Ctl *ctl, const CtlSummary *summary, const char *statement,
 	if (next_id < 0 && ctl_wait_is_over(&wait))
 		ctl_wait_give_up(&wait, "the leader to hand over");
 	if (next_id >= 0 || leader->state == CTL_ANSWERED)
+	{
+		ctl_result_mark_changed();
 		return next_id;
+	}
 
 	/*
 	 * If the connection broke before the time limit and the node still leads,

@@ -14,6 +14,7 @@
 #include "bin/cluster/ticket.h"
 #include "bin/lib/clock.h"
 #include "bin/lib/wait.h"
+#include "bin/output/result.h"
 #include "common/logging.h"
 #include "common/refusal.h"
 
@@ -24,6 +25,9 @@
 #define TRANSFER_LIMITS			3
 
 #define RESUME					"SELECT pg_leader_alter_cluster(false, NULL::integer)"
+
+/* The beginning of a query for ask_leader(), which a condition completes. */
+#define IF_MEMBERSHIP			"SELECT true FROM pg_leader_get_membership() WHERE "
 
 /*
  * Returns the ID of the node with this address and role, if it has been added
@@ -137,14 +141,21 @@ typedef const CtlNode *(*MadeBefore) (const Ctl *ctl, const CtlNode *leader);
  * describes.  If the leader refuses, made_before(), unless it is NULL, may
  * supply the answer instead, because another invocation has made the same
  * change already.
+ *
+ * The server does not say whether a statement has changed anything.  So the
+ * query "in_place", unless it is NULL, is run first, and returns a value if
+ * nothing needs to change.  The statement is run in any case, as only its
+ * success shows that a majority has the membership.
  */
 static const CtlNode *
-ask_leader(Ctl *ctl, const char *statement, MadeBefore made_before, Outcome *outcome)
+ask_leader(Ctl *ctl, const char *statement, const char *in_place, MadeBefore made_before, Outcome *outcome)
 {
 	CtlSummary	summary;
 	CtlNode    *leader = ctl_request_find_leader(ctl, &summary, outcome);
 	const CtlNode *former;
 	bool		has_failover;
+	bool		is_in_place = false;
+	int64		limit_us;
 
 	if (!leader)
 	{
@@ -164,7 +175,15 @@ ask_leader(Ctl *ctl, const char *statement, MadeBefore made_before, Outcome *out
 		return NULL;
 	}
 	has_failover = ctl_view_has_failover(leader);
-	(void) ctl_request_await(ctl, leader, statement, limit_of(ctl, leader), "the leader to make the change");
+	limit_us = limit_of(ctl, leader);
+	if (in_place)
+	{
+		ctl_query_act(ctl->servers, leader, in_place, ctl_clock_now_us() + ctl->limit_us);
+		is_in_place = ctl_view_field(leader, 0) != NULL;
+	}
+	(void) ctl_request_await(ctl, leader, statement, limit_us, "the leader to make the change");
+	if (leader->state == CTL_ANSWERED && !is_in_place)
+		ctl_result_mark_changed();
 	if (leader->state == CTL_ANSWERED)
 		return leader;
 	if (made_before && leader->state == CTL_REFUSED && (former = made_before(ctl, leader)) != NULL)
@@ -174,26 +193,26 @@ ask_leader(Ctl *ctl, const char *statement, MadeBefore made_before, Outcome *out
 }
 
 /*
- * Runs the statement on the leader, prints "sentence" if it succeeds, and
- * returns the exit status.
+ * Runs the statement on the leader, and returns the exit status.  If it
+ * succeeds, prints "sentence", or any "repeated" if nothing has changed.
  */
 static CtlExit
-make_change(Ctl *ctl, const char *statement, const char *sentence)
+make_change(Ctl *ctl, const char *statement, const char *in_place, const char *sentence, const char *repeated)
 {
 	Outcome		outcome = {.status = CTL_YES,.key = "node_id"};
 
 	if (ctl->node_id >= 0)
 		outcome.value = psprintf("%d", ctl->node_id);
-	if (ask_leader(ctl, statement, NULL, &outcome))
-		outcome.sentence = pg_strdup(sentence);
+	if (ask_leader(ctl, statement, in_place, NULL, &outcome))
+		outcome.sentence = pg_strdup(repeated && !ctl_result_has_changed() ? repeated : sentence);
 	return ctl_request_report(ctl, NULL, &outcome);
 }
 
 CtlExit
 ctl_commands_store_membership(Ctl *ctl)
 {
-	return make_change(ctl, "SELECT pg_leader_store_membership()",
-					   "the membership is stored; the cluster cannot go back to pg_leader 0.2");
+	return make_change(ctl, "SELECT pg_leader_store_membership()", IF_MEMBERSHIP "membership_version > 0",
+					   "the membership is stored; the cluster cannot go back to pg_leader 0.2", NULL);
 }
 
 static const char *
@@ -225,15 +244,15 @@ ctl_commands_add(Ctl *ctl)
 	Outcome		outcome = {.status = CTL_YES,.key = "node_id"};
 	const char *statement = psprintf("SELECT pg_leader_add_node(%s::text, %s::text)",
 									 quote(ctl->address), role_to_add(ctl));
-	const CtlNode *leader = ask_leader(ctl, statement, was_added, &outcome);
+	const CtlNode *leader = ask_leader(ctl, statement, NULL, was_added, &outcome);
 
 	if (leader)
 	{
 		int			node_id = (int) ctl_view_number(leader, 0, -1);
 
 		outcome.value = psprintf("%d", node_id);
-		outcome.sentence = psprintf("node %d was added; start its server with pg_leader.node_id = %d", node_id,
-									node_id);
+		outcome.sentence = psprintf("node %d was added%s; start its server with pg_leader.node_id = %d", node_id,
+									ctl_result_has_changed() ? "" : " already", node_id);
 	}
 	return ctl_request_report(ctl, NULL, &outcome);
 }
@@ -250,6 +269,7 @@ ctl_commands_alter(Ctl *ctl)
 	int			holder = options->name ? ctl_members_lookup(ctl, options->name) : -1;
 	const char *change = "";
 	const char *renaming = "";
+	const char *in_place = psprintf("SELECT true FROM pg_leader_nodes WHERE node_id = %d", ctl->node_id);
 
 	if (!options->address && !options->role && !options->name)
 	{
@@ -275,10 +295,18 @@ ctl_commands_alter(Ctl *ctl)
 						  quote(options->role));
 	if (options->name)
 		renaming = psprintf(" FROM pg_leader_rename_node(%d, %s::text)", ctl->node_id, quote(options->name));
-	return make_change(ctl, psprintf("SELECT %s%s", change, renaming),
+	if (options->address)
+		in_place = psprintf("%s AND address = %s", in_place, quote(options->address));
+	if (options->role)
+		in_place = psprintf("%s AND wanted_role = %s", in_place, quote(options->role));
+	if (options->name)
+		in_place = psprintf("%s AND node_id IN (SELECT node_id FROM pg_leader_get_servers() WHERE name = %s)", in_place,
+							quote(options->name));
+	return make_change(ctl, psprintf("SELECT %s%s", change, renaming), in_place,
 					   psprintf("node %d was changed%s", ctl->node_id,
 								options->role && strcmp(options->role, "replica") != 0 ?
-								"; \"nodes\" shows when it has its role" : ""));
+								"; \"nodes\" shows when it has its role" : ""),
+					   psprintf("node %d has these values already", ctl->node_id));
 }
 
 /* Was the node that the command names a member when this program read the list of members at its start? */
@@ -315,9 +343,10 @@ ctl_commands_remove(Ctl *ctl)
 	 * removed, a node without a stored name leaves no other trace.
 	 */
 	if ((ticket->is_shared && ticket->payload[0] != '\0' && !was_member(ctl)) ||
-		ask_leader(ctl, psprintf("SELECT pg_leader_remove_node(%d)", ctl->node_id), was_removed, &outcome))
+		ask_leader(ctl, psprintf("SELECT pg_leader_remove_node(%d)", ctl->node_id), NULL, was_removed, &outcome))
 	{
-		outcome.sentence = psprintf("node %d was removed; its server can be stopped", ctl->node_id);
+		outcome.sentence = psprintf("node %d was removed%s; its server can be stopped", ctl->node_id,
+									ctl_result_has_changed() ? "" : " already");
 		strlcpy(ticket->payload, "removed", sizeof(ticket->payload));
 	}
 	return ctl_request_report(ctl, NULL, &outcome);
@@ -327,14 +356,15 @@ CtlExit
 ctl_commands_min_copies(Ctl *ctl)
 {
 	return make_change(ctl, psprintf("SELECT pg_leader_alter_cluster(NULL::boolean, %d)", ctl->min_copies),
-					   psprintf("min_copies is %d", ctl->min_copies));
+					   psprintf(IF_MEMBERSHIP "min_copies = %d", ctl->min_copies),
+					   psprintf("min_copies is %d", ctl->min_copies), NULL);
 }
 
 CtlExit
 ctl_commands_pause(Ctl *ctl)
 {
-	return make_change(ctl, "SELECT pg_leader_alter_cluster(true, NULL::integer)",
-					   "the cluster is paused: no other node takes over until \"resume\"");
+	return make_change(ctl, "SELECT pg_leader_alter_cluster(true, NULL::integer)", IF_MEMBERSHIP "paused",
+					   "the cluster is paused: no other node takes over until \"resume\"", NULL);
 }
 
 /*
@@ -391,7 +421,10 @@ ask_voters(Ctl *ctl, const CtlNode *told_by, Outcome *outcome)
 				  RESUME " FROM pg_leader_get_membership() WHERE paused AND node_role = 'voter'",
 				  ctl_wait_end_us(&wait), has_voter_resumed, NULL);
 	if (has_voter_resumed(ctl->nodes, ctl->count, NULL))
+	{
+		ctl_result_mark_changed();
 		return true;
+	}
 	if (ctl_wait_is_over(&wait))
 		ctl_wait_give_up(&wait, "a voter to be elected");
 	for (int i = 0; i < ctl->count; i++)
@@ -417,8 +450,9 @@ ctl_commands_resume(Ctl *ctl)
 	if (!await_verdict(ctl, &summary, &outcome))
 		return ctl_request_report(ctl, NULL, &outcome);
 	if (!summary.told_by || summary.leadership != CTL_LEADERSHIP_NONE || !ask_voters(ctl, summary.told_by, &outcome))
-		(void) ask_leader(ctl, RESUME, NULL, &outcome);
+		(void) ask_leader(ctl, RESUME, IF_MEMBERSHIP "NOT paused", NULL, &outcome);
 	if (outcome.status == CTL_YES)
-		outcome.sentence = pg_strdup("the cluster is resumed");
+		outcome.sentence = pg_strdup(ctl_result_has_changed() ? "the cluster is resumed" :
+									 "the cluster is resumed already");
 	return ctl_request_report(ctl, NULL, &outcome);
 }

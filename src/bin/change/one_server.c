@@ -12,6 +12,7 @@
 #include "bin/cluster/print.h"
 #include "bin/lib/wait.h"
 #include "bin/output/json.h"
+#include "bin/output/result.h"
 #include "common/logging.h"
 
 /*
@@ -40,6 +41,7 @@ ctl_commands_forget_state(Ctl *ctl)
 		outcome.status = ctl_request_explain_failure(ctl, node);
 	else
 	{
+		ctl_result_mark_changed();
 		outcome.value = pg_strdup(seconds ? seconds : "null");
 		outcome.sentence = psprintf("%s: the node will be readmitted in at most %s s",
 									node->server->name, seconds ? seconds : "?");
@@ -106,6 +108,7 @@ ctl_commands_prepare_stop(Ctl *ctl)
 	outcome.value = name->data;
 	if (node->state == CTL_ANSWERED && !reason)
 	{
+		ctl_result_mark_changed();
 		outcome.sentence = psprintf("%s may stop now", ctl_print_server(node));
 		return ctl_request_report(ctl, node, &outcome);
 	}

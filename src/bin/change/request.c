@@ -15,6 +15,7 @@
 #include "bin/lib/wait.h"
 #include "bin/output/json.h"
 #include "bin/output/message.h"
+#include "bin/output/result.h"
 #include "common/logging.h"
 
 /* How long a run waits for the runs on other hosts, unless --timeout is given. */
@@ -166,6 +167,7 @@ ctl_request_report(const Ctl *ctl, const CtlNode *node, Outcome *outcome)
 		ctl_json_made(json, outcome->value ? outcome->value : "null");
 		ctl_json_key(json, "message");
 		ctl_json_text(json, message_of(node, outcome));
+		ctl_result_append_changed(json, outcome->status == CTL_CANNOT_TELL);
 		appendPQExpBufferChar(json, '}');
 		ctl_print_json(stdout, json);
 	}

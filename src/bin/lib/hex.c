@@ -37,18 +37,25 @@ ctl_hex_random(void)
 	return ctl_hex_encode(bytes, sizeof(bytes));
 }
 
+void
+ctl_hex_make_tag(const char *key, size_t key_length, const char *bytes, size_t length, char *tag)
+{
+	pg_hmac_ctx *context = pg_hmac_create(PG_SHA256);
+
+	if (pg_hmac_init(context, (const uint8 *) key, key_length) != 0 ||
+		pg_hmac_update(context, (const uint8 *) bytes, length) != 0 ||
+		pg_hmac_final(context, (uint8 *) tag, PG_SHA256_DIGEST_LENGTH) != 0)
+		pg_fatal("could not compute a signature: %s", pg_hmac_error(context));
+	pg_hmac_free(context);
+}
+
 char *
 ctl_hex_sign(const char *key, size_t key_length, const char *text)
 {
-	pg_hmac_ctx *context = pg_hmac_create(PG_SHA256);
-	uint8		tag[PG_SHA256_DIGEST_LENGTH] = {0};
+	char		tag[CTL_HEX_TAG_BYTES] = {0};
 
-	if (pg_hmac_init(context, (const uint8 *) key, key_length) != 0 ||
-		pg_hmac_update(context, (const uint8 *) text, strlen(text)) != 0 ||
-		pg_hmac_final(context, tag, sizeof(tag)) != 0)
-		pg_fatal("could not compute a signature: %s", pg_hmac_error(context));
-	pg_hmac_free(context);
-	return ctl_hex_encode((char *) tag, sizeof(tag));
+	ctl_hex_make_tag(key, key_length, text, strlen(text), tag);
+	return ctl_hex_encode(tag, sizeof(tag));
 }
 
 char *

@@ -27,6 +27,7 @@
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
 #include "bin/output/json_error.h"
+#include "bin/output/result.h"
 #include "bin/output/say.h"
 #include "bin/process/child.h"
 #include "bin/restart/commands.h"
@@ -98,6 +99,9 @@ static CtlTicket *ticket;
  */
 static const char *volatile parting_message = "";
 static const char *volatile parting_json = "";
+
+/* A node has been asked to restart, and is not back yet. */
+static bool is_restarting = false;
 
 /*
  * The IDs of the restarted nodes, for the output of --json, which is printed
@@ -279,6 +283,7 @@ make_json(bool has_failed)
 		return "";
 	initPQExpBuffer(&json);
 	appendPQExpBuffer(&json, "{\"done\": %s, \"restarted\": [%s]", is_done ? "true" : "false", restarted->data);
+	ctl_result_append_changed(&json, is_restarting);
 	if (has_failed)
 		ctl_json_error_append(&json);
 	appendPQExpBufferStr(&json, "}\n");
@@ -302,6 +307,7 @@ prepare_parting(const char *name)
 {
 	const char *detail = name ? psprintf("pg_leaderctl: detail: If %s has begun to restart, it goes on.\n", name) : "";
 
+	is_restarting = name != NULL;
 	parting_json = make_json(false);
 	parting_message = psprintf("pg_leaderctl: error: interrupted; no further node is restarted\n%s"
 							   "pg_leaderctl: hint: Run the command again.  "
@@ -723,6 +729,7 @@ ctl_commands_restart(Ctl *ctl)
 		if (restarted && !ctl->dry_run)
 			appendPQExpBuffer(restarted, "%s%d", count > 0 ? ", " : "", ctl_survey_node_id(&ctl->nodes[next]));
 		count++;
+		ctl_result_mark_changed();
 		prepare_parting(NULL);
 	}
 	if (count > 0 && !ctl->dry_run)

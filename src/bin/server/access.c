@@ -9,6 +9,7 @@
 
 #include "bin/lib/address.h"
 #include "bin/lib/conninfo.h"
+#include "bin/lib/hex.h"
 #include "bin/lib/steps.h"
 #include "bin/output/say.h"
 #include "bin/server/access.h"
@@ -47,19 +48,22 @@
 "GRANT EXECUTE ON FUNCTION pg_ls_dir(text, boolean, boolean), pg_stat_file(text, boolean)," \
 " pg_read_binary_file(text), pg_read_binary_file(text, bigint, bigint, boolean) TO " NODE_ROLE
 
+#define ROLE_OID		"to_regrole('" NODE_ROLE "')::oid"
+
 /*
- * Grants the role the functions that pg_leaderctl calls and the views that it reads.  The functions behind
- * those views are granted too, because they run with the rights of the view's reader.
+ * Lists the privileges on the functions that pg_leaderctl calls and the views that it reads, and whether the role has
+ * them.  The functions behind those views are listed too, because they run with the rights of the view's reader.
  */
-#define GRANT_JOIN \
-"DO $$DECLARE what text; BEGIN FOR what IN" \
-" WITH e AS (SELECT extnamespace FROM pg_extension WHERE extname = 'pg_leader')," \
+#define JOIN_PRIVILEGES \
+"(WITH e AS (SELECT extnamespace FROM pg_extension WHERE extname = 'pg_leader')," \
 " v AS (SELECT c.oid FROM pg_class c, e WHERE relnamespace = extnamespace AND relname IN" \
 "  ('pg_leader_status', 'pg_leader_nodes', 'pg_leader_peers', 'pg_leader_findings', 'pg_leader_config', " \
 "'pg_stat_leader_drops'))" \
-" SELECT 'USAGE ON SCHEMA ' || extnamespace::regnamespace::text FROM e" \
-" UNION SELECT 'SELECT ON ' || oid::regclass::text FROM v" \
-" UNION SELECT 'EXECUTE ON FUNCTION ' || p.oid::regprocedure::text FROM pg_proc p, e" \
+" SELECT 'USAGE ON SCHEMA ' || extnamespace::regnamespace::text AS privilege," \
+"  has_schema_privilege(" ROLE_OID ", extnamespace, 'USAGE') AS is_held FROM e" \
+" UNION SELECT 'SELECT ON ' || oid::regclass::text, has_table_privilege(" ROLE_OID ", oid, 'SELECT') FROM v" \
+" UNION SELECT 'EXECUTE ON FUNCTION ' || p.oid::regprocedure::text," \
+"  has_function_privilege(" ROLE_OID ", p.oid, 'EXECUTE') FROM pg_proc p, e" \
 "  WHERE pronamespace = extnamespace AND (proname IN" \
 "   ('pg_leader_init', 'pg_leader_add_node', 'pg_leader_alter_node', 'pg_leader_remove_node'," \
 "    'pg_leader_rename_node', 'pg_leader_alter_cluster', 'pg_leader_store_membership'," \
@@ -68,8 +72,26 @@
 "    'pg_leader_propose_config', 'pg_leader_confirm_config', 'pg_leader_note_zone_move', 'pg_leader_run_note'," \
 "    'pg_leader_get_configuration', 'pg_leader_get_layout') OR p.oid IN" \
 "   (SELECT refobjid FROM pg_depend, pg_rewrite r, v WHERE classid = 'pg_rewrite'::regclass AND" \
-"    refclassid = 'pg_proc'::regclass AND objid = r.oid AND ev_class = v.oid))" \
+"    refclassid = 'pg_proc'::regclass AND objid = r.oid AND ev_class = v.oid))) AS privileges"
+
+#define GRANT_JOIN \
+"DO $$DECLARE what text; BEGIN FOR what IN SELECT privilege FROM " JOIN_PRIVILEGES \
 " LOOP EXECUTE 'GRANT ' || what || ' TO " NODE_ROLE "'; END LOOP; END$$"
+
+/*
+ * Returns a row if ctl_access_role_statements() would give the role nothing new.  It has the parts of the role's SCRAM
+ * verifier, if there is one.
+ */
+#define ROLE_QUERY \
+"SELECT m[1] AS iterations, encode(decode(m[2], 'base64'), 'hex') AS salt," \
+" encode(decode(m[3], 'base64'), 'hex') AS server_key" \
+" FROM pg_authid AS a, regexp_match(rolpassword, '^SCRAM-SHA-256[$]([0-9]+):(.+)[$].+:(.+)$') AS m" \
+" WHERE a.oid = " ROLE_OID " AND rolcanlogin AND rolreplication AND " LIFTED_LIMITS " = ''" \
+" AND has_database_privilege(a.oid, 'postgres', 'CONNECT') AND pg_has_role(a.oid, 'pg_monitor', 'MEMBER')" \
+" AND (SELECT bool_and(has_function_privilege(a.oid, f, 'EXECUTE')) FROM unnest(ARRAY[" \
+"  'pg_ls_dir(text, boolean, boolean)', 'pg_stat_file(text, boolean)', 'pg_read_binary_file(text)'," \
+"  'pg_read_binary_file(text, bigint, bigint, boolean)']) AS f)" \
+" AND NOT EXISTS (SELECT FROM " JOIN_PRIVILEGES " WHERE NOT is_held)"
 
 /* What pg_hba.conf and the files that it includes say about the nodes' role and about TLS. */
 typedef struct HbaSummary
@@ -100,6 +122,34 @@ ctl_access_role_statements(PGconn *connection, const char *password)
 	};
 
 	return memcpy(pg_malloc(sizeof(statements)), statements, sizeof(statements));
+}
+
+/* Returns the ServerKey of RFC 5802, in hexadecimal, for a password that needs no normalization. */
+static char *
+make_server_key(const char *password, const char *hex_salt, int iterations)
+{
+	size_t		length;
+	const char *first = ctl_hex_decode(psprintf("%s00000001", hex_salt), &length);
+	char		block[CTL_HEX_TAG_BYTES];
+	char		salted[CTL_HEX_TAG_BYTES] = {0};
+
+	for (int i = 0; i < iterations; i++)
+	{
+		ctl_hex_make_tag(password, strlen(password), i == 0 ? first : block, i == 0 ? length : sizeof(block), block);
+		for (size_t j = 0; j < sizeof(block); j++)
+			salted[j] ^= block[j];
+	}
+	return ctl_hex_sign(salted, sizeof(salted), "Server Key");
+}
+
+bool
+ctl_access_is_role_complete(PGconn *connection, const char *password)
+{
+	const PGresult *row = ctl_sql_try(connection, ROLE_QUERY, NULL);
+
+	return PQntuples(row) > 0 &&
+		(!password || ctl_sql_equals(row, "server_key", make_server_key(password, ctl_sql_text(row, "salt"),
+																		ctl_sql_integer(row, "iterations"))));
 }
 
 bool

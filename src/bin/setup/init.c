@@ -417,7 +417,8 @@ end_creation(const CtlLocal *local)
 /*
  * Prepares the primary for nodes that join: stores the membership if it comes from pg_leader.cluster, and
  * creates or renews the database role with which the nodes log in.  Its password is set only if this run has
- * made a new one, if the role cannot log in, or if there is no other node that may be using it.
+ * made a new one, if the role cannot log in, or if there is no other node that may be using it.  A dry run only
+ * records whether that would change anything.
  */
 static void
 prepare_for_joins(const CtlSetup *setup, PGconn *connection, bool has_new_password)
@@ -428,9 +429,13 @@ prepare_for_joins(const CtlSetup *setup, PGconn *connection, bool has_new_passwo
 	bool		sets_password = has_new_password || ctl_sql_is(status, "lacks_role") ||
 	ctl_sql_integer(status, "node_count") == 1;
 
+	if (ctl_sql_integer(status, "membership_version") == 0 ||
+		!ctl_access_is_role_complete(connection, sets_password ? setup->file->password : NULL))
+		ctl_result_mark_changed();
+	if (setup->ctl->dry_run)
+		return;
 	if (ctl_sql_integer(status, "membership_version") == 0)
 	{
-		ctl_result_mark_changed();
 		ctl_say("storing the membership, which replaces pg_leader.cluster");
 		ctl_sql(connection, "SELECT pg_leader_store_membership()", NULL);
 	}
@@ -576,6 +581,8 @@ plan_node(CtlSetup *setup, PGconn **connection)
 	ctl_setup_update(setup);
 	ctl_setup_verify(setup, NULL);
 	check_login(setup, self);
+	if (setup->ctl->dry_run && ctl_sql_is(self, "is_primary") && !ctl_result_has_changed())
+		prepare_for_joins(setup, *connection, false);
 	return creates;
 }
 

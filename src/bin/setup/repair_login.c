@@ -167,7 +167,7 @@ renew_privileges(Repair *repair)
 			ctl_fail("could not renew the privileges of role \"" NODE_ROLE "\"", repair->obstacle, NULL);
 		return false;
 	}
-	ctl_say("the repair is committed");
+	ctl_say(ctl_result_has_changed() ? "the repair is committed" : "nothing was changed; the role was in order");
 
 	/* A reload of the leader makes all nodes retry their failed logins. */
 	(void) ctl_sql_try(repair->connection, "SELECT pg_reload_conf()", NULL);
@@ -245,11 +245,12 @@ advance(Repair *repair)
 		ctl_fail("this node is not the primary", NULL, "Run the command on the host of the leader.");
 	if (ctl_sql_is(server, "is_standby"))
 		return try_from_standby(repair, status);
-	ctl_result_mark_changed();
+	if (!repair->is_made && !ctl_access_is_role_complete(repair->connection, repair->password))
+		ctl_result_mark_changed();
 	if (repair->ctl->dry_run)
 	{
-		ctl_say("nothing was changed; without --dry-run, the command would give role \"" NODE_ROLE "\" the password "
-				"of this node, and renew its privileges");
+		ctl_say("nothing was changed%s; without --dry-run, the command would give role \"" NODE_ROLE "\" the password "
+				"of this node, and renew its privileges", ctl_result_has_changed() ? "" : ", and nothing needs to be");
 		return true;
 	}
 	if (!repair->is_made && !(repair->is_made = repair_role(repair, status)))

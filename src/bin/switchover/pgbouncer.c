@@ -526,6 +526,13 @@ ctl_pgbouncer_check(CtlPooler *pooler, const CtlPoolerTarget *primary, char *con
 	return done;
 }
 
+bool
+ctl_pgbouncer_is_pointed_at(const CtlPooler *pooler, const CtlPoolerTarget *primary)
+{
+	return !pooler->command && strcmp(pooler->former.host, primary->host) == 0 &&
+		strcmp(pooler->former.port, primary->port) == 0;
+}
+
 /* ----------
  * Pause and resume
  * ----------

@@ -63,6 +63,9 @@ extern bool ctl_pgbouncer_check(CtlPooler *pooler, const CtlPoolerTarget *primar
 extern CtlPooler *ctl_pgbouncer_pause(CtlPooler *poolers, int count, int64 limit_us,
 									  bool (*is_interrupted) (void), int64 *began_us);
 
+/* Has ctl_pgbouncer_check() found the pooler pointed at the primary?  With a command, that is never known. */
+extern bool ctl_pgbouncer_is_pointed_at(const CtlPooler *pooler, const CtlPoolerTarget *primary);
+
 /* Points the pooler's configuration at the primary, reloads it, and verifies the result. */
 extern bool ctl_pgbouncer_repoint(CtlPooler *pooler, const CtlPoolerTarget *primary);
 

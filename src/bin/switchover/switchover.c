@@ -34,6 +34,7 @@
 #include "bin/lib/clock.h"
 #include "bin/lib/wait.h"
 #include "bin/output/json_error.h"
+#include "bin/output/result.h"
 #include "bin/switchover/commands.h"
 #include "bin/switchover/pgbouncer.h"
 #include "bin/switchover/supervisor.h"
@@ -82,6 +83,11 @@ change_primary(Switchover *run)
 		run->primary = run->former;
 		run->primary_index = run->former_index;
 		run->answered_us = ctl_clock_now_us();
+		for (int i = 0; i < ctl->pooler_count; i++)
+		{
+			if (!ctl_pgbouncer_is_pointed_at(&ctl->poolers[i], &run->primary))
+				ctl_result_mark_changed();
+		}
 		if (ctl->pooler_count > 0 && !ctl->dry_run)
 		{
 			CtlWait		wait = ctl_wait_begin(SWITCH_LIMIT_US);
@@ -91,8 +97,13 @@ change_primary(Switchover *run)
 		ctl_switchover_judge(run);
 		return;
 	}
-	if (!ctl_switchover_prepare(run) || ctl->dry_run)
+	if (!ctl_switchover_prepare(run))
 		return;
+	if (ctl->dry_run)
+	{
+		ctl_result_mark_changed();
+		return;
+	}
 
 	if (ctl_switchover_pause_poolers(run))
 	{
@@ -103,6 +114,8 @@ change_primary(Switchover *run)
 		ctl_switchover_resume_poolers(run);
 		if (ctl_wait_is_over(&wait) && (run->primary.node_id < 0 || run->primary.term == run->former.term))
 			ctl_wait_give_up(&wait, "the successor to become the primary");
+		if (run->primary.node_id >= 0 && run->primary.term != run->former.term)
+			ctl_result_mark_changed();
 		ctl_switchover_correct_pause(run);
 		ctl_switchover_judge(run);
 	}
@@ -146,6 +159,8 @@ change_zone(Switchover *run)
 		return;
 	if (ctl->dry_run || !move.moves_votes)
 	{
+		if (move.moves_votes)
+			ctl_result_mark_changed();
 		ctl_zone_move_show(&move);
 		if (!move.has_new_voters)
 			change_primary(run);
@@ -159,6 +174,8 @@ change_zone(Switchover *run)
 		is_settled = ctl_zone_move_lower(&move, SWITCH_LIMIT_US) || fail_at_move(run, &move);
 	else
 		is_settled = ctl_zone_move_undo(&move, SWITCH_LIMIT_US);
+	if (has_arrived || !is_settled)
+		ctl_result_mark_changed();
 	if (is_settled && (has_arrived || !move.is_resumed))
 		ctl_zone_move_forget(&move);
 	if (!is_settled)

@@ -12,6 +12,7 @@
 #include "bin/lib/clock.h"
 #include "bin/output/json.h"
 #include "bin/output/message.h"
+#include "bin/output/result.h"
 #include "bin/switchover/supervisor.h"
 #include "bin/switchover/switchover.h"
 #include "common/logging.h"
@@ -145,6 +146,7 @@ ctl_switchover_print_result(const Switchover *run)
 		ctl_json_text(json, run->failures ? run->failures->message : NULL);
 		ctl_json_key(json, "detail");
 		ctl_json_text(json, run->failures ? run->failures->detail : NULL);
+		ctl_result_append_changed(json, run->status == CTL_CANNOT_TELL);
 		appendPQExpBufferChar(json, '}');
 		ctl_print_json(stdout, json);
 	}

@@ -302,6 +302,12 @@ ctl_access_role_statements(PGconn *connection, const char *password)
 	return none;
 }
 
+bool
+ctl_access_is_role_complete(PGconn *connection, const char *password)
+{
+	return true;
+}
+
 static void
 test_first_node_begins_without_an_old_vote(void **state)
 {
