@@ -31,7 +31,7 @@ $(CORE_FUZZERS): $(BUILD)/core.a
 ifneq ($(SERVER_INCLUDE),)
 # pg_leaderctl, with objects of its own of what it shares with the server.
 PROGRAM_OBJS := $(call objects_of,src/bin/*) $(patsubst $(BUILD)/%,$(BUILD)/bin/%,$(call objects_of,src/common))
-PROGRAM_FUZZERS := $(addprefix $(BUILD)/fuzz/,config join print secret servers)
+PROGRAM_FUZZERS := $(addprefix $(BUILD)/fuzz/,apply config join print secret servers)
 
 $(BUILD)/program.a: $(PROGRAM_OBJS)
 $(BUILD)/bin/common/%.o: src/common/%.c

@@ -93,7 +93,13 @@ ctl_file_read(const char *path, size_t *length)
 char *
 ctl_file_read_input(const char *path)
 {
-	return read_at_most(path, CTL_INPUT_MAX_BYTES, NULL);
+	return ctl_file_read_input_bytes(path, NULL);
+}
+
+char *
+ctl_file_read_input_bytes(const char *path, size_t *length)
+{
+	return read_at_most(path, CTL_INPUT_MAX_BYTES, length);
 }
 
 /*

@@ -31,6 +31,7 @@ extern char *ctl_file_read(const char *path, size_t *length);
  */
 #define CTL_INPUT_MAX_BYTES		(1024 * 1024)
 extern char *ctl_file_read_input(const char *path);
+extern char *ctl_file_read_input_bytes(const char *path, size_t *length);
 
 /*
  * Both create or replace a file atomically.  With a mode of 0, which the second always uses, an existing file

@@ -20,14 +20,19 @@
 #include <signal.h>
 
 #include "bin/client/extension.h"
+#include "bin/cluster/print.h"
 #include "bin/cluster/survey.h"
 #include "bin/lib/clock.h"
 #include "bin/lib/hex.h"
+#include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
 #include "bin/lib/word_list.h"
+#include "bin/output/json.h"
+#include "bin/output/result.h"
 #include "bin/process/child.h"
 #include "bin/shared_config/commands.h"
 #include "bin/shared_config/concealed.h"
+#include "common/hba_sharing.h"
 #include "common/logging.h"
 #include "common/refusal.h"
 #include "common/shared_config.h"
@@ -56,7 +61,11 @@
 
 typedef struct ConfigChange
 {
+	const CtlConfigEdit *edit;
 	const char *changes;		/* a JSON object */
+	SimpleStringList names;		/* its keys */
+	SimpleStringList differences;	/* such as "set work_mem", for each key
+									 * whose stored value would change */
 	const char *signature;
 	bool		has_rules;		/* it changes pg_hba.conf */
 	bool		is_proposal;
@@ -82,6 +91,80 @@ quote(const char *text)
  * Up to the commit
  * ----------
  */
+
+/* Adds a setting to the changes, whose stored value is "stored".  NULL stands for one that is not shared. */
+static void
+add_setting(ConfigChange *change, PQExpBuffer changes, const char *name, const char *value, const char *stored)
+{
+	bool		is_rules = pg_strcasecmp(name, SHARED_HBA_NAME) == 0;
+
+	ctl_json_key(changes, name);
+	ctl_json_text(changes, value);
+	simple_string_list_append(&change->names, name);
+	change->has_rules |= is_rules;
+	if (is_rules && value && change->edit->role)
+		value = hba_sharing_select(value, change->edit->role, false);
+	if (!ctl_config_text_is_stored_as(name, value, stored))
+		simple_string_list_append(&change->differences, psprintf("%s %s", value ? "set" : "reset", name));
+}
+
+/*
+ * Ends the program if a file would remove what it may only have lost, unless --yes was given.  A tool that fails may
+ * leave an empty file, and the rules are the first to go when a file is cut off.
+ */
+static void
+check_removals(const Ctl *ctl, CtlSetting *wanted, CtlSetting *present)
+{
+	if (ctl->is_confirmed)
+		return;
+	if (present && !wanted)
+		ctl_fail("the file is empty, so nothing was changed", NULL,
+				 "To remove all shared settings and rules, add --yes.");
+	if (ctl_setting_find(present, SHARED_HBA_NAME) && !ctl_setting_find(wanted, SHARED_HBA_NAME))
+		ctl_fail("the file has no rules, but the nodes share some, so nothing was changed",
+				 "Each node would return to the pg_hba.conf that it had before the sharing.",
+				 "Add the rules that \"pg_leaderctl config export\" prints, or end their sharing with --yes.");
+}
+
+/* Derives the changes from what the command wants, and from the configuration that the primary has now. */
+static void
+compose(const Ctl *ctl, ConfigChange *change)
+{
+	const CtlConfigEdit *edit = change->edit;
+	CtlSetting *present = ctl_commands_read_config(ctl);
+	PQExpBuffer changes = createPQExpBuffer();
+
+	if (edit->is_whole)
+		check_removals(ctl, edit->settings, present);
+	memset(&change->names, 0, sizeof(change->names));
+	memset(&change->differences, 0, sizeof(change->differences));
+	ctl_json_open(changes, '{');
+	for (const CtlSetting *setting = edit->settings; setting; setting = setting->next)
+	{
+		const CtlSetting *stored = ctl_setting_find(present, setting->name);
+
+		add_setting(change, changes, setting->name, setting->value, stored ? stored->value : NULL);
+	}
+	for (const CtlSetting *stored = present; stored && edit->is_whole; stored = stored->next)
+	{
+		if (!ctl_setting_find(edit->settings, stored->name))
+			add_setting(change, changes, stored->name, NULL, stored->value);
+	}
+	appendPQExpBufferChar(changes, '}');
+	change->changes = changes->data;
+}
+
+/* Does a node refuse the present configuration?  Any change then makes it try again. */
+static bool
+is_refused(const Ctl *ctl)
+{
+	for (int i = 0; i < ctl->count; i++)
+	{
+		if (ctl_view_text(&ctl->nodes[i], "refuses")[0] != '\0')
+			return true;
+	}
+	return false;
+}
 
 /*
  * Returns a superuser's signature for these changes of the shared
@@ -260,21 +343,18 @@ commit(const Ctl *ctl, ConfigChange *change)
 {
 	const CtlNode *primary = ctl_survey_primary(ctl);
 	const CtlNode *answer = ctl_survey_read(ctl, primary, CAN_PROPOSE_QUERY);
-	bool		is_refused = false;
 
 	if (answer->state != CTL_ANSWERED)
 		return answer;
 	for (int i = 0; i < ctl->count; i++)
-	{
 		change->was_superuser[i] = ctl_survey_is(&ctl->nodes[i], "is_superuser");
-		is_refused |= ctl_view_text(&ctl->nodes[i], "refuses")[0] != '\0';
-	}
 	change->is_proposal = ctl_survey_is(answer, "can_propose");
 	catch_interrupts();
 	if (!change->is_proposal)
 		return send_change(ctl, primary, change, "pg_leader_alter_config", "false", STEP_LIMIT_S);
 	return send_change(ctl, primary, change, "pg_leader_propose_config",
-					   psprintf("'%d s'::interval, %s", LIFETIME_S, is_refused ? "true" : "false"), QUEUE_LIMIT_S);
+					   psprintf("'%d s'::interval, %s", LIFETIME_S, is_refused(ctl) ? "true" : "false"),
+					   QUEUE_LIMIT_S);
 }
 
 /*
@@ -285,18 +365,23 @@ commit(const Ctl *ctl, ConfigChange *change)
  * first.
  */
 static void
-verify_and_commit(Ctl *ctl, ConfigChange *change, const SimpleStringList *names)
+verify_and_commit(Ctl *ctl, ConfigChange *change)
 {
 	CtlWait		wait = ctl_wait_begin(QUEUE_LIMIT_S * US_PER_S);
 	SimpleStringList warnings;
 	const CtlNode *answer;
 	bool		is_sent;
+	bool		differs;
 	CtlExit		status;
 
 	do
 	{
 		int64		version = ctl_survey_number(ctl_survey_begin(ctl), "version");
 
+		compose(ctl, change);
+		if (!change->names.head)
+			return;
+		differs = change->differences.head || is_refused(ctl);
 		memset(&warnings, 0, sizeof(warnings));
 		change->signature = sign(ctl, change->changes, version);
 		answer = verify(ctl, change, &warnings);
@@ -316,7 +401,9 @@ verify_and_commit(Ctl *ctl, ConfigChange *change, const SimpleStringList *names)
 	}
 	for (const SimpleStringListCell *warning = warnings.head; warning; warning = warning->next)
 		pg_log_warning("%s", warning->val);
-	warn_of_witnesses(ctl, names);
+	warn_of_witnesses(ctl, &change->names);
+	if (differs)
+		ctl_result_mark_changed();
 	change->version = answer ? ctl_survey_number(answer, "version") : 0;
 }
 
@@ -546,22 +633,41 @@ is_on_probation(const Ctl *ctl, const ConfigChange *change)
 	return false;
 }
 
-CtlExit
-ctl_commands_change_config(Ctl *ctl, const char *changes, SimpleStringList *names)
+static void
+print_dry_run(const Ctl *ctl, const ConfigChange *change)
 {
-	ConfigChange change = {.changes = changes,.was_superuser = pg_malloc0(ctl->count * sizeof(bool))};
+	PQExpBuffer json = createPQExpBuffer();
+
+	appendPQExpBufferStr(json, "{\"verified\": true");
+	ctl_result_append_changed(json, false);
+	appendPQExpBufferChar(json, '}');
+	if (ctl->json)
+		ctl_print_json(stdout, json);
+	if (ctl->json || ctl->quiet)
+		return;
+	for (const SimpleStringListCell *cell = change->differences.head; cell && change->edit->is_whole; cell = cell->next)
+		printf("would %s\n", cell->val);
+	printf("nothing was changed%s; the nodes would start with this configuration\n",
+		   ctl_result_has_changed() ? "" : ", and nothing needs to be");
+}
+
+CtlExit
+ctl_commands_change_config(Ctl *ctl, const CtlConfigEdit *edit)
+{
+	ConfigChange change = {.edit = edit,.was_superuser = pg_malloc0(ctl->count * sizeof(bool))};
 	CtlWait		wait;
 	bool		is_settled;
 
-	change.has_rules = strstr(changes, "\"" SHARED_HBA_NAME "\"") != NULL;
-	verify_and_commit(ctl, &change, names);
+	verify_and_commit(ctl, &change);
 	if (ctl->dry_run)
 	{
-		if (ctl->json || !ctl->quiet)
-			puts(ctl->json ? "{\"verified\": true}" :
-				 "nothing was changed; the nodes would start with this configuration");
+		print_dry_run(ctl, &change);
 		return CTL_YES;
 	}
+
+	/* An empty file was applied, and nothing is shared. */
+	if (!change.names.head)
+		return ctl_commands_show_config(ctl, &change.names, true);
 	wait = ctl_wait_begin(STEP_LIMIT_S * US_PER_S);
 	exclude_silent_nodes(ctl);
 	await_verdicts(ctl, &change);
@@ -575,5 +681,6 @@ ctl_commands_change_config(Ctl *ctl, const char *changes, SimpleStringList *name
 		pg_log_error("the change was committed, but then the primary was lost");
 		return CTL_CANNOT_TELL;
 	}
-	return ctl_commands_show_config(ctl, names, false) == CTL_NO ? CTL_NO : is_settled ? CTL_YES : CTL_CANNOT_TELL;
+	return ctl_commands_show_config(ctl, &change.names, true) == CTL_NO ? CTL_NO :
+		is_settled ? CTL_YES : CTL_CANNOT_TELL;
 }

@@ -11,7 +11,9 @@
 
 #include "bin/cluster/print.h"
 #include "bin/cluster/survey.h"
+#include "bin/lib/hex.h"
 #include "bin/output/json.h"
+#include "bin/output/result.h"
 #include "bin/output/table.h"
 #include "bin/shared_config/commands.h"
 #include "common/logging.h"
@@ -28,6 +30,12 @@
 #define STATES_QUERY \
 "SELECT c.name, value, state, detail, unit, vartype FROM pg_leader_config AS c" \
 " LEFT JOIN pg_settings AS s ON lower(s.name COLLATE \"C\") = c.name ORDER BY c.name COLLATE \"C\""
+
+/* The values are in hexadecimal, so that no setting of the session changes them. */
+#define SHARED_QUERY \
+"SELECT name, encode(convert_to(value, 'UTF8'), 'hex') FROM (SELECT name, value FROM pg_leader_config UNION ALL" \
+" SELECT '" SHARED_HBA_NAME "', hba FROM pg_leader_fetch_config()) AS shared" \
+" WHERE value IS NOT NULL ORDER BY name COLLATE \"C\""
 
 typedef enum StatesColumn
 {
@@ -254,8 +262,9 @@ print_advice(SimpleStringList *seen)
 }
 
 CtlExit
-ctl_commands_show_config(const Ctl *ctl, SimpleStringList *names, bool must_be_shared)
+ctl_commands_show_config(const Ctl *ctl, SimpleStringList *names, bool is_after_change)
 {
+	bool		must_be_shared = !is_after_change && names->head != NULL;
 	static const CtlColumn columns[] = {{"setting", 'l'}, {"value", 'l'}, {"nodes", 'l'}, {"state", 'l'}};
 	const CtlNode *primary = ctl_survey_primary(ctl);
 	const char *refusal = ctl_view_text(primary, "refusal");
@@ -298,7 +307,10 @@ ctl_commands_show_config(const Ctl *ctl, SimpleStringList *names, bool must_be_s
 		add_to_table(&table, name->val, meaning_of(of_primary, name->val), states, count);
 		add_to_json(json, name->val, of_primary, states, count);
 	}
-	appendPQExpBufferStr(json, "]}");
+	appendPQExpBufferChar(json, ']');
+	if (is_after_change)
+		ctl_result_append_changed(json, false);
+	appendPQExpBufferChar(json, '}');
 
 	if (ctl->json)
 		ctl_print_json(stdout, json);
@@ -315,4 +327,37 @@ ctl_commands_show_config(const Ctl *ctl, SimpleStringList *names, bool must_be_s
 	return simple_string_list_member(&seen, CONFIG_REFUSED) ? CTL_NO :
 		simple_string_list_member(&seen, CONFIG_WAITING) || simple_string_list_member(&seen, "unknown") ?
 		CTL_CANNOT_TELL : CTL_YES;
+}
+
+CtlSetting *
+ctl_commands_read_config(const Ctl *ctl)
+{
+	const CtlNode *answer = ctl_survey_read(ctl, ctl_survey_primary(ctl), SHARED_QUERY);
+	CtlSetting *settings = NULL;
+	size_t		length;
+
+	if (answer->state != CTL_ANSWERED)
+		exit(ctl_survey_fail(ctl, answer));
+	for (int row = 0; row < PQntuples(answer->result); row++)
+		ctl_setting_put(&settings, pg_strdup(PQgetvalue(answer->result, row, 0)),
+						ctl_hex_decode(PQgetvalue(answer->result, row, 1), &length));
+	return settings;
+}
+
+CtlExit
+ctl_commands_export_config(Ctl *ctl)
+{
+	PQExpBuffer json = createPQExpBuffer();
+	const char *text;
+
+	(void) ctl_survey_begin(ctl);
+	text = ctl_config_text_format(ctl_commands_read_config(ctl));
+	ctl_json_open(json, '{');
+	add_pair(json, "file", text);
+	appendPQExpBufferChar(json, '}');
+	if (ctl->json)
+		ctl_print_json(stdout, json);
+	else
+		fputs(text, stdout);
+	return CTL_YES;
 }

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * rules_command.c
- *		The command "config hba": shows and changes the shared rules of pg_hba.conf.
+ *		Shows and changes the shared rules of pg_hba.conf, for "config hba" and "config apply".
  *
  * The author of a change has seen only the rules that the command prints.  So
  * before a change, the command reads each node's file, composes the future
@@ -15,16 +15,12 @@
 #include "bin/cluster/print.h"
 #include "bin/cluster/survey.h"
 #include "bin/lib/conninfo.h"
-#include "bin/lib/files.h"
 #include "bin/lib/hex.h"
 #include "bin/output/json.h"
 #include "bin/shared_config/commands.h"
 #include "common/hba_sharing.h"
 #include "common/logging.h"
 #include "common/shared_config.h"
-#include "mb/pg_wchar.h"
-
-#define BYTE_ORDER_MARK	"\xEF\xBB\xBF"
 
 #define RULES_QUERY \
 "SELECT (SELECT encode(convert_to(hba, 'UTF8'), 'hex') FROM pg_leader_fetch_config()) AS shared," \
@@ -84,8 +80,8 @@ role_of(const CtlNode *answer)
 	return ctl_conninfo_get(ctl_view_text(answer, "conninfo"), "user");
 }
 
-static CtlExit
-print_rules(Ctl *ctl)
+CtlExit
+ctl_commands_print_rules(Ctl *ctl)
 {
 	const char *rules = rules_of(ask_primary(ctl));
 	PQExpBuffer json = createPQExpBuffer();
@@ -266,75 +262,12 @@ print_removed(const Ctl *ctl, const RulesChange *change)
 	}
 }
 
-/* ----------
- * The new rules
- * ----------
- */
-
-/*
- * Returns the line of a rule of pg_hba.conf as valid UTF-8.  Invalid bytes in
- * its comment become "?".  Invalid bytes in the rule itself end the program:
- * the nodes write the rules in UTF-8, so a name in another encoding would no
- * longer match.
- */
-static char *
-to_utf8(const HbaRule *rule, const char *path)
+CtlExit
+ctl_commands_change_rules(Ctl *ctl, CtlConfigEdit *edit)
 {
-	char	   *text = pg_strdup(rule->text);
-	int			length = (int) strlen(text);
-	int			valid = 0;
-
-	while ((valid += pg_encoding_verifymbstr(PG_UTF8, text + valid, length - valid)) < length)
-	{
-		if (valid < rule->comment - rule->text)
-		{
-			pg_log_error("the rule in line %d of file \"%s\" is not in UTF-8", rule->number, path);
-			pg_log_error_hint("Convert the file.  If a name needs another encoding, make its rule each node's own.");
-			exit(CTL_NO);
-		}
-		text[valid] = '?';
-	}
-	return text;
-}
-
-/*
- * Reads the user's file of rules for pg_hba.conf, and returns it as UTF-8
- * without a byte order mark.  Ends the program if it is unusable.
- */
-static const char *
-read_rules(const char *path)
-{
-	const char *text = ctl_file_read_input(path);
-	PQExpBuffer converted = createPQExpBuffer();
-	HbaRules	rules;
-
-	if (!text)
-		pg_fatal("file \"%s\" does not exist", path);
-	if ((unsigned char) text[0] >= 0xFE)
-		pg_fatal("file \"%s\" is in UTF-16, which PostgreSQL cannot read", path);
-	if (strncmp(text, BYTE_ORDER_MARK, strlen(BYTE_ORDER_MARK)) == 0)
-		text += strlen(BYTE_ORDER_MARK);
-	rules = hba_rules_parse(text);
-	for (int i = 0; i < rules.count; i++)
-	{
-		/*
-		 * Reject a carriage return alone as a line end.  PostgreSQL takes it
-		 * for a space, so a comment would hide the rules after it.
-		 */
-		if (strchr(rules.lines[i].comment, '\r'))
-			pg_fatal("line %d of file \"%s\" ends with a carriage return alone", rules.lines[i].number, path);
-		appendPQExpBuffer(converted, "%s\n", to_utf8(&rules.lines[i], path));
-	}
-	return converted->data;
-}
-
-static CtlExit
-change_rules(Ctl *ctl, const char *rules)
-{
+	const char *rules = ctl_setting_find(edit->settings, SHARED_HBA_NAME)->value;
 	const CtlNode *primary = ask_primary(ctl);
 	RulesChange change = {rules_of(primary), rules, role_of(primary), ctl_view_text(primary, "shared")[0] == '\0'};
-	PQExpBuffer changes = createPQExpBuffer();
-	SimpleStringList names = {0};
 	CtlExit		status;
 
 	examine_nodes(ctl, &change);
@@ -345,18 +278,8 @@ change_rules(Ctl *ctl, const char *rules)
 			pg_log_warning_detail("The primary runs version 0.4, so pg_stat_statements and the log may show it.");
 		pg_log_warning_hint("To keep it out of the database, make its rule each node's own.");
 	}
-	simple_string_list_append(&names, SHARED_HBA_NAME);
-	ctl_json_open(changes, '{');
-	ctl_json_key(changes, SHARED_HBA_NAME);
-	ctl_json_text(changes, rules);
-	appendPQExpBufferChar(changes, '}');
-	status = ctl_commands_change_config(ctl, changes->data, &names);
+	edit->role = change.role;
+	status = ctl_commands_change_config(ctl, edit);
 	print_removed(ctl, &change);
 	return status;
-}
-
-CtlExit
-ctl_commands_config_rules(Ctl *ctl, const char *path)
-{
-	return path ? change_rules(ctl, read_rules(path)) : print_rules(ctl);
 }

@@ -60,11 +60,13 @@ const CtlCommand ctl_syntax_commands[] = {
 	},
 	{
 		"config", ctl_commands_config, CTL_SCOPE_CLUSTER, CTL_OPERAND_WORDS,
-		"set NAME=VALUE...\nreset NAME...\nshow [NAME]...\nhba [FILE]", OF_CHANGES " dry-run yes",
+		"set NAME=VALUE...\nreset NAME...\nshow [NAME]...\nhba [FILE]\napply FILE\nexport", OF_CHANGES " dry-run yes",
 		"change or show the settings and pg_hba.conf of all nodes",
 		"\"hba\" replaces all rules by those of FILE, or of the standard input if that is \"-\".  "
 		"Without FILE, it prints them.  "
-		"The first time, it needs --yes if a node would lose or reorder rules, or does not answer."
+		"The first time, it needs --yes if a node would lose or reorder rules, or does not answer.  "
+		"\"apply\" makes all shared settings and rules equal to FILE, which has the form that \"export\" prints.  "
+		"It needs --yes to remove all rules, or everything."
 	},
 	{
 		"restart", ctl_commands_restart, CTL_SCOPE_CLUSTER, CTL_OPERAND_OPTIONAL_NODE, "[NODE]",

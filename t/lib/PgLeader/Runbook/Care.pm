@@ -107,6 +107,11 @@ sub _configure
 		),
 		'1',
 		"db$_ has the new rule") foreach 0 .. 2;
+	like(
+		$site->follow(
+			'configuration.md', 'The whole configuration in a file'),
+		qr/^would set lock_timeout$/m,
+		'an exported configuration can be edited and applied');
 	return;
 }
 
