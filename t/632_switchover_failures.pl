@@ -465,12 +465,16 @@ is( join(' ', map { ($_->is_paused, $_->target) } @poolers),
 	'... the other one has, and both run');
 
 $database->wait_until_healthy;
-($status, $out) =
-  ctl('switchover', $third, $database->patient_connection, @both);
+my @repoint = ('switchover', $third, $database->patient_connection, @both);
+like((ctl(@repoint, qw(--dry-run --json)))[1],
+	qr/"changed":true/, 'to repoint a pooler would be a change');
+($status, $out) = ctl(@repoint);
 is( "$status $out",
 	"0 node $third is already the primary; PgBouncer was pointed at it\n",
 	'no switchover');
 poolers_serve($third, 'no switchover');
+like((ctl(@repoint, '--json'))[1],
+	qr/"changed":false/, '... and then nothing is left to change');
 
 # The primary never answers, and a pooler dies.
 ($next) = standbys();
