@@ -245,7 +245,10 @@ advance(Repair *repair)
 		ctl_fail("this node is not the primary", NULL, "Run the command on the host of the leader.");
 	if (ctl_sql_is(server, "is_standby"))
 		return try_from_standby(repair, status);
-	if (!repair->is_made && !ctl_access_is_role_complete(repair->connection, repair->password))
+
+	/* Without a quorum, the examination of the role could wait indefinitely. */
+	if (!repair->is_made && ((!repair->is_witness && !ctl_sql_is(status ? status : server, "can_commit")) ||
+							 !ctl_access_is_role_complete(repair->connection, repair->password)))
 		ctl_result_mark_changed();
 	if (repair->ctl->dry_run)
 	{
