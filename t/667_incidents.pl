@@ -188,7 +188,8 @@ my @incidents = (
 				'find',
 				$database->node_directory($victim),
 				qw(-mindepth 1 ! -name server.log -delete));
-			is(($database->try_set_up($victim, 'init'))[0], 0, 'init works');
+			is(($database->try_set_up($victim, qw(init --force --yes)))[0],
+				0, 'init works by force');
 		},
 		first => 'node_down other_cluster replace_stranger down',
 

@@ -23,6 +23,9 @@
 #include "wire/value_report.h"
 #include "wire/wire.h"
 
+StaticAssertDecl(UDP_MESSAGE_1_SIZE == WIRE_DATAGRAM_SIZE && UDP_MESSAGE_2_SIZE == WIRE_MAX_SIZE,
+				 "pg_leaderctl knows the sizes of the messages");
+
 /*
  * A member list is followed by a message, which may be dropped until the list
  * is stored and its host names are resolved.  For this long after a list, such

@@ -22,8 +22,9 @@
  * for its role.
  *
  * init (init.c) makes the first node.  The first change is in ctl_commands_init().
- * 1. Check that host and data have not been part of a cluster, that Patroni is gone, and that
- *    there are no unlogged tables.  With --force, check that no other node runs unnoticed
+ * 1. Check that host and data have not been part of a cluster, that none sends to the UDP port,
+ *    that Patroni is gone, and that there are no unlogged tables.
+ *    With --force, check that no other node runs unnoticed
  *    (force.c).  Among restored nodes, force_restored.c takes the place of all steps.  A backup that
  *    was restored for an archive recovery is recovered first (recovery.h).
  * 2. Create the extension.  Write CREATING_FILE and the secrets.  Run initdb if there is no data.

@@ -40,6 +40,7 @@
 #include "bin/setup/recovery.h"
 #include "bin/setup/secret_move.h"
 #include "bin/setup/setup.h"
+#include "bin/setup/udp_check.h"
 #include "common/shared_config.h"
 
 /*
@@ -265,10 +266,13 @@ plan_server(CtlSetup *setup, const CtlNewData *new_data, bool is_configured, boo
 	const char *shared;
 	PGconn	   *connection;
 	CtlEditor  *editor;
+	int			udp_socket = -1;
+	CtlWait		listening;
 
 	ctl_setup_choose_address(setup, former_address ? former_address : ctl_address_of_host());
 	if (!is_configured || !ctl_postmaster_is_running(local))
-		close(ctl_address_bind(setup->host, setup->udp_port, true));
+		udp_socket = ctl_address_bind(setup->host, setup->udp_port, true);
+	listening = ctl_udp_check_begin_listening();
 	ctl_http_choose_address(setup, NULL);
 	if (!is_configured)
 		check_host(setup, is_plain);
@@ -293,6 +297,15 @@ plan_server(CtlSetup *setup, const CtlNewData *new_data, bool is_configured, boo
 		examine_server(setup, connection);
 	ctl_patroni_start_at_boot(local);
 	ctl_setup_verify(setup, control);
+
+	/*
+	 * A host that was rebuilt has no file that shows it to be a member.  A
+	 * force has its own checks, and "run" has asked all nodes.
+	 */
+	if (!is_configured && !setup->options->force && !local->is_private)
+		ctl_udp_check_unaddressed(setup, udp_socket, &listening);
+	if (udp_socket >= 0)
+		close(udp_socket);
 	return connection;
 }
 

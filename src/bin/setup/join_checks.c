@@ -167,7 +167,8 @@ ctl_join_check_local_server(Join *join, bool is_member)
 		ctl_fail("this server is a node of another cluster",
 				 psprintf("Node %s leads it.", ctl_sql_text(status, "leader_id")),
 				 ctl_sql_integer(status, "node_count") == 1 ?
-				 "It is the only node.  To give up its data, stop it, and run this command with --replace-data." :
+				 "Check that the join file is that of the right cluster.  This server is the only node of its own; "
+				 "only if nobody needs its data, stop it, and run \"pg_leaderctl join\" with --replace-data." :
 				 "Check that the join file is that of the right cluster.  If this node is really to move, first "
 				 "run \"pg_leaderctl leave\" here.");
 }

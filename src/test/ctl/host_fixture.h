@@ -47,6 +47,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <sys/file.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -596,7 +597,27 @@ ctl_address_is_same(const char *one, const char *other)
 int
 ctl_address_bind(const char *host, int port, bool is_udp)
 {
-	return open("/dev/null", O_RDWR);
+	const char *waiting = fact("datagrams", NULL);
+	int			ends[2];
+
+	if (!waiting)
+		return open("/dev/null", O_RDWR);
+
+	/*
+	 * The fact has the size and the first bytes of each, as in
+	 * "9abc,288PGLD".
+	 */
+	assert_int_equal(socketpair(AF_UNIX, SOCK_DGRAM, 0, ends), 0);
+	for (char *rest = pg_strdup(waiting); rest;)
+	{
+		char		bytes[512] = "";
+		char	   *start;
+		long		size = strtol(strsep(&rest, ","), &start, 10);
+
+		strlcpy(bytes, start, sizeof(bytes));
+		assert_int_equal(write(ends[1], bytes, size), size);
+	}
+	return ends[0];
 }
 
 /* ----------

@@ -270,6 +270,14 @@ test_server_has_to_be_new_to_clusters(void **state)
 		{"refused: *Patroni still manages", {RUNNING, "?'^Patroni => row=", "--force"}},
 		{"refused: *Patroni still manages", {RUNNING, "?'^Patroni => row="}},
 
+		/* A cluster still sends to the host, or something else does. */
+		{"refused: *a running cluster has a member at*join", {"datagrams=288PGLD\2"}},
+		{"refused: *a running cluster", {"datagrams=224PGLD\1"}},
+		{"refused: *a running cluster", {"datagrams=0,17pg_leaderctl join,288PGLD\2", "no --dry-run"}},
+		{FIRST_NODE, {"datagrams=288PGLD\2", "--force"}},
+		{FIRST_NODE, {"datagrams=288PGLD\2", "+node/" CREATING_FILE, CONFIGURED}},
+		{FIRST_NODE, {"datagrams=288noise,224noise,287PGLD\2,289PGLD\2,288PGLD\1,224PGLD\2"}},
+
 		/* The first start as a node empties unlogged tables. */
 		{"refused: *unlogged relations", {"+data/base/5/16400_init"}},
 		{"refused: *unlogged relations", {"+space/PG_15_1/5/16400_init", "@data/pg_tblspc/9=space"}},
