@@ -71,6 +71,10 @@ typedef struct CtlLocalOptions
 	const char *wal_directory;
 	SimpleStringList tablespace_mappings;
 
+	/* Options of setup only. */
+	const char *nodes;
+	const char *secret_file;
+
 	/* Options of upgrade only. */
 	bool		undo;
 } CtlLocalOptions;

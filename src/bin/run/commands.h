@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * commands.h
- *		The command "run", which run.h explains.
+ *		The commands "run", which run.h explains, and "setup", which host.c explains.
  *
  *-------------------------------------------------------------------------
  */
@@ -11,5 +11,6 @@
 #include "bin/ctl.h"
 
 extern CtlExit ctl_commands_run(Ctl *ctl);
+extern CtlExit ctl_commands_setup(Ctl *ctl);
 
 #endif							/* CTL_RUN_COMMANDS_H */

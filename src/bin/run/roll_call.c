@@ -15,6 +15,7 @@
 #include "postgres_fe.h"
 
 #include <sys/socket.h>
+#include <sys/stat.h>
 
 #include "bin/lib/address.h"
 #include "bin/lib/directory.h"
@@ -23,7 +24,9 @@
 #include "bin/lib/path.h"
 #include "bin/output/say.h"
 #include "bin/run/run.h"
+#include "bin/setup/found_data.h"
 #include "bin/setup/new_data.h"
+#include "bin/setup/udp_check.h"
 #include "common/logging.h"
 #include "common/mount_point.h"
 #include "pqexpbuffer.h"
@@ -60,6 +63,7 @@ static const struct
 	[ANSWER_FOREIGN] = {NOTHING, "has another secret or list of nodes"},
 	[ANSWER_HAS_DATA] = {"data", "has files in its volume"},
 	[ANSWER_BOUND] = {"bound", "has no data, but knows that a cluster was created"},
+	[ANSWER_IN_USE] = {"used", "has a database in use"},
 	[ANSWER_EMPTY] = {"empty", "has yet to confirm the creation"},
 	[ANSWER_PLEDGED] = {"pledged", NULL},
 };
@@ -147,9 +151,19 @@ ctl_roll_call_open(Run *run)
 		.has_state = ctl_file_exists(ctl_local_node_file(local, NODE_STATE))
 	};
 
-	/* The search warns of what it finds, so make it only if it matters. */
-	facts.has_data_elsewhere = !facts.has_draft && !facts.has_files && !facts.is_half_replaced &&
-		has_data_elsewhere(run);
+	if (run->is_on_host)
+	{
+		/* An unfinished "init" has written a join file, but made no cluster. */
+		facts.has_join_file &= !ctl_file_exists(ctl_local_node_file(local, CREATING_FILE));
+		facts.is_plain = ctl_found_is_plain_primary(local);
+		facts.is_unused = facts.is_plain && ctl_found_is_unused(local);
+	}
+	else
+	{
+		/* The search warns of what it finds, so make it only if it matters. */
+		facts.has_data_elsewhere = !facts.has_draft && !facts.has_files && !facts.is_half_replaced &&
+			has_data_elsewhere(run);
+	}
 	run->volume = ctl_run_rules_volume(&facts);
 	run->pledge = ctl_file_read(ctl_local_node_file(local, RUN_PLEDGE_FILE), NULL);
 	run->socket = ctl_address_bind(run->self->host, run->self->port + 1, true);
@@ -191,6 +205,18 @@ ctl_roll_call_ask(const Run *run)
 	}
 }
 
+void
+ctl_roll_call_pledge(Run *run, const char *creation)
+{
+	if (!ctl_file_exists(run->local->node_directory))
+	{
+		ctl_directory_make(run->local->node_directory);
+		(void) chmod(run->local->node_directory, S_IRWXU);
+	}
+	run->pledge = pg_strdup(creation);
+	ctl_file_write(ctl_local_node_file(run->local, RUN_PLEDGE_FILE), run->pledge);
+}
+
 /*
  * Returns this node's answer to another node's question whether its storage
  * is empty.  If it is, and the question carries the random token that this
@@ -204,10 +230,9 @@ answer_question(Run *run, char *const *fields)
 	RunAnswer	answer = ctl_run_rules_answer(run->volume, run->pledge,
 											  run->creation ? run->creation : fields[FIELD_ABOUT]);
 
-	if (answer != ANSWER_EMPTY || strcmp(fields[FIELD_TOKEN], run->self->token) != 0)
+	if (answer != ANSWER_EMPTY || strcmp(fields[FIELD_TOKEN], run->self->token) != 0 || run->is_dry)
 		return answer;
-	run->pledge = pg_strdup(fields[FIELD_ABOUT]);
-	ctl_file_write(ctl_local_node_file(run->local, RUN_PLEDGE_FILE), run->pledge);
+	ctl_roll_call_pledge(run, fields[FIELD_ABOUT]);
 	ctl_say("agreed that %s creates the cluster", fields[FIELD_SENDER]);
 	return ANSWER_PLEDGED;
 }
@@ -226,7 +251,7 @@ observe_answer(RunNode *node, char *const *fields)
 	node->token = pg_strdup(fields[FIELD_TOKEN]);
 }
 
-void
+bool
 ctl_roll_call_receive(Run *run)
 {
 	char		text[DATAGRAM_BYTES] = "";
@@ -236,8 +261,10 @@ ctl_roll_call_receive(Run *run)
 	struct sockaddr_storage source;
 	socklen_t	length = sizeof(source);
 	RunNode    *sender = NULL;
+	ssize_t		size;
 
-	(void) recvfrom(run->socket, text, sizeof(text) - 1, MSG_DONTWAIT, (struct sockaddr *) &source, &length);
+	size = recvfrom(run->socket, text, sizeof(text) - 1, MSG_DONTWAIT, (struct sockaddr *) &source, &length);
+	run->is_addressed |= ctl_udp_check_is_of_node(text, size);
 	strlcpy(copy, text, sizeof(copy));
 	for (int i = 0; i < FIELD_COUNT; i++)
 		fields[i] = strsep(&rest, " ");
@@ -247,7 +274,7 @@ ctl_roll_call_receive(Run *run)
 			sender = &run->nodes[i];
 	}
 	if (!sender || sender == run->self || strcmp(fields[FIELD_MAGIC], MAGIC) != 0)
-		return;
+		return size >= 0;
 
 	if (!is_signed(run, text, rest))
 		sender->answer = Max(sender->answer, ANSWER_FOREIGN);
@@ -259,6 +286,19 @@ ctl_roll_call_receive(Run *run)
 	}
 	else if (strcmp(fields[FIELD_ROUND], run->round) == 0)
 		observe_answer(sender, fields);
+	return true;
+}
+
+/* Returns a phrase that says what a node's answer means. */
+static const char *
+describe_answer(const Run *run, const RunNode *node)
+{
+	if (run->is_on_host)
+		return node->answer == ANSWER_HAS_DATA ? "has a standby, a former node or other files" :
+			node->answer == ANSWER_BOUND ? "knows of a cluster, or has agreed to the creation of one" :
+			answers[node->answer].meaning;
+	return node == run->nodes && node->answer == ANSWER_NONE && run->self->answer >= ANSWER_EMPTY ?
+		"does not answer, or is busy with the creation" : answers[node->answer].meaning;
 }
 
 char *
@@ -269,10 +309,10 @@ ctl_roll_call_obstacles(const Run *run)
 	initPQExpBuffer(&text);
 	for (const RunNode *node = run->nodes; node < run->nodes + run->count; node++)
 	{
-		if (ctl_run_rules_is_obstacle(node->answer, run->has_draft))
+		if (ctl_run_rules_is_obstacle(node->answer, run->has_draft) &&
+			!(run->is_on_host && node->answer == ANSWER_IN_USE))
 			appendPQExpBuffer(&text, "%s%s %s", text.len > 0 ? "; " : "", node == run->self ? "this node" : node->name,
-							  node == run->nodes && node->answer == ANSWER_NONE && run->self->answer >= ANSWER_EMPTY ?
-							  "does not answer, or is busy with the creation" : answers[node->answer].meaning);
+							  describe_answer(run, node));
 	}
 	return text.data;
 }

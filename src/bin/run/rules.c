@@ -1,7 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * rules.c
- *		The decisions of "run": whether a volume is empty, and which files may be removed from it.
+ *		The decisions of "run" and "setup": whether a node is empty, which node creates the cluster, and
+ *		which files may be removed from a volume.
  *
  *-------------------------------------------------------------------------
  */
@@ -19,23 +20,61 @@ ctl_run_rules_volume(const RunVolumeFacts *facts)
 {
 	if (facts->has_draft)
 		return ANSWER_PLEDGED;
-	if (facts->has_files || facts->is_half_replaced || facts->has_data_elsewhere)
+	if ((facts->has_files && !facts->is_plain) || facts->is_half_replaced || facts->has_data_elsewhere)
 		return ANSWER_HAS_DATA;
-	return facts->has_join_file || facts->has_state ? ANSWER_BOUND : ANSWER_EMPTY;
+	if (facts->has_join_file || facts->has_state)
+		return ANSWER_BOUND;
+	return facts->has_files && !facts->is_unused ? ANSWER_IN_USE : ANSWER_EMPTY;
 }
 
 RunAnswer
 ctl_run_rules_answer(RunAnswer volume, const char *pledge, const char *creation)
 {
-	if (volume != ANSWER_EMPTY || !pledge)
+	RunAnswer	if_agreed = volume == ANSWER_EMPTY ? ANSWER_PLEDGED : volume;
+
+	if (volume < ANSWER_IN_USE || volume == ANSWER_PLEDGED || !pledge)
 		return volume;
-	return strcmp(pledge, creation) == 0 ? ANSWER_PLEDGED : ANSWER_BOUND;
+	return strcmp(pledge, creation) == 0 ? if_agreed : ANSWER_BOUND;
 }
 
 bool
 ctl_run_rules_is_obstacle(RunAnswer answer, bool has_draft)
 {
 	return answer < (has_draft ? ANSWER_PLEDGED : ANSWER_EMPTY);
+}
+
+/*
+ * The creator is the node whose database is in use, or else the first.  Nodes may come to different choices if a
+ * database has changed between their roll calls.  But none ever replaces its pledge, so only one gets them all.
+ */
+RunStep
+ctl_run_rules_step(const RunAnswer *answers, int count, int self, RunPledge pledge)
+{
+	int			creator = 0;
+	int			in_use = 0;
+	bool		have_all_agreed = true;
+
+	for (int i = 0; i < count; i++)
+	{
+		if (answers[i] < ANSWER_IN_USE)
+			return STEP_WAIT;
+		if (answers[i] == ANSWER_IN_USE)
+		{
+			creator = i;
+			in_use++;
+		}
+		if (i != self && answers[i] != ANSWER_PLEDGED)
+			have_all_agreed = false;
+	}
+	if (in_use > 1)
+		return STEP_REFUSE;
+	if (creator != self)
+		return STEP_FOLLOW;
+	if (pledge == PLEDGE_OTHER)
+		return STEP_WAIT;
+	if (pledge == PLEDGE_NONE)
+		return STEP_PLEDGE;
+	return have_all_agreed ? STEP_CREATE : STEP_ASK;
 }
 
 /* A server that has listened on TCP was started by somebody else, and may have data that is needed. */

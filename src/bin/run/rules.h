@@ -1,7 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * rules.h
- *		The decisions of "run": whether a volume is empty, and which files may be removed from it.
+ *		The decisions of "run" and "setup": whether a node is empty, which node creates the cluster, and
+ *		which files may be removed from a volume.
  *
  * The functions are pure.  run.h explains the terms *draft* and *pledge*.
  *
@@ -18,6 +19,8 @@ typedef enum RunAnswer
 	ANSWER_HAS_DATA,
 	ANSWER_BOUND,				/* no data, but bound to a cluster or to
 								 * another creation */
+	ANSWER_IN_USE,				/* has a database from which "setup" can
+								 * create the cluster */
 	ANSWER_EMPTY,
 	ANSWER_PLEDGED				/* has agreed to the creation that was asked
 								 * about */
@@ -31,7 +34,32 @@ typedef struct RunVolumeFacts
 	bool		has_data_elsewhere;
 	bool		has_join_file;	/* in the node directory */
 	bool		has_state;
+
+	/* Only "setup" finds these out. */
+	bool		is_plain;		/* the files are a database that is no
+								 * standby, and has not been a node's */
+	bool		is_unused;		/* it is as initdb has left it */
 } RunVolumeFacts;
+
+/* Whose creation a node has agreed to. */
+typedef enum RunPledge
+{
+	PLEDGE_NONE,
+	PLEDGE_OWN,
+	PLEDGE_OTHER
+} RunPledge;
+
+/* What "setup" does after a roll call. */
+typedef enum RunStep
+{
+	STEP_WAIT,
+	STEP_REFUSE,				/* several databases are in use */
+	STEP_FOLLOW,				/* another node is to create the cluster */
+	STEP_PLEDGE,				/* this one is; it records a creation, and
+								 * then asks for pledges */
+	STEP_ASK,					/* it goes on asking for them */
+	STEP_CREATE
+} RunStep;
 
 /* Returns what the volume holds, disregarding any pledge. */
 extern RunAnswer ctl_run_rules_volume(const RunVolumeFacts *facts);
@@ -44,6 +72,9 @@ extern RunAnswer ctl_run_rules_answer(RunAnswer volume, const char *pledge, cons
 
 /* Returns whether a node's answer keeps the first node from making its draft, or from publishing it. */
 extern bool ctl_run_rules_is_obstacle(RunAnswer answer, bool has_draft);
+
+/* Returns the next step of "setup" on node number "self", from the answers of all nodes to one roll call. */
+extern RunStep ctl_run_rules_step(const RunAnswer *answers, int count, int self, RunPledge pledge);
 
 /* Returns whether a draft may be removed.  "last_start" is the text of its postmaster.opts, or NULL. */
 extern bool ctl_run_rules_may_discard(const char *last_start);

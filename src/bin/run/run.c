@@ -36,7 +36,6 @@
 #define HOST_CHARACTERS		"abcdefghijklmnopqrstuvwxyz0123456789_.:-"
 #define HOST_MAX_BYTES		253
 
-#define ROUND_US			1000000L
 #define RETRY_MAX_ROUNDS	10
 #define PING_LIMIT_US		(2 * US_PER_S)
 
@@ -54,21 +53,25 @@
 		exit(CTL_USAGE); \
 	} while (0)
 
+/* What messages call the list of nodes and the file with the secret. */
+#define LIST_NAME(run)		((run)->is_on_host ? "option --nodes" : "PG_LEADER_NODES")
+#define SECRET_NAME(run)	((run)->is_on_host ? "option --secret-file" : "PG_LEADER_SECRET_FILE")
+
 /* ----------
- * The environment
+ * The list and the secret
  * ----------
  */
 
 /*
- * Parses PG_LEADER_NODES into run->nodes, and mixes the list into run->key,
+ * Parses the list of nodes into run->nodes, and mixes the list into run->key,
  * the key that signs the datagrams between starting nodes.  Exits if the list
  * is invalid.
  */
 static void
-read_nodes(Run *run)
+read_nodes(Run *run, const char *list)
 {
 	const char *hint = "List all nodes, as HOST or HOST:PORT, with commas between them, and in the same order on each.";
-	char	   *rest = pg_strdup(getenv("PG_LEADER_NODES") ? getenv("PG_LEADER_NODES") : "");
+	char	   *rest = pg_strdup(list ? list : "");
 
 	run->nodes = pg_malloc0((strlen(rest) + 1) * sizeof(RunNode));
 	for (char *place = rest; *place != '\0'; place++)
@@ -89,7 +92,7 @@ read_nodes(Run *run)
 			strlen(node->host) > HOST_MAX_BYTES ||
 			node->host[strspn(node->host, HOST_CHARACTERS)] != '\0' ||
 			simple_string_list_member(&run->file->servers, node->name))
-			refuse(hint, "entry \"%s\" of PG_LEADER_NODES is invalid or repeated", entry);
+			refuse(hint, "entry \"%s\" of %s is invalid or repeated", entry, LIST_NAME(run));
 		simple_string_list_append(&run->file->servers, node->name);
 		run->key = ctl_hex_sign(run->key, strlen(run->key), node->name);
 		run->count++;
@@ -100,23 +103,41 @@ read_nodes(Run *run)
 	 * first start from the loss of its data volume.
 	 */
 	if (run->count < 2)
-		refuse(hint, "PG_LEADER_NODES must list at least two nodes");
+		refuse(hint, "%s must list at least two nodes", LIST_NAME(run));
+}
+
+/* Sets run->self to an entry that leads to this host, and returns the number of such entries. */
+static int
+find_self_by_address(Run *run)
+{
+	int			matches = 0;
+
+	for (RunNode *node = run->nodes; node < run->nodes + run->count; node++)
+	{
+		if (ctl_address_is_local(node->host))
+		{
+			run->self = node;
+			matches++;
+		}
+	}
+	return matches;
 }
 
 /*
- * Finds this node's entry in PG_LEADER_NODES, by PG_LEADER_ADDRESS or the
- * host name, and exits unless exactly one matches.  A node that the list
- * lacks would not be asked whether it has data before a cluster is created,
- * so a second cluster could be created beside its data.
+ * Finds this node's entry in the list, by "address" or the host name, and exits
+ * unless exactly one matches.  A host may also be listed by one of its
+ * addresses.  A node that the list lacks would not be asked whether it has data
+ * before a cluster is created, so a second cluster could be created beside its
+ * data.
  */
 static void
-find_self(Run *run)
+find_self(Run *run, const char *address)
 {
 	char		name[NI_MAXHOST] = "";
 	int			matches = 0;
 
-	if (getenv("PG_LEADER_ADDRESS"))
-		strlcpy(name, getenv("PG_LEADER_ADDRESS"), sizeof(name));
+	if (address)
+		strlcpy(name, address, sizeof(name));
 	if (name[0] == '\0')
 		(void) gethostname(name, sizeof(name) - 1);
 	for (RunNode *node = run->nodes; node < run->nodes + run->count; node++)
@@ -128,13 +149,16 @@ find_self(Run *run)
 			matches++;
 		}
 	}
+	if (matches == 0 && run->is_on_host && !address)
+		matches = find_self_by_address(run);
 	if (matches != 1)
-		refuse("List every node.  If the host name does not tell which entry is this node, set PG_LEADER_ADDRESS.",
-			   "PG_LEADER_NODES has %s entry for \"%s\"", matches == 0 ? "no" : "more than one", name);
+		refuse(psprintf("List every node.  If the host name does not tell which entry is this node, %s.",
+						run->is_on_host ? "name it with --address" : "set PG_LEADER_ADDRESS"),
+			   "%s has %s entry for \"%s\"", LIST_NAME(run), matches == 0 ? "no" : "more than one", name);
 	run->self->token = ctl_hex_random();
 	run->self->role = pg_strdup(run->options.role ? run->options.role : "voter");
 	if (run->self == run->nodes && strcmp(run->self->role, "voter") != 0)
-		refuse("Put another node first.", "the first node of PG_LEADER_NODES must be a voter");
+		refuse("Put another node first.", "the first node of %s must be a voter", LIST_NAME(run));
 	run->options.address = run->self->host;
 	run->options.pg_port = run->self->port;
 }
@@ -145,7 +169,7 @@ check_settings(const Run *run)
 	const CtlSetup setup = {.options = &run->options};
 
 	if (ctl_setup_given(&setup, "port") || ctl_setup_given(&setup, "pg_leader.port"))
-		refuse("Use PGPORT, or HOST:PORT in PG_LEADER_NODES.", "option --set cannot choose a port");
+		refuse(psprintf("Use PGPORT, or HOST:PORT in %s.", LIST_NAME(run)), "option --set cannot choose a port");
 	for (const SimpleStringListCell *cell = run->options.settings.head; cell; cell = cell->next)
 	{
 		if (strchr(cell->val, '\n'))
@@ -154,22 +178,21 @@ check_settings(const Run *run)
 }
 
 /*
- * Reads PG_LEADER_SECRET_FILE, which is a one-line secret or a join file (the
+ * Reads the file at "path", which is a one-line secret or a join file (the
  * secret and the password that "init" writes for new nodes), into run->file.
  * Derives run->key, which signs the datagrams between starting nodes.
  */
 static void
-read_secret(Run *run)
+read_secret(Run *run, const char *path)
 {
 	const char *hint = "Give all nodes the same file, such as the output of \"openssl rand -hex 32\".";
 	const CtlSetup setup = {.options = &run->options};
 	const char *name = ctl_setup_given(&setup, "pg_leader.cluster_name");
-	const char *path = getenv("PG_LEADER_SECRET_FILE");
 	char	   *text = path ? ctl_file_read_input(path) : NULL;
 	CtlJoinFile *file = run->file = pg_malloc0(sizeof(CtlJoinFile));
 
 	if (!text)
-		refuse(hint, "PG_LEADER_SECRET_FILE must name a file that exists");
+		refuse(hint, "%s must name a file that exists", SECRET_NAME(run));
 	if (secret_is_line(text, pg_strip_crlf(text)))
 	{
 		file->cluster_name = name ? name : "pg_leader";
@@ -184,14 +207,25 @@ read_secret(Run *run)
 	run->key = ctl_hex_sign(file->secret, file->secret_length, "roll call");
 }
 
+void
+ctl_run_read_arguments(Run *run, Ctl *ctl, const char *nodes, const char *secret_file, const char *address)
+{
+	run->ctl = ctl;
+	run->options = *ctl->local;
+	ctl->local = &run->options;
+	check_settings(run);
+	read_secret(run, secret_file);
+	read_nodes(run, nodes);
+	find_self(run, address);
+}
+
 /* ----------
  * The volume
  * ----------
  */
 
-/* Does the volume hold a node whose setup is complete? */
-static bool
-is_set_up(const CtlLocal *local)
+bool
+ctl_run_is_set_up(const CtlLocal *local)
 {
 	return ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")) && ctl_identity_node_id(local) >= 0 &&
 		ctl_file_exists(ctl_local_node_file(local, NODE_SECRET_FILE)) &&
@@ -232,7 +266,7 @@ begin_wait(void)
 {
 	CtlWait		wait = ctl_wait_begin_fixed(CTL_WAIT_FOREVER);
 
-	wait.interval_us = ROUND_US;
+	wait.interval_us = ROLL_CALL_US;
 	wait.quiet_us = 0;
 	return wait;
 }
@@ -250,7 +284,7 @@ await_own_address(Run *run)
 static void
 await_round(Run *run)
 {
-	ctl_clock_pause(ROUND_US);
+	ctl_clock_pause(ROLL_CALL_US);
 }
 
 /*
@@ -348,15 +382,12 @@ call_roll(Run *run)
 }
 
 /*
- * Returns the ID under which this node, the first in PG_LEADER_NODES, would
- * create the cluster.  Each other node has to agree durably to that ID, and
- * this agreement is called a pledge.  So the ID in this node's own pledge
- * file is reused, since others may have agreed to it at an earlier start.  An
- * ID that names another creator, as it can after a change of the list, is not
- * reused.
+ * The ID in this node's own pledge file is reused, since others may have agreed
+ * to it at an earlier start.  An ID that names another creator, as it can after
+ * a change of the list, is not reused.
  */
-static const char *
-choose_creation(const Run *run)
+const char *
+ctl_run_choose_creation(const Run *run)
 {
 	const char *pledge = ctl_file_read(ctl_local_node_file(run->local, RUN_PLEDGE_FILE), NULL);
 	const char *own = psprintf("%s/", run->self->name);
@@ -391,7 +422,7 @@ set_up(Run *run)
 	ctl_run_options_announce(run);
 	ctl_new_data_share_failures();
 	if (run->self == run->nodes)
-		run->creation = choose_creation(run);
+		run->creation = ctl_run_choose_creation(run);
 	for (;;)
 	{
 		if (call_roll(run) == FOUND_SERVER)
@@ -419,6 +450,15 @@ set_up(Run *run)
  * ----------
  */
 
+void
+ctl_run_compare_secret(const Run *run, const CtlJoinFile *own)
+{
+	if (!own->secret || strcmp(ctl_join_file_checksum(own), ctl_join_file_checksum(run->file)) == 0)
+		return;
+	pg_log_warning("this node keeps its secret, which is not that of %s", SECRET_NAME(run));
+	pg_log_warning_detail("With that file, a node that has lost its volume cannot join.");
+}
+
 /*
  * Ends the program if the data volume belongs to another entry of
  * PG_LEADER_NODES: the server would pose as that node, at an address where no
@@ -433,10 +473,7 @@ check_identity(const Run *run)
 	if (own->servers.head && pg_strcasecmp(own->servers.head->val, run->self->name) != 0)
 		ctl_fail(psprintf("the volume is that of %s, but this node is %s", own->servers.head->val, run->self->name),
 				 NULL, "Mount the node's own volume or an empty one, or correct its name and port.");
-	if (!own->secret || strcmp(ctl_join_file_checksum(own), ctl_join_file_checksum(run->file)) == 0)
-		return;
-	pg_log_warning("this node keeps its secret, which is not that of PG_LEADER_SECRET_FILE");
-	pg_log_warning_detail("With that file, a node that has lost its volume cannot join.");
+	ctl_run_compare_secret(run, own);
 }
 
 CtlExit
@@ -446,13 +483,8 @@ ctl_commands_run(Ctl *ctl)
 	char	   *password = getenv("POSTGRES_PASSWORD");
 
 	ctl_run_process_begin(&run);
-	run.ctl = ctl;
-	run.options = *ctl->local;
-	ctl->local = &run.options;
-	check_settings(&run);
-	read_secret(&run);
-	read_nodes(&run);
-	find_self(&run);
+	ctl_run_read_arguments(&run, ctl, getenv("PG_LEADER_NODES"), getenv("PG_LEADER_SECRET_FILE"),
+						   getenv("PG_LEADER_ADDRESS"));
 	ctl_draft_read_variables();
 	ctl_volume_owner_prepare(&run);
 	run.local = ctl_local_find(&run.options);
@@ -461,7 +493,7 @@ ctl_commands_run(Ctl *ctl)
 	ctl_run_volume_take(&run);
 
 	require(&run, ctl_draft_discard);
-	if (!is_set_up(run.local))
+	if (!ctl_run_is_set_up(run.local))
 	{
 		set_up(&run);
 		ctl_run_volume_clear_data(&run);

@@ -28,6 +28,8 @@
  * It leaves all long work to children, so that it can always reap orphans and handle a request to
  * stop.  That also lets it outlive a "join" that fails.
  *
+ * "pg_leaderctl setup" (host.c) holds the same roll call among hosts.
+ *
  *-------------------------------------------------------------------------
  */
 #ifndef CTL_RUN_H
@@ -46,7 +48,10 @@
 #define RUN_PLEDGE_FILE		"run.pledge"
 #define PLEDGE_MEMBER		"member"
 
-/* One entry of PG_LEADER_NODES. */
+/* How long a roll call waits for its answers. */
+#define ROLL_CALL_US		1000000L
+
+/* One entry of the list of nodes. */
 typedef struct RunNode
 {
 	const char *host;
@@ -79,8 +84,30 @@ typedef struct Run
 	RunAnswer	volume;			/* this node's answer, disregarding its pledge */
 	const char *pledge;			/* the contents of the pledge file, or NULL */
 	bool		has_draft;		/* this node has a complete first database,
-								 * not yet published */
+								 * not yet published; "setup" needs none, and
+								 * sets this to ask for pledges */
+	bool		is_on_host;		/* the command is "setup" */
+	bool		is_dry;			/* it makes no pledge */
+	bool		is_addressed;	/* a node of some cluster has sent to the
+								 * socket */
 } Run;
+
+/* run/run.c */
+
+/*
+ * Takes over the options of "ctl", and reads the list of nodes and the file with the secret.  "address" says which
+ * entry is this node, and may be NULL.  Exits after wrong usage.
+ */
+extern void ctl_run_read_arguments(Run *run, Ctl *ctl, const char *nodes, const char *secret_file, const char *address);
+
+/* Returns whether the server is a node whose setup is complete. */
+extern bool ctl_run_is_set_up(const CtlLocal *local);
+
+/* Returns the ID under which this node would create the cluster. */
+extern const char *ctl_run_choose_creation(const Run *run);
+
+/* Warns if "own", the secrets of a node, are not those of the file that was given. */
+extern void ctl_run_compare_secret(const Run *run, const CtlJoinFile *own);
 
 /* run/options.c */
 
@@ -198,8 +225,11 @@ extern void ctl_roll_call_begin(Run *run);
  */
 extern void ctl_roll_call_ask(const Run *run);
 
-/* Processes one datagram: answers a question, or records an answer. */
-extern void ctl_roll_call_receive(Run *run);
+/* Processes one datagram: answers a question, or records an answer.  Returns false if none has arrived. */
+extern bool ctl_roll_call_receive(Run *run);
+
+/* Durably records that this node agrees to a creation. */
+extern void ctl_roll_call_pledge(Run *run, const char *creation);
 
 /*
  * Returns an allocated text on the nodes that keep the creation of the cluster

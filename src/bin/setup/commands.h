@@ -67,6 +67,7 @@
 
 #include "bin/ctl.h"
 #include "bin/server/join_file.h"
+#include "bin/setup/setup.h"
 
 extern CtlExit ctl_commands_init(Ctl *ctl);
 extern CtlExit ctl_commands_join(Ctl *ctl);
@@ -83,5 +84,9 @@ extern CtlExit ctl_commands_repair_login(Ctl *ctl);
  */
 extern void ctl_commands_init_privately(const Ctl *ctl, const CtlJoinFile *secrets);
 extern void ctl_commands_join_without_start(const Ctl *ctl, CtlJoinFile *file, void (*found) (void *), void *argument);
+
+/* These are init and join for "setup", which has called ctl_setup_begin(), and supplies the secrets. */
+extern void ctl_commands_init_with(CtlSetup *setup, const CtlJoinFile *secrets);
+extern void ctl_commands_join_with(CtlSetup *setup, CtlJoinFile *file);
 
 #endif							/* CTL_SETUP_COMMANDS_H */

@@ -53,8 +53,8 @@ has_no_objects(const CtlLocal *local, const char *database)
  * Returns whether the data is as initdb has left it, judging by OIDs, since anything that a user creates takes
  * one.  A server in recovery never counts as unused, as it may have yet to replay such objects.
  */
-static bool
-is_unused(const CtlLocal *local)
+bool
+ctl_found_is_unused(const CtlLocal *local)
 {
 	if (ctl_file_exists(ctl_local_data_file(local, "standby.signal")) ||
 		ctl_file_exists(ctl_local_data_file(local, "recovery.signal")))
@@ -63,6 +63,15 @@ is_unused(const CtlLocal *local)
 		return has_no_objects(local, "postgres") && has_no_objects(local, "template1");
 	return strcmp(ctl_installation_read_control(local, "Database cluster state"), "shut down") == 0 &&
 		strtoul(ctl_installation_read_control(local, "Latest checkpoint's NextOID"), NULL, 10) <= FirstNormalObjectId;
+}
+
+bool
+ctl_found_is_plain_primary(const CtlLocal *local)
+{
+	return ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")) && ctl_identity_node_id(local) < 0 &&
+		!ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)) &&
+		!ctl_file_exists(ctl_local_data_file(local, "standby.signal")) &&
+		!ctl_file_exists(ctl_local_data_file(local, "recovery.signal"));
 }
 
 static uint64
@@ -299,7 +308,7 @@ ctl_found_data(const CtlSetup *setup, const CtlPrimary *primary, bool is_member)
 	FoundData	data;
 
 	/* This look fails on damaged data, so take it only if it matters. */
-	facts.is_unused = ctl_join_rules_data(&facts) > DATA_UNUSED && is_unused(local);
+	facts.is_unused = ctl_join_rules_data(&facts) > DATA_UNUSED && ctl_found_is_unused(local);
 	data = ctl_join_rules_data(&facts);
 	if (data == DATA_NO_DATABASE)
 		ctl_fail(psprintf("directory \"%s\" is neither empty nor a data directory", local->data_directory),

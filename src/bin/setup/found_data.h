@@ -37,6 +37,12 @@ typedef struct FoundMembers
  */
 extern FoundData ctl_found_data(const CtlSetup *setup, const CtlPrimary *primary, bool is_member);
 
+/* Returns whether there is a database that neither is in recovery, nor is or has been that of a node. */
+extern bool ctl_found_is_plain_primary(const CtlLocal *local);
+
+/* Returns whether the database certainly is as initdb has left it. */
+extern bool ctl_found_is_unused(const CtlLocal *local);
+
 /*
  * Returns whose state file is in the state directory.  This does not verify the file.  Only the server can tell
  * whether it is sound and current, and the server does not trust one that is not.

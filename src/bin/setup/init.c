@@ -290,7 +290,7 @@ plan_server(CtlSetup *setup, const CtlNewData *new_data, bool is_configured, boo
 		ctl_plan_write(ctl_local_data_file(local, SHARED_CONFIG_FILE), shared);
 		ctl_editor_share(editor, shared);
 	}
-	plan_files(setup, editor, former_address != NULL || local->is_private);
+	plan_files(setup, editor, former_address != NULL || local->is_private || setup->is_listed);
 	if (setup->options->force)
 		ctl_former_servers_check_source(setup);
 	if (connection)
@@ -485,6 +485,8 @@ finish(const CtlSetup *setup, PGconn *connection, bool has_new_password, bool ke
 			ctl_sql_is(status, "is_primary") ? "is the primary" : "belongs to a cluster");
 	ctl_secret_move(setup->local, setup->safe_directory, connection);
 	ctl_result_set_text("join_file", ctl_local_node_file(local, NODE_JOIN_FILE));
+	if (setup->is_listed)
+		return;
 	ctl_say("\nTo add a node, copy this secret file to its host, and run \"pg_leaderctl join FILE\" there:\n    %s",
 			ctl_local_node_file(local, NODE_JOIN_FILE));
 }
@@ -644,14 +646,11 @@ init_from_backup(CtlSetup *setup, bool has_new_password)
 	finish(setup, connection, has_new_password, true);
 }
 
-/*
- * Does the work of "init".  "secrets" is NULL, except for "pg_leaderctl run", which supplies them, and wants a
- * server without TCP connections or archiving.
- */
+/* Does the work of "init".  "secrets" is NULL, except for the commands "run" and "setup", which supply them. */
 static CtlExit
-init(const Ctl *ctl, const CtlJoinFile *secrets)
+init(CtlSetup *setup, const CtlJoinFile *secrets)
 {
-	CtlSetup   *setup = ctl_setup_begin(ctl);
+	const Ctl  *ctl = setup->ctl;
 	CtlLocal   *local = setup->local;
 	CtlNewData	empty = {.local = local,.is_for_users = true};
 	CtlNewData *new_data = ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")) ? NULL : &empty;
@@ -674,7 +673,6 @@ init(const Ctl *ctl, const CtlJoinFile *secrets)
 	ctl_installation_find(local, local->version);
 	setup->node_id = is_configured ? ctl_identity_node_id(local) : 0;
 	setup->file = ctl_node_secrets_read(local);
-	local->is_private = secrets != NULL;
 	if (secrets)
 		*setup->file = *secrets;
 	has_new_password = !setup->file->password;
@@ -753,11 +751,20 @@ init(const Ctl *ctl, const CtlJoinFile *secrets)
 CtlExit
 ctl_commands_init(Ctl *ctl)
 {
-	return init(ctl, NULL);
+	return init(ctl_setup_begin(ctl), NULL);
 }
 
 void
 ctl_commands_init_privately(const Ctl *ctl, const CtlJoinFile *secrets)
 {
-	(void) init(ctl, secrets);
+	CtlSetup   *setup = ctl_setup_begin(ctl);
+
+	setup->local->is_private = true;
+	(void) init(setup, secrets);
+}
+
+void
+ctl_commands_init_with(CtlSetup *setup, const CtlJoinFile *secrets)
+{
+	(void) init(setup, secrets);
 }

@@ -552,17 +552,12 @@ plan_update(Join *join, const PGresult *self)
 	ctl_setup_verify(setup, NULL);
 }
 
-CtlExit
-ctl_commands_join(Ctl *ctl)
+void
+ctl_commands_join_with(CtlSetup *setup, CtlJoinFile *file)
 {
-	/*
-	 * Read the file with the cluster's secrets and addresses first, before
-	 * the program changes its user and its working directory.
-	 */
-	CtlJoinFile *file = ctl_join_file_read(ctl->local->join_file);
-	CtlSetup   *setup = ctl_setup_begin(ctl);
+	const Ctl  *ctl = setup->ctl;
 	CtlLocal   *local = setup->local;
-	Join		join = {.setup = setup,.replaced_id = ctl->local->replaced_id};
+	Join		join = {.setup = setup,.replaced_id = ctl->local->replaced_id,.keeps_role = setup->is_listed};
 	const PGresult *self;
 	PGconn	   *connection;
 
@@ -603,7 +598,7 @@ ctl_commands_join(Ctl *ctl)
 				psprintf("join at %s as a %s, with %s", ctl_address_join(setup->host, setup->udp_port), join.role,
 						 !needs_new_data(&join) ? "its own data" : setup->is_witness ?
 						 "an empty database" : "a clone of the primary"));
-		return CTL_YES;
+		return;
 	}
 
 	if (setup->is_update)
@@ -643,6 +638,18 @@ ctl_commands_join(Ctl *ctl)
 				setup->node_id, join.role);
 	else
 		ctl_say("node %d has joined as a %s", setup->node_id, join.role);
+}
+
+CtlExit
+ctl_commands_join(Ctl *ctl)
+{
+	/*
+	 * Read the file with the cluster's secrets and addresses first, before
+	 * the program changes its user and its working directory.
+	 */
+	CtlJoinFile *file = ctl_join_file_read(ctl->local->join_file);
+
+	ctl_commands_join_with(ctl_setup_begin(ctl), file);
 	return CTL_YES;
 }
 

@@ -43,6 +43,8 @@ typedef struct CtlSetup
 								 * NULL */
 	const char *safe_directory; /* where exposed secrets are to be moved, or
 								 * NULL */
+	bool		is_listed;		/* the command is "setup", whose hosts all
+								 * have the secret */
 
 	/* These are set for a node that is set up already. */
 	bool		is_update;

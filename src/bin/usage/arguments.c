@@ -204,6 +204,12 @@ take_local_option(int code, const char *value, CtlLocalOptions *local)
 		case OPTION_ADDRESS:
 			local->address = value;
 			break;
+		case OPTION_NODES:
+			local->nodes = value;
+			break;
+		case OPTION_SECRET_FILE:
+			local->secret_file = value;
+			break;
 		case OPTION_NODE_DIRECTORY:
 			local->node_directory = make_absolute_path(value);
 			break;

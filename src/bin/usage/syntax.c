@@ -22,8 +22,9 @@
 #define OF_CONNECTIONS	"json node-timeout config dbname host port username pgdata cluster"
 #define OF_CHANGES		"quiet timeout"
 #define OF_SWITCHOVERS	OF_CHANGES " dry-run pgbouncer pgbouncer-file pgbouncer-command pause-timeout"
-#define OF_SETUP \
-"name address pg-port udp-port http-address node-directory set allow sslmode sslrootcert sslcert sslkey auto-restart"
+#define OF_NODES \
+"name address http-address node-directory set allow sslmode sslrootcert sslcert sslkey auto-restart"
+#define OF_SETUP		OF_NODES " pg-port udp-port"
 
 static const char *const of_scope[] = {
 	[CTL_SCOPE_CLUSTER] = OF_CONNECTIONS,
@@ -104,6 +105,13 @@ const CtlCommand ctl_syntax_commands[] = {
 		"make a server of this host a further node",
 		"FILE is the join file that \"init\" has written.  "
 		"If its servers do not answer, name another node with -h and -p."
+	},
+	{
+		"setup", ctl_commands_setup, CTL_SCOPE_HOST, CTL_OPERAND_NONE, "",
+		OF_NODES " nodes secret-file role discard-unlogged tablespace-mapping waldir",
+		"on each host alike: create a cluster, join it, or do nothing",
+		"It needs --nodes and --secret-file.  It creates a cluster only when all listed hosts have answered, "
+		"from the database that is in use, if there is one."
 	},
 	{
 		"run", ctl_commands_run, CTL_SCOPE_CONTAINER, CTL_OPERAND_NONE, "",
@@ -215,6 +223,8 @@ const CtlOption ctl_syntax_options[] = {
 	{"pgbouncer-command", OPTION_PGBOUNCER_COMMAND, "=COMMAND", "shell command that rewrites such a file"},
 	{"pause-timeout", OPTION_PAUSE_TIMEOUT, "=SECS",
 	"time limit for PAUSE (default: " CppAsString2(PAUSE_DEFAULT_S) ")"},
+	{"nodes", OPTION_NODES, "=HOSTS", "all nodes, as HOST or HOST:PORT, separated by commas"},
+	{"secret-file", OPTION_SECRET_FILE, "=FILE", "file with the secret of all nodes"},
 	{"name", OPTION_NAME, "=NAME", "name of the node (default for a new one: that of its host)"},
 	{"role", OPTION_ROLE, "=voter|witness|replica", "role of the node (default for a new one: voter)"},
 	{"address", OPTION_ADDRESS, "=HOST[:PORT]",
@@ -271,7 +281,7 @@ static const struct
 	int			code;
 }			abbreviations[] = {
 	{"c", OPTION_CONFIG}, {"d", 'd'}, {"f", OPTION_FOR}, {"fo", OPTION_FOR}, {"node-", 't'}, {"p", 'p'},
-	{"s", OPTION_SET},
+	{"s", OPTION_SET}, {"se", OPTION_SET},
 	{"t", OPTION_TIMEOUT}, {"u", 'U'}, {"un", OPTION_UNIT}, {"v", 'V'}, {"ve", 'V'}, {"ver", 'V'},
 	{"w", OPTION_WATCH}, {"wa", OPTION_WATCH}
 };

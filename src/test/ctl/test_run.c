@@ -151,7 +151,7 @@ test_pledges(void **state)
 static CtlExit
 tell_whether_set_up(Ctl *ctl)
 {
-	return is_set_up(begin(ctl)->local) ? CTL_YES : CTL_NO;
+	return ctl_run_is_set_up(begin(ctl)->local) ? CTL_YES : CTL_NO;
 }
 
 static void

@@ -1,0 +1,405 @@
+/*-------------------------------------------------------------------------
+ *
+ * host.c
+ *		"pg_leaderctl setup": the one command of a host, for every node and at any time.
+ *
+ * The command only decides between "init" and "join", which do all the work.  A node that is set up
+ * repeats its "join".  Any other host looks for a primary at which the secret lets it log in, and
+ * joins that.  A server that merely runs is no sign of a cluster, as it is for "run", because most
+ * hosts have a plain one.
+ *
+ * As long as it finds no cluster, the host takes part in the roll call of run.h, with these steps:
+ *
+ * 1. All hosts answer, within one roll call, that they have no database, an unused one, or one in use.
+ *    The creator is the one host whose database is in use, or else the first.
+ * 2. The creator makes a pledge to its own creation, and each other host makes one when it is asked.
+ * 3. The creator runs "init".
+ *
+ * Unlike "run", it makes no draft, since a database that is in use cannot be thrown away.  So the
+ * pledges come first.  From step 3 on, every host knows of the cluster, and a second one can only be
+ * created if all hosts are rebuilt.  A pledge is removed when its host has become a node, whose join
+ * file and state then show the same.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <unistd.h>
+
+#include "bin/client/extension.h"
+#include "bin/cluster/roster.h"
+#include "bin/cluster/view.h"
+#include "bin/lib/address.h"
+#include "bin/lib/files.h"
+#include "bin/lib/steps.h"
+#include "bin/lib/wait.h"
+#include "bin/output/result.h"
+#include "bin/output/say.h"
+#include "bin/run/commands.h"
+#include "bin/run/run.h"
+#include "bin/server/changes.h"
+#include "bin/server/identity.h"
+#include "bin/server/installation.h"
+#include "bin/server/node_secrets.h"
+#include "bin/server/postmaster.h"
+#include "bin/setup/commands.h"
+#include "bin/setup/recovery.h"
+#include "common/connstr.h"
+
+/* How long the command waits for a primary or for the other hosts, and how long a dry run does. */
+#define LIMIT_US			(600 * US_PER_S)
+#define DRY_RUN_LIMIT_US	(15 * US_PER_S)
+
+/* How long a host goes on answering after its last roll call, so that the others can finish theirs. */
+#define FAREWELL_US			(3 * ROLL_CALL_US)
+
+#define ANSWER_INTERVAL_US	10000
+
+/* This has no row until "init" has given the nodes' role its last privileges. */
+#define STATUS_QUERY \
+"SELECT leader_host, leader_port, " CTL_IS_PROMOTED " FROM pg_leader_status AS s" \
+" WHERE " CTL_MAY_CALL("pg_leader_get_configuration()")
+
+/* What the logins at the listed servers have shown. */
+typedef struct Sighting
+{
+	bool		has_primary;
+	bool		has_cluster;	/* a node has admitted this host */
+	bool		has_busy_server;	/* a login may succeed later */
+	const char *refusal;		/* a sentence on one that will not, or NULL */
+} Sighting;
+
+/* ----------
+ * Looking for the cluster
+ * ----------
+ */
+
+/*
+ * Does an answer show a primary?  The word of another node counts only for a leader that is not listed, and so was
+ * not asked.  It may still name this very host, as it was before it was rebuilt.
+ */
+static bool
+shows_primary(const Run *run, const CtlNode *server)
+{
+	const char *leader;
+
+	if (server->state != CTL_ANSWERED || ctl_sql_integer(server->result, "leader_port") == 0)
+		return false;
+	leader = ctl_address_join(ctl_sql_text(server->result, "leader_host"),
+							  ctl_sql_integer(server->result, "leader_port"));
+	for (const RunNode *node = run->nodes; node < run->nodes + run->count; node++)
+	{
+		if (pg_strcasecmp(node->name, leader) == 0)
+			return ctl_sql_is(server->result, "is_promoted");
+	}
+	return true;
+}
+
+/* A CtlSettled: has a server answered that it is the primary? */
+static bool
+is_primary_found(const CtlNode *servers, int count, const void *about)
+{
+	for (int i = 0; i < count; i++)
+	{
+		if (servers[i].state == CTL_ANSWERED && ctl_sql_is(servers[i].result, "is_promoted"))
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Tries the nodes' login at the listed servers.  A host that has answered the last roll call is left out, since it
+ * has no node, and its plain server would log each attempt.
+ */
+static Sighting
+look_for_cluster(const Run *run, const CtlSetup *setup, const CtlWait *wait)
+{
+	const char *login = connstr_add(psprintf("%s user=" NODE_ROLE " dbname=postgres", ctl_setup_tls(setup)), "password",
+									setup->file->password);
+	Ctl		   *roster = ctl_roster_make(login, ctl_roster_default_limit_us());
+	Sighting	seen = {0};
+
+	for (const RunNode *node = run->nodes; node < run->nodes + run->count; node++)
+	{
+		if (node == run->self ? ctl_run_is_set_up(run->local) : node->answer == ANSWER_NONE)
+			(void) ctl_roster_node(roster, node->host, node->port);
+	}
+	if (roster->count > 0)
+		ctl_roster_ask(roster, STATUS_QUERY, wait, is_primary_found);
+	ctl_roster_end(roster);
+	for (const CtlNode *server = roster->nodes; server < roster->nodes + roster->count; server++)
+	{
+		LoginFailure failure = ctl_roster_failure(server);
+
+		seen.has_primary |= shows_primary(run, server);
+		seen.has_cluster |= server->state == CTL_ANSWERED;
+		if (failure >= LOGIN_FAILURE_REFUSED)
+			seen.refusal = psprintf("The server at %s:%s, which may be a plain one, refuses the nodes' login.",
+									server->server->host, server->server->port);
+		else if (!LOGIN_FAILURE_IS_ABSENCE(failure))
+			seen.has_busy_server = true;
+	}
+	return seen;
+}
+
+/* ----------
+ * The roll call
+ * ----------
+ */
+
+/* Processes the datagrams that arrive for some time. */
+static void
+answer_for(Run *run, int64 time_us)
+{
+	CtlWait		wait = ctl_wait_begin_fixed(time_us);
+
+	wait.interval_us = ANSWER_INTERVAL_US;
+	do
+	{
+		while (ctl_roll_call_receive(run) && !ctl_wait_is_over(&wait))
+			;
+	} while (ctl_wait_for(&wait, NULL));
+}
+
+static RunPledge
+find_pledge(const Run *run)
+{
+	return !run->pledge ? PLEDGE_NONE : strcmp(run->pledge, ctl_run_choose_creation(run)) == 0 ?
+		PLEDGE_OWN : PLEDGE_OTHER;
+}
+
+/* Holds one roll call, and returns what follows from it. */
+static RunStep
+call_roll(Run *run)
+{
+	RunAnswer  *answers = pg_malloc(run->count * sizeof(RunAnswer));
+	RunStep		step;
+
+	ctl_roll_call_ask(run);
+	answer_for(run, ROLL_CALL_US);
+	for (int i = 0; i < run->count; i++)
+		answers[i] = run->nodes[i].answer;
+	step = ctl_run_rules_step(answers, run->count, (int) (run->self - run->nodes), find_pledge(run));
+	pg_free(answers);
+	return run->is_addressed ? STEP_WAIT : step;
+}
+
+/* Returns the hosts that have answered that their databases are in use, with commas between them, or NULL. */
+static const char *
+list_used(const Run *run)
+{
+	const char *list = NULL;
+
+	for (const RunNode *node = run->nodes; node < run->nodes + run->count; node++)
+	{
+		if (node->answer == ANSWER_IN_USE)
+			list = list ? psprintf("%s, %s", list, node->name) : node->name;
+	}
+	return list;
+}
+
+static void
+refuse_several_databases(Run *run)
+{
+	const char *used = list_used(run);
+
+	answer_for(run, FAREWELL_US);
+	ctl_fail("more than one host has a database in use",
+			 psprintf("These are %s.  A database also counts if its server has crashed, or refuses the superuser.",
+					  used),
+			 "A cluster has one database.  On the hosts whose data is not needed, stop the server, and move the data "
+			 "away.");
+}
+
+/* Fails unless the cluster can be created from this host.  That has to show before any host makes a pledge. */
+static void
+check_creator(const Run *run)
+{
+	if (strcmp(run->self->role, "voter") != 0)
+		ctl_fail(psprintf("this host has the database that is in use, and so cannot be a %s", run->self->role), NULL,
+				 "Leave out --role here.");
+	if (run->volume == ANSWER_IN_USE && ctl_postmaster_port(run->local) != run->self->port)
+		ctl_fail(psprintf("the database that is in use has port %d, but is listed as %s",
+						  ctl_postmaster_port(run->local), run->self->name), NULL,
+				 "Write its entry of --nodes as HOST:PORT, on all hosts.");
+}
+
+/* ----------
+ * The decision
+ * ----------
+ */
+
+/*
+ * Returns what the host waits for if it has nothing to ask the others, and otherwise NULL.  A server would complain
+ * of such a question.
+ */
+static const char *
+find_awaited(const Run *run, const Sighting *seen)
+{
+	if (run->socket < 0 || run->is_addressed || seen->has_cluster)
+		return "a primary";
+	if (find_pledge(run) == PLEDGE_OTHER && strchr(run->pledge, '/'))
+		return psprintf("%.*s to create the cluster", (int) strcspn(run->pledge, "/"), run->pledge);
+	return NULL;
+}
+
+/* Returns what the host waits for after a roll call. */
+static const char *
+describe_wait(const Run *run, RunStep step)
+{
+	const char *obstacles = ctl_roll_call_obstacles(run);
+
+	if (step == STEP_FOLLOW)
+		return psprintf("%s to create the cluster", list_used(run) ? list_used(run) : run->nodes->name);
+	return psprintf("a primary, or for all hosts to agree on a new cluster%s%s", obstacles[0] != '\0' ? ": " : "",
+					obstacles);
+}
+
+/*
+ * Waits until there is a cluster to join, or this host is to create one, and returns that step: STEP_FOLLOW or
+ * STEP_CREATE.  A dry run may also return STEP_WAIT, after it has said what would happen.
+ */
+static RunStep
+decide(Run *run, const CtlSetup *setup)
+{
+	bool		is_member = ctl_run_is_set_up(run->local);
+	bool		holds_port = ctl_identity_node_id(run->local) >= 0 && ctl_postmaster_is_running(run->local);
+	CtlWait		wait = ctl_wait_begin(run->is_dry ? DRY_RUN_LIMIT_US : LIMIT_US);
+	const char *awaited;
+	Sighting	seen;
+
+	do
+	{
+		RunStep		step = STEP_WAIT;
+
+		/* If a cluster refuses the login, "join" explains that. */
+		seen = look_for_cluster(run, setup, &wait);
+		if (seen.has_primary || (run->is_addressed && seen.refusal && !seen.has_cluster && !seen.has_busy_server))
+			return STEP_FOLLOW;
+		if (run->socket < 0 && !is_member && !holds_port)
+			ctl_roll_call_open(run);
+		if (run->is_addressed || seen.has_cluster)
+			run->volume = Min(run->volume, ANSWER_BOUND);
+		ctl_roll_call_begin(run);
+		if ((awaited = find_awaited(run, &seen)) != NULL)
+			answer_for(run, ROLL_CALL_US);
+		else
+		{
+			step = call_roll(run);
+			awaited = describe_wait(run, step);
+		}
+
+		if (step == STEP_REFUSE)
+			refuse_several_databases(run);
+		if (step >= STEP_PLEDGE)
+			check_creator(run);
+		if (run->is_dry && step != STEP_WAIT)
+		{
+			answer_for(run, FAREWELL_US);
+			if (step != STEP_FOLLOW)
+				return STEP_CREATE;
+			break;
+		}
+		if (step == STEP_CREATE)
+			return step;
+		if (step == STEP_PLEDGE)
+			ctl_roll_call_pledge(run, ctl_run_choose_creation(run));
+		run->has_draft = step >= STEP_PLEDGE;
+		ctl_wait_announce(&wait, awaited);
+	} while (!ctl_wait_is_over(&wait));
+
+	if (run->is_dry && !is_member)
+	{
+		ctl_say("nothing was changed; without --dry-run, the command would wait for %s", awaited);
+		return STEP_WAIT;
+	}
+	ctl_wait_give_up(&wait, awaited);
+	ctl_fail(psprintf("gave up waiting for %s", awaited), seen.refusal,
+			 "Run the command on all listed hosts, with the same list and secret, and open their ports to each other.");
+}
+
+/* ----------
+ * The command
+ * ----------
+ */
+
+/*
+ * Makes the command use the address, the role and the secrets that a member has.  Other commands change these, and
+ * a repeated setup must not take that back.
+ */
+static void
+keep_identity(Run *run, CtlSetup *setup)
+{
+	CtlJoinFile *own = ctl_node_secrets_read(run->local);
+
+	run->options.address = run->options.role = NULL;
+	run->options.pg_port = 0;
+	ctl_run_compare_secret(run, own);
+	if (!own->secret || !own->password)
+		return;
+	for (const RunNode *node = run->nodes; node < run->nodes + run->count; node++)
+		simple_string_list_append(&own->servers, node->name);
+	setup->file = own;
+}
+
+/* Returns what is to be done with this host, as decide() does. */
+static RunStep
+choose_step(Run *run, CtlSetup *setup)
+{
+	CtlLocal   *local = run->local;
+
+	if (ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")))
+		ctl_installation_find(local, local->version);
+	run->pledge = ctl_file_read(ctl_local_node_file(local, RUN_PLEDGE_FILE), NULL);
+	if (ctl_run_is_set_up(local))
+	{
+		if (run->is_dry && !ctl_postmaster_is_running(local))
+		{
+			ctl_say("nothing was changed; without --dry-run, the command would start the server");
+			return STEP_WAIT;
+		}
+		keep_identity(run, setup);
+
+		/* An interrupted creator goes on.  It began only with all pledges. */
+		if (find_pledge(run) == PLEDGE_OWN)
+			return STEP_CREATE;
+		if (ctl_file_exists(ctl_local_node_file(local, CREATING_FILE)))
+			ctl_fail("an earlier \"pg_leaderctl init\" is unfinished", NULL, "Run that command again.");
+		ctl_postmaster_start_member(local, run->is_dry);
+	}
+	ctl_setup_choose_tls(setup, setup->file->tls);
+	return decide(run, setup);
+}
+
+CtlExit
+ctl_commands_setup(Ctl *ctl)
+{
+	static Run	run = {.socket = -1,.is_on_host = true};
+	CtlSetup   *setup;
+	RunStep		step;
+
+	ctl_run_read_arguments(&run, ctl, ctl->local->nodes, ctl->local->secret_file, ctl->local->address);
+	run.is_dry = ctl->dry_run;
+	setup = ctl_setup_begin(ctl);
+	setup->file = run.file;
+	setup->is_listed = true;
+	run.local = setup->local;
+	ctl_changes_refuse_upgrade(run.local);
+	ctl_recovery_refuse(run.local);
+
+	step = choose_step(&run, setup);
+	if (run.socket >= 0)
+		close(run.socket);
+	if (step == STEP_CREATE)
+		ctl_commands_init_with(setup, setup->file);
+	if (step == STEP_FOLLOW)
+	{
+		run.options.join_file = run.options.secret_file;
+		ctl_commands_join_with(setup, setup->file);
+	}
+	if (step == STEP_WAIT || run.pledge)
+		ctl_result_mark_changed();
+	if (run.pledge && !run.is_dry)
+		ctl_file_remove(ctl_local_node_file(run.local, RUN_PLEDGE_FILE));
+	return CTL_YES;
+}

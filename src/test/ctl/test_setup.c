@@ -1,0 +1,204 @@
+/*-------------------------------------------------------------------------
+ *
+ * test_setup.c
+ *		Unit tests of when "pg_leaderctl setup" creates a cluster, joins one, or waits.
+ *
+ * If this broke, a host could create a second cluster, or an empty one beside a database that is in use.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/output/result.h"
+#include "bin/run/commands.h"
+#include "bin/run/run.h"
+#include "bin/server/node_secrets.h"
+#include "cluster_fixture.h"
+
+#define SECRET		"0123456789abcdef0123456789abcdef"
+#define PLEDGE		"node/" RUN_PLEDGE_FILE
+#define SECOND		"--nodes=h2:5432,h1:5432"
+#define UNUSED \
+	"+data/PG_VERSION", "+data/postgresql.conf=port = 5432\n", STATE "shut down", "Latest checkpoint's NextOID=13000"
+#define USED		"Latest checkpoint's NextOID=20000"
+#define CREATES		"done: *<init with the given secret>"
+#define JOINS		"done: *<join with the given secret>"
+#define WAITS		"refused: *gave up waiting for "
+
+/* The other host answers as the fact "answer" says, or else agrees. */
+void
+ctl_roll_call_ask(const Run *run)
+{
+	const char *word = fact("answer", run->has_draft ? "pledged" : "empty");
+
+	event(run->has_draft ? "ask for pledges" : "roll call");
+	run->nodes[run->self == run->nodes].answer = strcmp(word, "pledged") == 0 ? ANSWER_PLEDGED :
+		strcmp(word, "empty") == 0 ? ANSWER_EMPTY : strcmp(word, "used") == 0 ? ANSWER_IN_USE :
+		strcmp(word, "bound") == 0 ? ANSWER_BOUND : ANSWER_NONE;
+}
+
+/* A fact such as "login at h2" has the row of that server, or says why the login fails. */
+void
+ctl_roster_ask(Ctl *roster, const char *query, const CtlWait *wait, CtlSettled settled)
+{
+	for (CtlNode *server = roster->nodes; server < roster->nodes + roster->count; server++)
+	{
+		const char *login = fact(psprintf("login at %s", server->server->host), "down");
+
+		server->state = strchr(login, '=') ? CTL_ANSWERED : CTL_UNREACHABLE;
+		server->result = strchr(login, '=') ? make_rows(login) : NULL;
+		server->failure = strcmp(login, "refused") == 0 ? LOGIN_FAILURE_PASSWORD :
+			strcmp(login, "starting") == 0 ? LOGIN_FAILURE_NOT_READY : LOGIN_FAILURE_NOT_LISTENING;
+	}
+}
+
+void
+ctl_roster_end(Ctl *roster)
+{
+}
+
+CtlJoinFile *
+ctl_node_secrets_read(const CtlLocal *local)
+{
+	return ctl_join_file_read(NULL);
+}
+
+static const char *
+whose(const CtlJoinFile *file)
+{
+	return after(file->secret, SECRET) ? "the given" : "its own";
+}
+
+void
+ctl_commands_init_with(CtlSetup *setup, const CtlJoinFile *secrets)
+{
+	event(psprintf("init with %s secret", whose(secrets)));
+	if (holds("init fails"))
+		exit(CTL_NO);
+}
+
+void
+ctl_commands_join_with(CtlSetup *setup, CtlJoinFile *file)
+{
+	event(psprintf("join with %s secret", whose(file)));
+}
+
+static CtlExit
+ctl_commands_set_up(Ctl *ctl)
+{
+	CtlLocalOptions options = *ctl->local;
+	CtlExit		status;
+
+	options.nodes = fact("--nodes", "h1:5432,h2:5432");
+	options.secret_file = on_host("secret");
+	ctl->local = &options;
+	status = ctl_commands_setup(ctl);
+	puts(ctl_result_has_changed() ? "changed" : "as before");
+	return status;
+}
+
+static const char *const command[] = {"+secret=" SECRET, "--address=h1", "--timeout=6", NULL};
+
+static void
+test_creation(void **state)
+{
+	static const char *const empty[] = {"+data/", NULL};
+	static const Case cases[] = {
+		{"done: <roll call>*<ask for pledges>*<init with the given secret>", {"!" PLEDGE}},
+		{"failed: *<init", {"init fails", "=" PLEDGE}},
+		{"failed: *yet to confirm", {"answer=empty", "~<init", "=" PLEDGE}},
+		{WAITS "*h2:5432 does not answer", {"answer=none"}},
+		{WAITS "*h2:5432 knows of a cluster", {"answer=bound"}},
+		{WAITS "h2:5432 to create", {"answer=used"}},
+		{WAITS "h2:5432 to create", {SECOND}},
+		{CREATES, {UNUSED}},
+		{WAITS "h2:5432 to create", {UNUSED, SECOND}},
+		{CREATES, {UNUSED, USED, SECOND}},
+		{"refused: *more than one host*h1:5432, h2:5432", {UNUSED, USED, "answer=used"}},
+		{"refused: *cannot be a witness", {UNUSED, USED, SECOND, "--role=witness"}},
+		{"refused: *has port 6432", {UNUSED, USED, "%port = 6432"}},
+		{CREATES, {UNUSED, "%port = 6432"}},
+
+		/* This host has other files, or knows of a cluster. */
+		{WAITS "*this node has a standby", {"+data/notes"}},
+		{WAITS "*this node has a standby", {UNUSED, "+data/standby.signal"}},
+		{WAITS "*this node has a standby", {UNUSED, "+data/" TIMELINE_FILE}},
+		{WAITS "*this node knows", {"+node/" NODE_JOIN_FILE}},
+		{WAITS "*this node knows", {UNUSED, USED, "+node/" NODE_STATE "/"}},
+		{WAITS "*this node knows", {"+" PLEDGE "=" PLEDGE_MEMBER}},
+		{WAITS "h2:5432 to create", {"+" PLEDGE "=h2:5432/1", "~<roll call"}},
+		{WAITS "a primary", {"datagrams=288PGLD\2"}},
+		{CREATES, {"datagrams=288noise"}},
+
+		/* An earlier run was interrupted. */
+		{CREATES, {"+" PLEDGE "=h1:5432/1", "+node/" NODE_JOIN_FILE, "+node/" CREATING_FILE}},
+		{WAITS "*does not answer", {"+" PLEDGE "=h1:5432/1", "answer=none"}},
+
+		{CREATES, {"--dry-run", "!" PLEDGE, "~<ask for pledges"}},
+		{"done: *would wait for h2:5432 to create*changed", {"--dry-run", SECOND}},
+		{"done: *would wait for *does not answer*changed", {"--dry-run", "answer=none"}},
+		{"refused: *has no entry", {"--address=h3"}},
+		{CREATES, {"no --address"}}
+	};
+
+	RUN_CASES(ctl_commands_set_up, empty, command, cases);
+}
+
+#define LEADS(leader, is_promoted)	"login at h2=leader_host=" leader ",leader_port=5432,is_promoted=" is_promoted
+
+static void
+test_new_host_joins_only_a_primary(void **state)
+{
+	static const char *const empty[] = {"+data/", "answer=none", NULL};
+	static const Case cases[] = {
+		{JOINS, {LEADS("h2", "t"), "~<roll call"}},
+		{JOINS, {LEADS("h2", "t"), "+" PLEDGE "=h2:5432/1", "!" PLEDGE}},
+		{JOINS, {LEADS("h3", "f")}},
+		{WAITS "a primary", {LEADS("h2", "f"), "~<roll call"}},
+		{WAITS "a primary", {LEADS("h1", "f")}},
+		{WAITS "a primary", {"login at h2=leader_host=,leader_port=,is_promoted=f"}},
+
+		/* A plain server refuses the login too. */
+		{WAITS "*does not answer*refuses the nodes' login", {"login at h2=refused"}},
+		{CREATES, {"login at h2=refused", "no answer"}},
+		{JOINS, {"login at h2=refused", "datagrams=288PGLD\2"}},
+		{WAITS "a primary", {"login at h2=starting", "datagrams=288PGLD\2"}}
+	};
+
+	RUN_CASES(ctl_commands_set_up, empty, command, cases);
+}
+
+static void
+test_member_stays_what_it_is(void **state)
+{
+	static const char *const member[] = {A_NODE, RUNNING, LEADS("h2", "t"), "~<roll call", NULL};
+	static const Case cases[] = {
+		{"done: *keeps its secret*<join with its own secret>\nas before"},
+		{"done: *<join with its own", {STOPPED}},
+		{"done: *would start the server\nchanged", {STOPPED, "--dry-run"}},
+		{WAITS "a primary", {"no login at h2"}},
+		{WAITS "a primary", {"no login at h2", "--dry-run"}},
+		{"done: *<init with its own secret>", {"+" PLEDGE "=h1:5432/1", "+node/" CREATING_FILE, "!" PLEDGE}},
+		{"done: *<join with its own secret>\nchanged", {"+" PLEDGE "=h2:5432/1", "!" PLEDGE}},
+		{"refused: *init\" is unfinished", {"+node/" CREATING_FILE}},
+		{JOINS, {"+node/" JOINING_FILE, "+" PLEDGE "=h1:5432/1"}},
+		{WAITS "a primary", {"+node/" JOINING_FILE, "no login at h2"}},
+		{"refused: *restored for an archive recovery", {STOPPED, "+data/recovery.signal", "~<start"}},
+		{"refused: *major upgrade", {STOPPED, UPGRADING, "-data/global", "~<start"}}
+	};
+
+	RUN_CASES(ctl_commands_set_up, member, command, cases);
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(test_creation),
+		TEST(test_new_host_joins_only_a_primary),
+		TEST(test_member_stays_what_it_is),
+	};
+
+	cmocka_set_message_output(CM_OUTPUT_TAP);
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,183 @@
+# "pg_leaderctl setup" on all hosts alike: on empty ones, with a database in use, again, and after a rebuild.
+#
+# If this broke, a playbook could make a second primary on a host that was rebuilt, replace a database
+# that is in use by an empty one, or report a change at each run.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
+use PgLeader::Hosts;
+use PgLeader::Limits;
+use PgLeader::Runbook;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+plan skip_all => 'postgresql-common is not installed'
+  unless -x '/usr/bin/pg_createcluster';
+
+my $site = PgLeader::Runbook->new('Debian');
+my @all  = (0 .. 2);
+
+# The database that is in use is not on the first host of the list.
+my $list  = 'db2,db1,db0';
+my $setup = 'pg_leaderctl setup --secret-file=cluster.secret';
+
+sub give_secret
+{
+	append_to_file($site->path($_, '~/cluster.secret'), 'a' x 32 . "\n")
+	  foreach @_;
+	return;
+}
+
+sub follow_manual
+{
+	my @ids = @_;
+
+	$site->members(@ids);
+	my $output = $site->follow(
+		'nodes.md',
+		'The same command on every host',
+		replace => { 'db0,db1,db2' => $list });
+	$site->members(@all);
+	return $output;
+}
+
+# Returns exit status and output for each host.
+sub attempt
+{
+	my ($ids, $command) = @_;
+	my @jobs = map { $site->start($_, $command) } @$ids;
+
+	return map { "@{[ $_->[0] >> 8 ]} $_->[1]" }
+	  map { [ $site->finish($_) ] } @jobs;
+}
+
+sub changes_are
+{
+	my ($expected, $options, $name) = @_;
+	local $Test::Builder::Level = $Test::Builder::Level + 1;
+
+	return is(
+		join(' ',
+			map { /^0 .*"changed":(\w+)/s ? $1 : $_ }
+			  attempt(\@all, "$setup --nodes=$list --json $options")),
+		join(' ', ($expected) x @all),
+		$name);
+}
+
+sub hosts_with_node_directory
+{
+	return join ' ', grep { -e $site->path($_, '$PGDATA.pg_leader') } @all;
+}
+
+# db0 has a database in use, db1 has Debian's new one, and db2 has none.
+$site->create_database(3);
+$site->run([1], <<'END');
+rm -r "$CONF" "$PGDATA"
+pg_createcluster $PG_MAJOR main -- --no-sync --no-locale --wal-segsize=1
+configure shared_buffers 16MB
+server start
+END
+give_secret(0 .. 4);
+
+# --- Nothing is created
+
+like(
+	$_,
+	qr/^1 .*waited [0-9.]+ s for .*db2:5432 does not answer/s,
+	'no cluster is created while a host does not answer'
+) foreach attempt([ 0, 1 ], "$setup --nodes=$list --timeout=3");
+
+# A host that is too slow for the last roll call of the others waits in vain.
+$site->run([1], q{psql -c 'CREATE TABLE precious ()'});
+like(
+	join('',
+		attempt(\@all, "$setup --nodes=$list --timeout=60"),
+		$site->value(1, 'SELECT count(*) FROM precious')),
+	qr/more than one host has a database in use.*db1:5432, db0:5432.*0\z/s,
+	'nor from one of two databases');
+$site->run([1], q{psql -c 'DROP TABLE precious'});
+
+changes_are('true', '--dry-run', 'a dry run announces changes');
+is(hosts_with_node_directory(), '', 'none of these runs has left a trace');
+
+# --- A database in use
+
+like(
+	follow_manual(@all),
+	qr/creating the cluster, with node 0 at db0:5433/,
+	'the host with the database in use creates the cluster');
+$site->settle;
+$site->check_rows('a cluster from a database in use');
+
+# --- A second run
+
+sub starts
+{
+	return [ map { $site->value($_, 'SELECT pg_postmaster_start_time()') }
+		  @all ];
+}
+
+my $starts = starts();
+changes_are('false', '--dry-run', 'a second dry run announces no change');
+changes_are('false', '',          'a second run changes nothing');
+changes_are('true',  '--set=work_mem=5MB', '... unless it has a new option');
+is_deeply(starts(), $starts, 'no server was restarted');
+
+my $stopped = ($site->primary + 1) % @all;
+$site->run([$stopped], 'server stop');
+like($site->run([$stopped], "$setup --nodes=$list --json"),
+	qr/"changed":true/, 'a node that is stopped is started');
+$site->settle;
+
+# --- Each host is rebuilt
+
+foreach my $id (@all)
+{
+	my $node = $site->node_of($id);
+
+	$site->replace_hosts($id);
+	give_secret($id);
+	if ($id == 0)
+	{
+		like(
+			(attempt([$id], 'pg_leaderctl init --address=db0'))[0],
+			qr/^1 .*a running cluster has a member at db0:5433.*join/s,
+			'init refuses a host that was rebuilt');
+		is(hosts_with_node_directory(), '1 2', '... before any change');
+	}
+	like(
+		follow_manual($id),
+		qr/node $node \(db$id\) has joined as a voter/,
+		"db$id takes the place of its former self");
+	$site->settle;
+	$site->check_rows("db$id was rebuilt");
+}
+is_now($site->value($site->primary, 'SELECT count(*) FROM pg_leader_nodes'),
+	3, 'no node was added');
+
+# --- Empty hosts, which are listed by their addresses, and begin one after another
+
+my $of_empty = join ' ', $setup, '--nodes=10.9.0.13,10.9.0.14',
+  '--set=shared_buffers=16MB', PgLeader::Limits::election_options();
+my $first = $site->start(3, $of_empty);
+
+$site->wait_for(
+	sub {
+		-e $first->{output}
+		  && slurp_file($first->{output}) =~ /10.9.0.14:5432 does not answer/;
+	},
+	'the first host to wait');
+like(
+	$site->run([4], $of_empty),
+	qr/node 1 \(db4\) has joined/,
+	'a late host joins');
+like(
+	join(' ', $site->finish($first)),
+	qr/^0 .*creating a database.*at 10.9.0.13:5433 is the primary/s,
+	'... the cluster that the first has created');
+
+done_testing();
