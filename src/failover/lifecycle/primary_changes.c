@@ -458,24 +458,24 @@ describe_end(PrimaryChange *line, TimeLineID parent, const RaftView *view)
 /*
  * Returns the milliseconds from the last sign that a primary was at work until "now", for a change of which
  * describe_end() cannot tell the time without writes.  "last_line" is the latest change so far, and "committed_at" the
- * time of the last commit that was replayed, or 0.  A checkpoint in a later term than that line's does not count, as
- * no primary has accepted writes there.
+ * time of the last commit that was replayed, or 0.
+ *
+ * A primary makes checkpoints also while it refuses writes.  So one counts only for lack of a commit and of a
+ * datagram, and not if it is of a later term than that line's, in which no primary has accepted writes.
  */
 static int64
 estimate_stop(const PrimaryChange *last_line, TimestampTz committed_at, TimestampTz now)
 {
 	TimestampTz worked_at = Max(last_line->changed_at, committed_at);
 	HeardPrimary heard;
-	int64		stopped_ms;
 
-	if (shared->checkpoint.ThisTimeLineID <= last_line->term)
-		worked_at = Max(worked_at, time_t_to_timestamptz(shared->checkpoint.time));
-	stopped_ms = Max(now - worked_at, 0) / 1000;
 	if (change_try_copy(&shared->heard_changes, &heard, &shared->heard, sizeof(heard)) &&
 		heard.term == last_line->term && heard.refused_ms >= 0)
-		return Min(stopped_ms,
+		return Min(Max(now - worked_at, 0) / 1000,
 				   heard.refused_ms + (int64) (clock_elapsed_ns(heard.at_ns, clock_now_ns()) / CLOCK_NS_PER_MS));
-	return stopped_ms;
+	if (committed_at == 0 && shared->checkpoint.ThisTimeLineID <= last_line->term)
+		worked_at = Max(worked_at, time_t_to_timestamptz(shared->checkpoint.time));
+	return Max(now - worked_at, 0) / 1000;
 }
 
 /*

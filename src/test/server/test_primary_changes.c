@@ -181,13 +181,15 @@ test_the_last_sign_of_work_stands_in(void **state)
 	now_ms = 60000;
 	assert_int_equal(estimate_s(TERM + 1, 0, TERM, 50), 900);
 	assert_int_equal(estimate_s(TERM + 1, 300, TERM + 1, 200), 700);
-	assert_int_equal(estimate_s(TERM + 1, 300, TERM + 1, 400), 600);
-	assert_int_equal(estimate_s(TERM + 1, 300, TERM + 2, 400), 700);
+	assert_int_equal(estimate_s(TERM + 1, 300, TERM + 1, 400), 700);
+	assert_int_equal(estimate_s(TERM + 1, 0, TERM + 1, 400), 600);
+	assert_int_equal(estimate_s(TERM + 1, 0, TERM + 2, 400), 900);
 	assert_int_equal(estimate_s(TERM + 1, 2000, TERM, 50), 0);
 
 	/* The primary of this term was heard a minute ago. */
 	assert_int_equal(estimate_s(TERM, 300, TERM, 50), 60);
 	assert_int_equal(estimate_s(TERM, 990, TERM, 50), 10);
+	assert_int_equal(estimate_s(TERM, 0, TERM, 990), 60);
 }
 
 int
