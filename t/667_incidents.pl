@@ -8,9 +8,11 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use JSON::PP;
+use List::Util qw(min);
 use PgLeader::Cluster;
 use PgLeader::Ctl;
 use PgLeader::Hosts;
+use PgLeader::Limits;
 use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -22,13 +24,14 @@ $database->start_database;
 $database->ask_primary("SELECT pg_leader_rename_node($_, 'db$_')")
   foreach $database->ids;
 
-# In a session that has set test.scramble, the servers' findings have other words.
+# In a session that has set test.scramble, the servers' findings have other words, and no two servers have the same.
 foreach my $function ([ 'get_evidence', '', '' ],
 	[ 'probe_evidence', 'interval, text, ', '$1, $2' ])
 {
 	my ($name, $types, $arguments) = @$function;
 	my $scrambled = join ', ', map {
-		"CASE WHEN current_setting('test.scramble', true) = 'on' THEN 'at node 0, ' || md5($_) ELSE $_ END"
+			"CASE WHEN current_setting('test.scramble', true) = 'on' "
+		  . "THEN 'at node 0, ' || md5(current_setting('pg_leader.node_id') || $_) ELSE $_ END"
 	} qw(finding detail remedy);
 
 	$database->ask_primary(<<"END");
@@ -65,11 +68,26 @@ sub type_on
 	return;
 }
 
-# The short time limit ends the wait for a silent host.  All callers ask again if it ends another.
+# Polls like PgLeader::Process::poll().  If a host is silent, a short time limit ends the wait for it.  That may be
+# too short for the other hosts of a slow machine, so it grows with each attempt, up to the usual one.
+sub poll_in
+{
+	my ($incident, $condition) = @_;
+	my $seconds =
+	  $incident->{is_silent} ? 2 : $PgLeader::Limits::answer_seconds;
+
+	return PgLeader::Process::poll(
+		sub {
+			local $ENV{PGCONNECT_TIMEOUT} = int $seconds;
+			$seconds = min(1.5 * $seconds, $PgLeader::Limits::answer_seconds);
+			return $condition->();
+		});
+}
+
 sub report_on
 {
 	my ($id,     $command) = @_;
-	my ($status, $output)  = ctl_on($id, $command, qw(--json -t 2));
+	my ($status, $output)  = ctl_on($id, $command, '--json');
 
 	return { %{ decode_json($output) }, status => $status };
 }
@@ -86,7 +104,7 @@ sub conclusions
 		join ' ',
 		  map { $_ // '-' }
 		  @$_{
-			qw(code severity node_id peer follows_from seen action next_action)
+			qw(code seen action next_action severity node_id peer follows_from)
 		  }
 	} @{ $report->{findings} };
 }
@@ -122,6 +140,7 @@ my @incidents = (
 	},
 	{
 		name      => 'a silent host',
+		is_silent => 1,
 		begin     => sub { $hosts->unplug($victim) },
 		first     => 'node_down silent reach_host down',
 		at_victim => 'leader_missing - reach_hosts',
@@ -165,8 +184,9 @@ my @incidents = (
 		}
 	},
 	{
-		name  => 'a stale address',
-		begin => sub {
+		name      => 'a stale address',
+		is_silent => 1,
+		begin     => sub {
 			$hosts->ip($victim, "address del 10.9.0.1$victim/24 dev eth0");
 			$hosts->ip($victim, "address add 10.9.0.2$victim/24 dev eth0");
 			point_name($victim, "10.9.0.2$victim");
@@ -191,14 +211,18 @@ my @incidents = (
 			is(($database->try_set_up($victim, qw(init --force --yes)))[0],
 				0, 'init works by force');
 		},
-		first => 'node_down other_cluster replace_stranger down',
+		first => 'node_down wrong_password identify_stranger down',
 
 		# That host is no member, and knows nothing of the cluster.
 		at_victim => '',
-		words     => qr/another cluster.*save what was written there/,
-		follow    => sub {
-			my (undef, @words) = split ' ', $_[0];
+		words     =>
+		  qr/may belong to another cluster.*Only if.*save what was written there/,
+		follow => sub {
+			my ($join, $list) = @_;
+			my (undef, @words) = split ' ', $join;
 
+			is(scalar @{ report_on($victim, $list =~ s/\S+ //r)->{nodes} },
+				1, "$list shows a cluster of its own");
 			$database->stop('fast', $victim);
 			is( (   $database->try_set_up(
 						$victim,
@@ -208,13 +232,14 @@ my @incidents = (
 							  : $_
 						} @words))[0],
 				0,
-				"$_[0] works");
+				"$join works");
 		}
 	});
 
 foreach my $incident (@incidents)
 {
-	my $name = $incident->{name};
+	my $name    = $incident->{name};
+	my $finding = $incident->{first} =~ s/ \S+\z//r;
 	my (%remedies, $report, $first, @pair);
 
 	$primary = $database->wait_until_healthy;
@@ -225,7 +250,8 @@ foreach my $incident (@incidents)
 		my $wanted = $id == $victim ? $incident->{at_victim} : undef;
 
 		next unless $wanted //= $incident->{first};
-		ok( PgLeader::Process::poll(
+		ok( poll_in(
+				$incident,
 				sub {
 					$report = report_on($id, 'list');
 					($first) =
@@ -245,10 +271,11 @@ foreach my $incident (@incidents)
 		  if $wanted eq $incident->{first};
 	}
 	is(scalar keys %remedies, 1, "$name: the hosts name the same commands");
-	ok( PgLeader::Process::poll(
+	ok( poll_in(
+			$incident,
 			sub {
 				@pair = map { conclusions($_) } qw(off on);
-				return $pair[0] eq $pair[1];
+				return $pair[0] eq $pair[1] && $pair[0] =~ /^$finding /m;
 			}),
 		"$name: other words change no conclusion") or diag explain \@pair;
 

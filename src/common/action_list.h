@@ -77,10 +77,14 @@ ACTION(ACTION_SHARE_CLUSTER_NAME, "share_cluster_name",
 ACTION(ACTION_SHARE_VERSION, "share_version",
 	   "Install the same version of pg_leader on both nodes.")
 ACTION(ACTION_CORRECT_HOST_NAME, "correct_host_name",
-	   "If {that node} has moved to that address, make the name {OTHER_HOST} lead there, in DNS or in /etc/hosts of "
-	   "every host.")
+	   "Confirm on the host of {that node} that it has moved to that address.  Only then make {its host name} lead "
+	   "there, in DNS or in /etc/hosts of every host.")
 ACTION(ACTION_ALTER_ADDRESS, "alter_address",
-	   "If {that node} has moved to that address, run \"pg_leaderctl alter {NODE} --address={=ADDRESS}\".")
+	   "Confirm on the host of {that node} that it has moved to that address.  Only then run \"pg_leaderctl alter "
+	   "{NODE} --address={=ADDRESS}\".")
+ACTION(ACTION_CORRECT_LIST, "correct_list",
+	   "Confirm on the host of {that node} that it has moved to that address.  Only then correct pg_leader.cluster "
+	   "on all nodes, and restart them.")
 
 /* No node hears a node */
 ACTION(ACTION_START_SERVER, "start_server",
@@ -92,11 +96,12 @@ ACTION(ACTION_OPEN_UDP_PORT, "open_udp_port",
 	   "Its server runs, so open UDP port {OTHER_UDP_PORT} on {OTHER_HOST} in the firewall.  If that is open, see "
 	   "its server log.")
 ACTION(ACTION_REPLACE_STRANGER, "replace_stranger",
-	   "Keep the clients of this cluster away from that server.  To make its [host|container] a member again, save "
-	   "what was written there, and discard its data: [stop its server, and run \"pg_leaderctl join FILE "
-	   "--replace={NODE} --replace-data\" there|start it with an empty volume].")
+	   "Only if that server is in another cluster, and its [host|container] is meant to be {that node}, keep the "
+	   "clients away from it, save what was written there, and discard its data: [stop its server, and run "
+	   "\"pg_leaderctl join FILE --replace={NODE} --replace-data\" there|start it with an empty volume].")
 ACTION(ACTION_IDENTIFY_STRANGER, "identify_stranger",
-	   "Run \"pg_leaderctl list\" on that host, to find out which of the two clusters has your data.")
+	   "Make sure that {its address} leads to the right host.  Run \"pg_leaderctl list\" there, to find out which "
+	   "node of which cluster it is, and whether it has data that you need.")
 ACTION(ACTION_FINISH_JOIN_OR_LEAVE, "finish_join_or_leave",
 	   "[If \"pg_leaderctl join\" or \"pg_leaderctl leave\" was interrupted on its host, only repeat that "
 	   "command|If its container is still being set up, only wait].")

@@ -48,7 +48,8 @@ finding_make(FindingCode code, int node_id, const char *text)
 bool
 finding_is_alike(const Finding *one, const Finding *other)
 {
-	return one->code == other->code && strcmp(one->text, other->text) == 0;
+	return one->code == other->code &&
+		(one->object && other->object ? strcmp(one->object, other->object) == 0 : one->object == other->object);
 }
 
 void

@@ -145,6 +145,14 @@ typedef enum Coverage
 #define TRAIT_OF_TRANSITION		0x20
 /* This always ends by itself within seconds. */
 #define TRAIT_BRIEF				0x40
+/* No write completes meanwhile.  Only a change of the leader itself excuses that. */
+#define TRAIT_STOPS_WRITES		0x80
+/* With TRAIT_OF_HOST: at the primary this is only a notice, as a client's role may have settings that find it. */
+#define TRAIT_NOTICE_AT_PRIMARY	0x100
+/* "pg_leaderctl list" shows this although it is a notice. */
+#define TRAIT_ALWAYS_LISTED		0x200
+/* The detail does not continue the text, and is shown in parentheses. */
+#define TRAIT_DETAIL_APART		0x400
 
 /* For so many seconds, a step of a change of primary counts as going well. */
 #define FINDING_TRANSITION_S	10
@@ -198,7 +206,15 @@ typedef struct Finding
 
 	FindingAction action;		/* that of its kind, or a more specific one */
 	FindingAction next_action;	/* a further or a last resort, or ACTION_NONE */
-	const char *argument;		/* a value that the actions name, or NULL */
+	const char *argument;		/* a value that the actions name, or that
+								 * identifies the object concerned; or NULL */
+
+	/*
+	 * In pg_leaderctl, what tells apart a server's findings of one kind, or
+	 * NULL.  It is the server's argument.  An older server has none, so its
+	 * text stands in.
+	 */
+	const char *object;
 } Finding;
 
 /* A list of findings.  A zeroed structure is an empty list. */
@@ -218,10 +234,7 @@ finding_has_trait(const Finding *finding, int traits)
 	return (finding_kinds[finding->code].traits & traits) != 0;
 }
 
-/*
- * Returns whether two findings have the same code and the same words, whatever those are.  That tells apart the
- * findings of one kind about different objects, such as two libraries.
- */
+/* Returns whether two findings have the same code, and concern the same object, such as a library, or none. */
 extern bool finding_is_alike(const Finding *one, const Finding *other);
 
 extern void findings_append(Findings *findings, Finding finding);

@@ -196,7 +196,7 @@ FINDING(FINDING_TOO_FEW_VOTERS, "too_few_voters", "copies", SEVERITY_CRITICAL,
 FINDING(FINDING_COMMITS_WAITING, "commits_waiting", "note", SEVERITY_CRITICAL,
 		"\"pg_leaderctl check\" shows why the standbys do not confirm, and what to run.",
 		.depth = DEPTH_CLUSTER,
-		.traits = TRAIT_SHORTAGE | TRAIT_OF_TRANSITION)
+		.traits = TRAIT_SHORTAGE | TRAIT_OF_TRANSITION | TRAIT_STOPS_WRITES)
 FINDING(FINDING_CANCELED_COMMITS, "canceled_commits", "note", SEVERITY_WARNING,
 		"Bring back enough standbys to confirm the commit.",
 		.depth = DEPTH_CLUSTER,
@@ -400,7 +400,8 @@ FINDING(FINDING_NODE_NOT_ASKED, "node_not_asked", "node", SEVERITY_UNKNOWN,
 FINDING(FINDING_NODE_DOWN, "node_down", "node", SEVERITY_WARNING,
 		"Start [its server, {with \"pg_ctl start\"} on its host|its container].  If that fails, see its server log.  "
 		"If it runs, open UDP port {OTHER_UDP_PORT} on {OTHER_HOST} in the firewall.",
-		.depth = DEPTH_DOWN)
+		.depth = DEPTH_DOWN,
+		.traits = TRAIT_DETAIL_APART)
 FINDING(FINDING_NODE_UNFIT, "node_unfit", "node", SEVERITY_WARNING,
 		"Its note and its server log say what it waits for.",
 		.depth = DEPTH_UNFIT,
@@ -408,7 +409,8 @@ FINDING(FINDING_NODE_UNFIT, "node_unfit", "node", SEVERITY_WARNING,
 FINDING(FINDING_NODE_PRIORITY_0, "node_priority_0", "node", SEVERITY_NOTICE,
 		"If that is not intended, raise its pg_leader.priority.")
 FINDING(FINDING_NODE_LAST_RESORT, "node_last_resort", "node", SEVERITY_NOTICE,
-		"Correct what the other findings of that node name.  If it has only given way, this ends by itself.")
+		"Correct what the other findings of that node name.  If it has only given way, this ends by itself.",
+		.traits = TRAIT_ALWAYS_LISTED)
 FINDING(FINDING_NODE_ID_SHARED, "node_id_shared", "node", SEVERITY_CRITICAL,
 		"Stop one of them {with \"pg_ctl stop\"}, or correct its pg_leader.node_id.",
 		.depth = DEPTH_FAULT,
@@ -422,7 +424,7 @@ FINDING(FINDING_LEADER_MISSING, "leader_missing", "leader", SEVERITY_CRITICAL,
 		"If this lasts more than a few seconds, start the nodes that are down {with \"pg_ctl start\"}, and see the "
 		"notes.",
 		.depth = DEPTH_LEADER,
-		.traits = TRAIT_OF_TRANSITION)
+		.traits = TRAIT_OF_TRANSITION | TRAIT_STOPS_WRITES | TRAIT_DETAIL_APART)
 FINDING(FINDING_SEVERAL_PRIMARIES, "several_primaries", "leader", SEVERITY_CRITICAL,
 		"\"pg_leaderctl status\" names them.  Stop all but one {with \"pg_ctl stop\"}.  Save the commits that only "
 		"the others have, and then discard their data, and rebuild them from it.")
@@ -522,4 +524,4 @@ FINDING(FINDING_STILL_CHECKING, "still_checking", "library", SEVERITY_UNKNOWN,
 		"Call the function again at once, in the same session, or allow more time.")
 FINDING(FINDING_PLUGIN_MISSING, "plugin_missing", "library", SEVERITY_WARNING,
 		"Install the plugin on this host, and allow it as on the primary.",
-		.traits = TRAIT_OF_HOST)
+		.traits = TRAIT_OF_HOST | TRAIT_NOTICE_AT_PRIMARY)

@@ -172,6 +172,10 @@ fill_in(StringInfo out, const char *key, const RemedyPlace *place)
 		return put_text(out, "The server of ", other->mention);
 	if (strcmp(key, "OTHER_HOST") == 0)
 		return put_text(out, "", other->host);
+	if (strcmp(key, "its host name") == 0)
+		return put_text(out, "the name ", other->host);
+	if (strcmp(key, "its address") == 0)
+		return put_text(out, "the address ", other->host);
 	if (strcmp(key, "OTHER_PORT") == 0)
 		return put_port(out, "", other->port);
 	if (strcmp(key, "PostgreSQL's TCP port") == 0)

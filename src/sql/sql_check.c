@@ -319,7 +319,8 @@ check_plugins(Findings *findings, const char *plugins)
 		strlcpy(NameStr(slot.plugin), strsep(&rest, ","), NAMEDATALEN);
 		if ((problem = slot_plugins_compare(&slot)) != NULL)
 			findings_add(findings, FINDING_PLUGIN_MISSING, FINDING_NO_NODE,
-						 psprintf("a logical replication slot of the primary would not work here, as %s", problem));
+						 psprintf("a logical replication slot of the primary would not work here, as %s",
+								  problem))->argument = pstrdup(NameStr(slot.plugin));
 	}
 }
 

@@ -13,9 +13,11 @@
 #include "bin/check/commands.h"
 #include "bin/cluster/view.h"
 
+/* An older extension lacks server_state_since, for which the outer query's NULL then stands in. */
 static const char *const peers_query =
 "SELECT node_id, host, port, reachable, priority, standing,"
-" last_heard IS NOT NULL, (SELECT extract(epoch FROM clock_timestamp() - since)::bigint FROM pg_leader_status),"
+" last_heard IS NOT NULL, (SELECT (SELECT extract(epoch FROM clock_timestamp() - greatest(since, server_state_since))"
+"  FROM pg_leader_status)::bigint FROM (SELECT NULL::timestamptz AS server_state_since) AS older),"
 " regexp_replace(substring(current_setting('cluster_name') FROM '^[0-9]+/[a-zA-Z0-9_]+$'), '/', '-')"
 " FROM pg_leader_peers";
 
@@ -28,8 +30,8 @@ typedef enum PeerColumn
 	PEER_PRIORITY,
 	PEER_STANDING,
 	PEER_WAS_HEARD,
-	PEER_ROLE_AGE,				/* seconds since the queried server's role or
-								 * leader has changed */
+	PEER_AGE,					/* seconds since the queried server's role,
+								 * leader or state has changed */
 	PEER_DEBIAN_CLUSTER			/* Debian's name of the queried server, such
 								 * as "15-main" */
 } PeerColumn;
@@ -76,6 +78,8 @@ identify_server(CtlCheck *check, int server, const CtlSummary *summary)
 		if (is_given_up)
 			finding->action = ACTION_OF(FINDING_CLUSTER_GIVEN_UP);
 		check->servers[server].is_foreign = true;
+		check->servers[server].has_other_cluster_id =
+			summary->told_by && ctl_view_is_foreign(node, ctl_view_text(summary->told_by, "cluster_id"));
 		return;
 	}
 	check->servers[server].node_id = id;
@@ -212,7 +216,8 @@ take_peers(CtlCheck *check)
 
 		if (cluster && !check->unit)
 			check->unit = ctl_check_text(check, "postgresql@%s", cluster);
-		check->has_new_role |= ctl_view_number(answer, PEER_ROLE_AGE, FINDING_TRANSITION_S) < FINDING_TRANSITION_S;
+		check->servers[server].has_changed =
+			ctl_view_number(answer, PEER_AGE, FINDING_TRANSITION_S) < FINDING_TRANSITION_S;
 		for (int id = 0; id < check->membership.count; id++)
 		{
 			CtlCheckedNode *node = &check->nodes[id];

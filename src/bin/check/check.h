@@ -76,6 +76,9 @@ typedef struct CtlCheckedServer
 	LoginFailure failure;		/* why it is unreachable */
 	bool		is_plain;		/* it answers, but does not run pg_leader */
 	bool		is_foreign;		/* it answers for another cluster */
+	bool		has_other_cluster_id;	/* it has proved that by its ID */
+	bool		has_changed;	/* its role, its leader or its state is
+								 * younger than FINDING_TRANSITION_S */
 	bool		has_check;		/* pg_leader_check() can be called */
 	bool		has_probes;		/* the functions of version 0.4 can be called
 								 * too */
@@ -135,8 +138,6 @@ typedef struct CtlCheck
 	int64		after_crash_ms; /* this and the next: the leader's estimates
 								 * of a failover; 0: not known */
 	int64		after_host_loss_ms;
-	bool		has_new_role;	/* a node has got its role or its leader
-								 * within FINDING_TRANSITION_S */
 	const char *unit;			/* the systemd unit that probably runs a
 								 * server, for remedies; or NULL */
 	CtlWrites	writes;

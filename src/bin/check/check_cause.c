@@ -402,6 +402,8 @@ advise_force(CtlCheck *check, Finding *outage)
 static void
 advise_on_outage(CtlCheck *check, Finding *outage)
 {
+	const Finding *running = NULL;
+	int			absent = 0;
 	int			silent = 0;
 
 	for (int id = 0; id < check->membership.count; id++)
@@ -410,18 +412,26 @@ advise_on_outage(CtlCheck *check, Finding *outage)
 
 		if (!down || check->membership.members[id].role < RAFT_NODE_WITNESS)
 			continue;
-		if (!LOGIN_FAILURE_IS_ABSENCE(down->seen))
-		{
-			outage->other_id = id;
-			outage->seen = down->seen;
-			outage->action = down->action;
-			outage->argument = down->argument;
-			outage->detail = down->detail ? ctl_check_text(check, "%s; %s", down->text, down->detail) : down->text;
-			return;
-		}
+		if (LOGIN_FAILURE_IS_ABSENCE(down->seen))
+			absent++;
+		else if (!running)
+			running = down;
 		silent += down->action == ACTION_REACH_HOST;
 	}
-	if (silent >= membership_majority(&check->membership).needed)
+	if (running)
+	{
+		outage->other_id = running->node_id;
+		outage->seen = running->seen;
+		outage->action = running->action;
+		outage->argument = running->argument;
+		outage->detail = running->detail ?
+			ctl_check_text(check, "%s; %s", running->text, running->detail) : running->text;
+
+		/* The return of the other nodes may end the outage just as well. */
+		outage->next_action = absent == 0 ? running->next_action :
+			silent == absent ? ACTION_REACH_HOSTS : ACTION_START_SERVERS;
+	}
+	else if (silent >= membership_majority(&check->membership).needed)
 		outage->action = ACTION_REACH_HOSTS;
 	else
 	{
@@ -555,23 +565,52 @@ is_of_transition(const CtlFinding *finding)
 		 (record->seen == LOGIN_FAILURE_NOT_LISTENING || record->seen == LOGIN_FAILURE_NOT_READY));
 }
 
+/* Counts the members that answer and are no replicas, and of which a recent change is known, or is not. */
+static int
+count_changed(const CtlCheck *check, bool has_changed)
+{
+	int			count = 0;
+
+	for (const CtlCheckedServer *server = check->servers; server < check->servers + check->ctl->count; server++)
+		count += server->is_member && !ctl_check_is_replica(check, server->node_id) &&
+			server->has_changed == has_changed;
+	return count;
+}
+
+/*
+ * Returns whether the leader has only just got its role or its state, or whether the nodes have only just lost their
+ * leader.  The latter is a change for each of them.
+ */
+static bool
+is_leadership_new(const CtlCheck *check)
+{
+	int			leader = ctl_check_leader_server(check);
+
+	if (check->leader_id == CTL_NONE)
+		return !check->membership.is_paused && count_changed(check, false) == 0;
+	return leader != CTL_NONE && check->servers[leader].has_changed;
+}
+
 /*
  * Returns whether a node has only just begun a step, and no finding shows a fault that could hold it up.  A server
  * that has waited for longer counts as such a fault, and so does a pause.  Without a leader, a new role proves
- * nothing, as each vain election brings one.
+ * nothing, as each vain election brings one.  A replica's step explains nothing, and that of any other standby does
+ * not explain why writes have stopped.
  */
 static bool
 is_in_transition(const CtlCheck *check)
 {
-	bool		has_begun = check->has_new_role && check->leader_id != CTL_NONE;
+	bool		has_begun = check->leader_id != CTL_NONE && count_changed(check, true) > 0;
 
 	for (const CtlFinding *finding = check->findings; finding < check->findings + check->finding_count; finding++)
 	{
 		if (depth_of(finding) != DEPTH_NONE && !is_of_transition(finding))
 			return false;
-		has_begun |= is_brief(finding);
+		if (finding_has_trait(&finding->record, TRAIT_STOPS_WRITES) && !is_leadership_new(check))
+			return false;
+		has_begun |= is_brief(finding) && !ctl_check_is_replica(check, subject_of(check, finding));
 	}
-	return has_begun && !(check->membership.is_paused && check->leader_id == CTL_NONE);
+	return has_begun;
 }
 
 /* Lowers the critical findings that belong to the transition to warnings, which have the same exit status. */

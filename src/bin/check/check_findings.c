@@ -92,33 +92,55 @@ guess_old_code(const Finding *finding, const char *remedy)
 	return strstr(remedy, "GRANT ") ? FINDING_REWIND_RIGHTS : FINDING_CODES;
 }
 
-/* Gives an older server's finding about dropped datagrams its class, if the usual remedy would mislead. */
+/*
+ * Gives an older server's finding about dropped datagrams its class, if the usual remedy would mislead.  A newer
+ * library adds the true address, even before the extension is updated.
+ */
 static void
 classify_old_drop(Finding *drop)
 {
-	if (drop->detail && strcmp(drop->detail, "not from its address") == 0)
+	static const char *const without_source = "not from its address";
+	static const char *const with_source = "not from its address, but from ";
+
+	if (!drop->detail || strncmp(drop->detail, without_source, strlen(without_source)) != 0)
+		return;
+	drop->seen = LOGIN_FAILURE_OTHER_ADDRESS;
+	drop->action = ACTION_READ_LOG;
+	if (strncmp(drop->detail, with_source, strlen(with_source)) == 0)
 	{
-		drop->seen = LOGIN_FAILURE_OTHER_ADDRESS;
-		drop->action = ACTION_READ_LOG;
+		drop->action = ACTION_CORRECT_HOST_NAME;
+		drop->argument = drop->detail + strlen(with_source);
 	}
+}
+
+/* Gives the finding that action, if an older server's remedy is exactly the words of it. */
+static void
+recognize_action(Finding *finding, FindingAction action, const char *remedy)
+{
+	char	   *words = remedy_of_action(action);
+
+	if (finding->action == ACTION_TOLD && strcmp(words, remedy) == 0)
+	{
+		finding->action = action;
+		finding->argument = NULL;
+	}
+	pg_free(words);
 }
 
 /*
  * Completes a finding of a server that names no action.  Its remedy is passed on
- * as it is, unless it is the usual one.
+ * as it is, unless it is that of a known action.
  */
 static void
 complete_old(Finding *finding, const char *remedy)
 {
 	const char *mention = strstr(finding->text, " node ");
-	char	   *usual = finding->code < FINDING_CODES ? remedy_of_action(ACTION_OF(finding->code)) : NULL;
 
-	if (usual && strcmp(usual, remedy) == 0)
-	{
-		finding->action = ACTION_OF(finding->code);
-		finding->argument = NULL;
-	}
-	pg_free(usual);
+	finding->object = finding->text;
+	if (finding->code < FINDING_CODES)
+		recognize_action(finding, ACTION_OF(finding->code), remedy);
+	for (FindingAction action = ACTION_NONE + 1; action < FINDING_ACTIONS; action++)
+		recognize_action(finding, action, remedy);
 	if (finding_kinds[finding->code].depth == DEPTH_LOGIN && mention &&
 		isdigit((unsigned char) mention[strlen(" node ")]))
 		finding->other_id = (int) strtol(mention + strlen(" node "), NULL, 10);
@@ -164,8 +186,10 @@ take_note(CtlCheck *check, CtlCheckedServer *server, const char *note)
 	while (note && note[0] != '\0')
 	{
 		size_t		length = phrase_length(note);
+		Finding		finding = recognize(ctl_check_text(check, "%.*s", (int) length, note));
 
-		findings_append(&server->findings, recognize(ctl_check_text(check, "%.*s", (int) length, note)));
+		finding.object = finding.text;
+		findings_append(&server->findings, finding);
 		note += length;
 		note += strspn(note, "; ");
 	}
@@ -237,6 +261,8 @@ ctl_check_read_evidence(CtlCheck *check, const PGresult *rows, int row)
 		.next_action = remedy_action_named(PQgetvalue(rows, row, RECORD_NEXT_ACTION)),
 		.argument = text_in(check, rows, row, RECORD_ARGUMENT, NULL)
 	};
+
+	finding.object = finding.argument;
 
 	/* For an action that this version does not know, use the server's words. */
 	if (finding.action == ACTION_NONE ||
@@ -369,7 +395,7 @@ is_covered(const CtlCheck *check, const Finding *finding)
 /*
  * Has another server already reported the same finding about the cluster, about
  * a third node, or about a login at the same node?  Findings about settings that
- * differ have to name the same values.
+ * differ have to concern the same object.
  */
 static bool
 is_repeated(const CtlCheck *check, int server, const Finding *finding, bool is_about_self)

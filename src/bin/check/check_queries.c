@@ -286,9 +286,9 @@ read_finding(CtlCheck *check, FindingCode code, const PGresult *rows, int row)
 	return finding;
 }
 
-/* Does a finding that was added earlier already report the same problem? */
+/* Does a finding that was added earlier already report the same problem as this one of the server "place"? */
 static bool
-is_repeated(const CtlCheck *check, const Finding *finding)
+is_repeated(const CtlCheck *check, int place, const Finding *finding)
 {
 	for (int i = 0; i < check->finding_count; i++)
 	{
@@ -312,7 +312,7 @@ is_repeated(const CtlCheck *check, const Finding *finding)
 			strcmp(other->argument, finding->argument) == 0)
 			return true;
 		if (finding_has_trait(finding, TRAIT_OF_HOST) && server == ctl_check_leader_server(check) &&
-			finding_is_alike(other, finding))
+			server != place && finding_is_alike(other, finding))
 			return true;
 	}
 	return false;
@@ -329,15 +329,10 @@ take_rows(CtlCheck *check, int server, const PGresult *rows, FindingCode code)
 	{
 		Finding		finding = read_finding(check, code, rows, row);
 
-		/*
-		 * What the primary's own host lacks is not critical for a failover. A
-		 * missing output plugin is only a notice there, since the role of the
-		 * logical replication client may have settings by which it finds the
-		 * plugin.
-		 */
+		/* What the primary's own host lacks is not critical for a failover. */
 		if (server == ctl_check_leader_server(check) && finding_has_trait(&finding, TRAIT_OF_HOST))
-			finding.severity = finding.code == FINDING_PLUGIN_MISSING ? SEVERITY_NOTICE : SEVERITY_WARNING;
-		if (!is_repeated(check, &finding))
+			finding.severity = finding_has_trait(&finding, TRAIT_NOTICE_AT_PRIMARY) ? SEVERITY_NOTICE : SEVERITY_WARNING;
+		if (!is_repeated(check, server, &finding))
 			ctl_check_append(check, server, finding);
 	}
 }

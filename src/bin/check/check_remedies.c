@@ -77,8 +77,8 @@ ctl_check_advise_on_drop(const CtlCheck *check, Finding *finding, const Finding 
 	finding->other_id = drop->node_id;
 	finding->seen = drop->seen;
 	finding->argument = drop->argument;
-	if (drop->action == ACTION_CORRECT_HOST_NAME && check->is_stored && is_numeric(check->nodes[drop->node_id].host))
-		finding->action = ACTION_ALTER_ADDRESS;
+	if (drop->action == ACTION_CORRECT_HOST_NAME && is_numeric(check->nodes[drop->node_id].host))
+		finding->action = check->is_stored ? ACTION_ALTER_ADDRESS : ACTION_CORRECT_LIST;
 	else if (drop->action != ACTION_OF(FINDING_DATAGRAMS_DROPPED))
 		finding->action = drop->action;
 }
@@ -93,18 +93,21 @@ ctl_check_advise_on_loss(const CtlCheck *check)
 	return check->has_failover ? ACTION_REPLACE_LOST_NODE : ACTION_REMOVE_LOST_NODE;
 }
 
-/* Returns a server's finding that tells why it drops the node's datagrams, or NULL. */
+/* Returns a server's finding that tells why it drops the node's datagrams, or NULL.  A signed one is preferred. */
 static const Finding *
 find_drop(const CtlCheck *check, int id)
 {
+	const Finding *found = NULL;
+
 	for (int server = 0; server < check->ctl->count; server++)
 	{
 		const Finding *drop = ctl_check_find(check, server, FINDING_DATAGRAMS_DROPPED, id);
 
-		if (check->servers[server].is_member && drop && drop->seen != LOGIN_FAILURE_NONE)
-			return drop;
+		if (check->servers[server].is_member && drop && drop->seen != LOGIN_FAILURE_NONE &&
+			(!found || drop->seen == LOGIN_FAILURE_OTHER_ADDRESS))
+			found = drop;
 	}
-	return NULL;
+	return found;
 }
 
 /* Returns the server that was tried at the node's address, and does not answer for that node; or CTL_NONE. */
@@ -144,17 +147,28 @@ add_fact(CtlCheck *check, Finding *down, const char *fact)
 	down->text = ctl_check_text(check, "%s, and %s", down->text, fact);
 }
 
-/*
- * Advises on a server of another cluster at a member's address.  Unless this cluster has a leader, the other may be
- * the one that matters, and so must not be given up.
- */
+/* Says why the node's datagrams are dropped, and advises on that. */
 static void
-advise_on_stranger(CtlCheck *check, Finding *down, const char *fact)
+advise_by_drop(CtlCheck *check, Finding *down, const Finding *drop)
+{
+	add_fact(check, down, ctl_check_text(check, "its datagrams are dropped: %s", drop->detail));
+	ctl_check_advise_on_drop(check, down, drop);
+}
+
+/* Advises only to find out more, on a sign of another cluster that a member can give too. */
+static void
+advise_on_suspect(CtlCheck *check, Finding *down, const char *fact, FindingAction next_action)
 {
 	add_fact(check, down, fact);
-	down->seen = LOGIN_FAILURE_OTHER_CLUSTER;
-	down->action = check->is_stored && check->has_failover && check->leader_id != CTL_NONE &&
-		check->leader_id != down->node_id ? ACTION_REPLACE_STRANGER : ACTION_IDENTIFY_STRANGER;
+	down->action = ACTION_IDENTIFY_STRANGER;
+	down->next_action = next_action;
+}
+
+/* Unless this cluster has a leader, one at a member's address may be the cluster that matters. */
+static bool
+may_replace(const CtlCheck *check, int id)
+{
+	return check->is_stored && check->has_failover && check->leader_id != CTL_NONE && check->leader_id != id;
 }
 
 /* Advises on a node at whose address no server seems to run. */
@@ -178,40 +192,67 @@ advise_on_no_server(const CtlCheck *check, Finding *down)
 	}
 }
 
-/* A datagram counts for more than a login, as it shows that the node runs, wherever it is. */
+/*
+ * The evidence is tried in the order of its strength.  A signed datagram shows that the node runs, wherever it is.
+ * Anybody can send the other datagrams that are dropped, so they never count against a refused connection.
+ *
+ * Only another cluster's ID makes it the first remedy to discard data.  Each other sign of a stranger has a harmless
+ * explanation: a name that leads to another member, a mistyped cluster name, or a password that was changed while the
+ * node was away.
+ */
 void
 ctl_check_advise_on_absence(CtlCheck *check, Finding *down)
 {
+	static const CtlCheckedServer unasked = {0};
 	const Finding *drop = find_drop(check, down->node_id);
 	int			server = find_server_at(check, down->node_id);
+	const CtlCheckedServer *asked = server != CTL_NONE ? &check->servers[server] : &unasked;
+	bool		is_suspect = server != CTL_NONE && has_other_roles(check, server);
 
 	down->other_id = down->node_id;
-	down->seen = server != CTL_NONE ? check->servers[server].failure : LOGIN_FAILURE_NONE;
-	if (server != CTL_NONE && has_other_roles(check, server))
-		advise_on_stranger(check, down, "the server at its address seems to belong to another cluster, "
-						   "as it rejects the password that the others accept");
-	else if (server != CTL_NONE && check->servers[server].is_foreign)
-		advise_on_stranger(check, down, "the server at its address belongs to another cluster");
-	else if (drop && drop->seen == LOGIN_FAILURE_OTHER_CLUSTER && check->is_stored)
-		advise_on_stranger(check, down, "the datagrams from its address belong to another cluster");
-	else if (drop)
+	down->seen = asked->is_foreign ? LOGIN_FAILURE_OTHER_CLUSTER : asked->failure;
+	if (drop && drop->seen == LOGIN_FAILURE_OTHER_ADDRESS)
+		advise_by_drop(check, down, drop);
+	else if (asked->has_other_cluster_id)
 	{
-		add_fact(check, down, ctl_check_text(check, "its datagrams are dropped: %s", drop->detail));
-		ctl_check_advise_on_drop(check, down, drop);
+		add_fact(check, down, "the server at its address belongs to another cluster");
+		down->action = may_replace(check, down->node_id) ? ACTION_REPLACE_STRANGER : ACTION_IDENTIFY_STRANGER;
 	}
+	else if (down->seen == LOGIN_FAILURE_NOT_LISTENING)
+		advise_on_no_server(check, down);
 	else if (down->seen == LOGIN_FAILURE_OTHER_CLUSTER)
+		advise_on_suspect(check, down, "the server at its address does not answer as that node",
+						  drop ? drop->action : ACTION_FINISH_JOIN_OR_LEAVE);
+	else if (drop && drop->seen == LOGIN_FAILURE_OTHER_SECRET)
 	{
-		advise_on_stranger(check, down, "another server answers at its address");
-		down->next_action = ACTION_FINISH_JOIN_OR_LEAVE;
+		advise_by_drop(check, down, drop);
+		if (is_suspect)
+			down->next_action = ACTION_IDENTIFY_STRANGER;
 	}
-	else if (server != CTL_NONE && check->servers[server].is_plain)
+	else if (is_suspect)
+		advise_on_suspect(check, down, "the server at its address rejects the password that the others accept, "
+						  "so it may belong to another cluster",
+						  may_replace(check, down->node_id) ? ACTION_REPLACE_STRANGER : ACTION_NONE);
+	else if (asked->is_plain)
 	{
 		add_fact(check, down, "its server runs without pg_leader");
 		down->action = ACTION_FINISH_JOIN_OR_LEAVE;
 		down->next_action = ACTION_RESTORE_PRELOAD;
 	}
+	else if (drop && check->is_stored)
+	{
+		down->seen = drop->seen;
+		advise_on_suspect(check, down, "datagrams from its address name another cluster", drop->action);
+	}
+	else if (drop)
+		advise_by_drop(check, down, drop);
 	else if (LOGIN_FAILURE_IS_ABSENCE(down->seen))
 		advise_on_no_server(check, down);
+	else if (down->seen == LOGIN_FAILURE_SLOW)
+	{
+		down->action = ACTION_RELIEVE_SERVER;
+		down->next_action = ACTION_OPEN_UDP_PORT;
+	}
 	else
 		down->action = down->seen == LOGIN_FAILURE_NOT_READY ? ACTION_AWAIT_START : ACTION_OPEN_UDP_PORT;
 }

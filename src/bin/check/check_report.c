@@ -215,8 +215,8 @@ whole_text(const Finding *finding)
 {
 	if (!finding->detail)
 		return pg_strdup(finding->text);
-	return psprintf(finding->code == FINDING_NODE_DOWN || finding->code == FINDING_LEADER_MISSING ?
-					"%s (%s)" : "%s: %s", finding->text, finding->detail);
+	return psprintf(finding_has_trait(finding, TRAIT_DETAIL_APART) ? "%s (%s)" : "%s: %s",
+					finding->text, finding->detail);
 }
 
 /* --- text ----------------------------------------------------------------- */
@@ -378,7 +378,7 @@ print_findings(const CtlCheck *check, FILE *file, bool is_brief)
 		PQExpBuffer remedy;
 		char	   *words;
 
-		if (is_brief && is_notice && finding->record.code != FINDING_NODE_LAST_RESORT)
+		if (is_brief && is_notice && !finding_has_trait(&finding->record, TRAIT_ALWAYS_LISTED))
 			continue;
 		if (!check->ctl->verbose && (finding->cause != CTL_NONE || (is_notice && check->writes != CTL_WRITES_TAKEN)))
 		{

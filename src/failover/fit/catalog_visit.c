@@ -296,7 +296,8 @@ check_collation(const SPITupleTable *rows, uint64 row, const char *function)
 		return false;
 	}
 	if (recorded != NULL && (actual == NULL || strcmp(recorded, actual) != 0))
-		fit_list_add(&visit.found, FINDING_COLLATION_VERSION, weight_of(rows, row, LOCALE_IS_VERSION_RANKED), recorded,
+		fit_list_add(&visit.found, FINDING_COLLATION_VERSION, weight_of(rows, row, LOCALE_IS_VERSION_RANKED),
+					 psprintf("%s %s", recorded, actual != NULL ? actual : ""),
 					 psprintf("%s has collation version %s, but this host provides %s,"
 							  " so indexes may give wrong results",
 							  object, recorded, actual != NULL ? actual : "none"));

@@ -223,8 +223,10 @@ describe(const FitItem *item)
 void
 fit_list_report(const FitList *list, Findings *findings)
 {
-	for (int i = 0; i < list->count; i++)
-		findings_add(findings, list->items[i].cause.code, FINDING_NO_NODE, describe(&list->items[i]));
+	/* The argument tells whether another host lacks the same. */
+	for (const FitItem *item = list->items; item < list->items + list->count; item++)
+		findings_add(findings, item->cause.code, FINDING_NO_NODE, describe(item))->argument =
+			psprintf("%08x+%d", item->cause.hash, item->more);
 }
 
 /*

@@ -21,21 +21,24 @@
 
 #define NODES		3
 
-/* These rows take the place of the product's.  They have no remedies, so that code which read one would crash. */
+/* These rows take the place of the product's.  Their remedies are empty, so that no code can decide by one. */
 #pragma GCC diagnostic ignored "-Woverride-init"
 const FindingKind finding_kinds[FINDING_CODES + 1] = {
 #define FINDING(symbol, name, check, severity, ...) \
-	[symbol] = {name, check, severity, .remedy = __VA_ARGS__, .remedy = NULL},
+	[symbol] = {name, check, severity, .remedy = __VA_ARGS__, .remedy = ""},
 #include "common/finding_list.h"
 #undef FINDING
 };
 
 static CtlServer addresses[NODES];
 static CtlNode answers[NODES];
-static Ctl	ctl = {.nodes = answers,.count = NODES};
+static char *const hosts[NODES] = {"db0", "db1", "db2"};
+static CtlMember members[NODES];
+static Ctl	ctl = {.nodes = answers,.count = NODES,.members = members,.member_count = NODES};
 static CtlCheck *check;
 
-/* The text of all findings. */
+/* The text of the first finding, and that of all others. */
+static const char *first_words = "";
 static const char *words = "";
 
 /* Begins a check of three voters that answer, and of which node 0 leads. */
@@ -57,6 +60,10 @@ begin(void)
 		addresses[id].login = "user=pgleader";
 		answers[id].server = &addresses[id];
 		check->servers[id].is_member = true;
+		members[id].node_id = id;
+		members[id].host = addresses[id].host = hosts[id];
+		members[id].port = 5432;
+		addresses[id].port = "5432";
 		check->membership.members[id].role = check->membership.members[id].wanted = RAFT_NODE_VOTER;
 	}
 }
@@ -64,7 +71,7 @@ begin(void)
 static Finding *
 add(FindingCode code, int server, int node_id)
 {
-	return ctl_check_add(check, code, server, node_id, words);
+	return ctl_check_add(check, code, server, node_id, check->finding_count == 0 ? first_words : words);
 }
 
 /* Makes a node one that is not heard, and whose server cannot be asked for that reason. */
@@ -74,7 +81,8 @@ lose(int id, LoginFailure failure)
 	Finding    *down = add(FINDING_NODE_DOWN, CTL_NONE, id);
 
 	check->nodes[id].server = CTL_NONE;
-	check->nodes[id].is_down = check->servers[id].is_unreachable = true;
+	check->nodes[id].is_down = true;
+	check->servers[id].is_unreachable = !check->servers[id].is_foreign;
 	check->servers[id].is_member = false;
 	check->servers[id].failure = failure;
 	ctl_check_advise_on_absence(check, down);
@@ -108,7 +116,7 @@ judge(FindingCode one, FindingCode other, int shape)
 
 	begin();
 	add(one, shape & 1 ? 1 : CTL_NONE, shape & 1 ? CTL_NONE : 1)->other_id = shape & 2 ? 2 : CTL_NONE;
-	add(other, 2, shape & 2 ? 1 : CTL_NONE);
+	add(other, 2, shape & 6 ? 1 : CTL_NONE);
 	conclude();
 	digest = ctl_check_exit_status(check) * 10 + check->writes;
 	for (const CtlFinding *finding = check->findings; finding < check->findings + check->finding_count; finding++)
@@ -122,14 +130,15 @@ test_no_words_change_a_conclusion(void **state)
 {
 	for (FindingCode one = 0; one < FINDING_CODES; one++)
 	{
-		for (int i = 0; i < 4 * FINDING_CODES; i++)
+		for (int i = 0; i < 6 * FINDING_CODES; i++)
 		{
 			uint64		digest;
 
-			words = "";
-			digest = judge(one, i / 4, i % 4);
+			first_words = words = "";
+			digest = judge(one, i / 6, i % 6);
+			first_words = "node 0 is not from its address";
 			words = "at node 2, min_copies is paused; node 1 is down or cut off: Connection refused";
-			assert_int_equal(judge(one, i / 4, i % 4), digest);
+			assert_int_equal(judge(one, i / 6, i % 6), digest);
 		}
 	}
 }
@@ -174,8 +183,9 @@ test_the_action_follows_from_what_was_seen(void **state)
 		{LOGIN_FAILURE_NOT_LISTENING, ACTION_START_SERVER},
 		{LOGIN_FAILURE_NOT_READY, ACTION_AWAIT_START},
 		{LOGIN_FAILURE_FULL, ACTION_OPEN_UDP_PORT},
-		{LOGIN_FAILURE_PASSWORD, ACTION_REPLACE_STRANGER},
-		{LOGIN_FAILURE_OTHER_CLUSTER, ACTION_REPLACE_STRANGER}
+		{LOGIN_FAILURE_SLOW, ACTION_RELIEVE_SERVER},
+		{LOGIN_FAILURE_PASSWORD, ACTION_IDENTIFY_STRANGER},
+		{LOGIN_FAILURE_OTHER_CLUSTER, ACTION_IDENTIFY_STRANGER}
 	};
 
 	for (size_t i = 0; i < lengthof(cases); i++)
@@ -200,27 +210,175 @@ test_the_action_follows_from_what_was_seen(void **state)
 	}
 }
 
+/* Makes node 0 report that it drops the datagrams of node 2, unless nothing was seen. */
+static void
+drop(LoginFailure seen)
+{
+	Finding    *finding;
+
+	if (seen == LOGIN_FAILURE_NONE)
+		return;
+	finding = findings_add(&check->servers[0].findings, FINDING_DATAGRAMS_DROPPED, 2, words);
+	finding->detail = words;
+	finding->seen = seen;
+	finding->action = remedy_for_replication(seen);
+}
+
+static void
+test_a_login_is_weighed_against_datagrams(void **state)
+{
+	static const struct
+	{
+		LoginFailure login;
+		LoginFailure drop;
+		FindingAction action;
+		FindingAction next_action;
+	}			cases[] = {
+
+		/* A name leads to another member, or a cluster name is mistyped. */
+		{LOGIN_FAILURE_OTHER_CLUSTER, LOGIN_FAILURE_NONE, ACTION_IDENTIFY_STRANGER, ACTION_FINISH_JOIN_OR_LEAVE},
+		{LOGIN_FAILURE_OTHER_CLUSTER, LOGIN_FAILURE_OTHER_CLUSTER, ACTION_IDENTIFY_STRANGER, ACTION_SHARE_CLUSTER_NAME},
+
+		/* A host was rebuilt, or a member has missed a new password. */
+		{LOGIN_FAILURE_PASSWORD, LOGIN_FAILURE_NONE, ACTION_IDENTIFY_STRANGER, ACTION_REPLACE_STRANGER},
+		{LOGIN_FAILURE_PASSWORD, LOGIN_FAILURE_OTHER_SECRET, ACTION_SHARE_SECRET, ACTION_IDENTIFY_STRANGER},
+		{LOGIN_FAILURE_PASSWORD, LOGIN_FAILURE_OTHER_ADDRESS, ACTION_CORRECT_HOST_NAME, ACTION_NONE},
+
+		/* Only the last datagram of these is signed. */
+		{LOGIN_FAILURE_TIMEOUT, LOGIN_FAILURE_OTHER_CLUSTER, ACTION_IDENTIFY_STRANGER, ACTION_SHARE_CLUSTER_NAME},
+		{LOGIN_FAILURE_TIMEOUT, LOGIN_FAILURE_OTHER_SECRET, ACTION_SHARE_SECRET, ACTION_NONE},
+		{LOGIN_FAILURE_NOT_LISTENING, LOGIN_FAILURE_OTHER_CLUSTER, ACTION_START_SERVER, ACTION_REPLACE_LOST_NODE},
+		{LOGIN_FAILURE_NOT_LISTENING, LOGIN_FAILURE_OTHER_SECRET, ACTION_START_SERVER, ACTION_REPLACE_LOST_NODE},
+		{LOGIN_FAILURE_NOT_LISTENING, LOGIN_FAILURE_OTHER_ADDRESS, ACTION_CORRECT_HOST_NAME, ACTION_NONE}
+	};
+
+	for (size_t i = 0; i < lengthof(cases); i++)
+	{
+		const Finding *down;
+
+		begin();
+		drop(cases[i].drop);
+		down = lose(2, cases[i].login);
+		assert_int_equal(down->action, cases[i].action);
+		assert_int_equal(down->next_action, cases[i].next_action);
+	}
+}
+
+/* Returns the action for node 2, at whose address a server answers that is not of this cluster. */
+static FindingAction
+action_for_foreign(bool has_other_cluster_id, int leader_id, LoginFailure dropped)
+{
+	begin();
+	check->leader_id = leader_id;
+	check->servers[2].is_foreign = true;
+	check->servers[2].has_other_cluster_id = has_other_cluster_id;
+	drop(dropped);
+	return lose(2, LOGIN_FAILURE_NONE)->action;
+}
+
+static void
+test_only_another_cluster_id_leads_to_discarding(void **state)
+{
+	assert_int_equal(action_for_foreign(true, 0, LOGIN_FAILURE_NONE), ACTION_REPLACE_STRANGER);
+	assert_int_equal(action_for_foreign(false, 0, LOGIN_FAILURE_NONE), ACTION_IDENTIFY_STRANGER);
+	assert_int_equal(action_for_foreign(true, CTL_NONE, LOGIN_FAILURE_NONE), ACTION_IDENTIFY_STRANGER);
+	assert_int_equal(action_for_foreign(true, 0, LOGIN_FAILURE_OTHER_ADDRESS), ACTION_CORRECT_HOST_NAME);
+}
+
+static void
+test_an_address_is_corrected_where_it_is_kept(void **state)
+{
+	for (int i = 0; i < 4; i++)
+	{
+		begin();
+		check->is_stored = i & 1;
+		check->nodes[2].host = i & 2 ? "10.0.0.2" : "db2";
+		drop(LOGIN_FAILURE_OTHER_ADDRESS);
+		assert_int_equal(lose(2, LOGIN_FAILURE_TIMEOUT)->action,
+						 i == 3 ? ACTION_ALTER_ADDRESS : i == 2 ? ACTION_CORRECT_LIST : ACTION_CORRECT_HOST_NAME);
+	}
+}
+
+/* Reads a row of CTL_EVIDENCE_COLUMNS.  Without an action, it is from an older extension. */
+static Finding
+read_row(const char *code, const char *action, const char *argument, const char *text, const char *detail,
+		 const char *remedy)
+{
+	const char *fields[] = {code, "note", "notice", "2", NULL, NULL, action, NULL, argument, text, detail, remedy};
+	PGresAttDesc columns[lengthof(fields)] = {0};
+	PGresult   *rows = PQmakeEmptyPGresult(NULL, PGRES_TUPLES_OK);
+	Finding		finding;
+
+	PQsetResultAttrs(rows, lengthof(columns), columns);
+	for (int i = 0; i < (int) lengthof(fields); i++)
+		PQsetvalue(rows, 0, i, unconstify(char *, fields[i]), fields[i] ? (int) strlen(fields[i]) : -1);
+	finding = ctl_check_read_evidence(check, rows, 0);
+	PQclear(rows);
+	return finding;
+}
+
+static void
+test_findings_are_alike_by_their_object(void **state)
+{
+	Finding		one;
+	Finding		other;
+
+	begin();
+	one = read_row("library_missing", "library_missing", "a", "some words", NULL, "");
+	other = read_row("library_missing", "library_missing", "a", "other words", NULL, "");
+	assert_true(finding_is_alike(&one, &other));
+	other = read_row("library_missing", "library_missing", "b", "some words", NULL, "");
+	assert_false(finding_is_alike(&one, &other));
+
+	/* An older extension has only words. */
+	one = read_row("library_missing", NULL, NULL, "a", NULL, "Do it.");
+	other = read_row("library_missing", NULL, NULL, "a", NULL, "Do it.");
+	assert_true(finding_is_alike(&one, &other));
+	other = read_row("library_missing", NULL, NULL, "b", NULL, "Do it.");
+	assert_false(finding_is_alike(&one, &other));
+}
+
+static void
+test_an_older_extension_is_understood(void **state)
+{
+	char	   *known = remedy_of_action(ACTION_RENEW_PASSWORD);
+	Finding		finding;
+
+	begin();
+	finding = read_row("datagrams_dropped", NULL, NULL, "", "not from its address, but from 10.0.0.9:5433", "Do it.");
+	assert_int_equal(finding.action, ACTION_CORRECT_HOST_NAME);
+	assert_string_equal(finding.argument, "10.0.0.9:5433");
+	assert_int_equal(read_row("datagrams_dropped", NULL, NULL, "", "not from its address", "Do it.").action,
+					 ACTION_READ_LOG);
+	assert_int_equal(read_row("datagrams_dropped", NULL, NULL, "", "malformed", "Do it.").action, ACTION_TOLD);
+	assert_int_equal(read_row("login_failed", NULL, NULL, "", NULL, known).action, ACTION_RENEW_PASSWORD);
+	pg_free(known);
+}
+
 static void
 test_nodes_that_may_be_well_are_not_given_up(void **state)
 {
 	static const struct
 	{
+		LoginFailure first;
 		LoginFailure failure;
 		FindingAction action;
 		FindingAction next_action;
 	}			cases[] = {
 
-		{LOGIN_FAILURE_NOT_LISTENING, ACTION_START_SERVERS, ACTION_FORCE_BY_COMMAND},
-		{LOGIN_FAILURE_TIMEOUT, ACTION_REACH_HOSTS, ACTION_NONE},
-		{LOGIN_FAILURE_PASSWORD, ACTION_OPEN_UDP_PORT, ACTION_NONE},
-		{LOGIN_FAILURE_OTHER_CLUSTER, ACTION_IDENTIFY_STRANGER, ACTION_NONE}
+		{LOGIN_FAILURE_TIMEOUT, LOGIN_FAILURE_NOT_LISTENING, ACTION_START_SERVERS, ACTION_FORCE_BY_COMMAND},
+		{LOGIN_FAILURE_TIMEOUT, LOGIN_FAILURE_TIMEOUT, ACTION_REACH_HOSTS, ACTION_NONE},
+		{LOGIN_FAILURE_TIMEOUT, LOGIN_FAILURE_OTHER_CLUSTER, ACTION_IDENTIFY_STRANGER, ACTION_REACH_HOSTS},
+		{LOGIN_FAILURE_NOT_LISTENING, LOGIN_FAILURE_PASSWORD, ACTION_OPEN_UDP_PORT, ACTION_START_SERVERS},
+		{LOGIN_FAILURE_FULL, LOGIN_FAILURE_NOT_LISTENING, ACTION_OPEN_UDP_PORT, ACTION_START_SERVERS},
+		{LOGIN_FAILURE_FULL, LOGIN_FAILURE_PASSWORD, ACTION_OPEN_UDP_PORT, ACTION_NONE}
 	};
 
 	for (size_t i = 0; i < lengthof(cases); i++)
 	{
 		begin();
 		check->leader_id = CTL_NONE;
-		lose(1, LOGIN_FAILURE_TIMEOUT);
+		lose(1, cases[i].first);
 		lose(2, cases[i].failure);
 		add(FINDING_LEADER_MISSING, CTL_NONE, CTL_NONE);
 		conclude();
@@ -234,6 +392,7 @@ static Severity
 severity_beside(FindingAction action, FindingCode further)
 {
 	begin();
+	check->servers[0].has_changed = true;
 	add(FINDING_LEADER_MISSING, 0, CTL_NONE);
 	add(FINDING_SERVER_WAITING, 0, CTL_NONE)->action = action;
 	add(further, 1, CTL_NONE);
@@ -252,14 +411,45 @@ test_only_a_change_that_goes_well_is_excused(void **state)
 	/* What has nothing to do with the change stays as it is. */
 	assert_int_equal(severity_beside(ACTION_WAIT, FINDING_LIBRARY_MISSING), SEVERITY_WARNING);
 	assert_int_equal(find(FINDING_LIBRARY_MISSING)->record.severity, SEVERITY_CRITICAL);
+}
 
-	for (int has_new_role = 0; has_new_role <= 1; has_new_role++)
+static void
+test_only_a_change_of_the_leader_excuses_an_outage(void **state)
+{
+	static const struct
+	{
+		FindingCode code;
+		int			leader_id;
+		int			changed;	/* a bit for each node; node 2 is a replica */
+		int			waiting;	/* the node that has just begun to wait */
+		Severity	severity;
+	}			cases[] = {
+
+		{FINDING_COMMITS_WAITING, 0, 1, CTL_NONE, SEVERITY_WARNING},
+		{FINDING_COMMITS_WAITING, 0, 6, 1, SEVERITY_CRITICAL},
+		{FINDING_LEADER_MISSING, 0, 1, 0, SEVERITY_WARNING},
+		{FINDING_LEADER_MISSING, 0, 6, 1, SEVERITY_CRITICAL},
+		{FINDING_LEADER_MISSING, CTL_NONE, 3, 1, SEVERITY_WARNING},
+		{FINDING_LEADER_MISSING, CTL_NONE, 6, 1, SEVERITY_CRITICAL},
+		{FINDING_LEADER_MISSING, CTL_NONE, 7, 2, SEVERITY_CRITICAL},
+
+		/* A voter that returns explains why a failover lacks it. */
+		{FINDING_TOO_FEW_STANDBYS, 0, 2, CTL_NONE, SEVERITY_WARNING},
+		{FINDING_TOO_FEW_STANDBYS, 0, 4, 2, SEVERITY_CRITICAL}
+	};
+
+	for (size_t i = 0; i < lengthof(cases); i++)
 	{
 		begin();
-		check->has_new_role = has_new_role;
-		add(FINDING_TOO_FEW_STANDBYS, CTL_NONE, CTL_NONE);
+		check->leader_id = cases[i].leader_id;
+		check->membership.members[2].role = check->membership.members[2].wanted = RAFT_NODE_REPLICA;
+		for (int id = 0; id < NODES; id++)
+			check->servers[id].has_changed = (cases[i].changed >> id) & 1;
+		add(cases[i].code, CTL_NONE, CTL_NONE);
+		if (cases[i].waiting != CTL_NONE)
+			add(FINDING_SERVER_WAITING, cases[i].waiting, CTL_NONE)->action = ACTION_WAIT;
 		conclude();
-		assert_int_equal(check->findings[0].record.severity, has_new_role ? SEVERITY_WARNING : SEVERITY_CRITICAL);
+		assert_int_equal(find(cases[i].code)->record.severity, cases[i].severity);
 	}
 }
 
@@ -319,8 +509,14 @@ main(void)
 		cmocka_unit_test(test_a_failed_login_follows_from_its_other_end),
 		cmocka_unit_test(test_a_planned_shortage_is_no_consequence),
 		cmocka_unit_test(test_the_action_follows_from_what_was_seen),
+		cmocka_unit_test(test_a_login_is_weighed_against_datagrams),
+		cmocka_unit_test(test_only_another_cluster_id_leads_to_discarding),
+		cmocka_unit_test(test_an_address_is_corrected_where_it_is_kept),
+		cmocka_unit_test(test_findings_are_alike_by_their_object),
+		cmocka_unit_test(test_an_older_extension_is_understood),
 		cmocka_unit_test(test_nodes_that_may_be_well_are_not_given_up),
 		cmocka_unit_test(test_only_a_change_that_goes_well_is_excused),
+		cmocka_unit_test(test_only_a_change_of_the_leader_excuses_an_outage),
 		cmocka_unit_test(test_a_restart_is_not_shown_as_critical),
 		cmocka_unit_test(test_a_full_tablespace_stops_only_some_writes),
 		cmocka_unit_test(test_only_a_members_own_database_is_to_be_restored),

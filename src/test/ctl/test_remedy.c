@@ -64,6 +64,17 @@ test_words_follow_the_place(void **state)
 	assert_words(ACTION_OPEN_TCP_PORT, NULL, "TCP port on that node for this node", true);
 	assert_words(ACTION_OPEN_TCP_PORT, &debian, "Open TCP port 6432 on node 1 for node 0", true);
 	assert_words(ACTION_OPEN_TCP_PORT, &debian, "-s host0 --dport 6432 ", true);
+	assert_words(ACTION_CORRECT_HOST_NAME, NULL, "make its host name lead there", true);
+	assert_words(ACTION_CORRECT_HOST_NAME, &debian, "make the name host1 lead there", true);
+}
+
+static void
+test_a_risky_step_is_conditional(void **state)
+{
+	assert_words(ACTION_ALTER_ADDRESS, &debian, "has moved to that address.  Only then run \"pg_leaderctl alter db1 ",
+				 true);
+	assert_words(ACTION_REPLACE_STRANGER, &debian, "Only if that server is in another cluster", true);
+	assert_words(ACTION_IDENTIFY_STRANGER, &debian, "discard", false);
 }
 
 static void
@@ -113,6 +124,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_each_action_suits_each_place),
 		cmocka_unit_test(test_words_follow_the_place),
+		cmocka_unit_test(test_a_risky_step_is_conditional),
 		cmocka_unit_test(test_an_argument_is_not_notation),
 		cmocka_unit_test(test_each_failure_has_a_class_and_actions),
 		cmocka_unit_test(test_each_topic_has_one_usual_code),
