@@ -331,7 +331,8 @@ take_rows(CtlCheck *check, int server, const PGresult *rows, FindingCode code)
 
 		/* What the primary's own host lacks is not critical for a failover. */
 		if (server == ctl_check_leader_server(check) && finding_has_trait(&finding, TRAIT_OF_HOST))
-			finding.severity = finding_has_trait(&finding, TRAIT_NOTICE_AT_PRIMARY) ? SEVERITY_NOTICE : SEVERITY_WARNING;
+			finding.severity = finding_has_trait(&finding, TRAIT_NOTICE_AT_PRIMARY) ?
+				SEVERITY_NOTICE : SEVERITY_WARNING;
 		if (!is_repeated(check, server, &finding))
 			ctl_check_append(check, server, finding);
 	}
