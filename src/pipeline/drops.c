@@ -33,6 +33,9 @@ StaticAssertDecl(UDP_MESSAGE_1_SIZE == WIRE_DATAGRAM_SIZE && UDP_MESSAGE_2_SIZE 
  */
 #define LIST_GRACE_NS			(2 * CLOCK_NS_PER_S)
 
+/* For how long the address of a signed datagram is kept.  A peer sends about once a second. */
+#define SOURCE_VALID_NS			(3 * CLOCK_NS_PER_S)
+
 /* What the receiver checks the datagrams against; see drops_begin(). */
 static const RaftMembership *membership;
 static const KnownAddresses *addresses;
@@ -248,17 +251,26 @@ report_drop(WireDrop drop, const Datagram *datagram, const WireHeader *header,
 	pfree(detail);
 }
 
-/* Publishes the address from which a peer's datagram has come, if nothing else is wrong with the datagram. */
+/*
+ * Publishes the address from which a peer's datagram has come, if nothing else is wrong with the datagram.  Any other
+ * datagram only removes an address that is out of date, so that it can neither hide a move nor revive a former one.
+ */
 static void
-publish_source(const Datagram *datagram, const WireHeader *header)
+publish_source(const Datagram *datagram, const WireHeader *header, uint64 now_ns)
 {
+	static uint64 valid_until_ns[RAFT_MAX_NODES];
 	ReceiverCounters *counters = &shared_state->receiver;
 	char		source[DROP_SOURCE_SIZE] = "";
 	RaftMessage message;
 
 	if (wire_decode_body(wire_config, datagram->bytes, header, &message) == WIRE_OK &&
 		message.cluster_id == membership->cluster_id)
+	{
 		peers_format_address(&datagram->source, source, sizeof(source));
+		valid_until_ns[header->from] = now_ns + SOURCE_VALID_NS;
+	}
+	else if (now_ns < valid_until_ns[header->from])
+		return;
 	change_begin(&counters->source_changes);
 	memcpy(counters->peer_source[header->from], source, sizeof(source));
 	change_end(&counters->source_changes);
@@ -287,7 +299,7 @@ drops_count(WireDrop drop, const Datagram *datagram, const WireHeader *header)
 	if (suspect != RAFT_NO_NODE && !is_catching_up(drop, datagram, header, now_ns))
 	{
 		if (drop == WIRE_DROP_ADDRESS)
-			publish_source(datagram, header);
+			publish_source(datagram, header, now_ns);
 		pg_atomic_write_u64(&counters->peer_drop_ns[suspect], now_ns);
 		pg_atomic_write_u32(&counters->peer_drop[suspect], drop);
 	}

@@ -41,9 +41,9 @@ typedef struct ReceiverCounters
 	pg_atomic_uint64 peer_drop_ns[RAFT_MAX_NODES];
 
 	/*
-	 * If the reason is WIRE_DROP_ADDRESS, the address from which the datagram
-	 * came.  It is empty unless the datagram has passed the other checks, so
-	 * that no stranger can have an address of its choice recommended.
+	 * For WIRE_DROP_ADDRESS, the address of a recent datagram with a valid
+	 * signature, or empty.  That is only a hint, as anybody who has recorded
+	 * such a datagram can send it again from an address of their choice.
 	 */
 	ChangeCount source_changes;
 	char		peer_source[RAFT_MAX_NODES][DROP_SOURCE_SIZE];

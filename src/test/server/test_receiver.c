@@ -447,6 +447,42 @@ test_moved_peer(void **state)
 	run(steps);
 }
 
+static void
+send_unsigned_from_elsewhere(void)
+{
+	say_from(8, &former, RAFT_MESSAGE_HEARTBEAT, 0);
+	network[network_count - 1].bytes[WIRE_DATAGRAM_SIZE - 1] = 1;	/* a tag */
+}
+
+static void
+send_from_elsewhere(void)
+{
+	say_from(9, &former, RAFT_MESSAGE_HEARTBEAT, 0);
+	send_unsigned_from_elsewhere();
+}
+
+static void
+expect_source_and_wait(void)
+{
+	assert_string_equal(shared_state->receiver.peer_source[1], "10.0.0.9:0");
+	now_ns += 3 * CLOCK_NS_PER_S;
+	send_unsigned_from_elsewhere();
+}
+
+static void
+expect_no_source(void)
+{
+	assert_string_equal(shared_state->receiver.peer_source[1], "");
+}
+
+static void
+test_only_a_signed_datagram_tells_an_address(void **state)
+{
+	static const Step steps[] = {send_from_elsewhere, expect_source_and_wait, expect_no_source, NULL};
+
+	run(steps);
+}
+
 /* ----- a session speaks from another port ----- */
 
 static void
@@ -1062,6 +1098,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(test_gates),
 		TEST(test_moved_peer),
+		TEST(test_only_a_signed_datagram_tells_an_address),
 		TEST(test_other_port),
 		TEST(test_late_peer),
 		TEST(test_full_inbox),
