@@ -159,6 +159,16 @@ foreach my $id (@all)
 is_now($site->value($site->primary, 'SELECT count(*) FROM pg_leader_nodes'),
 	3, 'no node was added');
 
+# --- A node that was removed comes back as the options say
+
+my $removed = ($site->primary + 1) % @all;
+$site->run([$removed],         'server stop');
+$site->run([ $site->primary ], "pg_leaderctl remove db$removed");
+like(
+	$site->run([$removed], "$setup --nodes=$list --role=replica"),
+	qr/has joined as a replica/,
+	'a removed node gets the given role');
+
 # --- Empty hosts, which are listed by their addresses, and begin one after another
 
 my $of_empty = join ' ', $setup, '--nodes=10.9.0.13,10.9.0.14',

@@ -325,13 +325,18 @@ decide(Run *run, const CtlSetup *setup)
 
 /*
  * Makes the command use the address, the role and the secrets that a member has.  Other commands change these, and
- * a repeated setup must not take that back.
+ * a repeated setup must not take that back.  Only the primary can tell whether the node is still a member, so the
+ * given options are kept for the case that it is not.
  */
 static void
 keep_identity(Run *run, CtlSetup *setup)
 {
 	CtlJoinFile *own = ctl_node_secrets_read(run->local);
+	CtlLocalOptions *given = pg_malloc(sizeof(CtlLocalOptions));
 
+	*given = run->options;
+	given->join_file = given->secret_file;
+	setup->options_if_removed = given;
 	run->options.address = run->options.role = NULL;
 	run->options.pg_port = 0;
 	ctl_run_compare_secret(run, own);

@@ -135,12 +135,9 @@ has_data_elsewhere(const Run *run)
 	return false;
 }
 
-/*
- * Records in run->volume what this node's storage holds, and opens the UDP
- * socket on which starting nodes ask each other about that.
- */
-void
-ctl_roll_call_open(Run *run)
+/* Returns what this node's storage holds. */
+static RunAnswer
+examine_volume(const Run *run)
 {
 	const CtlLocal *local = run->local;
 	RunVolumeFacts facts = {
@@ -164,8 +161,18 @@ ctl_roll_call_open(Run *run)
 		facts.has_data_elsewhere = !facts.has_draft && !facts.has_files && !facts.is_half_replaced &&
 			has_data_elsewhere(run);
 	}
-	run->volume = ctl_run_rules_volume(&facts);
-	run->pledge = ctl_file_read(ctl_local_node_file(local, RUN_PLEDGE_FILE), NULL);
+	return ctl_run_rules_volume(&facts);
+}
+
+/*
+ * Records in run->volume what this node's storage holds, and opens the UDP
+ * socket on which starting nodes ask each other about that.
+ */
+void
+ctl_roll_call_open(Run *run)
+{
+	run->volume = examine_volume(run);
+	run->pledge = ctl_file_read(ctl_local_node_file(run->local, RUN_PLEDGE_FILE), NULL);
 	run->socket = ctl_address_bind(run->self->host, run->self->port + 1, true);
 }
 
@@ -185,6 +192,9 @@ own_creation(const Run *run)
 void
 ctl_roll_call_begin(Run *run)
 {
+	/* On a host, the database may be filled while the command waits. */
+	if (run->is_on_host && run->volume == ANSWER_EMPTY)
+		run->volume = examine_volume(run);
 	pg_free(run->round);
 	run->round = ctl_hex_random();
 	for (int i = 0; i < run->count; i++)

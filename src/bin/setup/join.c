@@ -573,6 +573,8 @@ ctl_commands_join_with(CtlSetup *setup, CtlJoinFile *file)
 		(join.replaced_id = ctl_name_lookup(join.primary->connection, ctl->local->replaced_name)) < 0)
 		pg_fatal("the cluster has no node \"%s\"", ctl->local->replaced_name);
 	self = ctl_join_find_self(&join);
+	if (!self && setup->options_if_removed)
+		setup->options = setup->options_if_removed;
 	ctl_setup_choose_address(setup, self ? ctl_sql_text(self, "address") :
 							 ctl_address_of_socket(PQsocket(join.primary->connection)));
 	ctl_join_check_local_server(&join, self != NULL);

@@ -43,6 +43,9 @@ typedef struct CtlSetup
 								 * NULL */
 	const char *safe_directory; /* where exposed secrets are to be moved, or
 								 * NULL */
+	const CtlLocalOptions *options_if_removed;	/* replaces "options" if the
+												 * node is no longer a member;
+												 * or NULL */
 	bool		is_listed;		/* the command is "setup", whose hosts all
 								 * have the secret */
 

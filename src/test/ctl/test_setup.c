@@ -115,6 +115,7 @@ test_creation(void **state)
 		{WAITS "h2:5432 to create", {UNUSED, SECOND}},
 		{CREATES, {UNUSED, USED, SECOND}},
 		{"refused: *more than one host*h1:5432, h2:5432", {UNUSED, USED, "answer=used"}},
+		{"refused: *more than one host", {UNUSED, SECOND, "answer=used", "at roll call: " USED}},
 		{"refused: *cannot be a witness", {UNUSED, USED, SECOND, "--role=witness"}},
 		{"refused: *has port 6432", {UNUSED, USED, "%port = 6432"}},
 		{CREATES, {UNUSED, "%port = 6432"}},
