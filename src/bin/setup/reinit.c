@@ -14,6 +14,7 @@
 #include "bin/client/extension.h"
 #include "bin/cluster/members.h"
 #include "bin/cluster/verdict.h"
+#include "bin/cluster/view.h"
 #include "bin/lib/clock.h"
 #include "bin/lib/directory.h"
 #include "bin/lib/files.h"
@@ -44,6 +45,8 @@
  * still has to sync the files and to catch up.
  */
 #define QUEUE_PATIENCE_US	INT64CONST(300000000)
+
+#define LEADS_QUERY "SELECT " CTL_IS_PROMOTED " FROM pg_leader_status AS s"
 
 #define GRANT_QUERY "SELECT " CTL_IF_MAY_CALL("pg_leader_prepare_restart()", "pg_leader_prepare_restart()", "")
 
@@ -86,6 +89,26 @@ refuse_primary(const CtlLocal *local)
 		ctl_fail("this server is the primary", NULL, "Run \"pg_leaderctl switchover\" first.");
 }
 
+/*
+ * Returns whether a server that is not in recovery has been replaced as the primary without learning of it.  That is
+ * so if this node has followed a later timeline, unless the server shows that it holds the lease, as after a force.
+ */
+static bool
+is_deposed(const CtlLocal *local, const CtlPrimary *primary)
+{
+	const char *joined = ctl_file_read(ctl_local_data_file(local, TIMELINE_FILE), NULL);
+	PGconn	   *connection;
+	bool		leads;
+
+	if (primary->node_id < 0 || !joined || strtoul(joined, NULL, 10) <= primary->timeline)
+		return false;
+	connection = ctl_primary_connect(local, primary);
+	leads = connection &&
+		ctl_sql_is(ctl_sql_try(connection, LEADS_QUERY, NULL), "is_promoted");
+	PQfinish(connection);
+	return !leads;
+}
+
 /* Waits until there is a primary to clone, and returns it, or fails.  "own" is a local connection, or NULL. */
 static CtlPrimary *
 find_primary(const Ctl *ctl, const CtlLocal *local, PGconn *own)
@@ -97,8 +120,14 @@ find_primary(const Ctl *ctl, const CtlLocal *local, PGconn *own)
 	for (;;)
 	{
 		refuse_primary(local);
-		if ((primary = ctl_primary_find_for_standby(ctl, local, own, &wait, &problems)) != NULL)
+		primary = ctl_primary_find_for_standby(ctl, local, own, &wait, &problems);
+		if (primary && !is_deposed(local, primary))
 			return primary;
+		if (primary)
+		{
+			problems = psprintf("%s: it does not lead, and this node has followed a later primary", primary->name);
+			PQfinish(primary->connection);
+		}
 		if (!ctl_wait_for(&wait, "a primary"))
 			ctl_fail("could not find a primary to clone",
 					 psprintf("This node may have the only copy of acknowledged commits.\n%s", problems),
