@@ -560,6 +560,9 @@ is_of_transition(const CtlFinding *finding)
 {
 	const Finding *record = &finding->record;
 
+	/* A restart also ends the session in which the server is being checked. */
+	if (record->code == FINDING_NOT_CHECKED && record->seen <= LOGIN_FAILURE_NETWORK)
+		return true;
 	return is_brief(finding) || finding_has_trait(record, TRAIT_OF_TRANSITION) ||
 		(record->code != FINDING_NODE_DOWN &&
 		 (record->seen == LOGIN_FAILURE_NOT_LISTENING || record->seen == LOGIN_FAILURE_NOT_READY));

@@ -408,6 +408,20 @@ test_only_a_change_that_goes_well_is_excused(void **state)
 	assert_int_equal(severity_beside(ACTION_WAIT, FINDING_LOGIN_FAILED), SEVERITY_CRITICAL);
 	assert_int_equal(severity_beside(ACTION_OF(FINDING_SERVER_WAITING), FINDING_NOT_VOTING_YET), SEVERITY_CRITICAL);
 
+	/*
+	 * The former primary restarts while it is asked.  A server that hangs is
+	 * a fault.
+	 */
+	for (int hangs = 0; hangs <= 1; hangs++)
+	{
+		begin();
+		check->servers[0].has_changed = true;
+		add(FINDING_LEADER_MISSING, 0, CTL_NONE);
+		add(FINDING_NOT_CHECKED, 1, CTL_NONE)->seen = hangs ? LOGIN_FAILURE_TIMEOUT : LOGIN_FAILURE_NETWORK;
+		conclude();
+		assert_int_equal(find(FINDING_LEADER_MISSING)->record.severity, hangs ? SEVERITY_CRITICAL : SEVERITY_WARNING);
+	}
+
 	/* What has nothing to do with the change stays as it is. */
 	assert_int_equal(severity_beside(ACTION_WAIT, FINDING_LIBRARY_MISSING), SEVERITY_WARNING);
 	assert_int_equal(find(FINDING_LIBRARY_MISSING)->record.severity, SEVERITY_CRITICAL);
