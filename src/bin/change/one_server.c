@@ -60,7 +60,7 @@ await_stop(Ctl *ctl, CtlNode *node)
 {
 	CtlWait		wait = ctl_wait_begin(STOP_LIMIT_US);
 	CtlWait		comeback = ctl_wait_begin_fixed(RETURN_LIMIT_US);
-	int64		answer_us = Max(ctl->limit_us, RETURN_LIMIT_US);
+	int64		answer_us = Max(ctl->limit_us, Min(RETURN_LIMIT_US, ctl_wait_left_us(&wait)));
 	bool		is_there = false;
 	bool		is_first = true;
 	const char *reason;

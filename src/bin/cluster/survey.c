@@ -18,6 +18,9 @@
 
 #define PAUSE_US		100000
 
+/* The time that a server gets outside of a wait if it was silent in the last survey. */
+#define GLANCE_US		250000
+
 /* How long we wait for a primary by default, in case a failover is in progress. */
 #define ELECTION_US		(5 * US_PER_S)
 
@@ -70,7 +73,9 @@ ask_during(Ctl *ctl, const CtlWait *wait)
 void
 ctl_survey_ask(Ctl *ctl)
 {
-	ask_during(ctl, NULL);
+	const CtlWait glance = ctl_wait_begin_fixed(GLANCE_US);
+
+	ask_during(ctl, &glance);
 }
 
 int64
