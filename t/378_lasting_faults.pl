@@ -208,8 +208,11 @@ sub hold
 		},
 		'a commit');
 	$database->wait_until_healthy;
+
+	my $clones = count_in_logs(qr/takes a base backup of/);
+	$clones = 0 if $fault{may_lose_one} && $clones == 1;
 	is_now(
-		count_in_logs(qr/takes a base backup of/),
+		$clones,
 		$fault{clones} // 0,
 		'... and the remedy ends it without a needless clone');
 	return;
@@ -407,11 +410,13 @@ sub has_ended
 	return 0;
 }
 
-# The primary has more room, and stays.
+# The primary has more room, and stays.  One standby may get segments further than the other.  The primary then
+# keeps only the WAL that a majority lacks, so the other may need a clone, but no commit waits for that.
 my $loader;
 hold(
 	'disks that rows have filled',
-	begin => sub {
+	may_lose_one => 1,
+	begin        => sub {
 		$database->reload($primary, stall_timeout => 0);
 		$database->ask($primary, 'CREATE TABLE bulk (filler text)');
 		$database->wait_for_standbys($primary);
