@@ -10,6 +10,7 @@ use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
 use JSON::PP;
+use PgLeader::Build;
 use PgLeader::Cluster;
 use PgLeader::Container;
 use PgLeader::Ctl;
@@ -259,6 +260,17 @@ unlike($first->logged, qr/PAUSE command/, 'so far nothing was paused');
 #
 # The pause does not complete
 #
+
+{
+	# See late_pause.c.
+	local @PgLeader::Ctl::launcher =
+	  ('env', 'LD_PRELOAD=' . PgLeader::Build::module('late_pause'));
+	is_refused(
+		'RESUME overtakes PAUSE',
+		qr/PAUSE was interrupted/,
+		$all, $PgLeader::Limits::pause_option,
+		$first->options);
+}
 
 my $long = '';
 my $in   = "BEGIN; SELECT 'has' || ' begun';\n";

@@ -32,6 +32,7 @@
 
 #define DEFAULT_PORT			"6432"
 #define POLL_MS					50
+#define PAUSE_ARRIVAL_MS		1000
 #define COMMAND_LIMIT_US		INT64CONST(10000000)
 #define LOGINS_LIMIT_US			INT64CONST(1000000)
 #define LOGINS_INTERVAL_US		5000
@@ -637,6 +638,22 @@ ctl_pgbouncer_pause(CtlPooler *poolers, int count, int64 limit_us, bool (*is_int
 	return NULL;
 }
 
+/*
+ * Sends RESUME, and returns whether it has succeeded.  It can overtake a PAUSE
+ * that is not answered yet, since they have different connections.  The pooler
+ * would then stay paused, so RESUME is sent again when PAUSE has had its time.
+ */
+static bool
+order_resume(CtlPooler *pooler)
+{
+	if (order(pooler, "RESUME"))
+		return true;
+	if (!pooler->pauser || !error_has(pooler, "not paused"))
+		return false;
+	(void) follow_pause(pooler, PAUSE_ARRIVAL_MS);
+	return !*pooler->paused || order(pooler, "RESUME");
+}
+
 bool
 ctl_pgbouncer_resume(CtlPooler *pooler)
 {
@@ -647,7 +664,7 @@ ctl_pgbouncer_resume(CtlPooler *pooler)
 	 * A pooler that no longer listens counts as resumed, since its pause has
 	 * ended with its process.
 	 */
-	if (*pooler->paused && !order(pooler, "RESUME") && !error_has(pooler, "not paused") &&
+	if (*pooler->paused && !order_resume(pooler) && !error_has(pooler, "not paused") &&
 		!error_has(pooler, strerror(ECONNREFUSED)) && !error_has(pooler, strerror(ENOENT)))
 		return false;
 	*pooler->paused = false;
