@@ -97,18 +97,24 @@ read_timeline(const CtlLocal *local, const char *label)
 	return (uint32) strtoul(ctl_installation_read_control(local, label), NULL, 10);
 }
 
-/* Fails unless the local data is a standby that can follow the primary, and that replays without a delay. */
+/*
+ * Fails unless the local data is a standby that can follow the primary, and that replays without a delay.  The server
+ * may be running, and switch to the primary's timeline at any moment.  So the positions are read before the
+ * timelines, or a position of the new timeline could be taken for one beyond the end of the old.
+ */
 static void
 check_standby(const CtlLocal *local, const CtlPrimary *primary)
 {
+	uint64		checkpoint = parse_lsn(ctl_installation_read_control(local, "Latest checkpoint location"));
+	uint64		recovery_point = parse_lsn(ctl_installation_read_control(local, "Minimum recovery ending location"));
 	uint32		of_checkpoint = read_timeline(local, "Latest checkpoint's TimeLineID");
 	uint32		of_replay = read_timeline(local, "Min recovery ending loc's timeline");
 	const JoinStandbyFacts facts = {
 		.has_signal = ctl_file_exists(ctl_local_data_file(local, "standby.signal")),
 		.has_backup_label = ctl_file_exists(ctl_local_data_file(local, "backup_label")),
 		.state = ctl_installation_read_control(local, "Database cluster state"),
-		.checkpoint = parse_lsn(ctl_installation_read_control(local, "Latest checkpoint location")),
-		.min_recovery_point = parse_lsn(ctl_installation_read_control(local, "Minimum recovery ending location")),
+		.checkpoint = checkpoint,
+		.min_recovery_point = recovery_point,
 		.own = read_history(local, Max(of_checkpoint, of_replay)),
 		.of_primary = {primary->timeline, primary->history},
 		.is_delayed = ctl_editor_get_integer(ctl_local_editor(local), "recovery_min_apply_delay", 0) != 0

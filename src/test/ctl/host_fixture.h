@@ -665,9 +665,12 @@ ctl_installation_program(const CtlLocal *local, const char *name)
 char *
 ctl_installation_read_control(const CtlLocal *local, const char *label)
 {
+	char	   *value = pg_strdup(fact(label, "0"));
+
 	if (holds("damaged control file"))
 		pg_fatal("could not read the control file");
-	return pg_strdup(fact(label, "0"));
+	take_steps_at(label);
+	return value;
 }
 
 void

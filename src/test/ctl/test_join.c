@@ -104,6 +104,14 @@ test_standby_has_to_be_able_to_follow(void **state)
 		{"refused: *diverged", {TIMELINE "1", CHECKPOINT "0/1000"}},
 		{OWN_DATA, {TIMELINE "1", CHECKPOINT "0/800", "Minimum recovery ending location=0/1000"}},
 		{"refused: *diverged", {TIMELINE "1", CHECKPOINT "0/800", "Minimum recovery ending location=0/1001"}},
+		{
+			OWN_DATA,
+			{
+				TIMELINE "1", CHECKPOINT "0/800",
+				"at Min recovery ending loc's timeline: Minimum recovery ending location=0/2800",
+				"at Min recovery ending loc's timeline: Min recovery ending loc's timeline=3"
+			}
+		},
 		{"refused: *diverged", {TIMELINE "4"}},
 		{"refused: *diverged", {"Min recovery ending loc's timeline=4"}},
 		{OWN_DATA, {TIMELINE "1", "Min recovery ending loc's timeline=3"}},
