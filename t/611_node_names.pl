@@ -67,7 +67,7 @@ like($error, qr/name "node $standby"/, "and so does a user's text in quotes");
 ctl_answers(
 	[ @servers, qw(alter bert --role=voter) ],
 	0,
-	qr/node $standby \(bert\) was changed/,
+	qr/node $standby \(bert\) has these values already/,
 	'a message of pg_leaderctl');
 ctl_answers(
 	[ @servers, qw(transfer carl) ],

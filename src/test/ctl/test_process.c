@@ -50,9 +50,10 @@ ctl_container_end_service(int lock)
 	puts("<no service>");
 }
 
-void
+bool
 ctl_roll_call_receive(Run *about)
 {
+	return false;
 }
 
 /* Has the signal of the fact "signal" sent to "run", which is the parent of this process. */
