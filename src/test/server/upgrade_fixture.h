@@ -988,6 +988,11 @@ ctl_message_set_name(int node_id, const char *name)
 }
 
 void
+ctl_result_mark_changed(void)
+{
+}
+
+void
 ctl_answer_set_timeout(int64 timeout_us)
 {
 }
