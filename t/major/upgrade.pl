@@ -139,7 +139,11 @@ my $major = PgLeader::Major->new($cluster);
 
 my $starts = $cluster->starts($primary);
 
-# The file stands for a segment that a former primary has set aside for the archive.
+# The file stands for a segment that a former primary has set aside for the archive.  The replay of the
+# next checkpoint would release it.
+$cluster->ask(2, 'SELECT pg_wal_replay_pause()');
+$cluster->wait_for_sql(2,
+	q{SELECT pg_get_wal_replay_pause_state() = 'paused'});
 my $held = "$data/pg_leader.unarchived";
 make_path("$held/pgsql_tmp.wal");
 append_to_file("$held/pgsql_tmp.wal/" . '00000001' x 3, '');
@@ -148,6 +152,7 @@ $major->run_ok(
 	qr/\A1: .*holds WAL segments that the archive may lack/s,
 	'a standby that holds WAL is refused');
 remove_tree($held);
+$cluster->ask(2, 'SELECT pg_wal_replay_resume()');
 
 # Only from version 17 on does pg_upgrade keep the position of a subscription.
 if ($from < 17)
