@@ -202,7 +202,7 @@ is_deeply(
 	'status: a row for each node');
 like(
 	$out,
-	qr/\| lease +\| in_recovery \| +changed +\| note *$/m,
+	qr/\| lease +\| in_recovery \| +changed +\| +note *$/m,
 	'status: no column is about a replicated database');
 my ($leader, $term) =
   $out =~ /^Node (\d) leads in term (\d+)\. Of 3 servers, 3 agree\.$/m
