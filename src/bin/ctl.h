@@ -88,6 +88,18 @@ typedef struct CtlMember
 	int			port;			/* PostgreSQL's TCP port; 0 if not known */
 } CtlMember;
 
+/* What the files of this host say of its server, at the start of the program. */
+typedef enum CtlLocalState
+{
+	CTL_LOCAL_UNKNOWN,
+	CTL_LOCAL_STOPPED,
+	CTL_LOCAL_RUNNING,			/* its postmaster exists */
+	CTL_LOCAL_REJOINING,		/* the same, with a rewind or clone unfinished */
+	CTL_LOCAL_KEPT_STOPPED,		/* by a command that works on its data */
+	CTL_LOCAL_LEAVING			/* "leave" has not finished; it is no
+								 * local_node any more */
+} CtlLocalState;
+
 /* The parsed command line, and the servers that the command asks. */
 typedef struct Ctl
 {
@@ -101,6 +113,8 @@ typedef struct Ctl
 	uid_t		node_user;		/* as which user root uses that login; see
 								 * CtlServer.user */
 	bool		is_upgrading;	/* local_node has an unfinished major upgrade */
+	CtlLocalState local_state;
+	const char *start_command;	/* the shell command that starts local_node */
 	const char *plain_data;		/* without local_node, the data directory of a
 								 * server of this host that runs without
 								 * pg_leader; or NULL */

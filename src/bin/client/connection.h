@@ -56,10 +56,11 @@ typedef struct CtlNode
 	bool		has_timed_out;	/* CTL_UNREACHABLE because of the time limit */
 	LoginFailure timeout_cause; /* if so: what was seen until then; see
 								 * ctl_connection_timeout_cause() */
+	bool		was_accepted;	/* if so: its host had accepted the connection */
 	LoginFailure failure;		/* why it is CTL_UNREACHABLE; otherwise NONE */
 	bool		lacks_extension;	/* if CTL_REFUSED: its database has none */
-	PGresult   *plain;			/* if CTL_REFUSED: the answer to the fallback
-								 * query of ctl_view_ask_status(), or NULL */
+	PGresult   *plain;			/* the answer to the fallback query of
+								 * ctl_view_ask_status(), or NULL */
 	char	   *reason;			/* the error's reason code (common/refusal.h),
 								 * or NULL */
 	char	   *known_failure;	/* if set, queries fail with this message, and

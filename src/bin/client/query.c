@@ -604,6 +604,7 @@ end_question(CtlNode *node, int64 limit_us)
 	message = psprintf("%s within %g s", missing[node->state],
 					   (limit_us + 500) / 1000 / 1000.0);
 	node->timeout_cause = ctl_connection_timeout_cause(node);
+	node->was_accepted = node->state == CTL_CONNECTING && PQstatus(node->connection) != CONNECTION_STARTED;
 	forget_answer(node);
 	ctl_connection_give_up(node, message);
 	node->has_timed_out = true;

@@ -181,6 +181,13 @@ debian_instance(const CtlLocal *local)
 	return instance;
 }
 
+char *
+ctl_local_debian_unit(const CtlLocal *local)
+{
+	return local->cluster && !getenv("PG_CLUSTER_CONF_ROOT") && ctl_file_exists("/run/systemd/system") ?
+		psprintf("postgresql@%s", debian_instance(local)) : NULL;
+}
+
 CtlLocal *
 ctl_local_find(const CtlLocalOptions *options)
 {
@@ -194,10 +201,7 @@ ctl_local_find(const CtlLocalOptions *options)
 	for (size_t i = 0; i < lengthof(unwanted); i++)
 		unsetenv(unwanted[i]);
 	find_directories(local, options);
-	if (options->unit)
-		local->unit = pg_strdup(options->unit);
-	else if (local->cluster && !getenv("PG_CLUSTER_CONF_ROOT") && ctl_file_exists("/run/systemd/system"))
-		local->unit = psprintf("postgresql@%s", debian_instance(local));
+	local->unit = options->unit ? pg_strdup(options->unit) : ctl_local_debian_unit(local);
 	ctl_owner_become(local->data_directory, local->config_directory, local->unit);
 	if (chdir("/") != 0)
 		pg_fatal("could not change directory to \"/\": %m");

@@ -29,6 +29,12 @@
 #define CTL_PRIVATE_OPTIONS \
 CTL_NO_TCP_OPTION " --archive_command= --archive_library= --pg_leader.http_address= --pg_leader.on_leader_change="
 
+/*
+ * A setting that an unfinished "leave" has written, with the role in which the server leaves.  Being a setting, it is
+ * written atomically with the removal of pg_leader from shared_preload_libraries.
+ */
+#define LEAVING_SETTING			"pg_leaderctl.leaving"
+
 /* A server of this host.  All paths are absolute, and none of them need exist. */
 typedef struct CtlLocal
 {
@@ -69,6 +75,9 @@ extern CtlLocal *ctl_local_find(const CtlLocalOptions *options);
  * unit.
  */
 extern CtlLocal *ctl_local_find_to_read(const CtlLocalOptions *options);
+
+/* Returns the systemd unit that Debian has for the server, or NULL. */
+extern char *ctl_local_debian_unit(const CtlLocal *local);
 
 /* Returns the configuration directories of all Debian clusters. */
 extern SimpleStringList ctl_local_list_debian(void);

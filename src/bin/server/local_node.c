@@ -22,6 +22,7 @@
 #include "bin/lib/directory.h"
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
+#include "bin/lib/steps.h"
 #include "bin/lib/user.h"
 #include "bin/process/child.h"
 #include "bin/server/identity.h"
@@ -32,6 +33,8 @@
 #include "bin/server/tls.h"
 #include "common/logging.h"
 #include "common/member_layout.h"
+#include "common/start_lock.h"
+#include "fe_utils/string_utils.h"
 #include "utils/pidfile.h"
 
 /* The least time to wait for the child process that reads a node's files. */
@@ -46,6 +49,8 @@ typedef struct HostNode
 	bool		is_running;
 	bool		is_plain;		/* it runs, and is not set up as a node */
 	bool		is_upgrading;
+	CtlLocalState state;
+	char		start_command[4 * MAXPGPATH];
 	char		data_directory[MAXPGPATH];
 	char		secret_file[MAXPGPATH];
 	char		host[MAXPGPATH];	/* where to connect; usually a socket
@@ -113,10 +118,44 @@ observe_recorded(HostNode *node, const CtlLocal *local)
 }
 
 /*
+ * Returns the shell command by which the caller can start the server.  It depends neither on PGDATA nor on PATH.
+ * postmaster.opts begins with the path of the program that has last run.
+ */
+static char *
+make_start_command(const CtlLocal *local, bool is_root)
+{
+	const char *last = ctl_file_read(ctl_local_data_file(local, "postmaster.opts"), NULL);
+	const char *pg_ctl = last ? ctl_path(ctl_path_parent(pnstrdup(last, strcspn(last, "\"\n"))), "pg_ctl") : "";
+	PQExpBuffer command = createPQExpBuffer();
+
+	if (ctl_local_debian_unit(local))
+		return psprintf("sudo systemctl start %s", ctl_local_debian_unit(local));
+	if (local->cluster)
+		return psprintf("pg_ctlcluster %s start", local->cluster);
+	if (is_root)
+		appendPQExpBuffer(command, "sudo -u %s ", ctl_user_find(geteuid())->pw_name);
+	(void) appendShellStringNoError(command, access(pg_ctl, X_OK) == 0 ? pg_ctl : "pg_ctl");
+	appendPQExpBufferStr(command, " start -D ");
+	(void) appendShellStringNoError(command, local->config_directory);
+	appendPQExpBufferStr(command, " -l ");
+	(void) appendShellStringNoError(command, local->log_file);
+	return command->data;
+}
+
+static CtlLocalState
+find_state(const CtlLocal *local, bool is_running)
+{
+	if (!is_running)
+		return start_lock_is_taken(local->data_directory) ? CTL_LOCAL_KEPT_STOPPED : CTL_LOCAL_STOPPED;
+	return ctl_file_exists(ctl_local_data_file(local, REJOIN_PLAN_FILE)) ||
+		ctl_file_exists(ctl_local_data_file(local, REINIT_REQUEST_FILE)) ? CTL_LOCAL_REJOINING : CTL_LOCAL_RUNNING;
+}
+
+/*
  * Fills in *node from the files of the server that "options" selects.  This runs in the child process, which
  * becomes the server's owner, and exits with an error if "init" or "join" has not set up the server.  If the
  * user has not named the server and it does not load pg_leader, its node ID is -1, and only its port, its
- * data directory, is_plain and, if that is true, its host are set.
+ * data directory, its state, is_plain and, if that is true, its host are set.
  */
 static void
 describe(const CtlLocalOptions *options, bool is_named, HostNode *node)
@@ -134,6 +173,11 @@ describe(const CtlLocalOptions *options, bool is_named, HostNode *node)
 	node->node_id = ctl_identity_node_id(local);
 	node->port = ctl_postmaster_port(local);
 	strlcpy(node->data_directory, local->data_directory, sizeof(node->data_directory));
+	if (node->node_id < 0 && ctl_editor_get(editor, LEAVING_SETTING, NULL))
+		node->state = CTL_LOCAL_LEAVING;
+	if (is_named && node->state == CTL_LOCAL_LEAVING)
+		ctl_fail(psprintf("the server in \"%s\" has begun to leave its cluster", local->data_directory), NULL,
+				 "Run \"pg_leaderctl leave\" again to finish, unless that is still running.");
 	if (!is_named && !ctl_editor_is_preloaded(editor) &&
 		ctl_file_exists(ctl_path(local->config_directory, "postgresql.conf")))
 	{
@@ -156,6 +200,8 @@ describe(const CtlLocalOptions *options, bool is_named, HostNode *node)
 		pg_fatal("only the server's owner can use the OpenSSL engine of its sslkey");
 	node->owner = geteuid();
 	node->is_running = ctl_postmaster_is_running(local);
+	node->state = find_state(local, node->is_running);
+	strlcpy(node->start_command, make_start_command(local, is_root), sizeof(node->start_command));
 	node->is_upgrading = ctl_file_exists(ctl_local_data_file(local, UPGRADE_RECORD_FILE));
 	strlcpy(node->secret_file, ctl_local_data_file(local, ctl_editor_get(editor, "pg_leader.secret_file", "")),
 			sizeof(node->secret_file));
@@ -247,6 +293,8 @@ try_directory(Ctl *ctl, const char *directory)
 	if (!node || (servers->has_port && !is_at_port) ||
 		(servers->has_host && strcmp(node->host, servers->list->host) != 0))
 		return NULL;
+	if (node->state == CTL_LOCAL_LEAVING)
+		ctl->local_state = node->state;
 	if (node->is_plain && (is_at_port || !ctl->plain_data))
 	{
 		ctl->plain_data = node->data_directory;
@@ -412,6 +460,8 @@ ctl_local_node_find(Ctl *ctl)
 		return others;
 	ctl->plain_data = NULL;
 	ctl->is_upgrading = node->is_upgrading;
+	ctl->local_state = node->state;
+	ctl->start_command = node->start_command;
 	ctl->node_login = node->login;
 	ctl->node_user = geteuid() == 0 ? node->owner : 0;
 

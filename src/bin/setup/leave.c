@@ -54,12 +54,6 @@
 #include "common/shared_config.h"
 
 /*
- * A setting that records Leave.role for a repeated run.  Being a setting, it is written atomically with the
- * removal of pg_leader from shared_preload_libraries.
- */
-#define LEAVING			"pg_leaderctl.leaving"
-
-/*
  * Settings that record the state directory and the node directory for a repeated run, because pg_leader's own
  * settings, which name them, are removed before the state is.
  */
@@ -152,7 +146,7 @@ plan_files(const Leave *leave, bool is_node)
 		if (is_set_up_by_hand)
 			ctl_editor_unset(editor, "shared_preload_libraries");
 		ctl_editor_set(editor, "shared_preload_libraries", libraries);
-		ctl_editor_set(editor, LEAVING, leave->role);
+		ctl_editor_set(editor, LEAVING_SETTING, leave->role);
 		ctl_editor_save(editor);
 		ctl_plan_next_stage();
 	}
@@ -367,8 +361,9 @@ ctl_commands_leave(Ctl *ctl)
 	CtlLocal   *local = ctl_local_find(ctl->local);
 	CtlEditor  *editor = ctl_local_editor(local);
 	bool		is_node = ctl_identity_node_id(local) >= 0;
-	Leave		leave = {.ctl = ctl,.local = local,.editor = editor,.role = ctl_editor_get(editor, LEAVING, NULL)};
+	Leave		leave = {.ctl = ctl,.local = local,.editor = editor};
 
+	leave.role = ctl_editor_get(editor, LEAVING_SETTING, NULL);
 	if (!ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")))
 		pg_fatal("\"%s\" is not a data directory", local->data_directory);
 	ctl_changes_refuse_upgrade(local);
@@ -385,7 +380,8 @@ ctl_commands_leave(Ctl *ctl)
 		 * Remove a pg_leader.conf that is no longer included, if a run was
 		 * interrupted just before it would have removed the file.
 		 */
-		if (!ctl_editor_has_own_file(editor) && (left = ctl_file_read(own_file, NULL)) != NULL && strstr(left, LEAVING))
+		if (!ctl_editor_has_own_file(editor) && (left = ctl_file_read(own_file, NULL)) != NULL &&
+			strstr(left, LEAVING_SETTING))
 		{
 			ctl_result_mark_changed();
 			if (!ctl->dry_run)

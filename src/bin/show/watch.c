@@ -55,6 +55,7 @@ ctl_watch(Ctl *ctl, CtlLook look, const char *title, bool follows_members)
 			printf("%s%s", first || ctl->json ? "" : "\n", text);
 		free(text);
 		first = false;
+		ctl->local_state = CTL_LOCAL_UNKNOWN;
 		if (fflush(stdout) != 0 || ferror(stdout))
 			return CTL_CANNOT_TELL;
 
