@@ -14,7 +14,7 @@
  *
  * A finding is data: its code, its node, the other node, what was seen, and an action.  Programs decide by these,
  * and by the properties of the code in finding_list.h.  The words of a remedy are made last, by remedy.h.  The text is
- * for people, with one exception: pg_leaderctl 0.3 looks for phrases in the note.  bin/check/check_findings.c lists
+ * for people, with one exception: pg_leaderctl 0.3 looks for phrases in the note.  bin/cluster/old_words.c lists
  * these, and they must not be reworded.
  *
  * Used by the server and by pg_leaderctl.  Allocates with palloc().

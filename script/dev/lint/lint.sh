@@ -301,12 +301,15 @@ check_banned()
 	grep -rnE --include='*.c' --exclude=child.c '\b(v?fork|posix_spawnp?)\(' src/bin || true
 }
 
-# No decision may depend on the words of a finding.  Only check_findings.c reads those of released versions.
+# No decision may depend on the words of a finding or of an error.  Only old_words.c reads those of released versions.
 check_finding_words()
 {
 	local words='(->|\.)(text|detail|remedy|sentence|obstacle|(takeover|needed)_reason)\b'
-	grep -rnE --include='*.[ch]' --exclude=check_findings.c "\b(strstr|strcasestr|strn?cmp)\(.*$words" \
+	grep -rnE --include='*.[ch]' "\b(strstr|strcasestr|strn?cmp)\(.*$words" \
 		src/bin/check src/bin/show src/report src/sql src/http src/failover/lifecycle || true
+	grep -rnE --include='*.c' --exclude=old_words.c \
+		'\bstr(case)?str\((\w+->)?(message|hint|note|remedy|ctl_answer_error)\b' \
+		src/bin/change src/bin/check src/bin/cluster src/bin/restart src/bin/setup src/bin/show || true
 	grep -rnE --include='*.[ch]' --exclude=remedy.c '(\]\.|kind->)remedy\b' src || true
 }
 

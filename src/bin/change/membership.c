@@ -10,6 +10,7 @@
 #include "bin/change/commands.h"
 #include "bin/change/request.h"
 #include "bin/cluster/members.h"
+#include "bin/cluster/old_words.h"
 #include "bin/cluster/print.h"
 #include "bin/cluster/ticket.h"
 #include "bin/lib/clock.h"
@@ -37,17 +38,14 @@
 "SELECT node_id FROM pg_leader_nodes AS n JOIN pg_leader_peers AS p USING (node_id)" \
 " WHERE lower(n.address) = lower(%s) AND wanted_role = lower(%s) AND last_heard IS NULL AND NOT n.is_self"
 
-/*
- * Has the server refused for this reason?  A server before version 0.4 sends
- * no reason code, so its message and hint are searched for old_phrase instead.
- */
+/* Has the server refused for this reason?  A server before version 0.4 sends no reason code. */
 static bool
-is_refused_for(const CtlNode *node, const char *reason, const char *old_phrase)
+is_refused_for(const CtlNode *node, const char *reason)
 {
 	if (node->reason)
 		return strcmp(node->reason, reason) == 0;
 	return node->state == CTL_REFUSED &&
-		(strstr(node->message, old_phrase) || (node->hint && strstr(node->hint, old_phrase)));
+		(ctl_old_words_mean_refusal(node->message, reason) || ctl_old_words_mean_refusal(node->hint, reason));
 }
 
 /*
@@ -58,15 +56,15 @@ is_refused_for(const CtlNode *node, const char *reason, const char *old_phrase)
 static const char *
 hint_for(const Ctl *ctl, const CtlNode *node, bool has_failover)
 {
-	if (is_refused_for(node, REFUSAL_NODE_LEADS, "pg_leader_transfer()"))
+	if (is_refused_for(node, REFUSAL_NODE_LEADS))
 		return has_failover ? "Run \"pg_leaderctl switchover\" first." : "Run \"pg_leaderctl step-down\" first.";
-	if (is_refused_for(node, REFUSAL_NOT_STORED, "pg_leader_store_membership()"))
+	if (is_refused_for(node, REFUSAL_NOT_STORED))
 		return "Run \"pg_leaderctl store-membership\" first.  After that, the cluster cannot go back to pg_leader 0.2.";
-	if (is_refused_for(node, REFUSAL_MIN_COPIES, "lower min_copies"))
+	if (is_refused_for(node, REFUSAL_MIN_COPIES))
 		return "Add a voter, or run \"pg_leaderctl min-copies\" with a lower number, first.";
-	if (is_refused_for(node, REFUSAL_PAUSED, "paused => false"))
+	if (is_refused_for(node, REFUSAL_PAUSED))
 		return "The cluster is paused and has no leader.  Run \"pg_leaderctl resume\".";
-	if (is_refused_for(node, REFUSAL_NO_SUCH_NODE, "pg_leader_nodes") ||
+	if (is_refused_for(node, REFUSAL_NO_SUCH_NODE) ||
 		strcmp(node->sqlstate, COMPLETION_UNKNOWN) == 0)
 		return "\"pg_leaderctl nodes\" shows the membership.";
 	if (ctl->local->name && strcmp(node->sqlstate, UNDEFINED_FUNCTION) == 0)
@@ -325,7 +323,7 @@ was_member(const Ctl *ctl)
 static const CtlNode *
 was_removed(const Ctl *ctl, const CtlNode *leader)
 {
-	if (!is_refused_for(leader, REFUSAL_NO_SUCH_NODE, "pg_leader_nodes"))
+	if (!is_refused_for(leader, REFUSAL_NO_SUCH_NODE))
 		return NULL;
 	return was_member(ctl) || ctl_members_find_removed(ctl, ctl->node_id, NULL) >= 0 ? leader : NULL;
 }
@@ -429,8 +427,8 @@ ask_voters(Ctl *ctl, const CtlNode *told_by, Outcome *outcome)
 		ctl_wait_give_up(&wait, "a voter to be elected");
 	for (int i = 0; i < ctl->count; i++)
 	{
-		if (is_refused_for(&ctl->nodes[i], REFUSAL_NOT_LEADER, "is not the leader") ||
-			is_refused_for(&ctl->nodes[i], REFUSAL_PAUSED, "is not the leader"))
+		if (is_refused_for(&ctl->nodes[i], REFUSAL_NOT_LEADER) ||
+			(ctl->nodes[i].reason && is_refused_for(&ctl->nodes[i], REFUSAL_PAUSED)))
 			return false;
 	}
 	for (int i = 0; i < ctl->count; i++)

@@ -4,151 +4,26 @@
  *		Reads the servers' own findings, and reports those that no other check covers.
  *
  * Before version 0.6 of the extension, a finding has neither an action nor the
- * other node, and before 0.4 there is only the text of the server's note.  The
- * first part of this file recovers what it can from the words of those released
- * versions, so that nothing else in "check" depends on any wording.
+ * other node, and before 0.4 there is only the text of the server's note.
+ * cluster/old_words.h recovers what it can from the words of those versions.
  *
  *-------------------------------------------------------------------------
  */
 #include "postgres_fe.h"
 
-#include <ctype.h>
-
 #include "bin/check/check.h"
 #include "bin/client/extension.h"
+#include "bin/cluster/old_words.h"
 #include "bin/cluster/view.h"
 #include "bin/lib/clock.h"
 #include "common/remedy.h"
 
 /* ----------
- * The words of an older server
+ * An older server
  * ----------
  */
 
-/*
- * The phrases of an older server's note that "check" treats specially, and
- * their codes.  The first match counts.
- */
-static const struct
-{
-	const char *sign;
-	FindingCode code;
-}			old_phrases[] = {
-
-	{"the cluster is paused, so", FINDING_PAUSED},
-	{"new commits are guaranteed", FINDING_FEWER_COPIES},
-	{"waiting for a third node", FINDING_THIRD_NODE_NEEDED},
-	{" instead of a ", FINDING_ROLE_NOT_WANTED},
-	{"do not have their wanted roles", FINDING_ROLE_NOT_WANTED},
-	{"because min_copies is", FINDING_TOO_FEW_VOTERS},
-	{"can lower it", FINDING_TOO_FEW_VOTERS},
-	{"fewer than three", FINDING_TOO_FEW_NODES},
-	{"the primary is the only voter", FINDING_ONLY_VOTER},
-	{"needed standbys are ready", FINDING_TOO_FEW_STANDBYS},
-	{"commits wait", FINDING_COMMITS_WAITING},
-	{" silent for ", FINDING_NODE_SILENT},
-	{" never heard", FINDING_NODE_SILENT},
-};
-
-/* Returns the peers whose datagrams a server drops, and why, if only the notes of its peers say so. */
-static const char *const old_drops_query =
-"SELECT node_id, reason FROM pg_leader_peers, substring(note FROM 'datagrams from it are dropped: (.*)') AS reason"
-" WHERE reason IS NOT NULL";
-
-/*
- * Converts one phrase of the status note, in which an older server lists its
- * problems as text, into a finding.  An unknown phrase gets the code
- * FINDING_CODES.
- */
-static Finding
-recognize(const char *phrase)
-{
-	int			id = strncmp(phrase, "node ", strlen("node ")) == 0 ?
-	(int) strtol(phrase + strlen("node "), NULL, 10) : FINDING_NO_NODE;
-	Finding		other = finding_make(FINDING_CODES, id, phrase);
-
-	if (strncmp(phrase, "max_", strlen("max_")) == 0 && strstr(phrase, " but "))
-		return finding_make(FINDING_LIMITS_DIFFER, id, phrase);
-	for (size_t i = 0; i < lengthof(old_phrases); i++)
-	{
-		if (strstr(phrase, old_phrases[i].sign))
-			return finding_make(old_phrases[i].code, id, phrase);
-	}
-	other.severity = strstr(phrase, "not survive") ? SEVERITY_CRITICAL : SEVERITY_WARNING;
-	other.action = ACTION_READ_LOGS;
-	return other;
-}
-
-/*
- * Guesses the code of a row of pg_leader_check(), which returns none.  Only the
- * codes that "check" treats specially are recognized; otherwise returns
- * FINDING_CODES.
- */
-static FindingCode
-guess_old_code(const Finding *finding, const char *remedy)
-{
-	if (strcmp(finding->check, "login") == 0 && strstr(finding->text, strerror(ECONNREFUSED)))
-		return FINDING_NOT_LISTENING;
-	return strstr(remedy, "GRANT ") ? FINDING_REWIND_RIGHTS : FINDING_CODES;
-}
-
-/*
- * Gives an older server's finding about dropped datagrams its class, if the usual remedy would mislead.  A newer
- * library adds the true address, even before the extension is updated.
- */
-static void
-classify_old_drop(Finding *drop)
-{
-	static const char *const without_source = "not from its address";
-	static const char *const with_source = "not from its address, but from ";
-
-	if (!drop->detail || strncmp(drop->detail, without_source, strlen(without_source)) != 0)
-		return;
-	drop->seen = LOGIN_FAILURE_OTHER_ADDRESS;
-	drop->action = ACTION_READ_LOG;
-	if (strncmp(drop->detail, with_source, strlen(with_source)) == 0)
-	{
-		drop->action = ACTION_CORRECT_HOST_NAME;
-		drop->argument = drop->detail + strlen(with_source);
-	}
-}
-
-/* Gives the finding that action, if an older server's remedy is exactly the words of it. */
-static void
-recognize_action(Finding *finding, FindingAction action, const char *remedy)
-{
-	char	   *words = remedy_of_action(action);
-
-	if (finding->action == ACTION_TOLD && strcmp(words, remedy) == 0)
-	{
-		finding->action = action;
-		finding->argument = NULL;
-	}
-	pg_free(words);
-}
-
-/*
- * Completes a finding of a server that names no action.  Its remedy is passed on
- * as it is, unless it is that of a known action.
- */
-static void
-complete_old(Finding *finding, const char *remedy)
-{
-	const char *mention = strstr(finding->text, " node ");
-
-	finding->object = finding->text;
-	if (finding->code < FINDING_CODES)
-		recognize_action(finding, ACTION_OF(finding->code), remedy);
-	for (FindingAction action = ACTION_NONE + 1; action < FINDING_ACTIONS; action++)
-		recognize_action(finding, action, remedy);
-	if (finding_kinds[finding->code].depth == DEPTH_LOGIN && mention &&
-		isdigit((unsigned char) mention[strlen(" node ")]))
-		finding->other_id = (int) strtol(mention + strlen(" node "), NULL, 10);
-	if (finding->code == FINDING_DATAGRAMS_DROPPED)
-		classify_old_drop(finding);
-}
-
-/* Appends the rows of old_drops_query to the server's own findings. */
+/* Appends the rows of ctl_old_words_drops_query to the server's own findings. */
 static void
 take_old_drops(CtlCheck *check, CtlCheckedServer *server, const PGresult *rows)
 {
@@ -158,22 +33,8 @@ take_old_drops(CtlCheck *check, CtlCheckedServer *server, const PGresult *rows)
 										(int) strtol(PQgetvalue(rows, row, 0), NULL, 10), "datagrams are dropped");
 
 		drop->detail = ctl_check_text(check, "%s", PQgetvalue(rows, row, 1));
-		classify_old_drop(drop);
+		ctl_old_words_classify_drop(drop);
 	}
-}
-
-/*
- * Returns the length of the first phrase of a server's status note, a list of
- * problems.  A phrase ends at a semicolon outside of parentheses.
- */
-static size_t
-phrase_length(const char *note)
-{
-	size_t		length = 0;
-
-	for (int depth = 0; note[length] != '\0' && (depth > 0 || strncmp(note + length, "; ", 2) != 0); length++)
-		depth += (note[length] == '(') - (note[length] == ')');
-	return length;
 }
 
 /*
@@ -185,8 +46,8 @@ take_note(CtlCheck *check, CtlCheckedServer *server, const char *note)
 {
 	while (note && note[0] != '\0')
 	{
-		size_t		length = phrase_length(note);
-		Finding		finding = recognize(ctl_check_text(check, "%.*s", (int) length, note));
+		size_t		length = ctl_old_words_phrase_length(note);
+		Finding		finding = ctl_old_words_read_phrase(ctl_check_text(check, "%.*s", (int) length, note));
 
 		finding.object = finding.text;
 		findings_append(&server->findings, finding);
@@ -273,9 +134,9 @@ ctl_check_read_evidence(CtlCheck *check, const PGresult *rows, int row)
 		finding.argument = text_in(check, rows, row, RECORD_REMEDY, NULL);
 	}
 	if (PQgetisnull(rows, row, RECORD_CODE))
-		finding.code = guess_old_code(&finding, PQgetvalue(rows, row, RECORD_REMEDY));
+		finding.code = ctl_old_words_guess_code(&finding, PQgetvalue(rows, row, RECORD_REMEDY));
 	if (PQgetisnull(rows, row, RECORD_ACTION))
-		complete_old(&finding, PQgetvalue(rows, row, RECORD_REMEDY));
+		ctl_old_words_complete(&finding, PQgetvalue(rows, row, RECORD_REMEDY));
 	return finding;
 }
 
@@ -325,7 +186,7 @@ ctl_check_read_findings(CtlCheck *check)
 			take_note(check, &check->servers[server], ctl_view_field(&ctl->nodes[server], CTL_STATUS_NOTE));
 		chosen[server] &= answers[server].state != CTL_UNREACHABLE;
 	}
-	ctl_query_ask_aside(ctl->servers, ctl->nodes, answers, ctl->count, chosen, old_drops_query,
+	ctl_query_ask_aside(ctl->servers, ctl->nodes, answers, ctl->count, chosen, ctl_old_words_drops_query,
 						ctl_clock_now_us() + ctl->limit_us);
 	for (int server = 0; server < ctl->count; server++)
 	{

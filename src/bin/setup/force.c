@@ -119,6 +119,9 @@ check_all_are_reached(const CtlSetup *setup, SimpleStringList *servers, const PG
 	return NULL;
 }
 
+/* The SQLSTATE with which an older library refuses a null address.  No refusal of a force has it. */
+#define NULL_IS_REFUSED		"22023"
+
 /*
  * Asks the server whether it would agree to form a new cluster, as for "init --force", by calling
  * pg_leader_init() without an address, which changes nothing.  Returns NULL if it would, or else the reason
@@ -136,7 +139,7 @@ ask_server(PGconn *connection)
 	if (strcmp(ctl_sql_error_field(PG_DIAG_CONSTRAINT_NAME), REFUSAL_HAS_LEADER) == 0)
 		return refuse(NULL, "A cluster with a leader needs no force.  If this node is cut off, fix the network.",
 					  "the cluster has a leader");
-	if (strstr(ctl_answer_error(connection), "address must not be null"))
+	if (strcmp(ctl_sql_error_field(PG_DIAG_SQLSTATE), NULL_IS_REFUSED) == 0)
 		return refuse(NULL, "Restart it.", "the server still runs an older version of pg_leader");
 	return refuse(NULL, NULL, psprintf("the server refuses: %s", ctl_answer_error(connection)));
 }

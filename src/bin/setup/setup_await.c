@@ -9,6 +9,7 @@
 #include "postgres_fe.h"
 
 #include "bin/client/extension.h"
+#include "bin/cluster/old_words.h"
 #include "bin/cluster/view.h"
 #include "bin/lib/address.h"
 #include "bin/lib/steps.h"
@@ -129,7 +130,7 @@ refuses_to_rejoin(PGconn *connection, const char *note)
 
 	PQclear(rows);
 	if (!may_read)
-		return strstr(note, "pg_leader.allow_discard") != NULL;
+		return ctl_old_words_refuse_rejoin(note);
 	rows = ctl_sql_try(connection, "SELECT FROM pg_leader_get_findings() WHERE code = $1",
 					   finding_kinds[FINDING_REJOIN_REFUSED].name, NULL);
 	refuses = PQntuples(rows) > 0;

@@ -37,7 +37,7 @@ ctl_sql_connect(const char *host, int port, const char *database, const char *us
 const char *
 ctl_sql_error_field(int field)
 {
-	return fact("constraint", "");
+	return fact(field == PG_DIAG_SQLSTATE ? "sqlstate" : "constraint", "");
 }
 
 CtlJoinFile *
@@ -82,7 +82,7 @@ test_force_needs_all_running_servers_in_reach(void **state)
 		{"done: *node 2 at h2 runs*will follow", {"?code = 'nodes_restored' => row="}},
 		{"refused: *the server refuses", {"?pg_leader_init(NULL => error"}},
 		{"refused: *has a leader*needs no force", {"?pg_leader_init(NULL => error", "constraint=" REFUSAL_HAS_LEADER}},
-		{"refused: *older version", {"?pg_leader_init(NULL => error", "error=address must not be null"}},
+		{"refused: *older version", {"?pg_leader_init(NULL => error", "sqlstate=22023"}},
 		{"refused: *has a leader", {"&peers=host, reachable FROM", "at peers: ?SELECT is_leader => is_leader=t"}},
 		{UNREACHED("h0"), {"h0=running"}},
 		{UNREACHED("h0"), {"h0=running", "--yes"}},
