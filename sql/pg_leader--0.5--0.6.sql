@@ -105,3 +105,26 @@ COMMENT ON FUNCTION pg_leader_probe_evidence(interval, text) IS
 'as pg_leader_probe(), but with the columns of pg_leader_get_evidence()';
 REVOKE ALL ON FUNCTION pg_leader_probe_evidence(interval, text) FROM PUBLIC;
 GRANT EXECUTE ON FUNCTION pg_leader_probe_evidence(interval, text) TO pg_monitor;
+
+---
+--- Times without writes within a term
+---
+
+CREATE FUNCTION pg_leader_get_write_pauses(
+	OUT term bigint,
+	OUT resumed_at timestamptz,
+	OUT primary_id integer,
+	OUT primary_name text,
+	OUT reason text,
+	OUT writes_stopped interval)
+RETURNS SETOF record
+AS 'MODULE_PATHNAME', 'pg_leader_get_write_pauses'
+LANGUAGE C STRICT VOLATILE PARALLEL SAFE ROWS 100;
+REVOKE ALL ON FUNCTION pg_leader_get_write_pauses() FROM PUBLIC;
+GRANT EXECUTE ON FUNCTION pg_leader_get_write_pauses() TO pg_monitor;
+
+CREATE VIEW pg_leader_write_pauses AS
+	SELECT * FROM pg_leader_get_write_pauses() ORDER BY term, resumed_at;
+COMMENT ON VIEW pg_leader_write_pauses IS
+'the last 100 times that a primary has refused writes and then resumed, oldest first';
+GRANT SELECT ON pg_leader_write_pauses TO pg_monitor;

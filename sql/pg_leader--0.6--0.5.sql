@@ -3,6 +3,8 @@
 -- complain if script is sourced in psql, rather than via ALTER EXTENSION
 \echo Use "ALTER EXTENSION pg_leader UPDATE TO '0.5'" to load this file. \quit
 
+DROP VIEW pg_leader_write_pauses;
+DROP FUNCTION pg_leader_get_write_pauses();
 DROP FUNCTION pg_leader_get_evidence(), pg_leader_probe_evidence(interval, text);
 
 -- In 0.5, these functions have no grants of their own, and check their callers by themselves.

@@ -180,12 +180,55 @@ $line = changes('primary has priority 0',
 	sub { $database->reload($old, priority => 0) });
 is($line->{requested_by}, undef, 'an earlier request is not blamed');
 
+# Stops the standbys, and returns a time at which the primary has refused writes.
+sub takes_lease_away
+{
+	$database->stop('fast', $database->others($primary));
+	$database->wait_for_state($primary, 'read-only');
+	return $database->value($primary, 'SELECT now()');
+}
+
+# The standbys return, and renew the lease in the same term.
+$database->wait_for_standbys($primary);
+my $refused_at = takes_lease_away();
+$database->start($_) foreach $database->others($primary);
+$database->wait_for_primary;
+my $pause =
+  "SELECT reason || '|' || primary_name FROM pg_leader_write_pauses WHERE '$refused_at'"
+  . ' BETWEEN resumed_at - writes_stopped AND resumed_at';
+eventually
+{
+	$database->value_is(
+		$_, $pause,
+		"primary had no lease|db$primary",
+		"node $_ lists a pause within the term") foreach $database->ids;
+};
+my $paused = $primary;
+
 # After a checkpoint, the lines can only come from the files.
 my $before = lines_of($primary);
 my $began = $database->value($primary, q{SELECT date_trunc('second', now())});
 $database->ask($primary, 'CHECKPOINT');
 wait_for_files($database->ids);
-$database->stop('fast', $database->others($primary), $primary);
+
+# Returns the last line of a node's file, which has 185 bytes before the checksum.
+sub last_pause_of
+{
+	my $file = file_of($_[0]) =~ s/primaries$/pauses/r;
+	return -f $file ? substr(slurp_file($file), -185 - 4, 185) : "\0" x 185;
+}
+
+my $term = $database->value($primary, 'SELECT pg_leader_term()');
+foreach my $id ($database->ids)
+{
+	$database->wait_for(
+		sub { (unpack('q q L', last_pause_of($id)))[2] == $term },
+		"a pause in the file of node $id");
+}
+$refused_at = takes_lease_away();
+$database->wait_for(sub { (unpack('q q', last_pause_of($primary)))[1] == -1 },
+	'a pause without an end in the file');
+$database->stop('fast', $primary);
 truncate file_of($old), 200;
 $database->start_all;
 $database->ask_primary('INSERT INTO written VALUES (1)');
@@ -199,10 +242,17 @@ is_deeply(
 	'... which gets a line');
 $database->value_is(
 	$primary,
-	"SELECT writes_stopped > '0' AND changed_at - writes_stopped >= '$began'"
+	"SELECT changed_at - writes_stopped BETWEEN '$began' AND '$refused_at'"
 	  . ' FROM pg_leader_primary_changes ORDER BY term DESC LIMIT 1',
 	't',
-	'... with the time since the last checkpoint');
+	'... with the time since the primary began to refuse writes');
+eventually
+{
+	$database->value_is(
+		$paused, $pause,
+		"primary had no lease|db$paused",
+		'the pauses survive too');
+};
 $database->wait_for_log($old, qr/ignoring file .* because it is damaged/);
 eventually
 {
@@ -212,10 +262,19 @@ eventually
 #
 # pg_leaderctl
 #
+sub changes_in
+{
+	return
+	  scalar grep { $_->{reason} !~ /^primary had no |canceled$/ }
+	  rows_of($_[0]);
+}
+
 my ($status, $out) = ctl('history', $all);
-is( scalar(() = $out =~ /^ \d{4}-/mg),
-	scalar @$lines,
-	'history shows each change once');
+is(changes_in($out), scalar @$lines, 'history shows each change once');
+like(
+	$out,
+	qr/priority 0 *\n(?s:.*)\| +\| db$paused +\| +\d+\.\d\d s \| primary had no lease *\n(?s:.*)no primary at start/,
+	'... and a pause between them');
 like(
 	$out,
 	qr/\| db0 .*\| +\d+\.\d\d s \| switchover requested; asked by .*hara/,
@@ -235,11 +294,12 @@ is_deeply(
 	],
 	[ 1, 2, map { $_->{term} } @$lines[ -2, -1 ] ],
 	'JSON has both lists, also while a node is down');
+ok(@{ $answer->{write_pauses} }, '... and the pauses');
 
 ($status, $out, my $errors) = ctl('history', $all);
 my $port = $database->node($old)->port;
 is_deeply(
-	[ $status, scalar rows_of($out) ],
+	[ $status, changes_in($out) ],
 	[ 1,       scalar @$lines ],
 	'the table has no row for that node, which would look like a change');
 like(

@@ -136,7 +136,7 @@ my @views = lines_of(
 is( "@views",
 	'pg_leader_config pg_leader_findings pg_leader_history'
 	  . ' pg_leader_next_failover pg_leader_nodes pg_leader_peers pg_leader_primary_changes pg_leader_readiness'
-	  . ' pg_leader_status pg_stat_leader pg_stat_leader_drops pg_stat_leader_messages'
+	  . ' pg_leader_status pg_leader_write_pauses pg_stat_leader pg_stat_leader_drops pg_stat_leader_messages'
 	  . ' pg_stat_leader_refusals',
 	'the views');
 

@@ -19,6 +19,7 @@
 #define ARCHIVED_FILE			"pg_leader.archived"
 #define SLOT_LIST_FILE			"pg_logical/pg_leader_slots"
 #define PRIMARY_CHANGES_FILE	"pg_logical/pg_leader_primaries"
+#define WRITE_PAUSES_FILE		"pg_logical/pg_leader_pauses"
 #define SERVER_LIST_FILE		"pg_logical/pg_leader_servers"
 #define RECOVERY_FILE			"pg_logical/pg_leader_recovery"
 

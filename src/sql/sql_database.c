@@ -40,6 +40,7 @@
 PG_FUNCTION_INFO_V1(pg_leader_get_database);
 PG_FUNCTION_INFO_V1(pg_leader_get_server_state);
 PG_FUNCTION_INFO_V1(pg_leader_get_primary_changes);
+PG_FUNCTION_INFO_V1(pg_leader_get_write_pauses);
 PG_FUNCTION_INFO_V1(pg_leader_get_next_failover);
 PG_FUNCTION_INFO_V1(pg_leader_commit_outcome);
 
@@ -256,7 +257,7 @@ pg_leader_get_primary_changes(PG_FUNCTION_ARGS)
 
 	sql_functions_check_running();
 	sql_row_begin_set(fcinfo, &row);
-	list = primary_changes_read();
+	list = primary_changes_read(LIST_OF_CHANGES);
 	for (const PrimaryChange *line = list->lines; line < list->lines + list->count; line++)
 	{
 		sql_row_add_count(&row, line->term);
@@ -266,6 +267,30 @@ pg_leader_get_primary_changes(PG_FUNCTION_ARGS)
 		sql_row_add_text(&row, primary_changes_reason(line));
 		sql_row_add_foreign_text(&row, line->requested_by);
 		add_duration(&row, line->stopped_ms >= 0, line->stopped_ms * CLOCK_NS_PER_MS);
+		sql_row_put(&row);
+	}
+	return (Datum) 0;
+}
+
+/* SQL function that returns a row for each time that a primary has refused writes and then resumed. */
+Datum
+pg_leader_get_write_pauses(PG_FUNCTION_ARGS)
+{
+	const PrimaryChanges *list;
+	SqlRow		row;
+
+	sql_functions_check_running();
+	sql_row_begin_set(fcinfo, &row);
+	list = primary_changes_read(LIST_OF_PAUSES);
+	for (const PrimaryChange *line = list->lines; line < list->lines + list->count; line++)
+	{
+		if (line->stopped_ms < 0)
+			continue;
+		sql_row_add_count(&row, line->term);
+		sql_row_add_timestamp(&row, line->changed_at + line->stopped_ms * 1000);
+		add_primary(&row, &line->to);
+		sql_row_add_text(&row, primary_changes_reason(line));
+		add_duration(&row, true, line->stopped_ms * CLOCK_NS_PER_MS);
 		sql_row_put(&row);
 	}
 	return (Datum) 0;

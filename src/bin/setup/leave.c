@@ -259,6 +259,7 @@ remove_files(const Leave *leave)
 	remove_state(ctl_local_data_file(local, ctl_editor_get(leave->editor, FORMER_STATE, "pg_leader")));
 	ctl_file_remove(ctl_local_data_file(local, SLOT_LIST_FILE));
 	ctl_file_remove(ctl_local_data_file(local, PRIMARY_CHANGES_FILE));
+	ctl_file_remove(ctl_local_data_file(local, WRITE_PAUSES_FILE));
 	ctl_file_remove(ctl_local_data_file(local, SERVER_LIST_FILE));
 	ctl_file_remove(ctl_local_data_file(local, RECOVERY_FILE));
 	ctl_directory_remove_listed(local->data_directory, of_data);

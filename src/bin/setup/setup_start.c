@@ -168,6 +168,7 @@ undo_first_start(void *argument)
 		ctl_setup_remove_slot_copies(local, ctl_local_is_standby(local));
 		ctl_file_remove(ctl_local_data_file(local, SLOT_LIST_FILE));
 		ctl_file_remove(ctl_local_data_file(local, PRIMARY_CHANGES_FILE));
+		ctl_file_remove(ctl_local_data_file(local, WRITE_PAUSES_FILE));
 		ctl_file_remove(ctl_local_data_file(local, SERVER_LIST_FILE));
 	}
 }

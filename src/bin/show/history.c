@@ -6,7 +6,8 @@
  *
  * There are two histories.  The changes of primary are replicated and
  * permanent.  A node may lag, or lack some of them, so the changes from all
- * nodes are merged by term.
+ * nodes are merged by term.  The pauses of writes within a term are kept in
+ * the same way, and are shown between them.
  *
  * Each node also records its own steps in elections, and keeps them until it
  * restarts.  These are merged by the time on each node's clock.  The steps of
@@ -34,7 +35,8 @@ static const char *const history_query =
 "SELECT n.id, (extract(epoch FROM changed_at) * 1000000)::bigint, term, old_role, new_role,"
 " old_leader_id, leader_id, concat_ws('; asked by ', reason, requested_by),"
 " jsonb_build_object('node_id', n.id) || to_jsonb(h),"
-" to_regclass(" CTL_NAMES("pg_leader_primary_changes") ")"
+" to_regclass(" CTL_NAMES("pg_leader_primary_changes") "),"
+" nullif(" CTL_MAY_CALL("pg_leader_get_write_pauses()") ", false)"
 " FROM pg_leader_node_id() AS n(id) LEFT JOIN pg_leader_history AS h ON true"
 " ORDER BY number";
 
@@ -49,8 +51,9 @@ typedef enum HistoryColumn
 	HISTORY_LEADER_ID,
 	HISTORY_REASON,				/* includes the requester, if there was one */
 	HISTORY_JSON,				/* node_id and the view's whole row */
-	HISTORY_PRIMARIES_VIEW		/* NULL: the extension lacks
+	HISTORY_PRIMARIES_VIEW,		/* NULL: the extension lacks
 								 * pg_leader_primary_changes */
+	HISTORY_HAS_PAUSES			/* NULL: the user cannot read the pauses */
 } HistoryColumn;
 
 /*
@@ -68,6 +71,13 @@ static const char *const primaries_query =
 " round(extract(epoch FROM writes_stopped), 2) || ' s', concat_ws('; asked by ', reason, requested_by),"
 " to_jsonb(c) || jsonb_build_object('writes_stopped', extract(epoch FROM writes_stopped)::float8)"
 " FROM c ORDER BY term";
+
+/* The pauses of writes, in the same columns, but with no old primary. */
+static const char *const pauses_query =
+"SELECT term, (extract(epoch FROM resumed_at) * 1000000)::bigint, NULL, coalesce(primary_name, primary_id::text),"
+" round(extract(epoch FROM writes_stopped), 2) || ' s', reason,"
+" to_jsonb(p) || jsonb_build_object('writes_stopped', extract(epoch FROM writes_stopped)::float8)"
+" FROM pg_leader_get_write_pauses() AS p ORDER BY 2";
 
 typedef enum PrimariesColumn
 {
@@ -186,6 +196,28 @@ merge(const Ctl *ctl, const CtlNode *nodes, int order_column, bool is_replicated
 	return changes;
 }
 
+/* Returns one history with each pause after the change of primary that began its term. */
+static Changes
+interleave(const Ctl *ctl, const Changes *primaries, const Changes *pauses)
+{
+	Changes		all = {.rows = pg_malloc((primaries->count + pauses->count) * sizeof(Change))};
+	int			next = 0;
+
+	for (const Change *pause = pauses->rows; pause < pauses->rows + pauses->count; pause++)
+	{
+		int64		term = strtoll(field_of(pause, PRIMARIES_TERM), NULL, 10);
+
+		while (next < primaries->count && primaries->rows[next].order <= term)
+			all.rows[all.count++] = primaries->rows[next++];
+		all.rows[all.count++] = *pause;
+	}
+	while (next < primaries->count)
+		all.rows[all.count++] = primaries->rows[next++];
+	if (ctl->row_limit > 0)
+		all.first = Max(0, all.count - ctl->row_limit);
+	return all;
+}
+
 static void
 warn_of_unread(const CtlNode *node)
 {
@@ -196,23 +228,20 @@ warn_of_unread(const CtlNode *node)
 }
 
 /*
- * Queries the history of changes of primary at the servers that have the view
- * pg_leader_primary_changes, if are_wanted is true.  Returns a new array of
- * nodes, so that ctl->nodes keep their answers.
+ * Queries a part of the replicated history, if the output needs it, at the
+ * servers whose first answer has a value in the column "condition".  Returns a
+ * new array of nodes, so that ctl->nodes keep their answers.
  */
 static CtlNode *
-ask_for_primaries(const Ctl *ctl, bool are_wanted)
+ask_again(const Ctl *ctl, HistoryColumn condition, const char *query)
 {
+	bool		is_wanted = ctl->json || (!ctl->verbose && ctl->node_id < 0);
 	CtlNode    *nodes = pg_malloc0(ctl->count * sizeof(CtlNode));
 	bool	   *chosen = pg_malloc(ctl->count * sizeof(bool));
 
 	for (int i = 0; i < ctl->count; i++)
-	{
-		chosen[i] = are_wanted && is_shown(ctl, &ctl->nodes[i]) &&
-			ctl_view_field(&ctl->nodes[i], HISTORY_PRIMARIES_VIEW);
-	}
-	ctl_query_ask_aside(ctl->servers, ctl->nodes, nodes, ctl->count, chosen, primaries_query,
-						ctl_clock_now_us() + ctl->limit_us);
+		chosen[i] = is_wanted && is_shown(ctl, &ctl->nodes[i]) && ctl_view_field(&ctl->nodes[i], condition);
+	ctl_query_ask_aside(ctl->servers, ctl->nodes, nodes, ctl->count, chosen, query, ctl_clock_now_us() + ctl->limit_us);
 
 	/*
 	 * An error is only a warning, as a role may have been granted only the
@@ -303,7 +332,7 @@ add_json_list(PQExpBuffer json, const char *key, const Changes *changes, int col
 }
 
 static void
-print_json(const Ctl *ctl, const Changes *steps, const Changes *primaries)
+print_json(const Ctl *ctl, const Changes *steps, const Changes *primaries, const Changes *pauses)
 {
 	PQExpBuffer json = createPQExpBuffer();
 	const char *id;
@@ -312,6 +341,7 @@ print_json(const Ctl *ctl, const Changes *steps, const Changes *primaries)
 	ctl_json_open(json, '{');
 	add_json_list(json, "history", steps, HISTORY_JSON);
 	add_json_list(json, "primary_changes", primaries, PRIMARIES_JSON);
+	add_json_list(json, "write_pauses", pauses, PRIMARIES_JSON);
 	ctl_json_key(json, "nodes");
 	ctl_json_open(json, '[');
 	for (i = 0; i < ctl->count; i++)
@@ -334,9 +364,12 @@ ctl_commands_history(Ctl *ctl)
 	int			answered = 0;
 	int			shown = 0;
 	bool		lacks_given = false;
-	CtlNode    *again;
+	CtlNode    *of_primaries;
+	CtlNode    *of_pauses;
 	Changes		steps;
 	Changes		primaries;
+	Changes		pauses;
+	Changes		both;
 	int			i;
 
 	ctl_query_ask(ctl->servers, ctl->nodes, ctl->count, history_query,
@@ -348,19 +381,26 @@ ctl_commands_history(Ctl *ctl)
 		shown += is_shown(ctl, &ctl->nodes[i]);
 	}
 
-	again = ask_for_primaries(ctl, ctl->json || (!ctl->verbose && ctl->node_id < 0));
+	of_primaries = ask_again(ctl, HISTORY_PRIMARIES_VIEW, primaries_query);
+	of_pauses = ask_again(ctl, HISTORY_HAS_PAUSES, pauses_query);
 	steps = merge(ctl, ctl->nodes, HISTORY_CHANGED_AT, false);
-	primaries = merge(ctl, again, PRIMARIES_TERM, true);
+	primaries = merge(ctl, of_primaries, PRIMARIES_TERM, true);
+	pauses = merge(ctl, of_pauses, PRIMARIES_CHANGED_AT, true);
+	both = interleave(ctl, &primaries, &pauses);
 	if (ctl->json)
-		print_json(ctl, &steps, &primaries);
-	else if (primaries.count > 0)
-		print_primaries(ctl, &primaries);
+		print_json(ctl, &steps, &primaries, &pauses);
+	else if (both.count > 0)
+		print_primaries(ctl, &both);
 	else
 		print_table(ctl, &steps, step_columns, lengthof(step_columns), true);
 	pg_free(steps.rows);
 	pg_free(primaries.rows);
-	ctl_query_end(again, ctl->count);
-	pg_free(again);
+	pg_free(pauses.rows);
+	pg_free(both.rows);
+	ctl_query_end(of_primaries, ctl->count);
+	ctl_query_end(of_pauses, ctl->count);
+	pg_free(of_primaries);
+	pg_free(of_pauses);
 
 	if (ctl->node_id >= 0)
 	{

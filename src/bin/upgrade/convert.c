@@ -221,6 +221,8 @@ ctl_upgrade_convert(const Upgrade *upgrade, const PGresult *slots)
 	keep_timeline(shadow, converted);
 	ctl_upgrade_tree_copy(ctl_local_data_file(shadow, PRIMARY_CHANGES_FILE),
 						  ctl_local_data_file(converted, PRIMARY_CHANGES_FILE));
+	ctl_upgrade_tree_copy(ctl_local_data_file(shadow, WRITE_PAUSES_FILE),
+						  ctl_local_data_file(converted, WRITE_PAUSES_FILE));
 
 	/*
 	 * The server has to run even if there are no slots.  pg_resetwal leaves

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * primary_changes.c
- *		The persistent history of the cluster, with one line for each change of primary.
+ *		The persistent history of the cluster, with a line for each change of primary and each pause of writes.
  *
  * The new primary makes the line, as it is the only node that is sure to be there.  Just before it accepts
  * writes, it inserts the whole list into its WAL.  So any node that has a commit of a term also has that
@@ -24,7 +24,14 @@
  *
  * Either source counts only if it is about the timeline that the new primary continues.  If neither tells when
  * writes stopped, as after a restart of all nodes, the time of the old primary's last commit or checkpoint stands
- * in.  No decision depends on anything in this file.
+ * in.
+ *
+ * A primary can also refuse writes for a while and then resume, as when it lacks the lease.  Its ticker puts these
+ * pauses into a second list, which is replicated and stored in the same way.  The first list cannot take them,
+ * because all versions keep one line for each term there.  A pause that has not ended tells the next primary when
+ * writes stopped, but is not shown, since that primary's line counts the same time.
+ *
+ * No decision depends on anything in this file.
  *
  *-------------------------------------------------------------------------
  */
@@ -56,10 +63,11 @@
 #include "utils/timestamp.h"
 
 /*
- * The prefixes of the two kinds of logical messages in the WAL.  If a layout is ever changed, it needs a new
+ * The prefixes of the kinds of logical messages in the WAL.  If a layout is ever changed, it needs a new
  * prefix, and the file needs a new name.
  */
 #define LIST_PREFIX			"pg_leader primary changes"
+#define PAUSES_PREFIX		"pg_leader write pauses"
 #define FAREWELL_PREFIX		"pg_leader farewell"
 
 #define LINE_HEAD_SIZE		offsetof(PrimaryChange, requested_by)
@@ -70,13 +78,16 @@
  */
 #define SILENT_TIMEOUTS		4
 
+/* A pause of writes that has lasted this long is stored before it ends. */
+#define LONG_PAUSE_MS		2000
+
 /* The first and the longest pause between attempts to write the file. */
 #define FIRST_PAUSE_NS		CLOCK_NS_PER_S
 #define LONGEST_PAUSE_NS	(60 * CLOCK_NS_PER_S)
 
 /*
- * Why a primary was replaced.  These numbers are stored on disk and sent to other nodes, so they must not
- * change.
+ * Why a primary was replaced, or has paused.  These numbers are stored on disk and sent to other nodes, so they
+ * must not change.
  */
 typedef enum ChangeCause
 {
@@ -90,7 +101,10 @@ typedef enum ChangeCause
 	CAUSE_STALLED,
 	CAUSE_UNHEALTHY,
 	CAUSE_STATE,
-	CAUSE_RESIGNED
+	CAUSE_RESIGNED,
+	CAUSE_NO_LEASE,
+	CAUSE_NO_ROOM,
+	CAUSE_CANCELED
 } ChangeCause;
 
 static const char *const reasons[] = {
@@ -103,7 +117,22 @@ static const char *const reasons[] = {
 	[CAUSE_STALLED] = "replication stalled",
 	[CAUSE_UNHEALTHY] = "primary cannot serve clients",
 	[CAUSE_STATE] = "primary cannot keep its state",
-	[CAUSE_RESIGNED] = "primary resigned"
+	[CAUSE_RESIGNED] = "primary resigned",
+	[CAUSE_NO_LEASE] = "primary had no lease",
+	[CAUSE_NO_ROOM] = "primary had no space or IDs",
+	[CAUSE_CANCELED] = "switchover canceled"
+};
+
+/* Where each list is kept in the WAL and on disk. */
+static const struct
+{
+	const char *prefix;
+	const char *path;
+}			stores[] =
+
+{
+	[LIST_OF_CHANGES] = {LIST_PREFIX, PRIMARY_CHANGES_FILE},
+	[LIST_OF_PAUSES] = {PAUSES_PREFIX, WRITE_PAUSES_FILE}
 };
 
 /* What the ticker has last heard from a primary. */
@@ -138,11 +167,12 @@ typedef struct Farewell
 typedef struct SharedChanges
 {
 	/*
-	 * The list and the farewell are written by the startup process.  After
-	 * recovery, the failover worker writes the list.
+	 * The lists and the farewell are written by the startup process.  After
+	 * recovery, the failover worker writes the changes, and the ticker the
+	 * pauses.
 	 */
-	ChangeCount list_changes;
-	PrimaryChanges list;
+	ChangeCount list_changes[lengthof(stores)];
+	PrimaryChanges lists[lengthof(stores)];
 
 	/*
 	 * The last one that was replayed.  It is read only after recovery, and so
@@ -167,9 +197,24 @@ static SharedChanges *shared = NULL;
  * ----------
  */
 
+static bool
+is_pause(const PrimaryChange *line)
+{
+	return line->cause == CAUSE_NO_LEASE || line->cause == CAUSE_NO_ROOM || line->cause == CAUSE_CANCELED;
+}
+
+/* A term has one change of primary, but any number of pauses, which differ in their times. */
+static bool
+is_before(const PrimaryChange *line, const PrimaryChange *other)
+{
+	if (line->term != other->term)
+		return line->term < other->term;
+	return is_pause(line) && line->changed_at < other->changed_at;
+}
+
 /*
- * Inserts a line, which describes one change of primary, into the list, in the order of terms.  It replaces a
- * line of the same term.  If the list is full, the oldest line is dropped, which may be the new one.
+ * Inserts a line into the list at its place, or replaces the line of the same change or pause.  If the list is
+ * full, the oldest line is dropped, which may be the new one.
  */
 static void
 put_line(PrimaryChanges *list, const PrimaryChange *line)
@@ -177,9 +222,9 @@ put_line(PrimaryChanges *list, const PrimaryChange *line)
 	PrimaryChange *lines = list->lines;
 	int			place = 0;
 
-	while (place < list->count && lines[place].term < line->term)
+	while (place < list->count && is_before(&lines[place], line))
 		place++;
-	if (place == list->count || lines[place].term != line->term)
+	if (place == list->count || is_before(line, &lines[place]))
 	{
 		if (list->count < PRIMARY_CHANGES_MAX)
 			memmove(&lines[place + 1], &lines[place], (list->count++ - place) * sizeof(*line));
@@ -191,7 +236,30 @@ put_line(PrimaryChanges *list, const PrimaryChange *line)
 	lines[place] = *line;
 }
 
-/* Returns the stored form of the list of changes of primary, for the WAL and the file. */
+static void
+add_line(PrimaryListKind kind, const PrimaryChange *line)
+{
+	change_begin(&shared->list_changes[kind]);
+	put_line(&shared->lists[kind], line);
+	change_end(&shared->list_changes[kind]);
+}
+
+static bool
+try_copy_list(PrimaryListKind kind, PrimaryChanges *copy)
+{
+	return change_try_copy(&shared->list_changes[kind], copy, &shared->lists[kind], sizeof(*copy));
+}
+
+/* Returns the last line of a list of pauses if that pause has not ended, and otherwise NULL. */
+static const PrimaryChange *
+unended_pause(const PrimaryChanges *pauses)
+{
+	if (pauses->count == 0 || pauses->lines[pauses->count - 1].stopped_ms >= 0)
+		return NULL;
+	return &pauses->lines[pauses->count - 1];
+}
+
+/* Returns the stored form of a list, for the WAL and the file. */
 static StringInfo
 encode(const PrimaryChanges *list)
 {
@@ -205,10 +273,7 @@ encode(const PrimaryChanges *list)
 	return bytes;
 }
 
-/*
- * Adds the lines of a list of changes of primary in its stored form to "list".  Returns false if the bytes are
- * damaged.
- */
+/* Adds the lines of a list in its stored form to "list".  Returns false if the bytes are damaged. */
 static bool
 merge(PrimaryChanges *list, const char *bytes, size_t size)
 {
@@ -234,11 +299,11 @@ merge(PrimaryChanges *list, const char *bytes, size_t size)
 }
 
 PrimaryChanges *
-primary_changes_read(void)
+primary_changes_read(PrimaryListKind kind)
 {
 	PrimaryChanges *list = palloc0(sizeof(*list));
 
-	if (shared != NULL && !change_copy(&shared->list_changes, list, &shared->list, sizeof(*list)))
+	if (shared != NULL && !change_copy(&shared->list_changes[kind], list, &shared->lists[kind], sizeof(*list)))
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_IN_USE),
 				 errmsg("could not read the changes of primary while they are being updated")));
@@ -259,6 +324,38 @@ primary_changes_reason(const PrimaryChange *line)
 /* The last time at which this server accepted writes, or 0 if it never has. */
 static uint64 accepted_ns = 0;
 
+/* The pause of writes that is going on, if its cause is not CAUSE_UNKNOWN, and whether it has a line yet. */
+static PrimaryChange present_pause = {.from.id = RAFT_NO_NODE};
+static bool is_pause_listed = false;
+
+/* Returns how a line of the history names this node. */
+static PrimaryNode
+own_node(void)
+{
+	PrimaryNode node = {.id = guc_node_id,.address = members_current()->membership.members[guc_node_id].address};
+
+	(void) gethostname(node.host, sizeof(node.host) - 1);
+	node.host[strcspn(node.host, ".")] = '\0';
+	return node;
+}
+
+/*
+ * Follows a pause of writes that has lasted for "length_ms".  It gets a line when it ends, or when it has lasted for
+ * longer than a change of primary normally takes, because the server may then stop before the pause ends.
+ */
+static void
+follow_pause(int64 length_ms, bool has_ended)
+{
+	if (!has_ended && (is_pause_listed || length_ms < LONG_PAUSE_MS))
+		return;
+	present_pause.stopped_ms = has_ended ? length_ms : -1;
+	present_pause.to = own_node();
+	add_line(LIST_OF_PAUSES, &present_pause);
+	is_pause_listed = !has_ended;
+	if (has_ended)
+		present_pause.cause = CAUSE_UNKNOWN;
+}
+
 /*
  * Brings accepted_ns up to date.  If the server accepted writes at the previous call, it has done so until now,
  * or until its lease ended.  That holds because whatever else ends writes wakes the ticker process, which then
@@ -268,11 +365,36 @@ void
 primary_changes_observe(const RaftView *view)
 {
 	static uint64 accepts_until_ns = 0;
+	static uint64 term = 0;
+	uint64		now_ns = clock_now_ns();
+	uint64		room_until_ns = room_watch_accepted_until_ns();
+	bool		has_room = room_until_ns > now_ns;
+	bool		has_lapsed = accepts_until_ns != 0 && accepts_until_ns < now_ns;
+	int64		refused_ms;
 
-	if (accepts_until_ns != 0)
-		accepted_ns = Min(clock_now_ns(), accepts_until_ns);
-	accepted_ns = Min(accepted_ns, room_watch_accepted_until_ns());
+	if (accepts_until_ns != 0 && present_pause.cause == CAUSE_UNKNOWN)
+		accepted_ns = Min(now_ns, accepts_until_ns);
+	accepted_ns = Min(accepted_ns, room_until_ns);
 	accepts_until_ns = lifecycle_write_status() == WRITES_TAKEN && !ShutdownRequestPending ? view->lease_end_ns : 0;
+	if (accepts_until_ns != 0)
+		term = view->lease_term;
+	if (accepted_ns == 0)
+		return;
+
+	refused_ms = (now_ns - accepted_ns) / CLOCK_NS_PER_MS;
+	if (present_pause.cause == CAUSE_UNKNOWN && (has_lapsed || !has_room || accepts_until_ns == 0))
+	{
+		present_pause.changed_at = GetCurrentTimestamp() - refused_ms * 1000;
+		present_pause.term = term;
+		if (!has_room)
+			present_pause.cause = CAUSE_NO_ROOM;
+		else
+			present_pause.cause = has_lapsed || view->lease_end_ns <= now_ns ? CAUSE_NO_LEASE : CAUSE_CANCELED;
+	}
+	if (present_pause.cause != CAUSE_UNKNOWN)
+		follow_pause(refused_ms, has_room && accepts_until_ns > now_ns);
+	if (present_pause.cause == CAUSE_UNKNOWN)
+		accepted_ns = now_ns;
 }
 
 static bool
@@ -397,6 +519,36 @@ primary_changes_learn(const RaftMessage *message)
  * ----------
  */
 
+static void
+log_list(PrimaryListKind kind, const PrimaryChanges *list)
+{
+	StringInfo	bytes = encode(list);
+
+	XLogSetAsyncXactLSN(wal_message_insert(stores[kind].prefix, bytes->data, bytes->len));
+}
+
+/*
+ * Writes the list of pauses into the WAL if it has changed.  During a pause, which may be for lack of space, that
+ * waits for its end or for the shutdown, whose checkpoint would otherwise pass for a sign of work.
+ */
+static void
+log_pauses(bool is_shutdown)
+{
+	static uint64 logged = 0;
+	uint64		count = pg_atomic_read_u64(&shared->list_changes[LIST_OF_PAUSES].value);
+	PrimaryChanges *pauses;
+
+	if (count == logged || (!is_shutdown && lifecycle_write_status() != WRITES_TAKEN))
+		return;
+	pauses = palloc(sizeof(*pauses));
+	if (try_copy_list(LIST_OF_PAUSES, pauses) && (is_shutdown || unended_pause(pauses) == NULL))
+	{
+		log_list(LIST_OF_PAUSES, pauses);
+		logged = count;
+	}
+	pfree(pauses);
+}
+
 /* Writes a WAL record that says why this primary is about to stop, and who has asked for that. */
 static void
 log_farewell(ChangeCause cause, const char *requested_by)
@@ -420,6 +572,7 @@ primary_changes_observe_request(uint64 call_number)
 void
 primary_changes_observe_shutdown(void)
 {
+	log_pauses(true);
 	log_farewell(CAUSE_SHUTDOWN, "");
 }
 
@@ -460,20 +613,23 @@ describe_end(PrimaryChange *line, TimeLineID parent, const RaftView *view)
  * describe_end() cannot tell the time without writes.  "last_line" is the latest change so far, and "committed_at" the
  * time of the last commit that was replayed, or 0.
  *
- * A primary makes checkpoints also while it refuses writes.  So one counts only for lack of a commit and of a
- * datagram, and not if it is of a later term than that line's, in which no primary has accepted writes.
+ * A primary makes checkpoints also while it refuses writes.  So one counts only for lack of a commit, a datagram
+ * and a pause, and not if it is of a later term than that line's, in which no primary has accepted writes.
  */
 static int64
 estimate_stop(const PrimaryChange *last_line, TimestampTz committed_at, TimestampTz now)
 {
 	TimestampTz worked_at = Max(last_line->changed_at, committed_at);
+	const PrimaryChange *pause = unended_pause(&shared->lists[LIST_OF_PAUSES]);
 	HeardPrimary heard;
 
 	if (change_try_copy(&shared->heard_changes, &heard, &shared->heard, sizeof(heard)) &&
 		heard.term == last_line->term && heard.refused_ms >= 0)
 		return Min(Max(now - worked_at, 0) / 1000,
 				   heard.refused_ms + (int64) (clock_elapsed_ns(heard.at_ns, clock_now_ns()) / CLOCK_NS_PER_MS));
-	if (committed_at == 0 && shared->checkpoint.ThisTimeLineID <= last_line->term)
+	if (pause != NULL && pause->term == last_line->term)
+		worked_at = Max(worked_at, pause->changed_at);
+	else if (committed_at == 0 && shared->checkpoint.ThisTimeLineID <= last_line->term)
 		worked_at = Max(worked_at, time_t_to_timestamptz(shared->checkpoint.time));
 	return Max(now - worked_at, 0) / 1000;
 }
@@ -494,20 +650,16 @@ find_parent(TimeLineID timeline)
 void
 primary_changes_add(const RaftView *view, uint32 term)
 {
-	PrimaryChanges *list = &shared->list;
+	const PrimaryChanges *list = &shared->lists[LIST_OF_CHANGES];
 	PrimaryChange line = {
 		.changed_at = GetCurrentTimestamp(),
 		.stopped_ms = -1,
 		.term = term,
 		.from.id = RAFT_NO_NODE,
-		.to.id = guc_node_id,
-		.to.address = members_current()->membership.members[guc_node_id].address
+		.to = own_node()
 	};
 	TimeLineID	parent = find_parent(term);
-	StringInfo	bytes;
 
-	(void) gethostname(line.to.host, sizeof(line.to.host) - 1);
-	line.to.host[strcspn(line.to.host, ".")] = '\0';
 	for (const PrimaryChange *old = list->lines; old < list->lines + list->count; old++)
 	{
 		if (old->term == parent)
@@ -524,16 +676,13 @@ primary_changes_add(const RaftView *view, uint32 term)
 	if (room_watch_refuses_writes())
 		line.stopped_ms = -1;
 
-	change_begin(&shared->list_changes);
-	put_line(list, &line);
-	change_end(&shared->list_changes);
-	bytes = encode(list);
-	XLogSetAsyncXactLSN(wal_message_insert(LIST_PREFIX, bytes->data, bytes->len));
+	add_line(LIST_OF_CHANGES, &line);
+	log_list(LIST_OF_CHANGES, list);
 }
 
 /*
  * Runs after a logical message is replayed.  Stores it if it is a primary's farewell, which says why that
- * primary stops, and merges it into the history if it is a list of changes of primary.
+ * primary stops, and merges it into the history if it is one of the lists.
  */
 static void
 redo_message(XLogReaderState *record)
@@ -543,12 +692,15 @@ redo_message(XLogReaderState *record)
 
 	if ((bytes = wal_message_payload(record, FAREWELL_PREFIX, &size)) != NULL && size == sizeof(Farewell))
 		memcpy(&shared->farewell, bytes, size);
-	if ((bytes = wal_message_payload(record, LIST_PREFIX, &size)) == NULL)
-		return;
-	change_begin(&shared->list_changes);
-	(void) merge(&shared->list, bytes, size);
-	change_end(&shared->list_changes);
-	shared_state_announce_change();
+	for (int kind = 0; kind < lengthof(stores); kind++)
+	{
+		if ((bytes = wal_message_payload(record, stores[kind].prefix, &size)) == NULL)
+			continue;
+		change_begin(&shared->list_changes[kind]);
+		(void) merge(&shared->lists[kind], bytes, size);
+		change_end(&shared->list_changes[kind]);
+		shared_state_announce_change();
+	}
 }
 
 static void
@@ -558,29 +710,30 @@ redo_checkpoint(XLogReaderState *record)
 }
 
 /* ----------
- * The file
+ * The files
  * ----------
  */
 
 /*
- * Loads the history of changes of primary from its file, if that exists.  Errors are only logged, because
- * nothing here may keep the server from starting.  That is why whole_file_read() is not used.
+ * Loads a list from its file, if that exists.  Errors are only logged, because nothing here may keep the server
+ * from starting.  That is why whole_file_read() is not used.
  */
 static void
-load_list(void)
+load_list(PrimaryListKind kind)
 {
-	int			fd = open(PRIMARY_CHANGES_FILE, O_RDONLY | O_CLOEXEC);
+	const char *path = stores[kind].path;
+	int			fd = open(path, O_RDONLY | O_CLOEXEC);
 	char	   *bytes = palloc(sizeof(PrimaryChanges));
 	ssize_t		size = fd < 0 ? -1 : read(fd, bytes, sizeof(PrimaryChanges));
 
 	if (size < 0 && errno != ENOENT)
 		ereport(LOG,
 				(errcode_for_file_access(),
-				 errmsg("could not read file \"%s\": %m", PRIMARY_CHANGES_FILE)));
-	if (size >= 0 && !merge(&shared->list, bytes, size))
+				 errmsg("could not read file \"%s\": %m", path)));
+	if (size >= 0 && !merge(&shared->lists[kind], bytes, size))
 		ereport(LOG,
 				(errcode(ERRCODE_DATA_CORRUPTED),
-				 errmsg("ignoring file \"%s\" because it is damaged", PRIMARY_CHANGES_FILE)));
+				 errmsg("ignoring file \"%s\" because it is damaged", path)));
 	if (fd >= 0)
 		close(fd);
 	pfree(bytes);
@@ -601,41 +754,47 @@ primary_changes_prepare(void)
 
 	shared = ShmemInitStruct(LIST_PREFIX, sizeof(*shared), &found);
 	memset(shared, 0, sizeof(*shared));
-	change_init(&shared->list_changes);
 	change_init(&shared->heard_changes);
 	if (is_sound)
 		shared->checkpoint = control->checkPointCopy;
 	pfree(control);
-	load_list();
+	for (int kind = 0; kind < lengthof(stores); kind++)
+	{
+		change_init(&shared->list_changes[kind]);
+		load_list(kind);
+	}
 	redo_hook_after(REDO_LOGICAL_MESSAGE, redo_message);
 	redo_hook_after(REDO_CHECKPOINT, redo_checkpoint);
 }
 
-/*
- * The main function of the child: writes the list of changes of primary to the file, and sends the worker an
- * errno, or 0 for success.
- */
+/* The list that the child writes, its kind and its count of changes, and the counts of the lists in the files. */
+static PrimaryChanges list_to_write;
+static PrimaryListKind kind_to_write;
+static uint64 attempted = 0;
+static uint64 written[lengthof(stores)];
+
+/* The main function of the child: writes a list to its file, and sends the worker an errno, or 0 for success. */
 static void
 write_file(int socket, const void *list)
 {
 	StringInfo	bytes = encode(list);
-	int			error = atomic_file_write(PRIMARY_CHANGES_FILE, bytes->data, bytes->len, 0) != NULL ? errno : 0;
+	int			error = atomic_file_write(stores[kind_to_write].path, bytes->data, bytes->len, 0) != NULL ? errno : 0;
 
 	(void) child_process_send(socket, &error, sizeof(error));
 }
 
-/* The list that the child writes, and the counts of changes of that list and of the one in the file. */
-static PrimaryChanges list_to_write;
-static uint64 attempted = 0;
-static uint64 written = 0;
-
-/* Starts no child if the file is current, nor during a promotion, which should have the disk to itself. */
+/* Starts no child if the files are current, nor during a promotion, which should have the disk to itself. */
 static bool
 prepare_list(const void *context)
 {
-	attempted = pg_atomic_read_u64(&shared->list_changes.value);
-	return attempted != written && !lifecycle_has(GATE_OPENING) &&
-		change_try_copy(&shared->list_changes, &list_to_write, &shared->list, sizeof(list_to_write));
+	for (int kind = 0; kind < lengthof(stores); kind++)
+	{
+		attempted = pg_atomic_read_u64(&shared->list_changes[kind].value);
+		kind_to_write = kind;
+		if (attempted != written[kind])
+			return !lifecycle_has(GATE_OPENING) && try_copy_list(kind, &list_to_write);
+	}
+	return false;
 }
 
 /* Takes the errno of the child.  Only the first of several failures in a row is logged. */
@@ -647,19 +806,19 @@ take_error(const void *report, const void *context)
 
 	if (error != 0 && !has_failed)
 		ereport(LOG,
-				(errmsg("could not write file \"%s\": %s", PRIMARY_CHANGES_FILE, strerror(error)),
+				(errmsg("could not write file \"%s\": %s", stores[kind_to_write].path, strerror(error)),
 				 errdetail("The server keeps trying.")));
 	has_failed = error != 0;
 	if (has_failed)
 		return PERIODIC_RETRY;
-	written = attempted;
+	written[kind_to_write] = attempted;
 	return 0;
 }
 
 static void
 forget_file(void)
 {
-	written = 0;
+	memset(written, 0, sizeof(written));
 }
 
 long
@@ -676,5 +835,6 @@ primary_changes_watch(void)
 		.forget = forget_file
 	};
 
+	log_pauses(false);
 	return periodic_advance(&writer, NULL);
 }

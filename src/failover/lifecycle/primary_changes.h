@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * primary_changes.h
- *		The persistent history of the cluster, with one line for each change of primary.
+ *		The persistent history of the cluster, with a line for each change of primary and each pause of writes.
  *
  * primary_changes.c explains the design.
  *
@@ -36,6 +36,9 @@ typedef struct PrimaryNode
 /*
  * One change of primary.  This is also its layout in the WAL and in the file, where it ends with the
  * terminator of "requested_by".  An empty string means that the value is not known.
+ *
+ * A pause of writes within a term has the same layout.  Its "changed_at" is when it began, "to" is the primary,
+ * and "stopped_ms" is negative if it has not ended in that term.
  */
 typedef struct PrimaryChange
 {
@@ -57,9 +60,15 @@ typedef struct PrimaryChanges
 {
 	int			count;
 
-	/* In ascending order of their terms. */
+	/* In ascending order of their terms, and pauses then of their times. */
 	PrimaryChange lines[PRIMARY_CHANGES_MAX];
 } PrimaryChanges;
+
+typedef enum PrimaryListKind
+{
+	LIST_OF_CHANGES,
+	LIST_OF_PAUSES
+} PrimaryListKind;
 
 /*
  * For the postmaster: the size of the shared memory, and its creation, which also loads the history from its
@@ -70,8 +79,9 @@ extern void primary_changes_prepare(void);
 
 /*
  * For the ticker.  primary_changes_observe() is called in each turn, and notes until when this server accepts
- * writes.  primary_changes_tell() adds that, and the cause of a resignation, to a message that is otherwise
- * ready to be sent.  primary_changes_learn() takes the same facts from a message that the core has accepted.
+ * writes, and its pauses.  primary_changes_tell() adds that time, and the cause of a resignation, to a message
+ * that is otherwise ready to be sent.  primary_changes_learn() takes the same facts from a message that the core
+ * has accepted.
  */
 extern void primary_changes_observe(const RaftView *view);
 extern void primary_changes_tell(const RaftView *view, RaftMessage *message);
@@ -93,15 +103,15 @@ extern void primary_changes_observe_shutdown(void);
 extern void primary_changes_add(const RaftView *view, uint32 term);
 
 /*
- * Writes the history to its file when it has changed, by means of a child process.  Returns the milliseconds
- * until the next call is due.  For the failover worker.
+ * Writes the history to its files when it has changed, by means of a child process, and pauses that have ended
+ * into the WAL.  Returns the milliseconds until the next call is due.  For the failover worker.
  */
 extern long primary_changes_watch(void);
 
-/* Returns a palloc'd copy of the history.  For any backend. */
-extern PrimaryChanges *primary_changes_read(void);
+/* Returns a palloc'd copy of a list of the history.  For any backend. */
+extern PrimaryChanges *primary_changes_read(PrimaryListKind kind);
 
-/* Returns the cause of a change in words, or NULL if it is not known. */
+/* Returns the cause of a change or pause in words, or NULL if it is not known. */
 extern const char *primary_changes_reason(const PrimaryChange *line);
 
 #endif							/* PG_LEADER_PRIMARY_CHANGES_H */

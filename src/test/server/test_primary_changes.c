@@ -94,9 +94,9 @@ test_only_the_newest_lines_are_kept(void **state)
 		PrimaryChange line = {.term = i * 7 % 300};
 
 		memset(line.requested_by, 'x', sizeof(line.requested_by) - 1);
-		put_line(&memory.list, &line);
+		put_line(&memory.lists[LIST_OF_CHANGES], &line);
 	}
-	bytes = encode(&memory.list);
+	bytes = encode(&memory.lists[LIST_OF_CHANGES]);
 	assert_true(bytes->len <= sizeof(PrimaryChanges));
 	assert_false(merge(&copy, bytes->data, bytes->len - 1));
 	assert_int_equal(copy.count, 0);
@@ -192,6 +192,100 @@ test_the_last_sign_of_work_stands_in(void **state)
 	assert_int_equal(estimate_s(TERM, 0, TERM, 990), 60);
 }
 
+volatile sig_atomic_t ShutdownRequestPending = false;
+static WriteStatus write_status;
+static uint64 room_until_ns;
+
+WriteStatus
+lifecycle_write_status(void)
+{
+	return write_status;
+}
+
+uint64
+room_watch_accepted_until_ns(void)
+{
+	return room_until_ns;
+}
+
+TimestampTz
+GetCurrentTimestamp(void)
+{
+	return now_ms * 1000;
+}
+
+/* A turn of the ticker.  Returns the number of pauses that are then listed. */
+static int
+turn(uint64 at_ms, WriteStatus status, uint64 lease_end_ms)
+{
+	RaftView	view = {.lease_end_ns = lease_end_ms * CLOCK_NS_PER_MS,.lease_term = lease_end_ms > 0 ? TERM : 0};
+
+	now_ms = at_ms;
+	write_status = status;
+	primary_changes_observe(&view);
+	return memory.lists[LIST_OF_PAUSES].count;
+}
+
+static void
+assert_pause(int place, ChangeCause cause, int64 began_ms, int64 length_ms)
+{
+	const PrimaryChange *line = &memory.lists[LIST_OF_PAUSES].lines[place];
+
+	assert_int_equal(line->term, TERM);
+	assert_int_equal(line->cause, cause);
+	assert_int_equal(line->changed_at, began_ms * 1000);
+	assert_int_equal(line->stopped_ms, length_ms);
+}
+
+static void
+test_each_pause_is_listed_once(void **state)
+{
+	/* Neither the time before the first write nor a renewal is a pause. */
+	guc_node_id = 0;
+	room_until_ns = PG_UINT64_MAX;
+	assert_int_equal(turn(1000, WRITES_REFUSED, 0), 0);
+	assert_int_equal(turn(9000, WRITES_DEFERRED, 9900), 0);
+	assert_int_equal(turn(9100, WRITES_TAKEN, 10000), 0);
+	assert_int_equal(turn(9999, WRITES_TAKEN, 11000), 0);
+
+	/* The lease lapses between two turns. */
+	assert_int_equal(turn(11200, WRITES_TAKEN, 12000), 1);
+	assert_pause(0, CAUSE_NO_LEASE, 11000, 200);
+
+	/* A long pause is listed before it ends. */
+	assert_int_equal(turn(12100, WRITES_REFUSED, 0), 1);
+	assert_int_equal(turn(15000, WRITES_REFUSED, 0), 2);
+	assert_pause(1, CAUSE_NO_LEASE, 12000, -1);
+	assert_int_equal(turn(20000, WRITES_TAKEN, 21000), 2);
+	assert_pause(1, CAUSE_NO_LEASE, 12000, 8000);
+
+	assert_int_equal(turn(20100, WRITES_ENDING, 21000), 2);
+	assert_int_equal(turn(20400, WRITES_TAKEN, 21300), 3);
+	assert_pause(2, CAUSE_CANCELED, 20100, 300);
+
+	room_until_ns = 20500 * CLOCK_NS_PER_MS;
+	assert_int_equal(turn(21000, WRITES_TAKEN, 21900), 3);
+	room_until_ns = PG_UINT64_MAX;
+	assert_int_equal(turn(21500, WRITES_TAKEN, 22400), 4);
+	assert_pause(3, CAUSE_NO_ROOM, 20500, 1000);
+	assert_int_equal(turn(21600, WRITES_TAKEN, 22500), 4);
+}
+
+static void
+test_a_pause_that_has_not_ended_beats_a_checkpoint(void **state)
+{
+	PrimaryChange line = {.changed_at = time_t_to_timestamptz(200),.stopped_ms = -1,.term = TERM + 1};
+
+	line.cause = CAUSE_NO_LEASE;
+	add_line(LIST_OF_PAUSES, &line);
+	assert_int_equal(estimate_s(TERM + 1, 0, TERM + 1, 400), 800);
+	assert_int_equal(estimate_s(TERM + 1, 300, TERM + 1, 400), 700);
+	assert_int_equal(estimate_s(TERM + 2, 0, TERM + 2, 400), 600);
+	line.stopped_ms = 5;
+	add_line(LIST_OF_PAUSES, &line);
+	assert_int_equal(estimate_s(TERM + 1, 0, TERM + 1, 400), 600);
+}
+
 int
 main(void)
 {
@@ -203,6 +297,8 @@ main(void)
 		cmocka_unit_test_setup(test_exit_resignation_of_a_primary_that_cannot_serve, set_up),
 		cmocka_unit_test_setup(test_a_question_tells_no_time, set_up),
 		cmocka_unit_test_setup(test_the_last_sign_of_work_stands_in, set_up),
+		cmocka_unit_test_setup(test_each_pause_is_listed_once, set_up),
+		cmocka_unit_test_setup(test_a_pause_that_has_not_ended_beats_a_checkpoint, set_up),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);
