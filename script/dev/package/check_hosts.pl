@@ -303,9 +303,9 @@ sub follow
 	my ($section) = `cat docs/guide/$page` =~ /^## \Q$heading\E\n(.*?)^## /ms
 	  or die "$page has no section \"$heading\"\n";
 
-	# The page's introduction tells the reader to set this variable.
+	# The page on setup tells the reader to set this variable.
 	my $definition = join '',
-	  map { "$_\n" } `cat docs/guide/$page` =~ /`(PG_MAJOR=.*?)`/;
+	  map { "$_\n" } `cat docs/guide/setup.md` =~ /`(PG_MAJOR=.*?)`/;
 
 	while ($section =~ /(\w+ \w+):\n\n```sh\n(.*?)\n```$/msg)
 	{
