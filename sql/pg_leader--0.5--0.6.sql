@@ -128,3 +128,25 @@ CREATE VIEW pg_leader_write_pauses AS
 COMMENT ON VIEW pg_leader_write_pauses IS
 'the last 100 times that a primary has refused writes and then resumed, oldest first';
 GRANT SELECT ON pg_leader_write_pauses TO pg_monitor;
+
+---
+--- Stops in turn
+---
+
+CREATE FUNCTION pg_leader_prepare_stop_in_turn(is_first boolean)
+RETURNS text
+AS 'MODULE_PATHNAME', 'pg_leader_prepare_stop_in_turn'
+LANGUAGE C STRICT VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION pg_leader_prepare_stop_in_turn(boolean) IS
+'as pg_leader_prepare_stop(), but the nodes take turns even if all of them ask';
+REVOKE ALL ON FUNCTION pg_leader_prepare_stop_in_turn(boolean) FROM PUBLIC;
+
+-- The role that "pg_leaderctl init" or "join" has made, as which the command may log in.
+DO $$
+BEGIN
+	IF pg_catalog.has_function_privilege(pg_catalog.to_regrole('pgleader')::pg_catalog.oid,
+		'pg_leader_get_configuration()'::pg_catalog.text, 'EXECUTE'::pg_catalog.text) THEN
+		GRANT EXECUTE ON FUNCTION pg_leader_prepare_stop_in_turn(boolean) TO pgleader;
+	END IF;
+END
+$$;

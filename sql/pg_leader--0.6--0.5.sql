@@ -6,6 +6,7 @@
 DROP VIEW pg_leader_write_pauses;
 DROP FUNCTION pg_leader_get_write_pauses();
 DROP FUNCTION pg_leader_get_evidence(), pg_leader_probe_evidence(interval, text);
+DROP FUNCTION pg_leader_prepare_stop_in_turn(boolean);
 
 -- In 0.5, these functions have no grants of their own, and check their callers by themselves.
 DO $$

@@ -57,6 +57,7 @@ typedef struct CtlLocalOptions
 	const char *tls;			/* the options for TLS, as a connection
 								 * string; never NULL */
 	const char *auto_restart;	/* "on" or "off" */
+	const char *stop_in_turn;	/* a number of seconds */
 
 	/* Options of init only. */
 	bool		force;
@@ -139,6 +140,7 @@ typedef struct Ctl
 	char	  **words;			/* arguments of "config" and "secret" */
 	int			word_count;
 	bool		only_pending;	/* option of "restart" */
+	bool		in_turn;		/* option of "prepare-stop" */
 	int			row_limit;		/* most rows that "history" shows; 0 means no
 								 * limit */
 	const CtlLocalOptions *local;

@@ -201,6 +201,8 @@ run_on_host(const CtlCommand *command, Ctl *ctl)
 
 	ctl_answer_set_timeout(ctl->timeout_us);
 	ctl_say_set_output(ctl->quiet || ctl->json, ctl->verbose || ctl->dry_run);
+	if (ctl->local->stop_in_turn)
+		ctl_unit_want_turn((int) strtol(ctl->local->stop_in_turn, NULL, 10));
 	status = command->run(ctl);
 	if (status == CTL_YES && ctl->json)
 		ctl_result_print();

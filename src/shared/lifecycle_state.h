@@ -118,6 +118,8 @@ typedef struct RestartRequest
 	bool		is_of_standby;	/* made as a standby, so it lapses if this
 								 * node is elected */
 	bool		is_for_stop;	/* the server will not return by itself */
+	bool		is_in_turn;		/* that stop waits even if all nodes are to
+								 * stop */
 	uint8		answer;			/* a RaftRestartAnswer, set by the ticker */
 } RestartRequest;
 

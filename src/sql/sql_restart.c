@@ -27,6 +27,7 @@
 PG_FUNCTION_INFO_V1(pg_leader_awaits_restart);
 PG_FUNCTION_INFO_V1(pg_leader_prepare_restart);
 PG_FUNCTION_INFO_V1(pg_leader_prepare_stop);
+PG_FUNCTION_INFO_V1(pg_leader_prepare_stop_in_turn);
 PG_FUNCTION_INFO_V1(pg_leader_restart);
 
 Datum
@@ -75,11 +76,11 @@ pg_leader_prepare_restart(PG_FUNCTION_ARGS)
 }
 
 /*
- * SQL function that asks whether the cluster can do without this server, which is about to be stopped.
- * It returns NULL if so, and otherwise the reason.  The argument is true for a caller's first call.
+ * Asks whether the cluster can do without this server, which is about to be stopped.  Returns NULL if so,
+ * and otherwise the reason.  The SQL function's argument is true for a caller's first call.
  */
-Datum
-pg_leader_prepare_stop(PG_FUNCTION_ARGS)
+static Datum
+prepare_stop(FunctionCallInfo fcinfo, bool is_in_turn)
 {
 	bool		is_first = PG_GETARG_BOOL(0);
 	const char *reason;
@@ -95,10 +96,22 @@ pg_leader_prepare_stop(PG_FUNCTION_ARGS)
 		PG_RETURN_NULL();
 	if (is_first)
 		RequestCheckpoint(CHECKPOINT_IMMEDIATE | CHECKPOINT_WAIT);
-	reason = restart_grant_ask_to_stop(is_first);
+	reason = restart_grant_ask_to_stop(is_first, is_in_turn);
 	if (reason == NULL)
 		PG_RETURN_NULL();
 	PG_RETURN_TEXT_P(cstring_to_text(reason));
+}
+
+Datum
+pg_leader_prepare_stop(PG_FUNCTION_ARGS)
+{
+	return prepare_stop(fcinfo, false);
+}
+
+Datum
+pg_leader_prepare_stop_in_turn(PG_FUNCTION_ARGS)
+{
+	return prepare_stop(fcinfo, true);
 }
 
 /*

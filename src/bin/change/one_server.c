@@ -9,6 +9,7 @@
 
 #include "bin/change/commands.h"
 #include "bin/change/request.h"
+#include "bin/client/extension.h"
 #include "bin/cluster/print.h"
 #include "bin/lib/wait.h"
 #include "bin/output/json.h"
@@ -27,6 +28,12 @@
 
 /* Returns why the server may not stop yet, or NULL, and its node ID. */
 #define PREPARE_STOP			"SELECT pg_leader_prepare_stop(%s), pg_leader_node_id()"
+
+/* The same for --in-turn.  With an extension that is not updated yet, the plain request is the next best. */
+#define PREPARE_STOP_IN_TURN \
+"SELECT " CTL_IF_MAY_CALL("pg_leader_prepare_stop_in_turn(boolean)", "pg_leader_prepare_stop_in_turn(is_first)", \
+						  "pg_leader_prepare_stop(is_first)") ", pg_leader_node_id()" \
+" FROM (VALUES (%s)) AS given(is_first)"
 
 CtlExit
 ctl_commands_forget_state(Ctl *ctl)
@@ -79,7 +86,9 @@ await_stop(Ctl *ctl, CtlNode *node)
 			(void) ctl_request_send(ctl, node, "SELECT true", answer_us);
 		if (!is_first || node->state == CTL_ANSWERED)
 		{
-			reason = ctl_request_send(ctl, node, psprintf(PREPARE_STOP, is_first ? "true" : "false"),
+			reason = ctl_request_send(ctl, node,
+									  psprintf(ctl->in_turn ? PREPARE_STOP_IN_TURN : PREPARE_STOP,
+											   is_first ? "true" : "false"),
 									  is_first ? ctl_wait_left_us(&wait) + ctl->limit_us : answer_us);
 			ctl_wait_renew(&comeback);
 			is_there = true;

@@ -70,7 +70,7 @@
 "    'pg_leader_prepare_switchover', 'pg_leader_transfer', 'pg_leader_step_down', 'pg_leader_prepare_stop'," \
 "    'pg_leader_alter_config', 'pg_leader_fetch_config', 'pg_leader_undo_config', 'pg_leader_restart'," \
 "    'pg_leader_propose_config', 'pg_leader_confirm_config', 'pg_leader_note_zone_move', 'pg_leader_run_note'," \
-"    'pg_leader_get_configuration', 'pg_leader_get_layout') OR p.oid IN" \
+"    'pg_leader_prepare_stop_in_turn', 'pg_leader_get_configuration', 'pg_leader_get_layout') OR p.oid IN" \
 "   (SELECT refobjid FROM pg_depend, pg_rewrite r, v WHERE classid = 'pg_rewrite'::regclass AND" \
 "    refclassid = 'pg_proc'::regclass AND objid = r.oid AND ev_class = v.oid))) AS privileges"
 

@@ -32,7 +32,14 @@
 /* How the name of a Debian cluster's unit begins. */
 #define DEBIAN_UNIT		"postgresql@"
 
-#define DROP_IN_HEAD	"# Written by pg_leaderctl, and removed by \"pg_leaderctl leave\".\n[Service]\n"
+#define FILE_HEAD		"# Written by pg_leaderctl, and removed by \"pg_leaderctl leave\".\n"
+#define DROP_IN_HEAD	FILE_HEAD "[Service]\n"
+
+/* The words of the turn unit that precede its time limit. */
+#define TURN_COMMAND	" prepare-stop --in-turn --timeout="
+
+/* How much longer than that limit systemd waits for the command, which may itself hang, before it kills it. */
+#define TURN_GRACE_S	5
 
 /*
  * The lines of the drop-in that restart a killed server.  Debian's unit ignores how the server has exited, and
@@ -59,6 +66,14 @@ typedef enum UnitRequest
 	UNIT_ADD_CLEANUP,			/* add only "cleanup", to any existing drop-in */
 	UNIT_REMOVE_DROP_IN,
 	UNIT_RESTORE_DROP_IN,		/* restore it from "previous" */
+	UNIT_HAS_TURN,				/* answer whether a file for stops in turn
+								 * exists */
+	UNIT_HAS_WANTED_TURN,		/* answer whether the turn unit is as wanted,
+								 * and active */
+	UNIT_MAY_CHANGE_TURN,
+	UNIT_ADD_TURN,
+	UNIT_REMOVE_TURN,
+	UNIT_RESTORE_TURN,			/* as it was before either of these two */
 	UNIT_TAKE_DROP_INS,			/* those beside "former_drop_in" */
 	UNIT_USE_VERSION = 128		/* plus a major version of PostgreSQL */
 } UnitRequest;
@@ -73,11 +88,16 @@ static const char *name;
 static const char *config_directory;
 static const char *drop_in;
 static const char *former_drop_in;	/* that of the unit before use_version() */
+static const char *former_name;
 static const char *cleanup;		/* the line that removes empty lock files */
 static const char *previous;	/* in the child, the drop-in's text before any
 								 * change, or NULL */
 static int	child_fd = -1;
 static UnitRequest planned = UNIT_NOTHING;
+static UnitRequest planned_turn = UNIT_NOTHING;
+static int	wanted_turn_s = 0;
+static int	previous_turn_s = 0;	/* in the child, the limit before any
+									 * change */
 
 /* ----------
  * The child that stays root
@@ -102,23 +122,29 @@ append_word(PQExpBuffer line, const char *word)
 }
 
 /*
- * Returns the line of the systemd drop-in that runs this program before the server starts, to remove empty
- * lock files.  With the prefix "-", the server also starts if that fails, as it does after pg_leader was
- * downgraded or uninstalled.
+ * Returns a line of a unit file that runs this program with "words" and a directory.  With the prefix "-",
+ * systemd goes on if that fails, as it does after pg_leader was downgraded or uninstalled.
  */
 static char *
-make_cleanup(const char *directory)
+make_command(const char *key, const char *words, const char *directory)
 {
 	const char *self = realpath("/proc/self/exe", NULL);
 	const char *linked = realpath(DEBIAN_LINK, NULL);
 	PQExpBuffer line = createPQExpBuffer();
 
-	appendPQExpBufferStr(line, "ExecStartPre=-");
+	appendPQExpBuffer(line, "%s=-", key);
 	append_word(line, !self || (linked && strcmp(self, linked) == 0) ? DEBIAN_LINK : self);
-	appendPQExpBufferStr(line, " " CTL_UNIT_CLEANUP_OPTION " ");
+	appendPQExpBufferStr(line, words);
 	append_word(line, directory);
 	appendPQExpBufferChar(line, '\n');
 	return line->data;
+}
+
+/* Returns the line of the drop-in that removes empty lock files before the server starts. */
+static char *
+make_cleanup(const char *directory)
+{
+	return make_command("ExecStartPre", " " CTL_UNIT_CLEANUP_OPTION " ", directory);
 }
 
 /* Sets the variables that describe the unit. */
@@ -140,6 +166,7 @@ use_version(int version)
 	if (strncmp(name, DEBIAN_UNIT, strlen(DEBIAN_UNIT)) != 0 || !cluster)
 		return false;
 	former_drop_in = drop_in;
+	former_name = name;
 	name_unit(psprintf(DEBIAN_UNIT "%d%s", version, cluster),
 			  psprintf("%s/%d%s", ctl_path_parent(ctl_path_parent(config_directory)), version,
 					   strrchr(config_directory, '/')));
@@ -193,13 +220,102 @@ set_drop_in(const char *text, char **output)
 	return ctl_program_run(reload, 0, output);
 }
 
-/* Moves all drop-ins of the former unit to the present one, and makes systemd reload. */
+/* Returns the name of the turn unit of a server's unit.  An "@" would make it an instance of a template. */
+static char *
+turn_name(const char *unit)
+{
+	char	   *turn = psprintf("pg_leader-turn-%s", unit);
+
+	for (char *at; (at = strchr(turn, '@')) != NULL;)
+		*at = '-';
+	return turn;
+}
+
+static char *
+turn_file(const char *unit)
+{
+	return ctl_path(UNIT_DIRECTORY, turn_name(unit));
+}
+
+/* Returns the path of the drop-in by which a server's unit starts its turn unit. */
+static char *
+turn_drop_in(const char *unit)
+{
+	return psprintf(UNIT_DIRECTORY "/%s.d/pg_leader_turn.conf", unit);
+}
+
+/* Returns the time limit of a unit's stops in turn, in seconds, or 0 if it has none. */
+static int
+read_turn_limit(const char *unit)
+{
+	const char *text = ctl_file_read(turn_file(unit), NULL);
+	const char *command = text ? strstr(text, TURN_COMMAND) : NULL;
+
+	return command ? (int) strtol(command + strlen(TURN_COMMAND), NULL, 10) : 0;
+}
+
+static char *
+make_turn_unit(int limit_s)
+{
+	return psprintf(FILE_HEAD "[Unit]\nDescription=Wait for the turn to stop %s\nAfter=%s\nPartOf=%s\n\n"
+					"[Service]\nType=oneshot\nRemainAfterExit=yes\n%sTimeoutStopSec=%d\n", name, name, name,
+					make_command("ExecStop", psprintf(TURN_COMMAND "%d -D ", limit_s), config_directory),
+					limit_s + TURN_GRACE_S);
+}
+
+static bool
+has_wanted_turn(char **output)
+{
+	const char *const is_active[] = {"systemctl", "is-active", "--", turn_name(name), NULL};
+	const char *text = ctl_file_read(turn_file(name), NULL);
+
+	return text && strcmp(text, make_turn_unit(wanted_turn_s)) == 0 && ctl_file_exists(turn_drop_in(name)) &&
+		ctl_program_run(is_active, 0, output);
+}
+
+/* Removes a unit's turn unit.  That is stopped only when systemd has forgotten its command, and so does not wait. */
+static bool
+remove_turn(const char *unit, char **output)
+{
+	const char *const reload[] = {"systemctl", "daemon-reload", NULL};
+	const char *const stop[] = {"systemctl", "stop", "--", turn_name(unit), NULL};
+
+	ctl_file_remove(turn_drop_in(unit));
+	(void) rmdir(ctl_path_parent(turn_drop_in(unit)));
+	ctl_file_remove(turn_file(unit));
+	if (!ctl_program_run(reload, 0, output))
+		return false;
+	(void) ctl_program_run(stop, 0, output);
+	return true;
+}
+
+/* Writes and starts the turn unit, or removes it if the limit is 0.  Returns whether that succeeded. */
+static bool
+set_turn(int limit_s, char **output)
+{
+	const char *const reload[] = {"systemctl", "daemon-reload", NULL};
+	const char *const start[] = {"systemctl", "start", "--", turn_name(name), NULL};
+	const char *unit = make_turn_unit(limit_s);
+	const char *wants = psprintf(FILE_HEAD "[Unit]\nWants=%s\n", turn_name(name));
+
+	if (limit_s == 0)
+		return remove_turn(name, output);
+	ctl_file_write_bytes(turn_file(name), unit, strlen(unit), 0644);
+	(void) mkdir(ctl_path_parent(drop_in), 0755);
+	ctl_file_write_bytes(turn_drop_in(name), wants, strlen(wants), 0644);
+	return ctl_program_run(reload, 0, output) && ctl_program_run(start, 0, output);
+}
+
+/* Moves all drop-ins and the turn unit of the former unit to the present one, and makes systemd reload. */
 static bool
 take_drop_ins(char **output)
 {
 	const char *from = ctl_path_parent(former_drop_in);
+	int			limit_s = read_turn_limit(former_name);
 	const char *text;
 
+	if (limit_s > 0 && (!set_turn(limit_s, output) || !remove_turn(former_name, output)))
+		return false;
 	for (char **file = ctl_directory_list(from); *file; file++)
 	{
 		(void) mkdir(ctl_path_parent(drop_in), 0755);
@@ -221,6 +337,7 @@ carry_out(UnitRequest request, char **output)
 	const char *const show[] = {"systemctl", "show", "--property=LoadState,Restart,Type,MainPID", "--", name, NULL};
 	const char *const control[] = {"systemctl", request == UNIT_START ? "restart" : "stop", "--", name, NULL};
 	const char *const forget[] = {"systemctl", "reset-failed", "--", name, NULL};
+	const char *const stop_alone[] = {"systemctl", "stop", "--job-mode=ignore-requirements", "--", name, NULL};
 
 	switch (request)
 	{
@@ -241,7 +358,13 @@ carry_out(UnitRequest request, char **output)
 			(void) ctl_program_run(forget, 0, output);
 			return ctl_program_run(control, 0, output);
 		case UNIT_STOP:
-			return ctl_program_run(control, 0, output);
+
+			/*
+			 * Leave the turn unit running, so that this stop does not wait.
+			 * The commands check by themselves what the cluster can bear, and
+			 * an upgrade stops all nodes on purpose.
+			 */
+			return ctl_program_run(ctl_file_exists(turn_file(name)) ? stop_alone : control, 0, output);
 		case UNIT_MAY_CHANGE:
 			return ctl_directory_is_writable(ctl_path_parent(drop_in));
 		case UNIT_HAS_CLEANUP:
@@ -254,6 +377,18 @@ carry_out(UnitRequest request, char **output)
 			return set_drop_in(NULL, output);
 		case UNIT_RESTORE_DROP_IN:
 			return set_drop_in(previous, output);
+		case UNIT_HAS_TURN:
+			return ctl_file_exists(turn_file(name)) || ctl_file_exists(turn_drop_in(name));
+		case UNIT_HAS_WANTED_TURN:
+			return has_wanted_turn(output);
+		case UNIT_MAY_CHANGE_TURN:
+			return ctl_directory_is_writable(UNIT_DIRECTORY) && ctl_directory_is_writable(ctl_path_parent(drop_in));
+		case UNIT_ADD_TURN:
+		case UNIT_REMOVE_TURN:
+			previous_turn_s = read_turn_limit(name);
+			return set_turn(request == UNIT_ADD_TURN ? wanted_turn_s : 0, output);
+		case UNIT_RESTORE_TURN:
+			return set_turn(previous_turn_s, output);
 		case UNIT_TAKE_DROP_INS:
 			return former_drop_in && take_drop_ins(output);
 		case UNIT_USE_VERSION:
@@ -290,6 +425,12 @@ serve(int fd)
  * The command's side
  * ----------
  */
+
+void
+ctl_unit_want_turn(int seconds)
+{
+	wanted_turn_s = seconds;
+}
 
 void
 ctl_unit_begin(const char *unit, const char *directory)
@@ -330,6 +471,15 @@ ask(UnitRequest request)
 		recv(child_fd, answer, sizeof(UnitAnswer), 0) != sizeof(UnitAnswer))
 		strlcpy(answer->output, "The process that runs systemctl has ended.", sizeof(answer->output));
 	return answer;
+}
+
+static void
+require(UnitRequest request)
+{
+	const UnitAnswer *answer = ask(request);
+
+	if (!answer->is_done)
+		ctl_fail(psprintf("could not change systemd unit \"%s\"", name), answer->output, NULL);
 }
 
 void
@@ -404,10 +554,23 @@ ctl_unit_plan_restart(bool is_wanted)
 				   is_wanted ? "write" : "remove", drop_in);
 }
 
+void
+ctl_unit_plan_turn(bool is_wanted)
+{
+	if (!ctl_unit_is_controlled() || (is_wanted ? ask(UNIT_HAS_WANTED_TURN)->is_done : !ask(UNIT_HAS_TURN)->is_done))
+		return;
+	if (!ask(UNIT_MAY_CHANGE_TURN)->is_done)
+		ctl_fail(psprintf("cannot change file \"%s\"", turn_file(name)), NULL,
+				 is_wanted ? "Leave out --stop-in-turn." : NULL);
+	planned_turn = is_wanted ? UNIT_ADD_TURN : UNIT_REMOVE_TURN;
+	ctl_say_detail("%s \"%s\", by which a stop by systemd waits for its turn", is_wanted ? "write" : "remove",
+				   turn_file(name));
+}
+
 bool
 ctl_unit_has_plan(void)
 {
-	return planned != UNIT_NOTHING;
+	return planned != UNIT_NOTHING || planned_turn != UNIT_NOTHING;
 }
 
 static void
@@ -416,17 +579,32 @@ undo_drop_in(void *argument)
 	(void) ask(UNIT_RESTORE_DROP_IN);
 }
 
+static void
+undo_turn(void *argument)
+{
+	(void) ask(UNIT_RESTORE_TURN);
+}
+
+static void
+apply_turn(void)
+{
+	ctl_steps_on_failure(undo_turn, NULL);
+	require(planned_turn);
+	if (planned_turn == UNIT_ADD_TURN)
+		ctl_say("a stop by systemd now waits for its turn, for at most %d s", wanted_turn_s);
+	else
+		ctl_say("a stop by systemd no longer waits for its turn");
+}
+
 void
 ctl_unit_apply(void)
 {
-	const UnitAnswer *answer;
-
+	if (planned_turn != UNIT_NOTHING)
+		apply_turn();
 	if (planned == UNIT_NOTHING)
 		return;
 	ctl_steps_on_failure(undo_drop_in, NULL);
-	answer = ask(planned);
-	if (!answer->is_done)
-		ctl_fail(psprintf("could not change systemd unit \"%s\"", name), answer->output, NULL);
+	require(planned);
 	if (planned == UNIT_ADD_CLEANUP)
 		ctl_say("systemd now removes empty lock files before it starts the server");
 	else if (planned == UNIT_ADD_DROP_IN)
@@ -441,15 +619,6 @@ ctl_unit_apply(void)
  * A Debian cluster that changes its version
  * ----------
  */
-
-static void
-require(UnitRequest request)
-{
-	const UnitAnswer *answer = ask(request);
-
-	if (!answer->is_done)
-		ctl_fail(psprintf("could not change systemd unit \"%s\"", name), answer->output, NULL);
-}
 
 void
 ctl_unit_use_version(int version)

@@ -366,7 +366,7 @@ changes_this_node(const CtlSetup *setup, const PGresult *self)
 	return pg_strcasecmp(host, setup->host) != 0 || (udp_port != 0 && udp_port != ctl_sql_integer(self, "port")) ||
 		(options->pg_port != 0 && options->pg_port != setup->pg_port) ||
 		options->networks.head || options->name || options->http_address || options->auto_restart ||
-		options->tls[0] != '\0';
+		options->stop_in_turn || options->tls[0] != '\0';
 }
 
 bool

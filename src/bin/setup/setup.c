@@ -715,6 +715,18 @@ plan_auto_restart(const CtlSetup *setup)
 	ctl_unit_plan_restart(!value || strcmp(value, "off") != 0);
 }
 
+/* Plans the change that --stop-in-turn asks for.  The unit files are its only record. */
+static void
+plan_stop_in_turn(const CtlSetup *setup)
+{
+	const char *given = setup->options->stop_in_turn;
+
+	if (!setup->local->unit && given && strtol(given, NULL, 10) > 0)
+		ctl_fail("option --stop-in-turn needs a systemd unit", NULL, "Name it with --unit.");
+	if (given)
+		ctl_unit_plan_turn(strtol(given, NULL, 10) > 0);
+}
+
 /*
  * Fails if an option names an address or a file that this host lacks.  A test of the configuration with the
  * server's own program would not find these mistakes, as the server starts in spite of them.
@@ -764,6 +776,7 @@ ctl_setup_verify(CtlSetup *setup, const char *control)
 	setup->safe_directory = ctl_secret_move_plan(local, setup->options, setup->is_update, setup->ctl->dry_run);
 	setup->admission = ctl_access_plan(local, setup->file, setup->options);
 	plan_auto_restart(setup);
+	plan_stop_in_turn(setup);
 	ctl_trial_run(local, control, &setup->options->settings);
 	if (checks_tls && ctl_tls_demands(setup->file->tls, "require"))
 		ctl_trial_tls(local, setup->host, ctl_setup_tls(setup));

@@ -188,6 +188,8 @@ require_pooler(const char *option, const char *value,
 static const char *
 take_local_option(int code, const char *value, CtlLocalOptions *local)
 {
+	int			seconds;
+
 	if (value[0] == '\0')
 		return "given";
 	switch (code)
@@ -231,6 +233,10 @@ take_local_option(int code, const char *value, CtlLocalOptions *local)
 		case OPTION_AUTO_RESTART:
 			local->auto_restart = value;
 			return strcmp(value, "on") == 0 || strcmp(value, "off") == 0 ? NULL : "on or off";
+		case OPTION_STOP_IN_TURN:
+			local->stop_in_turn = value;
+			return read_number(value, &seconds) && seconds <= SECONDS_MAX ? NULL :
+				"a whole number of seconds from 0 to " CppAsString2(SECONDS_MAX);
 		case OPTION_HTTP_ADDRESS:
 			local->http_address = value;
 			return ctl_http_is_address(value) ? NULL : "a port from 1 to 65535, HOST:PORT, or off";
@@ -368,6 +374,9 @@ take_option(int code, const char *value, const char *next_word, CtlArguments *ar
 				ctl_arguments_refuse();
 			}
 			simple_string_list_append(&ctl->zones, value);
+			break;
+		case OPTION_IN_TURN:
+			ctl->in_turn = true;
 			break;
 		case OPTION_PENDING:
 			ctl->only_pending = true;

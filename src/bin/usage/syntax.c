@@ -23,7 +23,7 @@
 #define OF_CHANGES		"quiet timeout"
 #define OF_SWITCHOVERS	OF_CHANGES " dry-run pgbouncer pgbouncer-file pgbouncer-command pause-timeout"
 #define OF_NODES \
-"name address http-address node-directory set allow sslmode sslrootcert sslcert sslkey auto-restart"
+"name address http-address node-directory set allow sslmode sslrootcert sslcert sslkey auto-restart stop-in-turn"
 #define OF_SETUP		OF_NODES " pg-port udp-port"
 
 static const char *const of_scope[] = {
@@ -76,7 +76,7 @@ const CtlCommand ctl_syntax_commands[] = {
 		"It stops at the first node that does not return."
 	},
 	{
-		"prepare-stop", ctl_commands_prepare_stop, CTL_SCOPE_SERVERS, CTL_OPERAND_NONE, "", OF_CHANGES,
+		"prepare-stop", ctl_commands_prepare_stop, CTL_SCOPE_SERVERS, CTL_OPERAND_NONE, "", OF_CHANGES " in-turn",
 		"wait until the cluster can do without one server",
 		"It stops nothing.  If the exit status is 0, you have a minute to stop that server."
 	},
@@ -215,6 +215,7 @@ const CtlOption ctl_syntax_options[] = {
 	{"node", OPTION_NODE, "=NODE", "consider only this node"},
 	{"limit", OPTION_LIMIT, "=ROWS", "show only the newest rows"},
 	{"pending", OPTION_PENDING, "", "restart only the nodes whose settings need it"},
+	{"in-turn", OPTION_IN_TURN, "", "wait for the other nodes even if all are to stop"},
 	{"zone", OPTION_ZONE, "=NAME", "move the primary to this zone, with the voters if it has none; can be repeated"},
 	{"pgbouncer", OPTION_PGBOUNCER, "=CONNSTR",
 		"pause, repoint and resume the PgBouncer with this admin console; can be repeated, each followed by one of the "
@@ -242,6 +243,8 @@ const CtlOption ctl_syntax_options[] = {
 	{"sslcert", OPTION_SSLCERT, "=FILE", "client certificate of this node"},
 	{"sslkey", OPTION_SSLKEY, "=FILE", "key of that certificate"},
 	{"auto-restart", OPTION_AUTO_RESTART, "=on|off", "have systemd restart a killed server (default: on)"},
+	{"stop-in-turn", OPTION_STOP_IN_TURN, "=SECS",
+	"let a stop by systemd wait this long for its turn (default: 0, which is off)"},
 	{"discard-unlogged", OPTION_DISCARD_UNLOGGED, "", "accept that unlogged tables are emptied"},
 	{"force", OPTION_FORCE, "", "make a new cluster from a restored backup, or with --yes from a survivor"},
 	{"replace", OPTION_REPLACE, "=NODE", "take the place of a lost node"},

@@ -87,6 +87,15 @@ grant_rules_decide(RestartGrant *grant, const GrantFacts *facts, uint8 answers[R
 	 */
 	if (grant->is_taken && facts->nodes[grant->holder].request == 0)
 		grant->request = 0;
-	for (int32 id = 0; id < RAFT_MAX_NODES; id++)
+
+	/*
+	 * The leader comes last, so that it does not hand over to a node that is
+	 * waiting to stop too.
+	 */
+	for (int32 i = 1; i <= RAFT_MAX_NODES; i++)
+	{
+		int32		id = (facts->leader_id + i) % RAFT_MAX_NODES;
+
 		answers[id] = facts->nodes[id].request != 0 ? answer(grant, facts, id) : RAFT_RESTART_UNANSWERED;
+	}
 }

@@ -21,9 +21,12 @@
  *
  * A node that something else is about to stop, such as Kubernetes, asks in the same way.  The stop
  * cannot be prevented, so the node waits for as long as it may.  A primary that asks for a stop gets
- * the grant when the others could replace it.  If all nodes ask for a stop, all get it at once.  As this
- * can take minutes, it is the client that waits and renews the request.  A backend would hold a snapshot
- * meanwhile, and so hold up the replay on a standby that the cluster cannot do without.
+ * the grant when the others could replace it.  As this can take minutes, it is the client that waits and
+ * renews the request.  A backend would hold a snapshot meanwhile, and so hold up the replay on a standby
+ * that the cluster cannot do without.
+ *
+ * If all nodes ask for a stop, all get it at once.  That does not hold for a stop *in turn*, after which
+ * the node is expected back, as after an update of its host.  The leader is told of that as of a restart.
  *
  * A leader of version 0.4 gives no answers, and the datagrams of a fixed list have no room for them.
  * A node then restarts without a grant, as it does if there is no leader.  The safety of commits does
@@ -110,6 +113,7 @@ static Milestone newer;
  */
 static uint8 own_request = 0;
 static bool is_own_for_stop = false;
+static bool is_own_in_turn = false;
 static uint8 told_holder = RAFT_HOLDER_NONE;
 
 /* Returns a sentence that says why this node's request for a restart has not been granted. */
@@ -162,7 +166,7 @@ has_leader_to_ask(PublishedState *published)
  * so the earlier caller keeps its time to go down.
  */
 static Lifecycle
-renew_request(bool is_of_standby, bool is_stop, bool is_new_caller, bool has_leader)
+renew_request(bool is_of_standby, bool is_stop, bool is_in_turn, bool is_new_caller, bool has_leader)
 {
 	Lifecycle  *life = lifecycle_lock();
 	RestartRequest *request = &life->restart;
@@ -180,6 +184,7 @@ renew_request(bool is_of_standby, bool is_stop, bool is_new_caller, bool has_lea
 		request->led_ns = now_ns;
 	request->is_of_standby = is_of_standby;
 	request->is_for_stop = is_stop;
+	request->is_in_turn = is_in_turn;
 	until_ns = now_ns + (request->answer == RAFT_RESTART_GRANTED ? DEPARTURE_NS : RENEWAL_NS);
 	request->until_ns = Max(request->until_ns, until_ns);
 	copy = *life;
@@ -222,7 +227,7 @@ restart_grant_await(bool is_standby)
 	for (bool is_first = true;; is_first = false)
 	{
 		bool		has_leader = has_leader_to_ask(published);
-		Lifecycle	life = renew_request(is_standby, false, is_first, has_leader);
+		Lifecycle	life = renew_request(is_standby, false, false, is_first, has_leader);
 		uint64		now_ns = clock_now_ns();
 		RaftRestartAnswer answer = (RaftRestartAnswer) life.restart.answer;
 
@@ -261,16 +266,23 @@ withdraw_stop(int code, Datum argument)
 }
 
 const char *
-restart_grant_ask_to_stop(bool is_first)
+restart_grant_ask_to_stop(bool is_first, bool is_in_turn)
 {
 	static bool has_asked = false;
 	PublishedState *published = palloc0(sizeof(PublishedState));
+	bool		has_leader = has_leader_to_ask(published);
 	Lifecycle	life;
 
+	/*
+	 * A primary remains the leader when it has lost its majority.  It then
+	 * takes no writes, so there is nothing for which a turn is worth waiting.
+	 */
+	if (is_in_turn && published->raft.role == RAFT_LEADER && published->raft.lease_end_ns <= clock_now_ns())
+		has_leader = false;
 	if (!has_asked)
 		before_shmem_exit(withdraw_stop, (Datum) 0);
 	has_asked = true;
-	life = renew_request(false, true, is_first, has_leader_to_ask(published));
+	life = renew_request(false, true, is_in_turn, is_first, has_leader);
 	if (may_go_down(&life.restart, published))
 		return NULL;
 	if (life.restart.answer == RAFT_RESTART_LACKS_COPIES)
@@ -352,7 +364,7 @@ restart_grant_tell(RaftMessage *message)
 	if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK)
 	{
 		message->restart.request = own_request;
-		message->restart.is_for_stop = is_own_for_stop;
+		message->restart.is_for_stop = is_own_for_stop && !is_own_in_turn;
 	}
 	if (message->type == RAFT_MESSAGE_HEARTBEAT || message->type == RAFT_MESSAGE_RESIGN ||
 		message->type == RAFT_MESSAGE_TIMEOUT_NOW)
@@ -463,7 +475,7 @@ gather_nodes(const PublishedState *published, GrantFacts *facts)
 	own->is_member = own->votes = own->confirms = true;
 	own->heard_ns = facts->now_ns;
 	own->request = own_request;
-	own->is_for_stop = is_own_for_stop;
+	own->is_for_stop = is_own_for_stop && !is_own_in_turn;
 	own->objection = RAFT_RESTART_GRANTED;
 	if (!is_own_for_stop)
 		return;
@@ -592,6 +604,7 @@ restart_grant_watch(const PublishedState *published)
 
 	own_request = now_ns < life.restart.until_ns && !(leads && life.restart.is_of_standby) ? life.restart.number : 0;
 	is_own_for_stop = own_request != 0 && life.restart.is_for_stop;
+	is_own_in_turn = life.restart.is_in_turn;
 	if (is_own_for_stop && own_request != former_request)
 		newer.at_ns = 0;
 	if (leads && led_term != published->raft.term)

@@ -23,8 +23,9 @@ extern void restart_grant_await(bool is_standby);
  * primary or a witness.  This does not wait.  It returns NULL if the node may go down, and otherwise a
  * sentence that says why not; the caller then has to ask again within two seconds, with is_first false.
  * Raises an error if waiting cannot help.  The end of the session withdraws a request that has no grant.
+ * With is_in_turn, the nodes go one after another even if all of them ask.
  */
-extern const char *restart_grant_ask_to_stop(bool is_first);
+extern const char *restart_grant_ask_to_stop(bool is_first, bool is_in_turn);
 
 /*
  * The ticker calls restart_grant_watch() in each iteration of its loop, to pick up this node's request

@@ -323,6 +323,7 @@ run_in_child(CtlExit (*command) (Ctl *ctl), int output)
 		.udp_port = (int) strtol(fact("--udp-port", "0"), NULL, 10),
 		.http_address = fact("--http-address", NULL),
 		.auto_restart = fact("--auto-restart", NULL),
+		.stop_in_turn = fact("--stop-in-turn", NULL),
 		.ports = fact("--port", NULL),
 		.hosts = fact("--host", NULL),
 		.force = holds("--force"),

@@ -16,6 +16,8 @@
 
 #define DROP_INS(version)	"units/postgresql@" version "-main.service.d"
 #define DROP_IN				DROP_INS("15") "/pg_leader.conf"
+#define TURN(version)		"units/pg_leader-turn-postgresql-" version "-main.service"
+#define WANTS				DROP_INS("15") "/pg_leader_turn.conf"
 #define RESTARTS			"shown=Restart=always"
 
 static const char *const debian[] = {"working directory=.", "+units/", NULL};
@@ -26,7 +28,8 @@ ctl_program_run(const char *const *arguments, int flags, char **output)
 {
 	*output = pg_strdup(fact("shown", "LoadState=loaded Restart=no"));
 	if (strcmp(arguments[1], "show") != 0)
-		fprintf(stderr, "<%s%s>", arguments[1], arguments[2] ? psprintf(" %s", arguments[3]) : "");
+		fprintf(stderr, "<%s%s>", arguments[1],
+				arguments[2] ? psprintf(" %s", arguments[strcmp(arguments[2], "--") == 0 ? 3 : 2]) : "");
 	return !holds(psprintf("%s fails", arguments[1]));
 }
 
@@ -126,13 +129,62 @@ test_only_the_own_drop_in_is_changed(void **state)
 }
 
 static CtlExit
+change_turn(Ctl *ctl)
+{
+	int			seconds = (int) strtol(fact("seconds", "60"), NULL, 10);
+
+	if (holds("has turn"))
+	{
+		name_unit("postgresql@15-main.service", "/etc/postgresql/15/main");
+		take_step(psprintf("+" TURN("15") "=%s", make_turn_unit(60)));
+	}
+	ctl_unit_want_turn(seconds);
+	begin();
+	ctl_unit_plan_turn(seconds > 0);
+	printf(ctl_unit_has_plan() ? "<changed>" : "<same>");
+	ctl_unit_apply();
+	if (holds("fails"))
+		pg_fatal("a later step has failed");
+	ctl_steps_keep();
+	(void) ctl_unit_stop();
+	show_drop_in(TURN("15"));
+	return CTL_YES;
+}
+
+static void
+test_stop_in_turn_is_a_unit_of_its_own(void **state)
+{
+	static const Case cases[] = {
+		{
+			"done: <changed><daemon-reload><start pg_leader-turn-*<stop --job-mode=ignore-requirements>*"
+			"After=postgresql@15-main.service\nPartOf=postgresql@15-main.service\n*"
+			"ExecStop=-* --in-turn --timeout=60 -D \"/etc/postgresql/15/main\"\nTimeoutStopSec=65\n>"
+		},
+		{"done: <same><stop postgresql@15-main.service><none>", {"seconds=0"}},
+		{"done: *<same>", {"has turn", "+" WANTS}},
+		{"done: *<changed>", {"has turn"}},
+		{"done: *<changed>", {"has turn", "+" WANTS, "is-active fails"}},
+		{"done: <changed>*--timeout=90 ", {"has turn", "+" WANTS, "seconds=90"}},
+		{
+			"done: <changed><daemon-reload><stop pg_leader-turn-*<stop postgresql@15-main.service><none>",
+			{"has turn", "+" WANTS, "seconds=0", "!" DROP_INS("15")}
+		},
+		{"refused: *cannot change file*Leave out --stop-in-turn", {"read-only"}},
+		{"refused: *could not change systemd unit", {"start fails"}},
+		{"refused: *undone", {"fails"}}
+	};
+
+	RUN_CASES(change_turn, debian, NULL, cases);
+}
+
+static CtlExit
 move(Ctl *ctl)
 {
 	begin();
 	ctl_unit_move_drop_ins(15, 18);
 	if (ctl_unit_is_controlled())
 		(void) ctl_unit_stop();
-	show_drop_in(DROP_INS("18") "/pg_leader.conf");
+	show_drop_in(holds("shows turn") ? TURN("18") : DROP_INS("18") "/pg_leader.conf");
 	return CTL_YES;
 }
 
@@ -145,6 +197,10 @@ test_drop_ins_follow_an_upgrade(void **state)
 		{
 			"done: *<own\n*\"/etc/postgresql/18/main\"\n>",
 			{"+" DROP_IN "=own\n15/main " CTL_UNIT_CLEANUP_OPTION, "~15/"}
+		},
+		{
+			"done: *PartOf=postgresql@18-main.service*--timeout=7 -D \"/etc/postgresql/18/main\"",
+			{"shows turn", "+" TURN("15") "=" TURN_COMMAND "7", "+" WANTS, "!" TURN("15"), "!" DROP_INS("15")}
 		},
 		{"done: <none>", {"not root", "+" DROP_IN, "=" DROP_IN}},
 		{"refused: *could not change systemd unit", {"unit=own-main", "+" DROP_IN}},
@@ -161,6 +217,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(test_unit_has_to_exist),
 		TEST(test_only_the_own_drop_in_is_changed),
+		TEST(test_stop_in_turn_is_a_unit_of_its_own),
 		TEST(test_drop_ins_follow_an_upgrade),
 	};
 

@@ -176,6 +176,14 @@ test_node_that_stays_keeps_the_others_waiting(void **state)
 	assert_int_equal(answers[1], RAFT_RESTART_GRANTED);
 }
 
+static void
+test_leader_comes_last(void **state)
+{
+	facts.leader_id = 1;
+	decide(1, true);
+	assert_answers(RAFT_RESTART_AFTER_OTHER, RAFT_RESTART_GRANTED);
+}
+
 int
 main(void)
 {
@@ -188,6 +196,7 @@ main(void)
 		cmocka_unit_test_setup(test_grant_ends_with_the_membership, let_both_ask),
 		cmocka_unit_test_setup(test_stops_are_serial_unless_all_nodes_stop, let_both_ask),
 		cmocka_unit_test_setup(test_node_that_stays_keeps_the_others_waiting, let_both_ask),
+		cmocka_unit_test_setup(test_leader_comes_last, let_both_ask),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

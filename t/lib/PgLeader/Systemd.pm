@@ -78,6 +78,8 @@ sub _copy_tests
 	system('cp', glob("'$tests/../script/test_stand/lib/*.pm'"),
 		"$stage/t/lib") == 0
 	  or die 'could not copy the modules of the test stand';
+	system('cp', "$tests/../debian/needrestart.conf", "$stage/t") == 0
+	  or die 'could not copy the rule for needrestart';
 	return;
 }
 
