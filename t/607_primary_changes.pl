@@ -222,7 +222,11 @@ my $term = $database->value($primary, 'SELECT pg_leader_term()');
 foreach my $id ($database->ids)
 {
 	$database->wait_for(
-		sub { (unpack('q q L', last_pause_of($id)))[2] == $term },
+		sub {
+			my (undef, $length, $of_term) =
+			  unpack('q q L', last_pause_of($id));
+			$of_term == $term && $length >= 0;
+		},
 		"a pause in the file of node $id");
 }
 $refused_at = takes_lease_away();

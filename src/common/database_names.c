@@ -44,7 +44,7 @@ static const KnownName known_names[] = {
 	{PART_NUMBERED, PART_FILE, HEX4 "*(" HEX ")"},
 	{PART_MULTIXACT, PART_NUMBERED, "@(members|offsets)"},
 	{PART_LOGICAL, PART_DECODING, "@(mappings|snapshots)"},
-	{PART_LOGICAL, PART_FILE, "@(replorigin_checkpoint|pg_leader_@(slots|primaries|servers|recovery))" UNFINISHED},
+	{PART_LOGICAL, PART_FILE, "@(replorigin_checkpoint|pg_leader_@(slots|primaries|pauses|servers|recovery))" UNFINISHED},
 	{PART_DECODING, PART_FILE, "@(map-+([[:xdigit:]_-])|+(" HEX "|-).snap?(." NUMBER "))" UNFINISHED},
 	{PART_SLOTS, PART_SLOT, "+([abcdefghijklmnopqrstuvwxyz0123456789_])" UNFINISHED},
 	{PART_SLOT, PART_FILE, "@(state|" SLOT_LABEL_FILE "|xid-*.spill)" UNFINISHED},

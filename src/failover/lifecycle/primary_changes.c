@@ -366,6 +366,13 @@ primary_changes_observe(const RaftView *view)
 {
 	static uint64 accepts_until_ns = 0;
 	static uint64 term = 0;
+
+	/*
+	 * No pause begins before the first write, or before the end of the last
+	 * pause.
+	 */
+	static uint64 resumed_ns = 0;
+	WriteStatus status = lifecycle_write_status();
 	uint64		now_ns = clock_now_ns();
 	uint64		room_until_ns = room_watch_accepted_until_ns();
 	bool		has_room = room_until_ns > now_ns;
@@ -375,13 +382,16 @@ primary_changes_observe(const RaftView *view)
 	if (accepts_until_ns != 0 && present_pause.cause == CAUSE_UNKNOWN)
 		accepted_ns = Min(now_ns, accepts_until_ns);
 	accepted_ns = Min(accepted_ns, room_until_ns);
-	accepts_until_ns = lifecycle_write_status() == WRITES_TAKEN && !ShutdownRequestPending ? view->lease_end_ns : 0;
-	if (accepts_until_ns != 0)
+	accepts_until_ns = status == WRITES_TAKEN && !ShutdownRequestPending ? view->lease_end_ns : 0;
+	if (accepts_until_ns != 0 && term == 0)
+	{
 		term = view->lease_term;
+		resumed_ns = now_ns;
+	}
 	if (accepted_ns == 0)
 		return;
 
-	refused_ms = (now_ns - accepted_ns) / CLOCK_NS_PER_MS;
+	refused_ms = (now_ns - Max(accepted_ns, resumed_ns)) / CLOCK_NS_PER_MS;
 	if (present_pause.cause == CAUSE_UNKNOWN && (has_lapsed || !has_room || accepts_until_ns == 0))
 	{
 		present_pause.changed_at = GetCurrentTimestamp() - refused_ms * 1000;
@@ -389,12 +399,13 @@ primary_changes_observe(const RaftView *view)
 		if (!has_room)
 			present_pause.cause = CAUSE_NO_ROOM;
 		else
-			present_pause.cause = has_lapsed || view->lease_end_ns <= now_ns ? CAUSE_NO_LEASE : CAUSE_CANCELED;
+			present_pause.cause = has_lapsed || status == WRITES_REFUSED ? CAUSE_NO_LEASE : CAUSE_CANCELED;
 	}
-	if (present_pause.cause != CAUSE_UNKNOWN)
-		follow_pause(refused_ms, has_room && accepts_until_ns > now_ns);
 	if (present_pause.cause == CAUSE_UNKNOWN)
-		accepted_ns = now_ns;
+		return;
+	follow_pause(refused_ms, has_room && accepts_until_ns > now_ns);
+	if (present_pause.cause == CAUSE_UNKNOWN)
+		accepted_ns = resumed_ns = now_ns;
 }
 
 static bool
@@ -678,6 +689,8 @@ primary_changes_add(const RaftView *view, uint32 term)
 
 	add_line(LIST_OF_CHANGES, &line);
 	log_list(LIST_OF_CHANGES, list);
+	if (shared->lists[LIST_OF_PAUSES].count > 0)
+		log_list(LIST_OF_PAUSES, &shared->lists[LIST_OF_PAUSES]);
 }
 
 /*

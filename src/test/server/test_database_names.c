@@ -52,6 +52,7 @@ test_own_files(void **state)
 		"pg_logical/replorigin_checkpoint", "pg_logical/replorigin_checkpoint.tmp",
 		"pg_logical/snapshots/0-1A2B3C8.snap", "pg_logical/snapshots/0-1A2B3C8.snap.4711.tmp",
 		"pg_logical/mappings/map-5-4eb-0_1A2B3C8-2e1-2e2", SLOT_LIST_FILE, PRIMARY_CHANGES_FILE ".tmp",
+		WRITE_PAUSES_FILE, WRITE_PAUSES_FILE ".tmp",
 		SERVER_LIST_FILE, RECOVERY_FILE, "pg_replslot/app_1/state", "pg_replslot/app_1.tmp/state.tmp",
 		"pg_replslot/app_1/xid-737-lsn-0-1000000.spill", "pg_replslot/app_1/" SLOT_LABEL_FILE,
 		"pg_snapshots/00000003-0000001B-1", "pg_snapshots/00000003-0000001B-1.tmp", "pg_stat/pgstat.stat",

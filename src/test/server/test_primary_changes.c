@@ -269,6 +269,13 @@ test_each_pause_is_listed_once(void **state)
 	assert_int_equal(turn(21500, WRITES_TAKEN, 22400), 4);
 	assert_pause(3, CAUSE_NO_ROOM, 20500, 1000);
 	assert_int_equal(turn(21600, WRITES_TAKEN, 22500), 4);
+
+	/* The last good measurement of the space is older than the last pause. */
+	room_until_ns = 20000 * CLOCK_NS_PER_MS;
+	assert_int_equal(turn(21700, WRITES_TAKEN, 22600), 4);
+	room_until_ns = PG_UINT64_MAX;
+	assert_int_equal(turn(21800, WRITES_TAKEN, 22700), 5);
+	assert_pause(4, CAUSE_NO_ROOM, 21500, 300);
 }
 
 static void

@@ -1599,6 +1599,7 @@ make_node(TestedNode self)
 		{DATA "base/5/16400.1", "more"}, {DATA "base/5/16400.10", "still more"}, {DATA "base/5/16400_fsm", "map"},
 		{DATA "base/5/16400_fsm.1", "more map"}, {DATA "base/5/16410_init", "15"}, {DATA "base/5/t3_16420", "15"},
 		{DATA "base/pgsql_tmp/pgsql_tmp1.0", "15"}, {DATA PRIMARY_CHANGES_FILE, "history"},
+		{DATA WRITE_PAUSES_FILE, "pauses"},
 		{"wal/" OLD_SEGMENT, "15"}, {"wal/00000004.history", "history"}, {"wal/dump.sql", "foreign"},
 		{"wal/archive_status/00000004.history.done", ""}, {"space/dump.sql", "foreign"},
 		{"space/PG_14_0/5/16402", "foreign"}, {DATA "postmaster.opts", ""},
@@ -1693,6 +1694,7 @@ DATA "global/1262 18\n"
 DATA "global/pg_control 18\n"
 DATA "notes.txt foreign\n"
 DATA "pg_leader.timeline 5\n"
+DATA "pg_logical/pg_leader_pauses pauses\n"
 DATA "pg_logical/pg_leader_primaries history\n"
 DATA "pg_replslot/copied/state 18\n"
 DATA "pg_replslot/single/state 18\n"
