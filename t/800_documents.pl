@@ -302,17 +302,20 @@ foreach my $document (grep { !m{^CHANGELOG|/internals/} } @texts)
 # The manual shows one way to make a cluster, and describes the present version
 #
 
-# The commands init and join in the examples of a section.
+# The command setup in the examples of a section, without the place of the secret.
 sub setup_commands
 {
 	my ($document, $heading) = @_;
 	my ($text) = slurp_file("$top/$document") =~ /^## $heading\n(.*?)^## /ms;
 
-	return $text =~ /\bsudo (pg_leaderctl (?:init|join)\b.*)$/mg;
+	return $text =~ /^sudo (pg_leaderctl setup .*--secret-file)=\S+$/mg;
 }
 same_lines(
-	[ setup_commands('README.md',           'Quick start') ],
-	[ setup_commands('docs/guide/setup.md', 'Create the cluster') ],
+	[ setup_commands('README.md', 'Quick start') ],
+	[
+		setup_commands(
+			'docs/guide/nodes.md', 'The same command on every host')
+	],
 	'the README makes a cluster as the guide does');
 
 # A duration or a ratio is no version.

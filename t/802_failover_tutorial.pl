@@ -26,14 +26,15 @@ $hosts->name(
 
 # These stand in for the programs of a Debian host; the hosts' homes are side by side.
 my @steady    = PgLeader::Limits::election_options();
-my $functions = "steady=(@steady)\n" . <<'END';
+my $limit     = $PostgreSQL::Test::Utils::timeout_default;
+my $functions = "steady=(@steady) limit=$limit\n" . <<'END';
 pg_leaderctl()
 {
-	[[ $1 != init && $1 != join ]] || set -- "$@" "${steady[@]}"
+	[[ $1 != setup ]] || set -- "$@" --timeout=$limit
+	[[ $1 != init && $1 != join && $1 != setup ]] || set -- "$@" "${steady[@]}"
 	command pg_leaderctl "$@"
 }
-hostname() { echo "db${HOME: -1}"; }
-ssh() { local home=${HOME%?}${1#db}; shift; "${@/#$HOME/$home}"; }
+scp() { cp "$1" "${HOME%?}${2:2:1}/${2#*:}" "$3"; }
 sudo() { [ "$1" != -iu ] || shift 2; PGDATABASE=postgres "$@"; }
 systemctl() { kill -KILL "$(head -n 1 "$PGDATA/postmaster.pid")"; }
 END
@@ -44,15 +45,40 @@ is( scalar(grep { $_->{where} =~ /On `db/ } @blocks),
 	scalar @blocks,
 	'each block says where it runs');
 
+# Runs commands on all hosts at the same time.
+sub follow_together
+{
+	my ($commands) = @_;
+
+	$hosts->run($_,
+			"cd\n$functions\n{ (set -e\n$commands); echo \$? >status; }"
+		  . ' </dev/null >printed 2>&1 &')
+	  foreach $cluster->ids;
+	foreach my $id ($cluster->ids)
+	{
+		my $output;
+
+		$cluster->wait_for(
+			sub {
+				(undef, $output) = $hosts->run($id, 'cd; cat status printed');
+				return $output =~ /\A\d+\n/;
+			},
+			"the end of $commands");
+		note $output;
+		like($output, qr/\A0\n/, "db$id: " . (split /\n/, $commands)[0]);
+	}
+	return;
+}
+
 # Runs the next block on the hosts that it names.  With a pattern, it is repeated until its
 # output matches, as a reader would be slower than a failover.
 sub follow
 {
 	my ($awaited) = @_;
-	my $block = shift @blocks;
-	my $commands =
-	  $block->{text} =~ s{/var/lib/postgresql/\$\(.*?\)/main}{\$PGDATA}gr;
+	my $block     = shift @blocks;
+	my $commands  = $block->{text};
 
+	return follow_together($commands) if $block->{where} =~ /the same time/;
 	foreach my $id ($block->{where} =~ /`db(\d)`/g)
 	{
 		my ($status, $output);
@@ -71,11 +97,11 @@ sub follow
 	return;
 }
 
-follow();
-
-# A firewall is the usual mistake.
+# A firewall is the usual mistake of those who take one host at a time.
+is(($hosts->run(0, $functions . 'pg_leaderctl init --address=db0'))[0],
+	0, 'a first node');
 my $join = $functions
-  . 'ssh db0 cat "$PGDATA.pg_leader/cluster.join" | pg_leaderctl join - --timeout=';
+  . 'pg_leaderctl join "${PGDATA/home1/home0}.pg_leader/cluster.join" --timeout=';
 $hosts->cut(1, 0, 'udp');
 like(
 	($hosts->run(1, $join . 1))[1],
@@ -88,6 +114,11 @@ like(
 	qr/error: UDP port 10\.9\.0\.11:5433 of this host is closed\n.*changes of this run were undone/s,
 	'and one of the new host before the copy');
 $hosts->mend;
+
+# The quick start begins with empty hosts.
+$hosts->run($_,
+	'pg_ctl -m immediate stop; rm -rf "$PGDATA" "$PGDATA.pg_leader"')
+  foreach 0, 1;
 
 follow() while @blocks > 2;
 follow(qr/^INSERT 0 1$/m);

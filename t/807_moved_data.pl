@@ -1,4 +1,4 @@
-# The manual's procedure for moving a data directory, with Debian's layout.
+# The manual's procedures for moving a data directory and its WAL, with Debian's layout.
 #
 # If this broke, a moved server would run without the shared settings that need a restart, such
 # as archive_mode, or would go on reading those in the former directory.
@@ -51,8 +51,21 @@ sub check_server
 }
 
 # /mnt is another file system.
+my $other = ($primary + 2) % 3;
 $site->follow(
-	'nodes.md', 'Move the data directory',
+	'moving.md', 'Move the WAL',
+	host    => $other,
+	replace => { '/srv/postgresql' => '/mnt' });
+is_now(readlink $site->path($other, '$PGDATA/pg_wal'),
+	'/mnt/wal', 'the WAL has moved');
+$site->follow(
+	'moving.md', 'Before the next node',
+	host  => $primary,
+	until => qr/A failover would take/);
+$site->check_rows('moved WAL');
+
+$site->follow(
+	'moving.md', 'Move the data directory',
 	host    => $moved,
 	replace => { '/srv/postgresql' => '/mnt' });
 check_server('/mnt/main', 1, 'a moved server');

@@ -1,7 +1,7 @@
 # check_quick_start.pl ROOT: run by check_deb.sh.
 #
 # Types the README's quick start on three Debian hosts, as an account that may use sudo.
-# Only ssh is a stand-in.
+# Only scp is a stand-in.
 
 use strict;
 use warnings;
@@ -25,18 +25,41 @@ useradd --create-home --shell /bin/bash dba
 echo 'dba ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/dba
 END
 
+my $as_reader = q{runuser -l dba -c 'bash -e /run/typed'};
+
 sub type
 {
 	my ($host, $commands) = @_;
 	my $input = '';
 
-	if ($commands =~ s/^ssh db(\d) (.*?) \|\s+//)
+	if ($commands =~ /^scp -p db(\d):(\S+) \.$/)
 	{
-		my ($other, $remote) = ($hosts[$1], $2);
-		$input = (type($other, $remote))[1] . "\n";
+		my ($other, $file) = ($hosts[$1], $2);
+		$input    = (type($other, "cat $file"))[1] . "\n";
+		$commands = "umask 077; cat >$file";
 	}
 	$host->run('cat >/run/typed', $commands);
-	return $host->attempt(q{runuser -l dba -c 'bash -e /run/typed'}, $input);
+	return $host->attempt($as_reader, $input);
+}
+
+# Types commands on all hosts, and only then waits for their end.
+sub type_together
+{
+	my ($commands) = @_;
+
+	$_->run(
+		"cat >/run/typed; { set +e; $as_reader; echo \$? >/run/status; }"
+		  . ' </dev/null >/run/output 2>&1 &',
+		$commands) foreach @hosts;
+	foreach my $host (@hosts)
+	{
+		PgLeaderDebian::wait_for("the end of $commands",
+			sub { ($host->attempt('test -s /run/status'))[0] });
+		note "$host->{name}\$ $commands" . $host->run('cat /run/output');
+		is($host->run('cat /run/status'),
+			0, "$host->{name}: " . (split /\n/, $commands)[0]);
+	}
+	return;
 }
 
 # Numbers differ from run to run, and either standby may be elected.
@@ -52,6 +75,11 @@ while ($text =~
 {
 	my ($where, $commands, $shown) = ($1, $2, $3);
 
+	if ($where =~ /the same time/)
+	{
+		type_together($commands);
+		next;
+	}
 	foreach my $host (map { $hosts[$_] } $where =~ /`db(\d)`/g)
 	{
 		my ($is_done, $output);
