@@ -35,6 +35,9 @@
 	"pg_subtrans", "pg_tblspc", "pg_twophase", "pg_xact", "backup_label", "tablespace_map", TIMELINE_FILE, OWNER_FILE
 #define EMPTIED_DIRECTORIES		"pg_dynshmem", "pg_notify", "pg_stat_tmp"
 
+/* The file beside postgresql.conf into which pg_leaderctl writes. */
+#define OWN_CONFIG_FILE			"pg_leader.conf"
+
 /* A directory in the data directory that holds the tablespaces whose real locations this host lacks. */
 #define TABLESPACE_STAND_INS	"pg_leader.tablespaces"
 

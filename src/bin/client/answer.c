@@ -13,10 +13,9 @@
 #include "bin/client/answer.h"
 #include "bin/client/query.h"
 #include "bin/lib/clock.h"
+#include "bin/lib/wait.h"
 #include "bin/output/say.h"
 #include "common/login_failure.h"
-
-#define US_PER_S		INT64CONST(1000000)
 
 /*
  * The default limit.  It exceeds the statement_timeout of these sessions, so

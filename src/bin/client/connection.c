@@ -55,7 +55,7 @@ add_session(const CtlNode *node)
 
 	*session = (OpenSession)
 	{
-		sessions, node->connection, node->server, node->route, node->limits_transactions, getpid(), 1
+		sessions, node->connection, node->server, node->route, node->login.limits_transactions, getpid(), 1
 	};
 	sessions = session;
 }
@@ -97,7 +97,7 @@ share_session(CtlNode *node)
 		node->connection = session->connection;
 		node->route = session->route;
 		node->version = PQserverVersion(session->connection);
-		node->limits_transactions = session->limits_transactions;
+		node->login.limits_transactions = session->limits_transactions;
 		node->is_guest = true;
 		return true;
 	}
@@ -170,7 +170,7 @@ ctl_connection_move(CtlNode *from, CtlNode *to)
 	to->route = from->route;
 	to->version = from->version;
 	to->is_pooler = from->is_pooler;
-	to->limits_transactions = from->limits_transactions;
+	to->login.limits_transactions = from->login.limits_transactions;
 	to->connection = from->connection;
 	to->extension = from->extension;
 	from->connection = NULL;
@@ -233,8 +233,8 @@ leave_route(const CtlServers *servers, CtlNode *node, LoginFailure failure)
 		node->first_cause = failure;
 	}
 	node->was_full |= is_full;
-	node->as_walsender = false;
-	node->full_count = 0;
+	node->login.as_walsender = false;
+	node->login.full_count = 0;
 	if (node->route->route)
 		take_route(servers, node, node->route->route);
 	else
@@ -244,13 +244,32 @@ leave_route(const CtlServers *servers, CtlNode *node, LoginFailure failure)
 	}
 }
 
+CtlRetry
+ctl_connection_judge_login(CtlLogin *login, LoginFailure *failure)
+{
+	if (*failure == LOGIN_FAILURE_TRANSACTION_TIMEOUT && !login->limits_transactions)
+	{
+		login->limits_transactions = true;
+		return CTL_RETRY_NOW;
+	}
+	if (!login->as_walsender)
+	{
+		login->as_walsender = *failure == LOGIN_FAILURE_FULL;
+		return login->as_walsender ? CTL_RETRY_NOW : CTL_RETRY_NEVER;
+	}
+	if (LOGIN_FAILURE_REJECTS_CLIENT(*failure))
+		return CTL_RETRY_NEVER;
+	*failure = LOGIN_FAILURE_FULL;
+	login->as_walsender = false;
+	return ++login->full_count < LOGIN_ATTEMPTS_IF_FULL ? CTL_RETRY_AFTER_PAUSE : CTL_RETRY_NEVER;
+}
+
 /*
- * Decides what to try after a failed login.  The same route is retried without
- * startup options if the server is a connection pooler that rejects them
- * (unless the caller needs a session of its own), or with transaction_timeout
- * turned off if that setting ended the login.  connection.h says what is done
- * if the server is full.  Otherwise the next route is tried.  Returns true if
- * the node now shares another's session.
+ * Goes on after a failed login.  The same route is retried without startup
+ * options if the server is a connection pooler that rejects them (unless the
+ * caller needs a session of its own), or if ctl_connection_judge_login() says
+ * so.  Otherwise the next route is tried.  Returns true if the server is full,
+ * and the node now shares another's session.
  */
 static bool
 handle_failed_login(const CtlServers *servers, CtlNode *node)
@@ -264,31 +283,28 @@ handle_failed_login(const CtlServers *servers, CtlNode *node)
 			ctl_connection_give_up(node, "it is a connection pooler");
 		else
 			take_route(servers, node, node->route);
+		return false;
 	}
-	else if (!node->limits_transactions && failure == LOGIN_FAILURE_TRANSACTION_TIMEOUT)
-	{
-		node->limits_transactions = true;
-		take_route(servers, node, node->route);
-	}
-	else if (failure == LOGIN_FAILURE_FULL && !node->as_walsender)
+	if (failure == LOGIN_FAILURE_FULL && !node->login.as_walsender)
 	{
 		if (!node->is_pooler && share_session(node))
 			return true;
 		pg_free(node->full_error);
 		node->full_error = login_failure_text(PQerrorMessage(node->connection));
-		node->as_walsender = true;
-		take_route(servers, node, node->route);
 	}
-	else if (!node->as_walsender || LOGIN_FAILURE_REJECTS_CLIENT(failure))
-		leave_route(servers, node, failure);
-	else if (++node->full_count == LOGIN_ATTEMPTS_IF_FULL)
-		leave_route(servers, node, LOGIN_FAILURE_FULL);
-	else
+	switch (ctl_connection_judge_login(&node->login, &failure))
 	{
-		ctl_connection_end(node);
-		node->as_walsender = false;
-		node->state = CTL_PAUSING;
-		node->resume_us = ctl_clock_now_us() + LOGIN_PAUSE_IF_FULL_US;
+		case CTL_RETRY_NEVER:
+			leave_route(servers, node, failure);
+			break;
+		case CTL_RETRY_NOW:
+			take_route(servers, node, node->route);
+			break;
+		case CTL_RETRY_AFTER_PAUSE:
+			ctl_connection_end(node);
+			node->state = CTL_PAUSING;
+			node->resume_us = ctl_clock_now_us() + LOGIN_PAUSE_IF_FULL_US;
+			break;
 	}
 	return false;
 }
@@ -305,9 +321,8 @@ connect_to(const CtlServers *servers, CtlNode *node, const char *hostaddr)
 	pg_free(node->addresses);
 	node->addresses = addresses;
 	node->connection = ctl_servers_connect(servers, node->route, addresses, node->is_pooler ? NULL :
-										   node->limits_transactions ?
-										   CTL_SESSION_OPTIONS CTL_NO_TRANSACTION_TIMEOUT : CTL_SESSION_OPTIONS,
-										   node->as_walsender);
+										   CTL_LOGIN_OPTIONS(node->login, CTL_SESSION_OPTIONS),
+										   node->login.as_walsender);
 	if (!node->connection)
 		ctl_connection_give_up(node, "out of memory");
 	else if (PQstatus(node->connection) == CONNECTION_BAD)
@@ -344,8 +359,8 @@ ctl_connection_begin(const CtlServers *servers, CtlNode *node)
 {
 	pg_free(node->first_failure);
 	node->first_failure = NULL;
-	node->was_full = node->as_walsender = false;
-	node->full_count = 0;
+	node->was_full = node->login.as_walsender = false;
+	node->login.full_count = 0;
 	take_route(servers, node, node->server->route ? node->server->route : node->server);
 }
 
@@ -354,7 +369,7 @@ ctl_connection_timeout_cause(const CtlNode *node)
 {
 	if (node->state == CTL_ASKING)
 		return LOGIN_FAILURE_TIMEOUT;
-	if (node->as_walsender || node->full_count > 0)
+	if (node->login.as_walsender || node->login.full_count > 0)
 		return LOGIN_FAILURE_FULL;
 	return PQconnectionUsedPassword(node->connection) ? LOGIN_FAILURE_SLOW : LOGIN_FAILURE_UNREACHED;
 }

@@ -41,6 +41,23 @@ typedef enum CtlState
 	CTL_UNREACHABLE				/* no connection, or no answer in time */
 } CtlState;
 
+/* How the next login at a server is to be made, as a result of those that have failed.  At first, all is zero. */
+typedef struct CtlLogin
+{
+	bool		limits_transactions;	/* the server has a
+										 * transaction_timeout, which the
+										 * login must turn off */
+	bool		as_walsender;
+	int			full_count;		/* how often the server has had no room */
+} CtlLogin;
+
+typedef enum CtlRetry
+{
+	CTL_RETRY_NEVER,
+	CTL_RETRY_NOW,
+	CTL_RETRY_AFTER_PAUSE		/* of LOGIN_PAUSE_IF_FULL_US */
+} CtlRetry;
+
 /* A server that is queried, and the outcome of the last query. */
 typedef struct CtlNode
 {
@@ -84,16 +101,12 @@ typedef struct CtlNode
 	LoginFailure first_cause;	/* the kind of first_failure */
 	char	   *full_error;		/* the error with which a full server has
 								 * refused this route */
-	bool		as_walsender;	/* the present login is that of a walsender */
-	int			full_count;		/* how often this route has found no room */
+	CtlLogin	login;			/* how the present login is made */
 	int64		resume_us;		/* when CTL_PAUSING ends */
 	bool		is_guest;		/* the session was opened by another node, and
 								 * this one has not used it yet */
 	bool		is_pooler;		/* the server rejects startup options, as a
 								 * connection pooler does */
-	bool		limits_transactions;	/* the server has a
-										 * transaction_timeout, which the
-										 * login must turn off */
 	const char *query;			/* the current query */
 	PGconn	   *connection;		/* kept open from one query to the next */
 	CtlResolver resolver;
@@ -118,6 +131,15 @@ typedef struct CtlNode
 	pid_t		canceler;		/* the child that sends cancel requests; not
 								 * positive: none */
 } CtlNode;
+
+/*
+ * Decides whether a login that has failed is tried again, and updates *login.  If a walsender's login has failed for
+ * a reason that says nothing about an ordinary one, *failure becomes LOGIN_FAILURE_FULL.  sql.c follows this rule too.
+ */
+extern CtlRetry ctl_connection_judge_login(CtlLogin *login, LoginFailure *failure);
+
+/* Returns the startup options that the login needs. */
+#define CTL_LOGIN_OPTIONS(login, options)	((login).limits_transactions ? options CTL_NO_TRANSACTION_TIMEOUT : options)
 
 /*
  * Begins to connect by the server's first route.  Afterwards the node is

@@ -131,7 +131,7 @@ forget_answer(CtlNode *node)
 static bool
 may_time_out(const CtlNode *node)
 {
-	return node->looks_up && !node->limits_transactions && !node->is_pooler &&
+	return node->looks_up && !node->login.limits_transactions && !node->is_pooler &&
 		node->version >= CTL_TRANSACTION_TIMEOUT_VERSION;
 }
 
@@ -148,7 +148,7 @@ handle_disconnect(const CtlServers *servers, CtlNode *node, const char *message)
 	node->result = NULL;
 	if (node->reused || node->is_guest || may_time_out(node))
 	{
-		node->limits_transactions |= may_time_out(node);
+		node->login.limits_transactions |= may_time_out(node);
 		forget_answer(node);
 		ctl_connection_begin(servers, node);
 	}
@@ -684,8 +684,15 @@ ask(const CtlServers *servers, CtlNode *nodes, int count, const bool *chosen,
 	{
 		if (!is_under_way(&nodes[i]))
 			continue;
-		ctl_connection_end(&nodes[i]);
-		forget_answer(&nodes[i]);
+
+		/* A server that was silent counts as such until it answers. */
+		if (nodes[i].is_hurried)
+			end_question(&nodes[i], limit_us);
+		else
+		{
+			ctl_connection_end(&nodes[i]);
+			forget_answer(&nodes[i]);
+		}
 	}
 }
 

@@ -79,18 +79,15 @@ open_with(const char *conninfo, const char *options)
 	return connection;
 }
 
-/* Logs in, and does so again with transaction_timeout turned off if the session has that setting. */
+/* Logs in once, and sets last_login_failure.  A session that has a transaction_timeout counts as a failure. */
 static PGconn *
-open_once(const char *conninfo)
+open_once(const char *conninfo, const CtlLogin *login)
 {
-	PGconn	   *connection = open_with(conninfo, SESSION_OPTIONS);
+	PGconn	   *connection = open_with(conninfo, CTL_LOGIN_OPTIONS(*login, SESSION_OPTIONS));
+	bool		is_limited = !login->limits_transactions && limits_transactions(connection);
 
-	if (limits_transactions(connection) && !ctl_answer_is_overdue(connection))
-	{
-		PQfinish(connection);
-		connection = open_with(conninfo, SESSION_OPTIONS CTL_NO_TRANSACTION_TIMEOUT);
-	}
-	last_login_failure = ctl_answer_is_overdue(connection) ? LOGIN_FAILURE_TIMEOUT : login_failure_of(connection);
+	last_login_failure = ctl_answer_is_overdue(connection) ? LOGIN_FAILURE_TIMEOUT :
+		is_limited ? LOGIN_FAILURE_TRANSACTION_TIMEOUT : login_failure_of(connection);
 	return connection;
 }
 
@@ -107,26 +104,35 @@ is_walsender(PGconn *connection)
 PGconn *
 ctl_sql_open(const char *conninfo)
 {
-	for (int attempt = 1;; attempt++)
+	CtlLogin	login = {0};
+	PGconn	   *ordinary = NULL;	/* the last login as the caller wants it */
+
+	for (;;)
 	{
-		PGconn	   *connection = open_once(conninfo);
+		PGconn	   *connection = open_once(login.as_walsender && !is_walsender(ordinary) ?
+										   psprintf("%s replication=database", conninfo) : conninfo, &login);
+		CtlRetry	retry = CTL_RETRY_NEVER;
 
-		if (last_login_failure == LOGIN_FAILURE_FULL && !is_walsender(connection))
+		if (!login.as_walsender)
 		{
-			PGconn	   *walsender = open_once(psprintf("%s replication=database", conninfo));
-
-			if (last_login_failure == LOGIN_FAILURE_NONE || LOGIN_FAILURE_REJECTS_CLIENT(last_login_failure))
-			{
-				PQfinish(connection);
-				return walsender;
-			}
-			PQfinish(walsender);
-			last_login_failure = LOGIN_FAILURE_FULL;
+			PQfinish(ordinary);
+			ordinary = connection;
 		}
-		if (last_login_failure != LOGIN_FAILURE_FULL || attempt == LOGIN_ATTEMPTS_IF_FULL)
+		if (last_login_failure != LOGIN_FAILURE_NONE)
+			retry = ctl_connection_judge_login(&login, &last_login_failure);
+
+		/* The error of a full server is that of the ordinary login. */
+		if (connection != ordinary && (retry != CTL_RETRY_NEVER || last_login_failure == LOGIN_FAILURE_FULL))
+			PQfinish(connection);
+		else if (connection != ordinary)
+		{
+			PQfinish(ordinary);
 			return connection;
-		PQfinish(connection);
-		ctl_clock_pause(LOGIN_PAUSE_IF_FULL_US);
+		}
+		if (retry == CTL_RETRY_NEVER)
+			return ordinary;
+		if (retry == CTL_RETRY_AFTER_PAUSE)
+			ctl_clock_pause(LOGIN_PAUSE_IF_FULL_US);
 	}
 }
 
@@ -149,11 +155,10 @@ PGconn *
 ctl_sql_connect(const char *host, int port, const char *database, const char *user,
 				const char *password, const char *tls, char **error)
 {
-	const char *const keywords[] = {"host", "dbname", "user", "password", "connect_timeout", "replication"};
-	const char *const values[] = {
-		host, database, user, password, psprintf("%ld", ctl_sql_connect_timeout()), database ? NULL : "true"
-	};
-	const char *conninfo = psprintf("%s port=%d " CTL_SQL_KEEPALIVES, tls, port);
+	const char *const keywords[] = {"host", "dbname", "user", "password", "replication"};
+	const char *const values[] = {host, database, user, password, database ? NULL : "true"};
+	const char *conninfo = psprintf("connect_timeout=%ld %s port=%d " CTL_SQL_KEEPALIVES, ctl_sql_connect_timeout(),
+									tls, port);
 	PGconn	   *connection;
 
 	for (size_t i = 0; i < lengthof(keywords); i++)

@@ -25,8 +25,8 @@ extern PGconn *ctl_sql_open(const char *conninfo);
 /*
  * Connects to one server.  "user" and "password" may be NULL.  If "database"
  * is NULL, this makes a replication connection.  "tls" is a connection string
- * with further parameters, and may be empty.  On failure, returns NULL and
- * sets *error to the message.
+ * with further parameters, which may include connect_timeout, and may be empty.
+ * On failure, returns NULL and sets *error to the message.
  */
 extern PGconn *ctl_sql_connect(const char *host, int port, const char *database, const char *user,
 							   const char *password, const char *tls, char **error);

@@ -18,6 +18,7 @@
 #include "bin/lib/steps.h"
 #include "bin/lib/user.h"
 #include "bin/lib/word_list.h"
+#include "bin/lib/wait.h"
 #include "bin/process/child.h"
 #include "common/command.h"
 #include "common/string.h"
@@ -252,10 +253,11 @@ ctl_program_begin(const char *const *arguments, int output_fd)
 }
 
 char *
-ctl_program_run_shell(const char *command, int64 deadline_us)
+ctl_program_run_shell(const char *command, int64 limit_us)
 {
 	const char *const arguments[] = {"/bin/sh", "-c", command, NULL};
 	pid_t		child = try_begin(arguments, PROGRAM_OF_USER, DEVNULL, STDERR_FILENO);
+	CtlWait		wait = ctl_wait_begin_fixed(limit_us);
 	int			status = 0;
 
 	if (child < 0)
@@ -266,7 +268,7 @@ ctl_program_run_shell(const char *command, int64 deadline_us)
 		 * At the deadline, kill the command, but do not wait for it: if it
 		 * runs under sudo, it may survive the signal.
 		 */
-		if (ctl_clock_now_us() >= deadline_us)
+		if (ctl_wait_is_over(&wait))
 		{
 			ctl_child_kill_group(child);
 			return pg_strdup("the command did not end in time");

@@ -53,10 +53,10 @@ extern pid_t ctl_program_begin(const char *const *arguments, int output_fd);
 
 /*
  * Runs a shell command that the user has given.  Returns NULL if it succeeded, or else the reason for its
- * failure.  The command gets the whole environment.  It is killed at the deadline, but not when this process
+ * failure.  The command gets the whole environment.  It is killed after limit_us, but not when this process
  * exits.  Its output goes to the standard error, because the standard output may be JSON.
  */
-extern char *ctl_program_run_shell(const char *command, int64 deadline_us);
+extern char *ctl_program_run_shell(const char *command, int64 limit_us);
 
 /* Sets an environment variable for the next program that is started, and for no other. */
 extern void ctl_program_set_variable(const char *name, const char *value);

@@ -15,9 +15,8 @@
 #ifndef CTL_CONFIG_EDITOR_H
 #define CTL_CONFIG_EDITOR_H
 
+#include "common/server_files.h"
 #include "fe_utils/simple_list.h"
-
-#define OWN_CONFIG_FILE		"pg_leader.conf"
 
 typedef struct CtlEditor CtlEditor;
 

@@ -12,10 +12,10 @@
 #include "bin/client/query.h"
 #include "bin/client/session.h"
 #include "bin/client/sql.h"
-#include "bin/lib/clock.h"
 #include "bin/lib/conninfo.h"
 #include "bin/lib/files.h"
 #include "bin/lib/program.h"
+#include "bin/lib/wait.h"
 #include "bin/output/say.h"
 #include "bin/setup/base_backup.h"
 #include "bin/setup/room_check.h"
@@ -34,13 +34,13 @@
 #define LOOKS_PER_LIMIT		4
 
 /* The time allowed for the initial checkpoint and for the final sync, neither of which shows any progress. */
-#define WORK_LIMIT_US		(3600 * INT64CONST(1000000))
+#define WORK_LIMIT_US		(3600 * US_PER_S)
 
 typedef struct Watch
 {
 	PGconn	   *source;
-	char	   *progress;		/* a value that changes with any progress */
-	int64		progress_us;
+	CtlWait		files;			/* applies while the source sends files */
+	CtlWait		work;			/* applies at other times */
 	const char *stall;			/* why pg_basebackup was terminated, or NULL */
 } Watch;
 
@@ -60,7 +60,7 @@ goes_on(void *argument)
 	row = ctl_sql_try(watch->source, PROGRESS_QUERY, NULL);
 	if (ctl_answer_is_overdue(watch->source))
 		watch->stall = psprintf("The source has not answered for %g s.", limit_us / 1e6);
-	else if (!row || strcmp(ctl_sql_text(row, "mark"), watch->progress) != 0)
+	else if (!row || ctl_wait_observe_progress(&watch->files, ctl_sql_text(row, "mark")))
 	{
 		/*
 		 * Reconnect if this monitoring connection is lost.  That does not
@@ -69,17 +69,12 @@ goes_on(void *argument)
 		 */
 		if (PQstatus(watch->source) == CONNECTION_BAD)
 			PQreset(watch->source);
-		pg_free(watch->progress);
-		watch->progress = pg_strdup(ctl_sql_text(row, "mark"));
-		watch->progress_us = ctl_clock_now_us();
+		ctl_wait_renew(&watch->files);
+		ctl_wait_renew(&watch->work);
 	}
-	else
-	{
-		if (!ctl_sql_is(row, "sends_files"))
-			limit_us = Max(limit_us, WORK_LIMIT_US);
-		if (ctl_clock_now_us() - watch->progress_us >= limit_us)
-			watch->stall = psprintf("The source has sent nothing for %g s.", limit_us / 1e6);
-	}
+	else if (ctl_wait_is_over(ctl_sql_is(row, "sends_files") ? &watch->files : &watch->work))
+		watch->stall = psprintf("The source has sent nothing for %g s.",
+								(ctl_sql_is(row, "sends_files") ? limit_us : Max(limit_us, WORK_LIMIT_US)) / 1e6);
 	PQclear(row);
 	return !watch->stall;
 }
@@ -107,7 +102,8 @@ bool
 ctl_base_backup_run(const char *program, const CloneCommand *command, PGconn *source, const char **stall)
 {
 	const CloneLogin *login = &command->login;
-	Watch		watch = {.source = source,.progress = pg_strdup(""),.progress_us = ctl_clock_now_us()};
+	int64		limit_us = ctl_answer_limit_us(source);
+	Watch		watch = {source, ctl_wait_begin_fixed(limit_us), ctl_wait_begin_fixed(Max(limit_us, WORK_LIMIT_US))};
 	SimpleStringList arguments = {0};
 	bool		has_succeeded;
 
@@ -122,11 +118,9 @@ ctl_base_backup_run(const char *program, const CloneCommand *command, PGconn *so
 
 		ctl_program_set_variable(pnstrdup(*variable, length), *variable + length + 1);
 	}
-	has_succeeded = ctl_program_watch(ctl_program_arguments(&arguments), ctl_answer_limit_us(source) / LOOKS_PER_LIMIT,
-									  goes_on, &watch);
+	has_succeeded = ctl_program_watch(ctl_program_arguments(&arguments), limit_us / LOOKS_PER_LIMIT, goes_on, &watch);
 	if (login->service)
 		ctl_file_remove(login->service_file);
-	pg_free(watch.progress);
 	*stall = watch.stall;
 	return has_succeeded;
 }

@@ -187,11 +187,11 @@ take_result(CtlPooler *pooler, PGconn *connection)
 }
 
 static bool
-await_console(CtlPooler *pooler, int64 deadline_us)
+await_console(CtlPooler *pooler, const CtlWait *wait)
 {
 	while (!has_answered(pooler->console, POLL_MS))
 	{
-		if (ctl_clock_now_us() >= deadline_us)
+		if (ctl_wait_is_over(wait))
 			return false;
 	}
 	return true;
@@ -207,13 +207,13 @@ ask(CtlPooler *pooler, const char *command)
 {
 	bool		reused = pooler->console != NULL;
 	PGresult   *result = NULL;
-	int64		deadline_us;
+	CtlWait		wait;
 
 	if (!reused && !connect_console(pooler))
 		return NULL;
-	deadline_us = ctl_clock_now_us() + pooler->limit_us;
+	wait = ctl_wait_begin_fixed(pooler->limit_us);
 	(void) PQsendQuery(pooler->console, command);
-	if (!await_console(pooler, deadline_us))
+	if (!await_console(pooler, &wait))
 	{
 		(void) set_error(pooler, psprintf("no answer to %s within %g s", command,
 										  pooler->limit_us / 1e6));
@@ -222,7 +222,7 @@ ask(CtlPooler *pooler, const char *command)
 	}
 	result = take_result(pooler, pooler->console);
 
-	if (await_console(pooler, deadline_us) && PQstatus(pooler->console) == CONNECTION_OK)
+	if (await_console(pooler, &wait) && PQstatus(pooler->console) == CONNECTION_OK)
 		PQclear(PQgetResult(pooler->console));
 	else
 		disconnect(&pooler->console);
@@ -344,31 +344,28 @@ verify(CtlPooler *pooler, const PGresult *databases, const CtlPoolerTarget *targ
 /*
  * Runs the user's command that points a connection pooler at another server,
  * with that server's address in its environment, and kills it at the
- * deadline.  Returns an error message, or NULL.
+ * time limit.  Returns an error message, or NULL.
  */
 static char *
-run_shell_command(const char *command, const CtlPoolerTarget *target, int64 deadline_us)
+run_shell_command(const char *command, const CtlPoolerTarget *target, int64 limit_us)
 {
 	ctl_program_set_variable("PG_LEADER_LEADER_ID", psprintf("%d", target->node_id));
 	ctl_program_set_variable("PG_LEADER_TERM", psprintf(INT64_FORMAT, target->term));
 	ctl_program_set_variable("PG_LEADER_LEADER_HOST", target->host);
 	ctl_program_set_variable("PG_LEADER_LEADER_PORT", target->port);
-	return ctl_program_run_shell(command, deadline_us);
+	return ctl_program_run_shell(command, limit_us);
 }
 
 static bool
 run_command(CtlPooler *pooler, const CtlPoolerTarget *target)
 {
-	return set_error(pooler,
-					 run_shell_command(pooler->command, target,
-									   ctl_clock_now_us() + Max(COMMAND_LIMIT_US, pooler->limit_us)));
+	return set_error(pooler, run_shell_command(pooler->command, target, Max(COMMAND_LIMIT_US, pooler->limit_us)));
 }
 
 static bool
 open_file(CtlPooler *pooler, CtlPoolerFile *file)
 {
-	return set_error(pooler, ctl_pooler_file_open(file, pooler->file,
-												  ctl_clock_now_us() + pooler->limit_us));
+	return set_error(pooler, ctl_pooler_file_open(file, pooler->file, pooler->limit_us));
 }
 
 bool
@@ -601,6 +598,8 @@ follow_pause(CtlPooler *pooler, int wait_ms)
 CtlPooler *
 ctl_pgbouncer_pause(CtlPooler *poolers, int count, int64 limit_us, bool (*is_interrupted) (void), int64 *began_us)
 {
+	CtlWait		wait;
+
 	for (int i = 0; i < count; i++)
 	{
 		if (!connect_pauser(&poolers[i]))
@@ -610,6 +609,7 @@ ctl_pgbouncer_pause(CtlPooler *poolers, int count, int64 limit_us, bool (*is_int
 		await_logins(&poolers[i]);
 
 	*began_us = ctl_clock_now_us();
+	wait = ctl_wait_begin_fixed(limit_us);
 	for (int i = 0; i < count; i++)
 	{
 		*poolers[i].paused = true;
@@ -627,7 +627,7 @@ ctl_pgbouncer_pause(CtlPooler *poolers, int count, int64 limit_us, bool (*is_int
 				(void) set_error(pooler, pg_strdup("PAUSE was interrupted"));
 				return pooler;
 			}
-			if (pooler->pauser && ctl_clock_now_us() >= *began_us + limit_us)
+			if (pooler->pauser && ctl_wait_is_over(&wait))
 			{
 				(void) set_error(pooler, psprintf("PAUSE did not complete within %g s", limit_us / 1e6));
 				pooler->hint = "It waits for all transactions to end, and with pool_mode = session for all sessions.";

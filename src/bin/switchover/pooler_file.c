@@ -17,7 +17,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "bin/lib/clock.h"
 #include "bin/lib/files.h"
 #include "bin/lib/wait.h"
 #include "bin/switchover/pooler_file.h"
@@ -90,15 +89,15 @@ next_line(const char **rest)
 }
 
 /*
- * Locks the directory of PgBouncer's file of database entries, waiting until
- * deadline_us at most.  Returns an error message, or NULL.  The file itself
+ * Locks the directory of PgBouncer's file of database entries, waiting for
+ * limit_us at most.  Returns an error message, or NULL.  The file itself
  * cannot carry the lock, because it is replaced when it is written.
  */
 static char *
-lock_directory(CtlPoolerFile *file, int64 deadline_us)
+lock_directory(CtlPoolerFile *file, int64 limit_us)
 {
 	char	   *directory = pg_strdup(file->path);
-	CtlWait		wait = ctl_wait_begin_fixed(deadline_us - ctl_clock_now_us());
+	CtlWait		wait = ctl_wait_begin_fixed(limit_us);
 
 	get_parent_directory(directory);
 	file->lock = open(directory[0] ? directory : ".", O_RDONLY | O_CLOEXEC);
@@ -171,7 +170,7 @@ read_entries(CtlPoolerFile *file, FILE *stream)
 }
 
 char *
-ctl_pooler_file_open(CtlPoolerFile *file, const char *path, int64 deadline_us)
+ctl_pooler_file_open(CtlPoolerFile *file, const char *path, int64 limit_us)
 {
 	struct stat status;
 	FILE	   *stream;
@@ -181,7 +180,7 @@ ctl_pooler_file_open(CtlPoolerFile *file, const char *path, int64 deadline_us)
 	{
 		.path = path,.lock = -1
 	};
-	if ((error = lock_directory(file, deadline_us)) != NULL)
+	if ((error = lock_directory(file, limit_us)) != NULL)
 		return error;
 	if (lstat(path, &status) == 0 && !S_ISREG(status.st_mode))
 		return psprintf("\"%s\" is not a regular file", path);

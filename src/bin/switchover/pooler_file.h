@@ -45,7 +45,7 @@ typedef struct CtlPoolerFile
  * Locks and reads PgBouncer's file of database entries.  Returns an error
  * message, or NULL.  The caller must call ctl_pooler_file_close() in either case.
  */
-extern char *ctl_pooler_file_open(CtlPoolerFile *file, const char *path, int64 deadline_us);
+extern char *ctl_pooler_file_open(CtlPoolerFile *file, const char *path, int64 limit_us);
 
 /* Releases the lock, and frees the text. */
 extern void ctl_pooler_file_close(CtlPoolerFile *file);

@@ -232,9 +232,6 @@ config_files_refusal(const ConfigFiles *files)
  * ----------
  */
 
-/* The file beside postgresql.conf into which pg_leaderctl writes. */
-#define INCLUDING_FILE		"pg_leader.conf"
-
 static bool
 is_same_file(const char *one, const char *other)
 {
@@ -272,7 +269,7 @@ correct_inclusion(void)
 	const char *text;
 
 	get_parent_directory(directory);
-	path = psprintf("%s/" INCLUDING_FILE, directory);
+	path = psprintf("%s/" OWN_CONFIG_FILE, directory);
 	if (strpbrk(DataDir, "'\\\n") != NULL || access(path, R_OK) != 0)
 		return false;
 	text = config_store_read(path);
