@@ -13,18 +13,30 @@ use IPC::Run;
 use PgLeader::Build;
 use PgLeader::Cluster;
 use PgLeader::Ctl;
+use PgLeader::Limits;
+use PgLeader::Pooler;
+use PgLeader::Process;
+use PgLeader::Waits;
 use PostgreSQL::Test::Utils;
 use Test::More;
+use Time::HiRes qw(clock_gettime CLOCK_MONOTONIC);
 
-# The timeout is longer than the short default limits, and with the slack it is shorter than the long ones.  So a
-# command that ignored the option would fail here.  test_wait.c has the exact times, on a simulated clock.
-use constant { TIMEOUT => 21, SLACK => 8 };
+# The short timeout is for a command that blocks at its first wait, and the long one gives a slow machine the time for
+# the earlier waits.  Each has a bound below the next default limit, so a command that ignored the option would fail
+# here.  test_wait.c has the exact times, on a simulated clock.
+use constant { SHORT => 2, LONG => 21 };
+my %bound = (SHORT, 14, LONG, 29);
 
-my $database = PgLeader::Cluster->new;
-my $primary  = $database->start_database;
+is(join('', PgLeader::Waits::gaps()),
+	'', 'each wait of the source has a test');
+
+my $database = PgLeader::Cluster->new(node_settings =>
+	  { map { $_ => { tags => $_ < 2 ? 'zone=a' : 'zone=c' } } 0 .. 2 });
+my $primary = $database->start_database;
 my ($standby, $third) = $database->others($primary);
 my $join_file = $database->node_directory($primary) . '/cluster.join';
 my $folder    = PostgreSQL::Test::Utils::tempdir();
+my %is_blocked;
 
 sub on_host { return '--pgdata=' . $database->node(shift)->data_dir }
 
@@ -37,109 +49,324 @@ sub begin
 		IPC::Run::timeout($PostgreSQL::Test::Utils::timeout_default));
 }
 
-# Runs commands side by side.  Each row has a pattern for what the command is to wait for, and its arguments.
-sub waits_ok
+# Starts a command for each row, which has its arguments after one or more patterns for what it is to wait for.
+sub begin_rows
 {
-	my @rows    = @_;
-	my @outputs = ('') x @rows;
-	my @runs    = map {
-		begin(
-			\$outputs[$_],
-			@{ $rows[$_] }[ 1 .. $#{ $rows[$_] } ],
-			'--timeout=' . TIMEOUT)
-	} 0 .. $#rows;
+	my ($timeout, @rows) = @_;
 
-	foreach my $i (0 .. $#rows)
+	return map {
+		my ($awaited, @arguments) = @$_;
+		my $command = {
+			name    => $arguments[0],
+			awaited => ref $awaited ? $awaited : [$awaited],
+			timeout => $timeout
+		};
+
+		$command->{run} =
+		  begin(\$command->{output}, @arguments, "--timeout=$timeout");
+		$command;
+	} @rows;
+}
+
+sub give_up_ok
+{
+	foreach my $command (@_)
 	{
-		my ($awaited, $command) = @{ $rows[$i] };
-		my $has_succeeded = $runs[$i]->finish;
-		my ($seconds) = $outputs[$i] =~ /waited ([0-9.]+) s for $awaited\n/;
+		$command->{run}->finish;
+		note $command->{output};
+		foreach my $awaited (@{ $command->{awaited} })
+		{
+			my ($seconds) =
+			  $command->{output} =~ /waited ([0-9.]+) s for $awaited\n/;
 
-		ok( !$has_succeeded
-			  && defined $seconds
-			  && $seconds >= TIMEOUT
-			  && $seconds < TIMEOUT + SLACK,
-			"$command gives up on $awaited at --timeout"
-		) or diag $outputs[$i];
+			$is_blocked{$awaited} = 1;
+			ok( $command->{run}->full_result(0) =~ /^(256|512)$/
+				  && defined $seconds
+				  && $seconds >= $command->{timeout}
+				  && $seconds < $bound{ $command->{timeout} },
+				"$command->{name} gives up on $awaited at --timeout"
+			) or diag $command->{output};
+		}
 	}
 	return;
 }
 
-# Makes a function of the extension hang if the condition holds, and otherwise end with the given statement.
-sub block
+sub waits_ok { return give_up_ok(begin_rows(@_)) }
+
+# The same beside frozen servers, each of which has longer for an answer than the timeout.  Neither that time nor the
+# time of a second wait may be added to it.
+sub waits_once_ok
 {
-	my ($function, $condition, $ending) = @_;
+	my ($name, @rows) = @_;
+	my $began = clock_gettime(CLOCK_MONOTONIC);
+	local $bound{ +LONG } = 2 * LONG;
+
+	waits_ok(LONG, @rows);
+	cmp_ok(clock_gettime(CLOCK_MONOTONIC) - $began,
+		'<', 2 * LONG, "$name: no command takes the time twice");
+	return;
+}
+
+# Gives a function of the extension another body, in which "test_case" is what a command has chosen with in_case().
+# The former function gets the prefix "real_" in place of "pg_leader_".
+sub replace
+{
+	my ($name, $body) = @_;
 
 	$database->ask(
 		$primary,
 		$database->value(
 			$primary, qq{
-		SELECT format('CREATE OR REPLACE FUNCTION %s(%s) RETURNS %s LANGUAGE plpgsql AS %L', oid::regproc,
+		SELECT format('%s; CREATE OR REPLACE FUNCTION %s(%s) RETURNS %s LANGUAGE plpgsql SECURITY DEFINER AS %L',
+			regexp_replace(pg_get_functiondef(oid), 'pg_leader_', 'real_'), oid::regproc,
 			pg_get_function_arguments(oid), pg_get_function_result(oid),
-			'BEGIN IF $condition THEN PERFORM pg_sleep(3600); END IF; $ending END')
-		FROM pg_proc WHERE proname = '$function'}));
+			\$body\$DECLARE test_case text := coalesce(current_setting('test.case_name', true), '');
+			own_id integer := current_setting('pg_leader.node_id'); BEGIN $body END\$body\$)
+		FROM pg_proc WHERE proname = 'pg_leader_$name'}));
 	return;
 }
 
-# A statement has at least the time that a server has for any answer, so that must not exceed the timeout.
-my @patience = ('--node-timeout=' . TIMEOUT, on_host($primary));
+sub in_case
+{
+	return
+		'--dbname='
+	  . $database->connstr($database->ids)
+	  . " options='-c test.case_name=$_[0]'";
+}
+
+sub joining
+{
+	my ($name) = @_;
+	my $port = PgLeader::Cluster::Servers::free_udp_port();
+
+	return ('join', $join_file, "--pgdata=$folder/$name",
+		'--address=127.0.0.1', "--pg-port=$port", "--udp-port=$port");
+}
+
+my $hang = 'PERFORM pg_sleep(3600);';
+
+replace($_, $hang)
+  foreach qw(remove_node alter_cluster forget_state transfer);
+replace($_,         '') foreach qw(init);
+replace('add_node', "IF \$1 = '127.0.0.1:1' THEN $hang END IF; RETURN 9;");
+replace('alter_node',
+	"IF test_case = 'roles' THEN RAISE 'no'; END IF; $hang");
+replace('note_zone_move', "IF test_case = 'memo' THEN RAISE 'no'; END IF;");
+replace('prepare_switchover',
+	"IF test_case = 'check' THEN $hang END IF; RETURN \$1;");
+replace('restart',
+	"IF test_case = (CASE WHEN \$1 THEN 'check' ELSE 'grant' END) THEN $hang END IF;"
+);
+replace(
+	'alter_config', qq{
+	IF test_case = 'rival' THEN RAISE serialization_failure; END IF;
+	IF test_case <> 'lag' THEN $hang END IF;
+	RETURN (public.real_fetch_config()).version;});
+replace(
+	'fetch_config', qq{
+	SELECT * INTO \$1, \$2, \$3, \$4, \$5, \$6, \$7 FROM public.real_fetch_config();
+	IF test_case = 'lag' AND own_id = $third THEN node_version := -1; END IF;});
+replace(
+	'get_findings', q{
+	RETURN QUERY SELECT * FROM public.real_get_findings();
+	IF test_case = 'restarting' THEN code := 'restart_in_progress'; RETURN NEXT; END IF;}
+);
+replace(
+	'get_server_state', qq{
+	IF test_case = 'lost' AND (pg_stat_file('$folder/lost', true)).size IS NOT NULL THEN RAISE 'no'; END IF;
+	SELECT * INTO \$1, \$2, \$3 FROM public.real_get_server_state();});
+$database->ask($primary, 'CREATE ROLE stranger LOGIN');
+$database->wait_for_sql($_,
+	q{SELECT count(*) > 0 FROM pg_roles WHERE rolname = 'stranger'})
+  foreach $standby, $third;
+$database->wait_until_healthy;
+
+my $pooler =
+  PgLeader::Pooler::program() && PgLeader::Pooler->new($database, $primary);
+
+# --- The cluster does not reach the state that a command needs
+
+my @unjoined = do
+{
+	local @ENV{qw(PG_LEADER_NODES PGDATA)} = ('127.0.0.1', "$folder/new");
+
+	# No host may be named.  An invalid sslmode keeps libpq away from its default socket.
+	local $ENV{PGSSLMODE} = 'none of these';
+	delete local $ENV{PGHOST};
+	begin_rows(SHORT,
+		[ 'this node to join its cluster', qw(wait --for=writable) ]);
+};
+
+# A move of the votes from nodes 1 and 2 to nodes 0 and 1 has been interrupted.
+$database->ask($primary,
+	q{SELECT real_note_zone_move(extract(epoch FROM now())::bigint || ' 133 331')}
+);
+my @to_zone = qw(switchover --zone=a --yes);
+
+waits_ok(
+	SHORT,
+	[
+		'the end of the leadership',
+		qw(wait --for=no-leader),
+		on_host($primary)
+	],
+	[ 'that node to lead', 'wait', "--for=node=$standby", on_host($primary) ],
+	[
+		'the leader to answer, or the other nodes to miss it',
+		'resume',
+		$database->connstr($standby) . ' user=stranger'
+	],
+	[
+		'all nodes to fetch the shared configuration',
+		qw(restart --dry-run),
+		in_case('lag')
+	],
+	[ '\S+ to return', 'restart', $third, in_case('none') ],
+	[
+		'other changes of the configuration',
+		qw(config set work_mem=5MB --dry-run),
+		in_case('rival')
+	],
+	[
+		'all nodes to apply the change',
+		qw(config set work_mem=5MB),
+		in_case('lag')
+	],
+	[ 'the nodes of the zone to get their votes', @to_zone, in_case('memo') ]
+);
+waits_ok(SHORT,
+	[ 'the other nodes to lose their votes', @to_zone, in_case('roles') ]);
+give_up_ok(@unjoined);
+
+# The servers stop answering when the pooler is being pointed at the primary.
+waits_ok(
+	SHORT,
+	[
+		'a primary for PgBouncer',
+		'switchover', $primary, in_case('lost'),
+		($pooler->options)[0],
+		"--pgbouncer-command=touch '$folder/lost'"
+	]) if $pooler;
 
 # --- The server does not finish what it was asked to do
 
-block("pg_leader_$_", 'true', '')
-  foreach
-  qw(add_node alter_node remove_node alter_cluster alter_config forget_state transfer);
-block('pg_leader_prepare_switchover', '$2', 'RETURN $1;');
-block(
-	'pg_leader_restart',
-	"NOT \$1 OR current_setting(\$\$pg_leader.node_id\$\$)::integer = $third",
-	'');
-$database->wait_for_sql($_,
-	q{SELECT prosrc ~ 'pg_sleep' FROM pg_proc WHERE proname = 'pg_leader_restart'}
-) foreach $standby, $third;
-
-my $change = 'the leader to make the change';
-waits_ok(
-	map { [ @$_, @patience ] } (
-		[ 'the end of the leadership',    qw(wait --for=no-leader) ],
-		[ 'that node to lead',            'wait',  "--for=node=$standby" ],
-		[ $change,                        'add',   '127.0.0.1:1' ],
-		[ $change,                        'alter', $third, '--role=replica' ],
-		[ $change,                        'remove',     $third ],
-		[ $change,                        'min-copies', 2 ],
-		[ $change,                        'pause' ],
-		[ $change,                        'resume' ],
-		[ 'the node to forget its state', qw(forget-state --yes) ],
-		[ '\S+ to take the change',       qw(config set work_mem=5MB) ],
+# The process that has requested the switchover dies, and the pooler hangs.
+my @orphaned;
+if ($pooler)
+{
+	@orphaned = begin_rows(
+		LONG,
 		[
-			'the primary to check its successor', 'switchover',
-			$standby,                             '--dry-run'
-		],
-		[ 'the successor to become the primary', 'switchover', $standby ],
-		[ '\S+ to test its configuration', 'restart', $third, '--dry-run' ],
-		[ 'the primary to grant the restart of \S+', 'restart', $standby ]));
+			[ 'the outcome of the switchover', 'PgBouncer to resume' ],
+			'switchover',
+			$standby,
+			in_case('none'),
+			'--node-timeout=' . LONG,
+			$pooler->options,
+			$PgLeader::Limits::pause_option
+		]);
+	$database->wait_for_sql($primary,
+		q{SELECT count(*) > 0 FROM pg_stat_activity WHERE wait_event = 'PgSleep'}
+	);
+	my %workers =
+	  PgLeader::Process::children($orphaned[0]{run}{KIDS}[0]{PID});
+	kill 'STOP', $pooler->pid;
+	kill 'KILL', keys %workers;
+}
 
-# --- A node is down
+# A statement has at least the time that a server has for any answer, so that must not exceed the timeout.
+my $patience = '--node-timeout=' . LONG;
+my $change   = 'the leader to make the change';
 
-$database->stop('fast', $third);
+waits_ok(
+	LONG,
+	[ 'a datagram of the primary', joining('unheard') ],
+	(   map { [ @$_, $patience, on_host($primary) ] } (
+			[ $change, 'add',        '127.0.0.1:1' ],
+			[ $change, 'alter',      $third, '--role=replica' ],
+			[ $change, 'remove',     $third ],
+			[ $change, 'min-copies', 2 ],
+			[ $change,                        'pause' ],
+			[ $change,                        'resume' ],
+			[ 'the node to forget its state', qw(forget-state --yes) ],
+			[ '\S+ to take the change',       qw(config set work_mem=5MB) ],
+			[ 'the successor to become the primary', 'switchover', $standby ])
+	),
+	(   map { [ @$_, '--dry-run', $patience, in_case('check') ] } (
+			[ 'the primary to check its successor', 'switchover', $standby ],
+			[ '\S+ to test its configuration',      'restart',    $third ])),
+	[
+		'the primary to grant the restart of \S+', 'restart',
+		$standby,                                  $patience,
+		in_case('grant')
+	]);
+
+# --- A standby is frozen
+
+replace('get_drops', '');
+$database->freeze($third);
 $database->wait_for_sql($primary,
 	"SELECT NOT reachable FROM pg_leader_peers WHERE node_id = $third");
-waits_ok(
+
+# These make progress before they block, so their time counts from then.
+my @requests = begin_rows(
+	LONG,
+	[
+		'a datagram of this host to arrive at the primary',
+		joining('unhearing')
+	],
+	[ 'the leader to hand over', 'transfer', $standby, on_host($primary) ],
+	[
+		'the successor to answer', 'switchover',
+		$third,                    qw(--dry-run --node-timeout=10),
+		on_host($primary)
+	]);
+waits_once_ok(
+	'a frozen standby',
 	[ 'the primary to grant the stop', 'prepare-stop', on_host($standby) ],
-	map { [ @$_, @patience ] } (
-		[ 'the leader to hand over', 'transfer', $standby ],
-		[
-			'the cluster to be able to do without \S+', 'restart',
-			$standby,                                   '--dry-run'
-		],
+	[
+		'a node that is restarting', 'restart',
+		$third,                      '--dry-run',
+		in_case('restarting')
+	],
+	map { [ @$_, on_host($primary) ] } (
+		[ 'the cluster to be able to do without \S+', 'restart' ],
+		[ '\S+ to answer', 'restart', $third, '--dry-run' ],
 		[
 			'the nodes to be ready for the move',
 			qw(switchover --zone=b --dry-run)
 		]));
+give_up_ok(@requests, @orphaned);
+$pooler->stop if $pooler;
 
-# --- There is no primary
+# --- The primary is frozen too
 
-$database->stop('immediate', $primary);
+$database->ask($primary, 'SELECT real_alter_cluster(true, NULL)');
+$database->wait_for_sql($standby, 'SELECT paused FROM pg_leader_status');
+$database->freeze($primary);
+$database->wait_for_sql($standby, 'SELECT pg_leader_leader_id() IS NULL');
+
+my @here = on_host($standby);
+waits_once_ok(
+	'two frozen nodes',
+	[ 'a leader',                     'wait',                      @here ],
+	[ 'a server that accepts writes', qw(wait --for=writable),     @here ],
+	[ 'a primary',                    qw(config set work_mem=5MB), @here ],
+	[ 'a primary',                    'restart',                   @here ],
+	[ 'a primary',                    'switchover',                @here ],
+	[ 'a leader',                     'repair-login',              @here ],
+	[ 'a primary',                    qw(leave --yes),             @here ],
+	[ 'a primary',                    joining('new') ],
+	[ 'the local server to answer',   'repair-login',  on_host($primary) ],
+	[ 'the local server to answer',   qw(leave --yes), on_host($third) ]);
+
+# --- Both are down
+
+foreach my $id ($third, $primary)
+{
+	$database->thaw($id);
+	$database->stop('immediate', $id);
+}
 $database->wait_for_sql($standby, 'SELECT pg_leader_leader_id() IS NULL');
 
 # The node that has made the cluster finds the others also while its own server is down.
@@ -161,16 +388,10 @@ my $search = do
 		"--port=$port", on_host($primary));
 };
 
-my @here = on_host($standby);
 waits_ok(
-	[ 'a leader',                     'wait',                      @here ],
-	[ 'a server that accepts writes', qw(wait --for=writable),     @here ],
-	[ 'a primary',                    qw(config set work_mem=5MB), @here ],
-	[ 'a primary',                    'restart',                   @here ],
-	[ 'a leader',                     'repair-login',              @here ],
-	[ 'a primary',                    qw(leave --yes),             @here ],
-	[ 'a primary',                    'reinit', on_host($third) ],
-	[ 'a primary', 'join', $join_file, "--pgdata=$folder/new" ]);
+	SHORT,
+	[ 'a voter to be elected', 'resume', @here ],
+	[ 'a primary',             'reinit', on_host($third) ]);
 
 $search->finish;
 like(
@@ -180,7 +401,8 @@ like(
 
 # --- Two hosts are silent
 
-# Returns whether a command connects to two silent servers while it is still waiting for the first.
+# Returns whether a command connects to two silent servers while it is still waiting for the first.  The
+# servers are named by options, except that init finds them in the join file.
 sub asks_both_at_once
 {
 	my @arguments = @_;
@@ -188,8 +410,19 @@ sub asks_both_at_once
 		IO::Socket::INET->new(LocalAddr => '127.0.0.1', Listen => 5)
 		  or die "could not listen: $!"
 	} 1, 2;
-	my $run = begin(\my $output, @arguments, '--host=127.0.0.1,127.0.0.1',
-		'--port=' . join(',', map { $_->sockport } @listeners));
+	my @ports = map { $_->sockport } @listeners;
+
+	if ($arguments[0] eq 'init')
+	{
+		append_to_file($database->join_file($standby),
+			join('', map { "server=127.0.0.1:$_\n" } @ports));
+	}
+	else
+	{
+		push @arguments, '--host=127.0.0.1,127.0.0.1',
+		  '--port=' . join(',', @ports);
+	}
+	my $run     = begin(\my $output, @arguments);
 	my @clients = map {
 		IO::Select->new($_)
 		  ->can_read($PostgreSQL::Test::Utils::timeout_default)
@@ -214,6 +447,20 @@ ok(asks_both_at_once(@$_), "$_->[0] asks two silent hosts at once")
   foreach ['list'], ['check'], ['switchover'], [qw(config show)], ['restart'],
   [ qw(join --timeout=0),        $join_file, "--pgdata=$folder/new" ],
   [ qw(reinit --timeout=0),      on_host($third) ],
-  [ qw(leave --yes --timeout=0), @here ];
+  [ qw(leave --yes --timeout=0), @here ],
+  [ qw(init --force --dry-run),  @here ];
+
+# --- A forced node does not become the primary
+
+waits_ok(LONG,
+	[ 'the node to accept writes', qw(init --force --yes), @here ]);
+
+is_deeply(
+	[
+		grep { !$is_blocked{$_} && ($pooler || !/PgBouncer|outcome/) }
+		  PgLeader::Waits::of_tap()
+	],
+	[],
+	'each wait that is listed for this test has been blocked');
 
 done_testing();

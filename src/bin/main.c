@@ -107,8 +107,7 @@ waits_for_any_primary(const Ctl *ctl, const CtlCommand *command)
 /*
  * Calls ctl_local_node_find() until it finds the node of this host, or the time is up, and returns its last
  * result, the addresses of the other servers.  It waits only if PGDATA is set and at most one server was
- * named.  A node that has yet to join its cluster is not found, as it has no login for the other nodes.  The
- * time spent here is deducted from --timeout.
+ * named.  A node that has yet to join its cluster is not found, as it has no login for the other nodes.
  */
 static SimpleStringList
 await_login(Ctl *ctl)
@@ -120,8 +119,6 @@ await_login(Ctl *ctl)
 	while (!ctl->local_node && ctl->servers->count == 1 && getenv("PGDATA") &&
 		   ctl_wait_for(&wait, "this node to join its cluster"))
 		others = ctl_local_node_find(ctl);
-	if (ctl_wait_has_timeout())
-		ctl_wait_set_timeout(ctl_wait_left_us(&wait));
 	return others;
 }
 

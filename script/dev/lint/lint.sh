@@ -439,6 +439,7 @@ run "a mutant for each rule, and all apply" check_mutants
 run "a test in CI for each internal of PostgreSQL" check_tests_of_internals
 run "map and subjects of the TAP tests" check_test_map
 run "checks of views, notes and logs wait" script/dev/lint/waiting_assertions.pl
+run "a test for each wait of pg_leaderctl" perl -It/lib -MPgLeader::Waits -e 'print PgLeader::Waits::gaps()'
 run "one version" check_versions
 run "no path of one machine" check_paths
 run "no marks of unfinished work" check_marks

@@ -374,7 +374,7 @@ ctl_commands_pause(Ctl *ctl)
 static bool
 await_verdict(Ctl *ctl, CtlSummary *summary, Outcome *outcome)
 {
-	CtlWait		wait = ctl_wait_begin(0);
+	CtlWait		wait = ctl_wait_backdate(ctl_wait_begin(0));
 
 	wait.interval_us = LOOK_INTERVAL_US;
 	while (ctl_request_ask_who_leads(ctl, summary, outcome))
@@ -414,7 +414,11 @@ static bool
 ask_voters(Ctl *ctl, const CtlNode *told_by, Outcome *outcome)
 {
 	CtlWait		wait = ctl_wait_begin(limit_of(ctl, told_by));
+	const CtlWait search = ctl_wait_remainder();
 
+	/* A server that has been silent so far does not get the time again. */
+	for (int i = 0; i < ctl->count; i++)
+		ctl->nodes[i].last_chance_us = ctl_wait_end_us(&search);
 	ctl_query_ask(ctl->servers, ctl->nodes, ctl->count,
 				  RESUME " FROM pg_leader_get_membership() WHERE paused AND node_role = 'voter'",
 				  ctl_wait_end_us(&wait), has_voter_resumed, NULL);

@@ -47,9 +47,10 @@ have_leader_and_majority_answered(const CtlNode *nodes, int count, const void *a
 bool
 ctl_request_ask_who_leads(Ctl *ctl, CtlSummary *summary, Outcome *outcome)
 {
+	const CtlWait wait = ctl_wait_remainder();
 	const char *message;
 
-	ctl_roster_ask(ctl, psprintf(WITH_CLUSTER_ID, ctl_view_leader_query), NULL, have_leader_and_majority_answered);
+	ctl_roster_ask(ctl, psprintf(WITH_CLUSTER_ID, ctl_view_leader_query), &wait, have_leader_and_majority_answered);
 	*summary = ctl_view_judge(ctl->nodes, ctl->count);
 	if (!summary->told_by)
 		return true;

@@ -878,6 +878,18 @@ ctl_query_repeat(const CtlServers *servers, CtlNode *nodes, int count,
 }
 
 void
+ctl_query_share_silence(const CtlNode *from, CtlNode *to)
+{
+	if (!from->has_timed_out)
+		return;
+	forget_answer(to);
+	ctl_connection_give_up(to, from->message);
+	to->has_timed_out = true;
+	to->timeout_cause = from->timeout_cause;
+	to->failure = from->failure;
+}
+
+void
 ctl_query_exclude(CtlNode *node, const char *reason)
 {
 	forget_answer(node);

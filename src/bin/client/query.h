@@ -82,6 +82,9 @@ extern bool ctl_query_repeat(const CtlServers *servers, CtlNode *nodes,
 							 int count, const CtlRepetition *repetition,
 							 CtlSettled settled, const void *about);
 
+/* If the last query of one node has timed out, records that in another node for the same server. */
+extern void ctl_query_share_silence(const CtlNode *from, CtlNode *to);
+
 /*
  * Drops the node's answer, and makes this and all later queries of the node
  * fail with the given reason.

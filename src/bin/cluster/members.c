@@ -11,6 +11,7 @@
 #include "bin/cluster/members.h"
 #include "bin/cluster/view.h"
 #include "bin/lib/clock.h"
+#include "bin/lib/wait.h"
 #include "bin/output/message.h"
 #include "common/node_name.h"
 
@@ -491,13 +492,17 @@ is_settled(const CtlNode *nodes, int count, const void *about)
 bool
 ctl_members_find(Ctl *ctl)
 {
+	const CtlWait wait = ctl_wait_remainder();
+
 	for (int round = 0; round < 2; round++)
 	{
 		const CtlNode *reporter;
 		bool		is_final;
 
-		ctl_query_ask(ctl->servers, ctl->nodes, ctl->count, ctl_members_query, ctl_clock_now_us() + ctl->limit_us,
-					  is_settled, ctl);
+		for (int i = 0; i < ctl->count; i++)
+			ctl->nodes[i].last_chance_us = ctl_wait_end_us(&wait);
+		ctl_query_ask(ctl->servers, ctl->nodes, ctl->count, ctl_members_query,
+					  ctl_clock_now_us() + ctl_wait_answer_limit_us(&wait, ctl->limit_us), is_settled, ctl);
 		reporter = find_reporter(ctl->nodes, ctl->count);
 		if (worth_of(reporter) == OF_NOBODY)
 			return round > 0;

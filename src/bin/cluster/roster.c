@@ -53,13 +53,36 @@ ctl_roster_node(Ctl *roster, const char *host, int port)
 	return &roster->nodes[roster->count - 1];
 }
 
+/* Asks all servers once, and returns whether any is silent. */
+static bool
+ask_once(Ctl *roster, const char *query, const CtlWait *wait, CtlSettled settled)
+{
+	int64		limit_us = wait ? ctl_wait_answer_limit_us(wait, roster->limit_us) : roster->limit_us;
+	bool		has_silent = false;
+
+	for (CtlNode *node = roster->nodes; wait && node < roster->nodes + roster->count; node++)
+	{
+		if (node->last_chance_us == 0 || node->last_chance_us > ctl_wait_end_us(wait))
+			node->last_chance_us = ctl_wait_end_us(wait);
+	}
+	ctl_query_ask(roster->servers, roster->nodes, roster->count, query, ctl_clock_now_us() + limit_us, settled, NULL);
+	for (int i = 0; i < roster->count; i++)
+		has_silent |= roster->nodes[i].has_timed_out;
+	return has_silent;
+}
+
 void
 ctl_roster_ask(Ctl *roster, const char *query, const CtlWait *wait, CtlSettled settled)
 {
-	for (int i = 0; wait && i < roster->count; i++)
-		roster->nodes[i].last_chance_us = ctl_wait_end_us(wait);
-	ctl_query_ask(roster->servers, roster->nodes, roster->count, query, ctl_clock_now_us() + roster->limit_us,
-				  settled, NULL);
+	bool		has_time = wait && !ctl_wait_is_over(wait);
+
+	/*
+	 * If a silent server has used up the wait, the answers of the others are
+	 * old by now.  The wait's last look must see the present.
+	 */
+	if (ask_once(roster, query, wait, settled) && has_time && ctl_wait_is_over(wait) &&
+		!(settled && settled(roster->nodes, roster->count, NULL)))
+		(void) ask_once(roster, query, wait, settled);
 }
 
 void

@@ -33,7 +33,8 @@ extern CtlNode *ctl_roster_node(Ctl *roster, const char *host, int port);
 
 /*
  * Sends the query to all servers, as ctl_query_ask() does.  "wait" is the wait for which the servers are asked, or
- * NULL.  A server that was silent the last time is not waited for beyond the end of that.  "settled" may be NULL.
+ * NULL.  The servers then have the time of ctl_wait_answer_limit_us(), and one that was silent the last time is not
+ * waited for beyond the end of the wait.  "settled" may be NULL.
  */
 extern void ctl_roster_ask(Ctl *roster, const char *query, const CtlWait *wait, CtlSettled settled);
 

@@ -18,7 +18,7 @@
 
 #define PAUSE_US		100000
 
-/* The time that a server gets outside of a wait if it was silent in the last survey. */
+/* The time that a server which was silent in the last survey gets, unless a wait repeats the survey. */
 #define GLANCE_US		250000
 
 /* How long we wait for a primary by default, in case a failover is in progress. */
@@ -71,11 +71,17 @@ ask_during(Ctl *ctl, const CtlWait *wait)
 }
 
 void
+ctl_survey_ask_for(Ctl *ctl, const CtlWait *wait)
+{
+	for (int i = 0; i < ctl->count; i++)
+		ctl->nodes[i].last_chance_us = ctl_clock_now_us() + GLANCE_US;
+	ask_during(ctl, wait);
+}
+
+void
 ctl_survey_ask(Ctl *ctl)
 {
-	const CtlWait glance = ctl_wait_begin_fixed(GLANCE_US);
-
-	ask_during(ctl, &glance);
+	ctl_survey_ask_for(ctl, NULL);
 }
 
 int64
@@ -158,15 +164,16 @@ has_any_data(const Ctl *ctl)
 CtlNode *
 ctl_survey_begin(Ctl *ctl)
 {
-	CtlWait		wait = ctl_wait_begin(ELECTION_US);
+	CtlWait		wait = ctl_wait_backdate(ctl_wait_begin(ELECTION_US));
 	CtlExit		status = CTL_NO;
 	CtlNode    *primary;
 	const CtlNode *rival;
 
-	ctl_survey_ask(ctl);
+	ctl_survey_ask_for(ctl, &wait);
 	while ((primary = ctl_view_find_primary(ctl->nodes, ctl->count, &rival)) == NULL &&
 		   has_any_data(ctl) && ctl_survey_again(ctl, &wait, "a primary"))
 		;
+	ctl_wait_conclude(&wait);
 	cluster_id = pg_strdup(ctl_view_text(primary, "cluster_id"));
 	for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count; node++)
 	{
@@ -223,16 +230,19 @@ have_verdicts(const Ctl *ctl)
 bool
 ctl_survey_await_verdicts(Ctl *ctl, int64 default_us)
 {
-	CtlWait		wait = ctl_wait_begin(default_us);
+	CtlWait		wait = ctl_wait_backdate(ctl_wait_begin(default_us));
 
-	ctl_survey_ask(ctl);
+	ctl_survey_ask_for(ctl, &wait);
 	do
 	{
 		if (!have_verdicts(ctl))
 			continue;
-		ctl_survey_ask(ctl);
+		ctl_survey_ask_for(ctl, &wait);
 		if (have_verdicts(ctl))
+		{
+			ctl_wait_conclude(&wait);
 			return true;
+		}
 	} while (ctl_survey_again(ctl, &wait, "all nodes to fetch the shared configuration"));
 	return false;
 }

@@ -15,6 +15,9 @@
 /* Queries all nodes.  Each node that answers then has the columns of SURVEY_QUERY in survey.c. */
 extern void ctl_survey_ask(Ctl *ctl);
 
+/* Does the same within the time that is left of a wait. */
+extern void ctl_survey_ask_for(Ctl *ctl, const CtlWait *wait);
+
 /* Returns when the nodes were last queried.  No answer is older than that. */
 extern int64 ctl_survey_asked_us(void);
 
@@ -53,7 +56,7 @@ extern CtlNode *ctl_survey_begin(Ctl *ctl);
 /*
  * Repeats the survey until each node that answers has applied or refused the
  * primary's version of the shared configuration.  Returns false if that
- * takes longer than --timeout, or else default_us.
+ * takes longer than default_us, or than --timeout after the command's last progress.
  */
 extern bool ctl_survey_await_verdicts(Ctl *ctl, int64 default_us);
 

@@ -300,10 +300,16 @@ ctl_ticket_take(const Ctl *ctl, const char *queue, int64 limit_us, bool (*is_int
 	 */
 	if (2 * announce(ticket, answer_us, &others) <= ticket->count)
 	{
+		const CtlWait search = ctl_wait_remainder();
+
 		for (int i = 0; i < ticket->count; i++)
 			ticket->is_asked[i] |= ticket->nodes[i].has_timed_out;
-		answer_us = ctl->limit_us;
+		answer_us = ctl_wait_answer_limit_us(&search, ctl->limit_us);
 		(void) announce(ticket, answer_us, &others);
+
+		/* The command need not find this out again. */
+		for (int i = 0; i < ticket->count; i++)
+			ctl_query_share_silence(&ticket->nodes[i], &ctl->nodes[i]);
 	}
 	if (ticket->told_leader_id < 0)
 		ticket->told_leader_id = find_leader(ticket);
@@ -313,6 +319,7 @@ ctl_ticket_take(const Ctl *ctl, const char *queue, int64 limit_us, bool (*is_int
 	while (announce(ticket, answer_us, &others) > 0 && others.is_one_ahead &&
 		   !(is_interrupted && is_interrupted()) && ctl_wait_for(&wait, ticket->is_silent ? NULL : awaited))
 		answer_us = ctl->limit_us;
+	ctl_wait_conclude(&wait);
 	adopt(ticket);
 	return ticket;
 }
@@ -340,12 +347,12 @@ ctl_ticket_explain(const CtlTicket *ticket)
 }
 
 void
-ctl_ticket_renew(CtlTicket *ticket)
+ctl_ticket_renew(CtlTicket *ticket, const Ctl *ctl)
 {
 	Others		others;
 
 	for (int i = 0; i < ticket->count; i++)
-		ticket->is_asked[i] = !ticket->nodes[i].is_pooler;
+		ticket->is_asked[i] = !ticket->nodes[i].is_pooler && !ctl->nodes[i].has_timed_out;
 	if (ticket->count > 0)
 		(void) announce(ticket, ANSWER_LIMIT_US, &others);
 }

@@ -92,9 +92,10 @@ extern void ctl_ticket_explain(const CtlTicket *ticket);
 
 /*
  * Announces the run again at all servers, since a server that has restarted
- * has lost the announcement.
+ * has lost the announcement.  Those that the command has just found silent are
+ * left out.
  */
-extern void ctl_ticket_renew(CtlTicket *ticket);
+extern void ctl_ticket_renew(CtlTicket *ticket, const Ctl *ctl);
 
 /*
  * Leaves the queue, so that the next run can proceed, and writes the run's

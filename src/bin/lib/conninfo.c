@@ -8,6 +8,7 @@
 #include "postgres_fe.h"
 
 #include "bin/lib/conninfo.h"
+#include "bin/lib/wait.h"
 #include "common/logging.h"
 
 /* Ends the program if libpq cannot parse the string.  The message quotes nothing, as the string may have a password. */
@@ -33,4 +34,10 @@ ctl_conninfo_get(const char *conninfo, const char *keyword)
 	require_valid(conninfo);
 	value = connstr_value(conninfo, keyword);
 	return value ? value : "";
+}
+
+char *
+ctl_conninfo_limit(const char *conninfo, int64 limit_us)
+{
+	return psprintf("%s connect_timeout=" INT64_FORMAT, conninfo, (limit_us + US_PER_S - 1) / US_PER_S);
 }

@@ -16,4 +16,7 @@ extern char *ctl_conninfo_select(const char *conninfo, const char *const *keywor
 /* Returns the value of a parameter of a connection string; it is empty if the string has no such parameter. */
 extern char *ctl_conninfo_get(const char *conninfo, const char *keyword);
 
+/* Returns the connection string with a connect_timeout for that time, rounded up. */
+extern char *ctl_conninfo_limit(const char *conninfo, int64 limit_us);
+
 #endif							/* CTL_CONNINFO_H */

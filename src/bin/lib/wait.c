@@ -30,13 +30,18 @@
 /* How often a line is repeated that has not changed. */
 #define REPETITION_US		(60 * US_PER_S)
 
+/* A server keeps this fraction of its time for an answer when a wait is over. */
+#define ANSWER_DIVISOR		3
+
 static int64 option_us = -1;
+static int64 progress_us;
 static CtlWaitVoice chosen_voice = CTL_WAIT_AS_PROGRESS;
 
 void
 ctl_wait_set_timeout(int64 timeout_us)
 {
 	option_us = timeout_us;
+	ctl_wait_note_progress();
 }
 
 bool
@@ -77,13 +82,54 @@ ctl_wait_begin_fixed(int64 limit_us)
 CtlWait
 ctl_wait_begin(int64 default_us)
 {
-	return ctl_wait_begin_fixed(ctl_wait_limit_us(default_us));
+	CtlWait		wait = ctl_wait_begin_fixed(ctl_wait_limit_us(default_us));
+
+	wait.is_needed = true;
+	return wait;
 }
 
 CtlWait
 ctl_wait_begin_optional(int64 limit_us)
 {
 	return ctl_wait_begin_fixed(Min(limit_us, ctl_wait_limit_us(limit_us)));
+}
+
+CtlWait
+ctl_wait_backdate(CtlWait wait)
+{
+	if (ctl_wait_has_timeout() && progress_us + option_us < ctl_wait_end_us(&wait))
+	{
+		wait.began_us = wait.renewed_us = progress_us;
+		wait.limit_us = option_us;
+	}
+	return wait;
+}
+
+CtlWait
+ctl_wait_remainder(void)
+{
+	return ctl_wait_backdate(ctl_wait_begin(CTL_WAIT_FOREVER));
+}
+
+void
+ctl_wait_note_progress(void)
+{
+	progress_us = ctl_clock_now_us();
+}
+
+void
+ctl_wait_conclude(const CtlWait *wait)
+{
+	if (wait->has_paused)
+		ctl_wait_note_progress();
+}
+
+int64
+ctl_wait_answer_limit_us(const CtlWait *wait, int64 limit_us)
+{
+	int64		left_us = wait->has_paused ? ctl_wait_left_us(wait) : option_us;
+
+	return wait->is_needed && option_us > 0 ? Min(limit_us, Max(left_us, limit_us / ANSWER_DIVISOR)) : limit_us;
 }
 
 void
@@ -185,5 +231,6 @@ ctl_wait_for(CtlWait *wait, const char *awaited)
 	ctl_wait_announce(wait, awaited);
 	pause_us = Min(pause_us, Max(wait->interval_us, LONGEST_PAUSE_US));
 	ctl_clock_pause(Min(pause_us, left_us));
+	wait->has_paused = true;
 	return true;
 }

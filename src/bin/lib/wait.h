@@ -18,6 +18,10 @@
  *
  * Only this module applies option --timeout to a wait.  The three functions that begin one differ in how they do so.
  *
+ * A command may come to a wait after it has lost time already, to a silent server or to a wait that was in vain.  So
+ * that such times do not add up, a wait for a state of the cluster can be backdated to the command's last progress.
+ * A wait for the result of a request is not, because the server needs the whole time to carry that out.
+ *
  *-------------------------------------------------------------------------
  */
 #ifndef CTL_WAIT_H
@@ -53,10 +57,12 @@ typedef struct CtlWait
 	int64		said_us;
 	uint64		said;			/* digest of the last line */
 	uint64		progress;		/* digest of the last sign of progress */
+	bool		is_needed;		/* it was begun by ctl_wait_begin() */
+	bool		has_paused;
 	bool		is_given_up;
 } CtlWait;
 
-/* Sets the value of --timeout, which is negative if the option was not given. */
+/* Sets the value of --timeout, which is negative if the option was not given.  This counts as progress. */
 extern void ctl_wait_set_timeout(int64 timeout_us);
 extern bool ctl_wait_has_timeout(void);
 
@@ -76,6 +82,26 @@ extern CtlWait ctl_wait_begin_optional(int64 limit_us);
  * would do harm to leave half done.
  */
 extern CtlWait ctl_wait_begin_fixed(int64 limit_us);
+
+/* Returns the new wait, changed so that it ends no later than --timeout after the command's last progress. */
+extern CtlWait ctl_wait_backdate(CtlWait wait);
+
+/* Returns a wait for what is left of --timeout since the last progress, to limit a search that does not pause. */
+extern CtlWait ctl_wait_remainder(void);
+
+/* Records that the command has made progress. */
+extern void ctl_wait_note_progress(void);
+
+/* Does the same if the wait has had to pause.  Otherwise its event was no news. */
+extern void ctl_wait_conclude(const CtlWait *wait);
+
+/*
+ * Returns the time that a server has for an answer during a wait, if it normally has limit_us.  In a wait of
+ * ctl_wait_begin(), that is no more than --timeout for the first look, and than what is left for a later one.  So a
+ * command that is not blocked does not take a slow server for a silent one only because of the time that it has lost.
+ * A part of limit_us always remains for the last look.  A timeout of 0 asks for one look, with the whole limit.
+ */
+extern int64 ctl_wait_answer_limit_us(const CtlWait *wait, int64 limit_us);
 
 /*
  * Pauses, and returns true, or returns false if the time is up.  "awaited" completes the phrase "waiting for".  It is

@@ -149,7 +149,7 @@ is_one_restarting(const Ctl *ctl)
 static bool
 ask_again(Ctl *ctl, CtlWait *wait, const char *awaited)
 {
-	ctl_ticket_renew(ticket);
+	ctl_ticket_renew(ticket, ctl);
 	return ctl_survey_again(ctl, wait, awaited);
 }
 
@@ -344,8 +344,8 @@ await_dispensable(Ctl *ctl, const CtlNode *node)
 {
 	const char *name = ctl_survey_name(ctl, node);
 	const char *awaited = psprintf("the cluster to be able to do without %s", name);
-	CtlWait		wait = ctl_wait_begin(SETTLE_LIMIT_US);
-	CtlWait		extension = ctl_wait_begin(RESTART_LIMIT_US);
+	CtlWait		wait = ctl_wait_backdate(ctl_wait_begin(SETTLE_LIMIT_US));
+	CtlWait		extension = ctl_wait_backdate(ctl_wait_begin(RESTART_LIMIT_US));
 	Objection	objection;
 
 	while (!has_restarted(node) && (objection = find_objection(ctl, node)) != OBJECTION_NONE)
@@ -359,6 +359,7 @@ await_dispensable(Ctl *ctl, const CtlNode *node)
 			ctl_fail(psprintf("cannot restart %s, as %s", name, objection_texts[objection]), NULL,
 					 "Start or repair the nodes that are not ready first; \"pg_leaderctl list\" shows them.");
 	}
+	ctl_wait_note_progress();
 }
 
 /*
@@ -413,7 +414,7 @@ call_restart(Ctl *ctl, const CtlNode *node, const char *former_start, bool is_pr
 	if (answer->state == CTL_ANSWERED ||
 		(answer->state == CTL_UNREACHABLE && answer->sent && !answer->has_timed_out))
 		return;
-	ctl_survey_ask(ctl);
+	ctl_survey_ask_for(ctl, &wait);
 	if (has_become_leader(node, is_primary) || has_restarted(node) ||
 		(node->state == CTL_UNREACHABLE && is_one_restarting(ctl)))
 		return;
@@ -492,12 +493,15 @@ await_return(Ctl *ctl, const CtlNode *node, const char *former_start, bool was_v
 	CtlWait		wait = ctl_wait_begin(RESTART_LIMIT_US);
 	Pause		pause = {ctl_clock_now_us() - ANSWER_DELAY_US};
 
-	ctl_survey_ask(ctl);
+	ctl_survey_ask_for(ctl, &wait);
 	measure_pause(ctl, &pause);
 	while (pause.is_open || !is_back(ctl, node, former_start, was_voter))
 	{
 		if (has_become_leader(node, was_primary) && strcmp(ctl_view_text(node, "started_at"), former_start) == 0)
+		{
+			ctl_wait_note_progress();
 			return false;
+		}
 		if (!ask_again(ctl, &wait, awaited))
 			ctl_fail(psprintf("%s has not returned", name),
 					 node->state != CTL_ANSWERED ? node->message :
@@ -505,6 +509,7 @@ await_return(Ctl *ctl, const CtlNode *node, const char *former_start, bool was_v
 							  ctl_view_text(node, "note")), "See its server log.  No further node is restarted.");
 		measure_pause(ctl, &pause);
 	}
+	ctl_wait_note_progress();
 	if (pause.total_us > 0)
 		ctl_say("%s is back; writes stopped for at most %.3f s", name, pause.total_us / 1e6);
 	return true;
@@ -608,21 +613,33 @@ choose_next(const Ctl *ctl, const bool *is_due)
 
 /*
  * Waits a while for the nodes that do not answer, since an interrupted run may
- * have left one restarting.
+ * have left one restarting.  Returns whether all answer.  The command can go
+ * on without any node but the one that the user has named.
  */
-static void
+static bool
 await_missing(Ctl *ctl)
 {
-	CtlWait		news = ctl_wait_begin_optional(NEWS_LIMIT_US);
-	CtlWait		restarting = ctl_wait_begin(RESTART_LIMIT_US);
+	CtlWait		news = ctl_wait_backdate(ctl_wait_begin_optional(NEWS_LIMIT_US));
+	CtlWait		named = ctl_wait_backdate(ctl_wait_begin(NEWS_LIMIT_US));
+	CtlWait		restarting = ctl_wait_backdate(ctl_wait_begin(RESTART_LIMIT_US));
+	bool		have_all_answered = true;
 
 	for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count; node++)
 	{
+		bool		is_named = ctl->node_id >= 0 && ctl->node_id == ctl_survey_node_id(node);
+		const char *name = ctl_survey_name(ctl, node);
+		const char *awaited = is_named || ctl->node_id < 0 ? psprintf("%s to answer", name) : NULL;
+
 		while (ctl_survey_is_missing(ctl, node) &&
 			   (is_one_restarting(ctl) ? ask_again(ctl, &restarting, "a node that is restarting") :
-				ask_again(ctl, &news, NULL)))
-			;
+				ask_again(ctl, is_named ? &named : &news, awaited)))
+		{
+			if (!ctl_survey_is_missing(ctl, node))
+				ctl_wait_note_progress();
+		}
+		have_all_answered &= !ctl_survey_is_missing(ctl, node);
 	}
+	return have_all_answered;
 }
 
 /* Counts the nodes that report a problem in the column "note" of their status. */
@@ -674,6 +691,8 @@ CtlExit
 ctl_commands_restart(Ctl *ctl)
 {
 	CtlExit		status = CTL_YES;
+	bool		have_all_answered;
+	bool		have_verdicts;
 	bool	   *is_due;
 	int			count = 0;
 	int			notes;
@@ -688,10 +707,18 @@ ctl_commands_restart(Ctl *ctl)
 	(void) signal(SIGTERM, handle_interrupt);
 	ticket = ctl_ticket_take(ctl, "restart", (ctl->count + 1) * ctl_wait_limit_us(RESTART_LIMIT_US), NULL);
 	(void) ctl_survey_begin(ctl);
-	await_missing(ctl);
-	if (!ctl_survey_await_verdicts(ctl, SETTLE_LIMIT_US) && ctl->node_id < 0)
+	have_all_answered = await_missing(ctl);
+	have_verdicts = ctl_survey_await_verdicts(ctl, SETTLE_LIMIT_US);
+	if (!have_verdicts && ctl->node_id < 0)
 		ctl_fail("not all nodes have fetched the shared configuration", NULL, "See \"pg_leaderctl config show\".");
 	is_due = choose_nodes(ctl);
+
+	/*
+	 * If a wait was in vain, the next one is likely to be for the same node,
+	 * which does not get the time again.
+	 */
+	if (have_all_answered && have_verdicts)
+		ctl_wait_note_progress();
 	if (ticket->is_shared)
 		take_over(ctl, is_due);
 	notes = count_notes(ctl);

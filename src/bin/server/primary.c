@@ -234,13 +234,14 @@ observe_failure(Search *search, const char *server, LoginFailure failure, const 
  * whether the server confirms that it has been promoted.  Fails if it belongs to another cluster.
  */
 static bool
-ask_for_join(Search *search, CtlPrimary *candidate)
+ask_for_join(Search *search, CtlPrimary *candidate, const CtlWait *wait)
 {
+	int64		limit_us = ctl_wait_answer_limit_us(wait, ctl_roster_default_limit_us());
 	PGresult   *status = NULL;
 	char	   *error = NULL;
 
 	candidate->connection = ctl_sql_connect(candidate->host, candidate->port, "postgres", NODE_ROLE,
-											search->file->password, search->tls, &error);
+											search->file->password, ctl_conninfo_limit(search->tls, limit_us), &error);
 	if (candidate->connection && !(status = ctl_sql_try(candidate->connection, STATUS_QUERY, NULL)))
 		error = ctl_answer_error(candidate->connection);
 	if (!status)
@@ -294,7 +295,7 @@ search_for_join(Search *search, Ctl *roster, const CtlWait *wait)
 		simple_string_list_append(&leaders, leader);
 		candidate = pg_malloc0(sizeof(CtlPrimary));
 		set_server(candidate, leader);
-		if (ask_for_join(search, candidate))
+		if (ask_for_join(search, candidate, wait))
 			return candidate;
 		PQfinish(candidate->connection);
 	}

@@ -10,6 +10,7 @@
 #include <signal.h>
 #include <sys/stat.h>
 
+#include "bin/lib/conninfo.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
 #include "bin/server/local.h"
@@ -19,11 +20,41 @@
 /* How long to wait for a starting server to accept connections.  Its recovery may take very long. */
 #define PATIENCE_S		3600
 
+/* A login that has failed without a word of the server after this time was not turned away, but ignored. */
+#define SILENCE_US		US_PER_S
+
+static PGconn *
+log_in(const CtlLocal *local, const char *database, const char *parameters, char **error)
+{
+	return ctl_sql_connect(ctl_postmaster_host(local), ctl_postmaster_port(local), database, local->superuser, NULL,
+						   parameters, error);
+}
+
 PGconn *
 ctl_superuser_try_connect(const CtlLocal *local, const char *database, char **error)
 {
-	return ctl_sql_connect(ctl_postmaster_host(local), ctl_postmaster_port(local), database, local->superuser, NULL, "",
-						   error);
+	return log_in(local, database, "", error);
+}
+
+/*
+ * Logs in at the database "postgres", as ctl_superuser_try_connect() does.  While the server does not answer at all,
+ * this tries again, and fails at --timeout.
+ */
+static PGconn *
+await_answer(const CtlLocal *local, char **error)
+{
+	CtlWait		wait = ctl_wait_begin(PATIENCE_S * US_PER_S);
+
+	do
+	{
+		CtlWait		attempt = ctl_wait_begin_fixed(SILENCE_US);
+		int64		limit_us = ctl_wait_answer_limit_us(&wait, ctl_sql_connect_timeout() * US_PER_S);
+		PGconn	   *connection = log_in(local, "postgres", ctl_conninfo_limit("", limit_us), error);
+
+		if (connection || !LOGIN_FAILURE_IS_ABSENCE(ctl_sql_login_failure()) || !ctl_wait_is_over(&attempt))
+			return connection;
+	} while (ctl_wait_for(&wait, "the local server to answer"));
+	ctl_fail("could not connect to the local server", *error, NULL);
 }
 
 PGconn *
@@ -35,7 +66,7 @@ ctl_superuser_connect(const CtlLocal *local)
 	PGconn	   *connection;
 	char	   *error;
 
-	while (!(connection = ctl_superuser_try_connect(local, "postgres", &error)))
+	while (!(connection = await_answer(local, &error)))
 	{
 		const char *const values[] = {
 			ctl_postmaster_host(local), psprintf("%d", ctl_postmaster_port(local)), "postgres", local->superuser, "10",

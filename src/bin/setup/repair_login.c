@@ -83,14 +83,15 @@ typedef struct Repair
 	const char *obstacle;		/* what the command is waiting for */
 } Repair;
 
-/* Logs in at another node as this one does.  Returns NULL, and sets *error, if that fails. */
+/* Logs in at another node as this one does, as part of a wait.  Returns NULL, and sets *error, if that fails. */
 static PGconn *
-log_in(const Repair *repair, const char *host, int port, const char *database, char **error)
+log_in(const Repair *repair, const char *host, int port, const char *database, const CtlWait *wait, char **error)
 {
 	const char *directory = repair->local->data_directory;
 	const char *tls = ctl_tls_resolve(ctl_tls_override("", repair->conninfo), directory, directory);
 	const char *required = connstr_require_auth(repair->conninfo, ctl_identity_state_directory(repair->local));
 
+	tls = ctl_conninfo_limit(tls, ctl_wait_answer_limit_us(wait, ctl_roster_default_limit_us()));
 	return ctl_sql_connect(host, port, database, NODE_ROLE, repair->password,
 						   required ? connstr_add(tls, "require_auth", required) : tls, error);
 }
@@ -100,7 +101,7 @@ log_in(const Repair *repair, const char *host, int port, const char *database, c
  * if the leader rejects it.
  */
 static bool
-try_from_standby(Repair *repair, const PGresult *status)
+try_from_standby(Repair *repair, const PGresult *status, const CtlWait *wait)
 {
 	const char *host = ctl_sql_text(status, "leader_host");
 	int			port = ctl_sql_integer(status, "leader_port");
@@ -111,7 +112,7 @@ try_from_standby(Repair *repair, const PGresult *status)
 	repair->obstacle = psprintf("No node has become the primary.  %s", ctl_sql_text(status, "note"));
 	if (port == 0 || ctl_sql_is(status, "is_leader"))
 		return false;
-	leader = log_in(repair, host, port, NULL, &error);
+	leader = log_in(repair, host, port, NULL, wait, &error);
 	if (leader)
 	{
 		PQfinish(leader);
@@ -203,7 +204,7 @@ verify_standbys(const Repair *repair)
 		char	   *error;
 
 		while (CTL_ROSTER_RUNS(ping[i]) &&
-			   !(standby = log_in(repair, PQgetvalue(standbys, i, 1), port, "postgres", &error)) &&
+			   !(standby = log_in(repair, PQgetvalue(standbys, i, 1), port, "postgres", &wait, &error)) &&
 			   ctl_wait_for(&wait, NULL))
 			;
 		if (standby)
@@ -234,7 +235,7 @@ verify_standbys(const Repair *repair)
  * extension, which a restore may have dropped with its database.
  */
 static bool
-advance(Repair *repair)
+advance(Repair *repair, const CtlWait *wait)
 {
 	const PGresult *server = ctl_sql_try(repair->connection, SERVER_QUERY, NULL);
 	const PGresult *status = ctl_sql_try(repair->connection, STATUS_QUERY, NULL);
@@ -244,7 +245,7 @@ advance(Repair *repair)
 	if (ctl_sql_is(server, "is_standby") && !status)
 		ctl_fail("this node is not the primary", NULL, "Run the command on the host of the leader.");
 	if (ctl_sql_is(server, "is_standby"))
-		return try_from_standby(repair, status);
+		return try_from_standby(repair, status, wait);
 
 	/* Without a quorum, the examination of the role could wait indefinitely. */
 	if (!repair->is_made && ((!repair->is_witness && !ctl_sql_is(status ? status : server, "can_commit")) ||
@@ -315,7 +316,7 @@ ctl_commands_repair_login(Ctl *ctl)
 			repair.connection = ctl_superuser_connect(local);
 			repair.is_made = false;
 		}
-		if (advance(&repair))
+		if (advance(&repair, &wait))
 			break;
 		if (!ctl_wait_for(&wait, repair.is_made ? "a quorum to confirm the repair" : "a leader"))
 			ctl_fail(repair.is_made ? "the repair is made here, but no quorum has confirmed it" :

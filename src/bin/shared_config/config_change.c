@@ -547,6 +547,14 @@ give_up(const ConfigChange *change)
 	exit(CTL_CANNOT_TELL);
 }
 
+/* Waits until the nodes have the configuration again that the primary has just gone back to. */
+static void
+await_undoing(Ctl *ctl)
+{
+	ctl_wait_note_progress();
+	(void) ctl_survey_await_verdicts(ctl, STEP_LIMIT_S * US_PER_S);
+}
+
 /*
  * Runs a statement on the primary, and ends the program unless it succeeds.
  * This uses the session that we opened before the configuration was changed,
@@ -564,7 +572,7 @@ tell_primary(Ctl *ctl, const ConfigChange *change, const char *statement)
 	if (has_reason(primary, REFUSAL_UNDONE))
 	{
 		message = pg_strdup(primary->message);
-		(void) ctl_survey_await_verdicts(ctl, STEP_LIMIT_S * US_PER_S);
+		await_undoing(ctl);
 		pg_fatal("%s", message);
 	}
 	if (primary->state != CTL_ANSWERED)
@@ -602,7 +610,7 @@ decide(Ctl *ctl, const ConfigChange *change)
 	{
 		const char *refusal = pg_strdup(ctl_view_text(primary, "refusal"));
 
-		(void) ctl_survey_await_verdicts(ctl, STEP_LIMIT_S * US_PER_S);
+		await_undoing(ctl);
 		pg_fatal("the change was undone, as %s", refusal);
 	}
 	if (change->is_proposal)

@@ -315,28 +315,29 @@ wait_for_goal(Ctl *ctl)
 	};
 	const char *question = ctl->goal == CTL_GOAL_WRITABLE ?
 	ctl_view_writable_query : ctl_view_leader_query;
-	CtlWait		wait = ctl_wait_begin(CTL_WAIT_FOREVER);
+	CtlWait		wait = ctl_wait_backdate(ctl_wait_begin(CTL_WAIT_FOREVER));
+	int64		answer_us = ctl_wait_answer_limit_us(&wait, ctl->limit_us);
 	CtlRepetition repetition = {
 		.first_query = question,
 		.query = question,
 		.limit_us = Min(ctl->limit_us, ctl_wait_limit_us(ctl->limit_us)),
 		.interval_us = WAIT_INTERVAL_US,
-		.end_us = ctl_wait_end_us(&wait),
+		.end_us = Max(ctl_wait_end_us(&wait), ctl_clock_now_us() + Min(answer_us, ctl_wait_limit_us(0))),
 	};
 	char	   *query = NULL;
 	bool		reached;
 
-	if (repetition.limit_us == 0)
+	if (ctl_wait_is_over(&wait))
 	{
-		(void) ask(ctl, question, ctl->limit_us, NULL);
-		return is_reached(ctl->nodes, ctl->count, ctl);
+		(void) ask(ctl, question, answer_us, NULL);
+		reached = is_reached(ctl->nodes, ctl->count, ctl);
 	}
-
-	if (ctl->goal == CTL_GOAL_LEADER)
-		repetition.query = query =
-			ctl_view_wait_query(Min(WAIT_IN_SERVER_US, repetition.limit_us / 2));
-	reached = ctl_query_repeat(ctl->servers, ctl->nodes, ctl->count, &repetition,
-							   is_reached, ctl);
+	else
+	{
+		if (ctl->goal == CTL_GOAL_LEADER)
+			repetition.query = query = ctl_view_wait_query(Min(WAIT_IN_SERVER_US, repetition.limit_us / 2));
+		reached = ctl_query_repeat(ctl->servers, ctl->nodes, ctl->count, &repetition, is_reached, ctl);
+	}
 	pg_free(query);
 	if (!reached)
 		ctl_wait_give_up(&wait, goals[ctl->goal]);

@@ -93,6 +93,8 @@ change_primary(Switchover *run)
 			CtlWait		wait = ctl_wait_begin(SWITCH_LIMIT_US);
 
 			ctl_switchover_repoint_poolers(run, &wait);
+			if (run->primary.node_id < 0)
+				ctl_wait_give_up(&wait, "a primary for PgBouncer");
 		}
 		ctl_switchover_judge(run);
 		return;
@@ -220,6 +222,8 @@ clean_up(Switchover *run)
 	if (run->progress->requested_term > 0 && ctl_switchover_await_primary(run, NULL, &wait) &&
 		run->primary.term != run->progress->requested_term)
 		ctl_switchover_repoint_poolers(run, &wait);
+	if (ctl_wait_is_over(&wait))
+		ctl_wait_give_up(&wait, "the outcome of the switchover");
 	ctl_switchover_resume_poolers(run);
 	(void) ctl_switchover_fail(run, CTL_CANNOT_TELL, pg_strdup("the process that ran the switchover has died"),
 							   NULL, "Check \"status\".");

@@ -137,10 +137,10 @@ extern CtlPoolerTarget ctl_switchover_target_of(const CtlNode *node);
 extern char *ctl_switchover_cluster_id(const Switchover *run);
 
 /*
- * Sends the look_query to these servers once, and drops the answers of servers
- * of another cluster.
+ * Sends the look_query to all servers as part of a wait, and drops the answers
+ * of servers of another cluster.
  */
-extern void ctl_switchover_look(Switchover *run, CtlNode *nodes, int count);
+extern void ctl_switchover_look(Switchover *run, const CtlWait *wait);
 
 /*
  * Calls ctl_wait_for(), and queries all servers again.  Returns false, without

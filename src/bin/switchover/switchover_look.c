@@ -10,7 +10,6 @@
 #include "bin/client/extension.h"
 #include "bin/cluster/print.h"
 #include "bin/cluster/roster.h"
-#include "bin/lib/clock.h"
 #include "bin/lib/wait.h"
 #include "bin/switchover/pgbouncer.h"
 #include "bin/switchover/supervisor.h"
@@ -56,11 +55,10 @@ ctl_switchover_cluster_id(const Switchover *run)
 }
 
 void
-ctl_switchover_look(Switchover *run, CtlNode *nodes, int count)
+ctl_switchover_look(Switchover *run, const CtlWait *wait)
 {
-	ctl_query_ask(run->ctl->servers, nodes, count, run->look_query,
-				  ctl_clock_now_us() + run->ctl->limit_us, NULL, NULL);
-	ctl_view_exclude_foreign(nodes, count, ctl_switchover_cluster_id(run));
+	ctl_roster_ask(run->ctl, run->look_query, wait, NULL);
+	ctl_view_exclude_foreign(run->ctl->nodes, run->ctl->count, ctl_switchover_cluster_id(run));
 }
 
 /*
@@ -84,9 +82,12 @@ is_one_cluster(Switchover *run, const CtlNode *primary, const CtlNode *rival)
 	return true;
 }
 
-/* Is there probably no primary only because an election or a promotion is still in progress? */
+/*
+ * Is there no primary, and is one to be waited for?  That is so if the user has given a time for it, or if an
+ * election or a promotion is probably in progress.
+ */
 static bool
-is_changing(const Switchover *run)
+awaits_primary(const Switchover *run)
 {
 	const Ctl  *ctl = run->ctl;
 	const CtlNode *primary = ctl_view_find_primary(ctl->nodes, ctl->count, NULL);
@@ -94,7 +95,8 @@ is_changing(const Switchover *run)
 
 	for (int i = 0; i < ctl->count; i++)
 		has_failover |= ctl_view_has_failover(&ctl->nodes[i]);
-	return has_failover && !primary && (run->ticket->is_shared || ctl_view_some_leads(ctl->nodes, ctl->count, NULL));
+	return has_failover && !primary &&
+		(ctl_wait_has_timeout() || run->ticket->is_shared || ctl_view_some_leads(ctl->nodes, ctl->count, NULL));
 }
 
 bool
@@ -103,8 +105,7 @@ ctl_switchover_look_again(Switchover *run, CtlWait *wait, const char *awaited)
 	wait->interval_us = LOOK_INTERVAL_US;
 	if (ctl_supervisor_is_interrupted() || !ctl_wait_for(wait, awaited))
 		return false;
-	ctl_roster_ask(run->ctl, run->look_query, wait, NULL);
-	ctl_view_exclude_foreign(run->ctl->nodes, run->ctl->count, ctl_switchover_cluster_id(run));
+	ctl_switchover_look(run, wait);
 	return true;
 }
 
@@ -117,9 +118,12 @@ ctl_switchover_find_primary(Switchover *run)
 	const CtlNode *rival;
 	CtlWait		wait = ctl_wait_begin(SETTLE_LIMIT_US);
 
+	/* In a move between zones, earlier steps have had a primary already. */
+	if (!ctl->zones.head)
+		wait = ctl_wait_backdate(wait);
 	run->former.node_id = -1;
-	ctl_switchover_look(run, ctl->nodes, ctl->count);
-	while (is_changing(run) && ctl_switchover_look_again(run, &wait, "a primary"))
+	ctl_switchover_look(run, &wait);
+	while (awaits_primary(run) && ctl_switchover_look_again(run, &wait, "a primary"))
 		;
 	for (int i = 0; i < ctl->count; i++)
 	{

@@ -68,7 +68,8 @@ is_still_primary(Switchover *run)
 {
 	CtlNode    *node = &run->ctl->nodes[run->primary_index];
 
-	ctl_switchover_look(run, node, 1);
+	ctl_query_ask(run->ctl->servers, node, 1, run->look_query, ctl_clock_now_us() + run->ctl->limit_us, NULL, NULL);
+	ctl_view_exclude_foreign(node, 1, ctl_switchover_cluster_id(run));
 	return ctl_switchover_is_primary(node) && ctl_switchover_target_of(node).term == run->primary.term;
 }
 
@@ -105,7 +106,7 @@ ctl_switchover_resume_poolers(Switchover *run)
 		all = true;
 		for (int i = 0; i < ctl->pooler_count; i++)
 			all = ctl_pgbouncer_resume(&ctl->poolers[i]) && all;
-	} while (!all && ctl_wait_for(&wait, NULL));
+	} while (!all && ctl_wait_for(&wait, "PgBouncer to resume"));
 
 	if (ctl->pooler_count > 0 && (run->resumed_us > 0 || run->progress->requested_term == 0))
 		run->resumed_us = all ? ctl_clock_now_us() : 0;

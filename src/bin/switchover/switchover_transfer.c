@@ -136,14 +136,14 @@ ctl_switchover_prepare(Switchover *run)
 	 * have come up while the primary waited for it.
 	 */
 	ctl_query_end(former, 1);
+	wait = ctl_wait_begin(SETTLE_LIMIT_US);
 	if (!has_answered(ctl, run->successor_id))
-		ctl_switchover_look(run, ctl->nodes, ctl->count);
+		ctl_switchover_look(run, &wait);
 
 	/*
 	 * Give the successor some more time, since a server that has just
 	 * restarted streams before it accepts sessions.
 	 */
-	wait = ctl_wait_begin(SETTLE_LIMIT_US);
 	while (!has_answered(ctl, run->successor_id) && failure_of(ctl, run->successor_id) &&
 		   ctl_switchover_look_again(run, &wait, "the successor to answer"))
 		;

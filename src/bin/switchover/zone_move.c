@@ -667,7 +667,7 @@ ctl_zone_move_plan(CtlZoneMove *move)
 {
 	bool		is_planned;
 
-	begin_step(ctl_wait_begin(SETTLE_LIMIT_US), "the nodes to be ready for the move");
+	begin_step(ctl_wait_backdate(ctl_wait_begin(SETTLE_LIMIT_US)), "the nodes to be ready for the move");
 	do
 		is_planned = try_plan(move);
 	while (!is_planned && may_try_again(move));

@@ -887,11 +887,15 @@ ctl_roster_default_limit_us(void)
 	return US_PER_S;
 }
 
-/* A fact with the name of a host says what its server does.  Without one, the server is down. */
+/*
+ * A fact with the name of a host says what its server does.  Without one, the server is down.  With the fact "trace
+ * pings", the silent servers for which one call waits together are printed.
+ */
 LoginFailure *
 ctl_roster_ping(const SimpleStringList *servers, int64 limit_us)
 {
 	LoginFailure *outcomes = pg_malloc(lengthof(steps) * sizeof(LoginFailure));
+	const char *silent = "";
 	int			count = 0;
 
 	for (const SimpleStringListCell *cell = servers->head; cell; cell = cell->next)
@@ -902,7 +906,11 @@ ctl_roster_ping(const SimpleStringList *servers, int64 limit_us)
 			strcmp(state, "silent") == 0 ? LOGIN_FAILURE_UNREACHED :
 			strcmp(state, "starting") == 0 ? LOGIN_FAILURE_NOT_READY :
 			strcmp(state, "running") == 0 ? LOGIN_FAILURE_NONE : LOGIN_FAILURE_PASSWORD;
+		if (strcmp(state, "silent") == 0)
+			silent = psprintf("%s %s", silent, cell->val);
 	}
+	if (holds("trace pings"))
+		printf("<silent:%s>\n", silent);
 	return outcomes;
 }
 

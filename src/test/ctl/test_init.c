@@ -92,6 +92,7 @@ test_force_needs_all_running_servers_in_reach(void **state)
 		{"done: ", {"listed=h2:5432", "h2=running"}},
 		{"done: ", {"listed=h2:5432", "h2=starting"}},
 		{"done: ", {"listed=h2:5432", "h2=refusing"}},
+		{"done: *<silent: h0:5432 h3:5432>", {"listed=h3:5432", "h0=silent", "h3=silent", "trace pings", "~>*<silent"}},
 		{"done: ", {"listed=h3:5432"}},
 		{UNREACHED("h3"), {"listed=h3:5432", "h3=running", "?h3: *node_id >= 0 => node_id=3"}},
 
@@ -120,6 +121,7 @@ test_force_needs_all_running_servers_in_reach(void **state)
 #define PROGRESS(leader, pending) \
 	"?AS pending => leader_id=" leader ",leader_host=h2,leader_port=5432,note=,pending=" pending
 #define MARKER			"node/restoring"
+#define REFUSES			"?own: *init(NULL => error"
 #define NO_FORCE		"~<force"
 #define ONLY_THIS_NODE	"done: only this node"
 
@@ -161,7 +163,7 @@ test_node_with_the_newest_data_is_forced(void **state)
 		},
 		{"done: *<force there>", {RESTORED("2", "is_young=f,silent=node 0,hears_others=t"), "~waiting"}},
 		{"done: waiting for all*<force there>", {RESTORED("", ALL_HEARD), "at pause: " RESTORED("2", ALL_HEARD)}},
-		{"refused: *the server refuses", {RESTORED("", ALL_HEARD), "?own: *init(NULL => error"}},
+		{"refused: *the server refuses", {RESTORED("", ALL_HEARD), REFUSES}},
 		{
 			"done: *<force there>",
 			{SETTLED("f", "f", "f", "7"), "&listen=own: *init(NULL", "at listen: " RESTORED("2", ALL_HEARD)}
@@ -170,6 +172,13 @@ test_node_with_the_newest_data_is_forced(void **state)
 		/* A command on another host is faster. */
 		{"done: *node 2 is the primary", {"?h2: *init(NULL => error", "at pause: " NEW_CLUSTER, NO_FORCE}},
 		{"done: *node 2 is the primary", {"?init($1 => error", "at force: " NEW_CLUSTER}},
+
+		/* Each wait ends at --timeout. */
+		{"done: *waited 3.0 s for another node to finish its force", {"--timeout=3", SETTLED("f", "t", "t", "7")}},
+		{"refused: *waited 3.0 s for all nodes to replay their WAL", {"--timeout=3", RESTORED("", ALL_HEARD), REFUSES}},
+		{"refused: *waited 3.0 s for node 2 to hear from this node", {"--timeout=3", "?AS may_force =>"}},
+		{"failed: *waited 3.0 s for the new cluster to accept writes", {"--timeout=3", "?AS is_primary FROM =>"}},
+		{"done: *waited 3.0 s for the other nodes to follow", {"--timeout=3", PROGRESS("2", "node 0")}},
 
 		/* The command succeeds only with a primary. */
 		{"failed: *accepts no writes yet", {"?AS is_primary FROM => is_primary=f", "=" MARKER}},

@@ -20,6 +20,7 @@
 #define OWN_ROW		"?address FROM pg_leader_nodes WHERE is_self => node_id=1,address=h1"
 #define IS_MEMBER	OWN_ROW, "?lower(address) = lower($2) => row="
 #define LEFT_FILE	"+data/pg_leader.conf=pg_leaderctl.leaving = 'standby'"
+#define HELD_SEGMENT "+data/" HELD_IN_DATA "/000000010000000000000001"
 #define COPY_OF_SLOT "+data/pg_replslot/copy/" SLOT_LABEL_FILE "=" SLOT_COPY_LABEL
 
 static const char *const node[] = {
@@ -69,7 +70,7 @@ test_server_has_to_be_a_node(void **state)
 		},
 		{"refused: *archive may lack", {"+data/pg_wal/" HELD_DIRECTORY_NAME "/000000090000000000000001"}},
 		{"refused: *in use by a server", {STOPPED, "#node/state/" STATE_LOCK_NAME}},
-		{"refused: *archive may lack", {"+data/" HELD_IN_DATA "/000000010000000000000001"}},
+		{"refused: *archive may lack", {HELD_SEGMENT}},
 		{
 			"done: *witness is stopped",
 			{"%pg_leader.failover = off", "%pg_leader.witness = on", STATUS("", "replica", "0")}
@@ -348,6 +349,25 @@ test_failover_ends_before_the_server_leaves(void **state)
 }
 
 static void
+test_each_wait_ends_at_the_timeout(void **state)
+{
+	static const char *const standby[] = {
+		STATUS("streaming", "voter", "0"), VOTERS, "--yes", "?SELECT WHERE NOT pg_is_in_recovery => row=",
+		"?has_function_privilege => row=", "&demote=SELECT*_node(*'replica'::text", "--timeout=3", NULL
+	};
+	static const Case cases[] = {
+		{"refused: *waited 3.0 s for the WAL that this node holds", {HELD_SEGMENT}},
+		{"refused: *waited 3.0 s for this server to hear the primary", {UNHEARD}},
+		{"refused: *waited 3.0 s for the primary", {"at trial: primary is down"}},
+		{"refused: *changed the membership*waited 3.0 s for a primary", {"at demote: primary is down"}},
+		{"refused: *waited 3.0 s for enough voters for min_copies", {COPIES("2", "1"), "?alter_cluster*<2> => error"}},
+		{"failed: *waited 3.0 s for this server to stream", {"at demote: " ONE_VOTER, REPLAYED("", "f")}}
+	};
+
+	RUN_CASES(ctl_commands_leave, node, standby, cases);
+}
+
+static void
 test_order_of_the_changes(void **state)
 {
 	static const char *const standby[] = {STATUS("streaming", "voter", "0"), ONE_VOTER, "trace", NULL};
@@ -402,6 +422,7 @@ main(void)
 		TEST(test_witness),
 		TEST(test_standby_has_to_be_able_to_stream),
 		TEST(test_failover_ends_before_the_server_leaves),
+		TEST(test_each_wait_ends_at_the_timeout),
 		TEST(test_order_of_the_changes),
 		TEST(test_settings_of_a_plain_standby),
 	};

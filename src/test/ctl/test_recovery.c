@@ -121,6 +121,7 @@ test_cluster_of_the_host_has_to_be_down(void **state)
 		{"done: ", {"h3=running", "listed=h3:5432"}},
 		{"done: ", {"h2=running", "state=7 1 220"}},
 		{"refused: *could not verify*no answer from h2", {"h2=silent", "no --yes"}},
+		{"refused: *<silent: h0:5432 h2:5432>", {"any server=silent", "trace pings", "no --yes", "~>*<silent"}},
 		{"done: ", {"h2=silent", "--yes"}},
 		{"done: *warning: could not verify", {"h2=silent", "--dry-run"}},
 		{"done: ", {"h3=running", "-node/state", "listed=h3:5432", "own host=h3"}},
@@ -214,6 +215,7 @@ test_replay(void **state)
 			"done: ",
 			{"-node/state", SERVERS, "h0=running", "?pg_subscription => row=", "%max_logical_replication_workers = 0"}
 		},
+		{"failed: *waited 3.0 s for the next segment of WAL", {"starting", "--timeout=3"}},
 		{"failed: *makes no progress*left running", {"starting"}},
 		{"done: ", {"starting", "at pause: at pause: no starting", "--timeout=3", RESTORED, "~replaying WAL"}},
 		{"done: ", {"starting", SIX_PAUSES "no starting"}},

@@ -121,6 +121,7 @@ test_node_waits_for_its_grant(void **state)
 				"at look: at look: at look: at look: no needed"
 			}
 		},
+		{"refused: *waited 3.0 s for another node to return", {"needed", "--timeout=3"}},
 		{"refused: *waiting for another node*needs this node*Too few", {"needed", "--timeout=3"}},
 		{"refused: *waiting for another node*needs this node*has refused", {NO_GRANT, "--timeout=3"}},
 		{"failed: *this server is the primary", {"needed", "at look: no needed", "at look: " IS_PRIMARY, "~<hold"}},

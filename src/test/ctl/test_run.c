@@ -452,6 +452,7 @@ test_creation(void **state)
 		/* A server runs on the other node. */
 		{"done: *<join>*<serve", {runs, "~<initdb"}},
 		{"done: *<join>*<serve", {"h2=starting", "~<initdb"}},
+		{"*<silent: h2:5432 h3:5432>", {"PG_LEADER_NODES=h1:5432,h2:5432,h3:5432", "any server=silent", "trace pings"}},
 		{"done: *<init *removing the unfinished*<join>", {psprintf("at roll call: at roll call: %s", runs)}},
 		{"refused: *could not join", {runs, "join fails"}},
 		{"failed: *could not join", {runs, "join fails", "login works", "=node/" RUN_PLEDGE_FILE "=" PLEDGE_MEMBER}},

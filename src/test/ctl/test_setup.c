@@ -110,6 +110,7 @@ test_creation(void **state)
 		{WAITS "*h2:5432 does not answer", {"answer=none"}},
 		{WAITS "*h2:5432 knows of a cluster", {"answer=bound"}},
 		{WAITS "h2:5432 to create", {"answer=used"}},
+		{"refused: *waited 6.0 s for h2:5432 to create", {SECOND}},
 		{WAITS "h2:5432 to create", {SECOND}},
 		{CREATES, {UNUSED}},
 		{WAITS "h2:5432 to create", {UNUSED, SECOND}},

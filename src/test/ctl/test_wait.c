@@ -114,6 +114,83 @@ test_only_progress_renews_the_limit(void **state)
 }
 
 static void
+test_a_backdated_wait_counts_from_the_last_progress(void **state)
+{
+	static const struct
+	{
+		CtlWait		(*begin_wait) (int64 limit_us);
+		int64		timeout_us;
+		int64		end_us;
+	}			rows[] = {
+		{ctl_wait_begin, NO_TIMEOUT, 25 * US_PER_S},
+		{ctl_wait_begin, 4 * US_PER_S, 10 * US_PER_S},
+		{ctl_wait_begin, 20 * US_PER_S, 22 * US_PER_S},
+		{ctl_wait_begin_optional, 20 * US_PER_S, 22 * US_PER_S},
+		{ctl_wait_begin_optional, 60 * US_PER_S, 25 * US_PER_S},
+	};
+
+	for (int i = 0; i < lengthof(rows); i++)
+	{
+		begin(rows[i].timeout_us);
+		now_us = 2 * US_PER_S;
+		ctl_wait_note_progress();
+		now_us = 10 * US_PER_S;
+		assert_int_equal(wait_out(ctl_wait_backdate(rows[i].begin_wait(15 * US_PER_S)), NULL), rows[i].end_us);
+	}
+}
+
+static void
+test_an_event_is_progress_only_if_it_was_waited_for(void **state)
+{
+	for (int pauses = 0; pauses <= 1; pauses++)
+	{
+		CtlWait		wait;
+
+		begin(5 * US_PER_S);
+		wait = ctl_wait_begin(US_PER_S);
+		assert_true(!pauses || ctl_wait_for(&wait, NULL));
+		now_us = 2 * US_PER_S;
+		ctl_wait_conclude(&wait);
+		assert_int_equal(wait_out(ctl_wait_remainder(), NULL), (pauses ? 7 : 5) * US_PER_S);
+	}
+}
+
+static void
+test_an_answer_is_limited_by_what_is_left(void **state)
+{
+	static const struct
+	{
+		CtlWait		(*begin_wait) (int64 limit_us);
+		int64		timeout_us;
+		int64		spent_us;
+		int64		answer_us;
+		bool		is_first_look;
+	}			rows[] = {
+		{ctl_wait_begin, 10 * US_PER_S, 10 * US_PER_S, 3 * US_PER_S, true},
+		{ctl_wait_begin, 2 * US_PER_S, 10 * US_PER_S, 2 * US_PER_S, true},
+		{ctl_wait_begin, 1, 0, US_PER_S, true},
+		{ctl_wait_begin, 10 * US_PER_S, 0, 3 * US_PER_S},
+		{ctl_wait_begin, 10 * US_PER_S, 8 * US_PER_S, 2 * US_PER_S},
+		{ctl_wait_begin, 10 * US_PER_S, 10 * US_PER_S, US_PER_S},
+		{ctl_wait_begin, 0, 0, 3 * US_PER_S, true},
+		{ctl_wait_begin, NO_TIMEOUT, 15 * US_PER_S, 3 * US_PER_S},
+		{ctl_wait_begin_optional, 10 * US_PER_S, 10 * US_PER_S, 3 * US_PER_S},
+		{ctl_wait_begin_fixed, 10 * US_PER_S, 15 * US_PER_S, 3 * US_PER_S},
+	};
+
+	for (int i = 0; i < lengthof(rows); i++)
+	{
+		CtlWait		wait;
+
+		begin(rows[i].timeout_us);
+		wait = rows[i].begin_wait(15 * US_PER_S);
+		assert_true(rows[i].is_first_look || ctl_wait_for(&wait, NULL));
+		now_us = rows[i].spent_us;
+		assert_int_equal(ctl_wait_answer_limit_us(&wait, 3 * US_PER_S), rows[i].answer_us);
+	}
+}
+
+static void
 test_a_new_default_yields_to_the_option(void **state)
 {
 	for (int64 timeout_us = NO_TIMEOUT; timeout_us <= 0; timeout_us++)
@@ -181,6 +258,9 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_each_kind_ends_exactly_at_its_limit),
 		cmocka_unit_test(test_only_progress_renews_the_limit),
+		cmocka_unit_test(test_a_backdated_wait_counts_from_the_last_progress),
+		cmocka_unit_test(test_an_event_is_progress_only_if_it_was_waited_for),
+		cmocka_unit_test(test_an_answer_is_limited_by_what_is_left),
 		cmocka_unit_test(test_a_new_default_yields_to_the_option),
 		cmocka_unit_test(test_a_long_wait_says_what_it_is_for),
 		cmocka_unit_test(test_a_short_wait_says_only_that_it_has_failed),

@@ -1324,6 +1324,51 @@ test_a_witness_outwaits_a_primary_of_the_old_version(void **state)
 	expect("", 1, "gave up waiting for the new version to elect");
 }
 
+/* The fixture's timeout is 40 s, and its longest pause takes 5 s. */
+static void
+expect_wait(const char *options, const char *line)
+{
+	const char *awaited = line + strlen("waited 40");
+	const char *found;
+	double		seconds;
+
+	assert_int_not_equal(run_command(options), KILLED);
+	found = strstr(said, awaited);
+	seconds = found ? strtod(found - strlen("40.0"), NULL) : 0;
+	if (seconds < 40 || seconds > 45)
+		fail_run(line);
+}
+
+static void
+test_each_wait_ends_at_the_timeout(void **state)
+{
+	static const UpgradeRefusal rows[] = {
+		{"waited 40 s for this node to know its cluster",.answer = {"pg_leader_get_servers", NULL}},
+		{"waited 40 s for the WAL to be archived",.file = {"wal/archive_status/" OLD_SEGMENT ".ready"}},
+		{"waited 40 s for the consumer of slot",.answer = {"AND confirmed_flush_lsn <", "|"}},
+		{"waited 40 s for node 1 to stream",.server = STANDBY,
+		.answer = {"SELECT server_state", "server_state is_primary|following f"}},
+		{"waited 40 s for the cluster to be able to do without this witness", WITNESS,.server = WITNESS,
+		.answer = {"AS may_stop", "may_stop|f"}}
+	};
+
+	for (size_t i = 0; i < lengthof(rows); i++)
+	{
+		arrange(&rows[i]);
+		expect_wait("", rows[i].words);
+	}
+
+	begin_switched(PRIMARY);
+	expect_wait("", "waited 40 s for the new version to elect a primary");
+	set_answer(PRIMARY, "SELECT server_state", "server_state is_primary|following f");
+	expect_wait("--undo", "waited 40 s for the old version to elect a primary");
+
+	begin_switched(STANDBY);
+	elect();
+	world->servers[STANDBY].state = "following";
+	expect_wait("", "waited 40 s for this node to stream from the primary");
+}
+
 static void
 test_a_tidy_node_waits_for_no_other(void **state)
 {
@@ -1403,6 +1448,7 @@ main(void)
 		cmocka_unit_test(test_an_exchange_is_finished_without_the_file_of_the_version),
 		cmocka_unit_test(test_a_refusal_removes_nothing_that_has_no_record),
 		cmocka_unit_test(test_a_witness_outwaits_a_primary_of_the_old_version),
+		cmocka_unit_test(test_each_wait_ends_at_the_timeout),
 		cmocka_unit_test(test_a_tidy_node_waits_for_no_other),
 		cmocka_unit_test(test_a_running_node_keeps_the_old_files_until_it_has_a_primary),
 	};
