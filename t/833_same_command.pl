@@ -68,6 +68,16 @@ sub changes_are
 		$name);
 }
 
+# Returns the step that a dry run announces on each of these hosts.
+sub steps_of
+{
+	my ($ids, $options) = @_;
+
+	return join ' ',
+	  map { /^0 .*"step":"(\w+)"/s ? $1 : $_ }
+	  attempt($ids, "$setup --nodes=$list --json --dry-run $options");
+}
+
 sub hosts_with_node_directory
 {
 	return join ' ', grep { -e $site->path($_, '$PGDATA.pg_leader') } @all;
@@ -90,6 +100,7 @@ like(
 	qr/^1 .*waited [0-9.]+ s for .*db2:5432 does not answer/s,
 	'no cluster is created while a host does not answer'
 ) foreach attempt([ 0, 1 ], "$setup --nodes=$list --timeout=3");
+is(steps_of([ 0, 1 ], '--timeout=1'), 'wait wait', '... as a dry run tells');
 
 # A host that is too slow for the last roll call of the others waits in vain.
 $site->run([1], q{psql -c 'CREATE TABLE precious ()'});
@@ -102,6 +113,9 @@ like(
 $site->run([1], q{psql -c 'DROP TABLE precious'});
 
 changes_are('true', '--dry-run', 'a dry run announces changes');
+$site->wait_for(
+	sub { steps_of(\@all, '') eq 'create wait wait' },
+	'a dry run in which the creator has heard both others');
 is(hosts_with_node_directory(), '', 'none of these runs has left a trace');
 
 # --- A database in use
@@ -125,10 +139,12 @@ my $starts = starts();
 changes_are('false', '--dry-run', 'a second dry run announces no change');
 changes_are('false', '',          'a second run changes nothing');
 changes_are('true',  '--set=work_mem=5MB', '... unless it has a new option');
+is(steps_of([0], ''), 'join', 'a node repeats its join');
 is_deeply(starts(), $starts, 'no server was restarted');
 
 my $stopped = ($site->primary + 1) % @all;
 $site->run([$stopped], 'server stop');
+is(steps_of([$stopped], ''), 'start', 'a dry run tells of a stopped node');
 like($site->run([$stopped], "$setup --nodes=$list --json"),
 	qr/"changed":true/, 'a node that is stopped is started');
 $site->settle;

@@ -311,6 +311,7 @@ decide(Run *run, const CtlSetup *setup)
 	if (run->is_dry && !is_member)
 	{
 		ctl_say("nothing was changed; without --dry-run, the command would wait for %s", awaited);
+		ctl_result_set_text("step", "wait");
 		return STEP_WAIT;
 	}
 	ctl_wait_give_up(&wait, awaited);
@@ -361,6 +362,7 @@ choose_step(Run *run, CtlSetup *setup)
 		if (run->is_dry && !ctl_postmaster_is_running(local))
 		{
 			ctl_say("nothing was changed; without --dry-run, the command would start the server");
+			ctl_result_set_text("step", "start");
 			return STEP_WAIT;
 		}
 		keep_identity(run, setup);
@@ -395,6 +397,8 @@ ctl_commands_setup(Ctl *ctl)
 	step = choose_step(&run, setup);
 	if (run.socket >= 0)
 		close(run.socket);
+	if (step != STEP_WAIT)
+		ctl_result_set_text("step", step == STEP_CREATE ? "create" : "join");
 	if (step == STEP_CREATE)
 		ctl_commands_init_with(setup, setup->file);
 	if (step == STEP_FOLLOW)
