@@ -54,6 +54,7 @@
 #:   make check-deb       the package's life in a Debian without a compiler, under systemd:
 #:                        installed, a cluster of three, upgraded, removed; and init,
 #:                        join and failovers on three hosts (root); PARTS=patroni for one part,
+#:                        PARTS=ansible for the role, or only its SCENARIOS='rebuild upgrade';
 #:                        DEBIAN=13 for that release and its PostgreSQL (3 GiB),
 #:                        CHROOT=dir says where (build/chroot, 1 GiB)
 #:   make check-containers   builds the image, and runs the recipes of config/container under

@@ -252,6 +252,19 @@ $exists{$_} = 1
   foreach map { $_->[0] =~ /(pg_leader_\w+)/g }
   table_rows('docs/reference/metrics.md');
 
+# The variables of the role for Ansible
+my @variables =
+  slurp_file("$top/config/ansible/roles/pg_leader/defaults/main.yml") =~
+  /^(\w+):/mg;
+same_lines(
+	[
+		map { $_->[0] }
+		  table_rows('docs/guide/configuration_management.md', 'Variables')
+	],
+	\@variables,
+	'variables of the role');
+$exists{$_} = 1 foreach @variables;
+
 my @texts =
   map { s{^\Q$top\E/}{}r } "$top/README.md", "$top/CHANGELOG.md",
   sort glob "$top/docs/*/*.md";
@@ -265,10 +278,10 @@ foreach my $document (@texts)
 		/(?<![\w\/.])(pg_(?:stat_)?leader_\w+(?:\.\w+)?|pg_(?:stat_)?leader\.\w+)/g
 	  )
 	{
-		# Files of the configuration, a directory, a replication slot, and an RPM package.
+		# Files of the configuration, a directory, a replication slot, and packages.
 		next
 		  if $name =~
-		  /^pg_leader(?:\.conf|\.shared(?:\.conf)?|\.unarchived|_catalog|_\d+)$/;
+		  /^pg_leader(?:\.conf|\.shared(?:\.conf)?|\.unarchived|\.deb|_catalog|_\d+)$/;
 		my ($relation, $column) =
 		  $name =~ /^(pg_leader_\w+|pg_stat_leader\w*)\.(\w+)$/;
 		push @unknown, $name

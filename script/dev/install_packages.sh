@@ -189,6 +189,7 @@ need_set()
 			need pg-bsd-indent "lays out C" has_command pg_bsd_indent
 			need perltidy "lays out Perl" has_command perltidy
 			need shellcheck "checks shell scripts" has_command shellcheck
+			need yamllint "checks the role for Ansible" has_command yamllint
 			need cppcheck "checks C" has_command cppcheck
 			;;
 		clients)

@@ -266,6 +266,13 @@ check_shell()
 	shellcheck -x -P SCRIPTDIR "${shell_files[@]}"
 }
 
+# "make check-deb" runs the role.  This only finds what is no YAML, or has a key twice.
+check_yaml()
+{
+	yamllint --strict --format parsable \
+		--config-data '{extends: default, rules: {line-length: {max: 120}}}' config/ansible
+}
+
 check_cppcheck()
 {
 	# Declarations stand at the start of a function or block.  In quorum.c, it
@@ -432,6 +439,7 @@ run "exports of the library" check_exports
 run "imports of the library" check_imports
 run "internals of PostgreSQL only in src/internals" check_internals
 run "shellcheck" check_shell
+run "yamllint" check_yaml
 run "cppcheck" check_cppcheck
 run "banned functions" check_banned
 run "no search in the words of findings" check_finding_words

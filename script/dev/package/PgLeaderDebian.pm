@@ -128,15 +128,24 @@ sub new
 	my ($class, $id) = @_;
 	my $self = bless { id => $id, name => "db$id", address => "10.9.0.1$id" },
 	  $class;
-	my $names = join "\n", '127.0.0.1 localhost', "127.0.1.1 db$id",
+
+	push @hosts, $self;
+	$self->_install;
+	return $self;
+}
+
+sub _install
+{
+	my ($self) = @_;
+	my $id     = $self->{id};
+	my $names  = join "\n", '127.0.0.1 localhost', "127.0.1.1 db$id",
 	  map { "10.9.0.1$_ db$_" } grep { $_ != $id } 0 .. $count - 1;
 
 	_shell( "mkdir -p /mnt/db$id/upper/etc; cd /mnt/db$id/upper/etc;"
 		  . " echo db$id >hostname; echo '$names' >hosts;"
 		  . ' : >resolv.conf; : >machine-id');
-	push @hosts, $self;
 	$self->boot;
-	return $self;
+	return;
 }
 
 # The descendant that is process 1 in a namespace of its own
@@ -225,9 +234,32 @@ sub lose_power
 
 Stops its services in order, and boots it again.
 
+=item $host->rebuild
+
+The same, but it boots from a new disk.
+
 =cut
 
 sub reboot
+{
+	my ($self) = @_;
+
+	$self->_shut_down;
+	$self->boot;
+	return;
+}
+
+sub rebuild
+{
+	my ($self) = @_;
+
+	$self->_shut_down;
+	_shell("rm -r /mnt/$self->{name}");
+	$self->_install;
+	return;
+}
+
+sub _shut_down
 {
 	my ($self) = @_;
 
@@ -237,7 +269,6 @@ sub reboot
 	# The kernel removes it too, but in its own time.
 	_shell("ip link delete $self->{name} 2>/dev/null || true");
 	$self->_await_end;
-	$self->boot;
 	return;
 }
 

@@ -7,7 +7,8 @@
 # to do, upgrades the package and removes it.  Then check_hosts.pl boots it three
 # times, and sets up a cluster with failover on those hosts.
 #
-#	PARTS='...'		only some of: life readme empty primary tls patroni recovery major
+#	PARTS='...'		only some of: life readme empty primary tls patroni recovery major ansible
+#	SCENARIOS='...'	only some of those of the part "ansible", which check_ansible.pl lists
 #	TO=18			the version of PostgreSQL that the part "major" upgrades to, as for check_versions.sh
 #	DEBIAN=13		the release, which has to be that of the package (default: this machine's)
 #	CHROOT=dir		the Debian (default: build/chroot), with "-trixie" or the like appended for
@@ -38,8 +39,12 @@ quietly in_root apt-get -q -y --no-install-recommends install systemd-sysv /pack
 grep -E '^(Setting up|[0-9]+ upgraded)' "$scratch/output" | tail -n 5
 quietly in_root apt-get -q -y purge "$(dpkg-deb --field "$package" Package)"
 quietly in_root apt-get -q -y --no-install-recommends install sudo patroni python3-etcd etcd-server \
-	vip-manager iproute2 iputils-arping pgbackrest
-quietly in_root systemctl disable etcd patroni vip-manager
+	vip-manager iproute2 iputils-arping pgbackrest ansible-core python3-apt openssh-server needrestart
+quietly in_root systemctl disable etcd patroni vip-manager ssh
+
+# The part "ansible" installs these two itself.
+quietly in_root apt-get -q -y purge needrestart
+quietly in_root sh -c "cd /packages && apt-get -q download needrestart postgresql-$(ls "$root/usr/lib/postgresql")"
 rm "$root/usr/sbin/policy-rc.d"
 
 # Its predecessor is the same but for the version.
@@ -48,7 +53,7 @@ sed -i 's/^Version: .*/Version: 0.0-1/' "$scratch/old/DEBIAN/control"
 quietly dpkg-deb --build "$scratch/old" "$root/packages/old.deb"
 
 cp script/dev/package/package_life.sh "$root/packages/"
-for part in ${PARTS:-life readme empty primary tls patroni recovery major}; do
+for part in ${PARTS:-life readme empty primary tls patroni recovery major ansible}; do
 	heading "$part"
 	if [ "$part" = life ]; then
 		script/dev/package/boot.sh "$root" /packages/package_life.sh
@@ -59,6 +64,7 @@ for part in ${PARTS:-life readme empty primary tls patroni recovery major}; do
 		program=check_hosts.pl
 		[ "$part" != readme ] || program=check_quick_start.pl
 		[ "$part" != recovery ] || program=check_recovery.pl
+		[ "$part" != ansible ] || program=check_ansible.pl
 		unshare --net --mount --pid --fork --kill-child --mount-proc \
 			perl -I script/dev/package "script/dev/package/$program" "$root" "$part"
 	fi

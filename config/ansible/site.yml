@@ -1,0 +1,10 @@
+# Sets up a cluster, and keeps it as declared; see docs/guide/configuration_management.md.
+#
+#   ansible-playbook -i inventory.yml site.yml
+---
+- name: Keep a cluster of pg_leader
+  hosts: pg_leader
+  become: true
+  gather_facts: false
+  roles:
+    - pg_leader
