@@ -78,15 +78,38 @@ typedef struct CloneQueue
 	CtlWait		whole;			/* ends at --timeout in any case */
 } CloneQueue;
 
+static PGconn *
+connect_to_own(const CtlLocal *local)
+{
+	char	   *error;
+
+	return ctl_postmaster_is_running(local) ? ctl_superuser_try_connect(local, "postgres", &error) : NULL;
+}
+
 /*
- * Fails if the server is running as the primary.  A stopped server is accepted, as a member of the cluster
- * always starts as a standby.
+ * Fails if the server is running, and is not a standby.  A stopped server is accepted, as a member of the cluster
+ * always starts as a standby.  The files show only what the server was, so it is asked whether it still leads.
  */
 static void
 refuse_primary(const CtlLocal *local)
 {
-	if (ctl_postmaster_is_running(local) && !ctl_local_is_standby(local))
-		ctl_fail("this server is the primary", NULL, "Run \"pg_leaderctl switchover\" first.");
+	PGconn	   *own;
+	const PGresult *status;
+
+	if (!ctl_postmaster_is_running(local) || ctl_local_is_standby(local))
+		return;
+	own = connect_to_own(local);
+	status = own ? ctl_sql_try(own, LEADS_QUERY, NULL) : NULL;
+	if (!status)
+		ctl_fail("this server has been the primary, and does not tell whether it still is", NULL,
+				 psprintf("If \"pg_leaderctl list\" shows another primary, stop this server, and run the command "
+						  "again.  If it hangs, kill its postmaster, process %d, and the children of that.",
+						  (int) ctl_postmaster_pid(local)));
+	if (ctl_sql_equals(status, "is_promoted", "f"))
+		ctl_fail("this server has been the primary, and has not become a standby yet", NULL,
+				 "Run the command again when it has.  If \"pg_leaderctl list\" shows another primary, you can also "
+				 "stop this server first.");
+	ctl_fail("this server is the primary", NULL, "Run \"pg_leaderctl switchover\" first.");
 }
 
 /*
@@ -153,14 +176,6 @@ await_others(const Ctl *ctl, const CtlLocal *local, const CtlPrimary *primary, C
 	PQfinish(connection);
 	return queue->has_others &&
 		ctl_wait_for(ctl_wait_is_over(&queue->patience) ? &queue->patience : &queue->whole, "another node to return");
-}
-
-static PGconn *
-connect_to_own(const CtlLocal *local)
-{
-	char	   *error;
-
-	return ctl_postmaster_is_running(local) ? ctl_superuser_try_connect(local, "postgres", &error) : NULL;
 }
 
 /*
