@@ -108,12 +108,20 @@ foreach my $check (grep { $_->[1] !~ /history/ } @checks)
 $database->value_is($standby, has_finding('program_missing', ''),
 	't', 'the new result is shown');
 
+my $verdict =
+  "SELECT can_take_over FROM pg_leader_readiness WHERE node_id = $standby";
+$database->reload_with($standby, "recovery_end_command = ''\n");
+$database->value_is($primary, $verdict, 'unknown',
+	'without a fault, a stale result makes the verdict unknown');
+
 is_deeply([ children_named($standby, 'history writer') ],
 	[$unkillable], 'a child that cannot be ended gets no successor');
 $database->end_fault($standby, 'child_hangs');
 $database->value_is(
 	$standby, has_finding('result_unknown', ''),
 	'f',      '... until it has exited');
+$database->value_is($primary, $verdict, 'yes',
+	'then the verdict is known again');
 
 $database->stop_all('immediate');
 

@@ -11,6 +11,7 @@
 
 const char *const takeover_names[] = {
 	[TAKEOVER_YES] = "yes",
+	[TAKEOVER_UNKNOWN] = "unknown",
 	[TAKEOVER_LAST_RESORT] = "last resort",
 	[TAKEOVER_NO] = "no"
 };
@@ -153,7 +154,12 @@ judge_takeover(const RaftMembership *membership, int leader_id, const ReadinessF
 	*reason = readiness_misfit_phrase(find_fault(membership, leader_id, facts, node_id));
 	if (*reason == NULL)
 		*reason = node->handicap;
-	return *reason != NULL ? TAKEOVER_LAST_RESORT : TAKEOVER_YES;
+	if (*reason != NULL)
+		return TAKEOVER_LAST_RESORT;
+	if (!node->has_stale_result)
+		return TAKEOVER_YES;
+	*reason = "has a periodic check that does not finish";
+	return TAKEOVER_UNKNOWN;
 }
 
 /* Returns whether the node helps to renew the present leader's lease. */

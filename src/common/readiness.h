@@ -32,6 +32,7 @@ typedef struct ReadinessFacts
 	const char *handicap;		/* why the node ranks last as a successor;
 								 * NULL if it does not */
 	bool		has_priority;	/* its pg_leader.priority is above 0 */
+	bool		has_stale_result;	/* one of its periodic checks hangs */
 	RaftMisfit	misfit;
 } ReadinessFacts;
 
@@ -39,6 +40,7 @@ typedef struct ReadinessFacts
 typedef enum Takeover
 {
 	TAKEOVER_YES,
+	TAKEOVER_UNKNOWN,			/* no fault is known, but a result is stale */
 	TAKEOVER_LAST_RESORT,		/* only if no better node can */
 	TAKEOVER_NO
 } Takeover;

@@ -373,7 +373,7 @@ write_verdicts(SeriesWriter *out, const NodeStatus *status, const RaftMembership
 	series_begin(out, "pg_leader_can_take_over", "1 if this member can take over, 0.5 if only as a last resort.");
 	for (int id = 0; id < membership->count; id++)
 	{
-		if (membership->members[id].role != RAFT_NODE_NONE)
+		if (membership->members[id].role != RAFT_NODE_NONE && verdicts[id].takeover != TAKEOVER_UNKNOWN)
 			series_add_labeled(out, "member", node_status_name(id), worth[verdicts[id].takeover]);
 	}
 	series_begin(out, "pg_leader_dispensable", "1 if the cluster could do without this member.");

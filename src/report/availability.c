@@ -261,13 +261,14 @@ find_handicap(const AvailabilityFacts *facts, int id)
 
 /*
  * Adds a finding for a node's problem, unless "problem" is NULL.  Beyond PROBLEMS_MAX, problems are
- * only counted.
+ * only counted.  "refusing" is a node at which this one cannot log in, or RAFT_NO_NODE.
  */
 static void
-add_problem(Standbys *standbys, FindingCode code, int id, const char *problem)
+add_problem(Standbys *standbys, FindingCode code, int id, const char *problem, int refusing)
 {
 	if (problem != NULL && standbys->problem_count++ < PROBLEMS_MAX)
-		findings_add(&standbys->problems, code, id, psprintf("node %d %s", id, problem));
+		findings_add(&standbys->problems, code, id, psprintf("node %d %s", id, problem))->other_id =
+			code == FINDING_NODE_NOT_READY && refusing != RAFT_NO_NODE ? refusing : FINDING_NO_NODE;
 }
 
 /*
@@ -299,6 +300,7 @@ facts_of(const AvailabilityFacts *facts, int id)
 		.votes = can_vote(facts, id),
 		.confirms = id == facts->view->leader_id,
 		.handicap = find_handicap(facts, id),
+		.has_stale_result = facts->has_stale_result[id],
 		.has_priority = (is_self ? facts->view->timings.priority : peer->priority) > 0
 	};
 
@@ -341,7 +343,8 @@ tally_standbys(const AvailabilityFacts *facts, Standbys *standbys)
 			 * Report a leader that cannot log in at a standby, because it
 			 * could not rejoin after a failover.
 			 */
-			add_problem(standbys, FINDING_NODE_NOT_READY, id, is_self ? NULL : login_problem(facts, id));
+			add_problem(standbys, FINDING_NODE_NOT_READY, id, is_self ? NULL : login_problem(facts, id),
+						refusing_node(facts, id));
 			continue;
 		}
 		standbys->confirming += is_voter && leads(facts) && stream_problem(facts, id) == NULL;
@@ -361,7 +364,8 @@ tally_standbys(const AvailabilityFacts *facts, Standbys *standbys)
 		 */
 		if (problem == NULL && !is_self && facts->view->leader_id != RAFT_NO_NODE)
 			problem = login_problem(facts, id);
-		add_problem(standbys, diagnosis_peer_code(facts->view, &facts->peers[id], facts->now_ns), id, problem);
+		add_problem(standbys, diagnosis_peer_code(facts->view, &facts->peers[id], facts->now_ns), id, problem,
+					refusing_node(facts, id));
 	}
 	if (standbys->problem_count > PROBLEMS_MAX)
 		findings_add(&standbys->problems, FINDING_NODE_NOT_READY, FINDING_NO_NODE,

@@ -43,6 +43,7 @@ typedef struct AvailabilityFacts
 	RaftMisfit	misfits[RAFT_MAX_NODES];	/* what each host lacks to be the
 											 * primary; known like "rooms" */
 	uint8		lacks[RAFT_MAX_NODES];	/* the LACKS_ bits; known like "rooms" */
+	bool		has_stale_result[RAFT_MAX_NODES];
 	RaftMisfit	leader_misfit;	/* the leader's misfit, as a follower knows it */
 
 	/* The remaining fields matter only on a primary. */

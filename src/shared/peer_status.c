@@ -44,6 +44,7 @@ peer_status_init(PeerStatusTable *status_table)
 		pg_atomic_init_u32(&status_table->rooms[i], RAFT_ROOM_UNTOLD);
 		pg_atomic_init_u32(&status_table->misfits[i], RAFT_MISFIT_UNTOLD);
 		pg_atomic_init_u32(&status_table->clear_passwords[i], CLEAR_PASSWORD_PENDING);
+		pg_atomic_init_u32(&status_table->stale_results[i], false);
 		pg_atomic_init_u64(&status_table->readers[i], 0);
 		pg_atomic_init_u32(&status_table->slow_sessions[i], false);
 	}
@@ -94,9 +95,16 @@ peer_status_set_clear_password(PeerStatusTable *status_table, int32 node_id, Cle
 	pg_atomic_write_u32(&status_table->clear_passwords[node_id], report);
 }
 
-void
-peer_status_tell_values(PeerStatusTable *status_table, ValueReport *report, bool is_signed)
+bool
+peer_status_has_stale_result(PeerStatusTable *status_table, int32 node_id)
 {
+	return pg_atomic_read_u32(&status_table->stale_results[node_id]) != 0;
+}
+
+void
+peer_status_tell_values(PeerStatusTable *status_table, ValueReport *report, bool is_signed, bool has_stale_result)
+{
+	report->values[VALUE_STALE_RESULT] = has_stale_result;
 	if (is_signed)
 		report->values[VALUE_CLEAR_PASSWORD] = peer_status_clear_password(status_table, report->from);
 }
@@ -108,6 +116,7 @@ peer_status_learn_values(PeerStatusTable *status_table, const ValueReport *repor
 
 	if (clear_password != CLEAR_PASSWORD_PENDING)
 		peer_status_set_clear_password(status_table, report->from, (ClearPassword) clear_password);
+	pg_atomic_write_u32(&status_table->stale_results[report->from], report->values[VALUE_STALE_RESULT] != 0);
 }
 
 uint8

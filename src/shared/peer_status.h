@@ -74,6 +74,7 @@ typedef struct PeerStatusTable
 	 * writes this node's elements, and the receiver those of the other nodes.
 	 */
 	pg_atomic_uint32 clear_passwords[RAFT_MAX_NODES];
+	pg_atomic_uint32 stale_results[RAFT_MAX_NODES]; /* only for the others */
 	pg_atomic_uint64 readers[RAFT_MAX_NODES];	/* the last session that is
 												 * known to read reports */
 
@@ -167,8 +168,12 @@ extern RaftMisfit peer_status_leader_misfit(PeerStatusTable *status_table);
 extern ClearPassword peer_status_clear_password(PeerStatusTable *status_table, int32 node_id);
 extern void peer_status_set_clear_password(PeerStatusTable *status_table, int32 node_id, ClearPassword report);
 
+/* Returns whether a periodic check of another node has no current result, by that node's last report. */
+extern bool peer_status_has_stale_result(PeerStatusTable *status_table, int32 node_id);
+
 /* The first fills in the values of an outgoing report, for the sender.  The second stores them, for the receiver. */
-extern void peer_status_tell_values(PeerStatusTable *status_table, ValueReport *report, bool is_signed);
+extern void peer_status_tell_values(PeerStatusTable *status_table, ValueReport *report, bool is_signed,
+									bool has_stale_result);
 extern void peer_status_learn_values(PeerStatusTable *status_table, const ValueReport *report);
 
 /* Fills in the status fields of an outgoing message.  Ticker only. */

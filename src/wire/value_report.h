@@ -54,10 +54,12 @@
 /* The keys are part of the wire format.  A released one is never used for anything else. */
 typedef enum ValueKey
 {
-	VALUE_CLEAR_PASSWORD = 1	/* a ClearPassword */
+	VALUE_CLEAR_PASSWORD = 1,	/* a ClearPassword */
+	VALUE_STALE_RESULT = 2		/* not zero: a periodic check has no current
+								 * result */
 } ValueKey;
 
-#define VALUE_KEYS		(VALUE_CLEAR_PASSWORD + 1)
+#define VALUE_KEYS		(VALUE_STALE_RESULT + 1)
 
 /* Whether a node's pg_hba.conf may ask the other nodes for their password in clear. */
 typedef enum ClearPassword

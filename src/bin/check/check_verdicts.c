@@ -113,6 +113,8 @@ ctl_check_facts(const CtlCheck *check, ReadinessFacts *facts)
 		facts[id].confirms = !node->obstacle;
 		facts[id].obstacle = node->obstacle;
 		facts[id].has_priority = !node->never_leads;
+		facts[id].has_stale_result = node->server != CTL_NONE &&
+			ctl_check_find(check, node->server, FINDING_RESULT_UNKNOWN, id) != NULL;
 	}
 }
 

@@ -55,6 +55,8 @@ availability_facts_gather(const PublishedState *state, const RaftMembership *mem
 		facts.misfits[id] = id == guc_node_id ? availability_facts_own_misfit(&state->raft) :
 			peer_status_misfit(&shared_state->failover.status_table, id);
 		facts.lacks[id] = peer_status_lacks(&shared_state->failover.status_table, id);
+		facts.has_stale_result[id] = id == guc_node_id ? pg_atomic_read_u32(&shared_state->stale_checks) != 0 :
+			peer_status_has_stale_result(&shared_state->failover.status_table, id);
 		if (walsenders_flushed_by(id) != InvalidXLogRecPtr)
 			facts.followers[id] = walsenders_is_catching_up(id) ? FOLLOWER_CATCHING_UP : FOLLOWER_STREAMING;
 	}

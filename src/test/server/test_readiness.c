@@ -26,13 +26,14 @@
  *	0	a voter of priority 0		h	a witness that does not hear the leader
  *	c	another collation version	f	a missing file
  *	l	a voter that ranks last		b	both c and f
- *	F	two missing files
+ *	F	two missing files			?	a voter with a stale result
+ *	L	both l and ?
  */
 typedef struct Case
 {
 	const char *nodes;
 	int			min_copies;
-	const char *takeover;		/* for each node: yes, last resort or no */
+	const char *takeover;		/* for each node: its first letter */
 	const char *need;			/* dispensable, needed, or needed anyway */
 } Case;
 
@@ -65,6 +66,8 @@ static const Case cases[] = {
 	{"vww", 1, "ynn", "add"},
 	{"v00", 1, "yll", "ddd"},
 	{"vlv", 1, "yly", "ddd"},
+	{"v?v", 1, "yuy", "ddd"},
+	{"?Lv", 1, "uly", "ddd"},
 	{"vcv", 1, "yly", "ddd"},
 	{"vcf", 1, "yll", "ddd"},
 	{"ccc", 1, "yyy", "ddd"},
@@ -97,7 +100,8 @@ make_cluster(const char *nodes, int min_copies)
 		facts[id].is_deaf = kind == 'h';
 		facts[id].confirms = !strchr("suwh", kind);
 		facts[id].obstacle = strchr("sdu", kind) ? "is unwell" : NULL;
-		facts[id].handicap = kind == 'l' ? "ranks last" : NULL;
+		facts[id].handicap = strchr("lL", kind) ? "ranks last" : NULL;
+		facts[id].has_stale_result = strchr("?L", kind) != NULL;
 		facts[id].has_priority = kind != '0';
 		facts[id].misfit = kind == 'c' ? RAFT_MISFIT_COLLATION : kind == 'f' ? RAFT_MISFIT_FILE : RAFT_MISFIT_NONE;
 		if (kind == 'b' || kind == 'F')
