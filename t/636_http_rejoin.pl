@@ -8,8 +8,10 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use JSON::PP;
 use PgLeader::Assert;
 use PgLeader::Cluster;
+use PgLeader::Ctl;
 use PgLeader::Http;
 use PgLeader::Process;
 use PostgreSQL::Test::Utils;
@@ -48,6 +50,30 @@ sub is_busy_with
 	return;
 }
 
+# Waits until "pg_leaderctl list" on the host of one node has that action for another, which is down.
+sub advice_is
+{
+	my ($host, $id, $action, $name) = @_;
+	my $findings;
+	local $Test::Builder::Level = $Test::Builder::Level + 1;
+
+	delete local @ENV{qw(PGHOST PGPORT PGDATABASE)};
+	ok( PgLeader::Process::poll(
+			sub {
+				$findings = decode_json(
+					(   ctl('-D',
+							$database->node($host)->data_dir,
+							qw(list --json)))[1])->{findings};
+				return grep {
+						 $_->{code} eq 'node_down'
+					  && $_->{peer} == $id
+					  && $_->{action} eq $action
+				} @$findings;
+			}),
+		$name) or diag explain $findings;
+	return;
+}
+
 sub stand_ins
 {
 	my ($id) = @_;
@@ -73,17 +99,31 @@ is( join(' ', map { $http->code($id, $_) } qw(/replica /read-only /primary)),
 	'a diverged standby serves no reads');
 
 #
-# Its rewind, which waits for a checkpoint of the source
+# Its rewind, which waits for a catalog of the source
 #
 
-my $checkpointer = $database->value($primary,
-	q{SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'});
-my $from = $database->log_size($id);
-PgLeader::Process::suspend($checkpointer);
+my $locker = $database->open_session($primary);
+my $from   = $database->log_size($id);
+$locker->query($_) // die $locker->error
+  foreach 'BEGIN', 'LOCK TABLE pg_tablespace';
 $database->set($id, rejoin => 'on');
 $node->reload;
 is_busy_with($id, 'rewinding');
-kill 'CONT', $checkpointer;
+$database->value_is(
+	$primary,
+	q{SELECT max(node_id) FROM pg_leader_findings WHERE code = 'node_rejoining'},
+	$id,
+	'the source knows which node it is');
+
+# The rewind has a time limit, which must not end it meanwhile.
+my ($postmaster) =
+  slurp_file($node->data_dir . '/postmaster.pid') =~ /\A(\d+)/;
+PgLeader::Process::suspend($postmaster);
+$locker->close;
+advice_is($_, $id, 'await_rejoin',
+	"on host $_, list does not say to start it")
+  foreach $primary, $id;
+kill 'CONT', $postmaster;
 $http->wait_for_code($id, '/replica', 200);
 unlike_now(
 	$database->log_of($id, $from),
@@ -112,6 +152,7 @@ is(scalar stand_ins($id), 1, 'a child of the postmaster answers');
 $database->stop('fast', $id);
 $database->wait_for(sub { !stand_ins($id) }, 'the child to end');
 is($http->code($id, $liveness), 599, 'and ends with it');
+advice_is($id, $id, 'start_server', 'now list says to start the server');
 
 $database->start_without_waiting($id);
 is_busy_with($id, 'cloning');

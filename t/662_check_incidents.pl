@@ -38,18 +38,6 @@ sub settle
 	return;
 }
 
-# Runs a command of a remedy as on that node's host.
-sub run_on
-{
-	my ($id, $command) = @_;
-	my $node = $database->node($id);
-
-	system_or_bail(split(' ', $command),
-		'-D', $node->data_dir, '-l', $node->logfile);
-	$database->note_whether_running($id);
-	return;
-}
-
 sub run_in_network
 {
 	my ($id, $command) = @_;
@@ -222,12 +210,12 @@ causes_ok(
 remedy_ok(
 	'leader_missing', \@all,
 	qr/\AStart the servers.*If that fails, see their server logs/,
-	sub { run_on($standby, $_[0]) });
+	sub { start_as_listed($database, $standby, $_[0]) });
 remedy_ok(
 	'node_down too_few_standbys',
 	\@all,
 	qr/\AStart its server.*If that fails, see its server log/,
-	sub { run_on($lost, $_[0]) },
+	sub { start_as_listed($database, $lost, $_[0]) },
 	also => sub {
 		map { @$_ }
 		  @{ $database->ask($standby, 'SELECT code FROM pg_leader_findings')

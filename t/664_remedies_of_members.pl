@@ -39,7 +39,13 @@ sub own_codes
 }
 
 run_ctl(map { "pg_leaderctl alter $_ --role=replica" } $one, $other);
-remedy_ok('one_copy', $all, qr/--role=voter/, \&run_ctl);
+remedy_ok(
+	'one_copy',
+	$all,
+	qr/--role=voter.*leave.*interrupted/,
+	sub {
+		run_ctl(grep { /alter/ } @_);
+	});
 
 run_ctl('pg_leaderctl min-copies 2',
 	"pg_leaderctl alter $other --role=replica");
@@ -74,17 +80,6 @@ $primary = $cluster->start_database;
 ($one) = grep { $_ != $primary } $cluster->voters;
 $all = [ '-d', $cluster->connstr($cluster->ids) ];
 
-sub pg_ctl_on
-{
-	my ($target, $id, $command) = @_;
-	my $node = $target->node($id);
-
-	system_or_bail(split(' ', $command),
-		'-D', $node->data_dir, '-l', $node->logfile);
-	$target->note_whether_running($id);
-	return;
-}
-
 $cluster->stop('immediate', $one);
 $cluster->wait_for(
 	sub {
@@ -102,7 +97,7 @@ remedy_ok(
 	'node_down only_voter one_copy',
 	$all,
 	qr/\AStart its server/,
-	sub { pg_ctl_on($cluster, $one, $_[0]) },
+	sub { start_as_listed($cluster, $one, $_[0]) },
 	also => \&own_codes);
 
 #
@@ -168,7 +163,11 @@ sub name_server
 	$original->stop('fast', 2);
 	$original->node(2)
 	  ->append_conf('postgresql.conf', "cluster_name = '$name'");
-	pg_ctl_on($original, 2, 'pg_ctl start');
+	system_or_bail(
+		qw(pg_ctl start -D),
+		$original->node(2)->data_dir,
+		'-l', $original->node(2)->logfile);
+	$original->note_whether_running(2);
 	return;
 }
 
@@ -185,6 +184,11 @@ remedy_ok(
 	'node_id_shared several_primaries',
 	$all,
 	qr/Stop one of them/,
-	sub { pg_ctl_on($copy, 0, $_[0]) });
+	sub {
+		system_or_bail(
+			map { $_ eq 'DATADIR' ? $copy->node(0)->data_dir : $_ } split ' ',
+			$_[0]);
+		$copy->note_whether_running(0);
+	});
 
 done_testing();

@@ -14,6 +14,7 @@ use PgLeader::Ctl;
 use PgLeader::Hosts;
 use PgLeader::Limits;
 use PgLeader::Process;
+use PgLeader::Remedies;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -46,7 +47,9 @@ RETURNS SETOF record LANGUAGE sql AS \$\$
 END
 }
 
-my ($primary, $victim, $third, @sessions, $was_scrambled);
+my ($primary, $victim, $third, @sessions, @frozen, $was_scrambled);
+
+END { kill 'CONT', @frozen; }
 
 # Runs pg_leaderctl as it is typed on that node's host.
 sub ctl_on
@@ -125,18 +128,31 @@ sub point_name
 # "at_victim" is the same for the victim's own host, if it differs.  "follow" gets the commands of the remedy.
 my @incidents = (
 	{
-		name   => 'a stopped server',
-		begin  => sub { $database->stop('fast', $victim) },
-		first  => 'node_down refused start_server down',
-		words  => qr/Start its server(?!.*firewall)/,
-		follow => sub {
-			my $node = $database->node($victim);
+		name  => 'a stopped server',
+		begin => sub { $database->stop('fast', $victim) },
+		first => 'node_down refused start_server down',
+		words => qr/Start its server(?!.*firewall)/,
 
-			system_or_bail(
-				split(' ', $_[0]), '-D', $node->data_dir, '-l',
-				$node->logfile);
-			$database->note_whether_running($victim);
+		# Only its own host knows the paths.
+		has_own_commands => 1,
+		follow           => sub {
+			start_as_listed($database, $victim, grep { /list/ } @_);
 		}
+	},
+	{
+		name      => 'a frozen server',
+		is_silent => 1,
+		begin     => sub {
+			@frozen = (
+				slurp_file(
+					$database->node($victim)->data_dir . '/postmaster.pid'
+				) =~ /\A(\d+)/,
+				keys %{ { $database->processes($victim) } });
+			kill 'STOP', @frozen;
+		},
+		first  => 'node_down silent relieve_server down',
+		words  => qr/accepts connections.*suspended(?!.*--replace)/,
+		follow => sub { kill 'CONT', splice @frozen }
 	},
 	{
 		name      => 'a silent host',
@@ -151,15 +167,17 @@ my @incidents = (
 		name  => 'a wrong password',
 		begin => sub {
 			$database->ask($primary, q{ALTER ROLE pgleader PASSWORD 'other'});
+
+			# This makes the nodes try their logins at once.
+			$database->ask($_, 'SELECT pg_reload_conf()')
+			  foreach $database->ids;
 		},
 
 		# A server's own attempt to log in may have failed too, which then comes first.
-		first =>
-		  '\w+ wrong_password re(?:pair_login|new_password) wrong_password',
-		at_victim =>
-		  '\w+ wrong_password re(?:pair_login|new_password) streaming',
-		words  => qr/password authentication failed/,
-		follow => sub {
+		first     => '\w+ wrong_password restore_password wrong_password',
+		at_victim => '\w+ wrong_password restore_password streaming',
+		words     => qr/password authentication failed(?!.*join)/,
+		follow    => sub {
 			type_on($primary, grep { /repair-login/ } @_);
 		}
 	},
@@ -211,12 +229,10 @@ my @incidents = (
 			is(($database->try_set_up($victim, qw(init --force --yes)))[0],
 				0, 'init works by force');
 		},
-		first => 'node_down wrong_password identify_stranger down',
-
-		# That host is no member, and knows nothing of the cluster.
-		at_victim => '',
+		first     => 'node_down wrong_password identify_stranger down',
+		at_victim => 'other_cluster_sends other_cluster other_cluster_sends',
 		words     =>
-		  qr/may belong to another cluster.*Only if.*save what was written there/,
+		  qr/may belong to another cluster.*Only if.*save what was written there|list" on 10\.9\.0\.1\d\./,
 		follow => sub {
 			my ($join, $list) = @_;
 			my (undef, @words) = split ' ', $join;
@@ -249,7 +265,7 @@ foreach my $incident (@incidents)
 	{
 		my $wanted = $id == $victim ? $incident->{at_victim} : undef;
 
-		next unless $wanted //= $incident->{first};
+		$wanted //= $incident->{first};
 		ok( poll_in(
 				$incident,
 				sub {
@@ -268,7 +284,8 @@ foreach my $incident (@incidents)
 		unlike($first->{remedy}, qr/--force/,
 			'... and the cluster is not to be given up');
 		$remedies{ join "\n", sort $first->{remedy} =~ /"(.*?)"/g } = 1
-		  if $wanted eq $incident->{first};
+		  if $wanted eq $incident->{first}
+		  && !($id == $victim && $incident->{has_own_commands});
 	}
 	is(scalar keys %remedies, 1, "$name: the hosts name the same commands");
 	ok( poll_in(
@@ -289,5 +306,56 @@ foreach my $incident (@incidents)
 	}
 }
 ok($was_scrambled, 'the words were scrambled');
+
+#
+# The nodes leave the cluster, the primary first.
+#
+$primary = $database->wait_until_healthy;
+($victim, $third) = $database->others($primary);
+
+# Waits until the output of "list" on that host, without its line breaks, matches the pattern.
+sub listed_ok
+{
+	my ($id, $pattern, $name) = @_;
+	my $text;
+
+	ok( PgLeader::Process::poll(
+			sub {
+				($text = join(' ', ctl_on($id, 'list')) =~ s/\s+/ /gr) =~
+				  $pattern;
+			}),
+		$name) or diag $text;
+	return;
+}
+
+type_on($primary, 'pg_leaderctl leave --yes');
+my $has_left =
+  qr/ primary left .* has left the cluster, and takes writes as a plain primary/;
+my $only_leave =
+  qr/\[leader_missing\] Remedy: Run "pg_leaderctl leave" on each host(?!.*(?:Remedy|no writes))/;
+listed_ok($victim, qr/$has_left.*$only_leave/,
+	'a primary that has left is no outage');
+type_on($victim, 'pg_leaderctl leave');
+listed_ok(
+	$third,
+	qr/ replica left .*$only_leave/,
+	'... and a standby that has left needs no remedy');
+
+# An interrupted run leaves this setting behind.
+append_to_file($database->node($victim)->data_dir . '/postgresql.conf',
+	"pg_leaderctl.leaving = 'standby'\n");
+listed_ok(
+	$victim,
+	qr/has begun to leave.*"pg_leaderctl leave" again/,
+	'an unfinished leave is named on its host');
+{
+	my $node = $database->node($victim);
+	local @ENV{qw(PGHOST PGPORT PGDATA)} =
+	  ($node->host, $node->port, $node->data_dir);
+	like(
+		(ctl('list', '--json'))[1],
+		qr/"action": ?"finish_leave"/,
+		'... also without -D');
+}
 
 done_testing();

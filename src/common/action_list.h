@@ -28,12 +28,14 @@ ACTION(ACTION_OPEN_TCP_PORT_OR_CHECK_TLS, "open_tcp_port_or_check_tls",
 	   "tcp -s {THIS_HOST} --dport {OTHER_PORT} -j ACCEPT\".  If it is open, see what {this node}'s "
 	   "primary_conninfo demands of TLS.")
 ACTION(ACTION_RELIEVE_SERVER, "relieve_server",
-	   "{That server} is slow or hangs: see its server log, and the load of its host.")
+	   "{That server} is slow or hangs: see whether its processes are suspended or wait for a disk, and see its "
+	   "server log and the load of its host.")
 ACTION(ACTION_ALLOW_PROBE_MORE_TIME, "allow_probe_more_time",
 	   "To allow more time, use --node-timeout of pg_leaderctl, or the function's timeout.")
 ACTION(ACTION_START_OR_LISTEN, "start_or_listen",
-	   "Start {that node}'s [server {with \"pg_ctl start\"}|container], or have it listen on {PostgreSQL's TCP "
-	   "port} with listen_addresses.  If it does, open that port in the firewall.")
+	   "Start {that node}'s [server {with the command that \"pg_leaderctl list\" prints} on its host|container], "
+	   "or have it listen on {PostgreSQL's TCP port} with listen_addresses.  If it does, open that port in the "
+	   "firewall.")
 ACTION(ACTION_AWAIT_SERVER, "await_server",
 	   "{That server} is starting or stopping.  Wait, or see its server log.")
 ACTION(ACTION_END_GREEDY_SESSIONS, "end_greedy_sessions",
@@ -52,6 +54,9 @@ ACTION(ACTION_RENEW_PASSWORD, "renew_password",
 	   "If only {this node} fails, correct its password file: [run \"pg_leaderctl join FILE\" {here}, with another "
 	   "node's join file|copy pgpass from another node's volume].  If the role's password was changed or has "
 	   "expired, run \"pg_leaderctl repair-login\" on the leader's host.")
+ACTION(ACTION_RESTORE_PASSWORD, "restore_password",
+	   "Several nodes are rejected, so the password of their role was changed or has expired.  Run \"pg_leaderctl "
+	   "repair-login\" on the leader's host.")
 ACTION(ACTION_CHECK_CERTIFICATES, "check_certificates",
 	   "Check the certificates of both nodes, and the TLS parameters in primary_conninfo on {this node}.")
 ACTION(ACTION_ADMIT_REWIND, "admit_rewind",
@@ -88,7 +93,8 @@ ACTION(ACTION_CORRECT_LIST, "correct_list",
 
 /* No node hears a node */
 ACTION(ACTION_START_SERVER, "start_server",
-	   "Start [its server, {with \"pg_ctl start\"} on its host|its container].  If that fails, see its server log.")
+	   "Start [its server, {with the command that \"pg_leaderctl list\" prints} on its host|its container].  If "
+	   "that fails, see its server log.")
 ACTION(ACTION_REACH_HOST, "reach_host",
 	   "Start its [host|container], or repair the network to it.  If it runs and can be reached, see whether its "
 	   "server hangs.")
@@ -109,6 +115,11 @@ ACTION(ACTION_RESTORE_PRELOAD, "restore_preload",
 	   "Otherwise, restore the line that includes pg_leader.conf, and restart that server.")
 ACTION(ACTION_AWAIT_CLONE, "await_clone",
 	   "Wait.  \"pg_leaderctl list\" shows the progress.")
+ACTION(ACTION_AWAIT_REJOIN, "await_rejoin",
+	   "Wait, as it returns by itself.  If this lasts, see its server log, or run \"pg_leaderctl list\" [on its "
+	   "host|in its container], which tells if the server has ended.")
+ACTION(ACTION_AWAIT_COMMAND, "await_command",
+	   "Wait, as a command of pg_leaderctl is working on its data directory.")
 ACTION(ACTION_REPLACE_LOST_NODE, "replace_lost_node",
 	   "If its [host is permanently lost, run \"pg_leaderctl join FILE --replace={NODE}\" on a new one|volume is "
 	   "permanently lost, start it with an empty one].")
@@ -119,8 +130,9 @@ ACTION(ACTION_REPAIR_HOST_NETWORK, "repair_host_network",
 
 /* There is no leader */
 ACTION(ACTION_START_SERVERS, "start_servers",
-	   "Start the [servers that are down, {with \"pg_ctl start\"} on their hosts|containers that are down].  If "
-	   "that fails, see their server logs.  If they run, repair the network (UDP); they may have a leader.")
+	   "Start the [servers that are down, {with the command that \"pg_leaderctl list\" prints} on their "
+	   "hosts|containers that are down].  If that fails, see their server logs.  If they run, repair the network "
+	   "(UDP); they may have a leader.")
 ACTION(ACTION_REACH_HOSTS, "reach_hosts",
 	   "Repair the network to those nodes, or start their [hosts|containers].  They may have a leader, so do not "
 	   "force a new cluster unless you know that they are permanently lost.")
@@ -133,6 +145,9 @@ ACTION(ACTION_RESTORE_BACKUP, "restore_backup",
 	   "If they are permanently lost, restore a backup.")
 ACTION(ACTION_RESUME, "resume",
 	   "Run \"pg_leaderctl resume\".")
+ACTION(ACTION_FINISH_LEAVE, "finish_leave",
+	   "[Run \"pg_leaderctl leave\" on each host on which that has not finished|Take the other servers out of the "
+	   "cluster too].")
 ACTION(ACTION_FINISH_UPGRADE, "finish_upgrade",
 	   "Wait if \"pg_leaderctl upgrade\" still runs on all hosts.  Otherwise, run it again to finish, or run "
 	   "\"pg_leaderctl upgrade --undo\" on each host to keep the old version.")
@@ -163,6 +178,9 @@ ACTION(ACTION_ADD_THIRD_NODE, "add_third_node",
 ACTION(ACTION_USE_THREE_NODES, "use_three_nodes",
 	   "Use at least three nodes.",
 	   .changes_plan = true)
+ACTION(ACTION_REPEAT_LEAVE, "repeat_leave",
+	   "[If \"pg_leaderctl leave\" has taken their votes, and was interrupted, repeat that command instead|A "
+	   "replica never takes over].")
 ACTION(ACTION_ADD_TWO, "add_two",
 	   "It takes two of them.")
 ACTION(ACTION_LOWER_MIN_COPIES, "lower_min_copies",
@@ -238,8 +256,8 @@ ACTION(ACTION_MOVE_SECRET, "move_secret",
 	   "Copy the file to a place that they cannot read, name the copy in pg_leader.secret_file, reload, and remove "
 	   "the original.  Then change the secret.")
 ACTION(ACTION_MOVE_SECRET_BY_JOIN, "move_secret_by_join",
-	   "[Repeat its \"pg_leaderctl join\", which moves the secret without a restart|Give it an empty volume].  Then "
-	   "change the password and the secret.")
+	   "[Repeat its \"pg_leaderctl join\", which moves the secret without a restart|Give it an empty volume].  "
+	   "Then change the password and the secret.")
 ACTION(ACTION_SET_ON_EACH_NODE, "set_on_each_node",
 	   "This setting cannot be shared, so correct it on each node, as with ALTER SYSTEM.")
 ACTION(ACTION_RESUME_REPLAY, "resume_replay",

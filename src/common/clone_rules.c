@@ -31,6 +31,18 @@ clone_rules_is_named(const char *application, const char *name)
 		 strncmp(application + length, CLONE_NAME_SUFFIX, strlen(CLONE_NAME_SUFFIX)) == 0);
 }
 
+int
+clone_rules_named_node(const char *application, const char *name)
+{
+	const char *digits;
+
+	if (!clone_rules_is_named(application, name) || strlen(application) == strlen(name))
+		return -1;
+	digits = application + strlen(name) + strlen(CLONE_NAME_SUFFIX);
+	return digits[0] != '\0' && strlen(digits) <= 3 && digits[strspn(digits, "0123456789")] == '\0' ?
+		(int) strtol(digits, NULL, 10) : -1;
+}
+
 uint64
 clone_rules_wal_bytes(uint64 segment_size)
 {

@@ -49,6 +49,9 @@ typedef struct CloneShortage
 /* Returns whether an application_name is "name", with or without CLONE_NAME_SUFFIX and a node's ID. */
 extern bool clone_rules_is_named(const char *application, const char *name);
 
+/* Returns the ID that such an application_name ends with, or -1. */
+extern int	clone_rules_named_node(const char *application, const char *name);
+
 /*
  * Returns the least number of bytes that a clone writes into pg_wal.  It needs more if the primary writes much
  * meanwhile, which cannot be known beforehand.

@@ -153,6 +153,8 @@ typedef enum Coverage
 #define TRAIT_ALWAYS_LISTED		0x200
 /* The detail does not continue the text, and is shown in parentheses. */
 #define TRAIT_DETAIL_APART		0x400
+/* This puts the remedies of all other findings in doubt, and so precedes them. */
+#define TRAIT_LISTED_FIRST		0x800
 
 /* For so many seconds, a step of a change of primary counts as going well. */
 #define FINDING_TRANSITION_S	10

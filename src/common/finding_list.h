@@ -87,6 +87,10 @@ FINDING(FINDING_FAILOVER_DIFFERS, "failover_differs", "note", SEVERITY_WARNING,
 		.depth = DEPTH_FAULT)
 FINDING(FINDING_DATAGRAMS_DROPPED, "datagrams_dropped", "note", SEVERITY_NOTICE,
 		"Give both nodes the same secret, pg_leader.cluster and pg_leader.cluster_name.")
+FINDING(FINDING_OTHER_CLUSTER_SENDS, "other_cluster_sends", "note", SEVERITY_NOTICE,
+		"Run \"pg_leaderctl list\" on {=that host}.  If this host is a member of that cluster, keep the clients "
+		"away from this server, and follow the remedy that is shown there.",
+		.traits = TRAIT_ALWAYS_LISTED | TRAIT_LISTED_FIRST)
 
 /* Elections */
 FINDING(FINDING_NOT_VOTING_YET, "not_voting_yet", "note", SEVERITY_WARNING,
@@ -137,6 +141,8 @@ FINDING(FINDING_NODE_NOT_READY, "node_not_ready", "note", SEVERITY_WARNING,
 		"See that node's findings, and check its disk and the network (TCP).",
 		.depth = DEPTH_REPORTED,
 		.traits = TRAIT_OF_TRANSITION)
+FINDING(FINDING_NODE_REJOINING, "node_rejoining", "note", SEVERITY_NOTICE,
+		"None while its server runs.")
 FINDING(FINDING_ROLE_NOT_WANTED, "role_not_wanted", "role", SEVERITY_WARNING,
 		"The node gets its role once it runs and has caught up.  If it is permanently lost, replace it.",
 		.depth = DEPTH_REPORTED,
@@ -151,22 +157,22 @@ FINDING(FINDING_TOO_FEW_NODES, "too_few_nodes", "quorum", SEVERITY_CRITICAL,
 		.depth = DEPTH_CLUSTER,
 		.coverage = COVERED_BY_MEMBERSHIP)
 FINDING(FINDING_ONLY_VOTER, "only_voter", "note", SEVERITY_CRITICAL,
-		"Bring back the other voters {with \"pg_ctl start\"}, or add one [with \"pg_leaderctl join FILE\"|by "
-		"extending PG_LEADER_NODES].",
+		"Bring back the other voters {with the command that \"pg_leaderctl list\" prints}[ on their hosts|], or add "
+		"one [with \"pg_leaderctl join FILE\"|by extending PG_LEADER_NODES].",
 		.depth = DEPTH_CLUSTER,
 		.traits = TRAIT_OF_TRANSITION,
 		.coverage = COVERED_BY_MEMBERSHIP)
 FINDING(FINDING_TOO_FEW_STANDBYS, "too_few_standbys", "quorum", SEVERITY_CRITICAL,
-		"Bring back the nodes that are down {with \"pg_ctl start\"}.  \"pg_leaderctl check\" shows why others are "
-		"not ready.",
+		"Bring back the nodes that are down {with the command that \"pg_leaderctl list\" prints}[ on their "
+		"hosts|].  \"pg_leaderctl check\" shows why others are not ready.",
 		.depth = DEPTH_CLUSTER,
 		.traits = TRAIT_SHORTAGE | TRAIT_OF_TRANSITION,
 		.coverage = COVERED_BY_QUORUM)
 FINDING(FINDING_STANDBYS_PRIORITY_0, "standbys_priority_0", "note", SEVERITY_WARNING,
 		"Raise pg_leader.priority on one of them, as a failover would promote one nevertheless.")
 FINDING(FINDING_ONE_COPY, "one_copy", "copies", SEVERITY_CRITICAL,
-		"Bring back the missing voters {with \"pg_ctl start\"}, or add one [with \"pg_leaderctl join FILE\"|by "
-		"extending PG_LEADER_NODES].",
+		"Bring back the missing voters {with the command that \"pg_leaderctl list\" prints}[ on their hosts|], or "
+		"add one [with \"pg_leaderctl join FILE\"|by extending PG_LEADER_NODES].",
 		.depth = DEPTH_CLUSTER,
 		.traits = TRAIT_SHORTAGE | TRAIT_OF_TRANSITION,
 		.coverage = COVERED_BY_MEMBERSHIP)
@@ -297,9 +303,9 @@ FINDING(FINDING_REJOIN_REFUSED, "rejoin_refused", "note", SEVERITY_WARNING,
 		"make a new cluster from this node.",
 		.depth = DEPTH_FAULT)
 FINDING(FINDING_NO_ROOM_FOR_CLONE, "no_room_for_clone", "note", SEVERITY_WARNING,
-		"Enlarge that volume, or free space on it; the clone then begins automatically.  Otherwise [stop the server, "
-		"delete its data, and run \"pg_leaderctl join\"|start its container with an empty volume].  If the file "
-		"system compresses the data, turn pg_leader.clone_check_room off.",
+		"Enlarge that volume, or free space on it; the clone then begins automatically.  Otherwise [stop the "
+		"server, delete its data, and run \"pg_leaderctl join FILE\"|start its container with an empty volume].  If "
+		"the file system compresses the data, turn pg_leader.clone_check_room off.",
 		.depth = DEPTH_FAULT)
 FINDING(FINDING_REJOIN_AT_RISK, "rejoin_at_risk", "note", SEVERITY_WARNING,
 		"Remove the cause before the next failover.",
@@ -398,8 +404,9 @@ FINDING(FINDING_NODE_NOT_ASKED, "node_not_asked", "node", SEVERITY_UNKNOWN,
 		.depth = DEPTH_REMARK,
 		.traits = TRAIT_OF_TRANSITION)
 FINDING(FINDING_NODE_DOWN, "node_down", "node", SEVERITY_WARNING,
-		"Start [its server, {with \"pg_ctl start\"} on its host|its container].  If that fails, see its server log.  "
-		"If it runs, open UDP port {OTHER_UDP_PORT} on {OTHER_HOST} in the firewall.",
+		"Start [its server, {with the command that \"pg_leaderctl list\" prints} on its host|its container].  If "
+		"that fails, see its server log.  If it runs, open UDP port {OTHER_UDP_PORT} on {OTHER_HOST} in the "
+		"firewall.",
 		.depth = DEPTH_DOWN,
 		.traits = TRAIT_DETAIL_APART)
 FINDING(FINDING_NODE_UNFIT, "node_unfit", "node", SEVERITY_WARNING,
@@ -412,7 +419,7 @@ FINDING(FINDING_NODE_LAST_RESORT, "node_last_resort", "node", SEVERITY_NOTICE,
 		"Correct what the other findings of that node name.  If it has only given way, this ends by itself.",
 		.traits = TRAIT_ALWAYS_LISTED)
 FINDING(FINDING_NODE_ID_SHARED, "node_id_shared", "node", SEVERITY_CRITICAL,
-		"Stop one of them {with \"pg_ctl stop\"}, or correct its pg_leader.node_id.",
+		"Stop one of them {with \"pg_ctl stop -D DATADIR\"}, or correct its pg_leader.node_id.",
 		.depth = DEPTH_FAULT,
 		.traits = TRAIT_BREAKS_CONTACT)
 FINDING(FINDING_SERVER_REMOVED, "server_removed", "node", SEVERITY_WARNING,
@@ -421,13 +428,13 @@ FINDING(FINDING_SERVER_REMOVED, "server_removed", "node", SEVERITY_WARNING,
 FINDING(FINDING_OTHER_CLUSTER, "other_cluster", "node", SEVERITY_WARNING,
 		"Name the servers of one cluster.  If it is a member, correct pg_leader.cluster and pg_leader.cluster_name.")
 FINDING(FINDING_LEADER_MISSING, "leader_missing", "leader", SEVERITY_CRITICAL,
-		"If this lasts more than a few seconds, start the nodes that are down {with \"pg_ctl start\"}, and see the "
-		"notes.",
+		"If this lasts more than a few seconds, start the nodes that are down {with the command that \"pg_leaderctl "
+		"list\" prints}[ on their hosts|], and see the notes.",
 		.depth = DEPTH_LEADER,
 		.traits = TRAIT_OF_TRANSITION | TRAIT_STOPS_WRITES | TRAIT_DETAIL_APART)
 FINDING(FINDING_SEVERAL_PRIMARIES, "several_primaries", "leader", SEVERITY_CRITICAL,
-		"\"pg_leaderctl status\" names them.  Stop all but one {with \"pg_ctl stop\"}.  Save the commits that only "
-		"the others have, and then discard their data, and rebuild them from it.")
+		"\"pg_leaderctl status\" names them.  Stop all but one {with \"pg_ctl stop -D DATADIR\"}.  Save the commits "
+		"that only the others have, and then discard their data, and rebuild them from it.")
 FINDING(FINDING_NO_SUCCESSOR, "no_successor", "quorum", SEVERITY_CRITICAL,
 		"On one of them, run \"ALTER SYSTEM SET pg_leader.priority = 100\", and then \"SELECT pg_reload_conf()\".")
 FINDING(FINDING_ZONE_NEEDED, "zone_needed", "zone", SEVERITY_WARNING,
@@ -449,9 +456,9 @@ FINDING(FINDING_UDP_REJECTED, "udp_rejected", "udp", SEVERITY_CRITICAL,
 		"and run \"SELECT pg_reload_conf()\".",
 		.depth = DEPTH_DATAGRAMS)
 FINDING(FINDING_NOT_LISTENING, "not_listening", "login", SEVERITY_CRITICAL,
-		"{That server} is not running, or not listening on that address and TCP port.  Start it {with \"pg_ctl "
-		"start\"}.  If it runs, run \"ALTER SYSTEM SET listen_addresses = '*'\" there, and then \"pg_leaderctl "
-		"restart {NODE}\".",
+		"{That server} is not running, or not listening on that address and TCP port.  Start it {with the command "
+		"that \"pg_leaderctl list\" prints}[ on its host|].  If it runs, run \"ALTER SYSTEM SET listen_addresses = "
+		"'*'\" there, and then \"pg_leaderctl restart {NODE}\".",
 		.depth = DEPTH_TEST_LOGIN)
 FINDING(FINDING_CANNOT_STREAM, "cannot_stream", "login", SEVERITY_CRITICAL,
 		"Correct what the error names.  {This node} logs in with its primary_conninfo.  [\"pg_leaderctl join FILE\" "

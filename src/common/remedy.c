@@ -134,7 +134,7 @@ put_port(StringInfo out, const char *before, int port)
 	return port != 0;
 }
 
-/* Appends how a server is started or stopped, and returns true, unless pg_ctl does that. */
+/* Appends how a server is started or stopped, and returns true, if that is alike on all hosts. */
 static bool
 put_control(StringInfo out, const char *verb, const RemedyPlace *place)
 {
@@ -145,6 +145,25 @@ put_control(StringInfo out, const char *verb, const RemedyPlace *place)
 	return place->is_container || place->unit != NULL;
 }
 
+/*
+ * Appends how the servers that a remedy means are started, and returns true, if that is known for all of them.
+ * pg_ctl needs paths that only the server's own host knows.
+ */
+static bool
+put_start(StringInfo out, const RemedyPlace *place)
+{
+	if (!place->is_container && place->other.start_command != NULL)
+	{
+		appendStringInfo(out, "with \"%s\"", place->other.start_command);
+		return true;
+	}
+	if (put_control(out, "start", place))
+		return true;
+	if (place->start_command != NULL && place->other.mention == NULL)
+		appendStringInfo(out, "with \"%s\" on this host, and any others ", place->start_command);
+	return false;
+}
+
 /* Appends the value of a placeholder, and returns true, if it is known. */
 static bool
 fill_in(StringInfo out, const char *key, const RemedyPlace *place)
@@ -152,9 +171,9 @@ fill_in(StringInfo out, const char *key, const RemedyPlace *place)
 	const RemedyNode *own = &place->own;
 	const RemedyNode *other = &place->other;
 
-	if (strcmp(key, "with \"pg_ctl start\"") == 0)
-		return put_control(out, "start", place);
-	if (strcmp(key, "with \"pg_ctl stop\"") == 0)
+	if (strcmp(key, "with the command that \"pg_leaderctl list\" prints") == 0)
+		return put_start(out, place);
+	if (strcmp(key, "with \"pg_ctl stop -D DATADIR\"") == 0)
 		return put_control(out, "stop", place);
 	if (strcmp(key, "this node") == 0)
 		return put_text(out, "", own->mention);

@@ -28,14 +28,15 @@ typedef struct RemedyNode
 	const char *host;
 	int			port;			/* PostgreSQL's TCP port */
 	int			udp_port;
+	const char *start_command;	/* only a node's own host knows this */
 } RemedyNode;
 
 /* Where a remedy is to be followed.  A server knows little of this. */
 typedef struct RemedyPlace
 {
 	bool		is_container;
-	const char *unit;			/* the systemd unit of a server; NULL: pg_ctl
-								 * starts it */
+	const char *unit;			/* the systemd unit of a server, or NULL */
+	const char *start_command;	/* set if this host's server is stopped */
 	RemedyNode	own;			/* where the finding was made */
 	RemedyNode	other;			/* the node that it concerns */
 } RemedyPlace;

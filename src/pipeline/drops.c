@@ -12,6 +12,7 @@
 #include <netdb.h>
 
 #include "auth/auth.h"
+#include "common/ip.h"
 #include "common/udp_probe.h"
 #include "guc_values.h"
 #include "pipeline/drops.h"
@@ -276,6 +277,39 @@ publish_source(const Datagram *datagram, const WireHeader *header, uint64 now_ns
 	change_end(&counters->source_changes);
 }
 
+/*
+ * Publishes the sender of a message of another cluster, unless a peer is on that host.  A cluster sends only to its
+ * members, so this node may have been made on the host of one.  A cluster with the same secret is left out, as that
+ * is one which a force has replaced.
+ */
+static void
+publish_stranger(const Datagram *datagram, const WireHeader *header, uint64 now_ns)
+{
+	ReceiverCounters *counters = &shared_state->receiver;
+	Stranger	stranger = {.at_ns = now_ns};
+	const char *colon;
+
+	if (membership->count == 0 || header->version != WIRE_VERSION_STORED || datagram->length != WIRE_MAX_SIZE ||
+		pieces_recognize(datagram->bytes, datagram->length) || is_report(datagram))
+		return;
+	for (int i = 0; i < membership->count; i++)
+	{
+		if (i != guc_node_id && peers_same_host(&datagram->source, &addresses->nodes[i]))
+			return;
+	}
+	if (wire_check_tag(wire_config, datagram->bytes, datagram->length) ||
+		pg_getnameinfo_all(&datagram->source.address, datagram->source.length,
+						   stranger.host, sizeof(stranger.host), NULL, 0, NI_NUMERICHOST) != 0)
+		return;
+
+	/* A socket for IPv6 shows an address of IPv4 with a prefix. */
+	if (strchr(stranger.host, '.') != NULL && (colon = strrchr(stranger.host, ':')) != NULL)
+		memmove(stranger.host, colon + 1, strlen(colon));
+	change_begin(&counters->source_changes);
+	counters->stranger = stranger;
+	change_end(&counters->source_changes);
+}
+
 void
 drops_count(WireDrop drop, const Datagram *datagram, const WireHeader *header)
 {
@@ -303,6 +337,7 @@ drops_count(WireDrop drop, const Datagram *datagram, const WireHeader *header)
 		pg_atomic_write_u64(&counters->peer_drop_ns[suspect], now_ns);
 		pg_atomic_write_u32(&counters->peer_drop[suspect], drop);
 	}
+	publish_stranger(datagram, header, now_ns);
 	report_drop(drop, datagram, header, now_ns);
 }
 

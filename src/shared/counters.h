@@ -21,6 +21,13 @@
 /* Holds a numeric IPv6 address with its scope and its port. */
 #define DROP_SOURCE_SIZE	80
 
+/* The last message that has neither this node's secret nor the address of a peer. */
+typedef struct Stranger
+{
+	uint64		at_ns;			/* 0: there was none */
+	char		host[DROP_SOURCE_SIZE];
+} Stranger;
+
 /* Counted by the receiver. */
 typedef struct ReceiverCounters
 {
@@ -47,6 +54,7 @@ typedef struct ReceiverCounters
 	 */
 	ChangeCount source_changes;
 	char		peer_source[RAFT_MAX_NODES][DROP_SOURCE_SIZE];
+	Stranger	stranger;		/* also guarded by source_changes */
 } ReceiverCounters;
 
 /* Counted by the ticker. */

@@ -16,6 +16,7 @@
 #include "failover/compare/compare.h"
 #include "failover/consumers/consumer_gate.h"
 #include "failover/fit/assessment.h"
+#include "failover/peer/rejoin_logins.h"
 #include "failover/server/dismissal.h"
 #include "funcapi.h"
 #include "guc_values.h"
@@ -246,6 +247,37 @@ add_drops(Findings *findings, const RaftMembership *membership, uint64 now_ns)
 	}
 }
 
+/* Adds a finding if a cluster that has another secret is sending to this node.  It is a notice for the same reason. */
+static void
+add_other_cluster(Findings *findings, uint64 now_ns)
+{
+	ReceiverCounters *receiver = &shared_state->receiver;
+	Stranger	stranger;
+	Finding    *finding;
+
+	if (!change_try_copy(&receiver->source_changes, &stranger, &receiver->stranger, sizeof(stranger)) ||
+		stranger.at_ns == 0 || clock_elapsed_ns(stranger.at_ns, now_ns) > DROP_RECENT_NS)
+		return;
+	finding = findings_add(findings, FINDING_OTHER_CLUSTER_SENDS, guc_node_id,
+						   "datagrams of another cluster arrive, so this host may be a member of that one");
+	finding->detail = psprintf("they come from %s", stranger.host);
+	finding->seen = LOGIN_FAILURE_OTHER_CLUSTER;
+	finding->argument = pstrdup(stranger.host);
+}
+
+/* Adds a finding for each peer that has logged in for a rewind or clone since it was last heard. */
+static void
+add_rejoins(Findings *findings, const PublishedState *state, const RaftMembership *membership)
+{
+	for (int id = 0; id < membership->count; id++)
+	{
+		if (id != guc_node_id && membership_role(membership, id) != RAFT_NODE_NONE &&
+			rejoin_logins_last_of(id) > state->peers[id].last_heard_ns)
+			findings_add(findings, FINDING_NODE_REJOINING, id,
+						 psprintf("node %d has begun a rewind or clone from this node", id));
+	}
+}
+
 /*
  * Adds a finding if no replication slot is free for a clone, that is, a base backup for another
  * node.  A session's temporary slot counts as free, because it most likely belongs to a clone.  The
@@ -345,6 +377,7 @@ gather(const PublishedState *state, bool live, uint64 now_ns)
 		compare_describe(&findings);
 		assessment_describe(&findings);
 		add_exhausted_connections(&findings);
+		add_rejoins(&findings, state, &membership);
 
 		/*
 		 * Having no replication slots at all is taken as deliberate, and only
@@ -362,6 +395,7 @@ gather(const PublishedState *state, bool live, uint64 now_ns)
 					 psprintf("conflicting settings; older values are in effect%s%s",
 							  state->settings_detail[0] != '\0' ? "; " : "", as_phrase(state->settings_detail)));
 	add_drops(&findings, &membership, now_ns);
+	add_other_cluster(&findings, now_ns);
 	return findings;
 }
 

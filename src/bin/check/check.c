@@ -151,6 +151,9 @@ check_status(CtlCheck *check)
 			check->servers[server].is_unreachable = ctl->nodes[server].state == CTL_UNREACHABLE;
 			check->servers[server].failure = ctl->nodes[server].failure;
 			check->servers[server].is_plain = ctl->nodes[server].plain != NULL;
+			check->servers[server].is_plain_primary =
+				ctl->nodes[server].plain && ctl_view_is_open_primary(&ctl->nodes[server]);
+			check->servers[server].hangs = ctl->nodes[server].has_timed_out && ctl->nodes[server].was_accepted;
 		}
 	}
 	for (int server = 0; server < ctl->count; server++)

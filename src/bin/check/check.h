@@ -75,6 +75,9 @@ typedef struct CtlCheckedServer
 	bool		is_unreachable; /* the very first query could not reach it */
 	LoginFailure failure;		/* why it is unreachable */
 	bool		is_plain;		/* it answers, but does not run pg_leader */
+	bool		is_plain_primary;	/* the same, and it is not in recovery */
+	bool		hangs;			/* its host accepts a connection, but it is
+								 * silent */
 	bool		is_foreign;		/* it answers for another cluster */
 	bool		has_other_cluster_id;	/* it has proved that by its ID */
 	bool		has_changed;	/* its role, its leader or its state is
@@ -104,6 +107,9 @@ typedef struct CtlCheckedNode
 								 * server answers for it */
 	bool		is_down;		/* no server answers for it, and no node hears
 								 * it */
+	bool		is_rejoining;	/* it is down for a rewind or clone */
+	bool		has_left;		/* its server runs without pg_leader, in a
+								 * cluster that "leave" has begun to end */
 	bool		was_heard;		/* some node has heard it since its own start */
 	const char *host;			/* this and the next: its address; NULL: not
 								 * known */
@@ -128,6 +134,8 @@ typedef struct CtlCheck
 	bool		is_stored;		/* the cluster has stored its membership */
 	int			silent_count;	/* number of given servers that do not answer */
 	int			leader_id;
+	bool		has_plain_primary;	/* the only voter has left, and takes
+									 * writes */
 	bool		has_plain_server;	/* the server meant runs without pg_leader */
 	bool		has_failover;
 	bool		is_probing;		/* the full "check", and not only the overview */
@@ -189,6 +197,18 @@ extern FindingAction ctl_check_advise_on_server(const CtlCheck *check, const Ctl
 
 /* Returns the action for a node that is permanently lost.  It works only while there is a leader. */
 extern FindingAction ctl_check_advise_on_loss(const CtlCheck *check);
+
+/* Returns the server that was tried at the node's address, and does not answer for that node; or CTL_NONE. */
+extern int	ctl_check_server_at(const CtlCheck *check, int id);
+
+/*
+ * Chooses the action for rejected passwords, by how many nodes are rejected.  Returns the first finding about one,
+ * or NULL.  *is_of_role tells whether the nodes' role is at fault, and not the password file of one node.
+ */
+extern const CtlFinding *ctl_check_advise_on_passwords(CtlCheck *check, bool *is_of_role);
+
+/* Returns whether a finding shows that a node cannot log in at one that is known to reject a password. */
+extern bool ctl_check_shows_rejection(const CtlCheck *check, const CtlFinding *finding);
 
 /* Adapts the findings about a pause to whether a major upgrade is unfinished.  Call this after the causes are found. */
 extern void ctl_check_advise_on_pause(CtlCheck *check);
@@ -280,6 +300,9 @@ extern bool ctl_check_members(CtlCheck *check, const CtlNode *told_by);
  * ID may be CTL_NONE.
  */
 extern bool ctl_check_is_replica(const CtlCheck *check, int id);
+
+/* Returns the ID of the only node that is meant to vote, if there are others, as "leave" arranges; or CTL_NONE. */
+extern int	ctl_check_only_voter(const CtlCheck *check);
 
 /*
  * These check on how many nodes new commits are stored, and whether enough

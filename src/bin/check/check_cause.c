@@ -395,6 +395,15 @@ advise_force(CtlCheck *check, Finding *outage)
 	}
 }
 
+/* Does a server run at the address of a node that is not heard, although no login has been refused? */
+static bool
+is_known_to_run(const CtlCheck *check, int id)
+{
+	int			server = ctl_check_server_at(check, id);
+
+	return server != CTL_NONE && (check->servers[server].hangs || check->servers[server].is_plain);
+}
+
 /*
  * Chooses the actions for a cluster in which too few nodes are heard.  A new cluster is not suggested if one of the
  * others is known to run, or if enough of them are merely silent to have a leader among themselves.
@@ -412,7 +421,7 @@ advise_on_outage(CtlCheck *check, Finding *outage)
 
 		if (!down || check->membership.members[id].role < RAFT_NODE_WITNESS)
 			continue;
-		if (LOGIN_FAILURE_IS_ABSENCE(down->seen))
+		if (LOGIN_FAILURE_IS_ABSENCE(down->seen) && !is_known_to_run(check, id))
 			absent++;
 		else if (!running)
 			running = down;
@@ -479,7 +488,7 @@ explain_outage(CtlCheck *check)
 											"there is no leader, so no server accepts writes" : "there is no leader",
 											down,
 											count_up(check, RAFT_NODE_WITNESS) >= majority ? "a voter" :
-											ctl_check_text(check, "%d nodes", majority));
+											majority == 1 ? "that node" : ctl_check_text(check, "%d nodes", majority));
 		cause->record.detail = describe_silence(check);
 		advise_on_outage(check, &cause->record);
 		return cause;
@@ -546,6 +555,111 @@ attach_to_election(CtlCheck *check, CtlFinding *missing)
 	{
 		if (finding->cause == CTL_NONE && depth_of(finding) >= DEPTH_WAIT && depth_of(finding) <= DEPTH_REPORTED)
 			attach(check, finding, missing);
+	}
+}
+
+/* ----------
+ * A cluster that is being left
+ * ----------
+ */
+
+/* Marks the nodes that have left the cluster, and returns the first of them, or CTL_NONE. */
+static int
+find_leavers(CtlCheck *check)
+{
+	int			voter = ctl_check_only_voter(check);
+	int			first = CTL_NONE;
+
+	for (int id = check->membership.count - 1; voter != CTL_NONE && id >= 0; id--)
+	{
+		int			server = check->nodes[id].server == CTL_NONE ? ctl_check_server_at(check, id) : CTL_NONE;
+
+		/* The voter leaves as the primary, and all others as standbys. */
+		if (server == CTL_NONE || !check->servers[server].is_plain ||
+			check->servers[server].is_plain_primary != (id == voter))
+			continue;
+		check->nodes[id].has_left = true;
+		check->has_plain_primary |= id == voter;
+		first = id;
+	}
+	return first;
+}
+
+/*
+ * "leave" makes the primary the only voter, and then takes pg_leader off one server after another.  If that has
+ * begun, makes it the first finding, and the cause of what follows from it.  Once the primary has left, it takes
+ * writes although there is no leader, and nothing else is worth repairing.  Returns false if this does not explain
+ * the state of the cluster.
+ */
+static bool
+explain_leave(CtlCheck *check)
+{
+	int			first = find_leavers(check);
+	CtlFinding *cause = find_first(check, check->has_plain_primary ? FINDING_LEADER_MISSING : FINDING_ONE_COPY);
+
+	/* The nodes go on naming their leader for an election timeout. */
+	if (check->has_plain_primary && !cause)
+	{
+		ctl_check_add(check, FINDING_LEADER_MISSING, CTL_NONE, CTL_NONE, "");
+		cause = find_first(check, FINDING_LEADER_MISSING);
+	}
+	if (first == CTL_NONE || !cause || (check->leader_id == CTL_NONE && !check->has_plain_primary))
+		return false;
+	cause = move_to_front(check, cause);
+	cause->server = CTL_NONE;
+	cause->is_outage = true;
+	cause->record.text = check->has_plain_primary ?
+		ctl_check_text(check, "node %d has left the cluster, and takes writes as a plain primary; the other nodes "
+					   "receive no WAL until they have left too", ctl_check_only_voter(check)) :
+		ctl_check_text(check, "node %d has left the cluster, and %s", first, cause->record.text);
+	cause->record.action = ACTION_FINISH_LEAVE;
+	cause->record.next_action = ACTION_NONE;
+	for (CtlFinding *finding = check->findings; finding < check->findings + check->finding_count; finding++)
+	{
+		int			id = subject_of(check, finding);
+
+		if (finding->record.code != FINDING_SEVERAL_PRIMARIES &&
+			(check->has_plain_primary || finding_has_trait(&finding->record, TRAIT_SHORTAGE) ||
+			 (id >= 0 && id < check->membership.count && check->nodes[id].has_left)))
+			attach(check, finding, cause);
+	}
+	return true;
+}
+
+/* ----------
+ * A rejected password
+ * ----------
+ */
+
+/*
+ * Moves the finding about a rejected password in front of the warnings, some of which follow from it.  Returns
+ * whether the nodes' role is at fault.
+ */
+static bool
+single_out_password(CtlCheck *check)
+{
+	bool		is_of_role;
+	const CtlFinding *first = ctl_check_advise_on_passwords(check, &is_of_role);
+
+	if (first && check->findings[0].record.severity == SEVERITY_WARNING &&
+		check->findings[0].record.code != FINDING_NODE_DOWN)
+		(void) move_to_front(check, first);
+	return is_of_role;
+}
+
+/* Attaches the findings about the logins that the nodes' role makes fail to the first of them. */
+static void
+attach_to_role(CtlCheck *check)
+{
+	CtlFinding *end = check->findings + check->finding_count;
+	const CtlFinding *cause = check->findings;
+
+	while (cause < end && (cause->record.action != ACTION_RESTORE_PASSWORD || cause->cause != CTL_NONE))
+		cause++;
+	for (const CtlFinding *finding = check->findings; cause < end && finding < end; finding++)
+	{
+		if (finding->cause == CTL_NONE && ctl_check_shows_rejection(check, finding))
+			attach(check, finding, cause);
 	}
 }
 
@@ -666,7 +780,7 @@ judge_writes(const CtlCheck *check)
 		all_are_silent &= is_silence(check, &check->findings[i]);
 	if (all_are_silent && check->finding_count > 0)
 		return CTL_WRITES_NO_ANSWER;
-	if (!check->has_failover)
+	if (!check->has_failover || check->has_plain_primary)
 		return CTL_WRITES_TAKEN;
 
 	/*
@@ -717,13 +831,17 @@ ctl_check_find_causes(CtlCheck *check)
 {
 	CtlFinding *outage;
 	CtlFinding *missing;
+	bool		is_role_wrong;
 
 	if (is_in_transition(check))
 		excuse_transition(check);
+	is_role_wrong = single_out_password(check);
 	single_out_deaf_node(check);
-	if ((outage = explain_outage(check)) != NULL)
+	if (!explain_leave(check) && (outage = explain_outage(check)) != NULL)
 		attach_to_outage(check, outage);
 	attach_consequences(check);
+	if (is_role_wrong)
+		attach_to_role(check);
 	if (check->leader_id == CTL_NONE && (missing = find_first(check, FINDING_LEADER_MISSING)) != NULL)
 		attach_to_election(check, missing);
 	check->writes = judge_writes(check);

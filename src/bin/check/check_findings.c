@@ -289,8 +289,8 @@ ctl_check_note(CtlCheck *check, int server)
 		finding.check = "note";
 		if (is_about_self)
 			finding.node_id = CTL_NONE;
-		if (finding.severity != SEVERITY_NOTICE && !is_covered(check, &finding) &&
-			!is_repeated(check, server, &finding, is_about_self))
+		if ((finding.severity != SEVERITY_NOTICE || finding_has_trait(&finding, TRAIT_ALWAYS_LISTED)) &&
+			!is_covered(check, &finding) && !is_repeated(check, server, &finding, is_about_self))
 			ctl_check_append(check, server, finding);
 	}
 }

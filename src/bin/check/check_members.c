@@ -147,6 +147,20 @@ count_wanted_voting(const RaftMembership *membership)
 		membership_count_wanted(membership, RAFT_NODE_WITNESS);
 }
 
+int
+ctl_check_only_voter(const CtlCheck *check)
+{
+	if (!check->is_stored || !check->has_failover || count_wanted_voting(&check->membership) != 1 ||
+		membership_count_wanted(&check->membership, RAFT_NODE_REPLICA) == 0)
+		return CTL_NONE;
+	for (int id = 0; id < check->membership.count; id++)
+	{
+		if (check->membership.members[id].wanted == RAFT_NODE_VOTER)
+			return id;
+	}
+	return CTL_NONE;
+}
+
 /*
  * Gives a finding the action for too few voters, or with "is_third" for the
  * lack of a third node.  It suggests promoting enough replicas to have three
@@ -176,6 +190,8 @@ advise_more_nodes(CtlCheck *check, Finding *finding, bool is_third)
 		finding->action = is_third ? ACTION_ADD_THIRD_NODE : ACTION_ADD_VOTER;
 	if (missing > 1)
 		finding->next_action = ACTION_ADD_TWO;
+	else if (ctl_check_only_voter(check) != CTL_NONE)
+		finding->next_action = ACTION_REPEAT_LEAVE;
 }
 
 /*

@@ -33,6 +33,37 @@ rejects_login_of_nodes(const CtlServer *server, LoginFailure failure)
 	return has_login_of_nodes(server) && (failure == LOGIN_FAILURE_PASSWORD || failure == LOGIN_FAILURE_ROLE);
 }
 
+/* Returns the ID of this host's node, or CTL_NONE. */
+static int
+local_id(const CtlCheck *check)
+{
+	return check->ctl->local_node ? check->ctl->local_node->server->node_id : CTL_NONE;
+}
+
+/*
+ * Returns why nothing listens at the address of a node, as an action, or ACTION_NONE if that is not known.  A server
+ * does not listen while it is rewound or cloned.  The source of that knows when it has begun, but only the node's
+ * own host knows whether it still goes on.
+ */
+static FindingAction
+explain_refusal(const CtlCheck *check, int id)
+{
+	CtlLocalState state = id != CTL_NONE && id == local_id(check) ? check->ctl->local_state : CTL_LOCAL_UNKNOWN;
+
+	if (state == CTL_LOCAL_STOPPED)
+		return ACTION_START_SERVER;
+	if (state == CTL_LOCAL_KEPT_STOPPED)
+		return ACTION_AWAIT_COMMAND;
+	if (state == CTL_LOCAL_REJOINING)
+		return ACTION_AWAIT_REJOIN;
+	for (int server = 0; server < check->ctl->count; server++)
+	{
+		if (ctl_check_find(check, server, FINDING_NODE_REJOINING, id))
+			return ACTION_AWAIT_REJOIN;
+	}
+	return state == CTL_LOCAL_RUNNING ? ACTION_AWAIT_START : ACTION_NONE;
+}
+
 FindingAction
 ctl_check_advise_on_server(const CtlCheck *check, const CtlNode *node)
 {
@@ -41,6 +72,8 @@ ctl_check_advise_on_server(const CtlCheck *check, const CtlNode *node)
 
 	if (rejects_login_of_nodes(node->server, node->failure))
 		return ACTION_REPAIR_LOGIN;
+	if (node->failure == LOGIN_FAILURE_NOT_LISTENING && explain_refusal(check, node->server->node_id) != ACTION_NONE)
+		return explain_refusal(check, node->server->node_id);
 	if (node->state == CTL_UNREACHABLE)
 		return asks_own_database && node->failure == LOGIN_FAILURE_NO_DATABASE ?
 			ACTION_RESTORE_DATABASE : remedy_for_client(node->failure);
@@ -110,9 +143,8 @@ find_drop(const CtlCheck *check, int id)
 	return found;
 }
 
-/* Returns the server that was tried at the node's address, and does not answer for that node; or CTL_NONE. */
-static int
-find_server_at(const CtlCheck *check, int id)
+int
+ctl_check_server_at(const CtlCheck *check, int id)
 {
 	const CtlMember *member = find_member(check->ctl, id);
 
@@ -130,15 +162,24 @@ find_server_at(const CtlCheck *check, int id)
 	return CTL_NONE;
 }
 
+/* Does some member accept the nodes' login from this host? */
+static bool
+is_login_right(const CtlCheck *check)
+{
+	for (int server = 0; server < check->ctl->count; server++)
+	{
+		if (check->servers[server].is_member && has_login_of_nodes(check->ctl->nodes[server].server))
+			return true;
+	}
+	return false;
+}
+
 /* Does the server reject the nodes' login, although another member accepts it?  All members have the same roles. */
 static bool
 has_other_roles(const CtlCheck *check, int server)
 {
-	bool		is_login_right = false;
-
-	for (int other = 0; other < check->ctl->count; other++)
-		is_login_right |= check->servers[other].is_member && has_login_of_nodes(check->ctl->nodes[other].server);
-	return is_login_right && rejects_login_of_nodes(check->ctl->nodes[server].server, check->servers[server].failure);
+	return is_login_right(check) &&
+		rejects_login_of_nodes(check->ctl->nodes[server].server, check->servers[server].failure);
 }
 
 static void
@@ -192,6 +233,25 @@ advise_on_no_server(const CtlCheck *check, Finding *down)
 	}
 }
 
+/* Advises on a node at whose address nothing listens. */
+static void
+advise_on_refusal(CtlCheck *check, Finding *down)
+{
+	FindingAction action = explain_refusal(check, down->node_id);
+
+	if (action == ACTION_NONE || action == ACTION_START_SERVER)
+	{
+		advise_on_no_server(check, down);
+		return;
+	}
+	down->action = action;
+	if (action == ACTION_AWAIT_REJOIN)
+	{
+		check->nodes[down->node_id].is_rejoining = true;
+		down->text = ctl_check_text(check, "node %d is down while it is rewound or cloned", down->node_id);
+	}
+}
+
 /*
  * The evidence is tried in the order of its strength.  A signed datagram shows that the node runs, wherever it is.
  * Anybody can send the other datagrams that are dropped, so they never count against a refused connection.
@@ -205,12 +265,13 @@ ctl_check_advise_on_absence(CtlCheck *check, Finding *down)
 {
 	static const CtlCheckedServer unasked = {0};
 	const Finding *drop = find_drop(check, down->node_id);
-	int			server = find_server_at(check, down->node_id);
+	int			server = ctl_check_server_at(check, down->node_id);
 	const CtlCheckedServer *asked = server != CTL_NONE ? &check->servers[server] : &unasked;
 	bool		is_suspect = server != CTL_NONE && has_other_roles(check, server);
 
 	down->other_id = down->node_id;
-	down->seen = asked->is_foreign ? LOGIN_FAILURE_OTHER_CLUSTER : asked->failure;
+	down->seen = asked->is_foreign ? LOGIN_FAILURE_OTHER_CLUSTER : asked->is_plain ? LOGIN_FAILURE_NONE :
+		asked->failure;
 	if (drop && drop->seen == LOGIN_FAILURE_OTHER_ADDRESS)
 		advise_by_drop(check, down, drop);
 	else if (asked->has_other_cluster_id)
@@ -219,7 +280,7 @@ ctl_check_advise_on_absence(CtlCheck *check, Finding *down)
 		down->action = may_replace(check, down->node_id) ? ACTION_REPLACE_STRANGER : ACTION_IDENTIFY_STRANGER;
 	}
 	else if (down->seen == LOGIN_FAILURE_NOT_LISTENING)
-		advise_on_no_server(check, down);
+		advise_on_refusal(check, down);
 	else if (down->seen == LOGIN_FAILURE_OTHER_CLUSTER)
 		advise_on_suspect(check, down, "the server at its address does not answer as that node",
 						  drop ? drop->action : ACTION_FINISH_JOIN_OR_LEAVE);
@@ -246,15 +307,95 @@ ctl_check_advise_on_absence(CtlCheck *check, Finding *down)
 	}
 	else if (drop)
 		advise_by_drop(check, down, drop);
+	else if (asked->hangs || down->seen == LOGIN_FAILURE_SLOW)
+	{
+		add_fact(check, down, "its host accepts connections, but its server does not answer");
+		down->action = ACTION_RELIEVE_SERVER;
+	}
 	else if (LOGIN_FAILURE_IS_ABSENCE(down->seen))
 		advise_on_no_server(check, down);
-	else if (down->seen == LOGIN_FAILURE_SLOW)
-	{
-		down->action = ACTION_RELIEVE_SERVER;
-		down->next_action = ACTION_OPEN_UDP_PORT;
-	}
 	else
 		down->action = down->seen == LOGIN_FAILURE_NOT_READY ? ACTION_AWAIT_START : ACTION_OPEN_UDP_PORT;
+}
+
+/* ----------
+ * A rejected password
+ * ----------
+ */
+
+/*
+ * If the finding is about a rejected password of the nodes' login, returns the node that has rejected it, and
+ * otherwise CTL_NONE.  What answers for a node that is not heard may be a stranger, and does not count.
+ */
+static int
+find_rejecting(const CtlCheck *check, const CtlFinding *finding)
+{
+	const Finding *record = &finding->record;
+	int			id;
+
+	if (record->seen != LOGIN_FAILURE_PASSWORD || finding->server == CTL_NONE ||
+		(record->action != ACTION_RENEW_PASSWORD && record->action != ACTION_REPAIR_LOGIN &&
+		 record->action != ACTION_RESTORE_PASSWORD))
+		return CTL_NONE;
+	id = record->code == FINDING_NOT_CHECKED ? check->ctl->nodes[finding->server].server->node_id :
+		ctl_check_other_end(finding);
+	return id >= 0 && id < check->membership.count && !check->nodes[id].is_down ? id : CTL_NONE;
+}
+
+/* A node reports to the others where it cannot log in, but not why.  We have not tried this host's server. */
+bool
+ctl_check_shows_rejection(const CtlCheck *check, const CtlFinding *finding)
+{
+	if (finding->record.code != FINDING_NODE_NOT_READY || finding->record.other_id == CTL_NONE)
+		return find_rejecting(check, finding) != CTL_NONE;
+	for (int i = 0; i < check->finding_count; i++)
+	{
+		int			rejecting = find_rejecting(check, &check->findings[i]);
+
+		if (rejecting != CTL_NONE &&
+			(finding->record.other_id == rejecting || finding->record.other_id == local_id(check)))
+			return true;
+	}
+	return false;
+}
+
+/* Returns the node whose password is rejected, for a finding that shows a rejection. */
+static int
+find_rejected(const CtlCheck *check, const CtlFinding *finding)
+{
+	if (finding->record.code == FINDING_NOT_CHECKED)
+		return local_id(check);
+	return finding->record.code == FINDING_NODE_NOT_READY ?
+		finding->record.node_id : check->servers[finding->server].node_id;
+}
+
+/*
+ * A server knows only that its own password is rejected, and so suspects its password file.  But the files of several
+ * nodes do not go wrong together.  If only this host's node is known to be rejected, the others cannot be asked, and
+ * the role is the more likely cause.
+ */
+const CtlFinding *
+ctl_check_advise_on_passwords(CtlCheck *check, bool *is_of_role)
+{
+	const CtlFinding *first = NULL;
+	CtlFinding *end = check->findings + check->finding_count;
+
+	*is_of_role = false;
+	for (const CtlFinding *finding = check->findings; !first && finding < end; finding++)
+		first = find_rejecting(check, finding) != CTL_NONE ? finding : NULL;
+	if (!first || is_login_right(check))
+		return NULL;
+	for (const CtlFinding *finding = check->findings; finding < end; finding++)
+		*is_of_role |= ctl_check_shows_rejection(check, finding) &&
+			find_rejected(check, finding) != find_rejected(check, first);
+	if (!*is_of_role && find_rejected(check, first) != local_id(check))
+		return NULL;
+	for (CtlFinding *finding = check->findings; finding < end; finding++)
+	{
+		if (find_rejecting(check, finding) != CTL_NONE)
+			finding->record.action = *is_of_role ? ACTION_RESTORE_PASSWORD : ACTION_REPAIR_LOGIN;
+	}
+	return first;
 }
 
 /* ----------
@@ -317,12 +458,14 @@ describe_node(const CtlCheck *check, int id, char mention[MENTION_SIZE])
 	node.host = check->nodes[id].host ? check->nodes[id].host : member ? member->host : NULL;
 	node.port = member ? member->port : 0;
 	node.udp_port = check->nodes[id].udp_port;
+	node.start_command = id == local_id(check) ? check->ctl->start_command : NULL;
 	return node;
 }
 
 char *
 ctl_check_remedy(const CtlCheck *check, const CtlFinding *finding)
 {
+	const Ctl  *ctl = check->ctl;
 	char		own[MENTION_SIZE];
 	char		other[MENTION_SIZE];
 	RemedyPlace place = {
@@ -333,5 +476,12 @@ ctl_check_remedy(const CtlCheck *check, const CtlFinding *finding)
 		.other = describe_node(check, ctl_check_other_end(finding), other)
 	};
 
+	if (ctl->local_node && check->servers[0].failure == LOGIN_FAILURE_NOT_LISTENING &&
+		(ctl->local_state == CTL_LOCAL_STOPPED || ctl->local_state == CTL_LOCAL_UNKNOWN))
+	{
+		place.start_command = ctl->start_command;
+		if (finding->server == 0)
+			place.other.start_command = ctl->start_command;
+	}
 	return remedy_text(&finding->record, &place);
 }

@@ -114,6 +114,14 @@ ctl_check_add_failure(CtlCheck *check, const char *name, int server)
 		finding->argument = ctl_check_text(check, "%s", node->hint);
 	finding->seen = node->failure;
 	finding->check = name;
+	if (check->ctl->local_state == CTL_LOCAL_LEAVING && node == check->ctl->nodes &&
+		(is_plain || node->failure == LOGIN_FAILURE_NOT_LISTENING))
+	{
+		check->has_plain_server = true;
+		finding->text = "the server of this host has begun to leave its cluster, and has not finished";
+		finding->action = ACTION_FINISH_LEAVE;
+		return;
+	}
 	if (is_plain)
 	{
 		check->has_plain_server = true;
@@ -169,6 +177,8 @@ rank_of(const Finding *finding)
 {
 	int			group = 1;
 
+	if (finding_has_trait(finding, TRAIT_LISTED_FIRST))
+		return -1;
 	if (finding->severity > SEVERITY_WARNING || finding_has_trait(finding, TRAIT_SHORTAGE))
 		group = 2;
 	else if (finding->code == FINDING_NODE_DOWN)
@@ -313,29 +323,29 @@ describe(const CtlCheck *check, const CtlFinding *finding)
 }
 
 /*
- * Returns the length of the first word, for line wrapping.  A command in
- * quotes counts as one word if it fits on a line, so that the user can copy
- * it.
+ * Returns the length of the first word, for line wrapping.  A text in quotes counts as one word if it fits on a line.
+ * In a remedy it always does, since a command would not work if the user copied it with a line break.
  */
 static int
-word_length(const char *text)
+word_length(const char *text, bool is_remedy)
 {
 	const char *end = text[0] == '"' ? strchr(text + 1, '"') : NULL;
 
-	if (end == NULL || end - text > BRIEF_WIDTH - (int) strlen("  \"."))
+	if (end == NULL || (!is_remedy && end - text > BRIEF_WIDTH - (int) strlen("  \".")))
 		end = text;
 	return (int) (end - text + strcspn(end, " "));
 }
 
-/* Prints the text wrapped at BRIEF_WIDTH columns, with the continuation lines indented. */
+/* Prints the text wrapped at BRIEF_WIDTH columns, with the continuation lines indented.  So is all of a remedy. */
 static void
 print_wrapped(FILE *file, const char *text)
 {
-	int			column = fprintf(file, "%.*s", (int) strspn(text, " ") / 2, "  ");
+	bool		is_remedy = text[0] == ' ';
+	int			column = fprintf(file, "%s", is_remedy ? " " : "");
 
 	for (text += strspn(text, " "); *text; text += strspn(text, " "))
 	{
-		int			length = word_length(text);
+		int			length = word_length(text, is_remedy);
 		int			width = ctl_table_width(text, length);
 
 		if (column > 1 && column + 1 + width > BRIEF_WIDTH)

@@ -162,6 +162,44 @@ ctl_view_wait_query(int64 limit_us)
 					" OFFSET 0) AS t", limit_us);
 }
 
+/* Moves the answer to plain_query into the node, if it has a row. */
+static void
+take_plain(CtlNode *node, CtlNode *answer)
+{
+	if (answer->state == CTL_ANSWERED && PQntuples(answer->result) > 0)
+	{
+		node->plain = answer->result;
+		answer->result = NULL;
+	}
+	ctl_query_end(answer, 1);
+}
+
+/*
+ * Sends plain_query to the servers that have not answered as the nodes that they were taken for.  One that runs
+ * without pg_leader cannot, so it is asked without that condition.
+ */
+static void
+ask_unidentified(const CtlServers *servers, CtlNode *nodes, int count, int64 limit_us)
+{
+	CtlNode    *again = pg_malloc0(count * sizeof(CtlNode));
+	CtlServer  *addresses = pg_malloc(count * sizeof(CtlServer));
+	bool	   *chosen = pg_malloc(count * sizeof(bool));
+
+	for (int i = 0; i < count; i++)
+	{
+		addresses[i] = *nodes[i].server;
+		addresses[i].identity = NULL;
+		again[i].server = &addresses[i];
+		chosen[i] = nodes[i].failure == LOGIN_FAILURE_OTHER_CLUSTER && nodes[i].server->identity;
+	}
+	ctl_query_ask_some(servers, again, count, chosen, plain_query, ctl_clock_now_us() + limit_us);
+	for (int i = 0; i < count; i++)
+		take_plain(&nodes[i], &again[i]);
+	pg_free(again);
+	pg_free(addresses);
+	pg_free(chosen);
+}
+
 void
 ctl_view_ask_status(const CtlServers *servers, CtlNode *nodes, int count, int64 limit_us)
 {
@@ -173,13 +211,8 @@ ctl_view_ask_status(const CtlServers *servers, CtlNode *nodes, int count, int64 
 		has_refused[i] = nodes[i].state == CTL_REFUSED;
 	ctl_query_ask_aside(servers, nodes, again, count, has_refused, plain_query, ctl_clock_now_us() + limit_us);
 	for (int i = 0; i < count; i++)
-	{
-		if (again[i].state != CTL_ANSWERED || PQntuples(again[i].result) == 0)
-			continue;
-		nodes[i].plain = again[i].result;
-		again[i].result = NULL;
-	}
-	ctl_query_end(again, count);
+		take_plain(&nodes[i], &again[i]);
+	ask_unidentified(servers, nodes, count, limit_us);
 	pg_free(again);
 	pg_free(has_refused);
 }

@@ -163,7 +163,7 @@ role_of(const CtlCheck *check, int id)
 			break;
 	}
 	if (check->has_failover)
-		return id == check->leader_id ? "primary" : "standby";
+		return id == check->leader_id || check->has_plain_primary ? "primary" : "standby";
 	return id == check->leader_id ? "leader" : "follower";
 }
 
@@ -182,8 +182,12 @@ format_tags(const Tags *tags)
 static const char *
 state_without_answer(const CtlCheck *check, int id)
 {
-	if (id >= 0 && id < check->membership.count && check->nodes[id].is_down)
-		return "down";
+	const CtlCheckedNode *node = id >= 0 && id < check->membership.count ? &check->nodes[id] : NULL;
+
+	if (node && node->has_left)
+		return "left";
+	if (node && node->is_down)
+		return node->is_rejoining ? "rejoining" : "down";
 	for (int server = 0; server < check->ctl->count; server++)
 	{
 		LoginFailure failure = check->servers[server].failure;

@@ -23,10 +23,13 @@
 
 /* A node that rejoins has a few connections at a time, such as one for the files and one for the WAL. */
 #define MOST_LOGINS		(4 * RAFT_MAX_NODES)
-#define LOGINS_SIZE		(MOST_LOGINS * sizeof(pg_atomic_uint64))
+#define LOGINS_SIZE		((MOST_LOGINS + RAFT_MAX_NODES) * sizeof(pg_atomic_uint64))
 
 /* An array in shared memory with the time of each open connection's login.  A free entry is 0. */
 static pg_atomic_uint64 *logins_ns = NULL;
+
+/* The array goes on with the time of the last such login that has named its node, by node ID. */
+#define NAMED_LOGIN_NS(node_id)	(&logins_ns[MOST_LOGINS + (node_id)])
 
 static void
 request_memory(void)
@@ -40,7 +43,7 @@ prepare_memory(void)
 	bool		found;
 
 	logins_ns = ShmemInitStruct("pg_leader rejoin logins", LOGINS_SIZE, &found);
-	for (int i = 0; i < MOST_LOGINS; i++)
+	for (int i = 0; i < MOST_LOGINS + RAFT_MAX_NODES; i++)
 		pg_atomic_init_u64(&logins_ns[i], 0);
 }
 
@@ -59,9 +62,13 @@ static void
 observe_login(void)
 {
 	const char *name = client_port_application_name();
+	int			node_id;
 
 	if (name == NULL || !clone_rules_is_named(name, REJOIN_APPLICATION_NAME))
 		return;
+	node_id = clone_rules_named_node(name, REJOIN_APPLICATION_NAME);
+	if (node_id >= 0 && node_id < RAFT_MAX_NODES)
+		pg_atomic_write_u64(NAMED_LOGIN_NS(node_id), clock_now_ns());
 	for (int i = 0; i < MOST_LOGINS; i++)
 	{
 		uint64		unused = 0;
@@ -95,4 +102,10 @@ rejoin_logins_any_has_lasted(uint64 least_ns)
 			return true;
 	}
 	return false;
+}
+
+uint64
+rejoin_logins_last_of(int node_id)
+{
+	return logins_ns != NULL ? pg_atomic_read_u64(NAMED_LOGIN_NS(node_id)) : 0;
 }

@@ -18,4 +18,10 @@ extern void rejoin_logins_install(void);
 /* Returns whether a connection of a rejoin is open, and has been for at least that long. */
 extern bool rejoin_logins_any_has_lasted(uint64 least_ns);
 
+/*
+ * Returns when that node has last logged in for a rewind or clone, or 0.  This outlasts the connection, as a rejoin
+ * has long steps without one.
+ */
+extern uint64 rejoin_logins_last_of(int node_id);
+
 #endif							/* PG_LEADER_REJOIN_LOGINS_H */

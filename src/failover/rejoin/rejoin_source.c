@@ -278,12 +278,33 @@ has_transient_error(const Client *session)
 	return !LOGIN_FAILURE_IS_LASTING(session->failure);
 }
 
+static char *
+add_own_name(const char *conninfo)
+{
+	return psprintf("%s application_name='" REJOIN_APPLICATION_NAME CLONE_NAME_SUFFIX "%d'", conninfo, guc_node_id);
+}
+
+/*
+ * Tells the source which node is about to be rewound (peer/rejoin_logins.h), if the login works.  The sessions of
+ * the rewind itself cannot, as the source recognizes them by the plain name.
+ */
+static void
+announce(const RejoinSource *source)
+{
+	Client		session = {0};
+
+	(void) client_connect(&session, add_own_name(make_conninfo(source, true)));
+	(void) client_close(&session);
+}
+
 char *
 rejoin_source_check_rewind(RejoinSource *source, XLogRecPtr fork)
 {
-	Client		session = open_session(source, false);
 	char	   *segment = wal_files_name(source->history, fork / wal_segment_size);
+	Client		session;
 
+	announce(source);
+	session = open_session(source, false);
 	compare_data_format(&session, source);
 	(void) ask(&session, FILES_QUERY, rejoin_source_timeout_s(source));
 	await_checkpoint(&session, source);
@@ -342,8 +363,7 @@ rejoin_source_inspect(RejoinSource *source)
 	 * recognize the longer one as that of a rejoin.
 	 */
 	if (ask(&session, KNOWS_NAME_QUERY, COMMAND_TIMEOUT_S) && PQntuples(session.result) > 0)
-		source->conninfo = psprintf("%s application_name='" REJOIN_APPLICATION_NAME CLONE_NAME_SUFFIX "%d'",
-									source->conninfo, guc_node_id);
+		source->conninfo = add_own_name(source->conninfo);
 	if (guc_clone_check_room)
 		source->sizes = ask_sizes(&session, source);
 	source->obstacle = ask_obstacle(&session, source);

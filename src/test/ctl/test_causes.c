@@ -17,6 +17,8 @@
 #include <cmocka.h>
 
 #include "bin/check/check.h"
+#include "bin/cluster/old_words.h"
+#include "common/refusal.h"
 #include "common/remedy.h"
 
 #define NODES		3
@@ -49,6 +51,8 @@ begin(void)
 		ctl_check_free(check);
 	check = pg_malloc0(sizeof(CtlCheck));
 	check->ctl = &ctl;
+	ctl.local_node = NULL;
+	ctl.local_state = CTL_LOCAL_UNKNOWN;
 	check->servers = pg_malloc0(NODES * sizeof(CtlCheckedServer));
 	check->nodes = pg_malloc0(NODES * sizeof(CtlCheckedNode));
 	check->membership.count = check->member_count = NODES;
@@ -515,6 +519,144 @@ test_only_a_members_own_database_is_to_be_restored(void **state)
 	assert_int_equal(ctl_check_advise_on_server(check, &missing), ACTION_CHECK_CONNECTION);
 }
 
+static void
+test_a_server_that_rejoins_is_not_to_be_started(void **state)
+{
+	static const struct
+	{
+		CtlLocalState state;	/* of node 2, if this is its host */
+		bool		has_begun;	/* according to its source */
+		LoginFailure failure;
+		FindingAction action;
+	}			cases[] = {
+
+		{CTL_LOCAL_UNKNOWN, true, LOGIN_FAILURE_NOT_LISTENING, ACTION_AWAIT_REJOIN},
+		{CTL_LOCAL_UNKNOWN, false, LOGIN_FAILURE_NOT_LISTENING, ACTION_START_SERVER},
+		{CTL_LOCAL_UNKNOWN, true, LOGIN_FAILURE_TIMEOUT, ACTION_REACH_HOST},
+		{CTL_LOCAL_STOPPED, true, LOGIN_FAILURE_NOT_LISTENING, ACTION_START_SERVER},
+		{CTL_LOCAL_REJOINING, false, LOGIN_FAILURE_NOT_LISTENING, ACTION_AWAIT_REJOIN},
+		{CTL_LOCAL_KEPT_STOPPED, false, LOGIN_FAILURE_NOT_LISTENING, ACTION_AWAIT_COMMAND},
+		{CTL_LOCAL_RUNNING, false, LOGIN_FAILURE_NOT_LISTENING, ACTION_AWAIT_START}
+	};
+
+	for (size_t i = 0; i < lengthof(cases); i++)
+	{
+		begin();
+		ctl.local_node = &answers[2];
+		ctl.local_state = cases[i].state;
+		if (cases[i].has_begun)
+			findings_add(&check->servers[0].findings, FINDING_NODE_REJOINING, 2, words);
+		assert_int_equal(lose(2, cases[i].failure)->action, cases[i].action);
+
+		/* Neither says anything about another node. */
+		assert_int_equal(lose(1, LOGIN_FAILURE_NOT_LISTENING)->action, ACTION_START_SERVER);
+	}
+}
+
+static void
+test_a_frozen_server_is_not_given_up(void **state)
+{
+	begin();
+	check->leader_id = CTL_NONE;
+	check->servers[2].hangs = true;
+	assert_int_equal(lose(2, LOGIN_FAILURE_TIMEOUT)->next_action, ACTION_NONE);
+	lose(1, LOGIN_FAILURE_NOT_LISTENING);
+	add(FINDING_LEADER_MISSING, CTL_NONE, CTL_NONE);
+	conclude();
+	assert_int_equal(check->findings[0].record.action, ACTION_RELIEVE_SERVER);
+	assert_int_equal(check->findings[0].record.next_action, ACTION_START_SERVERS);
+}
+
+/* Makes node 0 report that node 1 rejects its password.  On the host of node 0, no other server can be asked. */
+static void
+reject_password(bool is_on_its_host)
+{
+	Finding    *finding;
+
+	begin();
+	add(FINDING_REJOIN_AT_RISK, 0, CTL_NONE);
+	finding = add(FINDING_LOGIN_FAILED, 0, CTL_NONE);
+	finding->other_id = 1;
+	finding->seen = LOGIN_FAILURE_PASSWORD;
+	finding->action = ACTION_RENEW_PASSWORD;
+	ctl.local_node = is_on_its_host ? answers : NULL;
+	check->servers[1].is_member = check->servers[2].is_member = !is_on_its_host;
+}
+
+static void
+test_one_node_is_blamed_only_if_others_log_in(void **state)
+{
+	reject_password(false);
+	add(FINDING_NODE_NOT_READY, 0, 2)->other_id = 1;
+	conclude();
+	assert_int_equal(find(FINDING_LOGIN_FAILED)->record.action, ACTION_RENEW_PASSWORD);
+
+	for (int refusing = CTL_NONE; refusing <= 1; refusing++)
+	{
+		reject_password(true);
+		add(FINDING_NODE_NOT_READY, 0, 2)->other_id = refusing;
+		conclude();
+		assert_int_equal(check->findings[0].record.action,
+						 refusing != CTL_NONE ? ACTION_RESTORE_PASSWORD : ACTION_REPAIR_LOGIN);
+		assert_int_equal(find(FINDING_NODE_NOT_READY)->cause, refusing != CTL_NONE ? 0 : CTL_NONE);
+	}
+}
+
+/* Concludes on a cluster in which the server of one node runs without pg_leader.  Returns the first action. */
+static FindingAction
+action_for_plain(int id, bool is_primary, bool has_one_voter)
+{
+	begin();
+	for (int other = 1; has_one_voter && other < NODES; other++)
+		check->membership.members[other].role = check->membership.members[other].wanted = RAFT_NODE_REPLICA;
+	check->leader_id = id == 0 ? CTL_NONE : 0;
+	check->servers[id].is_plain = true;
+	check->servers[id].is_plain_primary = is_primary;
+	lose(id, LOGIN_FAILURE_OTHER_CLUSTER);
+	add(FINDING_ONE_COPY, CTL_NONE, CTL_NONE)->action = ACTION_PROMOTE_TO_VOTER;
+	if (id == 0)
+		add(FINDING_LEADER_MISSING, CTL_NONE, CTL_NONE);
+	conclude();
+	return check->findings[0].record.action;
+}
+
+static void
+test_a_leave_is_no_outage(void **state)
+{
+	for (int id = 0; id <= 1; id++)
+	{
+		assert_int_equal(action_for_plain(id, id == 0, true), ACTION_FINISH_LEAVE);
+		assert_int_equal(check->writes, CTL_WRITES_TAKEN);
+		for (int i = 1; i < check->finding_count; i++)
+			assert_int_equal(check->findings[i].cause, 0);
+		assert_int_not_equal(action_for_plain(id, id == 0, false), ACTION_FINISH_LEAVE);
+	}
+
+	/* A primary that has merely lost pg_leader starts as a standby. */
+	assert_int_equal(action_for_plain(0, false, true), ACTION_FINISH_JOIN_OR_LEAVE);
+	assert_int_not_equal(check->writes, CTL_WRITES_TAKEN);
+}
+
+static void
+test_the_words_of_released_servers(void **state)
+{
+	Finding		finding = ctl_old_words_read_phrase("node 12 silent for 3.0 s");
+
+	assert_int_equal(finding.code, FINDING_NODE_SILENT);
+	assert_int_equal(finding.node_id, 12);
+	assert_int_equal(ctl_old_words_read_phrase("max_connections is 1 here, but 2 on node 1").code,
+					 FINDING_LIMITS_DIFFER);
+	finding = ctl_old_words_read_phrase("it runs, but would not survive node 1");
+	assert_true(finding.code == FINDING_CODES && finding.severity == SEVERITY_CRITICAL && finding.node_id == CTL_NONE);
+	begin();
+	assert_int_equal(read_row("login_failed", NULL, NULL, "node 2 cannot log in at node 1", NULL, "").other_id, 1);
+	assert_true(ctl_old_words_mean_refusal("Call pg_leader_transfer() first.", REFUSAL_NODE_LEADS));
+	assert_false(ctl_old_words_mean_refusal("Call pg_leader_transfer() first.", REFUSAL_MIN_COPIES));
+	assert_false(ctl_old_words_mean_refusal(NULL, REFUSAL_MIN_COPIES));
+	assert_true(ctl_old_words_refuse_rejoin("set pg_leader.allow_discard"));
+	assert_false(ctl_old_words_refuse_rejoin("it waits"));
+}
+
 int
 main(void)
 {
@@ -534,6 +676,11 @@ main(void)
 		cmocka_unit_test(test_a_restart_is_not_shown_as_critical),
 		cmocka_unit_test(test_a_full_tablespace_stops_only_some_writes),
 		cmocka_unit_test(test_only_a_members_own_database_is_to_be_restored),
+		cmocka_unit_test(test_a_server_that_rejoins_is_not_to_be_started),
+		cmocka_unit_test(test_a_frozen_server_is_not_given_up),
+		cmocka_unit_test(test_one_node_is_blamed_only_if_others_log_in),
+		cmocka_unit_test(test_a_leave_is_no_outage),
+		cmocka_unit_test(test_the_words_of_released_servers),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

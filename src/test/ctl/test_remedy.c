@@ -58,7 +58,7 @@ test_each_action_suits_each_place(void **state)
 static void
 test_words_follow_the_place(void **state)
 {
-	assert_words(ACTION_START_SERVER, NULL, "Start its server, with \"pg_ctl start\" on its host.  If", true);
+	assert_words(ACTION_START_SERVER, NULL, "with the command that \"pg_leaderctl list\" prints on its host.", true);
 	assert_words(ACTION_START_SERVER, &debian, "with \"sudo systemctl start postgresql@15-main\" on its", true);
 	assert_words(ACTION_START_SERVER, &container, "Start its container.  If", true);
 	assert_words(ACTION_OPEN_TCP_PORT, NULL, "TCP port on that node for this node", true);
@@ -66,6 +66,25 @@ test_words_follow_the_place(void **state)
 	assert_words(ACTION_OPEN_TCP_PORT, &debian, "-s host0 --dport 6432 ", true);
 	assert_words(ACTION_CORRECT_HOST_NAME, NULL, "make its host name lead there", true);
 	assert_words(ACTION_CORRECT_HOST_NAME, &debian, "make the name host1 lead there", true);
+}
+
+static void
+test_only_its_own_host_has_the_command_of_a_server(void **state)
+{
+	RemedyPlace place = {.start_command = "C"};
+
+	for (FindingAction action = 0; action < FINDING_ACTIONS; action++)
+	{
+		if (action == ACTION_NONE)
+			continue;
+		assert_words(action, NULL, "pg_ctl start", false);
+		assert_words(action, NULL, "pg_ctl stop\"", false);
+	}
+	assert_words(ACTION_START_SERVERS, &place, "with \"C\" on this host, and any others with the command", true);
+	place.other = debian.other;
+	assert_words(ACTION_START_SERVER, &place, "\"C\"", false);
+	place.other.start_command = "C";
+	assert_words(ACTION_START_SERVER, &place, "Start its server, with \"C\" on its host.", true);
 }
 
 static void
@@ -124,6 +143,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_each_action_suits_each_place),
 		cmocka_unit_test(test_words_follow_the_place),
+		cmocka_unit_test(test_only_its_own_host_has_the_command_of_a_server),
 		cmocka_unit_test(test_a_risky_step_is_conditional),
 		cmocka_unit_test(test_an_argument_is_not_notation),
 		cmocka_unit_test(test_each_failure_has_a_class_and_actions),

@@ -125,6 +125,12 @@ test_names(void **state)
 	assert_false(clone_rules_is_named("pg_basebackup_nightly", "pg_basebackup"));
 	assert_false(clone_rules_is_named("pg_base", "pg_basebackup"));
 	assert_false(clone_rules_is_named("two", "one"));
+	assert_int_equal(clone_rules_named_node("one of node 12", "one"), 12);
+	assert_int_equal(clone_rules_named_node("one", "one"), -1);
+	assert_int_equal(clone_rules_named_node("one of node ", "one"), -1);
+	assert_int_equal(clone_rules_named_node("one of node -2", "one"), -1);
+	assert_int_equal(clone_rules_named_node("one of node 4294967297", "one"), -1);
+	assert_int_equal(clone_rules_named_node("two of node 1", "one"), -1);
 }
 
 static void

@@ -994,6 +994,7 @@ report_from(int host_number, uint64 clear_password)
 
 	config.node_id = 1;
 	report.values[VALUE_CLEAR_PASSWORD] = clear_password;
+	report.values[VALUE_STALE_RESULT] = clear_password > CLEAR_PASSWORD_NEVER;
 	incoming->length = value_report_encode(&config, &report, incoming->bytes);
 	incoming->source = host(host_number);
 }
@@ -1003,6 +1004,8 @@ expect_values(ClearPassword clear_password, uint64 reader)
 {
 	assert_int_equal(peer_status_clear_password(&shared_state->failover.status_table, 1), clear_password);
 	assert_int_equal(pg_atomic_read_u64(&shared_state->failover.status_table.readers[1]), reader);
+	assert_int_equal(peer_status_has_stale_result(&shared_state->failover.status_table, 1),
+					 clear_password > CLEAR_PASSWORD_NEVER);
 }
 
 static void
@@ -1089,6 +1092,45 @@ test_dropped_reports(void **state)
 	run(steps);
 }
 
+/* A message with a tag, which this node without a secret cannot have made. */
+static void
+say_with_other_secret(int host_number)
+{
+	Incoming   *incoming = &network[network_count];
+
+	say_from(host_number, &former, RAFT_MESSAGE_PROBE, 0);
+	incoming->bytes[incoming->length - 1] = 1;
+}
+
+static void
+send_as_peers(void)
+{
+	store_version(1);
+	say_with_other_secret(1);
+	say_from(9, &former, RAFT_MESSAGE_PROBE, 0);
+}
+
+static void
+send_as_other_cluster(void)
+{
+	assert_int_equal(shared_state->receiver.stranger.at_ns, 0);
+	say_with_other_secret(9);
+}
+
+static void
+expect_stranger(void)
+{
+	assert_string_equal(shared_state->receiver.stranger.host, "10.0.0.9");
+}
+
+static void
+test_only_another_secret_from_another_host_is_a_stranger(void **state)
+{
+	static const Step steps[] = {send_as_peers, send_as_other_cluster, expect_stranger, NULL};
+
+	run(steps);
+}
+
 #define TEST(function) \
 	cmocka_unit_test_setup_teardown(function, set_up, tear_down)
 
@@ -1114,6 +1156,7 @@ main(void)
 		TEST(test_answer_needs_a_fresh_token),
 		TEST(test_reports),
 		TEST(test_dropped_reports),
+		TEST(test_only_another_secret_from_another_host_is_a_stranger),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

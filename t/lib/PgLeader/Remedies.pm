@@ -19,9 +19,10 @@ use Exporter 'import';
 use JSON::PP;
 use PgLeader::Ctl;
 use PgLeader::Process;
+use PostgreSQL::Test::Utils;
 use Test::More;
 
-our @EXPORT = qw(remedy_ok causes_ok);
+our @EXPORT = qw(remedy_ok causes_ok start_as_listed);
 
 =over
 
@@ -70,6 +71,30 @@ sub remedy_ok
 	ok(PgLeader::Process::poll(sub { $count_present->() == 0 }),
 		"$codes: gone after its remedy")
 	  or die explain \@findings;
+	return;
+}
+
+=item start_as_listed($cluster, $id, $command)
+
+Runs the command of a remedy, which is C<pg_leaderctl list>, on the host of a stopped node.  Then runs the
+command which that prints, in a shell that has neither C<PGDATA> nor a useful C<PATH>.
+
+=cut
+
+sub start_as_listed
+{
+	my ($cluster, $id, $command) = @_;
+	my (undef, @words) = split ' ', $command;
+	local @PgLeader::Ctl::launcher = $cluster->launcher($id);
+
+	delete local @ENV{qw(PGHOST PGPORT PGDATABASE PGDATA)};
+	my $output = (ctl(@words, '-D', $cluster->node($id)->data_dir))[1];
+	my ($start) = $output =~ /"([^"\n]*pg_ctl start [^"\n]*)"/
+	  or die "no line has the whole command: $output";
+
+	system_or_bail($cluster->launcher($id),
+		'sh', '-c', "PATH=/nowhere; $start");
+	$cluster->note_whether_running($id);
 	return;
 }
 
