@@ -20,7 +20,8 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 my @alerts =
-  PgLeader::Runbook::example('monitoring.md', 'sql') =~ /^(SELECT .*?);/mg;
+  (PgLeader::Runbook::blocks('monitoring.md', 'Alerts in SQL'))[0]{text} =~
+  /^(SELECT .*?);/mg;
 is(scalar(@alerts), 4, 'the page has four alerts');
 my ($note, $unreachable, $lag, $hook) = @alerts;
 
