@@ -45,7 +45,8 @@ my ($crontab)      = @{ $blocks{crontab} };
 my ($application)  = @{ $blocks{bash} };
 
 #
-# Every connection string has the options that t/814_runbooks_clients.pl tries.
+# Every connection string outside clients.md has the options that t/814_runbooks_clients.pl
+# tries with libpq.
 #
 
 my ($tried) = PgLeader::Runbook::example('clients.md', 'conninfo') =~
@@ -53,13 +54,13 @@ my ($tried) = PgLeader::Runbook::example('clients.md', 'conninfo') =~
 my @files   = ("$top/README.md", glob "$top/docs/*/*.md");
 my $strings = 0;
 find(sub { push @files, $File::Find::name if /\.sh$/ }, "$top/script");
-foreach my $file (grep { !m{/pg_leaderctl\.md$} } @files)
+foreach my $file (grep { !m{/(?:pg_leaderctl|clients)\.md$} } @files)
 {
 	my $text = slurp_file($file) =~ s/\\\n//gr;
 	my $string =
 	  $file =~ /\.sh$/
 	  ? qr/target_session_attrs=/
-	  : qr{\bhost=\S+(?:,| \w+=)|postgres(?:ql)?://};
+	  : qr{\bhost=(?!/)\S+(?:,| \w+=)|postgres(?:ql)?://};
 
 	# A backup of one given host has no other to turn to.
 	$text =~ s/pg_basebackup -d 'host=\w+ //g;
@@ -69,13 +70,8 @@ foreach my $file (grep { !m{/pg_leaderctl\.md$} } @files)
 	  my $line (grep { /$string/ && !/pg_leaderctl|\S += +host=/ } split /\n/,
 		$text)
 	{
-		my @wanted =
-		  $line =~ /jdbc:/
-		  ? qw(connectTimeout= socketTimeout= tcpKeepAlive=true)
-		  : split ' ', $tried;
-
 		$strings++;
-		is( join(' ', grep { index($line, $_) < 0 } @wanted),
+		is( join(' ', grep { index($line, $_) < 0 } split ' ', $tried),
 			'',
 			'options of a connection string in ' . $file =~ s{^\Q$top\E/}{}r
 		) or diag $line;

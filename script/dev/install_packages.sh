@@ -17,7 +17,8 @@
 #	systemd	make check-systemd
 #	peers	what make failover WHAT=database and make bench BENCH='idle size' compare with
 #	lint	make lint, make format
-#	clients	load balancers, poolers and monitors that tests talk to if they are there
+#	clients	load balancers, poolers, drivers and monitors that tests talk to if they are there
+#	drivers	the same, and drivers for Java, Go, Node.js (from npm) and Python (from conda-forge)
 #	docs	make docs
 #	deb	make deb
 #	chroot	make deb DEBIAN=13
@@ -191,14 +192,37 @@ need_set()
 			need shellcheck "checks shell scripts" has_command shellcheck
 			need yamllint "checks the role for Ansible" has_command yamllint
 			need cppcheck "checks C" has_command cppcheck
+			need mypy "checks the types of Python" has_python mypy
+			need python3-psycopg "has types for it" has_python psycopg
+			need python3-psycopg-pool "has types for it" has_python psycopg_pool
 			;;
 		clients)
 			need haproxy "leads clients to the leader, in tests" has_command haproxy
 			need prometheus "scrapes the nodes and tries alert rules, in tests" has_command prometheus
 			need pgbouncer "pools connections, in tests" has_command pgbouncer
 			need barman "backs up the database, in tests" has_command barman
-			! has_command javac >/dev/null ||
-				need libpostgresql-jdbc-java "connects Java, where there is some" test -e /usr/share/java/postgresql.jar
+			need prometheus-postgres-exporter "scrapes the servers, in tests" has_command prometheus-postgres-exporter
+			need iputils-arping "announces a virtual address, in tests" has_command arping
+			need python3-psycopg2 "connects Python" has_python psycopg2
+			need python3-sqlalchemy "pools its connections" has_python sqlalchemy
+			need python3-psycopg "connects Python in another way" has_python psycopg
+			need python3-psycopg-pool "pools those connections" has_python psycopg_pool
+			need python3-asyncpg "connects Python without libpq" has_python asyncpg
+			! has_command javac >/dev/null || need_set jdbc
+			;;
+		jdbc)
+			need libpostgresql-jdbc-java "connects Java" test -e /usr/share/java/postgresql.jar
+			need libhikaricp-java "pools its connections" test -e /usr/share/java/HikariCP.jar
+			;;
+		drivers)
+			need_set clients
+			need_set jdbc
+			need default-jdk-headless "compiles Java" has_command javac
+			need golang-go "compiles Go" has_command go
+			need golang-github-jackc-pgx-v4-dev "connects Go" test -d /usr/share/gocode/src/github.com/jackc/pgx/v4
+			need golang-golang-x-sys-dev "sets options of sockets" test -d /usr/share/gocode/src/golang.org/x/sys
+			need nodejs "runs JavaScript" has_command node
+			need npm "installs node-postgres" has_command npm
 			;;
 		docs)
 			need mkdocs "makes a web site of the manual" has_command mkdocs
@@ -326,41 +350,78 @@ install_missing()
 	echo "Installed."
 }
 
+# Debian's node-postgres cannot be installed beside a Node.js from elsewhere, and has no types.
+install_node_modules()
+{
+	local module wanted=() privilege=()
+	for module in pg@8.23.1 @types/pg@8.23.1 typescript@5.9.3; do
+		[ -d "/usr/local/lib/node_modules/${module%@*}" ] || wanted+=("$module")
+	done
+	[ ${#wanted[@]} -gt 0 ] || return 0
+	check_may_install "${wanted[*]} from npm"
+	[ "$(id -u)" -eq 0 ] || privilege=(sudo)
+	echo "Installing from npm into /usr/local: ${wanted[*]}"
+	"${privilege[@]}" npm install --global --prefix /usr/local --ignore-scripts --silent "${wanted[@]}"
+}
+
+# Debian's psycopg 3 is too old for a list of hosts.
+install_newer_psycopg()
+{
+	local prefix=/usr/local/lib/conda-psycopg privilege=() micromamba
+	! "$prefix/bin/python" -c 'import psycopg_pool' 2>/dev/null || return 0
+	check_may_install "psycopg from conda-forge"
+	micromamba=$(command -v micromamba) || die "micromamba is needed to install psycopg from conda-forge"
+	[ "$(id -u)" -eq 0 ] || privilege=(sudo)
+	echo "Installing from conda-forge into $prefix: psycopg"
+	"${privilege[@]}" "$micromamba" create -q -y -p "$prefix" --override-channels -c conda-forge \
+		'psycopg>=3.2' psycopg-pool
+}
+
+install_debian_packages()
+{
+	major=$(pg_major)
+	find_missing "$@"
+	[ ${#missing[@]} -gt 0 ] || return 0
+
+	if [ "${NO_INSTALL:-0}" != 0 ] || ! command -v apt-get >/dev/null; then
+		echo "Missing on this machine; the names are those of Debian's packages:" >&2
+		say_missing >&2
+		check_may_install "these packages; please install them yourself"
+		die "only Debian's packages can be installed from here; please install these yourself"
+	fi
+
+	as_root=()
+	if [ "$(id -u)" -ne 0 ]; then
+		as_root=(sudo)
+		if ! command -v sudo >/dev/null || ! sudo true; then
+			echo "Missing on this machine:" >&2
+			say_missing >&2
+			die "neither root nor allowed to sudo; as root: apt-get install --no-install-recommends ${missing[*]}"
+		fi
+	fi
+
+	echo "Installing Debian packages${as_root[0]:+ through sudo}, for: $*"
+	apt_get update || echo "apt-get update failed; going on with the package lists that are there" >&2
+	major=$(pg_major)
+	find_missing "$@"
+	say_missing
+	install_missing
+
+	find_missing "$@"
+	if [ ${#missing[@]} -gt 0 ]; then
+		say_missing >&2
+		die "still missing after the installation"
+	fi
+}
+
 [ $# -gt 0 ] || die "say which set of packages: build, core, fuzz, demo, check, memory, coverage, stand, power," \
-	"major, calm, systemd, peers, lint, clients, docs, deb, chroot, check-deb, containers, dist, versions, upgrade"
+	"major, calm, systemd, peers, lint, clients, drivers, docs, deb, chroot, check-deb, containers, dist, versions," \
+	"upgrade"
 [ "$PG_CONFIG" = pg_config ] || "$PG_CONFIG" --version >/dev/null ||
 	die "PG_CONFIG=$PG_CONFIG cannot be run"
 
-major=$(pg_major)
-find_missing "$@"
-[ ${#missing[@]} -gt 0 ] || exit 0
-
-if [ "${NO_INSTALL:-0}" != 0 ] || ! command -v apt-get >/dev/null; then
-	echo "Missing on this machine; the names are those of Debian's packages:" >&2
-	say_missing >&2
-	check_may_install "these packages; please install them yourself"
-	die "only Debian's packages can be installed from here; please install these yourself"
-fi
-
-as_root=()
-if [ "$(id -u)" -ne 0 ]; then
-	as_root=(sudo)
-	if ! command -v sudo >/dev/null || ! sudo true; then
-		echo "Missing on this machine:" >&2
-		say_missing >&2
-		die "neither root nor allowed to sudo; as root: apt-get install --no-install-recommends ${missing[*]}"
-	fi
-fi
-
-echo "Installing Debian packages${as_root[0]:+ through sudo}, for: $*"
-apt_get update || echo "apt-get update failed; going on with the package lists that are there" >&2
-major=$(pg_major)
-find_missing "$@"
-say_missing
-install_missing
-
-find_missing "$@"
-if [ ${#missing[@]} -gt 0 ]; then
-	say_missing >&2
-	die "still missing after the installation"
+install_debian_packages "$@"
+if [[ " $* " == *" drivers "* ]]; then
+	install_node_modules
+	install_newer_psycopg
 fi

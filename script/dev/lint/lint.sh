@@ -288,6 +288,26 @@ check_cppcheck()
 		--template='{file}:{line}: {id}: {message}' -Isrc "${product_files[@]}"
 }
 
+# The applications of t/814.  Those in other languages than Python are checked where their drivers are
+# installed, which "install_packages.sh drivers" does, and "make check-long" before it runs this check.
+check_drivers()
+{
+	local folder=t/programs/drivers modules=/usr/local/lib/node_modules
+	/usr/bin/python3 -m mypy --strict --no-error-summary --cache-dir=build/mypy $folder/pool_writer.py
+	if command -v javac >/dev/null && [ -e /usr/share/java/HikariCP.jar ]; then
+		javac -J-XX:TieredStopAtLevel=1 -Xlint:all,-path -Werror -cp /usr/share/java/HikariCP.jar -d "$scratch" \
+			$folder/PoolWriter.java
+	fi
+	if command -v go >/dev/null && [ -d /usr/share/gocode/src/github.com/jackc/pgx/v4 ]; then
+		gofmt -d $folder/pool_writer.go
+		GO111MODULE=off GOPATH=/usr/share/gocode go vet $folder/pool_writer.go
+	fi
+	if [ -d $modules/typescript ] && [ -d $modules/@types/pg ]; then
+		node $modules/typescript/bin/tsc --noEmit --checkJs --strict --skipLibCheck --module node16 --lib es2022 \
+			--typeRoots $modules/@types,$modules/@types/pg/node_modules/@types --types node,pg $folder/pool_writer.js
+	fi
+}
+
 # Overflow, locale, hidden state, or a shell: each has a better relative.
 check_banned()
 {
@@ -441,6 +461,7 @@ run "internals of PostgreSQL only in src/internals" check_internals
 run "shellcheck" check_shell
 run "yamllint" check_yaml
 run "cppcheck" check_cppcheck
+run "types of the applications that try drivers" check_drivers
 run "banned functions" check_banned
 run "no search in the words of findings" check_finding_words
 run "a mutant for each rule, and all apply" check_mutants

@@ -43,6 +43,8 @@ $(call part,data-unsynced,3,code,! $(data) POWER=unsynced >build/long/unsynced.o
 
 $(call part,stand,8,code,make check-stand SEED=$(seed) PROVE_TESTS=t/708_stand_nemesis.pl)
 $(call part,lasting-faults,18,code,RETRIES=50 make check PROVE_TESTS=t/378_lasting_faults.pl)
+$(call part,clients,4,manual,script/dev/install_packages.sh lint drivers && script/dev/lint/lint.sh drivers && \
+	DRIVERS=all NO_SKIP=1 make check PROVE_TESTS=t/814_runbooks_clients.pl)
 $(call part,leaks,4,code,script/dev/install_packages.sh check && script/dev/test/check.sh leaks)
 $(call part,memory/asan,3,code,make check-memory TOOL=asan)
 $(call part,memory/valgrind,12,code,make check-memory TOOL=valgrind)
