@@ -36,13 +36,15 @@ sub answers
 		$expected, $pattern, $name // "@$arguments");
 }
 
-# Tests that a command says that it has changed something, and its repetition does not.
+# Tests that a command announces and then reports a change, and its repetition does neither.
 sub changes_once
 {
 	my (@arguments) = @_;
 	local $Test::Builder::Level = $Test::Builder::Level + 1;
 
-	answers([ @arguments, '--json' ], 0, qr/"changed":true/);
+	answers([ @arguments, qw(--json --dry-run) ], 0, qr/"changed":true/);
+	answers([ @arguments, '--json' ],             0, qr/"changed":true/);
+	answers([ @arguments, '--dry-run' ],          0, qr/nothing needs to be/);
 	answers([ @arguments, '--json' ],
 		0, qr/"changed":false/, '... but only once');
 	return;
@@ -122,6 +124,14 @@ like(
 	(ctl(servers($standby), 'remove', 7))[2],
 	qr/no such node/,
 	'a change reaches the leader by way of a standby');
+answers([ @$_, '--dry-run' ], 0, qr/nothing was changed; without --dry-run/)
+  foreach [ 'add', '127.0.0.1:9' ], [ 'remove', $spare ],
+  [ 'min-copies', 2 ], [ 'transfer', $spare ], ['step-down'];
+answers([ @$_, '--dry-run' ], 0, qr/nothing needs to be/)
+  foreach [ 'remove', 7 ], [ 'transfer', $primary ];
+ctl_answers([ servers($spare), $_, qw(--dry-run --json) ],
+	0, qr/"changed":true/, "$_ has a dry run")
+  foreach qw(prepare-stop forget-state);
 answers(
 	['nodes'], 0,
 	qr/has version $version,/,

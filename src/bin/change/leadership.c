@@ -189,6 +189,11 @@ ctl_commands_transfer(Ctl *ctl)
 		outcome.sentence = psprintf("node %d already leads", ctl->node_id);
 		return ctl_request_report(ctl, leader, &outcome);
 	}
+	if (ctl->dry_run)
+	{
+		ctl_result_mark_changed();
+		return ctl_request_report(ctl, leader, &outcome);
+	}
 
 	statement = psprintf("SELECT pg_leader_transfer(%d)", ctl->node_id);
 	next_id = hand_over(ctl, &summary, statement, handover_limit(ctl, leader), true, &outcome.status);
@@ -264,6 +269,11 @@ ctl_commands_step_down(Ctl *ctl)
 		ctl_query_end(&ctl->nodes[--ctl->count], 1);
 	if ((leader = ctl_request_find_leader(ctl, &summary, &outcome)) == NULL)
 		return ctl_request_report(ctl, NULL, &outcome);
+	if (ctl->dry_run)
+	{
+		ctl_result_mark_changed();
+		return ctl_request_report(ctl, leader, &outcome);
+	}
 
 	/*
 	 * A primary needs more time, as it first checks its successor and drains

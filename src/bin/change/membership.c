@@ -143,7 +143,8 @@ typedef const CtlNode *(*MadeBefore) (const Ctl *ctl, const CtlNode *leader);
  * The server does not say whether a statement has changed anything.  So the
  * query "in_place", unless it is NULL, is run first, and returns a value if
  * nothing needs to change.  The statement is run in any case, as only its
- * success shows that a majority has the membership.
+ * success shows that a majority has the membership.  A dry run ends after the
+ * query, and returns the leader with its answer to that.
  */
 static const CtlNode *
 ask_leader(Ctl *ctl, const char *statement, const char *in_place, MadeBefore made_before, Outcome *outcome)
@@ -156,11 +157,7 @@ ask_leader(Ctl *ctl, const char *statement, const char *in_place, MadeBefore mad
 	int64		limit_us;
 
 	if (!leader)
-	{
-		if (!outcome->message)
-			outcome->message = "no leader has answered";
 		return NULL;
-	}
 	if (!ctl_view_field(leader, CTL_STATUS_NODE_ROLE))
 	{
 		outcome->status = CTL_NO;
@@ -179,7 +176,8 @@ ask_leader(Ctl *ctl, const char *statement, const char *in_place, MadeBefore mad
 		ctl_query_act(ctl->servers, leader, in_place, ctl_clock_now_us() + ctl->limit_us);
 		is_in_place = ctl_view_field(leader, 0) != NULL;
 	}
-	(void) ctl_request_await(ctl, leader, statement, limit_us, "the leader to make the change");
+	if (!ctl->dry_run)
+		(void) ctl_request_await(ctl, leader, statement, limit_us, "the leader to make the change");
 	if (leader->state == CTL_ANSWERED && !is_in_place)
 		ctl_result_mark_changed();
 	if (leader->state == CTL_ANSWERED)
@@ -242,9 +240,10 @@ ctl_commands_add(Ctl *ctl)
 	Outcome		outcome = {.status = CTL_YES,.key = "node_id"};
 	const char *statement = psprintf("SELECT pg_leader_add_node(%s::text, %s::text)",
 									 quote(ctl->address), role_to_add(ctl));
-	const CtlNode *leader = ask_leader(ctl, statement, NULL, was_added, &outcome);
+	const char *in_place = ctl->dry_run ? psprintf(AWAITED_QUERY, quote(ctl->address), role_to_add(ctl)) : NULL;
+	const CtlNode *leader = ask_leader(ctl, statement, in_place, was_added, &outcome);
 
-	if (leader)
+	if (leader && ctl_view_field(leader, 0))
 	{
 		int			node_id = (int) ctl_view_number(leader, 0, -1);
 
@@ -333,6 +332,8 @@ ctl_commands_remove(Ctl *ctl)
 {
 	Outcome		outcome = {CTL_YES, "node_id", psprintf("%d", ctl->node_id)};
 	CtlTicket  *ticket = ctl_request_take_ticket(ctl, "remove");
+	const char *in_place = ctl->dry_run ?
+	psprintf("SELECT true WHERE %d NOT IN (SELECT node_id FROM pg_leader_nodes)", ctl->node_id) : NULL;
 
 	/*
 	 * Succeed at once if this command was run on several hosts together, the
@@ -341,7 +342,7 @@ ctl_commands_remove(Ctl *ctl)
 	 * removed, a node without a stored name leaves no other trace.
 	 */
 	if ((ticket->is_shared && ticket->payload[0] != '\0' && !was_member(ctl)) ||
-		ask_leader(ctl, psprintf("SELECT pg_leader_remove_node(%d)", ctl->node_id), NULL, was_removed, &outcome))
+		ask_leader(ctl, psprintf("SELECT pg_leader_remove_node(%d)", ctl->node_id), in_place, was_removed, &outcome))
 	{
 		outcome.sentence = psprintf("node %d was removed%s; its server can be stopped", ctl->node_id,
 									ctl_result_has_changed() ? "" : " already");
@@ -420,7 +421,8 @@ ask_voters(Ctl *ctl, const CtlNode *told_by, Outcome *outcome)
 	for (int i = 0; i < ctl->count; i++)
 		ctl->nodes[i].last_chance_us = ctl_wait_end_us(&search);
 	ctl_query_ask(ctl->servers, ctl->nodes, ctl->count,
-				  RESUME " FROM pg_leader_get_membership() WHERE paused AND node_role = 'voter'",
+				  psprintf("%s FROM pg_leader_get_membership() WHERE paused AND node_role = 'voter'",
+						   ctl->dry_run ? "SELECT true" : RESUME),
 				  ctl_wait_end_us(&wait), has_voter_resumed, NULL);
 	if (has_voter_resumed(ctl->nodes, ctl->count, NULL))
 	{

@@ -35,6 +35,18 @@
 						  "pg_leader_prepare_stop(is_first)") ", pg_leader_node_id()" \
 " FROM (VALUES (%s)) AS given(is_first)"
 
+/* The dry run of both commands, which only shows that the server answers as a node. */
+static CtlExit
+rehearse(Ctl *ctl, Outcome *outcome)
+{
+	(void) ctl_request_send(ctl, ctl->nodes, "SELECT pg_leader_node_id()", ctl->limit_us);
+	if (ctl->nodes->state == CTL_ANSWERED)
+		ctl_result_mark_changed();
+	else
+		outcome->status = ctl_request_explain_failure(ctl, ctl->nodes);
+	return ctl_request_report(ctl, ctl->nodes, outcome);
+}
+
 CtlExit
 ctl_commands_forget_state(Ctl *ctl)
 {
@@ -42,6 +54,8 @@ ctl_commands_forget_state(Ctl *ctl)
 	CtlNode    *node = &ctl->nodes[0];
 	const char *seconds;
 
+	if (ctl->dry_run)
+		return rehearse(ctl, &outcome);
 	seconds = ctl_request_await(ctl, node, "SELECT ceil(extract(epoch FROM pg_leader_forget_state()))", ctl->limit_us,
 								"the node to forget its state");
 	if (node->state != CTL_ANSWERED)
@@ -110,11 +124,14 @@ ctl_commands_prepare_stop(Ctl *ctl)
 {
 	Outcome		outcome = {.status = CTL_YES,.key = "server"};
 	CtlNode    *node = &ctl->nodes[0];
-	const char *reason = await_stop(ctl, node);
+	const char *reason;
 	PQExpBuffer name = createPQExpBuffer();
 
 	ctl_json_text(name, node->server->name);
 	outcome.value = name->data;
+	if (ctl->dry_run)
+		return rehearse(ctl, &outcome);
+	reason = await_stop(ctl, node);
 	if (node->state == CTL_ANSWERED && !reason)
 	{
 		ctl_result_mark_changed();

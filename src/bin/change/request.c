@@ -90,6 +90,7 @@ ctl_request_find_leader(Ctl *ctl, CtlSummary *summary, Outcome *outcome)
 	for (i = 0; i < ctl->servers->count; i++)
 		have_given_answered &= ctl->nodes[i].state == CTL_ANSWERED;
 	outcome->status = summary->leadership == CTL_LEADERSHIP_NONE && have_given_answered ? CTL_NO : CTL_CANNOT_TELL;
+	outcome->message = "no leader has answered";
 	for (i = 0; i < ctl->count && !ctl->quiet; i++)
 		ctl_print_failure(&ctl->nodes[i]);
 	if (summary->answered_count > 0 && !ctl->quiet)
@@ -172,6 +173,9 @@ ctl_request_report(const Ctl *ctl, const CtlNode *node, Outcome *outcome)
 		appendPQExpBufferChar(json, '}');
 		ctl_print_json(stdout, json);
 	}
+	else if (ctl->dry_run && outcome->status == CTL_YES && !ctl->quiet)
+		ctl_message_print("nothing was changed%s\n", ctl_result_has_changed() ?
+						  "; without --dry-run, the command would make its request" : ", and nothing needs to be");
 	else if (outcome->sentence && !ctl->quiet)
 		ctl_message_print("%s\n", outcome->sentence);
 	pg_free(outcome->value);
