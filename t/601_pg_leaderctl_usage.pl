@@ -39,6 +39,13 @@ is( join(' ', grep { /force|replace|json/ } @{ $options{init} }),
 	'--force --json',
 	'the help of init has no options of others');
 
+# "run" has no result, and the others only show something.
+is( join(' ',
+		grep { "@{ $options{$_} }" !~ /--dry-run.*--json/ }
+		sort keys %options),
+	'check history is-leader leader list nodes peers run status wait',
+	'each command that changes something has --dry-run and --json');
+
 # --- Abbreviations
 
 my @of_0_1 =
@@ -108,6 +115,10 @@ like(
 	decode_json((ctl(qw(remove --json)))[1])->{hint},
 	qr/remove --help/,
 	'the JSON has the hint');
+like(
+	(ctl(qw(list --json --cluster=0/none)))[1],
+	qr/"error":"there is no Debian cluster.*"hint":"Name a data/,
+	'... and the error of a child process');
 is((ctl('remove'))[1], '', 'without --json, an error prints none');
 ok(exists decode_json((ctl($nobody, qw(leader --json)))[1])->{leader},
 	'a negative result stays the only object');

@@ -226,8 +226,10 @@ my @incidents = (
 				'find',
 				$database->node_directory($victim),
 				qw(-mindepth 1 ! -name server.log -delete));
-			is(($database->try_set_up($victim, qw(init --force --yes)))[0],
-				0, 'init works by force');
+			$hosts->unplug($victim);
+			is(($database->try_set_up($victim, 'init'))[0],
+				0, 'init works while the host is cut off');
+			$hosts->ip($victim, 'link set eth0 up');
 		},
 		first     => 'node_down wrong_password identify_stranger down',
 		at_victim => 'other_cluster_sends other_cluster other_cluster_sends',

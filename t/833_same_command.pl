@@ -149,7 +149,7 @@ like($site->run([$stopped], "$setup --nodes=$list --json"),
 	qr/"changed":true/, 'a node that is stopped is started');
 $site->settle;
 
-# --- Each host is rebuilt
+# --- Each host is rebuilt; db1 then lists the hosts by their IP addresses
 
 foreach my $id (@all)
 {
@@ -166,7 +166,9 @@ foreach my $id (@all)
 		is(hosts_with_node_directory(), '1 2', '... before any change');
 	}
 	like(
-		follow_manual($id),
+		  $id == 1
+		? $site->run([$id], "$setup --nodes=10.9.0.12,10.9.0.11,10.9.0.10")
+		: follow_manual($id),
 		qr/node $node \(db$id\) has joined as a voter/,
 		"db$id takes the place of its former self");
 	$site->settle;
@@ -174,6 +176,25 @@ foreach my $id (@all)
 }
 is_now($site->value($site->primary, 'SELECT count(*) FROM pg_leader_nodes'),
 	3, 'no node was added');
+
+$site->run([0], 'pg_leaderctl switchover db1');
+$site->settle;
+like($site->run([0], "$_ --json"),
+	qr/"changed":false/, "another primary is no change for $_")
+  foreach "$setup --nodes=$list",
+  'pg_leaderctl join "$PGDATA.pg_leader/cluster.join"';
+
+# --- Hints name only what the command has
+
+like(
+	(attempt([2], "$setup --nodes=$list --waldir=/elsewhere"))[0],
+	qr/^1 .*hint: With --replace-data/s,
+	'a hint suggests an option');
+like(
+	$site->run([2], "$setup --nodes=$list --replace-data"),
+	qr/has joined as a voter/,
+	'... which setup takes');
+$site->settle;
 
 # --- A node that was removed comes back as the options say
 
@@ -197,6 +218,10 @@ $site->wait_for(
 		  && slurp_file($first->{output}) =~ /10.9.0.14:5432 does not answer/;
 	},
 	'the first host to wait');
+like(
+	(attempt([3], "$of_empty --timeout=1"))[0],
+	qr/^1 (?!.*--udp-port).*cannot use UDP port.*another port in --nodes/s,
+	'a hint leaves out the options that only init and join have');
 like(
 	$site->run([4], $of_empty),
 	qr/node 1 \(db4\) has joined/,

@@ -11,6 +11,7 @@ PG_CPPFLAGS = -I.. -I$(libpq_srcdir) -DPG_LEADER_VERSION='"$(EXTENSION_VERSION)"
 
 # Every message gets the names of its nodes: see output/message.h.
 PG_CPPFLAGS += -Dpg_log_generic=ctl_message_log
+PG_LDFLAGS += -Wl,--wrap=pg_log_generic
 ifneq ($(filter-out 0,$(WERROR)),)
 PG_CFLAGS = -Wall -Wextra -Werror -Wno-unused-parameter -Wno-sign-compare \
 	-Wno-missing-field-initializers

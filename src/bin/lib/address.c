@@ -361,7 +361,8 @@ ctl_address_bind(const char *host, int port, bool is_udp)
 	fd = try_to_bind(address, is_udp ? SOCK_DGRAM : SOCK_STREAM);
 	if (fd < 0)
 		ctl_fail(psprintf("cannot use %s port %d of %s: %m", is_udp ? "UDP" : "TCP", port, host), NULL,
-				 is_udp ? "Choose another one with --udp-port." : "Choose another one with --pg-port.");
+				 psprintf("Stop the program that has it.  You can also choose another one with --%s-port.  "
+						  "You can also give this host another port in --nodes, on all hosts.", is_udp ? "udp" : "pg"));
 	return fd;
 }
 

@@ -17,6 +17,13 @@ extern void ctl_message_set_name(int node_id, const char *name);
 /* Returns a server's address, followed by the name of its node if that is known. */
 extern const char *ctl_message_server(const char *address, int node_id);
 
+/*
+ * Several commands share their code, and so their hints, but not all of their options.  From this call on, a hint
+ * loses each sentence that suggests an option for which "is_lacking" returns true.  That gets a word such as "-h" or
+ * "--address".  A sentence that names a command in quotes is kept, as the option may be that command's.
+ */
+extern void ctl_message_limit_hints(bool (*is_lacking) (const char *option));
+
 /* Like printf() and vprintf(), but add the name of each node that the text mentions by its ID. */
 extern void ctl_message_print(const char *format,...) pg_attribute_printf(1, 2);
 extern void ctl_message_vprint(const char *format, va_list arguments) pg_attribute_printf(1, 0);

@@ -81,15 +81,13 @@ typedef struct Sighting
 static bool
 shows_primary(const Run *run, const CtlNode *server)
 {
-	const char *leader;
+	int			port = server->state == CTL_ANSWERED ? ctl_sql_integer(server->result, "leader_port") : 0;
 
-	if (server->state != CTL_ANSWERED || ctl_sql_integer(server->result, "leader_port") == 0)
+	if (port == 0)
 		return false;
-	leader = ctl_address_join(ctl_sql_text(server->result, "leader_host"),
-							  ctl_sql_integer(server->result, "leader_port"));
 	for (const RunNode *node = run->nodes; node < run->nodes + run->count; node++)
 	{
-		if (pg_strcasecmp(node->name, leader) == 0)
+		if (node->port == port && ctl_address_is_same(node->host, ctl_sql_text(server->result, "leader_host")))
 			return ctl_sql_is(server->result, "is_promoted");
 	}
 	return true;
@@ -359,7 +357,9 @@ choose_step(Run *run, CtlSetup *setup)
 	run->pledge = ctl_file_read(ctl_local_node_file(local, RUN_PLEDGE_FILE), NULL);
 	if (ctl_run_is_set_up(local))
 	{
-		if (run->is_dry && !ctl_postmaster_is_running(local))
+		bool		starts = !run->options.replace_data;
+
+		if (starts && run->is_dry && !ctl_postmaster_is_running(local))
 		{
 			ctl_say("nothing was changed; without --dry-run, the command would start the server");
 			ctl_result_set_text("step", "start");
@@ -372,7 +372,8 @@ choose_step(Run *run, CtlSetup *setup)
 			return STEP_CREATE;
 		if (ctl_file_exists(ctl_local_node_file(local, CREATING_FILE)))
 			ctl_fail("an earlier \"pg_leaderctl init\" is unfinished", NULL, "Run that command again.");
-		ctl_postmaster_start_member(local, run->is_dry);
+		if (starts)
+			ctl_postmaster_start_member(local, run->is_dry);
 	}
 	ctl_setup_choose_tls(setup, setup->file->tls);
 	return decide(run, setup);
@@ -392,7 +393,8 @@ ctl_commands_setup(Ctl *ctl)
 	setup->is_listed = true;
 	run.local = setup->local;
 	ctl_changes_refuse_upgrade(run.local);
-	ctl_recovery_refuse(run.local);
+	if (!run.options.replace_data)
+		ctl_recovery_refuse(run.local);
 
 	step = choose_step(&run, setup);
 	if (run.socket >= 0)

@@ -24,6 +24,7 @@
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/user.h"
+#include "bin/output/json_error.h"
 #include "bin/process/child.h"
 #include "bin/server/identity.h"
 #include "bin/server/join_file.h"
@@ -252,7 +253,10 @@ examine(const Ctl *ctl, const CtlLocalOptions *options, bool is_named)
 	if (child == 0)
 	{
 		if (!is_named)
+		{
 			(void) dup2(open("/dev/null", O_WRONLY), STDERR_FILENO);
+			ctl_json_error_disable();
+		}
 		describe(options, is_named, node);
 		_exit(write(ends[1], node, sizeof(*node)) == sizeof(*node) ? 0 : 1);
 	}

@@ -347,7 +347,8 @@ check_secret(const CtlJoinFile *file, const CtlPrimary *primary)
 	}
 	ctl_fail(psprintf("the secret in the join file is not that of server %s", primary->name),
 			 "It may have been rotated since the file was written.",
-			 "Run \"pg_leaderctl init\" on a node to renew its join file, and copy that.");
+			 "Run \"pg_leaderctl init\" on a node to renew its join file, and copy that.  "
+			 "Name the copy with --secret-file.");
 }
 
 const char *

@@ -528,5 +528,6 @@ ctl_trial_tls(const CtlLocal *local, const char *host, const char *tls)
 	if (error)
 		ctl_fail(psprintf("other nodes would not accept the certificate of this server at \"%s\"", host),
 				 strstr(error, "failed: ") ? strstr(error, "failed: ") + strlen("failed: ") : error,
-				 "Give a name that is in the certificate with --address, and its authority with --sslrootcert.");
+				 "Give a name that is in the certificate with --address, and its authority with --sslrootcert.  "
+				 CTL_LISTED_ADDRESS_HINT);
 }

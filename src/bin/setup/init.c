@@ -300,9 +300,11 @@ plan_server(CtlSetup *setup, const CtlNewData *new_data, bool is_configured, boo
 
 	/*
 	 * A host that was rebuilt has no file that shows it to be a member.  A
-	 * force has its own checks, and "run" has asked all nodes.
+	 * force has its own checks for data that has been a node's, which the
+	 * remains of its cluster may well address.  "run" has asked all nodes.
 	 */
-	if (!is_configured && !setup->options->force && !local->is_private)
+	if (!is_configured && !local->is_private &&
+		(!setup->options->force || !ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE))))
 		ctl_udp_check_unaddressed(setup, udp_socket, &listening);
 	if (udp_socket >= 0)
 		close(udp_socket);
@@ -393,8 +395,8 @@ make_node(const CtlSetup *setup, CtlNewData *new_data, bool keeps_state)
 	ctl_plan_apply(local->node_directory);
 	if (new_data)
 		ctl_new_data_initdb(new_data, statements);
-	ctl_steps_set_unfinished("The server may be down, or refuse writes, until \"pg_leaderctl init\" has been run "
-							 "again.\n");
+	ctl_steps_set_unfinished(psprintf("The server may be down, or refuse writes, until \"pg_leaderctl %s\" has been "
+									  "run again.\n", ctl_setup_command(setup, "init")));
 	ctl_setup_restart(setup);
 }
 
@@ -716,7 +718,7 @@ init(CtlSetup *setup, const CtlJoinFile *secrets)
 		return CTL_YES;
 	}
 
-	ctl_changes_begin(local, "init");
+	ctl_changes_begin(local, ctl_setup_command(setup, "init"));
 	if (is_set_up)
 	{
 		ctl_setup_apply_update(setup);

@@ -211,6 +211,7 @@ plan(Join *join, const PGresult *self)
 	join->new_data.keeps_files = ctl_join_has_own_configuration(join);
 	join->new_data.takes_files = !(self && join->new_data.keeps_files && join->keeps_state);
 	ctl_plan_write(ctl_local_node_file(local, JOINING_FILE), "");
+	simple_string_list_append(&setup->file->servers, join->primary->name);
 	ctl_setup_plan_secrets(setup);
 	if (!needs_new_data(join) || setup->is_witness)
 		ctl_new_data_check_places(local, setup->options);
@@ -269,7 +270,8 @@ leave_membership(void *argument)
 		!ctl_sql_try(join->primary->connection, "SELECT pg_leader_remove_node($1::integer)",
 					 psprintf("%d", join->setup->node_id), NULL))
 		fputs(describe_membership(join->setup->node_id), stderr);
-	ctl_steps_set_unfinished("Run \"pg_leaderctl join\" again to finish.\n");
+	ctl_steps_set_unfinished(psprintf("Run \"pg_leaderctl %s\" again to finish.\n",
+									  ctl_setup_command(join->setup, "join")));
 }
 
 /* Adds the node to the membership and records its new ID, or updates the address and role of an existing member. */
@@ -388,7 +390,7 @@ apply(Join *join)
 	CtlSetup   *setup = join->setup;
 	CtlLocal   *local = setup->local;
 
-	ctl_changes_begin(local, "join");
+	ctl_changes_begin(local, ctl_setup_command(setup, "join"));
 	ctl_postmaster_restore_on_failure(local);
 	if (join->data == DATA_STANDBY && ctl_postmaster_is_running(local))
 		ctl_steps_on_failure(keep_standby_startable, local);
@@ -522,7 +524,20 @@ find_primary(Join *join)
 		join->primary = ctl_primary_find_for_join(setup->ctl, &direct, ctl_setup_tls(setup));
 	}
 	ctl_say("the primary is %s", join->primary->name);
-	simple_string_list_append(&setup->file->servers, join->primary->name);
+}
+
+/*
+ * Makes a member keep the servers of its own join file.  Those of the given file depend on which node it is from, so
+ * they would count as a change after a failover.  "setup" has read the member's own file in the first place.
+ */
+static void
+keep_servers(const CtlSetup *setup)
+{
+	char	   *text = ctl_file_read(ctl_local_node_file(setup->local, NODE_JOIN_FILE), NULL);
+	CtlJoinFile own = {0};
+
+	if (!setup->is_listed && text && ctl_join_file_parse(text, &own))
+		setup->file->servers = own.servers;
 }
 
 /* Plans and verifies the changes for a server that is a member already: its options, and its secrets. */
@@ -543,6 +558,7 @@ plan_update(Join *join, const PGresult *self)
 	ctl_installation_find(local, local->version);
 	ctl_new_data_check_places(local, setup->options);
 	ctl_http_choose_address(setup, NULL);
+	keep_servers(setup);
 	ctl_setup_update(setup);
 	if (ctl_join_is_unfinished(local))
 	{
@@ -605,7 +621,7 @@ ctl_commands_join_with(CtlSetup *setup, CtlJoinFile *file)
 
 	if (setup->is_update)
 	{
-		ctl_changes_begin(local, "join");
+		ctl_changes_begin(local, ctl_setup_command(setup, "join"));
 		ctl_setup_apply_update(setup);
 		ctl_postmaster_start(local);
 	}

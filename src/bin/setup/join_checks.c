@@ -107,14 +107,28 @@ ctl_join_find_self(const Join *join)
 	return ctl_join_rules_is_self(&facts) ? node : NULL;
 }
 
+/*
+ * Returns the row of the member at this node's address, if any.  "setup" also takes another spelling of the address,
+ * since its list need not be written as the members were added, and since no person is there to confirm the choice.
+ */
+static const PGresult *
+find_node_at_address(const Join *join)
+{
+	const CtlSetup *setup = join->setup;
+	const PGresult *node = ctl_sql(join->primary->connection, NODES_QUERY " WHERE lower(n.address) = lower($1)",
+								   ctl_address_join(setup->host, setup->udp_port), NULL);
+
+	if (PQntuples(node) > 0 || !setup->is_listed)
+		return node;
+	return find_node(join, ctl_lost_node_find(setup, join->primary->connection, node_runs, join));
+}
+
 void
 ctl_join_choose_node(Join *join, const PGresult *self)
 {
 	CtlSetup   *setup = join->setup;
 	int			replaced_id = join->replaced_id;
-	const char *address = ctl_address_join(setup->host, setup->udp_port);
-	const PGresult *node = replaced_id >= 0 ? find_node(join, replaced_id) : self ? self :
-	ctl_sql(join->primary->connection, NODES_QUERY " WHERE lower(n.address) = lower($1)", address, NULL);
+	const PGresult *node = replaced_id >= 0 ? find_node(join, replaced_id) : self ? self : find_node_at_address(join);
 	bool		is_self = self && ctl_sql_integer(self, "node_id") == ctl_sql_integer(node, "node_id");
 	const JoinMemberFacts facts = {
 		.is_named = replaced_id >= 0,

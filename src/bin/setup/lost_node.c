@@ -49,15 +49,29 @@ is_own_name(const CtlSetup *setup, const char *name)
 }
 
 /*
- * Returns whether a member's address is one of this host's.  That includes this host's own name where it
- * resolves to a loopback address, as it often does.
+ * Returns whether "host" is this host's own name, and resolves to a loopback address here, as it often does.  It
+ * is then not known which of this host's addresses the others mean by it.
  */
+static bool
+is_own_loopback_name(const char *host)
+{
+	return is_same_name(ctl_members_name_of_host(host), own_host_name()) &&
+		ctl_address_is_local(host) && !ctl_address_is_reached(host);
+}
+
+/* Returns whether a member's address is that of the joining node, in any spelling. */
+static bool
+has_same_address(const CtlSetup *setup, const CtlMember *member)
+{
+	return ctl_address_is_same(member->host, setup->host) || is_own_loopback_name(member->host) ||
+		(is_own_loopback_name(setup->host) && ctl_address_is_of_interface(member->host));
+}
+
+/* Returns whether a member's address is one of this host's. */
 static bool
 has_own_address(const CtlSetup *setup, const CtlMember *member)
 {
-	return ctl_address_is_same(member->host, setup->host) || ctl_address_is_of_interface(member->host) ||
-		(is_same_name(ctl_members_name_of_host(member->host), own_host_name()) &&
-		 ctl_address_is_local(member->host) && !ctl_address_is_reached(member->host));
+	return has_same_address(setup, member) || ctl_address_is_of_interface(member->host);
 }
 
 /* Returns whether a member has this host's name or address. */
@@ -103,6 +117,21 @@ udp_port_of(PGconn *primary, const CtlMember *member)
 												  "SELECT address FROM pg_leader_nodes WHERE node_id = $1::integer",
 												  psprintf("%d", member->node_id), NULL), "address"), &port);
 	return port;
+}
+
+int
+ctl_lost_node_find(const CtlSetup *setup, PGconn *primary, CtlNodeRuns runs, const void *about)
+{
+	Ctl			cluster = {0};
+
+	ctl_members_take(&cluster, ctl_sql(primary, ctl_members_query, NULL));
+	for (const CtlMember *member = cluster.members; member < cluster.members + cluster.member_count; member++)
+	{
+		if (udp_port_of(primary, member) == setup->udp_port && has_same_address(setup, member) &&
+			!runs(member->node_id, about))
+			return member->node_id;
+	}
+	return -1;
 }
 
 void

@@ -19,6 +19,12 @@
  */
 typedef bool (*CtlNodeRuns) (int node_id, const void *about);
 
+/*
+ * Returns the ID of a member that is down, and whose address is this node's in another spelling, such as the IP
+ * address of its name.  Returns -1 if there is none.
+ */
+extern int	ctl_lost_node_find(const CtlSetup *setup, PGconn *primary, CtlNodeRuns runs, const void *about);
+
 /* Fails if a member other than setup->node_id is down, and has this host's address or name. */
 extern void ctl_lost_node_check(const CtlSetup *setup, PGconn *primary, CtlNodeRuns runs, const void *about);
 

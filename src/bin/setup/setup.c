@@ -159,7 +159,7 @@ ctl_setup_choose_address(CtlSetup *setup, const char *default_host)
 	if (!ctl_address_is_local(setup->host) && !ctl_setup_given(setup, "pg_leader.listen_addresses") &&
 		!ctl_editor_get(ctl_local_editor(setup->local), "pg_leader.listen_addresses", NULL))
 		ctl_fail(psprintf("\"%s\" is not an address of this host", setup->host), NULL,
-				 "Name an address of this host with --address.");
+				 "Name an address of this host with --address.  " CTL_LISTED_ADDRESS_HINT);
 	if (setup->pg_port != present_port || !ctl_postmaster_is_running(setup->local))
 		close(ctl_address_bind(setup->host, setup->pg_port, false));
 }

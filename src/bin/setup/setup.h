@@ -62,6 +62,13 @@ typedef struct CtlSetup
  */
 extern CtlSetup *ctl_setup_begin(const Ctl *ctl);
 
+/* Returns the command that the user has to repeat after an interruption of "step", which is "init" or "join". */
+static inline const char *
+ctl_setup_command(const CtlSetup *setup, const char *step)
+{
+	return setup->is_listed ? "setup" : step;
+}
+
 /* Returns the value that option --set gives to a setting, or NULL. */
 extern const char *ctl_setup_given(const CtlSetup *setup, const char *name);
 

@@ -25,8 +25,11 @@
 
 #define DATAGRAM_LIMIT_US	INT64CONST(15000000)
 
-/* How much later than it is due a node's message may arrive. */
-#define LATENESS_US			200000
+/*
+ * How long "init" listens.  Even a single surviving node is noticed if one of its messages is lost, and the next is
+ * late by half an interval.  A leader sends far more often.
+ */
+#define LISTENING_US		(2 * UDP_SILENCE_MAX_US + UDP_SILENCE_MAX_US / 2)
 
 /* More datagrams than a socket's queue holds, so that a flood of them cannot keep the command. */
 #define QUEUE_MAX			1000
@@ -61,7 +64,7 @@ ctl_udp_check_receiving(const CtlPrimary *primary, const CtlSetup *setup, int fd
 			ctl_fail(psprintf("UDP port %s of this host is closed", ctl_address_join(setup->host, setup->udp_port)),
 					 psprintf("No datagram of server %s arrives here.", primary->name),
 					 "Open the UDP ports of all nodes in the firewalls between them, or name another address with "
-					 "--address.");
+					 "--address.  " CTL_LISTED_ADDRESS_HINT);
 	}
 }
 
@@ -75,7 +78,7 @@ ctl_udp_check_is_of_node(const char *bytes, ssize_t size)
 CtlWait
 ctl_udp_check_begin_listening(void)
 {
-	return ctl_wait_begin_fixed(UDP_SILENCE_MAX_US + LATENESS_US);
+	return ctl_wait_begin_fixed(LISTENING_US);
 }
 
 /* Reads one datagram, and fails if a node has sent it.  Returns false if there is none. */

@@ -14,6 +14,7 @@
 #include "bin/client/sql.h"
 #include "bin/lib/address.h"
 #include "bin/output/json_error.h"
+#include "bin/output/message.h"
 #include "bin/server/tls.h"
 #include "bin/setup/http_address.h"
 #include "bin/switchover/pgbouncer.h"
@@ -486,7 +487,7 @@ check_options(const CtlArguments *arguments, SimpleStringList *given)
 						 option->name);
 		ctl_arguments_refuse();
 	}
-	if (arguments->command->run == ctl_commands_forget_state && !arguments->ctl.is_confirmed)
+	if (arguments->command->run == ctl_commands_forget_state && !arguments->ctl.is_confirmed && !arguments->ctl.dry_run)
 	{
 		pg_log_error("a node that is readmitted without its state file may vote a second time in a term");
 		pg_log_error_detail("Usually the node is readmitted automatically: \"status\" shows what it is waiting for.");
@@ -581,6 +582,18 @@ read_words(char **words, CtlArguments *arguments)
 	}
 }
 
+/* Returns whether a word such as "-h" or "--address" is an option of this program that the command does not take. */
+static bool
+is_lacking_option(const char *word)
+{
+	for (const CtlOption *option = ctl_syntax_options; option->name; option++)
+	{
+		if (word[1] == '-' ? strcmp(word + 2, option->name) == 0 : word[1] == option->code && word[2] == '\0')
+			return !ctl_syntax_takes(parsed.command, option);
+	}
+	return false;
+}
+
 CtlArguments *
 ctl_arguments_read(int argc, char **argv)
 {
@@ -610,6 +623,8 @@ ctl_arguments_read(int argc, char **argv)
 	if (parsed.command->scope != CTL_SCOPE_FILE)
 		check_options(&parsed, &given);
 	parsed.connection.is_local = parsed.local.directory || parsed.local.cluster;
+	if (parsed.command->scope == CTL_SCOPE_HOST || parsed.command->scope == CTL_SCOPE_CONTAINER)
+		ctl_message_limit_hints(is_lacking_option);
 	check_poolers(&parsed.ctl);
 	if (parsed.ctl.pause_timeout_us == 0)
 		parsed.ctl.pause_timeout_us = to_us(PAUSE_DEFAULT_S);

@@ -20,8 +20,8 @@
 #include "bin/usage/syntax.h"
 
 #define OF_CONNECTIONS	"json node-timeout config dbname host port username pgdata cluster"
-#define OF_CHANGES		"quiet timeout"
-#define OF_SWITCHOVERS	OF_CHANGES " dry-run pgbouncer pgbouncer-file pgbouncer-command pause-timeout"
+#define OF_CHANGES		"quiet timeout dry-run"
+#define OF_SWITCHOVERS	OF_CHANGES " pgbouncer pgbouncer-file pgbouncer-command pause-timeout"
 #define OF_NODES \
 "name address http-address node-directory set allow sslmode sslrootcert sslcert sslkey auto-restart stop-in-turn"
 #define OF_SETUP		OF_NODES " pg-port udp-port"
@@ -29,7 +29,7 @@
 static const char *const of_scope[] = {
 	[CTL_SCOPE_CLUSTER] = OF_CONNECTIONS,
 	[CTL_SCOPE_SERVERS] = OF_CONNECTIONS,
-	[CTL_SCOPE_HOST] = OF_CHANGES " dry-run json verbose pgdata cluster unit username",
+	[CTL_SCOPE_HOST] = OF_CHANGES " json verbose pgdata cluster unit username",
 	[CTL_SCOPE_CONTAINER] = "verbose pgdata",
 	[CTL_SCOPE_FILE] = "dry-run json",
 };
@@ -61,7 +61,7 @@ const CtlCommand ctl_syntax_commands[] = {
 	},
 	{
 		"config", ctl_commands_config, CTL_SCOPE_CLUSTER, CTL_OPERAND_WORDS,
-		"set NAME=VALUE...\nreset NAME...\nshow [NAME]...\nhba [FILE]\napply FILE\nexport", OF_CHANGES " dry-run yes",
+		"set NAME=VALUE...\nreset NAME...\nshow [NAME]...\nhba [FILE]\napply FILE\nexport", OF_CHANGES " yes",
 		"change or show the settings and pg_hba.conf of all nodes",
 		"\"hba\" replaces all rules by those of FILE, or of the standard input if that is \"-\".  "
 		"Without FILE, it prints them.  "
@@ -108,7 +108,7 @@ const CtlCommand ctl_syntax_commands[] = {
 	},
 	{
 		"setup", ctl_commands_setup, CTL_SCOPE_HOST, CTL_OPERAND_NONE, "",
-		OF_NODES " nodes secret-file role discard-unlogged tablespace-mapping waldir",
+		OF_NODES " nodes secret-file role discard-unlogged replace replace-data tablespace-mapping waldir",
 		"on each host alike: create a cluster, join it, or do nothing",
 		"It needs --nodes and --secret-file.  It creates a cluster only when all listed hosts have answered, "
 		"from the database that is in use, if there is one."

@@ -73,6 +73,7 @@
 #include "common/member_layout.h"
 #include "common/mount_point.h"
 #include "common/start_lock.h"
+#include "common/udp_probe.h"
 #include "pqexpbuffer.h"
 
 #define TEST(function)	cmocka_unit_test(function)
@@ -107,6 +108,7 @@ static int	mount_count;
 static uint64 first_data_digest;
 static int64 now_us;
 static bool is_tracing;
+static int	late_sender = -1;	/* sends to the socket of the fact "datagrams" */
 
 /* ----------
  * The host
@@ -559,8 +561,12 @@ ctl_clock_now_us(void)
 void
 ctl_clock_pause(int64 pause_us)
 {
+	static const char message[UDP_MESSAGE_2_SIZE] = UDP_MESSAGE_2_START;
+
 	take_steps_at("pause");
 	pg_usleep(1000000);
+	if (holds("a node sends"))
+		(void) send(late_sender, message, sizeof(message), 0);
 }
 
 bool
@@ -592,7 +598,7 @@ ctl_address_is_of_interface(const char *host)
 bool
 ctl_address_is_same(const char *one, const char *other)
 {
-	return strcmp(one, other) == 0;
+	return strcmp(one, other) == 0 || holds(psprintf("%s is %s", one, other));
 }
 
 int
@@ -609,6 +615,7 @@ ctl_address_bind(const char *host, int port, bool is_udp)
 	 * "9abc,288PGLD".
 	 */
 	assert_int_equal(socketpair(AF_UNIX, SOCK_DGRAM, 0, ends), 0);
+	late_sender = ends[1];
 	for (char *rest = pg_strdup(waiting); rest;)
 	{
 		char		bytes[512] = "";

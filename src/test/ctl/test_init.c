@@ -283,7 +283,10 @@ test_server_has_to_be_new_to_clusters(void **state)
 		{"refused: *a running cluster has a member at*join", {"datagrams=288PGLD\2"}},
 		{"refused: *a running cluster", {"datagrams=224PGLD\1"}},
 		{"refused: *a running cluster", {"datagrams=0,17pg_leaderctl join,288PGLD\2", "no --dry-run"}},
-		{FIRST_NODE, {"datagrams=288PGLD\2", "--force"}},
+		{"refused: *a running cluster", {"datagrams=288PGLD\2", "--force"}},
+		{FIRST_NODE, {"datagrams=288PGLD\2", "--force", "+data/" TIMELINE_FILE}},
+		{"refused: *a running cluster", {"datagrams=0", "at pause: at pause: at pause: a node sends"}},
+		{FIRST_NODE, {"datagrams=0", "at pause: at pause: at pause: at pause: a node sends"}},
 		{FIRST_NODE, {"datagrams=288PGLD\2", "+node/" CREATING_FILE, CONFIGURED}},
 		{FIRST_NODE, {"datagrams=288noise,224noise,287PGLD\2,289PGLD\2,288PGLD\1,224PGLD\2"}},
 

@@ -541,6 +541,37 @@ test_rebuilt_host_does_not_join_twice(void **state)
 	RUN_CASES(look_for_lost_node, cluster, NULL, cases);
 }
 
+static CtlExit
+join_for_setup(Ctl *ctl)
+{
+	CtlSetup   *setup = ctl_setup_begin(ctl);
+
+	setup->is_listed = !holds("join");
+	ctl_commands_join_with(setup, ctl_join_file_read(NULL));
+	printf("<node %d>", setup->node_id);
+	return CTL_YES;
+}
+
+static void
+test_setup_takes_another_spelling_of_its_address(void **state)
+{
+	static const char *const rebuilt[] = {
+		"--dry-run", "-data", "?SELECT address FROM => address=any:5433", NODE(2, IS_DOWN), NULL
+	};
+	static const Case cases[] = {
+		{CLONE "*<node 2>", {MEMBERS MEMBER(2, "a", "10.0.0.1"), "10.0.0.1 is h1"}},
+		{CLONE "*<node 2>", {MEMBERS MEMBER(2, "a", "db"), "loopback=db"}},
+		{CLONE "*<node 2>", {MEMBERS MEMBER(2, "a", "h1"), "own host=db", "loopback=db"}},
+		{LOST_BY("address"), {MEMBERS MEMBER(2, "a", "10.0.0.1"), "10.0.0.1 is h1", "join"}},
+		{LOST_BY("address"), {MEMBERS MEMBER(2, "a", "h1"), "own host=h3"}},
+		{LOST_BY("address"), {MEMBERS MEMBER(2, "a", "10.0.0.1"), "10.0.0.1 is h1", OTHER_PORT}},
+		{CLONE, {MEMBERS MEMBER(2, "a", "10.0.0.1"), "10.0.0.1 is h1", NODE(2, IS_UP), "~<node 2>"}},
+		{CLONE, {MEMBERS MEMBER(2, "a", "10.0.0.1"), "~<node 2>"}}
+	};
+
+	RUN_CASES(join_for_setup, standby, rebuilt, cases);
+}
+
 #define WORK			"data/pg_leader.copy"
 #define OWN_WAL			"-data/pg_wal", "+wal/000000010000000000000001", "@data/pg_wal=wal"
 
@@ -787,6 +818,7 @@ main(void)
 		TEST(test_join_of_run),
 		TEST(test_interrupted_replacement),
 		TEST(test_rebuilt_host_does_not_join_twice),
+		TEST(test_setup_takes_another_spelling_of_its_address),
 		TEST(test_order_of_a_replacement),
 		TEST(test_places_of_a_clone),
 		TEST(test_only_an_unfinished_clone_is_removed),

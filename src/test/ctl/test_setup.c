@@ -158,6 +158,7 @@ test_new_host_joins_only_a_primary(void **state)
 		{JOINS, {LEADS("h3", "f")}},
 		{WAITS "a primary", {LEADS("h2", "f"), "~<roll call"}},
 		{WAITS "a primary", {LEADS("h1", "f")}},
+		{WAITS "a primary", {LEADS("10.0.0.1", "f"), "h1 is 10.0.0.1"}},
 		{WAITS "a primary", {"login at h2=leader_host=,leader_port=,is_promoted=f"}},
 
 		/* A plain server refuses the login too. */
@@ -177,6 +178,7 @@ test_member_stays_what_it_is(void **state)
 	static const Case cases[] = {
 		{"done: *keeps its secret*<join with its own secret>\nas before"},
 		{"done: *<join with its own", {STOPPED}},
+		{"done: *<join with its own", {STOPPED, "--replace-data", "+data/recovery.signal", "~<start"}},
 		{"done: *would start the server\nchanged", {STOPPED, "--dry-run"}},
 		{WAITS "a primary", {"no login at h2"}},
 		{WAITS "a primary", {"no login at h2", "--dry-run"}},
