@@ -306,8 +306,8 @@ foreach my $document (grep { !m{^CHANGELOG|/internals/} } @texts)
 	my @faults = $text =~ m{(postgresql[/@-]\d\d\b|\b\d\d[/-]main)}g;
 	push @faults, '$PG_MAJOR is not defined'
 	  if $text =~ /\$PG_MAJOR/
-	  && index($text, 'setup.md#before-you-begin') < 0
-	  && index($text, '`PG_MAJOR=$(ls /etc/postgresql)`') < 0;
+	  && $document ne 'docs/guide/setup.md'
+	  && index($text, 'setup.md#before-you-begin') < 0;
 	is("@faults", '', "the examples of $document name no version");
 }
 

@@ -332,7 +332,6 @@ sub run
 			'Join from a standby',
 			'Join from a backup',
 			'A delayed standby',
-			'Move the data directory',
 			'The same command on every host'
 		]);
 	is(join('', $site->left_out($_, @{ $recipes{$_} // [] })),
