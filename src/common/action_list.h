@@ -146,8 +146,8 @@ ACTION(ACTION_RESTORE_BACKUP, "restore_backup",
 ACTION(ACTION_RESUME, "resume",
 	   "Run \"pg_leaderctl resume\".")
 ACTION(ACTION_FINISH_LEAVE, "finish_leave",
-	   "[Run \"pg_leaderctl leave\" on each host on which that has not finished|Take the other servers out of the "
-	   "cluster too].")
+	   "If the cluster is being taken apart, [run \"pg_leaderctl leave\" on each host on which that has not "
+	   "finished|take the other servers out of it too].")
 ACTION(ACTION_FINISH_UPGRADE, "finish_upgrade",
 	   "Wait if \"pg_leaderctl upgrade\" still runs on all hosts.  Otherwise, run it again to finish, or run "
 	   "\"pg_leaderctl upgrade --undo\" on each host to keep the old version.")

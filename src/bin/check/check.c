@@ -153,6 +153,8 @@ check_status(CtlCheck *check)
 			check->servers[server].is_plain = ctl->nodes[server].plain != NULL;
 			check->servers[server].is_plain_primary =
 				ctl->nodes[server].plain && ctl_view_is_open_primary(&ctl->nodes[server]);
+			check->servers[server].has_own_database = check->servers[server].is_plain_primary &&
+				ctl_view_shares_database(ctl->servers, ctl->nodes, ctl->count, server, ctl->limit_us);
 			check->servers[server].hangs = ctl->nodes[server].has_timed_out && ctl->nodes[server].was_accepted;
 		}
 	}

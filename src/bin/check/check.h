@@ -76,6 +76,8 @@ typedef struct CtlCheckedServer
 	LoginFailure failure;		/* why it is unreachable */
 	bool		is_plain;		/* it answers, but does not run pg_leader */
 	bool		is_plain_primary;	/* the same, and it is not in recovery */
+	bool		has_own_database;	/* such a primary has the members'
+									 * database */
 	bool		hangs;			/* its host accepts a connection, but it is
 								 * silent */
 	bool		is_foreign;		/* it answers for another cluster */

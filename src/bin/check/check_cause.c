@@ -576,7 +576,8 @@ find_leavers(CtlCheck *check)
 
 		/* The voter leaves as the primary, and all others as standbys. */
 		if (server == CTL_NONE || !check->servers[server].is_plain ||
-			check->servers[server].is_plain_primary != (id == voter))
+			check->servers[server].is_plain_primary != (id == voter) ||
+			(id == voter && !check->servers[server].has_own_database))
 			continue;
 		check->nodes[id].has_left = true;
 		check->has_plain_primary |= id == voter;
@@ -611,9 +612,14 @@ explain_leave(CtlCheck *check)
 	cause->record.text = check->has_plain_primary ?
 		ctl_check_text(check, "node %d has left the cluster, and takes writes as a plain primary; the other nodes "
 					   "receive no WAL until they have left too", ctl_check_only_voter(check)) :
-		ctl_check_text(check, "node %d has left the cluster, and %s", first, cause->record.text);
+		ctl_check_text(check, "node %d runs without pg_leader, and %s", first, cause->record.text);
 	cause->record.action = ACTION_FINISH_LEAVE;
-	cause->record.next_action = ACTION_NONE;
+
+	/*
+	 * A cluster may be meant to have one voter, and a replica may have lost
+	 * pg_leader by mistake.
+	 */
+	cause->record.next_action = check->has_plain_primary ? ACTION_NONE : ACTION_RESTORE_PRELOAD;
 	for (CtlFinding *finding = check->findings; finding < check->findings + check->finding_count; finding++)
 	{
 		int			id = subject_of(check, finding);

@@ -556,6 +556,27 @@ ctl_view_compare_primaries(const CtlNode *one, const CtlNode *other)
 		CTL_PRIMARIES_SINGLE;
 }
 
+bool
+ctl_view_shares_database(const CtlServers *servers, const CtlNode *nodes, int count, int primary, int64 limit_us)
+{
+	const char *identifier = either_field(&nodes[primary], CTL_STATUS_SYSTEM_IDENTIFIER, PLAIN_SYSTEM_IDENTIFIER);
+	CtlNode    *again = pg_malloc0(count * sizeof(CtlNode));
+	bool	   *chosen = pg_malloc(count * sizeof(bool));
+	bool		is_shared = false;
+
+	for (int i = 0; i < count; i++)
+		chosen[i] = identifier && i != primary && nodes[i].state == CTL_ANSWERED;
+	ctl_query_ask_aside(servers, nodes, again, count, chosen, "SELECT system_identifier FROM pg_control_system()",
+						ctl_clock_now_us() + limit_us);
+	for (int i = 0; identifier && i < count; i++)
+		is_shared |= chosen[i] && again[i].state == CTL_ANSWERED &&
+			strcmp(PQgetvalue(again[i].result, 0, 0), identifier) == 0;
+	ctl_query_end(again, count);
+	pg_free(again);
+	pg_free(chosen);
+	return is_shared;
+}
+
 CtlPrimaries
 ctl_view_judge_split_brain(const CtlNode *nodes, int count)
 {

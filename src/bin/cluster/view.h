@@ -315,6 +315,13 @@ extern bool ctl_view_agrees(const CtlNode *node, const CtlSummary *summary);
 extern CtlPrimaries ctl_view_compare_primaries(const CtlNode *one,
 											   const CtlNode *other);
 
+/*
+ * Has one of the nodes that have answered ctl_view_ask_status() the same database as the primary nodes[primary]?
+ * This asks them, because a standby's status does not tell.
+ */
+extern bool ctl_view_shares_database(const CtlServers *servers, const CtlNode *nodes, int count, int primary,
+									 int64 limit_us);
+
 /* Returns the worst result of ctl_view_compare_primaries() among all pairs of the nodes. */
 extern CtlPrimaries ctl_view_judge_split_brain(const CtlNode *nodes, int count);
 

@@ -602,6 +602,9 @@ test_one_node_is_blamed_only_if_others_log_in(void **state)
 	}
 }
 
+/* Whether the primary that runs without pg_leader has a new database, as on a rebuilt host. */
+static bool is_rebuilt = false;
+
 /* Concludes on a cluster in which the server of one node runs without pg_leader.  Returns the first action. */
 static FindingAction
 action_for_plain(int id, bool is_primary, bool has_one_voter)
@@ -612,6 +615,7 @@ action_for_plain(int id, bool is_primary, bool has_one_voter)
 	check->leader_id = id == 0 ? CTL_NONE : 0;
 	check->servers[id].is_plain = true;
 	check->servers[id].is_plain_primary = is_primary;
+	check->servers[id].has_own_database = is_primary && !is_rebuilt;
 	lose(id, LOGIN_FAILURE_OTHER_CLUSTER);
 	add(FINDING_ONE_COPY, CTL_NONE, CTL_NONE)->action = ACTION_PROMOTE_TO_VOTER;
 	if (id == 0)
@@ -631,6 +635,14 @@ test_a_leave_is_no_outage(void **state)
 			assert_int_equal(check->findings[i].cause, 0);
 		assert_int_not_equal(action_for_plain(id, id == 0, false), ACTION_FINISH_LEAVE);
 	}
+
+	assert_int_equal(action_for_plain(1, false, true), ACTION_FINISH_LEAVE);
+	assert_int_equal(check->findings[0].record.next_action, ACTION_RESTORE_PRELOAD);
+
+	is_rebuilt = true;
+	assert_int_not_equal(action_for_plain(0, true, true), ACTION_FINISH_LEAVE);
+	assert_int_not_equal(check->writes, CTL_WRITES_TAKEN);
+	is_rebuilt = false;
 
 	/* A primary that has merely lost pg_leader starts as a standby. */
 	assert_int_equal(action_for_plain(0, false, true), ACTION_FINISH_JOIN_OR_LEAVE);
