@@ -163,7 +163,7 @@ $_->finish foreach $unanswered, $stalled;
 @stopped = ();
 like(
 	$silence,
-	qr/does not answer.*no answer within 10 s.*MTU/s,
+	qr/does not answer.*no answer within [\d.]+ s.*MTU/s,
 	'join gives up on a silent server');
 like(
 	$stall,

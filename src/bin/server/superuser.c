@@ -13,6 +13,7 @@
 #include "bin/lib/conninfo.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
+#include "bin/output/result.h"
 #include "bin/server/local.h"
 #include "bin/server/postmaster.h"
 #include "bin/server/superuser.h"
@@ -38,13 +39,15 @@ ctl_superuser_try_connect(const CtlLocal *local, const char *database, char **er
 
 /*
  * Logs in at the database "postgres", as ctl_superuser_try_connect() does.  While the server does not answer at all,
- * this tries again, and fails at --timeout.
+ * this tries again, and fails at --timeout.  That option does not break off a change that has begun.
  */
 static PGconn *
 await_answer(const CtlLocal *local, char **error)
 {
 	CtlWait		wait = ctl_wait_begin(PATIENCE_S * US_PER_S);
 
+	if (ctl_result_has_changed())
+		wait = ctl_wait_begin_fixed(PATIENCE_S * US_PER_S);
 	do
 	{
 		CtlWait		attempt = ctl_wait_begin_fixed(SILENCE_US);
