@@ -143,10 +143,10 @@ settle();
 
 # --- All at once
 
-is( setup('--stop-in-turn=3600', @all),
+is( setup('--stop-in-turn=1500', @all),
 	'true true true',
 	'the option is a change');
-is(setup('--stop-in-turn=3600', @all), 'false false false', '... once');
+is(setup('--stop-in-turn=1500', @all), 'false false false', '... once');
 
 my @left = @all;
 systemctl('stop --no-block', @all);

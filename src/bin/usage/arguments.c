@@ -236,8 +236,8 @@ take_local_option(int code, const char *value, CtlLocalOptions *local)
 			return strcmp(value, "on") == 0 || strcmp(value, "off") == 0 ? NULL : "on or off";
 		case OPTION_STOP_IN_TURN:
 			local->stop_in_turn = value;
-			return read_number(value, &seconds) && seconds <= SECONDS_MAX ? NULL :
-				"a whole number of seconds from 0 to " CppAsString2(SECONDS_MAX);
+			return read_number(value, &seconds) && seconds <= STOP_IN_TURN_MAX ? NULL :
+				"a whole number of seconds from 0 to " CppAsString2(STOP_IN_TURN_MAX);
 		case OPTION_HTTP_ADDRESS:
 			local->http_address = value;
 			return ctl_http_is_address(value) ? NULL : "a port from 1 to 65535, HOST:PORT, or off";

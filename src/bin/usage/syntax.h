@@ -20,6 +20,9 @@
 #define PAUSE_DEFAULT_S			5
 #define SECONDS_MAX				86400
 
+/* systemd forces a reboot after 30 minutes, and the server has to stop cleanly before that. */
+#define STOP_IN_TURN_MAX		1500
+
 /* What a command works on. */
 typedef enum CtlScope
 {
