@@ -227,6 +227,14 @@ check_creator(const Run *run)
  * ----------
  */
 
+/* Does the host only join, because it knows of a cluster, or was told to replace a node or its own data? */
+static bool
+only_joins(const Run *run, const Sighting *seen)
+{
+	return run->is_addressed || seen->has_cluster || run->options.replace_data ||
+		run->options.replaced_id >= 0 || run->options.replaced_name;
+}
+
 /*
  * Returns what the host waits for if it has nothing to ask the others, and otherwise NULL.  A server would complain
  * of such a question.
@@ -234,7 +242,7 @@ check_creator(const Run *run)
 static const char *
 find_awaited(const Run *run, const Sighting *seen)
 {
-	if (run->socket < 0 || run->is_addressed || seen->has_cluster)
+	if (run->socket < 0 || only_joins(run, seen))
 		return "a primary";
 	if (find_pledge(run) == PLEDGE_OTHER && strchr(run->pledge, '/'))
 		return psprintf("%.*s to create the cluster", (int) strcspn(run->pledge, "/"), run->pledge);
@@ -276,7 +284,7 @@ decide(Run *run, const CtlSetup *setup)
 			return STEP_FOLLOW;
 		if (run->socket < 0 && !is_member && !holds_port)
 			ctl_roll_call_open(run);
-		if (run->is_addressed || seen.has_cluster)
+		if (only_joins(run, &seen))
 			run->volume = Min(run->volume, ANSWER_BOUND);
 		ctl_roll_call_begin(run);
 		if ((awaited = find_awaited(run, &seen)) != NULL)
@@ -306,7 +314,7 @@ decide(Run *run, const CtlSetup *setup)
 		ctl_wait_announce(&wait, awaited);
 	} while (!ctl_wait_is_over(&wait));
 
-	if (run->is_dry && !is_member)
+	if (run->is_dry)
 	{
 		ctl_say("nothing was changed; without --dry-run, the command would wait for %s", awaited);
 		ctl_result_set_text("step", "wait");

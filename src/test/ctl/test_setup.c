@@ -164,6 +164,7 @@ test_new_host_joins_only_a_primary(void **state)
 		/* A plain server refuses the login too. */
 		{WAITS "*does not answer*refuses the nodes' login", {"login at h2=refused"}},
 		{CREATES, {"login at h2=refused", "no answer"}},
+		{WAITS "a primary", {"login at h2=refused", "no answer", "--replace-data"}},
 		{JOINS, {"login at h2=refused", "datagrams=288PGLD\2"}},
 		{WAITS "a primary", {"login at h2=starting", "datagrams=288PGLD\2"}}
 	};
@@ -181,7 +182,7 @@ test_member_stays_what_it_is(void **state)
 		{"done: *<join with its own", {STOPPED, "--replace-data", "+data/recovery.signal", "~<start"}},
 		{"done: *would start the server\nchanged", {STOPPED, "--dry-run"}},
 		{WAITS "a primary", {"no login at h2"}},
-		{WAITS "a primary", {"no login at h2", "--dry-run"}},
+		{"done: *would wait for a primary\nchanged", {"no login at h2", "--dry-run"}},
 		{"done: *<init with its own secret>", {"+" PLEDGE "=h1:5432/1", "+node/" CREATING_FILE, "!" PLEDGE}},
 		{"done: *<join with its own secret>\nchanged", {"+" PLEDGE "=h2:5432/1", "!" PLEDGE}},
 		{"refused: *init\" is unfinished", {"+node/" CREATING_FILE}},
