@@ -8,7 +8,7 @@
     fail_msg: Set pg_leader_package and pg_leader_secret, and put this host in the group pg_leader.
     quiet: true
 
-# Check mode needs the files too.  They are in memory, and only for as long as the role runs.
+# Check mode needs the files too.  They exist only for as long as the role runs.
 - name: Make a temporary directory
   ansible.builtin.command:
     argv: [sh, -ec, 'folder=$(mktemp -d /run/pg_leader_role.XXXXXXXX); chmod 711 "$folder"; echo "$folder"']
@@ -28,8 +28,9 @@
         - name: Set up the node
           ansible.builtin.import_tasks: node.yml
 
+        # An import would test the condition for each task, and so go on at another host after a failure.
         - name: Configure and restart the cluster, from one of its hosts
-          ansible.builtin.import_tasks: cluster.yml
+          ansible.builtin.include_tasks: cluster.yml
           when: _pg_leader_members | length > 0 and inventory_hostname == _pg_leader_members[0].host
 
   always:
