@@ -360,13 +360,24 @@ waits_once_ok(
 	[ 'the local server to answer',   'repair-login',  on_host($primary) ],
 	[ 'the local server to answer',   qw(leave --yes), on_host($third) ]);
 
+# Whoever asks for a switchover in an outage does not mean the primary that ends it.
+{
+	local $ENV{PGCONNECT_TIMEOUT} = 10;
+	my $output = '';
+	my $run    = begin(\$output, 'switchover', '--timeout=3600', @here);
+
+	$run->pump until $output =~ /waiting for a primary/ || !$run->pumpable;
+	$database->thaw($_) foreach $third, $primary;
+	$run->finish;
+	like(
+		$output,
+		qr/no switchover was made, as there was no leader at first/,
+		'switchover leaves alone a primary that it has waited for');
+}
+
 # --- Both are down
 
-foreach my $id ($third, $primary)
-{
-	$database->thaw($id);
-	$database->stop('immediate', $id);
-}
+$database->stop('immediate', $_) foreach $third, $primary;
 $database->wait_for_sql($standby, 'SELECT pg_leader_leader_id() IS NULL');
 
 # The node that has made the cluster finds the others also while its own server is down.

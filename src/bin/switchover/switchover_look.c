@@ -114,6 +114,7 @@ ctl_switchover_find_primary(Switchover *run)
 {
 	Ctl		   *ctl = run->ctl;
 	int			answered = 0;
+	bool		lacked_leader;
 	const CtlNode *primary;
 	const CtlNode *rival;
 	CtlWait		wait = ctl_wait_begin(SETTLE_LIMIT_US);
@@ -123,6 +124,8 @@ ctl_switchover_find_primary(Switchover *run)
 		wait = ctl_wait_backdate(wait);
 	run->former.node_id = -1;
 	ctl_switchover_look(run, &wait);
+	lacked_leader = awaits_primary(run) && !run->ticket->is_shared &&
+		!ctl_view_some_leads(ctl->nodes, ctl->count, NULL);
 	while (awaits_primary(run) && ctl_switchover_look_again(run, &wait, "a primary"))
 		;
 	for (int i = 0; i < ctl->count; i++)
@@ -139,6 +142,12 @@ ctl_switchover_find_primary(Switchover *run)
 	primary = ctl_view_find_primary(ctl->nodes, ctl->count, &rival);
 	if (primary && ctl_switchover_is_primary(primary))
 	{
+		/* The user wanted to leave the failed primary, and not its successor. */
+		if (lacked_leader && ctl->node_id < 0 && !ctl->zones.head)
+			return ctl_switchover_fail(run, CTL_NO,
+									   pg_strdup("no switchover was made, as there was no leader at first"),
+									   psprintf("Server %s is the primary now.", ctl_print_server(primary)),
+									   "Run the command again if that server is to hand over.");
 		run->former = ctl_switchover_target_of(primary);
 		run->former_index = (int) (primary - ctl->nodes);
 		run->former_started_at = strtoll(ctl_view_text(primary, "started_at"), NULL, 10);
