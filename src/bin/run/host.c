@@ -321,6 +321,12 @@ decide(Run *run, const CtlSetup *setup)
 		return STEP_WAIT;
 	}
 	ctl_wait_give_up(&wait, awaited);
+	if (!is_member && !only_joins(run, &seen) && find_pledge(run) == PLEDGE_OTHER)
+		ctl_fail(psprintf("gave up waiting for %s", awaited),
+				 psprintf("This host has agreed to that in file \"%s\".",
+						  ctl_local_node_file(run->local, RUN_PLEDGE_FILE)),
+				 "Run the command on all hosts with the list that they had then, in the same order, and see what that "
+				 "host reports.");
 	ctl_fail(psprintf("gave up waiting for %s", awaited), seen.refusal,
 			 "Run the command on all listed hosts, with the same list and secret, and open their ports to each other.");
 }

@@ -28,7 +28,7 @@ ctl_login_error_report(const char *server, LoginFailure failure, const char *err
 	if (failure == LOGIN_FAILURE_PASSWORD)
 		ctl_fail(psprintf("server %s does not accept the password in the join file", server), error,
 				 "Run \"pg_leaderctl init\" on a node to renew its join file, and copy that.  "
-				 "Name the copy with --secret-file.  "
+				 "Give --secret-file that copy, or the secret with which the cluster was created.  "
 				 "If the role was changed by mistake, run \"pg_leaderctl repair-login\" on the leader's host.");
 	if (failure == LOGIN_FAILURE_ROLE)
 		ctl_fail(psprintf("server %s does not let role \"" NODE_ROLE "\" log in", server), error,

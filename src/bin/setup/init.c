@@ -269,6 +269,14 @@ plan_server(CtlSetup *setup, const CtlNewData *new_data, bool is_configured, boo
 	int			udp_socket = -1;
 	CtlWait		listening;
 
+	/*
+	 * A host that was rebuilt has no file that shows it to be a member.  A
+	 * force has its own checks for data that has been a node's, which the
+	 * remains of its cluster may well address.  "run" has asked all nodes.
+	 */
+	bool		listens = !is_configured && !local->is_private &&
+	(!setup->options->force || !ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)));
+
 	ctl_setup_choose_address(setup, former_address ? former_address : ctl_address_of_host());
 	if (!is_configured || !ctl_postmaster_is_running(local))
 		udp_socket = ctl_address_bind(setup->host, setup->udp_port, true);
@@ -276,6 +284,13 @@ plan_server(CtlSetup *setup, const CtlNewData *new_data, bool is_configured, boo
 	ctl_http_choose_address(setup, NULL);
 	if (!is_configured)
 		check_host(setup, is_plain);
+
+	/*
+	 * Nobody is to be asked to stop the other nodes for a force that is
+	 * refused anyway.
+	 */
+	if (listens && setup->options->force)
+		ctl_udp_check_unaddressed(setup, udp_socket, &listening);
 	if (setup->options->force)
 		ctl_force_confirm(setup);
 	connection = is_plain ? check_server(setup) : NULL;
@@ -297,14 +312,7 @@ plan_server(CtlSetup *setup, const CtlNewData *new_data, bool is_configured, boo
 		examine_server(setup, connection);
 	ctl_patroni_start_at_boot(local);
 	ctl_setup_verify(setup, control);
-
-	/*
-	 * A host that was rebuilt has no file that shows it to be a member.  A
-	 * force has its own checks for data that has been a node's, which the
-	 * remains of its cluster may well address.  "run" has asked all nodes.
-	 */
-	if (!is_configured && !local->is_private &&
-		(!setup->options->force || !ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE))))
+	if (listens && !setup->options->force)
 		ctl_udp_check_unaddressed(setup, udp_socket, &listening);
 	if (udp_socket >= 0)
 		close(udp_socket);

@@ -284,6 +284,7 @@ test_server_has_to_be_new_to_clusters(void **state)
 		{"refused: *a running cluster", {"datagrams=224PGLD\1"}},
 		{"refused: *a running cluster", {"datagrams=0,17pg_leaderctl join,288PGLD\2", "no --dry-run"}},
 		{"refused: *a running cluster", {"datagrams=288PGLD\2", "--force"}},
+		{"refused: *a running cluster", {"datagrams=288PGLD\2", "--force", "no --dry-run", "no --yes"}},
 		{FIRST_NODE, {"datagrams=288PGLD\2", "--force", "+data/" TIMELINE_FILE}},
 		{"refused: *a running cluster", {"datagrams=0", "at pause: at pause: at pause: a node sends"}},
 		{FIRST_NODE, {"datagrams=0", "at pause: at pause: at pause: at pause: a node sends"}},

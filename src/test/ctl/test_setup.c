@@ -128,7 +128,7 @@ test_creation(void **state)
 		{WAITS "*this node knows", {"+node/" NODE_JOIN_FILE}},
 		{WAITS "*this node knows", {UNUSED, USED, "+node/" NODE_STATE "/"}},
 		{WAITS "*this node knows", {"+" PLEDGE "=" PLEDGE_MEMBER}},
-		{WAITS "h2:5432 to create", {"+" PLEDGE "=h2:5432/1", "~<roll call"}},
+		{WAITS "h2:5432 to create*agreed to that in file", {"+" PLEDGE "=h2:5432/1", "~<roll call"}},
 		{WAITS "a primary", {"datagrams=288PGLD\2"}},
 		{CREATES, {"datagrams=288noise"}},
 
