@@ -334,7 +334,7 @@ type_on($primary, 'pg_leaderctl leave --yes');
 my $has_left =
   qr/ primary left .* has left the cluster, and takes writes as a plain primary/;
 my $only_leave =
-  qr/\[leader_missing\] Remedy: Run "pg_leaderctl leave" on each host(?!.*(?:Remedy|no writes))/;
+  qr/\[leader_missing\] Remedy: If [^.]* run "pg_leaderctl leave" on each host(?!.*(?:Remedy|no writes))/;
 listed_ok($victim, qr/$has_left.*$only_leave/,
 	'a primary that has left is no outage');
 type_on($victim, 'pg_leaderctl leave');

@@ -198,7 +198,8 @@ $site->settle;
 
 # --- A node that was removed comes back as the options say
 
-my $removed = ($site->primary + 1) % @all;
+# It must not be db2, which is the first of the list.
+my $removed = $site->primary == 0 ? 1 : 0;
 $site->run([$removed],         'server stop');
 $site->run([ $site->primary ], "pg_leaderctl remove db$removed");
 like(
