@@ -13,6 +13,7 @@ use JSON::PP;
 use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Ctl;
+use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 use Sys::Hostname;
 use Test::More;
@@ -180,6 +181,34 @@ $line = changes('primary has priority 0',
 	sub { $database->reload($old, priority => 0) });
 is($line->{requested_by}, undef, 'an earlier request is not blamed');
 
+# The standbys renew the lease, but take no WAL.
+$database->wait_for_standbys($primary);
+$database->reload($primary, stall_timeout => 0);
+my @receivers =
+  map { $database->value($_, 'SELECT pid FROM pg_stat_wal_receiver') }
+  $database->others($primary);
+PgLeader::Process::suspend($_) foreach @receivers;
+$database->ask($primary, 'CHECKPOINT');
+my $held_term = $database->value($primary, 'SELECT pg_leader_term()');
+$database->wait_for(
+	sub {
+		my (undef, $length, $of_term) =
+		  unpack('q q L', last_pause_of($primary));
+		$of_term == $held_term && $length == -1;
+	},
+	'a pause for lack of confirmations');
+my $waited_at = $database->value($primary, 'SELECT now()');
+kill 'CONT', @receivers;
+eventually
+{
+	$database->value_is(
+		$primary,
+		"SELECT writes_stopped >= '2 s' FROM pg_leader_write_pauses"
+		  . " WHERE '$waited_at' BETWEEN resumed_at - writes_stopped AND resumed_at",
+		't',
+		'the time in which commits only wait is a pause');
+};
+
 # Stops the standbys, and returns a time at which the primary has refused writes.
 sub takes_lease_away
 {
@@ -193,15 +222,17 @@ $database->wait_for_standbys($primary);
 my $refused_at = takes_lease_away();
 $database->start($_) foreach $database->others($primary);
 $database->wait_for_primary;
+
+# A standby that shuts down slowly renews the lease for a while after its last confirmation.
+my $reasons = 'primary had no lease|standbys confirmed no WAL';
 my $pause =
-  "SELECT reason || '|' || primary_name FROM pg_leader_write_pauses WHERE '$refused_at'"
+  "SELECT primary_name FROM pg_leader_write_pauses WHERE reason ~ '$reasons' AND '$refused_at'"
   . ' BETWEEN resumed_at - writes_stopped AND resumed_at';
 eventually
 {
-	$database->value_is(
-		$_, $pause,
-		"primary had no lease|db$primary",
-		"node $_ lists a pause within the term") foreach $database->ids;
+	$database->value_is($_, $pause, "db$primary",
+		"node $_ lists a pause within the term")
+	  foreach $database->ids;
 };
 my $paused = $primary;
 
@@ -252,9 +283,7 @@ $database->value_is(
 	'... with the time since the primary began to refuse writes');
 eventually
 {
-	$database->value_is(
-		$paused, $pause,
-		"primary had no lease|db$paused",
+	$database->value_is($paused, $pause, "db$paused",
 		'the pauses survive too');
 };
 $database->wait_for_log($old, qr/ignoring file .* because it is damaged/);
@@ -269,7 +298,7 @@ eventually
 sub changes_in
 {
 	return
-	  scalar grep { $_->{reason} !~ /^primary had no |canceled$/ }
+	  scalar grep { $_->{reason} !~ /^primary had no |canceled$|no WAL$/ }
 	  rows_of($_[0]);
 }
 
@@ -277,7 +306,7 @@ my ($status, $out) = ctl('history', $all);
 is(changes_in($out), scalar @$lines, 'history shows each change once');
 like(
 	$out,
-	qr/priority 0 *\n(?s:.*)\| +\| db$paused +\| +\d+\.\d\d s \| primary had no lease *\n(?s:.*)no primary at start/,
+	qr/priority 0 *\n(?s:.*)\| +\| db$paused +\| +\d+\.\d\d s \| (?:$reasons) *\n(?s:.*)no primary at start/,
 	'... and a pause between them');
 like(
 	$out,

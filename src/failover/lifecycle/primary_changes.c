@@ -26,10 +26,11 @@
  * writes stopped, as after a restart of all nodes, the time of the old primary's last commit or checkpoint stands
  * in.
  *
- * A primary can also refuse writes for a while and then resume, as when it lacks the lease.  Its ticker puts these
- * pauses into a second list, which is replicated and stored in the same way.  The first list cannot take them,
- * because all versions keep one line for each term there.  A pause that has not ended tells the next primary when
- * writes stopped, but is not shown, since that primary's line counts the same time.
+ * A primary can also refuse writes for a while and then resume, as when it lacks the lease, or be unable to complete
+ * them for lack of standbys.  Its ticker puts these pauses into a second list, which is replicated and stored in the
+ * same way.  The first list cannot take them, because all versions keep one line for each term there.  A pause that
+ * has not ended tells the next primary when writes stopped, but is not shown, since that primary's line counts the
+ * same time.
  *
  * No decision depends on anything in this file.
  *
@@ -49,6 +50,7 @@
 #include "common/server_files.h"
 #include "failover/lifecycle/primary_changes.h"
 #include "failover/room/room_watch.h"
+#include "failover/server/walsenders.h"
 #include "failover/wal/wal_message.h"
 #include "guc_values.h"
 #include "internals/redo_hook.h"
@@ -78,7 +80,10 @@
  */
 #define SILENT_TIMEOUTS		4
 
-/* A pause of writes that has lasted this long is stored before it ends. */
+/*
+ * A pause of writes that has lasted this long is stored before it ends.  A shorter wait for the standbys is no
+ * pause at all, because each commit has to wait for them.
+ */
 #define LONG_PAUSE_MS		2000
 
 /* The first and the longest pause between attempts to write the file. */
@@ -104,7 +109,8 @@ typedef enum ChangeCause
 	CAUSE_RESIGNED,
 	CAUSE_NO_LEASE,
 	CAUSE_NO_ROOM,
-	CAUSE_CANCELED
+	CAUSE_CANCELED,
+	CAUSE_UNCONFIRMED
 } ChangeCause;
 
 static const char *const reasons[] = {
@@ -120,7 +126,8 @@ static const char *const reasons[] = {
 	[CAUSE_RESIGNED] = "primary resigned",
 	[CAUSE_NO_LEASE] = "primary had no lease",
 	[CAUSE_NO_ROOM] = "primary had no space or IDs",
-	[CAUSE_CANCELED] = "switchover canceled"
+	[CAUSE_CANCELED] = "switchover canceled",
+	[CAUSE_UNCONFIRMED] = "standbys confirmed no WAL"
 };
 
 /* Where each list is kept in the WAL and on disk. */
@@ -200,7 +207,8 @@ static SharedChanges *shared = NULL;
 static bool
 is_pause(const PrimaryChange *line)
 {
-	return line->cause == CAUSE_NO_LEASE || line->cause == CAUSE_NO_ROOM || line->cause == CAUSE_CANCELED;
+	return line->cause == CAUSE_NO_LEASE || line->cause == CAUSE_NO_ROOM || line->cause == CAUSE_CANCELED ||
+		line->cause == CAUSE_UNCONFIRMED;
 }
 
 /* A term has one change of primary, but any number of pauses, which differ in their times. */
@@ -357,6 +365,25 @@ follow_pause(int64 length_ms, bool has_ended)
 }
 
 /*
+ * Returns since when the commit position has stood still although there is more WAL, so that no commit could be
+ * acknowledged.  Returns "now_ns" if it does not.
+ */
+static uint64
+unconfirmed_since_ns(uint64 now_ns)
+{
+	static XLogRecPtr stands_at = InvalidXLogRecPtr;
+	static uint64 since_ns = 0;
+	XLogRecPtr	committed = guc_commit_quorum ? walsenders_committed() : InvalidXLogRecPtr;
+
+	if (!XLogRecPtrIsInvalid(committed) && committed >= GetFlushRecPtr(NULL))
+		committed = InvalidXLogRecPtr;
+	if (XLogRecPtrIsInvalid(committed) || committed != stands_at)
+		since_ns = now_ns;
+	stands_at = committed;
+	return since_ns;
+}
+
+/*
  * Brings accepted_ns up to date.  If the server accepted writes at the previous call, it has done so until now,
  * or until its lease ended.  That holds because whatever else ends writes wakes the ticker process, which then
  * calls this at once.
@@ -377,6 +404,9 @@ primary_changes_observe(const RaftView *view)
 	uint64		room_until_ns = room_watch_accepted_until_ns();
 	bool		has_room = room_until_ns > now_ns;
 	bool		has_lapsed = accepts_until_ns != 0 && accepts_until_ns < now_ns;
+	uint64		confirmed_until_ns;
+	bool		is_confirmed;
+	bool		begins_pause;
 	int64		refused_ms;
 
 	if (accepts_until_ns != 0 && present_pause.cause == CAUSE_UNKNOWN)
@@ -391,19 +421,29 @@ primary_changes_observe(const RaftView *view)
 	if (accepted_ns == 0)
 		return;
 
+	confirmed_until_ns = unconfirmed_since_ns(now_ns);
+	is_confirmed = now_ns - confirmed_until_ns < LONG_PAUSE_MS * CLOCK_NS_PER_MS;
+	begins_pause = present_pause.cause == CAUSE_UNKNOWN &&
+		(has_lapsed || !has_room || accepts_until_ns == 0 || !is_confirmed);
+
+	/* Commits may have waited already, as for the rest of a lease. */
+	if (begins_pause)
+		accepted_ns = Min(accepted_ns, confirmed_until_ns);
 	refused_ms = (now_ns - Max(accepted_ns, resumed_ns)) / CLOCK_NS_PER_MS;
-	if (present_pause.cause == CAUSE_UNKNOWN && (has_lapsed || !has_room || accepts_until_ns == 0))
+	if (begins_pause)
 	{
 		present_pause.changed_at = GetCurrentTimestamp() - refused_ms * 1000;
 		present_pause.term = term;
 		if (!has_room)
 			present_pause.cause = CAUSE_NO_ROOM;
+		else if (has_lapsed || status == WRITES_REFUSED)
+			present_pause.cause = CAUSE_NO_LEASE;
 		else
-			present_pause.cause = has_lapsed || status == WRITES_REFUSED ? CAUSE_NO_LEASE : CAUSE_CANCELED;
+			present_pause.cause = is_confirmed ? CAUSE_CANCELED : CAUSE_UNCONFIRMED;
 	}
 	if (present_pause.cause == CAUSE_UNKNOWN)
 		return;
-	follow_pause(refused_ms, has_room && accepts_until_ns > now_ns);
+	follow_pause(refused_ms, has_room && is_confirmed && accepts_until_ns > now_ns);
 	if (present_pause.cause == CAUSE_UNKNOWN)
 		accepted_ns = resumed_ns = now_ns;
 }

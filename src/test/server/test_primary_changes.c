@@ -208,6 +208,21 @@ room_watch_accepted_until_ns(void)
 	return room_until_ns;
 }
 
+static XLogRecPtr committed_lsn = 1;
+static XLogRecPtr flushed_lsn = 1;
+
+XLogRecPtr
+walsenders_committed(void)
+{
+	return committed_lsn;
+}
+
+XLogRecPtr
+GetFlushRecPtr(TimeLineID *timeline)
+{
+	return flushed_lsn;
+}
+
 TimestampTz
 GetCurrentTimestamp(void)
 {
@@ -278,6 +293,46 @@ test_each_pause_is_listed_once(void **state)
 	assert_pause(4, CAUSE_NO_ROOM, 21500, 300);
 }
 
+/* A turn of a primary whose lease is long. */
+static int
+turn_with_wal(uint64 at_ms, XLogRecPtr committed, XLogRecPtr flushed)
+{
+	committed_lsn = committed;
+	flushed_lsn = flushed;
+	return turn(at_ms, WRITES_TAKEN, at_ms + 9000);
+}
+
+/* This goes on from the state that the previous test has left. */
+static void
+test_commits_that_wait_are_a_pause(void **state)
+{
+	/* An idle primary has no pause, nor has one whose standbys lag. */
+	guc_commit_quorum = true;
+	assert_int_equal(turn_with_wal(22000, 10, 10), 0);
+	assert_int_equal(turn_with_wal(26000, 10, 20), 0);
+	assert_int_equal(turn_with_wal(27999, 10, 90), 0);
+	assert_int_equal(turn_with_wal(28000, 11, 90), 0);
+	assert_int_equal(turn_with_wal(29999, 11, 90), 0);
+
+	assert_int_equal(turn_with_wal(30000, 11, 90), 1);
+	assert_pause(0, CAUSE_UNCONFIRMED, 28000, -1);
+	assert_int_equal(turn_with_wal(35000, 11, 95), 1);
+	assert_int_equal(turn_with_wal(36000, 12, 95), 1);
+	assert_pause(0, CAUSE_UNCONFIRMED, 28000, 8000);
+
+	/* The wait before the lease ends counts, and so does that after it. */
+	assert_int_equal(turn(36500, WRITES_TAKEN, 37000), 1);
+	assert_int_equal(turn(37100, WRITES_REFUSED, 0), 1);
+	assert_int_equal(turn_with_wal(39000, 12, 95), 2);
+	assert_int_equal(turn_with_wal(40000, 95, 95), 2);
+	assert_pause(1, CAUSE_NO_LEASE, 36000, 4000);
+
+	/* Without the quorum, no commit waits. */
+	guc_commit_quorum = false;
+	assert_int_equal(turn_with_wal(41000, 95, 99), 2);
+	assert_int_equal(turn_with_wal(45000, 95, 99), 2);
+}
+
 static void
 test_a_pause_that_has_not_ended_beats_a_checkpoint(void **state)
 {
@@ -305,6 +360,7 @@ main(void)
 		cmocka_unit_test_setup(test_a_question_tells_no_time, set_up),
 		cmocka_unit_test_setup(test_the_last_sign_of_work_stands_in, set_up),
 		cmocka_unit_test_setup(test_each_pause_is_listed_once, set_up),
+		cmocka_unit_test_setup(test_commits_that_wait_are_a_pause, set_up),
 		cmocka_unit_test_setup(test_a_pause_that_has_not_ended_beats_a_checkpoint, set_up),
 	};
 
