@@ -188,6 +188,13 @@ sub attempt_play
 	return ($is_done, $output);
 }
 
+# Returns the command for a play that takes one host at a time.
+sub serial_play
+{
+	type(q{sed 's/^  become:/  serial: 1\n&/' site.yml >serial.yml});
+	return $run_play =~ s/site\./serial./r;
+}
+
 sub changed_hosts
 {
 	my ($output) = @_;
@@ -432,10 +439,8 @@ sub start_empty
 	is(hosts_where('test -e /usr/bin/pg_leaderctl'),
 		'', '... and installs nothing');
 
-	type(q{sed 's/^  become:/  serial: 1\n&/' site.yml >serial.yml});
-	foreach my $case (
-		[ "$run_play --limit=db0,db1",     'db2' ],
-		[ $run_play =~ s/site\./serial./r, 'db1, db2' ])
+	foreach my $case ([ "$run_play --limit=db0,db1", 'db2' ],
+		[ serial_play(), 'db1, db2' ])
 	{
 		my ($is_done, $output) = attempt_play($case->[0]);
 		ok(!$is_done && $output =~ /These take no part now: $case->[1]\./,
@@ -549,7 +554,12 @@ sub upgrade_package
 		sub { play("$run_play --limit=$standby->{name}") },
 		restarted => [$standby]);
 	observe(
-		'an upgrade on the rest', \&play,
+		'an upgrade on the rest, one host at a time',
+		sub {
+			my ($is_done, $output) = attempt_play(serial_play());
+			my $rounds = () = $output =~ /^TASK .*Restart the nodes/mg;
+			is($is_done && $rounds, 1, 'the restarts wait for the last host');
+		},
 		switchovers => [1],
 		restarted   => [ grep { $_ != $standby } @hosts ]);
 	all_run_installed_library();

@@ -29,9 +29,10 @@
           ansible.builtin.import_tasks: node.yml
 
         # An import would test the condition for each task, and so go on at another host after a failure.
+        # Only the last batch knows all nodes that need a restart, and so can leave the primary to the end.
         - name: Configure and restart the cluster, from one of its hosts
           ansible.builtin.include_tasks: cluster.yml
-          when: _pg_leader_members | length > 0 and inventory_hostname == _pg_leader_members[0].host
+          when: _pg_leader_is_last_batch | bool and inventory_hostname in _pg_leader_present[:1]
 
   always:
     - name: Remove the temporary directory

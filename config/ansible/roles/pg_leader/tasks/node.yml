@@ -18,6 +18,11 @@
   check_mode: false
   changed_when: ansible_check_mode and _pg_leader_plan.rc == 0 and (_pg_leader_plan.stdout | from_json).changed
 
+- name: Show where the node is not as declared, and how to change that
+  ansible.builtin.debug:
+    msg: "{{ (_pg_leader_plan.stdout | from_json).differences }}"
+  when: (_pg_leader_plan.stdout | from_json).differences | default([]) | length > 0
+
 - name: Refuse to wait for hosts that will not come
   ansible.builtin.fail:
     msg: >-

@@ -22,7 +22,11 @@ _pg_leader_dry_run: "{{ ['--dry-run'] if ansible_check_mode else [] }}"
 # The hosts that have failed, or that --limit or "serial" leaves out.
 _pg_leader_absent: "{{ pg_leader_hosts | reject('in', ansible_play_batch) | list }}"
 
-# What is known of each host of this batch that is a node: "host", "node_id" and "is_outdated".
+# What is known of each host of this batch or an earlier one that is a node: "host", "node_id" and "is_outdated".
 _pg_leader_members: >-
-  {{ ansible_play_batch | select('in', pg_leader_hosts) | map('extract', hostvars)
+  {{ ansible_play_hosts | select('in', pg_leader_hosts) | map('extract', hostvars)
      | selectattr('_pg_leader_member', 'defined') | map(attribute='_pg_leader_member') | list }}
+
+# Of these, the ones in this batch; and whether "serial" has left no host of the cluster for a later batch.
+_pg_leader_present: "{{ _pg_leader_members | map(attribute='host') | select('in', ansible_play_batch) | list }}"
+_pg_leader_is_last_batch: "{{ (ansible_play_hosts | select('in', pg_leader_hosts) | list)[-1] in ansible_play_batch }}"
