@@ -148,6 +148,17 @@ is( setup('--stop-in-turn=1500', @all),
 	'the option is a change');
 is(setup('--stop-in-turn=1500', @all), 'false false false', '... once');
 
+as_root('pg_createcluster', '--port=' . port(3),
+	$version, 'other', qw(-- --no-sync --no-locale --wal-segsize=1));
+like(
+	as_root(
+		'sh',
+		'-c',
+		"pg_leaderctl init --cluster=$version/other --address=127.0.0.1 --stop-in-turn=60 2>&1 || true"
+	),
+	qr{only one cluster on a host.*/etc/postgresql/$version/n0}s,
+	'a second cluster cannot have it');
+
 my @left = @all;
 systemctl('stop --no-block', @all);
 while (@left)

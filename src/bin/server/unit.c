@@ -19,6 +19,7 @@
 #include "bin/output/say.h"
 #include "bin/process/child.h"
 #include "bin/server/unit.h"
+#include "common/string.h"
 #include "pqexpbuffer.h"
 
 /* A test has its own. */
@@ -34,6 +35,9 @@
 
 #define FILE_HEAD		"# Written by pg_leaderctl, and removed by \"pg_leaderctl leave\".\n"
 #define DROP_IN_HEAD	FILE_HEAD "[Service]\n"
+
+/* How the name of a turn unit begins. */
+#define TURN_PREFIX		"pg_leader-turn-"
 
 /* The words of the turn unit that precede its time limit. */
 #define TURN_COMMAND	" prepare-stop --in-turn --timeout="
@@ -224,7 +228,7 @@ set_drop_in(const char *text, char **output)
 static char *
 turn_name(const char *unit)
 {
-	char	   *turn = psprintf("pg_leader-turn-%s", unit);
+	char	   *turn = psprintf(TURN_PREFIX "%s", unit);
 
 	for (char *at; (at = strchr(turn, '@')) != NULL;)
 		*at = '-';
@@ -565,6 +569,43 @@ ctl_unit_plan_turn(bool is_wanted)
 	planned_turn = is_wanted ? UNIT_ADD_TURN : UNIT_REMOVE_TURN;
 	ctl_say_detail("%s \"%s\", by which a stop by systemd waits for its turn", is_wanted ? "write" : "remove",
 				   turn_file(name));
+}
+
+/* Returns the word that append_word() has written.  "text" begins after its opening quote. */
+static char *
+read_word(const char *text)
+{
+	PQExpBuffer word = createPQExpBuffer();
+
+	while (*text != '"' && *text != '\0')
+	{
+		unsigned int byte = (unsigned char) *text;
+		int			length = strchr("%$", *text) && text[1] == *text ? 2 : 1;
+
+		(void) sscanf(text, "\\x%2x%n", &byte, &length);
+		appendPQExpBufferChar(word, (char) byte);
+		text += length;
+	}
+	return word->data;
+}
+
+SimpleStringList
+ctl_unit_list_other_turns(void)
+{
+	static const char before[] = " -D \"";
+	SimpleStringList directories = {0};
+
+	if (!ctl_unit_is_controlled() || ctl_file_exists(turn_file(name)))
+		return directories;
+	for (char **file = ctl_directory_list(UNIT_DIRECTORY); *file; file++)
+	{
+		const char *text = strncmp(*file, TURN_PREFIX, strlen(TURN_PREFIX)) == 0 && pg_str_endswith(*file, ".service") ?
+		ctl_file_read(ctl_path(UNIT_DIRECTORY, *file), NULL) : NULL;
+
+		if (text && strstr(text, before))
+			simple_string_list_append(&directories, read_word(strstr(text, before) + strlen(before)));
+	}
+	return directories;
 }
 
 bool

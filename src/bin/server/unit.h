@@ -17,6 +17,8 @@
 #ifndef PG_LEADER_UNIT_H
 #define PG_LEADER_UNIT_H
 
+#include "fe_utils/simple_list.h"
+
 /* The option by which the drop-in runs this program (lock_files.h).  Installed units name it, so it must not change. */
 #define CTL_UNIT_CLEANUP_OPTION	"--remove-empty-lock-files"
 
@@ -52,6 +54,12 @@ extern void ctl_unit_plan_restart(bool is_wanted);
 
 /* Plans to write the turn unit, as ctl_unit_want_turn() has asked, or to remove it.  Fails if that is impossible. */
 extern void ctl_unit_plan_turn(bool is_wanted);
+
+/*
+ * Returns the configuration directories of the servers that have a turn unit.  The list is empty if this one has it
+ * already.
+ */
+extern SimpleStringList ctl_unit_list_other_turns(void);
 
 /* Returns whether ctl_unit_apply() has something to do. */
 extern bool ctl_unit_has_plan(void);

@@ -715,6 +715,49 @@ plan_auto_restart(const CtlSetup *setup)
 	ctl_unit_plan_restart(!value || strcmp(value, "off") != 0);
 }
 
+/*
+ * Returns whether the server whose configuration is in "directory" is a node of another cluster, as its secret or the
+ * name of its cluster shows.  The files of another user cannot be read, so such a server is taken for one.
+ */
+static bool
+is_of_other_cluster(const CtlSetup *setup, const char *directory)
+{
+	CtlJoinFile other = {0};
+	const CtlEditor *editor;
+	const char *data;
+	const char *secret_file;
+	struct stat found;
+
+	if (stat(directory, &found) != 0)
+		return errno != ENOENT;
+	if (found.st_uid != geteuid())
+		return true;
+	data = ctl_local_data_directory_of(directory);
+	editor = ctl_editor_open(directory, data);
+	secret_file = ctl_editor_get(editor, "pg_leader.secret_file", NULL);
+	other.secret = secret_file ? ctl_file_read(ctl_path(data, secret_file), &other.secret_length) : NULL;
+	return other.secret &&
+		(strcmp(ctl_join_file_checksum(&other), ctl_join_file_checksum(setup->file)) != 0 ||
+		 strcmp(ctl_editor_get(editor, "pg_leader.cluster_name", "pg_leader"), setup->file->cluster_name) != 0);
+}
+
+/*
+ * Fails if a server of another cluster on this host stops in turn.  A host starts none of its servers until all have
+ * stopped.  So each of two hosts could hold the turn of one cluster while it waits for that of the other.
+ */
+static void
+check_other_turns(const CtlSetup *setup)
+{
+	for (const SimpleStringListCell *cell = ctl_unit_list_other_turns().head; cell; cell = cell->next)
+	{
+		if (is_of_other_cluster(setup, cell->val))
+			ctl_fail("option --stop-in-turn can be used for only one cluster on a host",
+					 psprintf("The server in \"%s\" has it.  When hosts stop all their servers, two clusters could "
+							  "wait for each other.", cell->val),
+					 "Leave it out here, or give that server --stop-in-turn=0 first.");
+	}
+}
+
 /* Plans the change that --stop-in-turn asks for.  The unit files are its only record. */
 static void
 plan_stop_in_turn(const CtlSetup *setup)
@@ -723,6 +766,8 @@ plan_stop_in_turn(const CtlSetup *setup)
 
 	if (!setup->local->unit && given && strtol(given, NULL, 10) > 0)
 		ctl_fail("option --stop-in-turn needs a systemd unit", NULL, "Name it with --unit.");
+	if (given && strtol(given, NULL, 10) > 0)
+		check_other_turns(setup);
 	if (given)
 		ctl_unit_plan_turn(strtol(given, NULL, 10) > 0);
 }

@@ -33,7 +33,7 @@ ctl_postmaster_port(const CtlLocal *local)
 bool
 ctl_address_is_covered(const char *list, const char *address)
 {
-	return strstr(list, address) != NULL;
+	return strstr(list, address) != NULL || strcmp(list, "*") == 0;
 }
 
 bool
@@ -77,11 +77,27 @@ ctl_setup_plan_secrets(const CtlSetup *setup)
 {
 }
 
+SimpleStringList
+ctl_unit_list_other_turns(void)
+{
+	SimpleStringList directories = {0};
+
+	if (holds("other turn"))
+		simple_string_list_append(&directories, on_host(fact("other turn", NULL)));
+	return directories;
+}
+
+uid_t
+geteuid(void)
+{
+	return getuid() + holds("as another user");
+}
+
 /* Takes the steps of "init" that check the options, for a node that is set up if the fact "update" holds. */
 static CtlExit
 check(Ctl *ctl)
 {
-	static CtlJoinFile file;
+	static CtlJoinFile file = {.cluster_name = "pg_leader",.secret = "hush",.secret_length = 4};
 	CtlSetup   *setup = ctl_setup_begin(ctl);
 
 	setup->file = &file;
@@ -332,6 +348,32 @@ test_inherited_address_for_http_is_checked(void **state)
 	RUN_CASES(inherit_http_address, node, NULL, cases);
 }
 
+#define OF_OTHER_CLUSTER	"refused: *only one cluster on a host*/other"
+
+static void
+test_only_one_cluster_stops_in_turn(void **state)
+{
+	static const char *const shared_host[] = {
+		"--stop-in-turn=60", "unit", "other turn=other", "+other/postgresql.conf=pg_leader.secret_file = 'secret'\n",
+		"+other/secret=hash", NULL
+	};
+	static const Case cases[] = {
+		{OF_OTHER_CLUSTER},
+		{ALLOWED, {"--stop-in-turn=0"}},
+		{ALLOWED, {"no --stop-in-turn"}},
+		{ALLOWED, {"+other/secret=hush"}},
+		{OF_OTHER_CLUSTER, {"+other/secret=hush", "+other/postgresql.auto.conf=pg_leader.cluster_name = 'other'\n"}},
+		{OF_OTHER_CLUSTER, {"+other/secret=hush", "as another user"}},
+		{OF_OTHER_CLUSTER, {"other turn=other/secret/hidden"}},
+
+		/* The other server is gone, or no node. */
+		{ALLOWED, {"-other"}},
+		{ALLOWED, {"+other/postgresql.conf"}}
+	};
+
+	RUN_CASES(check, node, shared_host, cases);
+}
+
 int
 main(void)
 {
@@ -344,6 +386,7 @@ main(void)
 		TEST(test_running_node_is_not_taken_for_a_plain_server),
 		TEST(test_join_file_has_to_be_whole),
 		TEST(test_inherited_address_for_http_is_checked),
+		TEST(test_only_one_cluster_stops_in_turn),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

@@ -178,6 +178,32 @@ test_stop_in_turn_is_a_unit_of_its_own(void **state)
 }
 
 static CtlExit
+list_turns(Ctl *ctl)
+{
+	name_unit("postgresql@18-main.service", "/a \"b\"/%$\xc3\xa4");
+	take_step(psprintf("+%s=%s", fact("file", TURN("18")), make_turn_unit(60)));
+	begin();
+	for (const SimpleStringListCell *cell = ctl_unit_list_other_turns().head; cell; cell = cell->next)
+		printf("<%s>", cell->val);
+	puts("end");
+	return CTL_YES;
+}
+
+static void
+test_turn_units_of_other_servers_are_found(void **state)
+{
+	static const Case cases[] = {
+		{"done: </a \"b\"/%$\xc3\xa4>end"},
+		{"done: end", {"+" TURN("15")}},
+		{"done: end", {"file=units/other.service"}},
+		{"done: end", {"file=" TURN("18") ".new"}},
+		{"done: end", {"not root"}}
+	};
+
+	RUN_CASES(list_turns, debian, NULL, cases);
+}
+
+static CtlExit
 move(Ctl *ctl)
 {
 	begin();
@@ -218,6 +244,7 @@ main(void)
 		TEST(test_unit_has_to_exist),
 		TEST(test_only_the_own_drop_in_is_changed),
 		TEST(test_stop_in_turn_is_a_unit_of_its_own),
+		TEST(test_turn_units_of_other_servers_are_found),
 		TEST(test_drop_ins_follow_an_upgrade),
 	};
 
