@@ -14,6 +14,7 @@
 
 #include "common/clone_rules.h"
 #include "common/cluster_name.h"
+#include "common/server_files.h"
 #include "common/tags.h"
 #include "failover/commit/server_settings.h"
 #include "failover/wal/position.h"
@@ -690,8 +691,10 @@ refuse_invalid_value(const GivenValue *given)
 void
 guc_definitions_check_values(void)
 {
+	const char *tested = getenv(TRIAL_VARIABLE);
+
 	refuse_invalid_value(&given_values[0]);
-	if (!guc_enabled())
+	if (!guc_enabled() && (tested == NULL || tested[0] == '\0'))
 		return;
 	for (int i = 1; i < lengthof(given_values); i++)
 		refuse_invalid_value(&given_values[i]);

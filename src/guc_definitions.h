@@ -16,7 +16,7 @@ extern void guc_definitions_install(void);
 
 /*
  * Raises FATAL if PostgreSQL has refused the configured value of a setting.  If pg_leader is disabled, only
- * pg_leader.node_id is checked.  Postmaster only.
+ * pg_leader.node_id is checked, unless pg_leaderctl is testing values of --set.  Postmaster only.
  */
 extern void guc_definitions_check_values(void);
 

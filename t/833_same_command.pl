@@ -9,6 +9,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Assert;
+use PgLeader::Build;
 use PgLeader::Hosts;
 use PgLeader::Limits;
 use PgLeader::Runbook;
@@ -17,6 +18,9 @@ use Test::More;
 
 plan skip_all => 'postgresql-common is not installed'
   unless -x '/usr/bin/pg_createcluster';
+
+# The hosts lack the headers of libpq.
+my $interrupter = PgLeader::Build::module('interrupter');
 
 my $site = PgLeader::Runbook->new('Debian');
 my @all  = (0 .. 2);
@@ -102,6 +106,22 @@ like(
 ) foreach attempt([ 0, 1 ], "$setup --nodes=$list --timeout=3");
 is(steps_of([ 0, 1 ], '--timeout=1'), 'wait wait', '... as a dry run tells');
 
+foreach my $case (
+	[ 0, 'wrok_mem=1MB', 'unrecognized configuration parameter "wrok_mem"' ],
+	[ 1, 'work_mem=1mb', 'invalid value for parameter "work_mem"' ],
+	[ 1, 'fsync=off',    'option --set cannot change fsync' ],
+	[ 2, 'pg_leader.priorty=1',     'parameter "pg_leader.priorty"' ],
+	[ 2, 'pg_leader.priority=high', 'parameter "pg_leader.priority"' ])
+{
+	my ($id, $setting, $error) = @$case;
+
+	like(
+		(attempt([$id], "$setup --nodes=$list --set=$setting --timeout=1"))
+		[0],
+		qr/^1 (?!.*gave up).*\Q$error/s,
+		"a host refuses $setting without the others");
+}
+
 # A host that is too slow for the last roll call of the others waits in vain.
 $site->run([1], q{psql -c 'CREATE TABLE precious ()'});
 like(
@@ -119,6 +139,17 @@ $site->wait_for(
 is(hosts_with_node_directory(), '', 'none of these runs has left a trace');
 
 # --- A database in use
+
+my @conflicts = attempt(\@all,
+	"$setup --nodes=$list --set=pg_leader.election_timeout_min=50s");
+like(
+	shift @conflicts,
+	qr/^1 .*conflicting pg_leader settings/s,
+	'only the creator can find a conflict');
+like(
+	$_,
+	qr/^1 .*db0:5432 could not create the cluster/s,
+	'... and it tells another host') foreach @conflicts;
 
 like(
 	follow_manual(@all),
@@ -151,6 +182,19 @@ $site->settle;
 
 # --- Each host is rebuilt; db1 then lists the hosts by their IP addresses
 
+sub interrupt
+{
+	my ($id, $step) = @_;
+	my $command = join ' ', "LD_PRELOAD=$interrupter",
+	  q{INTERRUPT_BY='run kill $PPID'}, "INTERRUPT_AT='$step'",
+	  "$setup --nodes=$list";
+
+	return like(
+		(attempt([$id], $command))[0],
+		qr/^1 (?!.*pg_leaderctl remove).*Run the same command again/s,
+		"after an interruption at \"$step\", the advice is to repeat");
+}
+
 foreach my $id (@all)
 {
 	my $node = $site->node_of($id);
@@ -164,12 +208,28 @@ foreach my $id (@all)
 			qr/^1 .*a running cluster has a member at db0:5433.*join/s,
 			'init refuses a host that was rebuilt');
 		is(hosts_with_node_directory(), '1 2', '... before any change');
+		like(
+			$site->run([$id], "$setup --nodes=$list --dry-run"),
+			qr/would take the place of node $node\b/,
+			'a dry run names the former node');
+		like($site->run([$id], "$setup --nodes=$list --dry-run --json"),
+			qr/"replaces":$node\b/, '... also in JSON');
+		interrupt($id, 'rename PG_VERSION');
+	}
+
+	# The node runs already, and becomes the primary before the command is repeated.
+	if ($id == 2)
+	{
+		interrupt($id, 'unlink joining');
+		$site->settle;
+		$site->run([0], 'pg_leaderctl switchover db2');
+		$site->settle;
 	}
 	like(
 		  $id == 1
 		? $site->run([$id], "$setup --nodes=10.9.0.12,10.9.0.11,10.9.0.10")
 		: follow_manual($id),
-		qr/node $node \(db$id\) has joined as a voter/,
+		qr/node $node (\(db$id\) )?has joined as a voter/,
 		"db$id takes the place of its former self");
 	$site->settle;
 	$site->check_rows("db$id was rebuilt");
@@ -206,6 +266,14 @@ like(
 	$site->run([$removed], "$setup --nodes=$list --role=replica"),
 	qr/has joined as a replica/,
 	'a removed node gets the given role');
+
+my $as_voter = "$setup --nodes=$list --role=voter --json";
+my ($remedy) = $site->run([$removed], $as_voter) =~
+  /warning: .* stays a replica.*"changed":false.*"option":"--role".*run \\"(.*?)\\"/s;
+ok($remedy, 'another role is reported');
+$site->run([$removed], $remedy);
+like($site->run([$removed], $as_voter),
+	qr/"differences":\[\]/, '... with the command that makes the change');
 
 # --- Empty hosts, which are listed by their addresses, and begin one after another
 

@@ -77,6 +77,12 @@ ctl_result_set_node_id(const char *key, int node_id)
 }
 
 void
+ctl_result_set_json(const char *key, const char *json)
+{
+	appendPQExpBufferStr(reset_value(key), json);
+}
+
+void
 ctl_result_print(void)
 {
 	PQExpBuffer json = createPQExpBuffer();

@@ -23,6 +23,7 @@ extern void ctl_result_append_changed(PQExpBuffer json, bool may_have_changed);
 /* These give the object of ctl_result_print() a further key, or another value for it.  NULL and -1 are null. */
 extern void ctl_result_set_text(const char *key, const char *text);
 extern void ctl_result_set_node_id(const char *key, int node_id);
+extern void ctl_result_set_json(const char *key, const char *json);
 
 /*
  * Prints the JSON object of a command that has succeeded, and has no object of its own.  main() calls this for the

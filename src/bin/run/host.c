@@ -20,6 +20,9 @@
  * created if all hosts are rebuilt.  A pledge is removed when its host has become a node, whose join
  * file and state then show the same.
  *
+ * No host is to wait for a creation that cannot succeed.  So each checks its own --set before it waits,
+ * and a creator that fails for any other reason tells the others.
+ *
  *-------------------------------------------------------------------------
  */
 #include "postgres_fe.h"
@@ -33,6 +36,7 @@
 #include "bin/lib/files.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
+#include "bin/output/json.h"
 #include "bin/output/result.h"
 #include "bin/output/say.h"
 #include "bin/run/commands.h"
@@ -43,6 +47,7 @@
 #include "bin/server/node_secrets.h"
 #include "bin/server/postmaster.h"
 #include "bin/setup/commands.h"
+#include "bin/setup/lost_node.h"
 #include "bin/setup/recovery.h"
 #include "common/connstr.h"
 
@@ -68,6 +73,11 @@ typedef struct Sighting
 	bool		has_busy_server;	/* a login may succeed later */
 	const char *refusal;		/* a sentence on one that will not, or NULL */
 } Sighting;
+
+static Run	this_run = {.socket = -1,.is_on_host = true};
+
+/* The ID of this process while its exit would mean that the creation has failed, and otherwise 0. */
+static pid_t creator = 0;
 
 /* ----------
  * Looking for the cluster
@@ -105,6 +115,14 @@ is_primary_found(const CtlNode *servers, int count, const void *about)
 	return false;
 }
 
+/* May this host's server be a node?  One whose join was interrupted may even have been elected since. */
+static bool
+may_be_node(const CtlLocal *local)
+{
+	return ctl_run_is_set_up(local) ||
+		(ctl_identity_node_id(local) >= 0 && ctl_file_exists(ctl_local_node_file(local, JOINING_FILE)));
+}
+
 /*
  * Tries the nodes' login at the listed servers.  A host that has answered the last roll call is left out, since it
  * has no node, and its plain server would log each attempt.
@@ -119,7 +137,7 @@ look_for_cluster(const Run *run, const CtlSetup *setup, const CtlWait *wait)
 
 	for (const RunNode *node = run->nodes; node < run->nodes + run->count; node++)
 	{
-		if (node == run->self ? ctl_run_is_set_up(run->local) : node->answer == ANSWER_NONE)
+		if (node == run->self ? may_be_node(run->local) : node->answer == ANSWER_NONE)
 			(void) ctl_roster_node(roster, node->host, node->port);
 	}
 	if (roster->count > 0)
@@ -209,10 +227,19 @@ refuse_several_databases(Run *run)
 			 "away.");
 }
 
+/* An exit handler.  An interruption skips it, and the others then wait for the command to be repeated. */
+static void
+report_failed_creation(void)
+{
+	if (creator == getpid() && !this_run.is_dry)
+		ctl_roll_call_report_failure(&this_run);
+}
+
 /* Fails unless the cluster can be created from this host.  That has to show before any host makes a pledge. */
 static void
 check_creator(const Run *run)
 {
+	creator = getpid();
 	if (strcmp(run->self->role, "voter") != 0)
 		ctl_fail(psprintf("this host has the database that is in use, and so cannot be a %s", run->self->role), NULL,
 				 "Leave out --role here.");
@@ -220,6 +247,7 @@ check_creator(const Run *run)
 		ctl_fail(psprintf("the database that is in use has port %d, but is listed as %s",
 						  ctl_postmaster_port(run->local), run->self->name), NULL,
 				 "Write its entry of --nodes as HOST:PORT, on all hosts.");
+	creator = 0;
 }
 
 /* ----------
@@ -271,7 +299,7 @@ decide(Run *run, const CtlSetup *setup)
 	bool		is_member = ctl_run_is_set_up(run->local);
 	bool		holds_port = ctl_identity_node_id(run->local) >= 0 && ctl_postmaster_is_running(run->local);
 	CtlWait		wait = ctl_wait_begin(run->is_dry ? DRY_RUN_LIMIT_US : LIMIT_US);
-	const char *awaited;
+	const char *awaited = NULL;
 	Sighting	seen;
 
 	do
@@ -282,6 +310,13 @@ decide(Run *run, const CtlSetup *setup)
 		seen = look_for_cluster(run, setup, &wait);
 		if (seen.has_primary || (run->is_addressed && seen.refusal && !seen.has_cluster && !seen.has_busy_server))
 			return STEP_FOLLOW;
+		if (run->failed_creator)
+			ctl_fail(psprintf("%s could not create the cluster", run->failed_creator), NULL,
+					 "Correct what the command reports on that host, and run it again on all hosts.");
+
+		/* Once, before the first wait. */
+		if (!awaited)
+			ctl_setup_check_settings(setup, run->self->host, strcmp(run->self->role, "witness") == 0);
 		if (run->socket < 0 && !is_member && !holds_port)
 			ctl_roll_call_open(run);
 		if (only_joins(run, &seen))
@@ -332,6 +367,61 @@ decide(Run *run, const CtlSetup *setup)
 }
 
 /* ----------
+ * What the command leaves as it is
+ * ----------
+ */
+
+/* Warns that a member differs from what an option declares, and adds that to the key "differences" of --json. */
+static void
+report_difference(const char *option, const char *warning, const char *hint)
+{
+	static PQExpBuffer json = NULL;
+
+	pg_log_warning("%s", warning);
+	pg_log_warning_hint("%s", hint);
+	if (!json)
+	{
+		json = createPQExpBuffer();
+		ctl_json_open(json, '[');
+	}
+	ctl_json_open(json, '{');
+	ctl_json_key(json, "option");
+	ctl_json_text(json, option);
+	ctl_json_key(json, "warning");
+	ctl_json_text(json, warning);
+	ctl_json_key(json, "hint");
+	ctl_json_text(json, hint);
+	appendPQExpBufferChar(json, '}');
+	ctl_result_set_json("differences", psprintf("%s]", json->data));
+}
+
+/* Reports where the node that "join" has found or made is not as declared.  "role" is NULL if none was given. */
+static void
+compare_identity(const Run *run, const CtlSetup *setup, const char *role)
+{
+	const RunNode *self = run->self;
+	int			id = setup->node_id;
+
+	if (role && strcmp(role, setup->role) != 0)
+		report_difference("--role", psprintf("node %d stays a %s, although option --role says %s", id, setup->role,
+											 role),
+						  setup->is_witness || strcmp(role, "witness") == 0 ?
+						  psprintf("To change that, and its data, run \"pg_leaderctl join --replace-data --role=%s "
+								   "%s\" here.", role, ctl_local_node_file(run->local, NODE_JOIN_FILE)) :
+						  psprintf("To change that, run \"pg_leaderctl alter %d --role=%s\".", id, role));
+	if (!ctl_lost_node_has_address(setup, self->host))
+		report_difference("--nodes", psprintf("node %d keeps its address %s, although it is listed as %s", id,
+											  setup->host, self->name),
+						  psprintf("To change that, run \"pg_leaderctl alter %d --address=%s\".", id,
+								   ctl_address_join(self->host, setup->udp_port)));
+	if (setup->pg_port != self->port)
+		report_difference("--nodes", psprintf("node %d keeps its port %d, although it is listed as %s", id,
+											  setup->pg_port, self->name),
+						  psprintf("Correct the list, or run \"ALTER SYSTEM SET port = %d\" on this server, and "
+								   "restart it.", self->port));
+}
+
+/* ----------
  * The command
  * ----------
  */
@@ -352,7 +442,11 @@ keep_identity(Run *run, CtlSetup *setup)
 	setup->options_if_removed = given;
 	run->options.address = run->options.role = NULL;
 	run->options.pg_port = 0;
-	ctl_run_compare_secret(run, own);
+	if (ctl_run_has_other_secret(run, own))
+		report_difference("--secret-file", "this node keeps its secret, which is not that of option --secret-file",
+						  psprintf("With that file, a rebuilt host cannot join.  Name a copy of \"%s\" instead, or "
+								   "change the cluster's secret with \"pg_leaderctl secret\".",
+								   ctl_local_node_file(run->local, NODE_JOIN_FILE)));
 	if (!own->secret || !own->password)
 		return;
 	for (const RunNode *node = run->nodes; node < run->nodes + run->count; node++)
@@ -396,35 +490,43 @@ choose_step(Run *run, CtlSetup *setup)
 CtlExit
 ctl_commands_setup(Ctl *ctl)
 {
-	static Run	run = {.socket = -1,.is_on_host = true};
+	Run		   *run = &this_run;
+	const char *role = ctl->local->role;
 	CtlSetup   *setup;
 	RunStep		step;
 
-	ctl_run_read_arguments(&run, ctl, ctl->local->nodes, ctl->local->secret_file, ctl->local->address);
-	run.is_dry = ctl->dry_run;
+	ctl_run_read_arguments(run, ctl, ctl->local->nodes, ctl->local->secret_file, ctl->local->address);
+	run->is_dry = ctl->dry_run;
 	setup = ctl_setup_begin(ctl);
-	setup->file = run.file;
+	setup->file = run->file;
 	setup->is_listed = true;
-	run.local = setup->local;
-	ctl_changes_refuse_upgrade(run.local);
-	if (!run.options.replace_data)
-		ctl_recovery_refuse(run.local);
+	run->local = setup->local;
+	ctl_changes_refuse_upgrade(run->local);
+	if (!run->options.replace_data)
+		ctl_recovery_refuse(run->local);
 
-	step = choose_step(&run, setup);
-	if (run.socket >= 0)
-		close(run.socket);
+	ctl_result_set_json("differences", "[]");
+	atexit(report_failed_creation);
+	step = choose_step(run, setup);
+	if (run->socket >= 0)
+		close(run->socket);
 	if (step != STEP_WAIT)
 		ctl_result_set_text("step", step == STEP_CREATE ? "create" : "join");
 	if (step == STEP_CREATE)
+	{
+		creator = getpid();
 		ctl_commands_init_with(setup, setup->file);
+		creator = 0;
+	}
 	if (step == STEP_FOLLOW)
 	{
-		run.options.join_file = run.options.secret_file;
+		run->options.join_file = run->options.secret_file;
 		ctl_commands_join_with(setup, setup->file);
+		compare_identity(run, setup, role);
 	}
-	if (step == STEP_WAIT || run.pledge)
+	if (step == STEP_WAIT || run->pledge)
 		ctl_result_mark_changed();
-	if (run.pledge && !run.is_dry)
-		ctl_file_remove(ctl_local_node_file(run.local, RUN_PLEDGE_FILE));
+	if (run->pledge && !run->is_dry)
+		ctl_file_remove(ctl_local_node_file(run->local, RUN_PLEDGE_FILE));
 	return CTL_YES;
 }

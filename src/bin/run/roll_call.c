@@ -7,8 +7,8 @@
  * A datagram is text: the fields below, each followed by a blank, and their
  * signature.  The key depends on the secret and on the list of nodes.  An
  * answer repeats the round of its question, and a request for a pledge (see
- * run.h) repeats the token of an answer, so a late or replayed datagram has no
- * effect.
+ * run.h) or a report of failure repeats the token of an answer, so a late or
+ * replayed datagram has no effect.
  *
  *-------------------------------------------------------------------------
  */
@@ -33,6 +33,7 @@
 
 #define MAGIC			"pg_leaderctl-run-1"
 #define QUESTION		"ask"
+#define FAILURE			"failed"
 #define NOTHING			"-"
 #define DATAGRAM_BYTES	1024
 
@@ -46,7 +47,7 @@ enum
 {
 	FIELD_MAGIC,
 	FIELD_SENDER,
-	FIELD_WORD,					/* QUESTION, or the word of an answer */
+	FIELD_WORD,					/* QUESTION, FAILURE, or an answer */
 	FIELD_ROUND,
 	FIELD_TOKEN,				/* the token of the node that answers */
 	FIELD_ABOUT,				/* in a question, the creation's ID; in an
@@ -215,6 +216,22 @@ ctl_roll_call_ask(const Run *run)
 	}
 }
 
+/* The node's own port may be the server's by now, so any other is used. */
+void
+ctl_roll_call_report_failure(const Run *run)
+{
+	int			fd = ctl_address_bind(run->self->host, 0, true);
+	char		text[DATAGRAM_BYTES];
+
+	for (const RunNode *node = run->nodes; node < run->nodes + run->count; node++)
+	{
+		if (node == run->self || !node->token)
+			continue;
+		compose(run, text, FAILURE, NOTHING, node->token, NOTHING);
+		ctl_address_send(fd, ctl_address_join(node->host, node->port + 1), text);
+	}
+}
+
 void
 ctl_roll_call_pledge(Run *run, const char *creation)
 {
@@ -294,6 +311,8 @@ ctl_roll_call_receive(Run *run)
 				run->self->role);
 		(void) sendto(run->socket, text, strlen(text), MSG_DONTWAIT, (struct sockaddr *) &source, length);
 	}
+	else if (strcmp(fields[FIELD_WORD], FAILURE) == 0 && strcmp(fields[FIELD_TOKEN], run->self->token) == 0)
+		run->failed_creator = sender->name;
 	else if (strcmp(fields[FIELD_ROUND], run->round) == 0)
 		observe_answer(sender, fields);
 	return true;

@@ -191,8 +191,10 @@ read_secret(Run *run, const char *path)
 	char	   *text = path ? ctl_file_read_input(path) : NULL;
 	CtlJoinFile *file = run->file = pg_malloc0(sizeof(CtlJoinFile));
 
-	if (!text)
+	if (!path)
 		refuse(hint, "%s must name a file that exists", SECRET_NAME(run));
+	if (!text)
+		refuse(hint, "file \"%s\" of %s does not exist", path, SECRET_NAME(run));
 	if (secret_is_line(text, pg_strip_crlf(text)))
 	{
 		file->cluster_name = name ? name : "pg_leader";
@@ -450,13 +452,10 @@ set_up(Run *run)
  * ----------
  */
 
-void
-ctl_run_compare_secret(const Run *run, const CtlJoinFile *own)
+bool
+ctl_run_has_other_secret(const Run *run, const CtlJoinFile *own)
 {
-	if (!own->secret || strcmp(ctl_join_file_checksum(own), ctl_join_file_checksum(run->file)) == 0)
-		return;
-	pg_log_warning("this node keeps its secret, which is not that of %s", SECRET_NAME(run));
-	pg_log_warning_detail("With that file, a node that has lost its volume cannot join.");
+	return own->secret && strcmp(ctl_join_file_checksum(own), ctl_join_file_checksum(run->file)) != 0;
 }
 
 /*
@@ -473,7 +472,11 @@ check_identity(const Run *run)
 	if (own->servers.head && pg_strcasecmp(own->servers.head->val, run->self->name) != 0)
 		ctl_fail(psprintf("the volume is that of %s, but this node is %s", own->servers.head->val, run->self->name),
 				 NULL, "Mount the node's own volume or an empty one, or correct its name and port.");
-	ctl_run_compare_secret(run, own);
+	if (ctl_run_has_other_secret(run, own))
+	{
+		pg_log_warning("this node keeps its secret, which is not that of PG_LEADER_SECRET_FILE");
+		pg_log_warning_detail("With that file, a node that has lost its volume cannot join.");
+	}
 }
 
 CtlExit

@@ -90,6 +90,8 @@ typedef struct Run
 	bool		is_dry;			/* it makes no pledge */
 	bool		is_addressed;	/* a node of some cluster has sent to the
 								 * socket */
+	const char *failed_creator; /* a host that has reported that it could not
+								 * create the cluster, or NULL */
 } Run;
 
 /* run/run.c */
@@ -106,8 +108,8 @@ extern bool ctl_run_is_set_up(const CtlLocal *local);
 /* Returns the ID under which this node would create the cluster. */
 extern const char *ctl_run_choose_creation(const Run *run);
 
-/* Warns if "own", the secrets of a node, are not those of the file that was given. */
-extern void ctl_run_compare_secret(const Run *run, const CtlJoinFile *own);
+/* Returns whether "own", the secrets of a node, are not those of the file that was given. */
+extern bool ctl_run_has_other_secret(const Run *run, const CtlJoinFile *own);
 
 /* run/options.c */
 
@@ -224,6 +226,9 @@ extern void ctl_roll_call_begin(Run *run);
  * so call it in a child.
  */
 extern void ctl_roll_call_ask(const Run *run);
+
+/* Tells the nodes that have answered that this one has failed to create the cluster.  Their pledges stay. */
+extern void ctl_roll_call_report_failure(const Run *run);
 
 /* Processes one datagram: answers a question, or records an answer.  Returns false if none has arrived. */
 extern bool ctl_roll_call_receive(Run *run);

@@ -315,6 +315,8 @@ check_directories(const CtlLocal *local, const CtlEditor *editor, bool keeps_dat
 	}
 }
 
+static const char *const own_settings[] = {"pg_leader.*", NULL};
+
 /*
  * Returns the names of pg_leader's own parameters among the settings of --set, each followed by a space.  The
  * test of the new configuration checks that these exist, since PostgreSQL takes a mistyped name with a dot for
@@ -323,12 +325,11 @@ check_directories(const CtlLocal *local, const CtlEditor *editor, bool keeps_dat
 static char *
 list_own_names(const SimpleStringList *settings)
 {
-	static const char *const own[] = {"pg_leader.*", NULL};
 	PQExpBuffer names = createPQExpBuffer();
 
 	for (const SimpleStringListCell *cell = settings->head; cell; cell = cell->next)
 	{
-		if (ctl_word_list_contains(cell->val, own))
+		if (ctl_word_list_contains(cell->val, own_settings))
 			appendPQExpBuffer(names, "%.*s ", (int) strcspn(cell->val, "="), cell->val);
 	}
 	return names->data;
@@ -373,6 +374,45 @@ ctl_trial_run(const CtlLocal *local, const char *control, const SimpleStringList
 	if (!ctl_program_run(ctl_program_arguments(&arguments), 0, &output))
 		ctl_fail("the server would not start, as its configuration contains errors", with_real_paths(output),
 				 "Correct that, and run the command again.  Line numbers count the lines that the command would add.");
+}
+
+/*
+ * Has "postgres -C" check the settings of PostgreSQL, or with "is_own" those of pg_leader.  For a plain value such as
+ * "port", it ends as soon as it has read them.  It loads the library only for a computed one, which takes a database.
+ */
+static void
+try_settings(const CtlLocal *local, const SimpleStringList *settings, bool is_own)
+{
+	const char *directory = is_own ? ctl_trial_database(local) : ctl_path_parent(mirror("/postgresql.conf", "", 0));
+	SimpleStringList arguments = {0};
+	char	   *output;
+
+	simple_string_list_append(&arguments, ctl_installation_program(local, "postgres"));
+	simple_string_list_append(&arguments, is_own ? "-Cshared_memory_size" : "-Cport");
+	simple_string_list_append(&arguments, psprintf("-D%s", directory));
+	add_setting(&arguments, "log_line_prefix", "");
+	for (const SimpleStringListCell *cell = settings->head; cell; cell = cell->next)
+	{
+		if (ctl_word_list_contains(cell->val, own_settings) == is_own)
+			simple_string_list_append(&arguments, psprintf("--%s", cell->val));
+	}
+	if (is_own)
+	{
+		add_setting(&arguments, "shared_preload_libraries", "pg_leader");
+		add_setting(&arguments, "pg_leader.node_id", "-1");
+		ctl_program_set_variable(TRIAL_VARIABLE, list_own_names(settings));
+	}
+	if (!ctl_program_run(ctl_program_arguments(&arguments), 0, &output))
+		ctl_fail("the server would not accept option --set", output, "Correct that, and run the command again.");
+}
+
+void
+ctl_trial_settings(const CtlLocal *local, const SimpleStringList *settings)
+{
+	try_settings(local, settings, false);
+	if (list_own_names(settings)[0] != '\0')
+		try_settings(local, settings, true);
+	ctl_trial_end();
 }
 
 /* Plans to make pg_leader.conf include the file of the cluster-wide settings, whose text is to be "settings". */

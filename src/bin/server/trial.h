@@ -25,6 +25,12 @@
 #define CTL_CONTROL_SIZE	8192
 extern void ctl_trial_run(const CtlLocal *local, const char *control, const SimpleStringList *settings);
 
+/*
+ * Fails if a setting of option --set does not exist, or has an invalid value.  This needs no configuration, and so
+ * finds no conflict between settings.
+ */
+extern void ctl_trial_settings(const CtlLocal *local, const SimpleStringList *settings);
+
 /* The main function of the program when a server runs it with TRY_CONFIG_OPTION (common/shared_config.h). */
 extern CtlExit ctl_trial_for_server(const char *program, char **arguments);
 

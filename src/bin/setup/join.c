@@ -239,13 +239,20 @@ plan(Join *join, const PGresult *self)
  * ----------
  */
 
-/* Returns the lines that tell the user of a node which a failed or interrupted "join" leaves in the membership. */
+/*
+ * Returns the lines that tell the user of a node which a failed or interrupted command leaves in the membership.  Its
+ * removal is mentioned only if "join" has just added it, since any other node is one that the cluster is meant to have.
+ */
 static char *
-describe_membership(int node_id)
+describe_membership(const Join *join)
 {
+	int			node_id = join->setup->node_id;
+
 	return psprintf("Node %d stays in the membership, and the primary keeps WAL for it.\n"
-					"Run the command again, or remove the node with \"pg_leaderctl remove %d\" on the primary.\n",
-					node_id, node_id);
+					"Run the same command again to finish.\n%s", node_id,
+					PQntuples(join->node) > 0 || join->setup->is_listed ? "" :
+					psprintf("Only if this host is not to join after all, run \"pg_leaderctl remove %d\" on the "
+							 "primary.\n", node_id));
 }
 
 static PGresult *
@@ -269,7 +276,7 @@ leave_membership(void *argument)
 		!alter_node(join, ctl_sql_text(join->node, "address"), ctl_sql_text(join->node, "wanted_role"), true) :
 		!ctl_sql_try(join->primary->connection, "SELECT pg_leader_remove_node($1::integer)",
 					 psprintf("%d", join->setup->node_id), NULL))
-		fputs(describe_membership(join->setup->node_id), stderr);
+		fputs(describe_membership(join), stderr);
 	ctl_steps_set_unfinished(psprintf("Run \"pg_leaderctl %s\" again to finish.\n",
 									  ctl_setup_command(join->setup, "join")));
 }
@@ -296,7 +303,7 @@ enter_membership(Join *join)
 		(void) alter_node(join, address, join->role, false);
 	if (!ctl_join_is_entered(join))
 		ctl_steps_on_failure(leave_membership, join);
-	ctl_steps_set_unfinished(describe_membership(setup->node_id));
+	ctl_steps_set_unfinished(describe_membership(join));
 	ctl_say("this server is node %d, at %s", setup->node_id, address);
 }
 
@@ -576,6 +583,7 @@ ctl_commands_join_with(CtlSetup *setup, CtlJoinFile *file)
 	Join		join = {.setup = setup,.replaced_id = ctl->local->replaced_id,.keeps_role = setup->is_listed};
 	const PGresult *self;
 	PGconn	   *connection;
+	bool		takes_place;
 
 	ctl_changes_refuse_upgrade(local);
 	if (!setup->options->replace_data)
@@ -607,11 +615,16 @@ ctl_commands_join_with(CtlSetup *setup, CtlJoinFile *file)
 	if (ctl_file_exists(ctl_local_node_file(local, JOINING_FILE)) ||
 		ctl_file_exists(ctl_local_node_file(local, FORMER_SLOT_FILE)))
 		ctl_result_mark_changed();
+	setup->role = join.role;
+	takes_place = !self && PQntuples(join.node) > 0;
+	if (setup->is_listed)
+		ctl_result_set_node_id("replaces", takes_place ? setup->node_id : -1);
 	if (ctl->dry_run)
 	{
 		ctl_result_set_node_id("node_id", self ? setup->node_id : -1);
-		ctl_say("nothing was changed%s; without --dry-run, the server would %s",
+		ctl_say("nothing was changed%s; without --dry-run, the server would %s%s",
 				ctl_result_has_changed() ? "" : ", and nothing needs to be",
+				takes_place ? psprintf("take the place of node %d, and ", setup->node_id) : "",
 				setup->is_update ? "reload its configuration" :
 				psprintf("join at %s as a %s, with %s", ctl_address_join(setup->host, setup->udp_port), join.role,
 						 !needs_new_data(&join) ? "its own data" : setup->is_witness ?

@@ -59,19 +59,18 @@ is_own_loopback_name(const char *host)
 		ctl_address_is_local(host) && !ctl_address_is_reached(host);
 }
 
-/* Returns whether a member's address is that of the joining node, in any spelling. */
-static bool
-has_same_address(const CtlSetup *setup, const CtlMember *member)
+bool
+ctl_lost_node_has_address(const CtlSetup *setup, const char *host)
 {
-	return ctl_address_is_same(member->host, setup->host) || is_own_loopback_name(member->host) ||
-		(is_own_loopback_name(setup->host) && ctl_address_is_of_interface(member->host));
+	return ctl_address_is_same(host, setup->host) || is_own_loopback_name(host) ||
+		(is_own_loopback_name(setup->host) && ctl_address_is_of_interface(host));
 }
 
 /* Returns whether a member's address is one of this host's. */
 static bool
 has_own_address(const CtlSetup *setup, const CtlMember *member)
 {
-	return has_same_address(setup, member) || ctl_address_is_of_interface(member->host);
+	return ctl_lost_node_has_address(setup, member->host) || ctl_address_is_of_interface(member->host);
 }
 
 /* Returns whether a member has this host's name or address. */
@@ -127,7 +126,7 @@ ctl_lost_node_find(const CtlSetup *setup, PGconn *primary, CtlNodeRuns runs, con
 	ctl_members_take(&cluster, ctl_sql(primary, ctl_members_query, NULL));
 	for (const CtlMember *member = cluster.members; member < cluster.members + cluster.member_count; member++)
 	{
-		if (udp_port_of(primary, member) == setup->udp_port && has_same_address(setup, member) &&
+		if (udp_port_of(primary, member) == setup->udp_port && ctl_lost_node_has_address(setup, member->host) &&
 			!runs(member->node_id, about))
 			return member->node_id;
 	}

@@ -19,6 +19,9 @@
  */
 typedef bool (*CtlNodeRuns) (int node_id, const void *about);
 
+/* Returns whether "host" is the address of the joining node, in any spelling. */
+extern bool ctl_lost_node_has_address(const CtlSetup *setup, const char *host);
+
 /*
  * Returns the ID of a member that is down, and whose address is this node's in another spelling, such as the IP
  * address of its name.  Returns -1 if there is none.

@@ -467,6 +467,36 @@ ctl_setup_configure(const CtlSetup *setup, CtlEditor *editor)
 	check_given_settings(setup, editor);
 }
 
+/* Fails if ctl_setup_configure() would refuse a value of --set.  It runs on an empty configuration. */
+static void
+rehearse_configuration(const CtlSetup *setup, const char *host, bool is_witness)
+{
+	CtlEditor  *editor = ctl_editor_open(ctl_trial_directory(), ctl_trial_directory());
+	CtlSetup	draft = *setup;
+
+	draft.host = host;
+	draft.http_address = "";
+	draft.is_witness = is_witness;
+
+	/* This keeps it from warning of a change that it does not make. */
+	ctl_editor_set(editor, "listen_addresses", "*");
+	ctl_setup_configure(&draft, editor);
+}
+
+void
+ctl_setup_check_settings(const CtlSetup *setup, const char *host, bool is_witness)
+{
+	CtlLocal	local = *setup->local;
+
+	if (!setup->options->settings.head)
+		return;
+	ctl_setup_check_cluster_name(setup, NULL);
+	if (ctl_identity_node_id(&local) < 0)
+		rehearse_configuration(setup, host, is_witness);
+	ctl_installation_find(&local, local.version);
+	ctl_trial_settings(&local, &setup->options->settings);
+}
+
 bool
 ctl_setup_raise_limits(CtlLocal *local, const CtlPrimary *primary, CtlEditor *editor, const char *path)
 {

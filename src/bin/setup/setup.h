@@ -38,6 +38,7 @@ typedef struct CtlSetup
 	const char *http_address;	/* empty if there is no HTTP endpoint */
 	int			node_id;
 	bool		is_witness;
+	const char *role;			/* the role that "join" has found or chosen */
 	const char *state_directory;	/* the value of pg_leader.state_directory */
 	const char *admission;		/* the sentence from ctl_access_plan(), or
 								 * NULL */
@@ -107,6 +108,12 @@ extern const char *ctl_setup_socket_directory(void);
 
 /* Edits the configuration so that the server can run as this node. */
 extern void ctl_setup_configure(const CtlSetup *setup, CtlEditor *editor);
+
+/*
+ * Fails if --set is wrong in any cluster.  This is for a command that has to wait before it knows the configuration.
+ * "host" and "is_witness" are what the options say of the node.
+ */
+extern void ctl_setup_check_settings(const CtlSetup *setup, const char *host, bool is_witness);
 
 /*
  * Takes the place of ctl_setup_configure() for a node that is set up already.  Plans only the changes that the

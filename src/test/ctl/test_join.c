@@ -572,6 +572,33 @@ test_setup_takes_another_spelling_of_its_address(void **state)
 	RUN_CASES(join_for_setup, standby, rebuilt, cases);
 }
 
+static void
+test_dry_run_names_the_replaced_node(void **state)
+{
+	static const Case cases[] = {
+		{"done: *would take the place of node 1, and join", {"-data", "?lower(n.address) => " NODE_ROW(1) IS_DOWN}},
+		{CLONE, {"-data", "~take the place"}}
+	};
+	static const Case of_member[] = {{CLONE, {"--replace-data", "~take the place"}}};
+
+	RUN_CASES(join_for_setup, standby, dry_run, cases);
+	RUN_CASES(join_for_setup, member, dry_run, of_member);
+}
+
+/* A failed start of a clone is not undone, and so ends as an interruption does. */
+static void
+test_removal_is_suggested_only_for_a_new_node(void **state)
+{
+	static const char *const failing[] = {"-data", "start fails", NULL};
+	static const Case cases[] = {
+		{"failed: *same command again*pg_leaderctl remove 5", {"join"}},
+		{"failed: *same command again", {"~pg_leaderctl remove"}},
+		{"failed: *same command again", {"join", "?lower(n.address) => " NODE_ROW(1) IS_DOWN, "~pg_leaderctl remove"}}
+	};
+
+	RUN_CASES(join_for_setup, standby, failing, cases);
+}
+
 #define WORK			"data/pg_leader.copy"
 #define OWN_WAL			"-data/pg_wal", "+wal/000000010000000000000001", "@data/pg_wal=wal"
 
@@ -819,6 +846,8 @@ main(void)
 		TEST(test_interrupted_replacement),
 		TEST(test_rebuilt_host_does_not_join_twice),
 		TEST(test_setup_takes_another_spelling_of_its_address),
+		TEST(test_dry_run_names_the_replaced_node),
+		TEST(test_removal_is_suggested_only_for_a_new_node),
 		TEST(test_order_of_a_replacement),
 		TEST(test_places_of_a_clone),
 		TEST(test_only_an_unfinished_clone_is_removed),

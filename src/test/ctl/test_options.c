@@ -93,6 +93,18 @@ geteuid(void)
 	return getuid() + holds("as another user");
 }
 
+const char *
+ctl_trial_directory(void)
+{
+	return on_host("temporary");
+}
+
+void
+ctl_trial_settings(const CtlLocal *local, const SimpleStringList *settings)
+{
+	event("settings");
+}
+
 /* Takes the steps of "init" that check the options, for a node that is set up if the fact "update" holds. */
 static CtlExit
 check(Ctl *ctl)
@@ -374,6 +386,34 @@ test_only_one_cluster_stops_in_turn(void **state)
 	RUN_CASES(check, node, shared_host, cases);
 }
 
+static CtlExit
+check_settings_early(Ctl *ctl)
+{
+	static CtlJoinFile file = {.tls = ""};
+	CtlSetup   *setup = ctl_setup_begin(ctl);
+
+	setup->file = &file;
+	ctl_setup_check_settings(setup, "h1", holds("witness"));
+	return CTL_YES;
+}
+
+static void
+test_settings_are_checked_without_a_cluster(void **state)
+{
+	static const char *const empty[] = {"+data/", NULL};
+	static const Case cases[] = {
+		{"done: ", {"~<settings>"}},
+		{"done: <settings>", {"--set=work_mem=1MB"}},
+		{"refused: *cannot change fsync", {"--set=fsync=off"}},
+		{"done: <settings>", {"--set=fsync=off", "witness"}},
+		{"refused: *invalid value", {"--set=pg_leader.cluster_name=a b"}},
+		{"refused: *a server or a login", {"--set=primary_conninfo=host=h2"}},
+		{"done: <settings>", {"--set=pg_leader.node_id=1", NODE}}
+	};
+
+	RUN_CASES(check_settings_early, empty, NULL, cases);
+}
+
 int
 main(void)
 {
@@ -387,6 +427,7 @@ main(void)
 		TEST(test_join_file_has_to_be_whole),
 		TEST(test_inherited_address_for_http_is_checked),
 		TEST(test_only_one_cluster_stops_in_turn),
+		TEST(test_settings_are_checked_without_a_cluster),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

@@ -96,10 +96,12 @@ test_cluster_is_created_only_on_empty_volumes(void **state)
 	RUN_CASES(tell_obstacles, empty, NULL, cases);
 }
 
+static int	reporting_socket;
+
 void
 ctl_address_send(int fd, const char *address, const char *text)
 {
-	assert_int_equal(write(fd, text, strlen(text)), strlen(text));
+	assert_int_equal(write(holds("reports") ? reporting_socket : fd, text, strlen(text)), strlen(text));
 }
 
 /* The first node asks the second, which has the host's volume, twice. */
@@ -115,7 +117,7 @@ ask_twice(Ctl *ctl)
 	ctl_roll_call_open(&second);
 	first->key = "key";
 	second.key = fact("key", "key");
-	first->socket = sockets[0];
+	first->socket = reporting_socket = sockets[0];
 	second.socket = sockets[1];
 	first->volume = ANSWER_PLEDGED;
 	first->nodes[1].token = pg_strdup("outdated");
@@ -129,6 +131,13 @@ ask_twice(Ctl *ctl)
 		ctl_roll_call_receive(first);
 		printf("<%s>", ctl_roll_call_obstacles(first));
 	}
+	if (holds("reports"))
+	{
+		ctl_roll_call_begin(&second);
+		ctl_roll_call_report_failure(first);
+		ctl_roll_call_receive(&second);
+	}
+	printf("%s has failed", second.failed_creator ? second.failed_creator : "none");
 	return CTL_YES;
 }
 
@@ -142,7 +151,9 @@ test_pledges(void **state)
 		{"done: <*has files*><*has files", {"draft", "+data/notes", "!node/" RUN_PLEDGE_FILE}},
 		{"done: <*knows*><*knows", {"draft", "+node/" RUN_PLEDGE_FILE "=other", "=node/" RUN_PLEDGE_FILE "=other"}},
 		{"done: <*not answer*><*not answer", {"draft", "key=other", "!node/" RUN_PLEDGE_FILE}},
-		{"done: <*not answer*><*not answer", {"late"}}
+		{"done: <*not answer*><*not answer*none has failed", {"late"}},
+		{"done: <><>h1:5432 has failed", {"reports"}},
+		{"done: *none has failed", {"reports", "late"}}
 	};
 
 	RUN_CASES(ask_twice, empty, NULL, cases);
@@ -255,7 +266,8 @@ set_environment(void)
 
 	for (int i = 0; i < lengthof(names); i++)
 		assert_int_equal(holds(names[i]) ? setenv(names[i], fact(names[i], NULL), 1) : unsetenv(names[i]), 0);
-	setenv("PG_LEADER_SECRET_FILE", on_host("secret"), 1);
+	if (!holds("without a secret"))
+		setenv("PG_LEADER_SECRET_FILE", on_host("secret"), 1);
 }
 
 static CtlExit
@@ -401,7 +413,8 @@ test_environment(void **state)
 		{"refused: *cannot choose a port", {"--set=port=6432"}},
 		{"refused: *cannot choose a port", {"--set=pg_leader.port=6433"}},
 		{"refused: *line break", {"--set=work_mem=1\nport=1"}},
-		{"refused: *must name a file", {"-secret"}},
+		{"refused: *file \"/*/secret\" of PG_LEADER_SECRET_FILE does not exist", {"-secret"}},
+		{"refused: *must name a file", {"without a secret"}},
 		{"refused: *neither one line", {"+secret=short"}},
 
 		/* The volume has to be this node's, and nobody else may use it. */

@@ -31,6 +31,7 @@ ctl_roll_call_ask(const Run *run)
 {
 	const char *word = fact("answer", run->has_draft ? "pledged" : "empty");
 
+	unconstify(Run *, run)->failed_creator = fact("failed creator", NULL);
 	event(run->has_draft ? "ask for pledges" : "roll call");
 	run->nodes[run->self == run->nodes].answer = strcmp(word, "pledged") == 0 ? ANSWER_PLEDGED :
 		strcmp(word, "empty") == 0 ? ANSWER_EMPTY : strcmp(word, "used") == 0 ? ANSWER_IN_USE :
@@ -81,6 +82,27 @@ void
 ctl_commands_join_with(CtlSetup *setup, CtlJoinFile *file)
 {
 	event(psprintf("join with %s secret", whose(file)));
+	setup->node_id = 1;
+	setup->role = fact("role of the node", "voter");
+	setup->is_witness = strcmp(setup->role, "witness") == 0;
+	setup->host = fact("host of the node", "h1");
+	setup->pg_port = (int) strtol(fact("port of the node", "5432"), NULL, 10);
+	setup->udp_port = 5433;
+}
+
+void
+ctl_setup_check_settings(const CtlSetup *setup, const char *address, bool is_witness)
+{
+	if (holds("--set"))
+		event("check");
+	if (holds("--set is wrong"))
+		pg_fatal("the server would not accept that");
+}
+
+void
+ctl_roll_call_report_failure(const Run *run)
+{
+	event("report of failure");
 }
 
 static CtlExit
@@ -94,6 +116,7 @@ ctl_commands_set_up(Ctl *ctl)
 	ctl->local = &options;
 	status = ctl_commands_setup(ctl);
 	puts(ctl_result_has_changed() ? "changed" : "as before");
+	ctl_result_print();
 	return status;
 }
 
@@ -146,6 +169,24 @@ test_creation(void **state)
 	RUN_CASES(ctl_commands_set_up, empty, command, cases);
 }
 
+static void
+test_no_host_waits_in_vain(void **state)
+{
+	static const char *const empty[] = {"+data/", NULL};
+	static const Case cases[] = {
+		{"refused: *would not accept", {"--set is wrong", "~<roll call"}},
+		{"refused: *would not accept", {"--set is wrong", SECOND, "~<roll call"}},
+		{"done: <check>*<roll call>*<init", {"--set=a=1", "~<check>*<check>", "~<report"}},
+		{"failed: *<init*<report of failure>", {"init fails"}},
+		{"refused: *<init", {"init fails", "--dry-run", "~<report"}},
+		{"refused: *has port 6432*<report of failure>", {UNUSED, USED, "%port = 6432"}},
+		{"failed: *yet to confirm", {"answer=empty", "~<report"}},
+		{"refused: *h2:5432 could not create the cluster", {SECOND, "failed creator=h2:5432", "~gave up", "~<report"}}
+	};
+
+	RUN_CASES(ctl_commands_set_up, empty, command, cases);
+}
+
 #define LEADS(leader, is_promoted)	"login at h2=leader_host=" leader ",leader_port=5432,is_promoted=" is_promoted
 
 static void
@@ -188,6 +229,7 @@ test_member_stays_what_it_is(void **state)
 		{"refused: *init\" is unfinished", {"+node/" CREATING_FILE}},
 		{JOINS, {"+node/" JOINING_FILE, "+" PLEDGE "=h1:5432/1"}},
 		{WAITS "a primary", {"+node/" JOINING_FILE, "no login at h2"}},
+		{JOINS, {"+node/" JOINING_FILE, "no login at h2", "login at h1=leader_host=h1,leader_port=5432,is_promoted=t"}},
 		{"refused: *restored for an archive recovery", {STOPPED, "+data/recovery.signal", "~<start"}},
 		{"refused: *major upgrade", {STOPPED, UPGRADING, "-data/global", "~<start"}}
 	};
@@ -195,13 +237,41 @@ test_member_stays_what_it_is(void **state)
 	RUN_CASES(ctl_commands_set_up, member, command, cases);
 }
 
+#define DIFFERS(option, hint)	"done: *warning: *" hint "*\"differences\":[[]*{\"option\":\"" option "\"*" hint
+
+static void
+test_differences_are_reported(void **state)
+{
+	static const char *const empty[] = {"+data/", LEADS("h2", "t"), SECOND, NULL};
+	static const char *const member[] = {A_NODE, RUNNING, LEADS("h2", "t"), SECOND, NULL};
+	static const Case cases[] = {
+		{JOINS "*\"differences\":[[]]", {"~warning"}},
+		{JOINS, {"--role=voter", "~warning"}},
+		{JOINS, {"role of the node=replica", "~warning"}},
+		{DIFFERS("--role", "alter 1 --role=replica"), {"--role=replica"}},
+		{DIFFERS("--role", "join --replace-data --role=witness /"), {"--role=witness"}},
+		{DIFFERS("--role", "join --replace-data --role=voter /"), {"--role=voter", "role of the node=witness"}},
+		{DIFFERS("--nodes", "alter 1 --address=h1:5433"), {"host of the node=10.0.0.1"}},
+		{JOINS, {"host of the node=10.0.0.1", "h1 is 10.0.0.1", "~warning"}},
+		{DIFFERS("--nodes", "SET port = 5432"), {"port of the node=6432"}}
+	};
+	static const Case of_member[] = {
+		{DIFFERS("--secret-file", "pg_leaderctl secret") "*},{\"option\":\"--role\"*}]", {"--role=replica"}}
+	};
+
+	RUN_CASES(ctl_commands_set_up, empty, command, cases);
+	RUN_CASES(ctl_commands_set_up, member, command, of_member);
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(test_creation),
+		TEST(test_no_host_waits_in_vain),
 		TEST(test_new_host_joins_only_a_primary),
 		TEST(test_member_stays_what_it_is),
+		TEST(test_differences_are_reported),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

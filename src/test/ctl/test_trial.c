@@ -109,6 +109,25 @@ try(Ctl *ctl)
 	return CTL_YES;
 }
 
+static CtlExit
+try_settings_alone(Ctl *ctl)
+{
+	ctl_trial_settings(find(ctl), &ctl->local->settings);
+	return CTL_YES;
+}
+
+static void
+test_only_own_settings_need_a_database(void **state)
+{
+	static const Case cases[] = {
+		{"done: <postgres -Cport * --work_mem=1>", {"--set=work_mem=1", "~<initdb", "!temporary/*"}},
+		{"done: *prefix=>*<initdb*--pg_leader.priority=1 *node_id=-1>", {"--set=pg_leader.priority=1"}},
+		{"refused: *would not accept option --set*A reason.", {"--set=a=1", "postgres fails", "output=A reason."}}
+	};
+
+	RUN_CASES(try_settings_alone, server, NULL, cases);
+}
+
 #define SOCKETS(list)	"planned=unix_socket_directories = '" list "'"
 
 static void
@@ -334,6 +353,7 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
+		TEST(test_only_own_settings_need_a_database),
 		TEST(test_server_has_to_be_able_to_start),
 		TEST(test_shared_configuration_is_tried),
 		TEST(test_certificate_has_to_be_accepted),
