@@ -23,7 +23,7 @@ use Time::HiRes qw(clock_gettime CLOCK_MONOTONIC);
 
 # The short timeout is for a command that blocks at its first wait, and the long one gives a slow machine the time for
 # the earlier waits.  Each has a bound below the next default limit, so a command that ignored the option would fail
-# here.  test_wait.c has the exact times, on a simulated clock.
+# here.  test_wait.c and test_silence.c have the exact times, on a simulated clock.
 use constant { SHORT => 2, LONG => 21 };
 my %bound = (SHORT, 14, LONG, 29);
 
@@ -98,10 +98,19 @@ sub waits_ok { return give_up_ok(begin_rows(@_)) }
 sub waits_once_ok
 {
 	my ($name, @rows) = @_;
-	my $began = clock_gettime(CLOCK_MONOTONIC);
+	my $began    = clock_gettime(CLOCK_MONOTONIC);
+	my @commands = begin_rows(LONG, @rows);
+	my $report   = qr/^(pg_leaderctl: )?waited \S+ s for (?!another run)/m;
 	local $bound{ +LONG } = 2 * LONG;
 
-	waits_ok(LONG, @rows);
+	give_up_ok(@commands);
+	is_deeply(
+		[
+			grep { /$report.*$report/s }
+			map  { $_->{output} } @commands
+		],
+		[],
+		"$name: no command reports the timeout twice");
 	cmp_ok(clock_gettime(CLOCK_MONOTONIC) - $began,
 		'<', 2 * LONG, "$name: no command takes the time twice");
 	return;
@@ -147,7 +156,7 @@ my $hang = 'PERFORM pg_sleep(3600);';
 
 replace($_, $hang)
   foreach qw(remove_node alter_cluster forget_state transfer);
-replace($_,         '') foreach qw(init);
+replace('init',     "IF own_id = $primary THEN $hang END IF;");
 replace('add_node', "IF \$1 = '127.0.0.1:1' THEN $hang END IF; RETURN 9;");
 replace('alter_node',
 	"IF test_case = 'roles' THEN RAISE 'no'; END IF; $hang");
@@ -281,6 +290,11 @@ my $change   = 'the leader to make the change';
 waits_ok(
 	LONG,
 	[ 'a datagram of the primary', joining('unheard') ],
+	[
+		'an answer from the server at .+',
+		qw(init --force --dry-run),
+		on_host($primary)
+	],
 	(   map { [ @$_, $patience, on_host($primary) ] } (
 			[ $change, 'add',        '127.0.0.1:1' ],
 			[ $change, 'alter',      $third, '--role=replica' ],
@@ -301,6 +315,9 @@ waits_ok(
 		in_case('grant')
 	]);
 
+ok(asks_both_at_once(qw(repair-login --timeout=3600), on_host($primary)),
+	'repair-login asks two silent standbys at once');
+
 # --- A standby is frozen
 
 replace('get_drops', '');
@@ -315,12 +332,7 @@ my @requests = begin_rows(
 		'a datagram of this host to arrive at the primary',
 		joining('unhearing')
 	],
-	[ 'the leader to hand over', 'transfer', $standby, on_host($primary) ],
-	[
-		'the successor to answer', 'switchover',
-		$third,                    qw(--dry-run --node-timeout=10),
-		on_host($primary)
-	]);
+	[ 'the leader to hand over', 'transfer', $standby, on_host($primary) ]);
 waits_once_ok(
 	'a frozen standby',
 	[ 'the primary to grant the stop', 'prepare-stop', on_host($standby) ],
@@ -331,7 +343,8 @@ waits_once_ok(
 	],
 	map { [ @$_, on_host($primary) ] } (
 		[ 'the cluster to be able to do without \S+', 'restart' ],
-		[ '\S+ to answer', 'restart', $third, '--dry-run' ],
+		[ '\S+ to answer',           'restart',    $third, '--dry-run' ],
+		[ 'the successor to answer', 'switchover', $third, '--dry-run' ],
 		[
 			'the nodes to be ready for the move',
 			qw(switchover --zone=b --dry-run)
@@ -357,8 +370,9 @@ waits_once_ok(
 	[ 'a leader',                     'repair-login',              @here ],
 	[ 'a primary',                    qw(leave --yes),             @here ],
 	[ 'a primary',                    joining('new') ],
-	[ 'the local server to answer',   'repair-login',  on_host($primary) ],
-	[ 'the local server to answer',   qw(leave --yes), on_host($third) ]);
+	[ 'a primary', qw(restart --node-timeout=30),    on_host($third) ],
+	[ 'the local server to answer', 'repair-login',  on_host($primary) ],
+	[ 'the local server to answer', qw(leave --yes), on_host($third) ]);
 
 # Whoever asks for a switchover in an outage does not mean the primary that ends it.
 {
@@ -413,7 +427,7 @@ like(
 # --- Two hosts are silent
 
 # Returns whether a command connects to two silent servers while it is still waiting for the first.  The
-# servers are named by options, except that init finds them in the join file.
+# servers are named by options, except that init finds them in the join file, and repair-login as the standbys.
 sub asks_both_at_once
 {
 	my @arguments = @_;
@@ -427,6 +441,14 @@ sub asks_both_at_once
 	{
 		append_to_file($database->join_file($standby),
 			join('', map { "server=127.0.0.1:$_\n" } @ports));
+	}
+	elsif ($arguments[0] eq 'repair-login')
+	{
+		replace(
+			'get_servers', qq{
+			RETURN QUERY SELECT s.node_id, s.name, s.host, CASE WHEN current_query() !~ 'backend_start' THEN s.port
+				WHEN s.node_id = $standby THEN $ports[0] ELSE $ports[1] END, s.udp_port, s.cluster_id
+			FROM public.real_get_servers() AS s;});
 	}
 	else
 	{
@@ -460,6 +482,13 @@ ok(asks_both_at_once(@$_), "$_->[0] asks two silent hosts at once")
   [ qw(reinit --timeout=0),      on_host($third) ],
   [ qw(leave --yes --timeout=0), @here ],
   [ qw(init --force --dry-run),  @here ];
+
+# A force needs more silence than this timeout allows.
+append_to_file($database->join_file($standby),
+	'server=127.0.0.2:' . $dead_end->sockport . "\n");
+waits_ok(SHORT,
+	[ 'an answer from \S+:.+', qw(init --force --dry-run), @here ]);
+close $dead_end;
 
 # --- A forced node does not become the primary
 

@@ -13,7 +13,9 @@
 #include "bin/client/answer.h"
 #include "bin/client/query.h"
 #include "bin/lib/clock.h"
+#include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
+#include "bin/output/result.h"
 #include "bin/output/say.h"
 #include "common/login_failure.h"
 
@@ -24,8 +26,8 @@
 #define LONGEST_US		(130 * US_PER_S)
 
 /*
- * The lower bound of the limit.  A user who gives a short --timeout means the
- * event that the command waits for, and not a single answer of a busy host.
+ * The lower bound of the limit.  A command may go on without a server that has
+ * exceeded the limit, and must not do so merely because its host is busy.
  */
 #define SHORTEST_US		(10 * US_PER_S)
 
@@ -33,6 +35,7 @@
 #define POLL_MS			250
 
 static int64 given_us = -1;
+static int64 usual_us;
 
 /* The last connection that was abandoned after a timeout, and the limit that it exceeded. */
 static const PGconn *overdue = NULL;
@@ -60,10 +63,31 @@ ctl_answer_limit_us(const PGconn *connection)
 }
 
 void
-ctl_answer_begin(const PGconn *connection)
+ctl_answer_begin(const PGconn *connection, int64 login_limit_us)
 {
+	usual_us = login_limit_us;
 	if (overdue == connection)
 		overdue = NULL;
+}
+
+static char *
+describe_silence(const PGconn *connection, int64 silent_us)
+{
+	return psprintf("the server at %s, port %s, has not answered for %g s", PQhost(connection), PQport(connection),
+					silent_us / 1000 / 1e3);
+}
+
+/*
+ * Returns after how long a silence --timeout ends the whole command, which matters if that is before the limit for the
+ * answer.  The caller does not get a lost connection then, as it might conclude something from that.  The option
+ * does not break off a change that has begun, or its undoing.
+ */
+static int64
+find_patience_us(void)
+{
+	if (given_us <= 0 || ctl_result_has_changed() || ctl_steps_have_begun())
+		return CTL_WAIT_FOREVER;
+	return Max(given_us, ctl_wait_least_answer_us(usual_us));
 }
 
 bool
@@ -72,6 +96,8 @@ ctl_answer_await(PGconn *connection)
 	struct pollfd awaited = {.fd = PQsocket(connection),.events = POLLIN};
 	int64		start_us = ctl_clock_now_us();
 	int64		limit_us = ctl_answer_limit_us(connection);
+	int64		patience_us = find_patience_us();
+	CtlWait		wait = ctl_wait_begin(limit_us);
 	bool		has_told = false;
 
 	while (awaited.fd >= 0 && poll(&awaited, 1, POLL_MS) <= 0)
@@ -89,6 +115,12 @@ ctl_answer_await(PGconn *connection)
 			 */
 			(void) shutdown(awaited.fd, SHUT_RDWR);
 			break;
+		}
+		if (waited_us >= patience_us)
+		{
+			ctl_wait_give_up(&wait, psprintf("an answer from the server at %s, port %s", PQhost(connection),
+											 PQport(connection)));
+			ctl_fail(describe_silence(connection, patience_us), NULL, "Allow more time with --timeout.");
 		}
 		if (waited_us >= NOTICE_AFTER_US && !has_told)
 		{
@@ -136,6 +168,5 @@ ctl_answer_error(const PGconn *connection)
 {
 	if (!ctl_answer_is_overdue(connection))
 		return login_failure_text(PQerrorMessage(connection));
-	return psprintf("the server at %s, port %s, has not answered for %g s", PQhost(connection), PQport(connection),
-					overdue_limit_us / 1e6);
+	return describe_silence(connection, overdue_limit_us);
 }

@@ -7,7 +7,8 @@
  * answers them, and they get through on a path that loses larger packets.  So
  * a connection is abandoned when its server has sent nothing for too long.
  * The connection then behaves like one that was lost, and ctl_answer_error()
- * reports the timeout.
+ * reports the timeout.  A --timeout below that limit ends the program instead,
+ * unless the command has begun to change something.
  *
  *-------------------------------------------------------------------------
  */
@@ -31,8 +32,11 @@ extern void ctl_answer_set_timeout(int64 timeout_us);
  */
 extern int64 ctl_answer_limit_us(const PGconn *connection);
 
-/* Must be called for each new connection, which may have the address of one that has timed out. */
-extern void ctl_answer_begin(const PGconn *connection);
+/*
+ * Must be called for each new connection, which may have the address of one that has timed out.  However short
+ * --timeout is, an answer gets a part of the time that a login may take.
+ */
+extern void ctl_answer_begin(const PGconn *connection, int64 login_limit_us);
 
 /*
  * Waits until the server has sent more data, and reads the data.  Returns

@@ -91,6 +91,9 @@ typedef struct CtlNode
 	int64		last_chance_us; /* set by a caller for one query, or 0: if the
 								 * last query has timed out, the deadline of
 								 * the next one is no later than this */
+	int64		short_limit_us; /* set by a caller, or 0: the server was
+								 * silent in another session, and has no more
+								 * than this for its next answer */
 	int			version;		/* the server's PostgreSQL version number; 0
 								 * before the first login */
 	char	   *first_failure;	/* libpq's whole message about the first route

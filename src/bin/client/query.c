@@ -665,6 +665,8 @@ ask(const CtlServers *servers, CtlNode *nodes, int count, const bool *chosen,
 		node->is_hurried = node->has_timed_out && node->last_chance_us != 0;
 		node->was_resolving = false;
 		node->deadline_us = node->is_hurried ? Min(deadline_us, node->last_chance_us) : deadline_us;
+		if (node->short_limit_us != 0)
+			node->deadline_us = Min(node->deadline_us, ctl_clock_now_us() + node->short_limit_us);
 		node->last_chance_us = 0;
 		if (chosen && !chosen[i])
 			forget_answer(node);
@@ -683,7 +685,10 @@ ask(const CtlServers *servers, CtlNode *nodes, int count, const bool *chosen,
 	for (i = 0; i < count; i++)
 	{
 		if (!is_under_way(&nodes[i]))
+		{
+			nodes[i].short_limit_us = 0;
 			continue;
+		}
 
 		/* A server that was silent counts as such until it answers. */
 		if (nodes[i].is_hurried)

@@ -15,6 +15,7 @@
 #include "bin/client/sql.h"
 #include "bin/lib/clock.h"
 #include "bin/lib/steps.h"
+#include "bin/lib/wait.h"
 #include "common/connstr.h"
 #include "pqexpbuffer.h"
 
@@ -74,7 +75,7 @@ open_with(const char *conninfo, const char *options)
 	const char *const values[] = {conninfo, options, "pg_leaderctl", "SQL_ASCII", NULL};
 	PGconn	   *connection = login_connect(PQconnectStartParams(keywords, values, true));
 
-	ctl_answer_begin(connection);
+	ctl_answer_begin(connection, ctl_sql_connect_timeout() * US_PER_S);
 	PQsetNoticeProcessor(connection, ignore_notice, NULL);
 	return connection;
 }

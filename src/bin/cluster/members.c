@@ -489,6 +489,13 @@ is_settled(const CtlNode *nodes, int count, const void *about)
 	return is_good_enough(ctl, reporter) && PQntuples(reporter->result) <= count_distinct(nodes, count);
 }
 
+/* A CtlSettled: has any node with data named the members? */
+static bool
+has_reporter(const CtlNode *nodes, int count, const void *about)
+{
+	return worth_of(find_reporter(nodes, count)) >= OF_LOST_NODE;
+}
+
 bool
 ctl_members_find(Ctl *ctl)
 {
@@ -498,11 +505,19 @@ ctl_members_find(Ctl *ctl)
 	{
 		const CtlNode *reporter;
 		bool		is_final;
+		int64		short_us = ctl_wait_shortened_us(ctl->limit_us);
+		int64		limit_us = round > 0 ? short_us : ctl_wait_answer_limit_us(&wait, ctl->limit_us);
+
+		/*
+		 * If a silent local server has used up --timeout, any list will do at
+		 * first.  The second round asks the leader, and is short.
+		 */
+		bool		is_late = ctl_wait_is_over(&wait) && short_us < ctl->limit_us && ctl->count > ctl->servers->count;
 
 		for (int i = 0; i < ctl->count; i++)
 			ctl->nodes[i].last_chance_us = ctl_wait_end_us(&wait);
-		ctl_query_ask(ctl->servers, ctl->nodes, ctl->count, ctl_members_query,
-					  ctl_clock_now_us() + ctl_wait_answer_limit_us(&wait, ctl->limit_us), is_settled, ctl);
+		ctl_query_ask(ctl->servers, ctl->nodes, ctl->count, ctl_members_query, ctl_clock_now_us() + limit_us,
+					  round == 0 && is_late ? has_reporter : is_settled, ctl);
 		reporter = find_reporter(ctl->nodes, ctl->count);
 		if (worth_of(reporter) == OF_NOBODY)
 			return round > 0;

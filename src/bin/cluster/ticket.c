@@ -282,6 +282,19 @@ adopt(CtlTicket *ticket)
 	ticket->memo = newest;
 }
 
+/* Keeps a server that has missed the first announcement from getting all of a short --timeout once more. */
+static void
+charge_silence(const CtlTicket *ticket, const Ctl *ctl)
+{
+	int64		limit_us = ctl_wait_shortened_us(ctl->limit_us);
+
+	for (int i = 0; i < ticket->count; i++)
+	{
+		if (ticket->nodes[i].has_timed_out && limit_us < ctl->limit_us)
+			ctl->nodes[i].short_limit_us = limit_us;
+	}
+}
+
 CtlTicket *
 ctl_ticket_take(const Ctl *ctl, const char *queue, int64 limit_us, bool (*is_interrupted) (void))
 {
@@ -300,17 +313,17 @@ ctl_ticket_take(const Ctl *ctl, const char *queue, int64 limit_us, bool (*is_int
 	 */
 	if (2 * announce(ticket, answer_us, &others) <= ticket->count)
 	{
-		const CtlWait search = ctl_wait_remainder();
-
 		for (int i = 0; i < ticket->count; i++)
 			ticket->is_asked[i] |= ticket->nodes[i].has_timed_out;
-		answer_us = ctl_wait_answer_limit_us(&search, ctl->limit_us);
+		answer_us = ctl_wait_shortened_us(ctl->limit_us);
 		(void) announce(ticket, answer_us, &others);
 
 		/* The command need not find this out again. */
 		for (int i = 0; i < ticket->count; i++)
 			ctl_query_share_silence(&ticket->nodes[i], &ctl->nodes[i]);
 	}
+	else
+		charge_silence(ticket, ctl);
 	if (ticket->told_leader_id < 0)
 		ticket->told_leader_id = find_leader(ticket);
 	ticket->number = others.last_number + 1;

@@ -108,6 +108,12 @@ ctl_steps_on_failure(CtlUndo undo, void *argument)
 	last_step = step;
 }
 
+bool
+ctl_steps_have_begun(void)
+{
+	return last_step != NULL;
+}
+
 void
 ctl_steps_keep(void)
 {

@@ -34,6 +34,9 @@ extern void ctl_steps_fail(const char *detail, const char *hint);
 typedef void (*CtlUndo) (void *argument);
 extern void ctl_steps_on_failure(CtlUndo undo, void *argument);
 
+/* Has such a function been registered? */
+extern bool ctl_steps_have_begun(void);
+
 /* Marks the point of no return: from here on, a failure undoes nothing. */
 extern void ctl_steps_keep(void);
 

@@ -35,6 +35,7 @@
 
 static int64 option_us = -1;
 static int64 progress_us;
+static bool is_remainder_given_up;	/* a backdated wait has failed since then */
 static CtlWaitVoice chosen_voice = CTL_WAIT_AS_PROGRESS;
 
 void
@@ -91,7 +92,10 @@ ctl_wait_begin(int64 default_us)
 CtlWait
 ctl_wait_begin_optional(int64 limit_us)
 {
-	return ctl_wait_begin_fixed(Min(limit_us, ctl_wait_limit_us(limit_us)));
+	CtlWait		wait = ctl_wait_begin_fixed(Min(limit_us, ctl_wait_limit_us(limit_us)));
+
+	wait.is_optional = true;
+	return wait;
 }
 
 CtlWait
@@ -101,6 +105,7 @@ ctl_wait_backdate(CtlWait wait)
 	{
 		wait.began_us = wait.renewed_us = progress_us;
 		wait.limit_us = option_us;
+		wait.is_backdated = true;
 	}
 	return wait;
 }
@@ -115,6 +120,7 @@ void
 ctl_wait_note_progress(void)
 {
 	progress_us = ctl_clock_now_us();
+	is_remainder_given_up = false;
 }
 
 void
@@ -125,11 +131,25 @@ ctl_wait_conclude(const CtlWait *wait)
 }
 
 int64
+ctl_wait_least_answer_us(int64 limit_us)
+{
+	return option_us > 0 ? limit_us / ANSWER_DIVISOR : limit_us;
+}
+
+int64
+ctl_wait_shortened_us(int64 limit_us)
+{
+	const CtlWait remainder = ctl_wait_remainder();
+
+	return Min(limit_us, Max(ctl_wait_left_us(&remainder), ctl_wait_least_answer_us(limit_us)));
+}
+
+int64
 ctl_wait_answer_limit_us(const CtlWait *wait, int64 limit_us)
 {
 	int64		left_us = wait->has_paused ? ctl_wait_left_us(wait) : option_us;
 
-	return wait->is_needed && option_us > 0 ? Min(limit_us, Max(left_us, limit_us / ANSWER_DIVISOR)) : limit_us;
+	return wait->is_needed ? Min(limit_us, Max(left_us, ctl_wait_least_answer_us(limit_us))) : limit_us;
 }
 
 void
@@ -142,7 +162,7 @@ void
 ctl_wait_renew(CtlWait *wait)
 {
 	wait->renewed_us = ctl_clock_now_us();
-	wait->is_given_up = false;
+	wait->is_given_up = wait->is_backdated = false;
 }
 
 bool
@@ -211,9 +231,11 @@ ctl_wait_announce(CtlWait *wait, const char *awaited)
 void
 ctl_wait_give_up(CtlWait *wait, const char *awaited)
 {
-	if (!awaited || wait->is_given_up || wait->limit_us == 0)
+	if (!awaited || wait->is_given_up || wait->limit_us == 0 || wait->is_optional ||
+		(wait->is_backdated && is_remainder_given_up))
 		return;
 	wait->is_given_up = true;
+	is_remainder_given_up |= wait->is_backdated;
 	print_line(psprintf("waited %.1f s for %s", (ctl_clock_now_us() - wait->began_us) / 1e6, awaited));
 }
 

@@ -58,6 +58,8 @@ typedef struct CtlWait
 	uint64		said;			/* digest of the last line */
 	uint64		progress;		/* digest of the last sign of progress */
 	bool		is_needed;		/* it was begun by ctl_wait_begin() */
+	bool		is_optional;
+	bool		is_backdated;
 	bool		has_paused;
 	bool		is_given_up;
 } CtlWait;
@@ -74,7 +76,7 @@ extern int64 ctl_wait_limit_us(int64 default_us);
 /* Begins a wait for something that the command needs of the cluster.  --timeout replaces the limit. */
 extern CtlWait ctl_wait_begin(int64 default_us);
 
-/* Begins a wait after which the command goes on in any case.  --timeout can only shorten it. */
+/* Begins a wait after which the command goes on in any case.  --timeout can only shorten it, and its end is silent. */
 extern CtlWait ctl_wait_begin_optional(int64 limit_us);
 
 /*
@@ -83,7 +85,10 @@ extern CtlWait ctl_wait_begin_optional(int64 limit_us);
  */
 extern CtlWait ctl_wait_begin_fixed(int64 limit_us);
 
-/* Returns the new wait, changed so that it ends no later than --timeout after the command's last progress. */
+/*
+ * Returns the new wait, changed so that it ends no later than --timeout after the command's last progress.  Of the
+ * waits that share their time in this way, only the first that fails says so.
+ */
 extern CtlWait ctl_wait_backdate(CtlWait wait);
 
 /* Returns a wait for what is left of --timeout since the last progress, to limit a search that does not pause. */
@@ -102,6 +107,12 @@ extern void ctl_wait_conclude(const CtlWait *wait);
  * A part of limit_us always remains for the last look.  A timeout of 0 asks for one look, with the whole limit.
  */
 extern int64 ctl_wait_answer_limit_us(const CtlWait *wait, int64 limit_us);
+
+/* Returns the part of a server's limit for an answer that no --timeout takes away. */
+extern int64 ctl_wait_least_answer_us(int64 limit_us);
+
+/* Returns that limit, cut down to what is left of --timeout since the last progress, but not below that part. */
+extern int64 ctl_wait_shortened_us(int64 limit_us);
 
 /*
  * Pauses, and returns true, or returns false if the time is up.  "awaited" completes the phrase "waiting for".  It is

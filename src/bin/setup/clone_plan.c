@@ -59,19 +59,18 @@ ask_vouch(const CtlPrimary *primary, const char *position, int node_id)
 	return answer;
 }
 
-/* Returns whether a standby is in the zone that "tags" name, and reaches the primary's "position" within seconds. */
+/* Returns whether a standby is in the zone that "tags" name, and reaches the primary's "position" during the wait. */
 static bool
-is_near(const CtlPrimary *standby, int node_id, const char *tags, const CtlPrimary *primary, const char *position)
+is_near(const CtlPrimary *standby, int node_id, const char *tags, const CtlPrimary *primary, const char *position,
+		CtlWait *wait)
 {
 	const PGresult *row = ctl_sql_try(standby->connection, psprintf(CLONE_TAGS_QUERY, node_id), NULL);
-	CtlWait		wait = ctl_wait_begin_optional(CLONE_STANDBY_WAIT_MS * INT64CONST(1000));
 
 	if (PQntuples(row) != 1 || !clone_standby_is_near(tags, PQgetvalue(row, 0, 0)))
 		return false;
-	wait.interval_us = CLONE_STANDBY_LOOK_MS * INT64CONST(1000);
 	while (ask_vouch(primary, position, node_id) != 't')
 	{
-		if (!ctl_wait_for(&wait, NULL))
+		if (!ctl_wait_for(wait, NULL))
 			return false;
 	}
 	return true;
@@ -85,6 +84,7 @@ ctl_clone_find_standby(const CtlSetup *setup, const CtlPrimary *primary)
 	SimpleStringList servers = {0};
 	const LoginFailure *ping;
 	const char *position;
+	CtlWait		wait;
 
 	if (!clone_standby_is_near(tags, tags))
 		return NULL;
@@ -98,7 +98,11 @@ ctl_clone_find_standby(const CtlSetup *setup, const CtlPrimary *primary)
 		else
 			simple_string_list_append(&servers, ctl_address_join(member->host, member->port));
 	}
-	ping = ctl_roster_ping(&servers, ctl_roster_default_limit_us());
+	ping = ctl_roster_ping(&servers, ctl_wait_shortened_us(ctl_roster_default_limit_us()));
+
+	/* The standbys replay at the same time, so they share one wait. */
+	wait = ctl_wait_begin_optional(CLONE_STANDBY_WAIT_MS * INT64CONST(1000));
+	wait.interval_us = CLONE_STANDBY_LOOK_MS * INT64CONST(1000);
 	for (const CtlMember *member = cluster.members; member < cluster.members + cluster.member_count; member++)
 	{
 		LoginFailure outcome = member->port != 0 ? *ping++ : LOGIN_FAILURE_NOT_LISTENING;
@@ -107,7 +111,7 @@ ctl_clone_find_standby(const CtlSetup *setup, const CtlPrimary *primary)
 		if (!CTL_ROSTER_RUNS(outcome) ||
 			!(standby = ctl_primary_open_standby(member->host, member->port, setup->file, ctl_setup_tls(setup))))
 			continue;
-		if (is_near(standby, member->node_id, tags, primary, position))
+		if (is_near(standby, member->node_id, tags, primary, position, &wait))
 			return standby;
 		PQfinish(standby->connection);
 	}

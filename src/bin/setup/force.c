@@ -17,6 +17,7 @@
 #include "bin/server/postmaster.h"
 #include "bin/server/superuser.h"
 #include "bin/setup/force.h"
+#include "bin/setup/former_servers.h"
 #include "common/refusal.h"
 #include "common/server_files.h"
 #include "common/shared_config.h"
@@ -107,7 +108,7 @@ check_all_are_reached(const CtlSetup *setup, SimpleStringList *servers, const PG
 		if (!simple_string_list_member(servers, cell->val))
 			simple_string_list_append(servers, cell->val);
 	}
-	ping = ctl_roster_ping(servers, PING_LIMIT_US);
+	ping = ctl_former_servers_ping(servers, PING_LIMIT_US);
 	for (const SimpleStringListCell *cell = servers->head; cell; cell = cell->next, ping++)
 	{
 		if (strcmp(cell->val, own) != 0 && runs_unreached(setup, cell->val, *ping, reached))

@@ -12,6 +12,7 @@
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
+#include "bin/lib/wait.h"
 #include "bin/server/identity.h"
 #include "bin/server/plan.h"
 #include "bin/setup/former_servers.h"
@@ -160,6 +161,32 @@ is_own(const CtlSetup *setup, const char *server)
 	return port == setup->pg_port && (ctl_address_is_same(host, setup->host) || ctl_address_is_of_interface(host));
 }
 
+const LoginFailure *
+ctl_former_servers_ping(const SimpleStringList *servers, int64 limit_us)
+{
+	CtlWait		wait = ctl_wait_backdate(ctl_wait_begin(limit_us));
+	bool		is_short = ctl_wait_limit_us(limit_us) > 0 && ctl_wait_limit_us(limit_us) < limit_us;
+	const LoginFailure *ping = ctl_roster_ping(servers, is_short ? ctl_wait_shortened_us(limit_us) : limit_us);
+	const LoginFailure *outcome = ping;
+	const char *silent = NULL;
+
+	for (const SimpleStringListCell *cell = servers->head; cell; cell = cell->next, outcome++)
+	{
+		if (!CTL_ROSTER_RUNS(*outcome) && *outcome != LOGIN_FAILURE_NOT_LISTENING)
+			silent = silent ? psprintf("%s, %s", silent, cell->val) : cell->val;
+	}
+
+	/* A ping that was cut short has lasted until the end of the wait. */
+	if (is_short && silent && ctl_wait_is_over(&wait))
+	{
+		ctl_wait_give_up(&wait, psprintf("an answer from %s", silent));
+		ctl_fail("could not find out in time whether the other servers are running",
+				 psprintf("A server counts as silent only after %g s.", limit_us / 1e6),
+				 "Allow at least that much time with --timeout, or leave out the option.");
+	}
+	return ping;
+}
+
 /*
  * Judges the outcome of a ping, and fails with the given detail and hint if the server runs.  Any answer counts,
  * also a refused login.  Returns true if its host reports that nothing listens at its port, and false if the host
@@ -195,7 +222,7 @@ ctl_former_servers_check(const CtlSetup *setup, const CtlFormerServers *servers)
 		if (harm && !simple_string_list_member(&of_host, cell->val) && !is_own(setup, cell->val))
 			simple_string_list_append(&others, cell->val);
 	}
-	ping = ctl_roster_ping(&others, ctl_roster_default_limit_us());
+	ping = ctl_former_servers_ping(&others, ctl_roster_default_limit_us());
 	for (const SimpleStringListCell *cell = others.head; cell; cell = cell->next, ping++)
 	{
 		bool		is_of_host = simple_string_list_member(&of_host, cell->val);

@@ -15,6 +15,7 @@
 #define CTL_FORMER_SERVERS_H
 
 #include "bin/setup/setup.h"
+#include "common/login_failure.h"
 
 /* The servers of both clusters, as HOST:PORT.  The lists may include the local server. */
 typedef struct CtlFormerServers
@@ -27,6 +28,12 @@ typedef struct CtlFormerServers
 
 /* Reads the lists.  Call this after the node's address is chosen, and before a new join file is planned. */
 extern CtlFormerServers ctl_former_servers_find(const CtlSetup *setup);
+
+/*
+ * Does what ctl_roster_ping() does, for a caller that makes a new cluster unless a server answers.  That must not
+ * happen on less evidence because --timeout is below limit_us, so the command fails if a server is silent until then.
+ */
+extern const LoginFailure *ctl_former_servers_ping(const SimpleStringList *servers, int64 limit_us);
 
 /*
  * Fails if any of the servers runs that have to be stopped, judging by the planned configuration.  Returns NULL

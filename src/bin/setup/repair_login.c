@@ -193,7 +193,13 @@ verify_standbys(const Repair *repair)
 	for (int i = 0; i < PQntuples(standbys); i++)
 		simple_string_list_append(&servers, ctl_address_join(PQgetvalue(standbys, i, 1),
 															 (int) strtol(PQgetvalue(standbys, i, 2), NULL, 10)));
-	ping = ctl_roster_ping(&servers, ctl_roster_default_limit_us());
+
+	/*
+	 * A repair may have to be undone, so --timeout must not cut its test
+	 * short.
+	 */
+	ping = ctl_roster_ping(&servers, ctl_result_has_changed() ? ctl_roster_default_limit_us() :
+						   ctl_wait_shortened_us(ctl_roster_default_limit_us()));
 	wait = ctl_wait_begin_fixed(REPLAY_US);
 	for (int i = 0; i < PQntuples(standbys); i++)
 	{

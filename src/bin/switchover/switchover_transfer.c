@@ -49,7 +49,8 @@ failure_of(const Ctl *ctl, int node_id)
 /*
  * Returns the parameters for polling the servers' status during the wait.  If
  * "statement" is not NULL, each server gets that statement first, and it is
- * canceled at a signal or when the time is up.
+ * canceled at a signal or when the time is up.  The servers then have a moment to show
+ * the outcome, which --timeout shortens unless a pooler has to be pointed at the result.
  */
 static CtlRepetition
 make_repetition(const Switchover *run, const char *statement, const CtlWait *wait)
@@ -62,7 +63,7 @@ make_repetition(const Switchover *run, const char *statement, const CtlWait *wai
 			.interval_us = LOOK_INTERVAL_US,
 			.end_us = ctl_wait_end_us(wait),
 			.is_interrupted = statement ? ctl_supervisor_is_interrupted : NULL,
-			.grace_us = run->ctl->limit_us,
+			.grace_us = run->ctl->pooler_count > 0 ? run->ctl->limit_us : ctl_wait_least_answer_us(run->ctl->limit_us),
 	};
 }
 
@@ -89,13 +90,49 @@ make_prepare_query(const Ctl *ctl, bool can_prepare)
 		psprintf("SELECT %d", ctl->node_id);
 }
 
+/* Has this node's server neither answered nor failed in any other way than by its silence? */
+static bool
+is_silent(const Ctl *ctl, int node_id)
+{
+	for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count; node++)
+	{
+		if (node->server->node_id == node_id)
+			return node->has_timed_out || node->state == CTL_IDLE;
+	}
+	return false;
+}
+
+/*
+ * Waits until the successor has answered, or else records a failure and returns false.  A server that has just
+ * restarted streams before it accepts sessions.
+ */
+static bool
+await_successor(Switchover *run, int node_id, bool is_backdated)
+{
+	const Ctl  *ctl = run->ctl;
+	CtlWait		wait = ctl_wait_begin(SETTLE_LIMIT_US);
+
+	if (is_backdated)
+		wait = ctl_wait_backdate(wait);
+	if (!has_answered(ctl, node_id))
+		ctl_switchover_look(run, &wait);
+	while (!has_answered(ctl, node_id) && failure_of(ctl, node_id) &&
+		   ctl_switchover_look_again(run, &wait, "the successor to answer"))
+		;
+	return has_answered(ctl, node_id) ||
+		ctl_switchover_fail(run, CTL_NO, psprintf("node %d is not among the servers that answer", node_id),
+							failure_of(ctl, node_id),
+							failure_of(ctl, node_id) ? "Try again when it accepts this login." :
+							"Name the servers of all nodes.");
+}
+
 bool
 ctl_switchover_prepare(Switchover *run)
 {
 	Ctl		   *ctl = run->ctl;
 	CtlNode    *former = &ctl->nodes[run->former_index];
 	bool		can_prepare = ctl_view_text(former, "can_prepare")[0] == 't';
-	CtlWait		wait = ctl_wait_begin(PREPARE_LIMIT_US);
+	CtlWait		wait;
 	CtlRepetition repetition;
 	char	   *query;
 
@@ -105,6 +142,12 @@ ctl_switchover_prepare(Switchover *run)
 								   NULL, "Run ALTER EXTENSION pg_leader UPDATE.");
 	if (!ctl_switchover_may_go_on(run))
 		return false;
+
+	/* The primary would spend the time of --timeout again on a silent node. */
+	if (ctl_wait_has_timeout() && ctl->node_id >= 0 && is_silent(ctl, ctl->node_id) &&
+		!await_successor(run, ctl->node_id, true))
+		return false;
+	wait = ctl_wait_begin(PREPARE_LIMIT_US);
 	query = make_prepare_query(ctl, can_prepare);
 	repetition = make_repetition(run, query, &wait);
 	ctl_query_end(former, 1);
@@ -131,28 +174,9 @@ ctl_switchover_prepare(Switchover *run)
 	if (former->warning && !ctl->quiet)
 		pg_log_warning("%s", former->warning);
 
-	/*
-	 * Query the servers again if the successor has not answered, since it may
-	 * have come up while the primary waited for it.
-	 */
+	/* The successor may have come up while the primary waited for it. */
 	ctl_query_end(former, 1);
-	wait = ctl_wait_begin(SETTLE_LIMIT_US);
-	if (!has_answered(ctl, run->successor_id))
-		ctl_switchover_look(run, &wait);
-
-	/*
-	 * Give the successor some more time, since a server that has just
-	 * restarted streams before it accepts sessions.
-	 */
-	while (!has_answered(ctl, run->successor_id) && failure_of(ctl, run->successor_id) &&
-		   ctl_switchover_look_again(run, &wait, "the successor to answer"))
-		;
-	return has_answered(ctl, run->successor_id) ||
-		ctl_switchover_fail(run, CTL_NO,
-							psprintf("node %d is not among the servers that answer", run->successor_id),
-							failure_of(ctl, run->successor_id),
-							failure_of(ctl, run->successor_id) ? "Try again when it accepts this login." :
-							"Name the servers of all nodes.");
+	return await_successor(run, run->successor_id, false);
 }
 
 /*

@@ -891,12 +891,12 @@ ctl_sql_command(PGconn *connection, const char *command)
 int64
 ctl_roster_default_limit_us(void)
 {
-	return US_PER_S;
+	return 5 * US_PER_S;
 }
 
 /*
  * A fact with the name of a host says what its server does.  Without one, the server is down.  With the fact "trace
- * pings", the silent servers for which one call waits together are printed.
+ * pings", the silent servers for which one call waits together are printed, and with "trace time", when it ends.
  */
 LoginFailure *
 ctl_roster_ping(const SimpleStringList *servers, int64 limit_us)
@@ -918,6 +918,10 @@ ctl_roster_ping(const SimpleStringList *servers, int64 limit_us)
 	}
 	if (holds("trace pings"))
 		printf("<silent:%s>\n", silent);
+	if (silent[0] != '\0')
+		pg_usleep(limit_us);
+	if (holds("trace time"))
+		printf("<at %.1f s>\n", now_us / 1e6);
 	return outcomes;
 }
 

@@ -96,6 +96,14 @@ test_force_needs_all_running_servers_in_reach(void **state)
 		{"done: ", {"listed=h3:5432"}},
 		{UNREACHED("h3"), {"listed=h3:5432", "h3=running", "?h3: *node_id >= 0 => node_id=3"}},
 
+		/* A short --timeout never makes a server count as silent. */
+		{"refused: *waited 3.0 s for an answer from h0:5432*only after 5 s", {"h0=silent", "--timeout=3"}},
+		{"refused: *waited 4.0 s for an answer from h0:5432, h3", {"listed=h3:1", "any server=silent", "--timeout=4"}},
+		{"done: *<at 0.0 s>", {"trace time", "--timeout=3"}},
+		{"done: *<at 5.0 s>", {"h0=silent", "trace time", "--timeout=5"}},
+		{"done: *<at 5.0 s>", {"h0=silent", "trace time", "--timeout=60"}},
+		{"done: *<at 5.0 s>", {"h0=silent", "trace time", "--timeout=0"}},
+
 		/* The join file names this server too, possibly by another address. */
 		{"done: ", {"listed=h1:5432", "h1=starting"}},
 		{"done: ", {"listed=h3:5432", "h3=running", "?h3: *node_id >= 0 => node_id=1"}},

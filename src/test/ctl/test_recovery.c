@@ -123,6 +123,7 @@ test_cluster_of_the_host_has_to_be_down(void **state)
 		{"refused: *could not verify*no answer from h2", {"h2=silent", "no --yes"}},
 		{"refused: *<silent: h0:5432 h2:5432>", {"any server=silent", "trace pings", "no --yes", "~>*<silent"}},
 		{"done: ", {"h2=silent", "--yes"}},
+		{"refused: *waited 3.0 s for an answer from h2:5432", {"h2=silent", "--yes", "--timeout=3"}},
 		{"done: *warning: could not verify", {"h2=silent", "--dry-run"}},
 		{"done: ", {"h3=running", "-node/state", "listed=h3:5432", "own host=h3"}},
 		{"done: ", {"h1=running", "-node/state", "listed=h1:5432", "own host=h3"}}

@@ -191,6 +191,37 @@ test_an_answer_is_limited_by_what_is_left(void **state)
 }
 
 static void
+test_a_limit_is_shortened_by_the_time_since_the_last_progress(void **state)
+{
+	static const int64 rows[][3] = {
+		/* the timeout, the time that is spent, and the result, in seconds */
+		{10, 0, 3}, {10, 8, 2}, {10, 20, 1}, {2, 0, 2}, {0, 20, 3}, {NO_TIMEOUT, 20, 3}
+	};
+
+	for (int i = 0; i < lengthof(rows); i++)
+	{
+		begin(rows[i][0] * US_PER_S);
+		now_us = rows[i][1] * US_PER_S;
+		assert_int_equal(ctl_wait_shortened_us(3 * US_PER_S), rows[i][2] * US_PER_S);
+	}
+}
+
+static void
+test_one_timeout_is_reported_once(void **state)
+{
+	begin(2 * US_PER_S);
+	(void) wait_out(ctl_wait_begin_optional(8 * US_PER_S), "news");
+	(void) wait_out(ctl_wait_remainder(), "node 1");
+	(void) wait_out(ctl_wait_remainder(), "node 2");
+	(void) wait_out(ctl_wait_begin(US_PER_S), "a request");
+	ctl_wait_note_progress();
+	now_us += US_PER_S;
+	(void) wait_out(ctl_wait_remainder(), "node 3");
+	assert_string_equal(lines, "2: waited 2.0 s for node 1\n4: waited 2.0 s for a request\n"
+						"6: waited 2.0 s for node 3\n");
+}
+
+static void
 test_a_new_default_yields_to_the_option(void **state)
 {
 	for (int64 timeout_us = NO_TIMEOUT; timeout_us <= 0; timeout_us++)
@@ -261,6 +292,8 @@ main(void)
 		cmocka_unit_test(test_a_backdated_wait_counts_from_the_last_progress),
 		cmocka_unit_test(test_an_event_is_progress_only_if_it_was_waited_for),
 		cmocka_unit_test(test_an_answer_is_limited_by_what_is_left),
+		cmocka_unit_test(test_a_limit_is_shortened_by_the_time_since_the_last_progress),
+		cmocka_unit_test(test_one_timeout_is_reported_once),
 		cmocka_unit_test(test_a_new_default_yields_to_the_option),
 		cmocka_unit_test(test_a_long_wait_says_what_it_is_for),
 		cmocka_unit_test(test_a_short_wait_says_only_that_it_has_failed),

@@ -38,6 +38,7 @@ static const char *configured;
 static int	standby_port;
 static bool standby_answers;
 static bool is_standby_silent;
+static bool has_twin;
 
 const char *const ctl_members_query = "";
 
@@ -169,7 +170,7 @@ ctl_address_join(const char *host, int port)
 int64
 ctl_roster_default_limit_us(void)
 {
-	return US_PER_S;
+	return 5 * US_PER_S;
 }
 
 LoginFailure *
@@ -177,6 +178,7 @@ ctl_roster_ping(const SimpleStringList *servers, int64 limit_us)
 {
 	static LoginFailure outcomes[4];
 
+	paused_us += is_standby_silent ? limit_us : 0;
 	for (int i = 0; i < lengthof(outcomes); i++)
 		outcomes[i] = is_standby_silent ? LOGIN_FAILURE_UNREACHED : LOGIN_FAILURE_PASSWORD;
 	return outcomes;
@@ -246,13 +248,14 @@ ctl_editor_get(const CtlEditor *editor, const char *name, const char *otherwise)
 	return configured ? configured : otherwise;
 }
 
-/* Node 1 does not stream. */
+/* Node 1 does not stream.  A twin is a further standby that answers just as node 2 does. */
 void
 ctl_members_take(Ctl *ctl, const PGresult *rows)
 {
-	static CtlMember members[] = {{.node_id = 1,.port = 1}, {.node_id = 2}};
+	static CtlMember members[] = {{.node_id = 1,.port = 1}, {.node_id = 2}, {.node_id = 2}};
 
 	members[1].port = standby_port;
+	members[2].port = has_twin ? standby_port : 0;
 	ctl->members = members;
 	ctl->member_count = lengthof(members);
 }
@@ -340,6 +343,30 @@ test_the_primary_has_to_vouch_for_a_standby_of_the_zone(void **state)
 	}
 }
 
+static void
+test_two_silent_or_lagging_standbys_take_as_long_as_one(void **state)
+{
+	const CtlSetup setup = {.node_id = 3};
+	const CtlPrimary primary = {0};
+
+	own_tags = standby_tags = "zone=a";
+	vouches = "f";
+	standby_port = 2;
+	standby_answers = true;
+	for (int variant = 0; variant < 8; variant++)
+	{
+		bool		has_timeout = variant & 1;
+
+		has_twin = variant & 2;
+		is_standby_silent = variant & 4;
+		paused_us = 0;
+		ctl_wait_set_timeout(has_timeout ? 3 * US_PER_S : -1);
+		assert_null(ctl_clone_find_standby(&setup, &primary));
+		assert_int_equal(paused_us, (has_timeout ? 3 : 5) * US_PER_S);
+	}
+	ctl_wait_set_timeout(-1);
+}
+
 /* No server runs these queries here, so the rows have the parts on which their answers depend. */
 static void
 test_the_queries_have_their_conditions(void **state)
@@ -397,6 +424,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_only_a_stalled_backup_is_terminated),
 		cmocka_unit_test(test_the_primary_has_to_vouch_for_a_standby_of_the_zone),
+		cmocka_unit_test(test_two_silent_or_lagging_standbys_take_as_long_as_one),
 		cmocka_unit_test(test_the_queries_have_their_conditions),
 		cmocka_unit_test(test_room_and_rate_follow_the_settings),
 	};

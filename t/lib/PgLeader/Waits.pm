@@ -46,13 +46,16 @@ await_missing                   603                        \S+ to answer
 await_missing                   603                        a node that is restarting
 await_return                    603                        \S+ to return
 await_stop                      603                        the primary to grant the stop
+await_successor                 603                        the successor to answer
 await_verdict                   603                        the leader to answer, or the other nodes to miss it
 call_restart                    603                        the primary to grant the restart of \S+
 change_primary                  603                        a primary for PgBouncer
 change_primary                  603                        the successor to become the primary
 clean_up                        603                        the outcome of the switchover
+ctl_answer_await                603                        an answer from the server at .+
 ctl_commands_change_config      603                        all nodes to apply the change
 ctl_commands_repair_login       603                        a leader
+ctl_former_servers_ping         603                        an answer from \S+:.+
 ctl_leave_choose_role           603                        a primary
 ctl_primary_find_for_join       603                        a primary
 ctl_request_await               603                        the leader to make the change
@@ -61,7 +64,6 @@ ctl_survey_await_verdicts       603                        all nodes to fetch th
 ctl_survey_begin                603                        a primary
 ctl_switchover_find_primary     603                        a primary
 ctl_switchover_prepare          603                        the primary to check its successor
-ctl_switchover_prepare          603                        the successor to answer
 ctl_switchover_resume_poolers   603                        PgBouncer to resume
 ctl_udp_check_receiving         603                        a datagram of the primary
 ctl_udp_check_sending           603                        a datagram of this host to arrive at the primary
