@@ -89,12 +89,13 @@ sub hosts_with_node_directory
 
 # db0 has a database in use, db1 has Debian's new one, and db2 has none.
 $site->create_database(3);
-$site->run([1], <<'END');
+my $new_cluster = <<'END';
 rm -r "$CONF" "$PGDATA"
 pg_createcluster $PG_MAJOR main -- --no-sync --no-locale --wal-segsize=1
 configure shared_buffers 16MB
 server start
 END
+$site->run([1], $new_cluster);
 give_secret(0 .. 4);
 
 # --- Nothing is created
@@ -215,6 +216,16 @@ foreach my $id (@all)
 		like($site->run([$id], "$setup --nodes=$list --dry-run --json"),
 			qr/"replaces":$node\b/, '... also in JSON');
 		interrupt($id, 'rename PG_VERSION');
+	}
+
+	# ANALYZE takes OIDs, so the stopped server alone could not show that it is unused.
+	if ($id == 1)
+	{
+		$site->run([$id], $new_cluster . <<'END');
+psql -c ANALYZE
+psql -c 'SELECT FROM pg_toast.pg_toast_2619 WHERE chunk_id >= 16384 LIMIT 1' | grep '(1 row)'
+END
+		interrupt($id, 'rename complete');
 	}
 
 	# The node runs already, and becomes the primary before the command is repeated.

@@ -221,10 +221,11 @@ refuse_several_databases(Run *run)
 
 	answer_for(run, FAREWELL_US);
 	ctl_fail("more than one host has a database in use",
-			 psprintf("These are %s.  A database also counts if its server has crashed, or refuses the superuser.",
+			 psprintf("These are %s.  A database also counts if its server has crashed or refuses the superuser, "
+					  "and may count while it is stopped.",
 					  used),
-			 "A cluster has one database.  On the hosts whose data is not needed, stop the server, and move the data "
-			 "away.");
+			 "A cluster has one database.  Start the servers that have never been used.  On other hosts whose data is "
+			 "not needed, stop the server, and move the data away.");
 }
 
 /* An exit handler.  An interruption skips it, and the others then wait for the command to be repeated. */

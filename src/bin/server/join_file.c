@@ -117,7 +117,7 @@ ctl_join_file_read(const char *path)
 		pg_fatal("join file \"%s\" does not exist", path);
 	if (!ctl_join_file_parse(text, file))
 		ctl_fail(psprintf("\"%s\" is not a join file, or is damaged", path), NULL,
-				 "Copy the file that \"pg_leaderctl init\" names.");
+				 "Copy the file \"" NODE_JOIN_FILE "\" from the node directory of any node.");
 	return file;
 }
 

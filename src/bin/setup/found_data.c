@@ -49,20 +49,37 @@ has_no_objects(const CtlLocal *local, const char *database)
 	return rows && PQntuples(rows) == 0;
 }
 
+/* Each start writes a checkpoint, and each database has its own system identifier. */
+char *
+ctl_found_describe_stopped(const CtlLocal *local)
+{
+	return psprintf("%s %s\n", ctl_installation_read_control(local, "Database system identifier"),
+					ctl_installation_read_control(local, "Latest checkpoint location"));
+}
+
 /*
  * Returns whether the data is as initdb has left it, judging by OIDs, since anything that a user creates takes
  * one.  A server in recovery never counts as unused, as it may have yet to replay such objects.
+ *
+ * ANALYZE takes OIDs too, for the long values in pg_statistic, and only a running server can tell these from a user's.
+ * So an interrupted "join" goes by what it had found before it stopped the server.
  */
 bool
 ctl_found_is_unused(const CtlLocal *local)
 {
+	const char *judged = ctl_file_read(ctl_local_node_file(local, JOINING_FILE), NULL);
+
 	if (ctl_file_exists(ctl_local_data_file(local, "standby.signal")) ||
 		ctl_file_exists(ctl_local_data_file(local, "recovery.signal")))
 		return false;
 	if (ctl_postmaster_is_running(local))
 		return has_no_objects(local, "postgres") && has_no_objects(local, "template1");
-	return strcmp(ctl_installation_read_control(local, "Database cluster state"), "shut down") == 0 &&
-		strtoul(ctl_installation_read_control(local, "Latest checkpoint's NextOID"), NULL, 10) <= FirstNormalObjectId;
+	if (strcmp(ctl_installation_read_control(local, "Database cluster state"), "shut down") != 0)
+		return false;
+	if (judged && judged[0] != '\0' && strcmp(judged, ctl_found_describe_stopped(local)) == 0)
+		return true;
+	return strtoul(ctl_installation_read_control(local, "Latest checkpoint's NextOID"), NULL, 10) <=
+		FirstNormalObjectId;
 }
 
 bool
@@ -323,7 +340,10 @@ ctl_found_data(const CtlSetup *setup, const CtlPrimary *primary, bool is_member)
 				 "Otherwise name another directory with -D.");
 	if (data == DATA_UNFIT)
 		ctl_fail(psprintf(facts.is_same_database ? "\"%s\" holds the cluster's data, which a witness does not have" :
-						  "\"%s\" holds another database", local->data_directory), NULL, REPLACE_HINT);
+						  "\"%s\" holds another database", local->data_directory),
+				 facts.is_same_database || ctl_postmaster_is_running(local) || !ctl_found_is_plain_primary(local) ?
+				 NULL : "If it has never been used, start its server, which can tell that, and run the command again.",
+				 REPLACE_HINT);
 	if (data == DATA_NODE && !setup->is_witness)
 		check_former_node(setup, primary, is_member);
 	if (data == DATA_STANDBY)

@@ -43,6 +43,9 @@ extern bool ctl_found_is_plain_primary(const CtlLocal *local);
 /* Returns whether the database certainly is as initdb has left it. */
 extern bool ctl_found_is_unused(const CtlLocal *local);
 
+/* Returns a line that differs for any other database, and for this one once its stopped server has run again. */
+extern char *ctl_found_describe_stopped(const CtlLocal *local);
+
 /*
  * Returns whose state file is in the state directory.  This does not verify the file.  Only the server can tell
  * whether it is sound and current, and the server does not trust one that is not.

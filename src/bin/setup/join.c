@@ -410,6 +410,8 @@ apply(Join *join)
 		if (!join->keeps_state)
 			ctl_udp_check_sending(join->primary, setup, join->udp_socket);
 	}
+	if (join->data == DATA_UNUSED)
+		ctl_plan_write(ctl_local_node_file(local, JOINING_FILE), ctl_found_describe_stopped(local));
 	ctl_plan_apply(local->node_directory);
 	ctl_file_remove(ctl_local_node_file(local, CREATING_FILE));
 	if (!join->keeps_state)
@@ -584,6 +586,7 @@ ctl_commands_join_with(CtlSetup *setup, CtlJoinFile *file)
 	const PGresult *self;
 	PGconn	   *connection;
 	bool		takes_place;
+	bool		is_unfinished;
 
 	ctl_changes_refuse_upgrade(local);
 	if (!setup->options->replace_data)
@@ -612,8 +615,9 @@ ctl_commands_join_with(CtlSetup *setup, CtlJoinFile *file)
 	ctl_setup_check_networks(setup, join.primary->connection);
 	ctl_name_check(setup, join.primary->connection);
 	PQfinish(join.superuser);
-	if (ctl_file_exists(ctl_local_node_file(local, JOINING_FILE)) ||
-		ctl_file_exists(ctl_local_node_file(local, FORMER_SLOT_FILE)))
+	is_unfinished = ctl_file_exists(ctl_local_node_file(local, JOINING_FILE)) ||
+		ctl_file_exists(ctl_local_node_file(local, FORMER_SLOT_FILE));
+	if (is_unfinished)
 		ctl_result_mark_changed();
 	setup->role = join.role;
 	takes_place = !self && PQntuples(join.node) > 0;
@@ -667,6 +671,8 @@ ctl_commands_join_with(CtlSetup *setup, CtlJoinFile *file)
 	else if (join.awaits_third)
 		ctl_say("node %d has joined, and becomes a %s when a third node has joined; until then there is no failover",
 				setup->node_id, join.role);
+	else if (setup->is_update && !is_unfinished)
+		ctl_say("node %d is a %s, and its setup has been updated", setup->node_id, join.role);
 	else
 		ctl_say("node %d has joined as a %s", setup->node_id, join.role);
 }

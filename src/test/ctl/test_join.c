@@ -20,6 +20,7 @@
 #define TIMELINE		"Latest checkpoint's TimeLineID="
 #define CHECKPOINT		"Latest checkpoint location="
 #define UNUSED			"-data/standby.signal", STATE "shut down", "Latest checkpoint's NextOID=16384"
+#define ANALYZED		"Latest checkpoint's NextOID=16388", "Database system identifier=43"
 #define FRESH			"+data/pg_leader.copy/complete/"
 #define AUTO_FILE		"data/postgresql.auto.conf"
 #define HELD			"+data/pg_wal/" HELD_DIRECTORY_NAME "/"
@@ -72,7 +73,12 @@ test_only_unused_data_is_replaced_unasked(void **state)
 	static const Case cases[] = {
 		{CLONE},
 		{CLONE, {"control=42"}},
-		{"refused: *another database", {"Latest checkpoint's NextOID=16385"}},
+		{"refused: *another database*start its server", {"Latest checkpoint's NextOID=16385"}},
+		{CLONE, {ANALYZED, "+node/" JOINING_FILE "=43 0/2800\n"}},
+		{"refused: *another database", {ANALYZED, "+node/" JOINING_FILE "=43 0/2000\n"}},
+		{"refused: *another database", {ANALYZED, "+node/" JOINING_FILE "=44 0/2800\n"}},
+		{"refused: *another database", {ANALYZED, "+node/" JOINING_FILE "=43 0/2800\n", STATE "in production"}},
+		{"refused: *another database", {ANALYZED, "+node/" JOINING_FILE}},
 		{"refused: *another database", {STATE "in production"}},
 		{"refused: *another database", {STATE "shut down in recovery"}},
 		{"refused: *another database", {"+data/standby.signal"}},
