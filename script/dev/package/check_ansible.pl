@@ -480,7 +480,11 @@ sub change_settings
 	observe(
 		'a setting that reloads',
 		sub {
-			is(play($run_check), 'db0', 'check mode announces a setting');
+			my (undef, $output) = attempt_play($run_check);
+			is(changed_hosts($output), 'db0',
+				'check mode announces a setting');
+			like($output, qr/would reset work_mem/,
+				'... and what it removes');
 			all_show(lock_timeout => 0);
 			is(play(), 'db0', 'the play changes it');
 		});
@@ -657,6 +661,8 @@ sub stop_in_turn
 		sub {
 			is(play(), 'db0 db1 db2', 'the play sets the option');
 			is(play(), '',            '... once');
+			set_variable(pg_leader_stop_in_turn => '""');
+			is(play(), '', '... and leaves it alone unless it is declared');
 		});
 	observe(
 		'all servers are restarted at once',

@@ -9,6 +9,6 @@ pg_leader_confirm: false
 pg_leader_hosts: "{{ groups['pg_leader'] | default([]) }}"
 pg_leader_address: "{{ inventory_hostname }}"
 
-pg_leader_stop_in_turn: 0
+pg_leader_stop_in_turn: ""
 pg_leader_setup_options: []
 pg_leader_setup_seconds: 86400

@@ -24,6 +24,19 @@
       check_mode: false
       changed_when: _pg_leader_apply.rc == 0 and (_pg_leader_apply.stdout | from_json).changed
 
+    - name: List what would change in the configuration
+      ansible.builtin.command:
+        argv: [pg_leaderctl, config, apply, --dry-run, --yes, "{{ _pg_leader_folder }}/cluster.conf"]
+      register: _pg_leader_preview
+      check_mode: false
+      changed_when: false
+      when: ansible_check_mode and _pg_leader_apply is changed
+
+    - name: Show what would change in the configuration
+      ansible.builtin.debug:
+        var: _pg_leader_preview.stdout_lines + _pg_leader_preview.stderr_lines
+      when: _pg_leader_preview is not skipped
+
 - name: List the nodes
   ansible.builtin.command:
     argv: [pg_leaderctl, list, --json]

@@ -14,8 +14,9 @@ _pg_leader_setup: >-
   {{ ['pg_leaderctl', 'setup', '--json',
       '--nodes=' ~ _pg_leader_nodes,
       '--address=' ~ pg_leader_address,
-      '--secret-file=' ~ _pg_leader_folder ~ '/secret',
-      '--stop-in-turn=' ~ pg_leader_stop_in_turn] + pg_leader_setup_options }}
+      '--secret-file=' ~ _pg_leader_folder ~ '/secret']
+     + (['--stop-in-turn=' ~ pg_leader_stop_in_turn] if pg_leader_stop_in_turn | string != '' else [])
+     + pg_leader_setup_options }}
 
 _pg_leader_dry_run: "{{ ['--dry-run'] if ansible_check_mode else [] }}"
 
