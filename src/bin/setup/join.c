@@ -628,11 +628,11 @@ ctl_commands_join_with(CtlSetup *setup, CtlJoinFile *file)
 		ctl_result_set_node_id("node_id", self ? setup->node_id : -1);
 		ctl_say("nothing was changed%s; without --dry-run, the server would %s%s",
 				ctl_result_has_changed() ? "" : ", and nothing needs to be",
-				takes_place ? psprintf("take the place of node %d, and ", setup->node_id) : "",
 				setup->is_update ? "reload its configuration" :
 				psprintf("join at %s as a %s, with %s", ctl_address_join(setup->host, setup->udp_port), join.role,
 						 !needs_new_data(&join) ? "its own data" : setup->is_witness ?
-						 "an empty database" : "a clone of the primary"));
+						 "an empty database" : "a clone of the primary"),
+				takes_place ? psprintf(", and would take the place of node %d", setup->node_id) : "");
 		return;
 	}
 

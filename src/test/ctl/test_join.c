@@ -582,7 +582,7 @@ static void
 test_dry_run_names_the_replaced_node(void **state)
 {
 	static const Case cases[] = {
-		{"done: *would take the place of node 1, and join", {"-data", "?lower(n.address) => " NODE_ROW(1) IS_DOWN}},
+		{"done: *would join*would take the place of node 1", {"-data", "?lower(n.address) => " NODE_ROW(1) IS_DOWN}},
 		{CLONE, {"-data", "~take the place"}}
 	};
 	static const Case of_member[] = {{CLONE, {"--replace-data", "~take the place"}}};
