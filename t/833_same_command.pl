@@ -107,6 +107,7 @@ like(
 ) foreach attempt([ 0, 1 ], "$setup --nodes=$list --timeout=3");
 is(steps_of([ 0, 1 ], '--timeout=1'), 'wait wait', '... as a dry run tells');
 
+# The locale is one that no host has, as when ssh brings it along.
 foreach my $case (
 	[ 0, 'wrok_mem=1MB', 'unrecognized configuration parameter "wrok_mem"' ],
 	[ 1, 'work_mem=1mb', 'invalid value for parameter "work_mem"' ],
@@ -117,8 +118,10 @@ foreach my $case (
 	my ($id, $setting, $error) = @$case;
 
 	like(
-		(attempt([$id], "$setup --nodes=$list --set=$setting --timeout=1"))
-		[0],
+		(   attempt(
+				[$id],
+				"LC_CTYPE=UTF-8 $setup --nodes=$list --set=$setting --timeout=1"
+			))[0],
 		qr/^1 (?!.*gave up).*\Q$error/s,
 		"a host refuses $setting without the others");
 }

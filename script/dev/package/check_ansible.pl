@@ -191,7 +191,7 @@ sub attempt_play
 # Returns the command for a play that takes one host at a time.
 sub serial_play
 {
-	type(q{sed 's/^  become:/  serial: 1\n&/' site.yml >serial.yml});
+	type(q{sed 's/^  become:/  serial: 1\n  order: reverse_inventory\n&/' site.yml >serial.yml});
 	return $run_play =~ s/site\./serial./r;
 }
 
@@ -440,7 +440,7 @@ sub start_empty
 		'', '... and installs nothing');
 
 	foreach my $case ([ "$run_play --limit=db0,db1", 'db2' ],
-		[ serial_play(), 'db1, db2' ])
+		[ serial_play(), 'db0, db1' ])
 	{
 		my ($is_done, $output) = attempt_play($case->[0]);
 		ok(!$is_done && $output =~ /These take no part now: $case->[1]\./,

@@ -141,18 +141,25 @@ with_real_paths(char *text)
 	return text;
 }
 
-const char *
-ctl_trial_database(const CtlLocal *local)
+/* Returns the temporary data directory of that name, which initdb makes with these flags at the first call. */
+static const char *
+scratch_database(const CtlLocal *local, const char *name, int flags)
 {
-	const char *directory = scratch_file("database");
+	const char *directory = scratch_file(name);
 	const char *const arguments[] = {
 		ctl_installation_program(local, "initdb"), CTL_INITDB_OPTIONS, "--no-sync", "-D", directory, NULL
 	};
 	char	   *output;
 
-	if (!ctl_file_exists(directory) && !ctl_program_run(arguments, PROGRAM_HAS_CHILDREN, &output))
+	if (!ctl_file_exists(directory) && !ctl_program_run(arguments, flags | PROGRAM_HAS_CHILDREN, &output))
 		ctl_fail("initdb failed in a temporary directory", output, NULL);
 	return directory;
+}
+
+const char *
+ctl_trial_database(const CtlLocal *local)
+{
+	return scratch_database(local, "database", 0);
 }
 
 /* ----------
@@ -379,11 +386,13 @@ ctl_trial_run(const CtlLocal *local, const char *control, const SimpleStringList
 /*
  * Has "postgres -C" check the settings of PostgreSQL, or with "is_own" those of pg_leader.  For a plain value such as
  * "port", it ends as soon as it has read them.  It loads the library only for a computed one, which takes a database.
+ * That has the C locale, since this host may lack the user's.
  */
 static void
 try_settings(const CtlLocal *local, const SimpleStringList *settings, bool is_own)
 {
-	const char *directory = is_own ? ctl_trial_database(local) : ctl_path_parent(mirror("/postgresql.conf", "", 0));
+	const char *directory = is_own ? scratch_database(local, "settings", PROGRAM_C_LOCALE) :
+	ctl_path_parent(mirror("/postgresql.conf", "", 0));
 	SimpleStringList arguments = {0};
 	char	   *output;
 

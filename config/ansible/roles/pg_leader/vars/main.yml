@@ -30,4 +30,6 @@ _pg_leader_members: >-
 
 # Of these, the ones in this batch; and whether "serial" has left no host of the cluster for a later batch.
 _pg_leader_present: "{{ _pg_leader_members | map(attribute='host') | select('in', ansible_play_batch) | list }}"
-_pg_leader_is_last_batch: "{{ (ansible_play_hosts | select('in', pg_leader_hosts) | list)[-1] in ansible_play_batch }}"
+_pg_leader_is_last_batch: >-
+  {{ ansible_play_hosts | select('in', pg_leader_hosts) | map('extract', hostvars)
+     | selectattr('_pg_leader_mktemp', 'undefined') | list | length == 0 }}
