@@ -142,8 +142,7 @@ is_failed_round(const HistoryEntry *entry)
 	return is_leaderless(entry) &&
 		entry->old_role == HISTORY_CANDIDATE &&
 		entry->new_role == HISTORY_FOLLOWER &&
-		strncmp(entry->reason, raft_reason_name(RAFT_REASON_ROUND_FAILED),
-				strlen(raft_reason_name(RAFT_REASON_ROUND_FAILED))) == 0;
+		entry->cause == RAFT_REASON_ROUND_FAILED;
 }
 
 /*
@@ -336,10 +335,13 @@ tell_role_or_leader(HistoryWriter *writer, const RaftEvent *event,
 		writer->pending.term != event->term ||
 		(other_role && writer->is_role_pending) ||
 		(other_leader && writer->is_leader_pending))
+	{
 		begin_pending(writer, event->at_ns, event->term,
 					  event->type == RAFT_EVENT_LEASE_BEGUN ?
 					  "lease began" : raft_reason_name(event->reason),
 					  requested_by);
+		writer->pending.cause = event->reason;
+	}
 
 	writer->role = writer->pending.new_role = role;
 	writer->leader_id = writer->pending.leader_id = leader_id;

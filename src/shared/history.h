@@ -47,6 +47,8 @@ typedef struct HistoryEntry
 	HistoryRole new_role;
 	int32		old_leader_id;	/* RAFT_NO_NODE: none */
 	int32		leader_id;		/* RAFT_NO_NODE: none */
+	RaftReason	cause;			/* of an event of the core that has changed
+								 * role or leader; else RAFT_REASON_NONE */
 	char		reason[HISTORY_REASON_SIZE];
 	char		requested_by[HISTORY_REQUESTER_SIZE];	/* empty unless a user
 														 * asked for it */

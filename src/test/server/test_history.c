@@ -358,6 +358,25 @@ test_failed_rounds_are_counted(void **state)
 }
 
 static void
+test_no_words_make_a_round_count_as_failed(void **state)
+{
+	fail_round();
+	strlcpy(writer.last.reason, "other words", HISTORY_REASON_SIZE);
+	fail_round();
+	check(0, HISTORY_FOLLOWER, RAFT_NO_NODE, "too few votes, 2 times in a row");
+	assert_int_equal(count, 3);
+
+	later();
+	become(RAFT_PRE_CANDIDATE, RAFT_REASON_ELECTION_TIMEOUT);
+	later();
+	become(RAFT_FOLLOWER, RAFT_REASON_HIGHER_TERM);
+	strlcpy(writer.pending.reason, raft_reason_name(RAFT_REASON_ROUND_FAILED), HISTORY_REASON_SIZE);
+	history_flush(&writer);
+	look();
+	assert_int_equal(count, 5);
+}
+
+static void
 test_end_in_the_middle_of_a_round(void **state)
 {
 	fail_round();
@@ -546,6 +565,7 @@ main(void)
 		cmocka_unit_test_setup_teardown(test_same_leader_in_another_term, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_same_leader_heard_by_an_amnesiac, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_failed_rounds_are_counted, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(test_no_words_make_a_round_count_as_failed, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_end_in_the_middle_of_a_round, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_outlives_its_writer, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_forgetting, set_up, tear_down),
