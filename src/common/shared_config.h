@@ -50,8 +50,9 @@
 
 /*
  * To test a change, a server runs "pg_leaderctl --try-config MODE DATA_DIRECTORY CONFIG_FILE HBA_FILE SETTINGS
- * HBA".  The last two arguments are files with the future contents.  This interface has to stay compatible,
- * because between an update of the package and the next restart, the program is newer than the server.
+ * HBA".  The last two arguments are files with the future contents.  The program prints only the reason for a
+ * failure.  This interface has to stay compatible, because between an update of the package and the next restart,
+ * the program is newer than the server.
  */
 #define TRY_CONFIG_OPTION		"--try-config"
 #define TRY_CONFIG_ARGUMENTS	6

@@ -20,6 +20,9 @@
 static NodeNames names;
 static bool (*is_lacking_option) (const char *option) = NULL;
 
+/* The lines that are printed at the exit, after ctl_message_keep_to_reason(); otherwise NULL. */
+static const char *reason = NULL;
+
 static char *format_named(const char *format, va_list arguments) pg_attribute_printf(1, 0);
 static void log_plainly(enum pg_log_level level, enum pg_log_part part, const char *format,...)
 			pg_attribute_printf(3, 4);
@@ -126,6 +129,19 @@ limit_hint(char *hint)
 	hint[kept] = '\0';
 }
 
+static void
+print_reason(void)
+{
+	fputs(reason, stderr);
+}
+
+void
+ctl_message_keep_to_reason(void)
+{
+	reason = "";
+	atexit(print_reason);
+}
+
 /* Logs a message through PostgreSQL's own function, without adding the names of nodes to their IDs. */
 static void
 log_plainly(enum pg_log_level level, enum pg_log_part part, const char *format,...)
@@ -153,7 +169,12 @@ ctl_message_log(enum pg_log_level level, enum pg_log_part part, const char *pg_r
 	va_end(arguments);
 	if (part == PG_LOG_HINT && is_lacking_option)
 		limit_hint(text);
-	if (part != PG_LOG_HINT || text[0] != '\0')
+	if (reason)
+	{
+		if (level == PG_LOG_ERROR && part != PG_LOG_HINT)
+			reason = psprintf("%s%s\n", part == PG_LOG_DETAIL ? "" : reason, text);
+	}
+	else if (part != PG_LOG_HINT || text[0] != '\0')
 	{
 		log_plainly(level, part, "%s", text);
 		ctl_json_error_observe(level, part, text);

@@ -24,6 +24,12 @@ extern const char *ctl_message_server(const char *address, int node_id);
  */
 extern void ctl_message_limit_hints(bool (*is_lacking) (const char *option));
 
+/*
+ * For a run whose output another program puts into a message of its own.  From this call on, nothing is logged but the
+ * reason for a failure, at the exit and without any label.  That is the detail of the error, or else its text.
+ */
+extern void ctl_message_keep_to_reason(void);
+
 /* Like printf() and vprintf(), but add the name of each node that the text mentions by its ID. */
 extern void ctl_message_print(const char *format,...) pg_attribute_printf(1, 2);
 extern void ctl_message_vprint(const char *format, va_list arguments) pg_attribute_printf(1, 0);

@@ -23,6 +23,7 @@
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
 #include "bin/lib/word_list.h"
+#include "bin/output/message.h"
 #include "bin/server/installation.h"
 #include "bin/server/plan.h"
 #include "bin/server/tls.h"
@@ -478,6 +479,7 @@ ctl_trial_for_server(const char *program, char **arguments)
 	const char *winners = getenv(SHARED_WINNERS_VARIABLE);
 	SimpleStringList none = {0};
 
+	ctl_message_keep_to_reason();
 	if (!settings || !hba || !used_hba || !GetDataDirectoryCreatePerm(local.data_directory))
 		pg_fatal("could not read the files of the server");
 	if (!pg_str_endswith(arguments[2], "/postgresql.conf") || !present_hba || strcmp(present_hba, used_hba) != 0)

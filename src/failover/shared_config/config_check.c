@@ -388,9 +388,8 @@ find_named_rule(const char *line, const char *hba)
 }
 
 /*
- * Collects the reason for a failed trial start, which tests a configuration without touching the
- * running server, from one line of pg_leaderctl's output, without labels and hints.  A "detail" line
- * has the message of postgres itself, and replaces pg_leaderctl's own error.
+ * Adds a line of pg_leaderctl's output to the reason for a failed trial start.  If postgres itself has
+ * failed, the lines are its own, and lose its labels and hints.
  *
  * A rule of pg_hba.conf is quoted in place of its line number, as the tried file is never written, and
  * its numbers are not those of the user's input.
@@ -398,15 +397,11 @@ find_named_rule(const char *line, const char *hba)
 static void
 take_line(Program *program, const char *line)
 {
-	static const char *const labels[] = {
-		"pg_leaderctl: ", "error: ", "detail: ", "FATAL:  ", "LOG:  ", "DETAIL:  ", "CONTEXT:  "
-	};
+	static const char *const labels[] = {"FATAL:  ", "LOG:  ", "DETAIL:  ", "CONTEXT:  "};
 	TrialOutput *output = program->context;
 	StringInfo	reason = output->reason;
 	const HbaRule *rule;
 
-	if (fnmatch("pg_leaderctl: detail: *", line, 0) == 0)
-		resetStringInfo(reason);
 	for (int i = 0; i < lengthof(labels); i++)
 	{
 		if (strncmp(line, labels[i], strlen(labels[i])) == 0)
@@ -422,7 +417,7 @@ take_line(Program *program, const char *line)
 	}
 	else if (output->names_rule && find_hba_path(line) != NULL)
 		return;					/* it only says that the file was not loaded */
-	if (pg_strncasecmp(line, "hint: ", strlen("hint: ")) != 0 && line[strspn(line, "0123456789")] != '\0')
+	if (strncmp(line, "HINT:  ", strlen("HINT:  ")) != 0 && line[strspn(line, "0123456789")] != '\0')
 		appendStringInfo(reason, "%s%s", reason->len > 0 ? "; " : "", line);
 }
 

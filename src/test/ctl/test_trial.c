@@ -191,7 +191,10 @@ test_shared_configuration_is_tried(void **state)
 		{WOULD_START "*>\nnew rules", {"shown=data/pg_hba.conf", "=data/pg_hba.conf=rules", "!data/" OWN_CONFIG_FILE}},
 		{WOULD_START, {"include", "=data/" OWN_CONFIG_FILE, "!data/" SHARED_CONFIG_FILE, "=data/pg_hba.conf=rules"}},
 		{"refused: *would not start", {"include", "postgres fails"}},
-		{"refused: *could not read the files", {"-used"}},
+
+		/* The server gets the bare reason, whose words it need not know. */
+		{"refused: *one\ntwo", {"postgres fails", "output=one\ntwo", "~would not", "~detail", "~Correct"}},
+		{"refused: could not read the files", {"-used"}},
 		{"refused: *could not read the files", {"-settings"}},
 		{"refused: *could not read the files", {"-rules"}},
 		{"refused: *could not read the files", {"data directory=absent"}},
