@@ -143,6 +143,8 @@ FINDING(FINDING_NODE_NOT_READY, "node_not_ready", "note", SEVERITY_WARNING,
 		.traits = TRAIT_OF_TRANSITION)
 FINDING(FINDING_NODE_REJOINING, "node_rejoining", "note", SEVERITY_NOTICE,
 		"None while its server runs.")
+FINDING(FINDING_REJOIN_UNKNOWN, "rejoin_unknown", "note", SEVERITY_NOTICE,
+		"Run \"pg_leaderctl list\" [on its host|in its container], which tells whether its server still runs.")
 FINDING(FINDING_ROLE_NOT_WANTED, "role_not_wanted", "role", SEVERITY_WARNING,
 		"The node gets its role once it runs and has caught up.  If it is permanently lost, replace it.",
 		.depth = DEPTH_REPORTED,

@@ -267,14 +267,12 @@ add_other_cluster(Findings *findings, uint64 now_ns)
 
 /* Adds a finding for each peer that has logged in for a rewind or clone since it was last heard. */
 static void
-add_rejoins(Findings *findings, const PublishedState *state, const RaftMembership *membership)
+add_rejoins(Findings *findings, const PublishedState *state, const RaftMembership *membership, uint64 now_ns)
 {
 	for (int id = 0; id < membership->count; id++)
 	{
-		if (id != guc_node_id && membership_role(membership, id) != RAFT_NODE_NONE &&
-			rejoin_logins_last_of(id) > state->peers[id].last_heard_ns)
-			findings_add(findings, FINDING_NODE_REJOINING, id,
-						 psprintf("node %d has begun a rewind or clone from this node", id));
+		if (id != guc_node_id && membership_role(membership, id) != RAFT_NODE_NONE)
+			rejoin_logins_describe(findings, id, state->peers[id].last_heard_ns, now_ns);
 	}
 }
 
@@ -377,7 +375,7 @@ gather(const PublishedState *state, bool live, uint64 now_ns)
 		compare_describe(&findings);
 		assessment_describe(&findings);
 		add_exhausted_connections(&findings);
-		add_rejoins(&findings, state, &membership);
+		add_rejoins(&findings, state, &membership, now_ns);
 
 		/*
 		 * Having no replication slots at all is taken as deliberate, and only

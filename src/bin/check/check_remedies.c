@@ -40,10 +40,22 @@ local_id(const CtlCheck *check)
 	return check->ctl->local_node ? check->ctl->local_node->server->node_id : CTL_NONE;
 }
 
+/* Has any server made a finding of that kind about the node? */
+static bool
+is_found_by_any(const CtlCheck *check, FindingCode code, int id)
+{
+	for (int server = 0; server < check->ctl->count; server++)
+	{
+		if (ctl_check_find(check, server, code, id))
+			return true;
+	}
+	return false;
+}
+
 /*
  * Returns why nothing listens at the address of a node, as an action, or ACTION_NONE if that is not known.  A server
- * does not listen while it is rewound or cloned.  The source of that knows when it has begun, but only the node's
- * own host knows whether it still goes on.
+ * does not listen while it is rewound or cloned.  The source of that knows whether it has been connected lately, but
+ * only the node's own host knows for certain whether it still goes on.
  */
 static FindingAction
 explain_refusal(const CtlCheck *check, int id)
@@ -54,13 +66,8 @@ explain_refusal(const CtlCheck *check, int id)
 		return ACTION_START_SERVER;
 	if (state == CTL_LOCAL_KEPT_STOPPED)
 		return ACTION_AWAIT_COMMAND;
-	if (state == CTL_LOCAL_REJOINING)
+	if (state == CTL_LOCAL_REJOINING || is_found_by_any(check, FINDING_NODE_REJOINING, id))
 		return ACTION_AWAIT_REJOIN;
-	for (int server = 0; server < check->ctl->count; server++)
-	{
-		if (ctl_check_find(check, server, FINDING_NODE_REJOINING, id))
-			return ACTION_AWAIT_REJOIN;
-	}
 	return state == CTL_LOCAL_RUNNING ? ACTION_AWAIT_START : ACTION_NONE;
 }
 
@@ -239,6 +246,8 @@ advise_on_refusal(CtlCheck *check, Finding *down)
 {
 	FindingAction action = explain_refusal(check, down->node_id);
 
+	if (action == ACTION_NONE && is_found_by_any(check, FINDING_REJOIN_UNKNOWN, down->node_id))
+		add_fact(check, down, "it is not known whether its rewind or clone still goes on");
 	if (action == ACTION_NONE || action == ACTION_START_SERVER)
 	{
 		advise_on_no_server(check, down);

@@ -3,7 +3,7 @@
  * rejoin_logins.c
  *		Tells whether another node is rewinding or cloning from this server.
  *
- * Backends and walsenders write the entries, and the ticker reads them.
+ * Backends and walsenders write the entries, and the ticker and other backends read them.
  *
  *-------------------------------------------------------------------------
  */
@@ -23,18 +23,38 @@
 
 /* A node that rejoins has a few connections at a time, such as one for the files and one for the WAL. */
 #define MOST_LOGINS		(4 * RAFT_MAX_NODES)
-#define LOGINS_SIZE		((MOST_LOGINS + RAFT_MAX_NODES) * sizeof(pg_atomic_uint64))
 
-/* An array in shared memory with the time of each open connection's login.  A free entry is 0. */
-static pg_atomic_uint64 *logins_ns = NULL;
+/* In place of a node ID, for a connection that does not name its node, such as that of pg_rewind. */
+#define UNNAMED			RAFT_MAX_NODES
 
-/* The array goes on with the time of the last such login that has named its node, by node ID. */
-#define NAMED_LOGIN_NS(node_id)	(&logins_ns[MOST_LOGINS + (node_id)])
+/* Probes of all nodes have the same application name as pg_rewind, but are shorter than this. */
+#define LEAST_COPY_NS	(10 * CLOCK_NS_PER_S)
+
+/* After this long without a connection, it is not known whether a rejoin is in a step that needs none, or has ended. */
+#define STALE_NS		(60 * CLOCK_NS_PER_S)
+
+typedef struct RejoinLogins
+{
+	struct
+	{
+		pg_atomic_uint64 login_ns;	/* 0 if the entry is free */
+		pg_atomic_uint32 node_id;
+	}			open[MOST_LOGINS];
+
+	/*
+	 * By node ID, the last login, and the last end of a connection that has
+	 * lasted for LEAST_COPY_NS.
+	 */
+	pg_atomic_uint64 last_login_ns[UNNAMED + 1];
+	pg_atomic_uint64 last_end_ns[UNNAMED + 1];
+} RejoinLogins;
+
+static RejoinLogins *logins = NULL;
 
 static void
 request_memory(void)
 {
-	RequestAddinShmemSpace(LOGINS_SIZE);
+	RequestAddinShmemSpace(sizeof(RejoinLogins));
 }
 
 static void
@@ -42,16 +62,39 @@ prepare_memory(void)
 {
 	bool		found;
 
-	logins_ns = ShmemInitStruct("pg_leader rejoin logins", LOGINS_SIZE, &found);
-	for (int i = 0; i < MOST_LOGINS + RAFT_MAX_NODES; i++)
-		pg_atomic_init_u64(&logins_ns[i], 0);
+	logins = ShmemInitStruct("pg_leader rejoin logins", sizeof(RejoinLogins), &found);
+	for (int i = 0; i < MOST_LOGINS; i++)
+	{
+		pg_atomic_init_u64(&logins->open[i].login_ns, 0);
+		pg_atomic_init_u32(&logins->open[i].node_id, UNNAMED);
+	}
+	for (int id = 0; id <= UNNAMED; id++)
+	{
+		pg_atomic_init_u64(&logins->last_login_ns[id], 0);
+		pg_atomic_init_u64(&logins->last_end_ns[id], 0);
+	}
+}
+
+/* Returns whether the entry is that of a connection which has been open for at least that long. */
+static bool
+has_lasted(int entry, uint64 least_ns, uint64 now_ns)
+{
+	uint64		login_ns = pg_atomic_read_u64(&logins->open[entry].login_ns);
+
+	return login_ns != 0 && clock_elapsed_ns(login_ns, now_ns) >= least_ns;
 }
 
 /* An exit callback that frees the entry in which this process has recorded the time of its login. */
 static void
-forget_login(int code, Datum entry)
+forget_login(int code, Datum argument)
 {
-	pg_atomic_write_u64(&logins_ns[DatumGetInt32(entry)], 0);
+	int			entry = DatumGetInt32(argument);
+	uint64		now_ns = clock_now_ns();
+
+	if (has_lasted(entry, LEAST_COPY_NS, now_ns))
+		pg_atomic_write_u64(&logins->last_end_ns[pg_atomic_read_u32(&logins->open[entry].node_id)], now_ns);
+	pg_write_barrier();
+	pg_atomic_write_u64(&logins->open[entry].login_ns, 0);
 }
 
 /*
@@ -67,14 +110,16 @@ observe_login(void)
 	if (name == NULL || !clone_rules_is_named(name, REJOIN_APPLICATION_NAME))
 		return;
 	node_id = clone_rules_named_node(name, REJOIN_APPLICATION_NAME);
-	if (node_id >= 0 && node_id < RAFT_MAX_NODES)
-		pg_atomic_write_u64(NAMED_LOGIN_NS(node_id), clock_now_ns());
+	if (node_id < 0 || node_id >= RAFT_MAX_NODES)
+		node_id = UNNAMED;
+	pg_atomic_write_u64(&logins->last_login_ns[node_id], clock_now_ns());
 	for (int i = 0; i < MOST_LOGINS; i++)
 	{
 		uint64		unused = 0;
 
-		if (pg_atomic_compare_exchange_u64(&logins_ns[i], &unused, clock_now_ns()))
+		if (pg_atomic_compare_exchange_u64(&logins->open[i].login_ns, &unused, clock_now_ns()))
 		{
+			pg_atomic_write_u32(&logins->open[i].node_id, node_id);
 			before_shmem_exit(forget_login, Int32GetDatum(i));
 			return;
 		}
@@ -96,16 +141,43 @@ rejoin_logins_any_has_lasted(uint64 least_ns)
 
 	for (int i = 0; i < MOST_LOGINS; i++)
 	{
-		uint64		login_ns = pg_atomic_read_u64(&logins_ns[i]);
-
-		if (login_ns != 0 && clock_elapsed_ns(login_ns, now_ns) >= least_ns)
+		if (has_lasted(i, least_ns, now_ns))
 			return true;
 	}
 	return false;
 }
 
-uint64
-rejoin_logins_last_of(int node_id)
+/* Returns when the node has last logged in, or had a lasting connection.  One without a name may be any node's. */
+static uint64
+last_sign_ns(int node_id, uint64 now_ns)
 {
-	return logins_ns != NULL ? pg_atomic_read_u64(NAMED_LOGIN_NS(node_id)) : 0;
+	uint64		login_ns = pg_atomic_read_u64(&logins->last_login_ns[node_id]);
+	uint64		end_ns;
+	uint64		unnamed_end_ns;
+
+	for (int i = 0; i < MOST_LOGINS; i++)
+	{
+		uint32		owner = pg_atomic_read_u32(&logins->open[i].node_id);
+
+		if ((owner == node_id || owner == UNNAMED) && has_lasted(i, LEAST_COPY_NS, now_ns))
+			return now_ns;
+	}
+	pg_read_barrier();
+	end_ns = pg_atomic_read_u64(&logins->last_end_ns[node_id]);
+	unnamed_end_ns = pg_atomic_read_u64(&logins->last_end_ns[UNNAMED]);
+	return Max(login_ns, Max(end_ns, unnamed_end_ns));
+}
+
+void
+rejoin_logins_describe(Findings *findings, int node_id, uint64 heard_ns, uint64 now_ns)
+{
+	if (logins == NULL || pg_atomic_read_u64(&logins->last_login_ns[node_id]) <= heard_ns)
+		return;
+	if (clock_elapsed_ns(last_sign_ns(node_id, now_ns), now_ns) < STALE_NS)
+		findings_add(findings, FINDING_NODE_REJOINING, node_id,
+					 psprintf("node %d has begun a rewind or clone from this node", node_id));
+	else
+		findings_add(findings, FINDING_REJOIN_UNKNOWN, node_id,
+					 psprintf("it is not known whether node %d is still rewound or cloned, as it is no longer "
+							  "connected to this node", node_id));
 }

@@ -12,6 +12,8 @@
 #ifndef PG_LEADER_REJOIN_LOGINS_H
 #define PG_LEADER_REJOIN_LOGINS_H
 
+#include "common/finding.h"
+
 /* Installs the hooks, and requests the shared memory.  To be called from _PG_init(). */
 extern void rejoin_logins_install(void);
 
@@ -19,9 +21,9 @@ extern void rejoin_logins_install(void);
 extern bool rejoin_logins_any_has_lasted(uint64 least_ns);
 
 /*
- * Returns when that node has last logged in for a rewind or clone, or 0.  This outlasts the connection, as a rejoin
- * has long steps without one.
+ * Adds a finding if that node has logged in for a rewind or clone since it was last heard, at "heard_ns".  A rejoin has
+ * steps without a connection, so the finding outlasts that for a while, and then says that the outcome is unknown.
  */
-extern uint64 rejoin_logins_last_of(int node_id);
+extern void rejoin_logins_describe(Findings *findings, int node_id, uint64 heard_ns, uint64 now_ns);
 
 #endif							/* PG_LEADER_REJOIN_LOGINS_H */

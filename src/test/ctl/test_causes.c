@@ -554,6 +554,31 @@ test_a_server_that_rejoins_is_not_to_be_started(void **state)
 }
 
 static void
+test_a_rejoin_that_is_no_longer_seen_is_not_awaited(void **state)
+{
+	const Finding *down;
+
+	begin();
+	findings_add(&check->servers[0].findings, FINDING_REJOIN_UNKNOWN, 2, words);
+	down = lose(2, LOGIN_FAILURE_NOT_LISTENING);
+	assert_int_equal(down->action, ACTION_START_SERVER);
+	assert_int_equal(down->next_action, ACTION_REPLACE_LOST_NODE);
+	assert_false(check->nodes[2].is_rejoining);
+	assert_non_null(strstr(down->text, "not known"));
+	assert_null(strstr(lose(1, LOGIN_FAILURE_NOT_LISTENING)->text, "not known"));
+
+	/* Its own host knows. */
+	ctl.local_node = &answers[2];
+	ctl.local_state = CTL_LOCAL_STOPPED;
+	assert_null(strstr(lose(2, LOGIN_FAILURE_NOT_LISTENING)->text, "not known"));
+
+	/* It has gone on with another source. */
+	ctl.local_node = NULL;
+	findings_add(&check->servers[1].findings, FINDING_NODE_REJOINING, 2, words);
+	assert_int_equal(lose(2, LOGIN_FAILURE_NOT_LISTENING)->action, ACTION_AWAIT_REJOIN);
+}
+
+static void
 test_a_frozen_server_is_not_given_up(void **state)
 {
 	begin();
@@ -689,6 +714,7 @@ main(void)
 		cmocka_unit_test(test_a_full_tablespace_stops_only_some_writes),
 		cmocka_unit_test(test_only_a_members_own_database_is_to_be_restored),
 		cmocka_unit_test(test_a_server_that_rejoins_is_not_to_be_started),
+		cmocka_unit_test(test_a_rejoin_that_is_no_longer_seen_is_not_awaited),
 		cmocka_unit_test(test_a_frozen_server_is_not_given_up),
 		cmocka_unit_test(test_one_node_is_blamed_only_if_others_log_in),
 		cmocka_unit_test(test_a_leave_is_no_outage),
