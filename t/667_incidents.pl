@@ -47,7 +47,8 @@ RETURNS SETOF record LANGUAGE sql AS \$\$
 END
 }
 
-my ($primary, $victim, $third, @sessions, @frozen, $was_scrambled);
+my ($primary, $victim, $third, @sessions, @frozen, $configuration,
+	$was_scrambled);
 
 END { kill 'CONT', @frozen; }
 
@@ -91,8 +92,17 @@ sub report_on
 {
 	my ($id,     $command) = @_;
 	my ($status, $output)  = ctl_on($id, $command, '--json');
+	my $report = decode_json($output);
 
-	return { %{ decode_json($output) }, status => $status };
+	# A command that fails has its error in place of findings.
+	$report->{findings} //= [
+		{
+			code    => 'error',
+			finding => $report->{error},
+			remedy  => $report->{hint} // ''
+		}
+	];
+	return { %$report, status => $status };
 }
 
 # Returns all that "check" concludes on the primary's host, without any words.
@@ -110,6 +120,35 @@ sub conclusions
 			qw(code seen action next_action severity node_id peer follows_from)
 		  }
 	} @{ $report->{findings} };
+}
+
+# Runs "join" as a remedy has it.
+sub join_on
+{
+	my ($id, $command) = @_;
+	my (undef, @words) = split ' ', $command;
+
+	is( (   $database->try_set_up(
+				$id,
+				map { $_ eq 'FILE' ? $database->join_file($primary) : $_ }
+				  @words))[0],
+		0,
+		"$command works");
+	return;
+}
+
+sub lose_data
+{
+	my ($id) = @_;
+
+	$database->stop('immediate', $id);
+	system_or_bail(
+		'find',
+		$database->node($id)->data_dir . '/',
+		qw(-mindepth 1 -delete));
+	@$_ = grep { !/\A(?:include|max_connections)/ } @$_
+	  for $database->{given}[$id];
+	return;
 }
 
 sub point_name
@@ -216,12 +255,65 @@ my @incidents = (
 		  sub { point_name($_, "10.9.0.2$victim") foreach $primary, $third }
 	},
 	{
+		name  => 'a lost data directory',
+		begin => sub {
+			my $data = $database->node($victim)->data_dir;
+
+			# On Debian, the configuration lies elsewhere, and so remains.
+			$configuration = PostgreSQL::Test::Utils::tempdir;
+			append_to_file(
+				"$configuration/postgresql.conf",
+				(   join '',
+					map { slurp_file("$data/$_") }
+					  qw(postgresql.conf pg_leader.conf)
+				) =~ s/^include.*//mgr . "data_directory = '$data'\n");
+			lose_data($victim);
+		},
+		first     => 'node_down refused start_server down',
+		at_victim => 'error',
+		words     =>
+		  qr/Start its server|holds no database.*mount the volume.*join FILE --replace=/,
+		follow => sub {
+			my $node = $database->node($victim);
+			local @PgLeader::Ctl::launcher = $database->launcher($victim);
+			local @ENV{qw(PGHOST PGPORT PGDATA)} =
+			  ($node->host, $node->port, $node->data_dir);
+			my $founding = $database->node_directory($victim) . '/founding';
+			my $join;
+
+			like(
+				(ctl('list', '--json'))[1],
+				qr/"action": ?"restore_data"/,
+				'... also without -D');
+			append_to_file($founding, '');
+			unlike(join('', ctl_on($victim, 'list')),
+				qr/join FILE/, '... but not after an unfinished init');
+			unlink $founding or die "could not remove $founding: $!";
+
+			delete @ENV{qw(PGHOST PGPORT PGDATA)};
+			ok( PgLeader::Process::poll(
+					sub {
+						my $report = decode_json(
+							(ctl('-D', $configuration, qw(list --json)))[1]);
+
+						($join) =
+						  map { $_->{remedy} =~ /"(.*?=(?:db$victim|NODE))"/ }
+						  grep {
+								 $_->{action} eq 'restore_data'
+							  && $_->{finding} =~ /holds no database/
+						  } @{ $report->{findings} };
+						return $join;
+					}),
+				'... and if its configuration remains') or die;
+
+			# The name is known only if another node was found.
+			join_on($victim, $join =~ s/NODE/db$victim/r);
+		}
+	},
+	{
 		name  => 'a host that was rebuilt as another cluster',
 		begin => sub {
-			$database->stop('immediate', $victim);
-			$database->empty_data($victim);
-			@$_ = grep { !/\A(?:include|max_connections)/ } @$_
-			  for $database->{given}[$victim];
+			lose_data($victim);
 			system_or_bail(
 				'find',
 				$database->node_directory($victim),
@@ -237,20 +329,11 @@ my @incidents = (
 		  qr/may belong to another cluster.*Only if.*save what was written there|list" on 10\.9\.0\.1\d\./,
 		follow => sub {
 			my ($join, $list) = @_;
-			my (undef, @words) = split ' ', $join;
 
 			is(scalar @{ report_on($victim, $list =~ s/\S+ //r)->{nodes} },
 				1, "$list shows a cluster of its own");
 			$database->stop('fast', $victim);
-			is( (   $database->try_set_up(
-						$victim,
-						map {
-								$_ eq 'FILE'
-							  ? $database->join_file($primary)
-							  : $_
-						} @words))[0],
-				0,
-				"$join works");
+			join_on($victim, $join);
 		}
 	});
 

@@ -97,6 +97,9 @@ typedef enum CtlLocalState
 	CTL_LOCAL_RUNNING,			/* its postmaster exists */
 	CTL_LOCAL_REJOINING,		/* the same, with a rewind or clone unfinished */
 	CTL_LOCAL_KEPT_STOPPED,		/* by a command that works on its data */
+	CTL_LOCAL_WITHOUT_DATA,		/* a member's data directory holds no
+								 * database; it is a local_node only if its
+								 * configuration lies elsewhere */
 	CTL_LOCAL_LEAVING			/* "leave" has not finished; it is no
 								 * local_node any more */
 } CtlLocalState;

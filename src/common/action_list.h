@@ -120,6 +120,10 @@ ACTION(ACTION_AWAIT_REJOIN, "await_rejoin",
 	   "host|in its container], which tells if the server has ended.")
 ACTION(ACTION_AWAIT_COMMAND, "await_command",
 	   "Wait, as a command of pg_leaderctl is working on its data directory.")
+ACTION(ACTION_RESTORE_DATA, "restore_data",
+	   "[Unless a command is still setting it up, mount the volume with its data, and start its server.  If that data "
+	   "is lost, run \"pg_leaderctl join FILE --replace={NODE}\" on its host, with another node's join file|Wait, as "
+	   "its container clones the data.  If this lasts, see its log].")
 ACTION(ACTION_REPLACE_LOST_NODE, "replace_lost_node",
 	   "If its [host is permanently lost, run \"pg_leaderctl join FILE --replace={NODE}\" on a new one|volume is "
 	   "permanently lost, start it with an empty one].")

@@ -138,7 +138,8 @@ typedef struct CtlCheck
 	int			leader_id;
 	bool		has_plain_primary;	/* the only voter has left, and takes
 									 * writes */
-	bool		has_plain_server;	/* the server meant runs without pg_leader */
+	bool		has_plain_server;	/* the server meant is no working node,
+									 * for a known reason */
 	bool		has_failover;
 	bool		is_probing;		/* the full "check", and not only the overview */
 	bool		leader_refuses_writes;	/* according to the leader's own

@@ -64,6 +64,8 @@ explain_refusal(const CtlCheck *check, int id)
 
 	if (state == CTL_LOCAL_STOPPED)
 		return ACTION_START_SERVER;
+	if (state == CTL_LOCAL_WITHOUT_DATA)
+		return ACTION_RESTORE_DATA;
 	if (state == CTL_LOCAL_KEPT_STOPPED)
 		return ACTION_AWAIT_COMMAND;
 	if (state == CTL_LOCAL_REJOINING || is_found_by_any(check, FINDING_NODE_REJOINING, id))
@@ -254,6 +256,8 @@ advise_on_refusal(CtlCheck *check, Finding *down)
 		return;
 	}
 	down->action = action;
+	if (action == ACTION_RESTORE_DATA)
+		add_fact(check, down, "its data directory holds no database");
 	if (action == ACTION_AWAIT_REJOIN)
 	{
 		check->nodes[down->node_id].is_rejoining = true;

@@ -131,6 +131,13 @@ ctl_check_add_failure(CtlCheck *check, const char *name, int server)
 		return;
 	}
 	finding->detail = ctl_check_text(check, "%s", node->message);
+	if (check->ctl->local_state == CTL_LOCAL_WITHOUT_DATA && node == check->ctl->nodes &&
+		node->failure == LOGIN_FAILURE_NOT_LISTENING)
+	{
+		check->has_plain_server = true;
+		finding->text = "the data directory of this host's node holds no database";
+		finding->action = ACTION_RESTORE_DATA;
+	}
 
 	/*
 	 * A server that starts no session cannot report its own finding, so we

@@ -35,6 +35,12 @@ CTL_NO_TCP_OPTION " --archive_command= --archive_library= --pg_leader.http_addre
  */
 #define LEAVING_SETTING			"pg_leaderctl.leaving"
 
+/*
+ * A file in the node directory that exists from when "init" configures the server until the cluster exists.
+ * Without this file, a node that knows no cluster has lost its state, and must not create a second cluster.
+ */
+#define CREATING_FILE	"founding"
+
 /* A server of this host.  All paths are absolute, and none of them need exist. */
 typedef struct CtlLocal
 {

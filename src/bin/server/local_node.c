@@ -34,6 +34,7 @@
 #include "bin/server/tls.h"
 #include "common/logging.h"
 #include "common/member_layout.h"
+#include "common/remedy.h"
 #include "common/start_lock.h"
 #include "fe_utils/string_utils.h"
 #include "utils/pidfile.h"
@@ -143,9 +144,36 @@ make_start_command(const CtlLocal *local, bool is_root)
 	return command->data;
 }
 
-static CtlLocalState
-find_state(const CtlLocal *local, bool is_running)
+/*
+ * Returns whether the node directory is a member's, but the data directory holds no database.  "init" writes the join
+ * file before it makes the database, and "upgrade" moves the database's files.
+ */
+static bool
+lacks_data(const CtlLocal *local, const CtlJoinFile *file)
 {
+	return file->servers.head && !ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")) &&
+		!ctl_file_exists(ctl_local_node_file(local, CREATING_FILE)) &&
+		!ctl_file_exists(ctl_local_data_file(local, UPGRADE_RECORD_FILE));
+}
+
+/* Fails for a node that has lost its configuration along with its data. */
+static void
+refuse_without_data(const CtlLocal *local)
+{
+	Finding		finding = finding_make(FINDING_NOT_CHECKED, FINDING_NO_NODE, "");
+	RemedyPlace place = {.is_container = ctl_user_is_in_container()};
+
+	finding.action = ACTION_RESTORE_DATA;
+	ctl_fail(psprintf("data directory \"%s\" holds no database", local->data_directory),
+			 psprintf("Node directory \"%s\" belongs to a member of a cluster.", local->node_directory),
+			 remedy_text(&finding, &place));
+}
+
+static CtlLocalState
+find_state(const CtlLocal *local, const CtlJoinFile *file, bool is_running)
+{
+	if (!is_running && lacks_data(local, file))
+		return CTL_LOCAL_WITHOUT_DATA;
 	if (!is_running)
 		return start_lock_is_taken(local->data_directory) ? CTL_LOCAL_KEPT_STOPPED : CTL_LOCAL_STOPPED;
 	return ctl_file_exists(ctl_local_data_file(local, REJOIN_PLAN_FILE)) ||
@@ -179,6 +207,14 @@ describe(const CtlLocalOptions *options, bool is_named, HostNode *node)
 	if (is_named && node->state == CTL_LOCAL_LEAVING)
 		ctl_fail(psprintf("the server in \"%s\" has begun to leave its cluster", local->data_directory), NULL,
 				 "Run \"pg_leaderctl leave\" again to finish, unless that is still running.");
+	if (node->node_id < 0 && lacks_data(local, file))
+	{
+		if (is_named)
+			refuse_without_data(local);
+		node->state = CTL_LOCAL_WITHOUT_DATA;
+		(void) ctl_address_split(file->servers.head->val, &node->port);
+		return;
+	}
 	if (!is_named && !ctl_editor_is_preloaded(editor) &&
 		ctl_file_exists(ctl_path(local->config_directory, "postgresql.conf")))
 	{
@@ -201,7 +237,7 @@ describe(const CtlLocalOptions *options, bool is_named, HostNode *node)
 		pg_fatal("only the server's owner can use the OpenSSL engine of its sslkey");
 	node->owner = geteuid();
 	node->is_running = ctl_postmaster_is_running(local);
-	node->state = find_state(local, node->is_running);
+	node->state = find_state(local, file, node->is_running);
 	strlcpy(node->start_command, make_start_command(local, is_root), sizeof(node->start_command));
 	node->is_upgrading = ctl_file_exists(ctl_local_data_file(local, UPGRADE_RECORD_FILE));
 	strlcpy(node->secret_file, ctl_local_data_file(local, ctl_editor_get(editor, "pg_leader.secret_file", "")),
@@ -294,8 +330,13 @@ try_directory(Ctl *ctl, const char *directory)
 	HostNode   *node = directory && directory[0] != '\0' ? examine(ctl, &options, false) : NULL;
 	bool		is_at_port = node && node->port == strtol(servers->list->port, NULL, 10);
 
-	if (!node || (servers->has_port && !is_at_port) ||
-		(servers->has_host && strcmp(node->host, servers->list->host) != 0))
+	if (!node || (servers->has_port && !is_at_port))
+		return NULL;
+
+	/* Without its configuration, the socket directory is not known. */
+	if (node->state == CTL_LOCAL_WITHOUT_DATA && node->node_id < 0)
+		ctl->local_state = node->state;
+	if (servers->has_host && strcmp(node->host, servers->list->host) != 0)
 		return NULL;
 	if (node->state == CTL_LOCAL_LEAVING)
 		ctl->local_state = node->state;

@@ -14,12 +14,6 @@
 #include "bin/server/local.h"
 #include "bin/server/primary.h"
 
-/*
- * A file in the node directory that exists from when "init" configures the server until the cluster exists.
- * Without this file, a node that knows no cluster has lost its state, and must not create a second cluster.
- */
-#define CREATING_FILE	"founding"
-
 /* A file in the node directory that exists from the first change of "join" until the server runs as a node. */
 #define JOINING_FILE		"joining"
 
