@@ -9,6 +9,7 @@ use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Cluster;
 use PgLeader::Configuration;
+use PgLeader::Ctl;
 use PgLeader::Playbook;
 use PgLeader::Process;
 use PgLeader::Writer;
@@ -107,7 +108,16 @@ $cluster->note_ok(
 	qr/switchover to node 2 waits: the restart of node 1 is not over/,
 	'a switchover waits as well');
 is($watch->restarts, '0 0 0', 'nothing has restarted so far');
-$cluster->restart(1);
+$cluster->stop('fast', 1);
+ok( PgLeader::Process::poll(
+		sub {
+			delete local @ENV{qw(PGHOST PGPORT PGDATABASE)};
+			my (undef, $json) =
+			  ctl('-D', $cluster->node(0)->data_dir, qw(list --json));
+			return $json =~ /"action": ?"await_restart"/;
+		}),
+	'list does not advise to start a server whose stop was granted');
+$cluster->start(1);
 is($play->finish->statuses, '0', 'it goes on when the node is back');
 await_restarts($watch, '1 1 0');
 

@@ -120,6 +120,9 @@ ACTION(ACTION_AWAIT_REJOIN, "await_rejoin",
 	   "host|in its container], which tells if the server has ended.")
 ACTION(ACTION_AWAIT_COMMAND, "await_command",
 	   "Wait, as a command of pg_leaderctl is working on its data directory.")
+ACTION(ACTION_AWAIT_RESTART, "await_restart",
+	   "Wait, as the primary has granted it a stop or restart within the last minutes, and an update may be at work "
+	   "on its [host|container].")
 ACTION(ACTION_RESTORE_DATA, "restore_data",
 	   "[Unless a command is still setting it up, mount the volume with its data, and start its server.  If that data "
 	   "is lost, run \"pg_leaderctl join FILE --replace={NODE}\" on its host, with another node's join file|Wait, as "

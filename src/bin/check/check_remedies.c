@@ -52,6 +52,21 @@ is_found_by_any(const CtlCheck *check, FindingCode code, int id)
 	return false;
 }
 
+/* Does the node hold the primary's grant for a restart?  That ends when the node has been silent for a minute. */
+static bool
+holds_grant(const CtlCheck *check, int id)
+{
+	for (int server = 0; id != CTL_NONE && server < check->ctl->count; server++)
+	{
+		const Finding *grant = ctl_check_find(check, server, FINDING_RESTART_IN_PROGRESS,
+											  check->servers[server].node_id);
+
+		if (grant && grant->other_id == id)
+			return true;
+	}
+	return false;
+}
+
 /*
  * Returns why nothing listens at the address of a node, as an action, or ACTION_NONE if that is not known.  A server
  * does not listen while it is rewound or cloned.  The source of that knows whether it has been connected lately, but
@@ -239,6 +254,13 @@ advise_on_no_server(const CtlCheck *check, Finding *down)
 	{
 		down->action = ACTION_FINISH_JOIN_OR_LEAVE;
 		down->next_action = ACTION_START_SERVER;
+	}
+
+	/* A start could interfere with the upgrade of a package. */
+	else if (down->seen != LOGIN_FAILURE_NONE && holds_grant(check, down->node_id))
+	{
+		down->next_action = down->action;
+		down->action = ACTION_AWAIT_RESTART;
 	}
 }
 

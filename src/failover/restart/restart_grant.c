@@ -577,20 +577,24 @@ static void
 post_note(const Lifecycle *life, bool leads)
 {
 	static bool has_note = true;
-	const char *text = "";
+	PostedNote	note = {FINDING_RESTART_IN_PROGRESS, ""};
 
 	if (own_request != 0 && life->restart.answer > RAFT_RESTART_GRANTED)
 	{
 		const char *reason = describe(life);
 
-		text = psprintf("A %s of this node waits: %c%s", is_own_for_stop ? "stop" : "restart",
-						pg_tolower((unsigned char) reason[0]), reason + 1);
+		note.text = psprintf("A %s of this node waits: %c%s", is_own_for_stop ? "stop" : "restart",
+							 pg_tolower((unsigned char) reason[0]), reason + 1);
 	}
 	else if (leads && life->grant.is_taken && !life->grant.is_for_switchover)
-		text = psprintf("A restart is granted to node %d, and no other until it is back.", life->grant.holder);
-	if (has_note || text[0] != '\0')
-		failover_note_set(NOTE_RESTART, text);
-	has_note = text[0] != '\0';
+	{
+		note.text = psprintf("A restart is granted to node %d, and no other until it is back.", life->grant.holder);
+		note.other_id = life->grant.holder;
+		note.has_other = true;
+	}
+	if (has_note || note.text[0] != '\0')
+		failover_note_post(NOTE_RESTART, note);
+	has_note = note.text[0] != '\0';
 }
 
 void

@@ -580,6 +580,21 @@ test_a_rejoin_that_is_no_longer_seen_is_not_awaited(void **state)
 }
 
 static void
+test_a_granted_stop_is_awaited(void **state)
+{
+	Finding    *grant;
+
+	begin();
+	grant = findings_add(&check->servers[0].findings, FINDING_RESTART_IN_PROGRESS, 0, words);
+	assert_int_equal(lose(2, LOGIN_FAILURE_NOT_LISTENING)->action, ACTION_START_SERVER);
+	grant->other_id = 2;
+	assert_int_equal(lose(2, LOGIN_FAILURE_NOT_LISTENING)->action, ACTION_AWAIT_RESTART);
+	assert_int_equal(lose(2, LOGIN_FAILURE_NOT_LISTENING)->next_action, ACTION_START_SERVER);
+	assert_int_equal(lose(2, LOGIN_FAILURE_TIMEOUT)->next_action, ACTION_REACH_HOST);
+	assert_int_equal(lose(1, LOGIN_FAILURE_NOT_LISTENING)->action, ACTION_START_SERVER);
+}
+
+static void
 test_a_frozen_server_is_not_given_up(void **state)
 {
 	begin();
@@ -716,6 +731,7 @@ main(void)
 		cmocka_unit_test(test_only_a_members_own_database_is_to_be_restored),
 		cmocka_unit_test(test_a_server_that_rejoins_is_not_to_be_started),
 		cmocka_unit_test(test_a_rejoin_that_is_no_longer_seen_is_not_awaited),
+		cmocka_unit_test(test_a_granted_stop_is_awaited),
 		cmocka_unit_test(test_a_frozen_server_is_not_given_up),
 		cmocka_unit_test(test_one_node_is_blamed_only_if_others_log_in),
 		cmocka_unit_test(test_a_leave_is_no_outage),
