@@ -36,6 +36,7 @@
 
 static int64 given_us = -1;
 static int64 usual_us;
+static bool expects_work = false;
 
 /* The last connection that was abandoned after a timeout, and the limit that it exceeded. */
 static const PGconn *overdue = NULL;
@@ -70,6 +71,12 @@ ctl_answer_begin(const PGconn *connection, int64 login_limit_us)
 		overdue = NULL;
 }
 
+void
+ctl_answer_expect_work(bool is_expected)
+{
+	expects_work = is_expected;
+}
+
 static char *
 describe_silence(const PGconn *connection, int64 silent_us)
 {
@@ -85,7 +92,7 @@ describe_silence(const PGconn *connection, int64 silent_us)
 static int64
 find_patience_us(void)
 {
-	if (given_us <= 0 || ctl_result_has_changed() || ctl_steps_have_begun())
+	if (given_us <= 0 || expects_work || ctl_result_has_changed() || ctl_steps_have_begun())
 		return CTL_WAIT_FOREVER;
 	return Max(given_us, ctl_wait_least_answer_us(usual_us));
 }

@@ -38,6 +38,9 @@ extern int64 ctl_answer_limit_us(const PGconn *connection);
  */
 extern void ctl_answer_begin(const PGconn *connection, int64 login_limit_us);
 
+/* Says whether a healthy server may take long for the next statements, so that its silence must not end the program. */
+extern void ctl_answer_expect_work(bool is_expected);
+
 /*
  * Waits until the server has sent more data, and reads the data.  Returns
  * false if the connection is lost, or was abandoned after the time limit.

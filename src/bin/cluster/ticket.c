@@ -313,9 +313,11 @@ ctl_ticket_take(const Ctl *ctl, const char *queue, int64 limit_us, bool (*is_int
 	 */
 	if (2 * announce(ticket, answer_us, &others) <= ticket->count)
 	{
+		const CtlWait search = ctl_wait_remainder();
+
 		for (int i = 0; i < ticket->count; i++)
 			ticket->is_asked[i] |= ticket->nodes[i].has_timed_out;
-		answer_us = ctl_wait_shortened_us(ctl->limit_us);
+		answer_us = ctl_wait_answer_limit_us(&search, ctl->limit_us);
 		(void) announce(ticket, answer_us, &others);
 
 		/* The command need not find this out again. */

@@ -151,7 +151,9 @@ make_start_command(const CtlLocal *local, bool is_root)
 static bool
 lacks_data(const CtlLocal *local, const CtlJoinFile *file)
 {
-	return file->servers.head && !ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")) &&
+	const char *version = ctl_local_data_file(local, "PG_VERSION");
+
+	return file->servers.head && !ctl_file_exists(version) && errno == ENOENT &&
 		!ctl_file_exists(ctl_local_node_file(local, CREATING_FILE)) &&
 		!ctl_file_exists(ctl_local_data_file(local, UPGRADE_RECORD_FILE));
 }

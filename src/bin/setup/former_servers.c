@@ -166,7 +166,9 @@ ctl_former_servers_ping(const SimpleStringList *servers, int64 limit_us)
 {
 	CtlWait		wait = ctl_wait_backdate(ctl_wait_begin(limit_us));
 	bool		is_short = ctl_wait_limit_us(limit_us) > 0 && ctl_wait_limit_us(limit_us) < limit_us;
-	const LoginFailure *ping = ctl_roster_ping(servers, is_short ? ctl_wait_shortened_us(limit_us) : limit_us);
+	int64		ping_us = is_short ? ctl_wait_shortened_us(limit_us) : limit_us;
+	CtlWait		ping_wait = ctl_wait_begin_fixed(ping_us);
+	const LoginFailure *ping = ctl_roster_ping(servers, ping_us);
 	const LoginFailure *outcome = ping;
 	const char *silent = NULL;
 
@@ -176,10 +178,13 @@ ctl_former_servers_ping(const SimpleStringList *servers, int64 limit_us)
 			silent = silent ? psprintf("%s, %s", silent, cell->val) : cell->val;
 	}
 
-	/* A ping that was cut short has lasted until the end of the wait. */
-	if (is_short && silent && ctl_wait_is_over(&wait))
+	/*
+	 * A ping may also have given up one address of a host too early, and then
+	 * have been refused at the next.
+	 */
+	if (is_short && ctl_wait_is_over(silent ? &wait : &ping_wait))
 	{
-		ctl_wait_give_up(&wait, psprintf("an answer from %s", silent));
+		ctl_wait_give_up(&wait, psprintf("an answer from %s", silent ? silent : "all addresses"));
 		ctl_fail("could not find out in time whether the other servers are running",
 				 psprintf("A server counts as silent only after %g s.", limit_us / 1e6),
 				 "Allow at least that much time with --timeout, or leave out the option.");

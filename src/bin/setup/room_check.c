@@ -27,7 +27,10 @@ ctl_room_measure(PGconn *source, CloneRequest *request)
 	if (!request->checks_room)
 		return;
 	PQclear(ctl_sql_command(source, psprintf("SET statement_timeout = %d", (int) limit_ms)));
-	if ((rows = ctl_sql_try(source, CLONE_SIZES_QUERY, NULL)) == NULL)
+	ctl_answer_expect_work(true);
+	rows = ctl_sql_try(source, CLONE_SIZES_QUERY, NULL);
+	ctl_answer_expect_work(false);
+	if (rows == NULL)
 		pg_log_warning("could not check whether there is room for the clone: %s", ctl_answer_error(source));
 	PQclear(ctl_sql_command(source, "RESET statement_timeout"));
 	sizes = clone_room_read_sizes(rows);

@@ -8,6 +8,7 @@
  */
 #include "postgres_fe.h"
 
+#include "bin/client/answer.h"
 #include "bin/client/extension.h"
 #include "bin/cluster/old_words.h"
 #include "bin/cluster/view.h"
@@ -250,6 +251,8 @@ ctl_setup_await_peers(PGconn *connection)
 	 * Wait two more heartbeats, as the SQL views of the other nodes may show
 	 * this node's new state only after the next one.
 	 */
+	ctl_answer_expect_work(true);
 	(void) ctl_sql_try(connection, "SELECT pg_sleep_for(2 * current_setting('pg_leader.heartbeat_interval')::interval)",
 					   NULL);
+	ctl_answer_expect_work(false);
 }

@@ -151,8 +151,7 @@ extern bool ctl_switchover_look_again(Switchover *run, CtlWait *wait, const char
 /*
  * Finds the current primary and sets run->former, or records a failure and
  * returns false.  This waits for all servers, since a server of another
- * cluster could otherwise be mistaken for the successor later.  Only a short
- * --timeout makes it do without one that has been silent already.
+ * cluster could otherwise be mistaken for the successor later.
  */
 extern bool ctl_switchover_find_primary(Switchover *run);
 

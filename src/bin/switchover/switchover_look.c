@@ -54,33 +54,11 @@ ctl_switchover_cluster_id(const Switchover *run)
 	return unvolatize(Progress *, run->progress)->cluster_id;
 }
 
-static void
-look_until(Switchover *run, const CtlWait *wait, CtlSettled settled)
-{
-	ctl_roster_ask(run->ctl, run->look_query, wait, settled);
-	ctl_view_exclude_foreign(run->ctl->nodes, run->ctl->count, ctl_switchover_cluster_id(run));
-}
-
 void
 ctl_switchover_look(Switchover *run, const CtlWait *wait)
 {
-	look_until(run, wait, NULL);
-}
-
-/*
- * A CtlSettled: is there a primary, and are the only answers that are missing those of servers which have been silent
- * before, and would now use up --timeout?
- */
-static bool
-lacks_only_silent_servers(const CtlNode *nodes, int count, const void *about)
-{
-	for (const CtlNode *node = nodes; node < nodes + count; node++)
-	{
-		if (node->state != CTL_ANSWERED && node->state != CTL_REFUSED && node->state != CTL_UNREACHABLE &&
-			node->short_limit_us == 0)
-			return false;
-	}
-	return ctl_view_find_primary(nodes, count, NULL) != NULL;
+	ctl_roster_ask(run->ctl, run->look_query, wait, NULL);
+	ctl_view_exclude_foreign(run->ctl->nodes, run->ctl->count, ctl_switchover_cluster_id(run));
 }
 
 /*
@@ -145,7 +123,7 @@ ctl_switchover_find_primary(Switchover *run)
 	if (!ctl->zones.head)
 		wait = ctl_wait_backdate(wait);
 	run->former.node_id = -1;
-	look_until(run, &wait, lacks_only_silent_servers);
+	ctl_switchover_look(run, &wait);
 	lacked_leader = awaits_primary(run) && !run->ticket->is_shared &&
 		!ctl_view_some_leads(ctl->nodes, ctl->count, NULL);
 	while (awaits_primary(run) && ctl_switchover_look_again(run, &wait, "a primary"))

@@ -49,8 +49,7 @@ failure_of(const Ctl *ctl, int node_id)
 /*
  * Returns the parameters for polling the servers' status during the wait.  If
  * "statement" is not NULL, each server gets that statement first, and it is
- * canceled at a signal or when the time is up.  The servers then have a moment to show
- * the outcome, which --timeout shortens unless a pooler has to be pointed at the result.
+ * canceled at a signal or when the time is up.
  */
 static CtlRepetition
 make_repetition(const Switchover *run, const char *statement, const CtlWait *wait)
@@ -63,7 +62,7 @@ make_repetition(const Switchover *run, const char *statement, const CtlWait *wai
 			.interval_us = LOOK_INTERVAL_US,
 			.end_us = ctl_wait_end_us(wait),
 			.is_interrupted = statement ? ctl_supervisor_is_interrupted : NULL,
-			.grace_us = run->ctl->pooler_count > 0 ? run->ctl->limit_us : ctl_wait_least_answer_us(run->ctl->limit_us),
+			.grace_us = run->ctl->limit_us,
 	};
 }
 
@@ -150,6 +149,9 @@ ctl_switchover_prepare(Switchover *run)
 	wait = ctl_wait_begin(PREPARE_LIMIT_US);
 	query = make_prepare_query(ctl, can_prepare);
 	repetition = make_repetition(run, query, &wait);
+
+	/* A check that is withdrawn has no outcome that would be worth a wait. */
+	repetition.grace_us = ctl_wait_least_answer_us(ctl->limit_us);
 	ctl_query_end(former, 1);
 	(void) ctl_query_repeat(ctl->servers, former, 1, &repetition, is_any_answer, NULL);
 	pg_free(query);

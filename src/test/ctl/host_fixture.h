@@ -780,6 +780,11 @@ ctl_answer_error(const PGconn *connection)
 	return pg_strdup(fact("error", "The server has refused."));
 }
 
+void
+ctl_answer_expect_work(bool is_expected)
+{
+}
+
 int64
 ctl_answer_limit_us(const PGconn *connection)
 {

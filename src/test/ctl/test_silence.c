@@ -17,11 +17,11 @@
 #include <cmocka.h>
 
 #include "bin/client/answer.h"
+#include "bin/cluster/roster.h"
 #include "bin/cluster/ticket.c"
 #include "bin/lib/steps.h"
 #include "bin/output/result.h"
 #include "bin/output/say.h"
-#include "bin/switchover/switchover_look.c"
 
 #define NO_TIMEOUT	(-1)
 #define MS			INT64CONST(1000)
@@ -82,18 +82,6 @@ ctl_result_has_changed(void)
 	return has_changed;
 }
 
-bool
-ctl_supervisor_is_interrupted(void)
-{
-	return false;
-}
-
-bool
-ctl_switchover_fail(Switchover *run, CtlExit status, char *message, const char *detail, const char *hint)
-{
-	return false;
-}
-
 static void
 begin(int64 timeout_ms)
 {
@@ -137,6 +125,7 @@ test_a_silent_session_ends_a_command_that_has_changed_nothing(void **state)
 		const char *waited;		/* NULL: only the connection is given up */
 		bool		has_changed;
 		bool		has_steps;
+		bool		is_work;
 	}			rows[] = {
 		{3000, 3000, "3.0"},
 		{100, 2000, "2.0"},
@@ -145,6 +134,7 @@ test_a_silent_session_ends_a_command_that_has_changed_nothing(void **state)
 		{20000, 20000},
 		{3000, 10000,.has_changed = true},
 		{3000, 10000,.has_steps = true},
+		{3000, 10000,.is_work = true},
 		{0, 10000},
 		{NO_TIMEOUT, 130000}
 	};
@@ -158,6 +148,7 @@ test_a_silent_session_ends_a_command_that_has_changed_nothing(void **state)
 		ctl_answer_begin(connection, 6000 * MS);
 		has_changed = rows[i].has_changed;
 		has_steps = rows[i].has_steps;
+		ctl_answer_expect_work(rows[i].is_work);
 		assert_int_equal(ends_command(connection), rows[i].waited != NULL);
 		assert_int_equal(now_us, rows[i].end_ms * MS);
 		if (rows[i].waited)
@@ -207,25 +198,6 @@ test_the_time_lost_for_a_ticket_is_not_granted_again(void **state)
 	}
 }
 
-static void
-test_a_switchover_does_without_a_server_that_was_silent(void **state)
-{
-	PGresAttDesc column = {"is_primary"};
-	CtlNode		nodes[] = {
-		{.state = CTL_ANSWERED,.result = PQmakeEmptyPGresult(NULL, PGRES_TUPLES_OK)},
-		{.state = CTL_UNREACHABLE},
-		{.state = CTL_CONNECTING}
-	};
-
-	PQsetResultAttrs(nodes[0].result, 1, &column);
-	PQsetvalue(nodes[0].result, 0, 0, "t", 1);
-	assert_false(lacks_only_silent_servers(nodes, lengthof(nodes), NULL));
-	nodes[2].short_limit_us = US_PER_S;
-	assert_true(lacks_only_silent_servers(nodes, lengthof(nodes), NULL));
-	PQsetvalue(nodes[0].result, 0, 0, "f", 1);
-	assert_false(lacks_only_silent_servers(nodes, lengthof(nodes), NULL));
-}
-
 int
 main(void)
 {
@@ -233,7 +205,6 @@ main(void)
 		cmocka_unit_test(test_a_silent_session_ends_a_command_that_has_changed_nothing),
 		cmocka_unit_test(test_a_ping_takes_as_long_for_two_hosts_as_for_one),
 		cmocka_unit_test(test_the_time_lost_for_a_ticket_is_not_granted_again),
-		cmocka_unit_test(test_a_switchover_does_without_a_server_that_was_silent),
 	};
 
 	pg_logging_init("test");

@@ -132,6 +132,11 @@ ctl_sql_integer(const PGresult *rows, const char *column)
 	return atoi(ctl_sql_text(rows, column));
 }
 
+void
+ctl_answer_expect_work(bool is_expected)
+{
+}
+
 int64
 ctl_answer_limit_us(const PGconn *connection)
 {
