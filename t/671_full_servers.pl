@@ -163,4 +163,17 @@ is_now(
 	0,
 	'the time for the logins of a check grows with the nodes');
 
+my ($asked, @silent) = ($database->others($primary), $primary);
+$database->freeze($_) foreach @silent;
+$database->wait_for_sql($asked,
+	'SELECT count(*) = 2 FROM pg_leader_peers WHERE NOT reachable');
+is_now(
+	$database->value(
+		$asked,
+		q{SELECT count(*) FROM pg_leader_check('0.5 s') WHERE finding ~ 'login.*time was up'}
+	),
+	1,
+	'... but only one of two silent nodes is waited for');
+$database->thaw($_) foreach @silent;
+
 done_testing();

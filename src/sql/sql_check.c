@@ -440,7 +440,8 @@ may_become_primary(int peer)
  * so that the checks of all nodes do not compete for the walsenders of one.
  *
  * Each node that answers gets its time, however many there are.  But no login begins after
- * MOST_TIMEOUTS nodes have not answered in time.
+ * MOST_TIMEOUTS nodes have not answered in time, or one that is not heard either.  So two silent
+ * hosts take no longer than one.
  */
 static void
 check_logins(Findings *findings, const PublishedState *state, int timeout_ms)
@@ -459,7 +460,8 @@ check_logins(Findings *findings, const PublishedState *state, int timeout_ms)
 		{
 			LoginFailure failure = check_login(findings, state, peer, timeout_ms);
 
-			timeouts += failure == LOGIN_FAILURE_TIMEOUT || failure == LOGIN_FAILURE_SLOW;
+			if (failure == LOGIN_FAILURE_TIMEOUT || failure == LOGIN_FAILURE_SLOW)
+				timeouts += turn < RAFT_MAX_NODES ? 1 : MOST_TIMEOUTS;
 		}
 		else
 			add_unknown(findings, "login", peer,
