@@ -458,9 +458,12 @@ check_logins(Findings *findings, const PublishedState *state, int timeout_ms)
 			continue;
 		if (timeouts < MOST_TIMEOUTS)
 		{
+			uint64		half_ns = clock_now_ns() + timeout_ms * CLOCK_NS_PER_MS / 2;
 			LoginFailure failure = check_login(findings, state, peer, timeout_ms);
 
-			if (failure == LOGIN_FAILURE_TIMEOUT || failure == LOGIN_FAILURE_SLOW)
+			/* The kernel may give up on a silent host just before we do. */
+			if (failure == LOGIN_FAILURE_TIMEOUT || failure == LOGIN_FAILURE_SLOW ||
+				(failure == LOGIN_FAILURE_UNREACHED && clock_now_ns() > half_ns))
 				timeouts += turn < RAFT_MAX_NODES ? 1 : MOST_TIMEOUTS;
 		}
 		else
