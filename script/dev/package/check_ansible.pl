@@ -191,7 +191,9 @@ sub attempt_play
 # Returns the command for a play that takes one host at a time.
 sub serial_play
 {
-	type(q{sed 's/^  become:/  serial: 1\n  order: reverse_inventory\n&/' site.yml >serial.yml});
+	type(
+		q{sed 's/^  become:/  serial: 1\n  order: reverse_inventory\n&/' site.yml >serial.yml}
+	);
 	return $run_play =~ s/site\./serial./r;
 }
 

@@ -579,12 +579,16 @@ read_word(const char *text)
 
 	while (*text != '"' && *text != '\0')
 	{
-		unsigned int byte = (unsigned char) *text;
-		int			length = strchr("%$", *text) && text[1] == *text ? 2 : 1;
-
-		(void) sscanf(text, "\\x%2x%n", &byte, &length);
-		appendPQExpBufferChar(word, (char) byte);
-		text += length;
+		if (strncmp(text, "\\x", 2) == 0 && strspn(text + 2, "0123456789abcdefABCDEF") >= 2)
+		{
+			appendPQExpBufferChar(word, (char) strtol(pnstrdup(text + 2, 2), NULL, 16));
+			text += 4;
+		}
+		else
+		{
+			appendPQExpBufferChar(word, *text);
+			text += strchr("%$", *text) && text[1] == *text ? 2 : 1;
+		}
 	}
 	return word->data;
 }
