@@ -82,6 +82,11 @@ foreach my $case (
 	  foreach 'unset NO_INSTALL;', 'export NO_INSTALL=0;';
 }
 
+like(
+	(attempt($conda))[2],
+	qr/ --always-copy /,
+	'installations of PostgreSQL share no files');
+
 my (undef, $output, $called) = attempt('make demo NO_INSTALL=1');
 is($called, '', 'the switch can be an argument of make');
 like($output, qr/^ +postgresql-server-dev-16 /m, 'what is missing is named');

@@ -26,8 +26,7 @@ pgxs_source()
 }
 
 # Makefile.global names conda's own toolchain, and warnings that an older gcc
-# does not know.  Files may be hard links into micromamba's cache, so they must
-# be replaced, as sed -i does, and never written in place.
+# does not know.
 use_local_toolchain()
 {
 	local makefile=$1 flag flags
@@ -61,8 +60,11 @@ padded=$prefix/$(printf '%*s' "$padding" '' | tr ' ' _)
 
 trap '[ -e "$complete" ] || rm -rf "$prefix"' EXIT
 echo "Installing PostgreSQL $version from conda-forge into $prefix"
-micromamba create --quiet --yes --prefix "$padded" --override-channels --channel conda-forge "postgresql=$version" ||
-	die "could not install PostgreSQL $version"
+
+# By default, the files would be hard links into micromamba's cache.  Any other installation would then
+# change their inodes, and so make the tar of a concurrent stage.sh fail.
+micromamba create --quiet --yes --always-copy --prefix "$padded" --override-channels --channel conda-forge \
+	"postgresql=$version" || die "could not install PostgreSQL $version"
 ln -s "$padded/bin" "$prefix/bin"
 
 pgxs=$(pgxs_source "$prefix/bin/pg_config")
