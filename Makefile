@@ -66,7 +66,8 @@
 #:                        as for check-versions; STEP_STRIDE=23 kills it at fewer steps
 #:   make soak            TAP tests over and over, for HOURS=1 or until one fails
 #:   make bench           medians, and ratios to a peer measured in the same run; ROUNDS=20,
-#:                        BENCH=name for one file of bench/, whose head says more; BASE=commit
+#:                        BENCH=name for one file of bench/, whose head says more
+#:   make bench BASE=commit   a crash, a switchover, pgbench and idle nodes, beside that commit
 #:   make bench BENCH=size   how long a database in use accepts no writes, beside pg_promote()
 #:                        and Patroni; ROUNDS=7, CASES, FAULTS, SYSTEMS, BASE=commit
 #:   make bench BENCH=crowd   a switchover with 2,000 connections, and with seven nodes; ROUNDS=7

@@ -3,7 +3,8 @@
 #
 # The benchmarks bench/NAME.pl, with ROUNDS (20) rounds each; without a name, all but
 # the long ones, "size", "crowd", "rejoin", "sick" and "upgrade".  If BASE names a commit, "size",
-# "rejoin", "pgbench" and "idle" compare with it.
+# "rejoin", "pgbench" and "idle" compare with it.  Without a name, that comparison is then made for
+# a crash and a switchover of an empty database, for pgbench, and for idle nodes.
 # The head of each file says which other variables it reads.
 set -euo pipefail
 . "$(dirname "$0")/../environment.sh"
@@ -17,7 +18,10 @@ check_count "$rounds" rounds
 shift || true
 
 names=("$@")
-if [ ${#names[@]} -eq 0 ]; then
+if [ ${#names[@]} -eq 0 ] && [ -n "${BASE-}" ]; then
+	names=(size pgbench idle)
+	: "${CASES:=empty}" "${FAULTS:=kill switchover}" "${SYSTEMS:=pg_leader base}"
+elif [ ${#names[@]} -eq 0 ]; then
 	for file in bench/*.pl; do
 		case $file in
 			bench/size.pl | bench/crowd.pl | bench/rejoin.pl | bench/sick.pl | bench/upgrade.pl) ;;
