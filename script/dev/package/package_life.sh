@@ -72,6 +72,12 @@ files >/tmp/before
 step "the package is installed; servers run on"
 dpkg -i /packages/old.deb >/dev/null
 
+step "the links of the installed manual lead to files"
+links=$(grep -roP --include='*.md' '\]\(\K[^):#]+(?=[)#])' "/usr/share/doc/$package")
+while IFS=: read -r page target; do
+	[ -e "${page%/*}/$target" ] || fail "$page links to $target, which is not installed"
+done <<<"$links"
+
 step "they become a cluster"
 install -m 0600 -o postgres /dev/null /etc/postgresql/pg_leader.secret
 head -c 32 /dev/urandom | base64 >/etc/postgresql/pg_leader.secret
