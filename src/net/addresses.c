@@ -41,6 +41,12 @@
 #define LOOK_INTERVAL_NS		(10 * CLOCK_NS_PER_S)
 #define LOST_INTERVAL_NS		(1 * CLOCK_NS_PER_S)
 
+/*
+ * The longest interval between checks of the sockets' addresses.  The loss of one has to be reported before the peers
+ * count as unreachable, or it would look like a firewall.
+ */
+#define WATCH_INTERVAL_NS		(1 * CLOCK_NS_PER_S)
+
 static PeerAddress addresses[ADDRESS_KEYS]; /* length 0 if not known */
 static char note[SHARED_NOTE_SIZE]; /* the published description of problems */
 static bool publish_due;		/* addresses or note have changed since they
@@ -54,6 +60,7 @@ static bool was_local;
 
 static MemoryContext turn_context;	/* reset after each call */
 static uint64 look_at_ns;
+static uint64 watch_at_ns;
 
 /* What the kernel's routes say about the peers. */
 typedef struct Surroundings
@@ -427,10 +434,13 @@ addresses_advance(uint64 now_ns, bool is_running)
 		follow_members(now_ns);
 	if (host_names_take_answers(now_ns) || now_ns >= look_at_ns)
 		has_moved = settle(now_ns);
+
+	/* Between the checks of the routes, a change is only reported. */
+	if (is_running && !has_moved)
+		has_moved = watch_sockets(now_ns) && now_ns >= look_at_ns;
+	watch_at_ns = now_ns + WATCH_INTERVAL_NS;
 	if (now_ns >= look_at_ns)
 	{
-		if (is_running && !has_moved)
-			has_moved = watch_sockets(now_ns);
 		address_notes_look_for_misled(now_ns);
 		look_at_ns = now_ns + (addresses[guc_node_id].length > 0 || !host_names_get(guc_node_id)->is_wanted ?
 							   LOOK_INTERVAL_NS : LOST_INTERVAL_NS);
@@ -449,7 +459,7 @@ addresses_next_deadline(void)
 {
 	uint64		deadline_ns = host_names_next_deadline();
 
-	return Min(deadline_ns, look_at_ns);
+	return Min(deadline_ns, Min(look_at_ns, watch_at_ns));
 }
 
 pgsocket

@@ -39,6 +39,7 @@
 /* Where the nodes' names lead to, and by which address this host sends. */
 static uint32 leads_to[NODE_COUNT + 1] = {LOOPBACK, HOST(1), HOST(2)};
 static uint32 own_host = HOST(9);
+static bool is_address_lost;
 
 static ResolverQuestion questions[RAFT_MAX_NODES + 1];
 static int	question_count;
@@ -118,7 +119,8 @@ resolver_stop(void)
 bool
 udp_can_open(const PeerAddress *address, uint16 port)
 {
-	return true;
+	errno = EADDRNOTAVAIL;
+	return !is_address_lost;
 }
 
 bool
@@ -223,6 +225,20 @@ test_failing_resolver(void **state)
 	assert_published(2, HOST(2));
 }
 
+/* The loss is reported before the peers count as silent, and so is its end.  Neither restarts the workers. */
+static void
+test_lost_address(void **state)
+{
+	for (int i = 0; i < 10; i++)
+	{
+		is_address_lost = !is_address_lost;
+		assert_true(addresses_next_deadline() <= now_ns + CLOCK_NS_PER_S);
+		assert_false(wait_seconds(1));
+		assert_int_equal(strstr(shared_state->addresses.note, "does not have") != NULL, is_address_lost);
+		assert_published(0, HOST(9));
+	}
+}
+
 /* The host has another address, and nobody is heard by the old one. */
 static void
 test_moved_host(void **state)
@@ -287,6 +303,7 @@ main(void)
 		cmocka_unit_test(test_start),
 		cmocka_unit_test(test_moved_peer),
 		cmocka_unit_test(test_failing_resolver),
+		cmocka_unit_test(test_lost_address),
 		cmocka_unit_test(test_moved_host),
 		cmocka_unit_test(test_added_node),
 		cmocka_unit_test(test_renamed_node),
