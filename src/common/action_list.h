@@ -124,7 +124,8 @@ ACTION(ACTION_AWAIT_RESTART, "await_restart",
 	   "Wait, as the primary has granted it a stop or restart within the last minutes, and an update may be at work "
 	   "on its [host|container].")
 ACTION(ACTION_RESTORE_DATA, "restore_data",
-	   "[Unless a command is still setting it up, mount the volume with its data, and start its server.  If that data "
+	   "[If a command is setting it up, wait for that, or repeat it if it was interrupted.  "
+	   "Otherwise, mount the volume with its data, and start its server.  If that data "
 	   "is lost, run \"pg_leaderctl join FILE --replace={NODE}\" on its host, with another node's join file|Wait, as "
 	   "its container clones the data.  If this lasts, see its log].")
 ACTION(ACTION_REPLACE_LOST_NODE, "replace_lost_node",
