@@ -49,6 +49,9 @@
 #define TIMEOUT_MAX_MS		(24 * 3600 * 1000)
 #define MOST_TIMEOUTS		2
 
+/* A connection that fails after this long has met silence, and not a missing route. */
+#define SILENCE_MS			1000
+
 /*
  * Finds the line that sets pg_leader.initial_state to "new".  This reads the files instead of the
  * value in effect, because users remove the setting without a restart.
@@ -458,12 +461,12 @@ check_logins(Findings *findings, const PublishedState *state, int timeout_ms)
 			continue;
 		if (timeouts < MOST_TIMEOUTS)
 		{
-			uint64		half_ns = clock_now_ns() + timeout_ms * CLOCK_NS_PER_MS / 2;
+			uint64		silent_ns = clock_now_ns() + Min(timeout_ms / 2, SILENCE_MS) * CLOCK_NS_PER_MS;
 			LoginFailure failure = check_login(findings, state, peer, timeout_ms);
 
-			/* The kernel may give up on a silent host just before we do. */
+			/* The kernel may give up on a silent host before we do. */
 			if (failure == LOGIN_FAILURE_TIMEOUT || failure == LOGIN_FAILURE_SLOW ||
-				(failure == LOGIN_FAILURE_UNREACHED && clock_now_ns() > half_ns))
+				(failure == LOGIN_FAILURE_UNREACHED && clock_now_ns() > silent_ns))
 				timeouts += turn < RAFT_MAX_NODES ? 1 : MOST_TIMEOUTS;
 		}
 		else
