@@ -562,9 +562,11 @@ sub upgrade_package
 	observe(
 		'an upgrade on the rest, one host at a time',
 		sub {
-			my ($is_done, $output) = attempt_play(serial_play());
+			my ($is_done, $output) =
+			  attempt_play(serial_play() . ' serial.yml');
 			my $rounds = () = $output =~ /^TASK .*Restart the nodes/mg;
-			is($is_done && $rounds, 1, 'the restarts wait for the last host');
+			is($is_done && $rounds,
+				2, 'the restarts wait for the last host, in both plays');
 		},
 		switchovers => [1],
 		restarted   => [ grep { $_ != $standby } @hosts ]);

@@ -1,5 +1,13 @@
 # What concerns the whole cluster, and so runs on one host.
 ---
+# Facts outlive a play, and a later one must not take each of its batches for the last.
+- name: Forget to which hosts the role has come
+  ansible.builtin.set_fact:
+    _pg_leader_is_visited: false
+  delegate_to: "{{ item }}"
+  delegate_facts: true
+  loop: "{{ pg_leader_hosts }}"
+
 - name: Share the configuration
   when: pg_leader_configuration | length > 0
   block:

@@ -8,6 +8,10 @@
     fail_msg: Set pg_leader_package and pg_leader_secret, and put this host in the group pg_leader.
     quiet: true
 
+- name: Note that the role has come to this host
+  ansible.builtin.set_fact:
+    _pg_leader_is_visited: true
+
 # Check mode needs the files too.  They exist only for as long as the role runs.
 - name: Make a temporary directory
   ansible.builtin.command:

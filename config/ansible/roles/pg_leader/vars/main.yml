@@ -32,4 +32,4 @@ _pg_leader_members: >-
 _pg_leader_present: "{{ _pg_leader_members | map(attribute='host') | select('in', ansible_play_batch) | list }}"
 _pg_leader_is_last_batch: >-
   {{ ansible_play_hosts | select('in', pg_leader_hosts) | map('extract', hostvars)
-     | selectattr('_pg_leader_mktemp', 'undefined') | list | length == 0 }}
+     | map(attribute='_pg_leader_is_visited', default=false) | list is all }}
