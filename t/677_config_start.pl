@@ -13,8 +13,11 @@ use PgLeader::Assert;
 use PgLeader::Build;
 use PgLeader::Cluster;
 use PgLeader::Configuration;
+use PgLeader::Files;
 use PostgreSQL::Test::Utils;
 use Test::More;
+
+BEGIN { allow_mounts() }
 
 my $folder  = dirname(PgLeader::Build::module('troublemaker'));
 my $cluster = PgLeader::Cluster->new;
@@ -61,9 +64,17 @@ typed_ok(
 	'the slots suffice for pg_leader alone');
 $cluster->stop_all('immediate');
 make_trouble($_, workers => 2) foreach 0, 1;
-my $starts = $cluster->starts(2);
 $cluster->start(2);
 $cluster->wait_for_state(2, 'awaiting leader');
+my $starts = $cluster->starts(2);
+kill 'KILL',
+  $cluster->value(2,
+	q{SELECT pid FROM pg_stat_activity WHERE backend_type = 'startup'})
+  // die 'there is no startup process';
+$cluster->wait_for_restart(2, $starts);
+$cluster->wait_for_state(2, 'awaiting leader');
+$cluster->value_is(2, 'SHOW max_worker_processes',
+	7, 'one killed process is not blamed on the new value');
 $cluster->start(0, 1);
 is(started_with($_), '', "the start of node $_ is not good yet")
   foreach $cluster->ids;
@@ -133,5 +144,23 @@ $cluster->wait_for_log(1, qr/tries earlier values.*Not a directory/s,
 $cluster->wait_for(sub { !-e "$data/postmaster.pid" }, 'the server to end');
 like(slurp_file("$data/pg_leader.shared.conf"),
 	qr/'9'/, '... and keeps the shared values');
+
+# While a disk is full, no earlier values are tried, since there might be room again just then.
+my $disk = PostgreSQL::Test::Utils::tempdir();
+system_or_bail(qw(mount -t tmpfs -o size=1m none), $disk);
+system "cat /dev/zero >'$disk/filler' 2>/dev/null";
+symlink $disk, "$data/pg_tblspc/99999" or die "could not create a link: $!";
+$offset = -s $cluster->node(1)->logfile;
+run_log([ 'pg_ctl', 'start', '-D', $data, '-l', $cluster->node(1)->logfile ]);
+$cluster->log_ok(
+	1,
+	qr/keeps its values .* a disk is full/,
+	'a full disk explains a failed start', $offset);
+$cluster->wait_for(sub { !-e "$data/postmaster.pid" }, 'the server to end');
+unlike_now(
+	$cluster->log_of(1, $offset),
+	qr/tries earlier values/,
+	'... so no earlier values are tried');
+system_or_bail('umount', $disk);
 
 done_testing();

@@ -166,13 +166,14 @@ retry_restart(int code, Datum argument)
  * earlier versions of the settings that all nodes share to go back to, it restarts the server with those.  For
  * the first start with new settings, a failure after PgStartTime was set counts too, because recovery can still
  * refuse a setting.  So it does for the start with the earlier ones, which shows that the settings are not the cause.
+ * config_start.c says which failures are not blamed on the settings.
  */
 static void
 retry_with_earlier_settings(int code, Datum is_restart)
 {
 	if (MyProcPid != PostmasterPid || code == 0 ||
 		(PgStartTime != 0 && !config_files_is_first_start() && !config_start_has_failed()) ||
-		!config_files_fall_back())
+		!config_start_prepare_retry())
 		return;
 	restart_suspend_service();
 	if (!restart_end_children())

@@ -183,8 +183,9 @@ report_volume(VolumeList *list, const Volume *volume)
 		*best = *volume;
 }
 
-void
-volumes_measure(VolumeList *list)
+/* Begins a sample: finds the volumes of the server's directories, and reads their free space. */
+static void
+find_volumes(void)
 {
 	ListCell   *cell;
 
@@ -196,7 +197,30 @@ volumes_measure(VolumeList *list)
 	add_directory(XLOGDIR, VOLUME_WAL, InvalidOid);
 	add_tablespaces();
 	add_directory(guc_state_directory, VOLUME_STATE, InvalidOid);
+}
 
+bool
+volumes_any_is_full(void)
+{
+	ListCell   *cell;
+
+	find_volumes();
+	foreach(cell, known_volumes)
+	{
+		const KnownVolume *known = lfirst(cell);
+
+		if (room_rules_is_short(&known->volume, &known->past, wal_segment_size))
+			return true;
+	}
+	return false;
+}
+
+void
+volumes_measure(VolumeList *list)
+{
+	ListCell   *cell;
+
+	find_volumes();
 	memset(list, 0, sizeof(*list));
 	foreach(cell, known_volumes)
 	{

@@ -21,4 +21,7 @@
  */
 extern void volumes_measure(VolumeList *list);
 
+/* Returns whether some volume is full now, for whatever reason.  This is for a postmaster whose children have ended. */
+extern bool volumes_any_is_full(void);
+
 #endif							/* PG_LEADER_VOLUMES_H */

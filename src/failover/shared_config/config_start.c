@@ -13,6 +13,9 @@
  * values (config_files.c), and that start is judged in the same way.  If it fails too, the new values
  * were not the cause, and are put back.
  *
+ * A fault that ends between the two starts would be blamed on the values.  So no failure counts while a
+ * disk is full, and neither does a single one of a process, which somebody may have killed.
+ *
  * The postmaster and the failover worker run this.  The worker's child (config_apply.c) tries the
  * logins, and writes the files.
  *
@@ -21,6 +24,8 @@
 #include "postgres.h"
 
 #include "access/xlogrecovery.h"
+#include "failover/room/room_rules.h"
+#include "failover/room/volumes.h"
 #include "failover/shared_config/config_files.h"
 #include "failover/shared_config/config_start.h"
 #include "failover/wal/position.h"
@@ -123,15 +128,47 @@ config_start_has_failed(void)
 	return has_crashed && config_files_are_as_at_start();
 }
 
+/* Returns how many starts in a row have crashed, including this one. */
+static long
+count_crashes(void)
+{
+	const char *former = getenv(CRASHES_VARIABLE);
+
+	return !has_crashed ? 0 : former != NULL ? strtol(former, NULL, 10) + 1 : 1;
+}
+
+/* Returns whether a full disk may have made this start fail, and says so if the shared settings were suspect. */
+static bool
+is_excused(void)
+{
+	if (!volumes_any_is_full())
+		return false;
+	if (is_on_trial)
+		ereport(LOG,
+				(errmsg("the server keeps its values of the shared configuration, because a disk is full")));
+	return true;
+}
+
 void
 config_start_before_restart(void)
 {
-	const char *former = getenv(CRASHES_VARIABLE);
-	long		crashes = !has_crashed ? 0 : former != NULL ? strtol(former, NULL, 10) + 1 : 1;
+	long		crashes = has_crashed && is_excused() ? 0 : count_crashes();
 
 	if (crashes == MOST_CRASHES)
 		(void) config_files_fall_back();
 	(void) setenv(CRASHES_VARIABLE, psprintf("%ld", crashes % MOST_CRASHES), 1);
+}
+
+bool
+config_start_prepare_retry(void)
+{
+	if (is_excused())
+		return false;
+	if (count_crashes() != 1 || setenv(CRASHES_VARIABLE, "1", 1) != 0)
+		return config_files_fall_back();
+	ereport(LOG,
+			(errmsg("the server tries its values of the shared configuration once more")));
+	return true;
 }
 
 /* ----------
@@ -171,9 +208,20 @@ lacks_address(void)
 	return shared_state_read_addresses(&changes, addresses) && addresses->note[0] != '\0';
 }
 
+static bool
+has_full_disk(const VolumeList *volumes)
+{
+	for (int i = 0; i < volumes->count; i++)
+	{
+		if (room_rules_volume_level(&volumes->items[i]) >= RAFT_ROOM_TAKEN)
+			return true;
+	}
+	return false;
+}
+
 /*
  * Returns what keeps this node from taking part in the cluster.  Returns NULL if the node is making
- * progress, or is waiting for other nodes.
+ * progress, or is waiting for other nodes or for disk space.
  */
 static const Holdup *
 find_holdup(const Turn *turn, const StartLogins *logins)
@@ -186,6 +234,8 @@ find_holdup(const Turn *turn, const StartLogins *logins)
 		return NULL;
 	if (!shared_state_is_live(&turn->published))
 		return &no_workers;
+	if (has_full_disk(&turn->published.room.volumes))
+		return NULL;
 	if (logins->session == PROBE_FAILS)
 		return &no_sessions;
 	if (logins->replication == PROBE_FAILS && turn->life.state != SERVER_READ_ONLY)

@@ -55,6 +55,12 @@ extern void config_start_before_restart(void);
 extern bool config_start_has_failed(void);
 
 /*
+ * The postmaster calls this when it is about to exit after a failed start.  Returns whether it should start again
+ * instead, with the same settings or with the earlier ones that are now in place.
+ */
+extern bool config_start_prepare_retry(void);
+
+/*
  * config_start_is_open() returns whether this start still needs a verdict.  While it does, the
  * failover worker calls config_start_judge() in each iteration of its loop, with the results of the
  * test logins.

@@ -173,6 +173,19 @@ test_primary_has_to_admit_sessions(void **state)
 	assert_fails_after(15);
 }
 
+static void
+test_full_disk_is_no_fault_of_values(void **state)
+{
+	VolumeList *volumes = &turn.published.room.volumes;
+
+	logins.session = PROBE_FAILS;
+	volumes->count = 2;
+	volumes->items[1].bytes.level = RAFT_ROOM_TAKEN;
+	assert_undecided(LONG_S);
+	volumes->items[1].bytes.level = RAFT_ROOM_LOW;
+	assert_fails_after(15);
+}
+
 #define TEST(name)	cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int
@@ -187,6 +200,7 @@ main(void)
 		TEST(test_workers_have_to_run),
 		TEST(test_standby_has_to_admit_others),
 		TEST(test_primary_has_to_admit_sessions),
+		TEST(test_full_disk_is_no_fault_of_values),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);
