@@ -141,9 +141,12 @@ ok( !run_log(
 	'a server whose recovery fails does not start');
 $cluster->wait_for_log(1, qr/tries earlier values.*Not a directory/s,
 	$offset);
+eventually
+{
+	like(slurp_file("$data/pg_leader.shared.conf"),
+		qr/'9'/, '... and keeps the shared values');
+};
 $cluster->wait_for(sub { !-e "$data/postmaster.pid" }, 'the server to end');
-like(slurp_file("$data/pg_leader.shared.conf"),
-	qr/'9'/, '... and keeps the shared values');
 
 # While a disk is full, no earlier values are tried, since there might be room again just then.
 my $disk = PostgreSQL::Test::Utils::tempdir();
@@ -161,6 +164,21 @@ unlike_now(
 	$cluster->log_of(1, $offset),
 	qr/tries earlier values/,
 	'... so no earlier values are tried');
+
+# It does not explain a lack of slots.  Nor does it keep the shared values from being put back.
+make_trouble(1, workers => 9);
+$offset = -s $cluster->node(1)->logfile;
+run_log([ 'pg_ctl', 'start', '-D', $data, '-l', $cluster->node(1)->logfile ]);
+$cluster->log_ok(
+	1,
+	qr/tries earlier values.*Not a directory/s,
+	'a bad value is undone although a disk is full', $offset);
+eventually
+{
+	like(slurp_file("$data/pg_leader.shared.conf"),
+		qr/'9'/, '... and put back if that does not help');
+};
+$cluster->wait_for(sub { !-e "$data/postmaster.pid" }, 'the server to end');
 system_or_bail('umount', $disk);
 
 done_testing();

@@ -435,7 +435,7 @@ addresses_advance(uint64 now_ns, bool is_running)
 	if (host_names_take_answers(now_ns) || now_ns >= look_at_ns)
 		has_moved = settle(now_ns);
 
-	/* Between the checks of the routes, a change is only reported. */
+	/* This restarts the workers only at a check of the routes. */
 	if (is_running && !has_moved)
 		has_moved = watch_sockets(now_ns) && now_ns >= look_at_ns;
 	watch_at_ns = now_ns + WATCH_INTERVAL_NS;

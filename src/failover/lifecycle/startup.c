@@ -173,7 +173,7 @@ retry_with_earlier_settings(int code, Datum is_restart)
 {
 	if (MyProcPid != PostmasterPid || code == 0 ||
 		(PgStartTime != 0 && !config_files_is_first_start() && !config_start_has_failed()) ||
-		!config_start_prepare_retry())
+		!config_start_prepare_retry(PgStartTime != 0))
 		return;
 	restart_suspend_service();
 	if (!restart_end_children())

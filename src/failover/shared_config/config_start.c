@@ -13,8 +13,9 @@
  * values (config_files.c), and that start is judged in the same way.  If it fails too, the new values
  * were not the cause, and are put back.
  *
- * A fault that ends between the two starts would be blamed on the values.  So no failure counts while a
- * disk is full, and neither does a single one of a process, which somebody may have killed.
+ * A fault that ends between the two starts would be blamed on the values.  So a failure of recovery or
+ * of sessions does not count against them while a disk is full, and neither does the first crash, as
+ * somebody may have killed a process.
  *
  * The postmaster and the failover worker run this.  The worker's child (config_apply.c) tries the
  * logins, and writes the files.
@@ -69,6 +70,9 @@ static const Holdup no_stream = {"It does not stream, although the primary admit
  */
 static bool is_on_trial = false;
 
+/* True if it uses a fallback.  A full disk is no excuse then, because only a failure puts the new settings back. */
+static bool is_fallback = false;
+
 static bool has_crashed = false;
 
 /* ----------
@@ -79,7 +83,8 @@ static bool has_crashed = false;
 void
 config_start_begin(void)
 {
-	is_on_trial = config_files_is_first_start() || config_files_has_fallen_back();
+	is_fallback = config_files_has_fallen_back();
+	is_on_trial = config_files_is_first_start() || is_fallback;
 }
 
 /*
@@ -137,15 +142,14 @@ count_crashes(void)
 	return !has_crashed ? 0 : former != NULL ? strtol(former, NULL, 10) + 1 : 1;
 }
 
-/* Returns whether a full disk may have made this start fail, and says so if the shared settings were suspect. */
+/* Returns whether a full disk may have made this start fail, and if so, logs that. */
 static bool
 is_excused(void)
 {
-	if (!volumes_any_is_full())
+	if (is_fallback || !volumes_any_is_full())
 		return false;
-	if (is_on_trial)
-		ereport(LOG,
-				(errmsg("the server keeps its values of the shared configuration, because a disk is full")));
+	ereport(LOG,
+			(errmsg("the server keeps its values of the shared configuration, because a disk is full")));
 	return true;
 }
 
@@ -160,12 +164,15 @@ config_start_before_restart(void)
 }
 
 bool
-config_start_prepare_retry(void)
+config_start_prepare_retry(bool has_begun_recovery)
 {
-	if (is_excused())
+	if (has_begun_recovery && is_excused())
 		return false;
 	if (count_crashes() != 1 || setenv(CRASHES_VARIABLE, "1", 1) != 0)
+	{
+		(void) setenv(CRASHES_VARIABLE, "0", 1);
 		return config_files_fall_back();
+	}
 	ereport(LOG,
 			(errmsg("the server tries its values of the shared configuration once more")));
 	return true;
@@ -234,7 +241,7 @@ find_holdup(const Turn *turn, const StartLogins *logins)
 		return NULL;
 	if (!shared_state_is_live(&turn->published))
 		return &no_workers;
-	if (has_full_disk(&turn->published.room.volumes))
+	if (!is_fallback && has_full_disk(&turn->published.room.volumes))
 		return NULL;
 	if (logins->session == PROBE_FAILS)
 		return &no_sessions;

@@ -56,9 +56,10 @@ extern bool config_start_has_failed(void);
 
 /*
  * The postmaster calls this when it is about to exit after a failed start.  Returns whether it should start again
- * instead, with the same settings or with the earlier ones that are now in place.
+ * instead, with the same settings or with the earlier ones that are now in place.  Before recovery has begun, a full
+ * disk does not explain the failure.
  */
-extern bool config_start_prepare_retry(void);
+extern bool config_start_prepare_retry(bool has_begun_recovery);
 
 /*
  * config_start_is_open() returns whether this start still needs a verdict.  While it does, the
