@@ -25,13 +25,15 @@ $hosts->name(
 	map { "10.9.0.1$_ db$_" } $cluster->ids) foreach $cluster->ids;
 
 # These stand in for the programs of a Debian host; the hosts' homes are side by side.
+# Builds other than Debian's put their sockets into /tmp, which the hosts share.
 my @steady    = PgLeader::Limits::election_options();
 my $limit     = $PostgreSQL::Test::Utils::timeout_default;
 my $functions = "steady=(@steady) limit=$limit\n" . <<'END';
 pg_leaderctl()
 {
 	[[ $1 != setup ]] || set -- "$@" --timeout=$limit
-	[[ $1 != init && $1 != join && $1 != setup ]] || set -- "$@" "${steady[@]}"
+	[[ $1 != init && $1 != join && $1 != setup ]] ||
+		set -- "$@" "${steady[@]}" --set=unix_socket_directories=$PGHOST
 	command pg_leaderctl "$@"
 }
 scp() { cp "$1" "${HOME%?}${2:2:1}/${2#*:}" "$3"; }

@@ -322,15 +322,7 @@ sub run
 	  . qq{ && mount --bind "$self->{folder}/host$id" /etc/hosts && . "\$0"};
 	open my $file, '>', "$home/commands"
 	  or die "could not write $home/commands: $!";
-
-	# Builds other than Debian's put their sockets into /tmp, which the hosts share.
-	print $file <<'END', $commands;
-initdb()
-{
-	command initdb "$@" &&
-		echo "unix_socket_directories = '$PGHOST'" >>"$PGDATA/postgresql.conf"
-}
-END
+	print $file $commands;
 	close $file;
 
 	# Not the pg_ctl that puts PostgreSQL::Test's nodes on their hosts.
