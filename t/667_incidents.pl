@@ -392,9 +392,6 @@ foreach my $incident (@incidents)
 }
 ok($was_scrambled, 'the words were scrambled');
 
-#
-# The nodes leave the cluster, the primary first.
-#
 $primary = $database->wait_until_healthy;
 ($victim, $third) = $database->others($primary);
 
@@ -412,6 +409,25 @@ sub listed_ok
 		$name) or diag $text;
 	return;
 }
+
+# This is what the others see of an interrupted join that has got the ID of a former node.
+$database->stop('fast', $victim);
+$database->ask_primary("SELECT pg_leader_alter_node($victim, role => '$_')")
+  foreach qw(replica voter);
+listed_ok(
+	$primary,
+	qr/was interrupted.*only repeat.*Start its server/,
+	'a node that is down before it has its vote may not have finished joining'
+);
+$database->start($victim);
+$database->wait_for_sql($primary,
+	q{SELECT bool_and(role = 'voter') FROM pg_leader_nodes});
+
+#
+# The nodes leave the cluster, the primary first.
+#
+$primary = $database->wait_until_healthy;
+($victim, $third) = $database->others($primary);
 
 type_on($primary, 'pg_leaderctl leave --yes');
 my $has_left =

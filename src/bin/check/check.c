@@ -16,7 +16,7 @@
 /* An older extension lacks server_state_since, for which the outer query's NULL then stands in. */
 static const char *const peers_query =
 "SELECT node_id, host, port, reachable, priority, standing,"
-" last_heard IS NOT NULL, (SELECT (SELECT extract(epoch FROM clock_timestamp() - greatest(since, server_state_since))"
+" (SELECT (SELECT extract(epoch FROM clock_timestamp() - greatest(since, server_state_since))"
 "  FROM pg_leader_status)::bigint FROM (SELECT NULL::timestamptz AS server_state_since) AS older),"
 " regexp_replace(substring(current_setting('cluster_name') FROM '^[0-9]+/[a-zA-Z0-9_]+$'), '/', '-')"
 " FROM pg_leader_peers";
@@ -29,7 +29,6 @@ typedef enum PeerColumn
 	PEER_REACHABLE,				/* empty while the ticker does not run */
 	PEER_PRIORITY,
 	PEER_STANDING,
-	PEER_WAS_HEARD,
 	PEER_AGE,					/* seconds since the queried server's role,
 								 * leader or state has changed */
 	PEER_DEBIAN_CLUSTER			/* Debian's name of the queried server, such
@@ -227,7 +226,6 @@ take_peers(CtlCheck *check)
 		{
 			CtlCheckedNode *node = &check->nodes[id];
 
-			node->was_heard |= peer_field(check, server, id, PEER_WAS_HEARD)[0] == 't';
 			if (peer_field(check, server, id, PEER_HOST)[0] == '\0' ||
 				(node->host && server != ctl_check_leader_server(check)))
 				continue;

@@ -112,7 +112,6 @@ typedef struct CtlCheckedNode
 	bool		is_rejoining;	/* it is down for a rewind or clone */
 	bool		has_left;		/* its server runs without pg_leader, in a
 								 * cluster that "leave" has begun to end */
-	bool		was_heard;		/* some node has heard it since its own start */
 	const char *host;			/* this and the next: its address; NULL: not
 								 * known */
 	int			udp_port;

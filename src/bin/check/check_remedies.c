@@ -248,9 +248,12 @@ advise_on_no_server(const CtlCheck *check, Finding *down)
 		return;
 	down->next_action = ctl_check_advise_on_loss(check);
 
-	/* A node is added as a replica before its server is made. */
+	/*
+	 * A node is added as a replica before its server is made.  It tells
+	 * nothing that it was heard, as it may have the ID of a former node.
+	 */
 	if (down->action == ACTION_START_SERVER && check->has_failover && member->role == RAFT_NODE_REPLICA &&
-		member->wanted != member->role && !check->nodes[down->node_id].was_heard)
+		member->wanted != member->role)
 	{
 		down->action = ACTION_FINISH_JOIN_OR_LEAVE;
 		down->next_action = ACTION_START_SERVER;

@@ -203,14 +203,14 @@ test_the_action_follows_from_what_was_seen(void **state)
 	lose(1, LOGIN_FAILURE_TIMEOUT);
 	assert_int_equal(lose(2, LOGIN_FAILURE_PASSWORD)->action, ACTION_OPEN_UDP_PORT);
 
-	/* The join of this node has never got as far as its server. */
-	for (int was_heard = 0; was_heard <= 1; was_heard++)
+	/* A replica that is to become a voter has not finished its join. */
+	for (int has_joined = 0; has_joined <= 1; has_joined++)
 	{
 		begin();
 		check->membership.members[2].role = RAFT_NODE_REPLICA;
-		check->nodes[2].was_heard = was_heard;
+		check->membership.members[2].wanted = has_joined ? RAFT_NODE_REPLICA : RAFT_NODE_VOTER;
 		assert_int_equal(lose(2, LOGIN_FAILURE_NOT_LISTENING)->action,
-						 was_heard ? ACTION_START_SERVER : ACTION_FINISH_JOIN_OR_LEAVE);
+						 has_joined ? ACTION_START_SERVER : ACTION_FINISH_JOIN_OR_LEAVE);
 	}
 }
 
