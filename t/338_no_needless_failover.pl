@@ -41,25 +41,24 @@ my ($standby) = grep { $_ != $primary } $database->ids;
 
 	my $from = $database->log_size($primary);
 
-	# This takes longer than stall_timeout.
-	$database->ask($primary,
-		'INSERT INTO written SELECT 1 FROM pg_sleep(0.4)')
-	  foreach 1 .. 13;
-	is_now($database->status($primary)->{term}, $term,
-		'a busy primary stays');
-
-	# After the reload, the standbys also try their logins.
+	# The checks of logins and of the certificate are logged, and may come at any
+	# time, but seldom.  Each round outlasts stall_timeout, and thus several probes.
 	$database->wait_for(
 		sub {
-			my $log = $database->log_of($primary, $from);
-			return (() = $log =~ /connection received: host=127/g) <=
-			  (() = $log =~ /application_name=probe_pg_leader_/g);
+			my $round = $database->log_size($primary);
+			$database->ask($primary,
+				'INSERT INTO written SELECT 1 FROM pg_sleep(0.4)')
+			  foreach 1 .. 13;
+			return $database->log_of($primary, $round) !~
+			  /connection received: host=127|too many clients/;
 		},
-		'all connections in the log to be those of login checks');
+		'a round in which the probes leave nothing in the log');
+	is_now($database->status($primary)->{term}, $term,
+		'a busy primary stays');
 	unlike_now(
 		$database->log_of($primary, $from),
-		qr/cannot serve|too many clients/,
-		'... and its probes leave nothing in the log');
+		qr/cannot serve/,
+		'... and reports no trouble');
 	$_->close foreach @sessions;
 }
 
