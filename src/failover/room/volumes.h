@@ -4,8 +4,8 @@
  *		Finds the volumes that hold the server's directories, and measures their free space and
  *		inodes.
  *
- * Any of this may block on a disk, so it runs in a child of the ticker; see room_watch.c.  It writes
- * nothing.
+ * Any of this may block on a disk, so it runs in a child of the ticker; see room_watch.c.  The
+ * postmaster calls it only after a failed start; see config_start.c.  It writes nothing.
  *
  *-------------------------------------------------------------------------
  */
