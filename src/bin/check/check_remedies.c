@@ -248,22 +248,22 @@ advise_on_no_server(const CtlCheck *check, Finding *down)
 		return;
 	down->next_action = ctl_check_advise_on_loss(check);
 
+	/* A start could interfere with the upgrade of a package. */
+	if (down->seen != LOGIN_FAILURE_NONE && holds_grant(check, down->node_id))
+	{
+		down->next_action = down->action;
+		down->action = ACTION_AWAIT_RESTART;
+	}
+
 	/*
 	 * A node is added as a replica before its server is made.  It tells
 	 * nothing that it was heard, as it may have the ID of a former node.
 	 */
-	if (down->action == ACTION_START_SERVER && check->has_failover && member->role == RAFT_NODE_REPLICA &&
-		member->wanted != member->role)
+	else if (down->action == ACTION_START_SERVER && check->has_failover && member->role == RAFT_NODE_REPLICA &&
+			 member->wanted != member->role)
 	{
 		down->action = ACTION_FINISH_JOIN_OR_LEAVE;
 		down->next_action = ACTION_START_SERVER;
-	}
-
-	/* A start could interfere with the upgrade of a package. */
-	else if (down->seen != LOGIN_FAILURE_NONE && holds_grant(check, down->node_id))
-	{
-		down->next_action = down->action;
-		down->action = ACTION_AWAIT_RESTART;
 	}
 }
 

@@ -592,6 +592,11 @@ test_a_granted_stop_is_awaited(void **state)
 	assert_int_equal(lose(2, LOGIN_FAILURE_NOT_LISTENING)->next_action, ACTION_START_SERVER);
 	assert_int_equal(lose(2, LOGIN_FAILURE_TIMEOUT)->next_action, ACTION_REACH_HOST);
 	assert_int_equal(lose(1, LOGIN_FAILURE_NOT_LISTENING)->action, ACTION_START_SERVER);
+
+	/* A replica that still waits for its vote is granted stops too. */
+	check->membership.members[2].role = RAFT_NODE_REPLICA;
+	check->membership.members[2].wanted = RAFT_NODE_VOTER;
+	assert_int_equal(lose(2, LOGIN_FAILURE_NOT_LISTENING)->action, ACTION_AWAIT_RESTART);
 }
 
 static void
