@@ -13,7 +13,7 @@
 # is tried only with the test functions that it can affect, the quickest first.
 #
 # A mutant may remove any file, so the tests run in namespaces in which only a private /tmp can be
-# written, and which have no other process and no network.
+# written, and which have no other process, and no network but their own loopback interface.
 
 use strict;
 use warnings;
@@ -413,6 +413,9 @@ elsif ($command eq 'isolated')
 	  if read_file('/proc/self/uid_map') !~ /^\s*0\s+\d+\s+1$/;
 	syscall(442, -100, $root, 0x8000, $attributes, length $attributes) == 0
 	  or die "could not make the file systems read-only: $!\n";
+	local $ENV{PATH} = "$ENV{PATH}:/usr/sbin:/sbin";
+	system(qw(ip link set lo up)) == 0
+	  or die "could not start the loopback interface\n";
 	chdir $work or die "could not enter \"$work\": $!\n";
 	run(@chosen);
 }
