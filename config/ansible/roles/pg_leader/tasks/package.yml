@@ -19,6 +19,14 @@
   diff: false
   when: _pg_leader_is_file and _pg_leader_first is not changed
 
+# In check mode, the apt module of newer versions of Ansible does not update the lists, and so would
+# not find a new release.  Outside check mode, that module might install what it needs itself.
+- name: Update the lists of packages  # noqa: command-instead-of-module
+  ansible.builtin.command: apt-get update
+  check_mode: false
+  changed_when: false
+  when: ansible_check_mode and _pg_leader_first is not changed
+
 - name: Install or upgrade the package
   ansible.builtin.apt:
     deb: "{{ _pg_leader_folder ~ '/package.deb' if _pg_leader_is_file else omit }}"
