@@ -95,6 +95,33 @@ is_now(
 	'f',
 	"and node $_ knows that they are final") foreach $cluster->ids;
 
+# A command leaves its queue at exit, and logs in again for that if its sessions have ended.
+{
+	my ($input, $output) = ('', '');
+	my $in_queue =
+	  q{FROM pg_stat_activity WHERE application_name ~ '^pg_leaderctl.config'};
+
+	delete local @ENV{qw(PGHOST PGPORT PGDATABASE)};
+	my $run = IPC::Run::start(
+		[
+			qw(pg_leaderctl config apply /dev/stdin -D),
+			$cluster->node($primary)->data_dir
+		],
+		\$input,
+		'>&',
+		\$output);
+	$cluster->wait_for_sql($_,
+		"SELECT count(*) > 0 $in_queue AND state = 'idle'")
+	  foreach $cluster->ids;
+	$cluster->ask($_, "SELECT pg_terminate_backend(pid, 60000) $in_queue")
+	  foreach $cluster->ids;
+	$run->finish;
+	like(
+		$run->full_result(0) . " $output",
+		qr/\A256 .*the file is empty/s,
+		'a command that has lost its sessions ends with its own exit status');
+}
+
 # A second change begins before the first one commits.
 my $open = $cluster->open_session($primary,
 	q{BEGIN; SELECT pg_leader_set_config('deadlock_timeout', '3s')});

@@ -15,6 +15,7 @@
  */
 #include "postgres_fe.h"
 
+#include <dlfcn.h>
 #include <fcntl.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -40,6 +41,10 @@
 #include "common/shared_config.h"
 
 #define LOGIN_INTERVAL_US	500000
+
+/* From OpenSSL's crypto.h.  The build needs none of its headers, and libpq may do without it. */
+#define OPENSSL_INIT_NO_ATEXIT	0x00080000
+typedef int (*InitCrypto) (uint64 options, const void *settings);
 
 /*
  * Flushes the standard output, and returns the exit status.  That is "status", or CTL_CANNOT_TELL if the output
@@ -238,12 +243,27 @@ allow_open_files(void)
 	}
 }
 
+/*
+ * Keeps OpenSSL usable until the program has ended.  Our exit handlers talk to servers, in order to undo changes
+ * or to leave a queue.  OpenSSL would free its state in an exit handler that it registers at its first use, and
+ * which therefore may run before ours.
+ */
+static void
+keep_openssl_at_exit(void)
+{
+	InitCrypto	init_crypto = (InitCrypto) dlsym(RTLD_DEFAULT, "OPENSSL_init_crypto");
+
+	if (init_crypto)
+		(void) init_crypto(OPENSSL_INIT_NO_ATEXIT, NULL);
+}
+
 int
 main(int argc, char **argv)
 {
 	CtlArguments *arguments;
 
 	occupy_standard_streams();
+	keep_openssl_at_exit();
 	ctl_child_prepare();
 	pg_logging_init(argv[0]);
 	setlocale(LC_CTYPE, "");
