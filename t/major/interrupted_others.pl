@@ -95,6 +95,17 @@ refuses_undo($standby, 'after the election, the standby refuses to go back');
 # Its exchange is that of the other standby.  Since the election is over, it need not go back from there.
 if ($is_complete)
 {
+	# The first step comes before any record, so there is no reason to start the server.
+	$major->kill_next($behind, 'first');
+	$major->run_ok(
+		$behind, ['--undo'],
+		qr/\A0: .*no upgrade is under way/s,
+		'a stopped standby is killed at the first step, and goes back');
+	is($major->leftovers($behind), '', '... without a file of the upgrade');
+	ok(!-e $cluster->node($behind)->data_dir . '/postmaster.pid',
+		'... and stays stopped');
+
+	$cluster->start($behind);
 	$major->undo_each_step($behind, sub { });
 	$major->undo_ok($behind, 'the standby that is behind begins anew');
 	finishes($behind);
