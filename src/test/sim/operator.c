@@ -191,6 +191,11 @@ operator_sees_chance(const World *world)
 
 		if (cell_is_valid(world, host))
 			return true;
+
+		/* A force goes on by itself, whichever cluster it has given up. */
+		if (host->disk.content == DISK_RECORD && host->disk.confirmed.standing == RAFT_MEMBER &&
+			membership_is_forced_by(memberships_of(world, host), host->id, host->disk.confirmed.incarnation))
+			return true;
 		if (is_member(world, host) && memberships_of(world, host)->stamp.version < oldest)
 			oldest = memberships_of(world, host)->stamp.version;
 		unstored += host->has_setting && !membership_is_stored(memberships_of(world, host));
