@@ -794,6 +794,22 @@ cover_role(World *world, const Host *host, const RaftEvent *event)
 	}
 }
 
+/* Has a force given up the cluster that this host belongs to, whether or not the host knows it? */
+static bool
+is_cluster_given_up(const World *world, const Host *host)
+{
+	const MembershipOracle *oracle = &world->membership_oracle;
+
+	for (uint32_t i = 0; i < oracle->revision_count; i++)
+	{
+		const RaftMembership *membership = &oracle->revisions[i].membership;
+
+		if (membership->cluster_id == host->view.cluster_id && membership_is_given_up(membership))
+			return true;
+	}
+	return false;
+}
+
 static void
 cover_standing(World *world, Host *host, const RaftEvent *event)
 {
@@ -811,7 +827,8 @@ cover_standing(World *world, Host *host, const RaftEvent *event)
 		 * A birth that an operator cuts short, or stores, leaves others
 		 * behind.
 		 */
-		if (event->amnesia == RAFT_AMNESIA_LEFT_BEHIND && host->view.stamp.version != 0)
+		if (event->amnesia == RAFT_AMNESIA_LEFT_BEHIND &&
+			(host->view.stamp.version != 0 || is_cluster_given_up(world, host)))
 			host->oracle.has_lost = true;
 		if (!host->oracle.has_lost &&
 			(event->amnesia != RAFT_AMNESIA_LEFT_BEHIND ||
