@@ -463,7 +463,8 @@ static const EventField later_message_fields[] = {
 static const EventField member_init_fields[] = {
 	NAMED("witness", LogInit, config.is_witness, FIELD_BOOL, NULL),
 	NAMED("incarnation", LogInit, durable.incarnation, FIELD_SESSION, NULL),
-	NAMED("tolerates_delays", LogInit, config.tolerates_delays, FIELD_BOOL, NULL)
+	NAMED("tolerates_delays", LogInit, config.tolerates_delays, FIELD_BOOL, NULL),
+	NAMED("accepts_late_answers", LogInit, config.accepts_late_answers, FIELD_BOOL, NULL)
 };
 
 static const EventField incarnation_fields[] = {

@@ -680,7 +680,7 @@ start_node(uint64 session)
 	config.advertised_port = (uint16_t) PostPortNumber;
 	config.failover = guc_failover || guc_witness;
 	config.is_witness = guc_witness;
-	config.tolerates_delays = true;
+	config.tolerates_delays = config.accepts_late_answers = true;
 
 	/*
 	 * Announce that this node proves its identity with the secret when it

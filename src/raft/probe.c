@@ -13,6 +13,10 @@
  * every node also measures the round trip to each peer now and then, even to
  * one that it hears all the time.
  *
+ * On a slow link, a probe is repeated before its answer arrives.  The nonce of
+ * a repeated probe is that of the previous one plus the time between the two,
+ * so that an answer to any of them tells when its probe was sent.
+ *
  *-------------------------------------------------------------------------
  */
 #include "raft_node.h"
@@ -38,7 +42,32 @@ send_probe(RaftNode *node, int32_t to, uint64_t to_session, uint64_t nonce)
 void
 probe_peer(RaftNode *node, int32_t peer_id)
 {
-	send_probe(node, peer_id, node->peers[peer_id].session, raft_random(node));
+	const RaftPeer *peer = &node->peers[peer_id];
+	uint64_t	nonce = raft_random(node);
+
+	if (node->config.accepts_late_answers && peer->probe_sent_ns != 0)
+		nonce = peer->probe_nonce + (node->now_ns - peer->probe_sent_ns);
+	send_probe(node, peer_id, peer->session, nonce);
+}
+
+/*
+ * Does this message answer the latest probe, or an earlier one of the same series that was sent
+ * within election_timeout_min?  No lease can be held over a longer round trip, and an older answer
+ * may be a recorded one.
+ */
+bool
+probe_is_answer(const RaftNode *node, const RaftMessage *message)
+{
+	const RaftPeer *peer = &node->peers[message->from];
+	uint64_t	earlier_ns = peer->probe_nonce - message->nonce;
+	uint64_t	limit_ns = node->config.timings.election_timeout_min_ns;
+
+	if (message->type != RAFT_MESSAGE_PROBE_REPLY)
+		return false;
+	if (earlier_ns == 0)
+		return true;
+	return node->config.accepts_late_answers && peer->probe_sent_ns != 0 &&
+		earlier_ns < limit_ns && node->now_ns - peer->probe_sent_ns < limit_ns - earlier_ns;
 }
 
 /*
@@ -164,17 +193,13 @@ void
 probe_receive_reply(RaftNode *node, const RaftMessage *message)
 {
 	RaftPeer   *peer = &node->peers[message->from];
+	uint64_t	sent_ns = peer->probe_sent_ns - (peer->probe_nonce - message->nonce);
 
-	/*
-	 * Ignore the answer to an earlier probe, which would give a wrong round
-	 * trip.
-	 */
-	if (peer->probe_sent_ns == 0 || message->nonce != peer->probe_nonce)
+	if (peer->probe_sent_ns == 0 || !probe_is_answer(node, message))
 		return;
 	if (node->config.failover)
 		peer->probed_term = message->term;
-	probe_observe_round_trip(node, message->from,
-							 node->now_ns - peer->probe_sent_ns);
+	probe_observe_round_trip(node, message->from, node->now_ns - sent_ns);
 	peer->probe_sent_ns = 0;
 	lease_observe_answer(node);
 }
@@ -235,7 +260,7 @@ probe_tick(RaftNode *node)
 			continue;
 		if (is_quiet(node, peer) ||
 			(is_measure_due(node, peer) && !is_asked(node, peer)))
-			send_probe(node, i, peer->session, raft_random(node));
+			probe_peer(node, i);
 	}
 }
 
@@ -277,7 +302,7 @@ probe_again(RaftNode *node)
 		RaftPeer   *peer = &node->peers[i];
 
 		if (exchange_is_peer(node, i) && !is_asked(node, peer))
-			send_probe(node, i, peer->session, raft_random(node));
+			probe_peer(node, i);
 	}
 }
 
@@ -298,7 +323,7 @@ probe_is_alive(RaftNode *node, int32_t peer_id)
 	if (peer->measured_ns == 0 || node->now_ns - peer->measured_ns < limit_ns)
 		return true;
 	if (!is_asked(node, peer))
-		send_probe(node, peer_id, peer->session, raft_random(node));
+		probe_peer(node, peer_id);
 	return false;
 }
 

@@ -445,6 +445,12 @@ typedef struct RaftConfig
 	 * when the algorithm log of a version without these rules is replayed.
 	 */
 	bool		tolerates_delays;
+
+	/*
+	 * The answer to a probe counts although the probe has been repeated.
+	 * False only when the algorithm log of version 0.5 or older is replayed.
+	 */
+	bool		accepts_late_answers;
 } RaftConfig;
 
 /* Result of raft_init() and raft_step(). */

@@ -75,7 +75,7 @@ typedef struct RaftPeer
 	uint64_t	measured_ns;	/* time of that measurement, 0: never */
 	uint64_t	storage_ns;		/* smoothed time that the peer needs to make
 								 * state durable */
-	uint64_t	probe_sent_ns;	/* when the unanswered probe was sent, 0: none */
+	uint64_t	probe_sent_ns;	/* time of the last unanswered probe, 0: none */
 	uint64_t	probe_nonce;	/* nonce of that probe, which the answer
 								 * echoes */
 	uint64_t	challenged_ns;	/* when an unaccepted session of the peer was
@@ -718,6 +718,7 @@ extern void probe_observe_round_trip(RaftNode *node, int32_t peer_id,
 									 uint64_t round_trip_ns);
 extern void probe_tick(RaftNode *node);
 extern void probe_peer(RaftNode *node, int32_t peer_id);
+extern bool probe_is_answer(const RaftNode *node, const RaftMessage *message);
 
 /* Was the peer heard recently, and has it recently answered this node? */
 extern bool probe_is_in_touch(const RaftNode *node, const RaftPeer *peer);

@@ -51,8 +51,7 @@ greatest_plausible_term(const RaftNode *node, const RaftMessage *message)
 
 	if (node->wanted.standing != RAFT_MEMBER)
 		return greatest;
-	if (node->config.failover && (message->type != RAFT_MESSAGE_PROBE_REPLY ||
-								  message->nonce != peer->probe_nonce))
+	if (node->config.failover && !probe_is_answer(node, message))
 	{
 		jump = RAFT_TIMELINE_JUMP_LIMIT;
 		if (known < peer->probed_term)

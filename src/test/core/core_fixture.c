@@ -219,7 +219,7 @@ core_init(Core *core, int32_t node_id, int32_t node_count, RaftDurable record)
 	core->config.session = CORE_SESSION;
 	core->config.advertised_port = 5432;
 	core->config.timings = core_timings();
-	core->config.tolerates_delays = true;
+	core->config.tolerates_delays = core->config.accepts_late_answers = true;
 	core->now_ns = CORE_START_NS;
 	core->draw = 1;
 	core->disk = record;

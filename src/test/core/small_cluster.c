@@ -493,7 +493,7 @@ small_create(int32_t members, unsigned witnesses)
 		node->config.timings = timings;
 		node->config.failover = node->config.waits_for_standbys = node->config.limits_promotions = true;
 		node->config.promotion_timeout_ns = 10000 * SMALL_MS;
-		node->config.tolerates_delays = true;
+		node->config.tolerates_delays = node->config.accepts_late_answers = true;
 		node->config.is_witness = (witnesses & SMALL_BIT(i)) != 0;
 		node->config.database = node->config.is_witness ? 2 : 1;
 		append(node, 1);

@@ -165,7 +165,7 @@ test_challenges_have_a_pace(void **state)
 
 /* Which of the probes under way an answer belongs to, its nonce tells. */
 static void
-test_only_the_latest_probe_is_measured(void **state)
+test_nonce_names_the_probe(void **state)
 {
 	Core		core;
 	RaftMessage reply;
@@ -178,7 +178,7 @@ test_only_the_latest_probe_is_measured(void **state)
 	core_run_until(&core, core.now_ns);
 	first_nonce = core_sent(&core, RAFT_MESSAGE_PROBE, 1)->nonce;
 
-	/* Its answer is overtaken by the next probe. */
+	/* Its answer is overtaken by the next probe, and by the timeout. */
 	core_run_until(&core, CORE_START_NS + SECONDS(1) + MS(2));
 	assert_int_equal(core_count_sent(&core, RAFT_MESSAGE_PROBE, 1), 1);
 	reply = core_message(&core, RAFT_MESSAGE_PROBE_REPLY, 1, 5);
@@ -200,6 +200,52 @@ test_only_the_latest_probe_is_measured(void **state)
 	core_receive(&core, &reply);
 	assert_int_equal(core_peer(&core, 1).round_trip_ns, MS(20));
 	core_free(&core);
+}
+
+/*
+ * With an election timeout of 5 s, node 1 answers the first probe after that delay.  Returns the
+ * round trip that was measured, or 0.
+ */
+static uint64_t
+answer_first_probe(uint64_t delay_ns, bool accepts_late_answers)
+{
+	Core		core;
+	RaftMessage reply;
+	uint64_t	round_trip_ns;
+
+	core_init(&core, 0, 3, core_record(RAFT_MEMBER, 5, SECONDS(5)));
+	core.config.timings.election_timeout_min_ns = SECONDS(5);
+	core.config.timings.election_timeout_max_ns = SECONDS(8);
+	core.config.accepts_late_answers = accepts_late_answers;
+	core_boot(&core, true);
+	core_run_until(&core, core.now_ns);
+	reply = core_message(&core, RAFT_MESSAGE_PROBE_REPLY, 1, 5);
+	reply.nonce = core_sent(&core, RAFT_MESSAGE_PROBE, 1)->nonce;
+	core_run_until(&core, core.now_ns + delay_ns);
+	assert_int_equal(core_count_sent(&core, RAFT_MESSAGE_PROBE, 1), delay_ns / SECONDS(1));
+	core_receive(&core, &reply);
+	round_trip_ns = core_peer(&core, 1).last_round_trip_ns;
+
+	/* A copy of the answer measures nothing. */
+	core.now_ns += MS(1);
+	core_receive(&core, &reply);
+	assert_int_equal(core_peer(&core, 1).last_round_trip_ns, round_trip_ns);
+	core_free(&core);
+	return round_trip_ns;
+}
+
+/* A round trip may take longer than the interval between two probes. */
+static void
+test_repeated_probe_is_measured(void **state)
+{
+	(void) state;
+	assert_int_equal(answer_first_probe(MS(1200), true), MS(1200));
+	assert_int_equal(answer_first_probe(MS(4999), true), MS(4999));
+	assert_int_equal(answer_first_probe(MS(5001), true), 0);
+
+	/* The log of an older version is replayed by the rule of that version. */
+	assert_int_equal(answer_first_probe(MS(900), false), MS(900));
+	assert_int_equal(answer_first_probe(MS(1200), false), 0);
 }
 
 /*
@@ -636,7 +682,8 @@ main(void)
 		cmocka_unit_test(test_silent_peers_are_probed),
 		cmocka_unit_test(test_stranger_is_answered_and_challenged),
 		cmocka_unit_test(test_challenges_have_a_pace),
-		cmocka_unit_test(test_only_the_latest_probe_is_measured),
+		cmocka_unit_test(test_nonce_names_the_probe),
+		cmocka_unit_test(test_repeated_probe_is_measured),
 		cmocka_unit_test(test_peers_that_are_heard_are_measured),
 		cmocka_unit_test(test_acknowledgements_measure),
 		cmocka_unit_test(test_probe_of_an_accepted_session_is_answered),

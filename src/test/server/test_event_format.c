@@ -223,7 +223,7 @@ test_the_longest_lines_fit(void **state)
 		if (type == LOG_EVENT_IN_INIT)
 			event.of.init.confirmed = event.of.init.config.failover =
 				event.of.init.config.waits_for_standbys = event.of.init.config.tolerates_delays =
-				event.of.init.config.limits_promotions =
+				event.of.init.config.limits_promotions = event.of.init.config.accepts_late_answers =
 				event.of.init.config.is_witness = event.of.init.durable.membership.is_paused =
 				event.of.init.durable.data_mark.is_set = true;
 		else if (type == LOG_EVENT_OUT_VIEW)

@@ -85,7 +85,7 @@ host_start(World *world, Host *host)
 	host->config.is_witness = host->is_dataless;
 	host->config.promotion_timeout_ns = world_timeout_ns(world) / 100 *
 		(uint64_t) world->options.promotion_limit_percent;
-	host->config.tolerates_delays = world->options.tolerates_delays != 0;
+	host->config.tolerates_delays = host->config.accepts_late_answers = world->options.tolerates_delays != 0;
 	host->config.waits_for_standbys = host->config.limits_promotions = true;
 	host->config.cold_start_wait_ns = SIM_COLD_START_TIMEOUTS * world_timeout_ns(world);
 	host->wire.fingerprint = wire_fingerprint(count, "sim");
