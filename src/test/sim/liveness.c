@@ -554,15 +554,32 @@ has_data(World *world)
 	return false;
 }
 
+/* When does the last datagram arrive that is now on its way to that host?  Now, if there is none. */
+static uint64_t
+last_arrival_ns(const World *world, const Host *host)
+{
+	uint64_t	last_ns = world->now_ns;
+
+	for (size_t i = 0; i < world->heap_count; i++)
+	{
+		if ((EventKind) (world->heap[i].order >> 8 & 0xff) == EVENT_PACKET &&
+			world->packets[world->heap[i].index].to == host->place)
+			raise_to(&last_ns, world->heap[i].at_ns);
+	}
+	return last_ns;
+}
+
 /* Demand 5; bound_ns is what an election and a promotion may take. */
 static void
 wall_primary_off(World *world, uint64_t bound_ns, Outsider *kinds)
 {
 	uint64_t	timeout_ns = world_timeout_ns(world);
-	uint64_t	end_ns = world->now_ns + 2 * SIM_STALL_TIMEOUTS * timeout_ns + bound_ns;
+	uint64_t	end_ns;
 	Host	   *primary = NULL;
 	int32_t		standbys = 0;
 	bool		may_lead = false;
+	bool		was_elected_again = false;
+	uint64_t	term;
 	int32_t		i;
 
 	for (i = 0; i < world->count; i++)
@@ -585,8 +602,24 @@ wall_primary_off(World *world, uint64_t bound_ns, Outsider *kinds)
 
 	trace_event(world, primary, "loses its streams permanently");
 	primary->database.is_walled_off = true;
+	term = primary->view.term;
+
+	/*
+	 * A datagram that a fault has held back tells an old position, after
+	 * which the present one looks like progress.
+	 */
+	end_ns = last_arrival_ns(world, primary) + 2 * SIM_STALL_TIMEOUTS * timeout_ns + bound_ns;
 	while (!world->failed && (cell_is_valid(world, primary) || !core_is_served(world)))
 	{
+		/*
+		 * If the others have spent a term on a split vote, it may win the
+		 * next one.  It then resigns when its promotion times out.
+		 */
+		if (!was_elected_again && primary->oracle.lead_term > term + 1)
+		{
+			was_elected_again = true;
+			end_ns += primary->config.promotion_timeout_ns + bound_ns;
+		}
 		if (world->now_ns > end_ns)
 			fail(world, primary, "nobody has replaced a primary without streams");
 		run_for(world, timeout_ns, kinds, false);
