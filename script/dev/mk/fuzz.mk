@@ -25,6 +25,9 @@ all-fuzzers: $(FUZZERS)
 # clang does not know gnu_printf, which PostgreSQL's headers name for gcc.
 CFLAGS += -Wno-ignored-attributes
 
+# libFuzzer's tables would keep each function of an object, also those that need a running server.
+LDFLAGS += -Wl,-z,start-stop-gc
+
 $(FUZZERS): $(BUILD)/fuzz/%: $(BUILD)/test/fuzz/fuzz_%.o $(if $(findstring fuzzer,$(SANITIZE)),,$(FUZZ_MAIN))
 $(CORE_FUZZERS): $(BUILD)/core.a
 

@@ -33,6 +33,13 @@ errstart(int elevel, const char *domain)
 	return true;
 }
 
+/* An instrumented build refers to both functions, whatever the level. */
+bool
+errstart_cold(int elevel, const char *domain)
+{
+	return errstart(elevel, domain);
+}
+
 void
 errfinish(const char *filename, int lineno, const char *funcname)
 {

@@ -30,10 +30,17 @@ static const char safe[] =
 "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.:%-";
 
 bool
-errstart_cold(int elevel, const char *domain)
+errstart(int elevel, const char *domain)
 {
 	FUZZ_CHECK(elevel < ERROR);
 	return false;
+}
+
+/* An instrumented build refers to both functions, whatever the level. */
+bool
+errstart_cold(int elevel, const char *domain)
+{
+	return errstart(elevel, domain);
 }
 
 void
