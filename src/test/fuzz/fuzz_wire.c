@@ -19,7 +19,7 @@
 #define DATAGRAMS_MAX	256
 
 /* Places in a datagram that nothing is read from (wire.h). */
-#define FREE_BITS_OF_ACK	64
+#define REPORT_BITS		64
 #define FILLER			150
 #define FREE_BYTES		169
 #define FREE_IN_VERSION_2	238
@@ -62,6 +62,20 @@ verify(void *context, const uint8_t *data, size_t length, const uint8_t *tag)
 		memcmp(expected, tag, WIRE_TAG_SIZE) == 0;
 }
 
+/*
+ * Returns the bits at REPORT_BITS that are not read.  A heartbeat has one to spare, and version 2
+ * has the whole misfit elsewhere.
+ */
+static uint8_t
+unread_report_bits(const RaftMessage *message)
+{
+	bool		is_version_2 = message->stamp.version != 0;
+
+	if (message->type == RAFT_MESSAGE_HEARTBEAT && message->of_leader.question != RAFT_QUESTION_FAULTS)
+		return is_version_2 ? 0xf0 : 0x80;
+	return message->type == RAFT_MESSAGE_HEARTBEAT_ACK && is_version_2 ? 0xe0 : 0;
+}
+
 /* The same message is the same datagram, but for the bytes that are kept free. */
 static void
 check_round_trip(const WireConfig *config, const uint8_t *datagram,
@@ -76,8 +90,7 @@ check_round_trip(const WireConfig *config, const uint8_t *datagram,
 			   wire_encode(&sender, message, header->sequence, again));
 	if (header->sequence == 0)
 		return;
-	if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK)
-		again[FREE_BITS_OF_ACK] |= datagram[FREE_BITS_OF_ACK] & 0xe0;
+	again[REPORT_BITS] ^= (again[REPORT_BITS] ^ datagram[REPORT_BITS]) & unread_report_bits(message);
 	memcpy(again + FILLER, datagram + FILLER, 2);
 	memcpy(again + FREE_BYTES, datagram + FREE_BYTES, 7);
 	if (message->stamp.version != 0)
