@@ -105,6 +105,25 @@ test_min_copies_makes_commits_wait(void **state)
 	assert_true(small_commits(cluster, 200));
 }
 
+/* The dead voter cannot be suspended before the other has returned, and cannot confirm that change. */
+static void
+test_returning_voter_replaces_a_dead_one(void **state)
+{
+	cluster = small_create_stored("vvvww");
+	cluster->cut_from[B] = cluster->cut_from[C] = SMALL_ALL;
+	RUN_WHILE(strcmp(small_roles(cluster, A), "vwwww") != 0);
+	cluster->cut_from[C] = 0;
+	RUN_WHILE(strcmp(small_roles(cluster, A), "vwvww") != 0);
+	change(RAFT_REQUEST_MIN_COPIES, 2, RAFT_NODE_NONE);
+	small_crash(cluster, C);
+	assert_no_commits(3000);
+	assert_roles(A, "vwvww");
+
+	small_heal(cluster);
+	assert_true(small_commits(cluster, 3000));
+	assert_roles(A, "vvwww");
+}
+
 static void
 test_min_copies_makes_a_pair(void **state)
 {
@@ -201,6 +220,7 @@ main(void)
 		TEST(test_lost_site_is_not_waited_for_again),
 		TEST(test_voter_has_time_to_answer_a_new_leader),
 		TEST(test_min_copies_makes_commits_wait),
+		TEST(test_returning_voter_replaces_a_dead_one),
 		TEST(test_min_copies_makes_a_pair),
 		TEST(test_request_must_fit_the_members),
 		TEST(test_node_moves_only_if_a_majority_remains),
