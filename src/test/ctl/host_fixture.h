@@ -803,9 +803,12 @@ PQserverVersion(const PGconn *conn)
 	return PG_VERSION_NUM;
 }
 
+/* With the fact "trace connections", each one that is closed is printed. */
 void
 PQfinish(PGconn *conn)
 {
+	if (conn && holds("trace connections"))
+		printf("<close %s>\n", (const char *) conn);
 }
 
 static PGresult *

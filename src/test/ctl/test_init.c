@@ -108,7 +108,10 @@ test_force_needs_all_running_servers_in_reach(void **state)
 		{"done: ", {"listed=h1:5432", "h1=starting"}},
 		{"done: ", {"listed=h3:5432", "h3=running", "?h3: *node_id >= 0 => node_id=1"}},
 		{"done: ", {"listed=h1:5432", "h1=refusing", "own host=h3"}},
-		{"refused: *server h1:6432 runs", {"listed=h1:6432", "h1=refusing"}}
+		{"refused: *server h1:6432 runs", {"listed=h1:6432", "h1=refusing"}},
+
+		/* This server has started, so one that is starting is another. */
+		{UNREACHED("h1"), {"listed=h1:5432", "h1=starting", "own host=h3"}}
 	};
 
 	RUN_CASES(check, node, NULL, cases);
@@ -228,6 +231,7 @@ test_force_of_restored_nodes_has_to_apply(void **state)
 		{ONLY_THIS_NODE, {"--allow=10.0.0.0/8"}},
 		{ONLY_THIS_NODE, {"--http-address=8008"}},
 		{ONLY_THIS_NODE, {"--auto-restart=on"}},
+		{ONLY_THIS_NODE, {"--stop-in-turn=60"}},
 		{ONLY_THIS_NODE, {SETTLED("f", "t", "f", "7"), "~waiting for another"}},
 		{"refused: *could not ask the local server", {"?AS needs_force => error"}}
 	};

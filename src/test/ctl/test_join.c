@@ -520,6 +520,7 @@ test_rebuilt_host_does_not_join_twice(void **state)
 		{LOST_BY("address"), {MEMBERS MEMBER(2, "a", "h3"), "--name=b", "own host=h3"}},
 		{LOST_BY("address"), {MEMBERS MEMBER(2, "a", "db"), "--name=b", "loopback=db"}},
 		{"done: ", {MEMBERS MEMBER(2, "a", "db"), "--name=b", "loopback=db", "others reach it"}},
+		{"done: ", {MEMBERS MEMBER(2, "far", "far"), "own host=db", "loopback=db"}},
 		{"done: ", {MEMBERS MEMBER(2, "a", "db"), "--name=b"}},
 		{"done: ", {MEMBERS MEMBER(2, "a", "localhost"), "loopback=localhost"}},
 		{"done: ", {MEMBERS MEMBER(2, "a", "h1"), "--replace=2"}},

@@ -269,6 +269,7 @@ test_standby_has_to_be_able_to_stream(void **state)
 			{"?pg_stat_wal_receiver => replayed=0/1,is_streaming=f"}
 		},
 		{"done: *plain standby", {REPLAYED("0/1", "f"), "at pause: at pause: at pause: " REPLAYED("0/1", "t")}},
+		{"done: *plain standby", {"--timeout=0", REPLAYED("0/1", "f"), "at pause: " REPLAYED("0/1", "t")}},
 		{
 			"done: *plain standby",
 			{
@@ -326,6 +327,21 @@ test_failover_ends_before_the_server_leaves(void **state)
 
 		/* The command on the primary's host has been faster. */
 		{"done: *plain standby", {NO_DEMOTION, "at demote: plain primary"}},
+		{"done: *<demote>*<search>\n<close primary>", {NO_DEMOTION, "at demote: plain primary", "trace connections"}},
+		{
+			"refused: *could not start",
+			{
+				"at demote: " ONE_VOTER, "start fails", "at hold: primary is down", "at hold: plain primary",
+				"~roles back", "~could not connect"
+			}
+		},
+		{
+			"done: *plain standby",
+			{
+				NO_DEMOTION, "at demote: no primary", "at demote: ?own: *wanted_role <> 'replica' => node_id=0",
+				"~<demote>*<search>*<search>"
+			}
+		},
 		{
 			"refused: *could not make",
 			{NO_DEMOTION, "at demote: plain primary", "at demote: timeline of the primary=4"}

@@ -149,7 +149,7 @@ test_primary_of_the_join_file(void **state)
 		{"refused: *could not find a primary", {STATUS("h0", "", "t", "test"), "h2 is down"}},
 		{"refused: *could not find a primary", {"h0 is down"}},
 		{"refused: *does not accept the password", {"h0 is down", "wrong password"}},
-		{"refused: *could not connect to server h2", {"h0 is down", "h2 is down"}},
+		{"refused: *could not connect to server h2", {"h0 is down", "h2 is down", "~waited"}},
 		{"refused: *waited 20.0 s for a primary*could not find", {"h0 is down"}},
 		{"refused: *waited 120.0 s for a primary*could not find", {"h0 is down", "--timeout=120"}},
 		{"refused: waited 2.0 s for a primary*could not connect", {"h0 is down", "h2 is down", "--timeout=2"}},

@@ -220,6 +220,7 @@ test_replay(void **state)
 		{"failed: *makes no progress*left running", {"starting"}},
 		{"done: ", {"starting", "at pause: at pause: no starting", "--timeout=3", RESTORED, "~replaying WAL"}},
 		{"done: ", {"starting", SIX_PAUSES "no starting"}},
+		{"done: *replaying WAL segment 000000010000000000000007", {"starting", RESTORED, SIX_PAUSES "no starting"}},
 		{"failed: *replaying WAL segment 000000010000000000000007*no progress", {"starting", RESTORED, "--timeout=1"}}
 	};
 

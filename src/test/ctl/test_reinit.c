@@ -124,6 +124,14 @@ test_node_waits_for_its_grant(void **state)
 				"at look: at look: at look: at look: no needed"
 			}
 		},
+		{
+			/* It is no progress that the other node's clone has vanished. */
+			"refused: *waiting for another node*needs this node",
+			{
+				"needed", "at look: at look: wait=200", "at look: at look: ?sum(backup_streamed) => progress=",
+				"at look: at look: at look: wait=200", "at look: at look: at look: at look: no needed"
+			}
+		},
 		{"refused: *waited 3.0 s for another node to return", {"needed", "--timeout=3"}},
 		{"refused: *waiting for another node*needs this node*Too few", {"needed", "--timeout=3"}},
 		{"refused: *waiting for another node*needs this node*has refused", {NO_GRANT, "--timeout=3"}},

@@ -96,6 +96,15 @@ test_cluster_is_created_only_on_empty_volumes(void **state)
 	RUN_CASES(tell_obstacles, empty, NULL, cases);
 }
 
+static void
+test_pledge_does_not_hide_data_or_a_draft(void **state)
+{
+	assert_int_equal(ctl_run_rules_answer(ANSWER_EMPTY, "h2:5432/1", "h1:5432/1"), ANSWER_BOUND);
+	assert_int_equal(ctl_run_rules_answer(ANSWER_IN_USE, "h2:5432/1", "h1:5432/1"), ANSWER_BOUND);
+	assert_int_equal(ctl_run_rules_answer(ANSWER_HAS_DATA, "h2:5432/1", "h1:5432/1"), ANSWER_HAS_DATA);
+	assert_int_equal(ctl_run_rules_answer(ANSWER_PLEDGED, "h2:5432/1", "h1:5432/1"), ANSWER_PLEDGED);
+}
+
 static int	reporting_socket;
 
 void
@@ -513,18 +522,47 @@ test_only_a_volume_that_is_too_open_is_made_private(void **state)
 	RUN_CASES(take_volume, node, linked, cases);
 }
 
+#define INNER		"data/" INNER_NODE_DIRECTORY
+#define NESTED		"data/" NESTED_DATA_DIRECTORY
+
+static CtlExit
+take_new_volume(Ctl *ctl)
+{
+	ctl_run_volume_take(begin(ctl));
+	return CTL_YES;
+}
+
+static void
+test_data_is_nested_only_to_keep_a_new_secret_outside(void **state)
+{
+	static const char *const no_other_place[] = {"+data/", "node directory=" INNER, NULL};
+	static const Case cases[] = {
+		{"done: ", {"=" NESTED}},
+		{"done: ", {"+data/lost+found/", "=" NESTED}},
+		{"refused: *no place for the secret", {"+data/PG_VERSION"}},
+		{"done: ", {"node directory=node", "!" NESTED}},
+		{"done: ", {"+" INNER "/", "!" NESTED}},
+		{"done: ", {"+" INNER "/", "+data/PG_VERSION", "+data/postgresql.conf", "!" NESTED}},
+		{"done: ", {"-data", "!" NESTED}}
+	};
+
+	RUN_CASES(take_new_volume, no_other_place, NULL, cases);
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(test_cluster_is_created_only_on_empty_volumes),
 		TEST(test_pledges),
+		TEST(test_pledge_does_not_hide_data_or_a_draft),
 		TEST(test_only_a_whole_node_is_started),
 		TEST(test_only_a_draft_is_discarded),
 		TEST(test_only_stale_lock_files_are_removed),
 		TEST(test_environment),
 		TEST(test_creation),
 		TEST(test_only_a_volume_that_is_too_open_is_made_private),
+		TEST(test_data_is_nested_only_to_keep_a_new_secret_outside),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

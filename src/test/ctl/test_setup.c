@@ -152,8 +152,13 @@ test_creation(void **state)
 		{WAITS "*this node knows", {UNUSED, USED, "+node/" NODE_STATE "/"}},
 		{WAITS "*this node knows", {"+" PLEDGE "=" PLEDGE_MEMBER}},
 		{WAITS "h2:5432 to create*agreed to that in file", {"+" PLEDGE "=h2:5432/1", "~<roll call"}},
-		{WAITS "a primary", {"datagrams=288PGLD\2"}},
+		{WAITS "a primary", {"+" PLEDGE "=h2:5432/1", "--replace-data", "~agreed to that"}},
+		{WAITS "a primary", {"datagrams=288PGLD\2", "~<roll call>*<roll call>", "~agree on a new cluster"}},
 		{CREATES, {"datagrams=288noise"}},
+
+		/* A host that is to replace a node never creates a cluster. */
+		{WAITS "a primary", {"--replace=0", "~<roll call"}},
+		{WAITS "a primary", {"--replace-name=lost", "~<roll call"}},
 
 		/* An earlier run was interrupted. */
 		{CREATES, {"+" PLEDGE "=h1:5432/1", "+node/" NODE_JOIN_FILE, "+node/" CREATING_FILE}},
@@ -188,6 +193,7 @@ test_no_host_waits_in_vain(void **state)
 }
 
 #define LEADS(leader, is_promoted)	"login at h2=leader_host=" leader ",leader_port=5432,is_promoted=" is_promoted
+#define THIRD_REFUSES	"--nodes=h1:5432,h2:5432,h3:5432", "login at h3=refused", "datagrams=288PGLD\2"
 
 static void
 test_new_host_joins_only_a_primary(void **state)
@@ -196,6 +202,7 @@ test_new_host_joins_only_a_primary(void **state)
 	static const Case cases[] = {
 		{JOINS, {LEADS("h2", "t"), "~<roll call"}},
 		{JOINS, {LEADS("h2", "t"), "+" PLEDGE "=h2:5432/1", "!" PLEDGE}},
+		{JOINS, {LEADS("h2", "t"), "at join with the given secret: +" PLEDGE "=h2:5432/1", "=" PLEDGE}},
 		{JOINS, {LEADS("h3", "f")}},
 		{WAITS "a primary", {LEADS("h2", "f"), "~<roll call"}},
 		{WAITS "a primary", {LEADS("h1", "f")}},
@@ -207,7 +214,12 @@ test_new_host_joins_only_a_primary(void **state)
 		{CREATES, {"login at h2=refused", "no answer"}},
 		{WAITS "a primary", {"login at h2=refused", "no answer", "--replace-data"}},
 		{JOINS, {"login at h2=refused", "datagrams=288PGLD\2"}},
-		{WAITS "a primary", {"login at h2=starting", "datagrams=288PGLD\2"}}
+		{WAITS "a primary", {"login at h2=starting", "datagrams=288PGLD\2"}},
+
+		/* A refusal is not final while another server may yet lead. */
+		{JOINS, {THIRD_REFUSES}},
+		{WAITS "a primary", {THIRD_REFUSES, LEADS("h2", "f")}},
+		{WAITS "a primary", {THIRD_REFUSES, "login at h2=starting"}}
 	};
 
 	RUN_CASES(ctl_commands_set_up, empty, command, cases);
@@ -222,7 +234,9 @@ test_member_stays_what_it_is(void **state)
 		{"done: *<join with its own", {STOPPED}},
 		{"done: *<join with its own", {STOPPED, "--replace-data", "+data/recovery.signal", "~<start"}},
 		{"done: *would start the server\nchanged", {STOPPED, "--dry-run"}},
+		{"done: *<join with its own", {STOPPED, "--dry-run", "--replace-data", "~would start"}},
 		{WAITS "a primary", {"no login at h2"}},
+		{WAITS "a primary", {"no login at h2", "+" PLEDGE "=h2:5432/1", "~agreed to that"}},
 		{"done: *would wait for a primary\nchanged", {"no login at h2", "--dry-run"}},
 		{"done: *<init with its own secret>", {"+" PLEDGE "=h1:5432/1", "+node/" CREATING_FILE, "!" PLEDGE}},
 		{"done: *<join with its own secret>\nchanged", {"+" PLEDGE "=h2:5432/1", "!" PLEDGE}},

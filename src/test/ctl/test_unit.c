@@ -22,7 +22,7 @@
 
 static const char *const debian[] = {"working directory=.", "+units/", NULL};
 
-/* Plays systemctl. */
+/* Plays systemctl.  Each of its commands is an event. */
 bool
 ctl_program_run(const char *const *arguments, int flags, char **output)
 {
@@ -30,6 +30,7 @@ ctl_program_run(const char *const *arguments, int flags, char **output)
 	if (strcmp(arguments[1], "show") != 0)
 		fprintf(stderr, "<%s%s>", arguments[1],
 				arguments[2] ? psprintf(" %s", arguments[strcmp(arguments[2], "--") == 0 ? 3 : 2]) : "");
+	take_steps_at(arguments[1]);
 	return !holds(psprintf("%s fails", arguments[1]));
 }
 
@@ -171,6 +172,11 @@ test_stop_in_turn_is_a_unit_of_its_own(void **state)
 		},
 		{"refused: *cannot change file*Leave out --stop-in-turn", {"read-only"}},
 		{"refused: *could not change systemd unit", {"start fails"}},
+		{"refused: *could not change systemd unit", {"daemon-reload fails", "~<start"}},
+		{
+			"failed: *could not change systemd unit*undone",
+			{"has turn", "+" WANTS, "seconds=0", "daemon-reload fails", "~<stop", "=" TURN("15"), "=" WANTS}
+		},
 		{"refused: *undone", {"fails"}}
 	};
 
@@ -234,7 +240,16 @@ test_drop_ins_follow_an_upgrade(void **state)
 		{"refused: *could not change systemd unit", {"daemon-reload fails"}}
 	};
 
+	/* If the turn unit cannot be moved, the drop-ins stay where they are. */
+	static const char *const with_turn[] = {"+" TURN("15") "=" TURN_COMMAND "7", "+" WANTS, "+" DROP_IN, NULL};
+	static const Case of_turn[] = {
+		{"done: *<start pg_leader-turn-postgresql-18-*<stop pg_leader-turn-postgresql-15-", {"!" DROP_IN}},
+		{"failed: *could not change systemd unit", {"start fails", "=" TURN("15"), "=" WANTS, "=" DROP_IN, "~<stop"}},
+		{"failed: *could not change systemd unit", {"at start: daemon-reload fails", "=" DROP_IN, "~<stop"}}
+	};
+
 	RUN_CASES(move, debian, NULL, cases);
+	RUN_CASES(move, debian, with_turn, of_turn);
 }
 
 int

@@ -131,6 +131,9 @@ test_names(void **state)
 	assert_int_equal(clone_rules_named_node("one of node -2", "one"), -1);
 	assert_int_equal(clone_rules_named_node("one of node 4294967297", "one"), -1);
 	assert_int_equal(clone_rules_named_node("two of node 1", "one"), -1);
+
+	/* A buffer may still have the rest of a longer name. */
+	assert_int_equal(clone_rules_named_node("one\0of node 12", "one"), -1);
 }
 
 static void

@@ -273,6 +273,8 @@ test_the_shadow_cannot_change_the_real_data(void **state)
 		assert_int_equal(in_the_shadow("base/5/1259").st_nlink, 1);
 		assert_int_equal(in_the_shadow("base/5/16400").st_nlink, 1);
 		assert_int_equal(in_the_shadow("base/5/16400").st_size, is_stopped ? 0 : strlen("rows"));
+		assert_int_equal(in_the_shadow("base/5/16400.1").st_nlink, is_stopped ? 0 : 1);
+		assert_int_equal(in_the_shadow("base/5/16400_fsm").st_nlink, is_stopped ? 0 : 1);
 		assert_int_equal(in_the_shadow("base/5/t3_16420").st_nlink, 0);
 		assert_int_equal(in_the_shadow("pg_logical/pg_leader_primaries").st_nlink, 1);
 
