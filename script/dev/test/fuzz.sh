@@ -49,7 +49,7 @@ fuzz()
 	shift 2
 	mkdir -p "$learnt" "$build/findings"
 	if ! "$build/fuzz/$name" -max_len=4096 -len_control=10 -timeout=20 -rss_limit_mb=4096 \
-		-close_fd_mask=1 -print_final_stats=1 "-artifact_prefix=$build/findings/$name-" \
+		-close_fd_mask=1 -print_final_stats=1 "-artifact_prefix=$PWD/$build/findings/$name-" \
 		"$@" "$learnt" "$corpus/$name" >"$log" 2>&1; then
 		grep -v '^#' "$log" | tail -n 60
 		echo "$name: FAILED; the whole output is in $log"
