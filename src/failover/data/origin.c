@@ -54,8 +54,7 @@ read_record(OriginRecord *record)
 {
 	Marker		marker;
 
-	(void) marker_file_read(TIMELINE_FILE, &marker);
-	record->joined = (TimeLineID) marker.number;
+	record->joined = timelines_read_marker(&marker);
 	origin_rules_parse(marker.rest, record);
 	return marker.is_copy;
 }

@@ -31,11 +31,22 @@
 #include "storage/fd.h"
 
 TimeLineID
+timelines_read_marker(Marker *marker)
+{
+	(void) marker_file_read(TIMELINE_FILE, marker);
+	if (marker->number > PG_UINT32_MAX)
+		ereport(ERROR,
+				(errcode(ERRCODE_DATA_CORRUPTED),
+				 errmsg("invalid timeline in file \"%s\"", TIMELINE_FILE)));
+	return (TimeLineID) marker->number;
+}
+
+TimeLineID
 timelines_joined(void)
 {
 	Marker		marker;
 
-	return marker_file_read(TIMELINE_FILE, &marker) ? (TimeLineID) marker.number : 0;
+	return timelines_read_marker(&marker);
 }
 
 /*
@@ -47,8 +58,7 @@ timelines_join(TimeLineID timeline)
 {
 	Marker		marker;
 
-	(void) marker_file_read(TIMELINE_FILE, &marker);
-	if (timeline > marker.number)
+	if (timeline > timelines_read_marker(&marker))
 		marker_file_write(TIMELINE_FILE, timeline, marker.rest);
 }
 

@@ -22,6 +22,13 @@
 
 #include "access/xlogdefs.h"
 #include "common/server_files.h"
+#include "process/marker_file.h"
+
+/*
+ * Reads TIMELINE_FILE into *marker, and returns its timeline, or 0 if there is none.  ereport(ERROR)s
+ * if the file cannot be read, or if its number is too large for a timeline.
+ */
+extern TimeLineID timelines_read_marker(Marker *marker);
 
 /* Returns the greatest timeline that the data is recorded to have joined, or 0 if none was recorded yet. */
 extern TimeLineID timelines_joined(void);

@@ -191,6 +191,15 @@ test_greatest_timeline_is_recorded(void **state)
 	assert_int_equal(timelines_joined(), PG_UINT32_MAX);
 }
 
+/* Cut off to 32 bits, it would name timeline 1, and the WAL of all later ones would be removed. */
+static void
+test_timeline_that_is_too_large_is_an_error(void **state)
+{
+	files_write(TIMELINE_FILE, "4294967297 1 1\n");
+	ASSERT_ERROR(timelines_clean(), "invalid timeline");
+	ASSERT_ERROR(timelines_join(2), "invalid timeline");
+}
+
 /* At no moment is there another than the old note or the new one. */
 static void
 test_crash_while_a_timeline_is_recorded(void **state)
@@ -376,6 +385,7 @@ main(void)
 		TEST(test_nothing_is_removed_before_a_timeline_was_recorded),
 		TEST(test_timeline_of_the_last_checkpoint_is_joined),
 		TEST(test_greatest_timeline_is_recorded),
+		TEST(test_timeline_that_is_too_large_is_an_error),
 		TEST(test_crash_while_a_timeline_is_recorded),
 		TEST(test_copied_data_is_found_out),
 		TEST(test_rest_of_the_line_is_kept),
