@@ -306,6 +306,7 @@ test_failover_ends_before_the_server_leaves(void **state)
 		{"refused: *could not get an answer", {"?SELECT WHERE NOT pg_is_in_recovery =>", "~<demote"}},
 		{"refused: *could not get an answer", {"?SELECT node_id, reachable => error"}},
 		{"refused: *changed the membership meanwhile*<2> <voter>*<two copies>", {COPIES("2", "1"), "~<hold"}},
+		{"refused: *could not restore min_copies*min-copies 2", {COPIES("2", "1"), "?alter_cluster*<2> => error"}},
 		{"refused: *could not make the other nodes replicas", {NO_DEMOTION, "~<hold"}},
 		{"refused: *could not make", {COPIES("2", "1"), "?alter_cluster(NULL::boolean, 1) => error", "~<demote"}},
 		{"refused: *could not make*roles back", {"?alter_node*'replica'*<3> => error", TWO_OTHERS}},
