@@ -64,6 +64,19 @@ $site->follow(
 	until => qr/A failover would take/);
 $site->check_rows('moved WAL');
 
+# A move that has failed leaves a partial copy, which the server must not be started on.
+my ($recipe) =
+  PgLeader::Runbook::blocks('moving.md', 'Move the data directory');
+my ($move) = $recipe->{text} =~ /^(sudo mv .*) &&$/m;
+$site->run([$moved], 'mkdir -p /mnt/main/base');
+like(
+	$site->run(
+		[$moved],
+		($move =~ s{/srv/postgresql}{/mnt}r) . ' 2>&1 || echo refused'),
+	qr/^refused$/m,
+	'the move is refused while a partial copy is in the new place');
+$site->run([$moved], 'rmdir /mnt/main/base /mnt/main');
+
 $site->follow(
 	'moving.md', 'Move the data directory',
 	host    => $moved,
