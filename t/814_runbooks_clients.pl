@@ -103,6 +103,7 @@ foreach my $language (sort keys %sources)
 my $conninfo    = recipe('libpq and psycopg 2', 'conninfo');
 my $uri         = recipe('HAProxy',             'uri');
 my @ctl_options = map { "'$_'" } '--http-address=8008',
+  '--set=max_connections=200',    # for the pools of all applications
   "--set=pg_leader.on_leader_change=$scratch/hook",
   map { "--set=$_" } join('',
 	map { $_->{text} }
@@ -151,6 +152,19 @@ start(
 			'/usr/share/pg_leader' => $top,
 			'path /usr/bin'        => "path $ENV{PATH}",
 			'*:5000'               => '*:5002')));
+
+# No name server runs here, so it is given addresses.  "make check-containers" gives it names.
+start(
+	'HAProxy for containers',
+	'env',
+	map({ "DB$_=10.9.0.1$_" } @nodes),
+	qw(haproxy -db -f),
+	write_file(
+		'container.cfg',
+		adapted(
+			slurp_file("$top/config/container/haproxy.cfg"),
+			'*:5000' => '*:5004',
+			'*:5001' => '*:5005'))) if $is_full;
 my $master = start(
 	'HAProxy with the hook',
 	qw(haproxy -W -db -f),
@@ -238,25 +252,38 @@ if ($is_full)
 	];
 }
 
+# The drivers that need no proxy, each with its arguments
+my @direct = (
+	[ 'libpq',                $conninfo ],
+	[ 'psycopg 2',            $conninfo ],
+	[ 'psycopg 3.2 or later', $conninfo ],
+	[ 'pgJDBC',               recipe('JDBC', 'properties') ],
+	[ 'pgx',                  '--recipe', recipe('pgx', 'conninfo') ]);
+
+sub at_virtual_address
+{
+	my (@words) = @_;
+	my $string = pop @words;
+
+	return [
+		'a virtual IP address',
+		@words, adapted($string, 'db0,db1,db2' => $address)
+	];
+}
+
 # The way, the driver, and its arguments
 my @applications = grep { $drivers{ $_->[1] } } (
 	map({ [ 'HAProxy', $_, $uri ] } 'libpq',
 		'psycopg 2', 'psycopg 3', 'asyncpg', 'pgx', 'node-postgres'),
-	[ 'HAProxy',         'pgJDBC',               "jdbcUrl=jdbc:$uri" ],
-	[ 'a list of hosts', 'libpq',                $conninfo ],
-	[ 'a list of hosts', 'psycopg 2',            $conninfo ],
-	[ 'a list of hosts', 'psycopg 3.2 or later', $conninfo ],
-	[ 'a list of hosts', 'pgJDBC', recipe('JDBC', 'properties') ],
-	[ 'a list of hosts', 'pgx',    '--recipe', recipe('pgx', 'conninfo') ],
-	[
-		'a virtual IP address',
-		'libpq', adapted($conninfo, 'db0,db1,db2' => $address)
-	],
+	[ 'HAProxy', 'pgJDBC', "jdbcUrl=jdbc:$uri" ],
+	map({ [ 'a list of hosts', @$_ ] } @direct),
+	map({ at_virtual_address(@$_) } $is_full ? @direct : $direct[0]),
 	[ 'PgBouncer',                    'libpq', adapted($uri, 5000 => 6432) ],
-	[ 'HAProxy with checks by login', 'libpq', adapted($uri, 5000 => 5002) ],
-	$is_full
-	? [ 'HAProxy with the hook', 'libpq', adapted($uri, 5000 => 5003) ]
-	: ());
+	[ 'HAProxy with checks by login', 'libpq', adapted($uri, 5000 => 5002) ]);
+push @applications,
+  [ 'HAProxy with the hook',  'libpq', adapted($uri, 5000 => 5003) ],
+  [ 'HAProxy for containers', 'libpq', adapted($uri, 5000 => 5004) ]
+  if $is_full;
 
 {
 	local %PgLeader::Limits::election =
