@@ -59,7 +59,8 @@ extern const PeerName *state_file_addresses(const StateFile *file);
 
 /*
  * Reads the stored membership that state_file_load() would find into *list, and returns false if there
- * is none.  Any process may call this: it takes no lock, changes nothing, and reports no error.
+ * is none, or if the file is a copy.  Any process may call this: it takes no lock, changes nothing, and
+ * reports no error.
  */
 extern bool state_file_peek(const char *directory, int node_id, MemberList *list);
 

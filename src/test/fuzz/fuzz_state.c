@@ -112,7 +112,10 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	file = open_file();
 	status = load_as(file, NODE_ID, node_count, FINGERPRINT + (cut & 1), (cut & 2) != 0);
 	FUZZ_CHECK(cut < 128 || status == STATE_DAMAGED);
-	FUZZ_CHECK(is_stored == membership_is_stored(&found.membership));
+
+	/* A copy's list is kept only to find the others, and is not preloaded. */
+	FUZZ_CHECK(is_stored == (status != STATE_COPIED && membership_is_stored(&found.membership)));
+	FUZZ_CHECK(status != STATE_COPIED || found.standing == RAFT_AMNESIAC);
 	start_core(node_count, status == STATE_VALID);
 	FUZZ_CHECK(status == STATE_VALID || state_file_write(file, &found, NULL));
 	FUZZ_CHECK(fchdir(home) == 0);
