@@ -30,20 +30,22 @@
 #define IS_UP			"is_leader=f,reachable=t"
 
 /* The files of an upgrade that has been interrupted. */
-#define UPGRADING		"+data/" UPGRADE_RECORD_FILE
+#define UPGRADING		"create data/" UPGRADE_RECORD_FILE
 
 /* The steps that make a plain standby, and those that make it node 1. */
 #define A_STANDBY \
-	"+data/PG_VERSION", "+data/postgresql.conf", "+data/standby.signal", "+data/base/1/1259=old", "+data/pg_tblspc/", \
-	"+data/pg_wal/00000003.history=1\t0/1000\n2\t0/2000\n", "control=42", STATE "shut down in recovery", \
-	"Latest checkpoint's TimeLineID=3", "Latest checkpoint location=0/2800", "Latest checkpoint's NextOID=20000", \
-	"?messages_received FROM => reachable=t,is_self=t,messages_received=1", "?pg_leader_add_node => node_id=5", \
-	"?name = 'wal_segment_size' => setting=4096"
+	"create data/PG_VERSION", "create data/postgresql.conf", "create data/standby.signal", \
+	"create data/base/1/1259 with text old", "create data/pg_tblspc/", \
+	"create data/pg_wal/00000003.history with text 1\t0/1000\n2\t0/2000\n", "write control file of database 42", \
+	STATE "shut down in recovery", "Latest checkpoint's TimeLineID=3", "Latest checkpoint location=0/2800", \
+	"Latest checkpoint's NextOID=20000", "?messages_received FROM => reachable=t,is_self=t,messages_received=1", \
+	"?pg_leader_add_node => node_id=5", "?name = 'wal_segment_size' => setting=4096"
 #define A_NODE \
-	A_STANDBY, "%shared_preload_libraries = 'pg_leader'", "%pg_leader.node_id = 1", "%pg_leader.port = 5433", \
-	"%pg_leader.failover = on", "%pg_leader.secret_file = '../node/secret'", \
-	"%pg_leader.state_directory = '../node/state'", "+node/secret=hush", "state=7 1 222", \
-	"+data/" TIMELINE_FILE "=3", "+data/" OWNER_FILE "=7 1 1"
+	A_STANDBY, "configure shared_preload_libraries = 'pg_leader'", "configure pg_leader.node_id = 1", \
+	"configure pg_leader.port = 5433", "configure pg_leader.failover = on", \
+	"configure pg_leader.secret_file = '../node/secret'", "configure pg_leader.state_directory = '../node/state'", \
+	"create node/secret with text hush", "write state of cluster 7, node 1, roles voter voter voter", \
+	"create data/" TIMELINE_FILE " with text 3", "create data/" OWNER_FILE " with text 7 1 1"
 
 static CtlPrimary *
 make_primary(void)
@@ -228,7 +230,7 @@ fill(const char *directory, const char *file)
 {
 	if (pg_check_dir(directory) > 1)
 		pg_fatal("directory \"%s\" exists but is not empty", directory);
-	take_step(psprintf("+%s/%s=new", directory, file));
+	take_step(psprintf("create %s/%s with text new", directory, file));
 }
 
 bool
@@ -244,22 +246,22 @@ ctl_base_backup_run(const char *program, const CloneCommand *command, PGconn *so
 		if ((value = after(*argument, "--pgdata=")) != NULL)
 		{
 			fill(copy = value, "base/1/1259");
-			take_step(psprintf("+%s/pg_tblspc/", copy));
+			take_step(psprintf("create %s/pg_tblspc/", copy));
 		}
 		if ((value = after(*argument, "--waldir=")) != NULL)
 		{
 			fill(value, "000000030000000000000009");
-			take_step(psprintf("@%s/pg_wal=%s", copy, value));
+			take_step(psprintf("link %s/pg_wal to %s", copy, value));
 		}
 		if ((value = after(*argument, expand("--tablespace-mapping=$HOST/far"))) != NULL)
 		{
 			fill(strchr(value, '=') + 1, TABLESPACE_VERSION_DIRECTORY "/5/2619");
-			take_step(psprintf("@%s/pg_tblspc/%s", copy, value));
+			take_step(psprintf("link %s/pg_tblspc/%s to %s", copy, up_to(value, "="), behind(value, "=")));
 		}
 	}
-	take_step(psprintf("+%s/PG_VERSION", copy));
-	take_step(psprintf("+%s/global/1262=new", copy));
-	take_step(psprintf("+%s/notes=the primary's", copy));
+	take_step(psprintf("create %s/PG_VERSION", copy));
+	take_step(psprintf("create %s/global/1262 with text new", copy));
+	take_step(psprintf("create %s/notes with text the primary's", copy));
 	event("end of clone");
 	return !holds("clone fails");
 }

@@ -19,11 +19,11 @@
 #define UPDATE			"done: *would reload its configuration"
 #define TIMELINE		"Latest checkpoint's TimeLineID="
 #define CHECKPOINT		"Latest checkpoint location="
-#define UNUSED			"-data/standby.signal", STATE "shut down", "Latest checkpoint's NextOID=16384"
+#define UNUSED			"remove data/standby.signal", STATE "shut down", "Latest checkpoint's NextOID=16384"
 #define ANALYZED		"Latest checkpoint's NextOID=16388", "Database system identifier=43"
-#define FRESH			"+data/pg_leader.copy/complete/"
+#define FRESH			"create data/pg_leader.copy/complete/"
 #define AUTO_FILE		"data/postgresql.auto.conf"
-#define HELD			"+data/pg_wal/" HELD_DIRECTORY_NAME "/"
+#define HELD			"create data/pg_wal/" HELD_DIRECTORY_NAME "/"
 #define TABLESPACE		"?SELECT oid, path FROM => oid=9,path=$HOST/far9", "?oid = $1::oid => path=$HOST/far9"
 
 static const char *const standby[] = {A_STANDBY, NULL};
@@ -36,31 +36,58 @@ static void
 test_contents_of_the_directory(void **state)
 {
 	static const Case cases[] = {
-		{CLONE, {"-data"}},
-		{CLONE, {"-data", "+data/lost+found/", "+data/standby.signal"}},
-		{"refused: *neither empty nor a data directory*\"notes\"", {"-data", "+data/notes"}},
-		{"refused: *neither empty nor a data directory", {"-data/PG_VERSION", "--replace-data"}},
-		{"refused: *holds another database", {"control=43"}},
-		{CLONE, {"control=43", "--replace-data"}},
-		{CLONE, {"--replace-data", "damaged control file"}},
-		{"refused: *which a witness does not have", {"--role=witness"}},
-		{OWN_DATA, {"control=43", "--role=witness", "%pg_leader.witness = on", "+data/" OWNER_FILE "=5"}},
-		{OWN_DATA, {FRESH, "--replace-data"}},
-		{"refused: *holds another database", {FRESH, "control=43"}},
-		{"refused: *which a witness does not have", {FRESH, "--role=witness"}},
-		{"refused: *half replaced", {"+data/pg_leader.copy/complete/PG_VERSION"}},
-		{"refused: *restored for an archive recovery", {"+data/recovery.signal"}},
-		{CLONE, {"+data/recovery.signal", "--replace-data"}},
-		{"refused: *major upgrade*upgrade --undo", {UPGRADING, "-data/global"}},
-		{"refused: *major upgrade*upgrade --undo", {UPGRADING, "-data/global", "--replace-data"}},
-		{CLONE, {UPGRADING, "--replace-data"}},
-		{CLONE, {"-data/global", "--replace-data"}},
-		{OWN_DATA, {"Debian"}},
-		{OWN_DATA, {"older version"}},
-		{"refused: *of another major version", {"Debian", "older version"}},
-		{"refused: *neither empty nor a data directory", {"-data", FRESH}},
-		{"refused: *neither empty nor a data directory", {"-data", "+data/" TABLESPACE_STAND_INS "/9/own"}},
-		{"refused: *could not read the control file", {"-data", "short control file"}}
+		CASE("row 1",
+			 CLONE, "remove data"),
+		CASE("row 2",
+			 CLONE, "remove data", "create data/lost+found/", "create data/standby.signal"),
+		CASE("row 3",
+			 "refused: *neither empty nor a data directory*\"notes\"", "remove data", "create data/notes"),
+		CASE("row 4",
+			 "refused: *neither empty nor a data directory", "remove data/PG_VERSION", "--replace-data"),
+		CASE("row 5",
+			 "refused: *holds another database", "write control file of database 43"),
+		CASE("row 6",
+			 CLONE, "write control file of database 43", "--replace-data"),
+		CASE("row 7",
+			 CLONE, "--replace-data", "damaged control file"),
+		CASE("row 8",
+			 "refused: *which a witness does not have", "--role=witness"),
+		CASE("row 9",
+			 OWN_DATA, "write control file of database 43", "--role=witness", "configure pg_leader.witness = on",
+			 "create data/" OWNER_FILE " with text 5"),
+		CASE("row 10",
+			 OWN_DATA, FRESH, "--replace-data"),
+		CASE("row 11",
+			 "refused: *holds another database", FRESH, "write control file of database 43"),
+		CASE("row 12",
+			 "refused: *which a witness does not have", FRESH, "--role=witness"),
+		CASE("row 13",
+			 "refused: *half replaced", "create data/pg_leader.copy/complete/PG_VERSION"),
+		CASE("row 14",
+			 "refused: *restored for an archive recovery", "create data/recovery.signal"),
+		CASE("row 15",
+			 CLONE, "create data/recovery.signal", "--replace-data"),
+		CASE("row 16",
+			 "refused: *major upgrade*upgrade --undo", UPGRADING, "remove data/global"),
+		CASE("row 17",
+			 "refused: *major upgrade*upgrade --undo", UPGRADING, "remove data/global", "--replace-data"),
+		CASE("row 18",
+			 CLONE, UPGRADING, "--replace-data"),
+		CASE("row 19",
+			 CLONE, "remove data/global", "--replace-data"),
+		CASE("row 20",
+			 OWN_DATA, "Debian"),
+		CASE("row 21",
+			 OWN_DATA, "older version"),
+		CASE("row 22",
+			 "refused: *of another major version", "Debian", "older version"),
+		CASE("row 23",
+			 "refused: *neither empty nor a data directory", "remove data", FRESH),
+		CASE("row 24",
+			 "refused: *neither empty nor a data directory", "remove data",
+			 "create data/" TABLESPACE_STAND_INS "/9/own"),
+		CASE("row 25",
+			 "refused: *could not read the control file", "remove data", "short control file")
 	};
 
 	RUN_CASES(ctl_commands_join, standby, dry_run, cases);
@@ -69,28 +96,49 @@ test_contents_of_the_directory(void **state)
 static void
 test_only_unused_data_is_replaced_unasked(void **state)
 {
-	static const char *const other[] = {"--dry-run", "control=43", UNUSED, NULL};
+	static const char *const other[] = {"--dry-run", "write control file of database 43", UNUSED, NULL};
 	static const Case cases[] = {
-		{CLONE},
-		{CLONE, {"control=42"}},
-		{"refused: *another database*start its server", {"Latest checkpoint's NextOID=16385"}},
-		{CLONE, {ANALYZED, "+node/" JOINING_FILE "=43 0/2800\n"}},
-		{"refused: *another database", {ANALYZED, "+node/" JOINING_FILE "=43 0/2000\n"}},
-		{"refused: *another database", {ANALYZED, "+node/" JOINING_FILE "=44 0/2800\n"}},
-		{"refused: *another database", {ANALYZED, "+node/" JOINING_FILE "=43 0/2800\n", STATE "in production"}},
-		{"refused: *another database", {ANALYZED, "+node/" JOINING_FILE}},
-		{"refused: *another database", {STATE "in production"}},
-		{"refused: *another database", {STATE "shut down in recovery"}},
-		{"refused: *another database", {"+data/standby.signal"}},
-		{CLONE, {RUNNING, STATE "in production"}},
-		{"refused: *another database", {RUNNING, "?own postgres: *FROM pg_database => row="}},
-		{"refused: *another database", {RUNNING, "?own template1: *FROM pg_depend => row="}},
-		{"refused: *another database", {RUNNING, "?FROM pg_authid => row="}},
-		{"refused: *another database", {RUNNING, "?FROM pg_namespace => row="}},
-		{"refused: *another database", {RUNNING, "?FROM pg_tablespace WHERE => row="}},
-		{"refused: *another database", {RUNNING, "?FROM pg_largeobject_metadata => row="}},
-		{"refused: *another database", {RUNNING, "?FROM pg_depend => error"}},
-		{"refused: *another database", {RUNNING, "login fails"}}
+		CASE("row 26",
+			 CLONE),
+		CASE("row 27",
+			 CLONE, "write control file of database 42"),
+		CASE("row 28",
+			 "refused: *another database*start its server", "Latest checkpoint's NextOID=16385"),
+		CASE("row 29",
+			 CLONE, ANALYZED, "create node/" JOINING_FILE " with text 43 0/2800\n"),
+		CASE("row 30",
+			 "refused: *another database", ANALYZED, "create node/" JOINING_FILE " with text 43 0/2000\n"),
+		CASE("row 31",
+			 "refused: *another database", ANALYZED, "create node/" JOINING_FILE " with text 44 0/2800\n"),
+		CASE("row 32",
+			 "refused: *another database", ANALYZED, "create node/" JOINING_FILE " with text 43 0/2800\n",
+			 STATE "in production"),
+		CASE("row 33",
+			 "refused: *another database", ANALYZED, "create node/" JOINING_FILE),
+		CASE("row 34",
+			 "refused: *another database", STATE "in production"),
+		CASE("row 35",
+			 "refused: *another database", STATE "shut down in recovery"),
+		CASE("row 36",
+			 "refused: *another database", "create data/standby.signal"),
+		CASE("row 37",
+			 CLONE, RUNNING, STATE "in production"),
+		CASE("row 38",
+			 "refused: *another database", RUNNING, "?own postgres: *FROM pg_database => row="),
+		CASE("row 39",
+			 "refused: *another database", RUNNING, "?own template1: *FROM pg_depend => row="),
+		CASE("row 40",
+			 "refused: *another database", RUNNING, "?FROM pg_authid => row="),
+		CASE("row 41",
+			 "refused: *another database", RUNNING, "?FROM pg_namespace => row="),
+		CASE("row 42",
+			 "refused: *another database", RUNNING, "?FROM pg_tablespace WHERE => row="),
+		CASE("row 43",
+			 "refused: *another database", RUNNING, "?FROM pg_largeobject_metadata => row="),
+		CASE("row 44",
+			 "refused: *another database", RUNNING, "?FROM pg_depend => error"),
+		CASE("row 45",
+			 "refused: *another database", RUNNING, "login fails")
 	};
 
 	RUN_CASES(ctl_commands_join, standby, other, cases);
@@ -101,34 +149,45 @@ static void
 test_standby_has_to_be_able_to_follow(void **state)
 {
 	static const Case cases[] = {
-		{OWN_DATA},
-		{"refused: *not a standby", {"-data/standby.signal"}},
-		{"refused: *not a standby", {STATE "shut down"}},
-		{OWN_DATA, {STATE "in production", "+data/backup_label"}},
-		{"refused: *not a standby", {"-data/standby.signal", "+data/backup_label"}},
-		{OWN_DATA, {TIMELINE "1", CHECKPOINT "0/FFF"}},
-		{"refused: *diverged", {TIMELINE "1", CHECKPOINT "0/1000"}},
-		{OWN_DATA, {TIMELINE "1", CHECKPOINT "0/800", "Minimum recovery ending location=0/1000"}},
-		{"refused: *diverged", {TIMELINE "1", CHECKPOINT "0/800", "Minimum recovery ending location=0/1001"}},
-		{
-			OWN_DATA,
-			{
-				TIMELINE "1", CHECKPOINT "0/800",
-				"at Min recovery ending loc's timeline: Minimum recovery ending location=0/2800",
-				"at Min recovery ending loc's timeline: Min recovery ending loc's timeline=3"
-			}
-		},
-		{"refused: *diverged", {TIMELINE "4"}},
-		{"refused: *diverged", {"Min recovery ending loc's timeline=4"}},
-		{OWN_DATA, {TIMELINE "1", "Min recovery ending loc's timeline=3"}},
-		{"refused: *diverged", {"+data/pg_wal/00000003.history=1\t0/1000\n2\t0/2008\n"}},
-		{"refused: *diverged", {"+data/pg_wal/00000003.history=1\t0/FF8\n2\t0/2000\n"}},
-		{"refused: *diverged", {"+data/pg_wal/00000003.history=damaged\n"}},
-		{"refused: *is delayed", {"%recovery_min_apply_delay = 5"}},
-		{
-			"refused: *names replication slot",
-			{"%primary_slot_name = 'own'", "?synchronized_standby_slots*<own> => row="}
-		}
+		CASE("row 46",
+			 OWN_DATA),
+		CASE("row 47",
+			 "refused: *not a standby", "remove data/standby.signal"),
+		CASE("row 48",
+			 "refused: *not a standby", STATE "shut down"),
+		CASE("row 49",
+			 OWN_DATA, STATE "in production", "create data/backup_label"),
+		CASE("row 50",
+			 "refused: *not a standby", "remove data/standby.signal", "create data/backup_label"),
+		CASE("row 51",
+			 OWN_DATA, TIMELINE "1", CHECKPOINT "0/FFF"),
+		CASE("row 52",
+			 "refused: *diverged", TIMELINE "1", CHECKPOINT "0/1000"),
+		CASE("row 53",
+			 OWN_DATA, TIMELINE "1", CHECKPOINT "0/800", "Minimum recovery ending location=0/1000"),
+		CASE("row 54",
+			 "refused: *diverged", TIMELINE "1", CHECKPOINT "0/800", "Minimum recovery ending location=0/1001"),
+		CASE("row 55",
+			 OWN_DATA, TIMELINE "1", CHECKPOINT "0/800",
+			 "at Min recovery ending loc's timeline: Minimum recovery ending location=0/2800",
+			 "at Min recovery ending loc's timeline: Min recovery ending loc's timeline=3"),
+		CASE("row 56",
+			 "refused: *diverged", TIMELINE "4"),
+		CASE("row 57",
+			 "refused: *diverged", "Min recovery ending loc's timeline=4"),
+		CASE("row 58",
+			 OWN_DATA, TIMELINE "1", "Min recovery ending loc's timeline=3"),
+		CASE("row 59",
+			 "refused: *diverged", "create data/pg_wal/00000003.history with text 1\t0/1000\n2\t0/2008\n"),
+		CASE("row 60",
+			 "refused: *diverged", "create data/pg_wal/00000003.history with text 1\t0/FF8\n2\t0/2000\n"),
+		CASE("row 61",
+			 "refused: *diverged", "create data/pg_wal/00000003.history with text damaged\n"),
+		CASE("row 62",
+			 "refused: *is delayed", "configure recovery_min_apply_delay = 5"),
+		CASE("row 63",
+			 "refused: *names replication slot", "configure primary_slot_name = 'own'",
+			 "?synchronized_standby_slots*<own> => row=")
 	};
 
 	RUN_CASES(ctl_commands_join, standby, dry_run, cases);
@@ -139,30 +198,48 @@ test_former_node_has_to_be_of_this_cluster(void **state)
 {
 	static const char *const stopped_primary[] = {"--dry-run", STATE "shut down", NULL};
 	static const Case cases[] = {
-		{OWN_DATA},
-		{OWN_DATA, {"+data/" OWNER_FILE "=6 1 1"}},
-		{OWN_DATA, {"-data/" OWNER_FILE}},
-		{"refused: *another forced cluster", {"+data/" OWNER_FILE "=5 1 1 7"}},
-		{"refused: *another forced cluster", {"+data/" OWNER_FILE "=8 1 1"}},
-		{"refused: *another forced cluster", {"+data/" OWNER_FILE "=9 1 1"}},
-		{"refused: *gone on in a former cluster", {"+data/" TIMELINE_FILE "=4"}},
-		{"refused: *gone on in a former cluster", {"+data/pg_wal/00000003.history=1\t0/800\n"}},
-		{
-			"refused: *gone on in a former cluster",
-			{"+data/" TIMELINE_FILE "=2", "+data/pg_wal/00000002.history=1\t0/8"}
-		},
-		{OWN_DATA, {"+data/" TIMELINE_FILE "=2", "+data/pg_wal/00000002.history=1\t0/1000"}},
-		{"refused: *from another cluster", {"+node/secret=hash"}},
-		{"refused: *from another cluster", {"+node/secret=hus"}},
-		{OWN_DATA, {"+node/secret=hash", NODE(1, IS_DOWN), "+node/" JOINING_FILE}},
-		{"refused: *not a standby", {"-node/secret"}},
-		{OWN_DATA, {"-node/secret", STATE "in archive recovery"}},
-		{OWN_DATA, {"-node/secret", "--replace=0", NODE(0, IS_DOWN)}},
+		CASE("row 64",
+			 OWN_DATA),
+		CASE("row 65",
+			 OWN_DATA, "create data/" OWNER_FILE " with text 6 1 1"),
+		CASE("row 66",
+			 OWN_DATA, "remove data/" OWNER_FILE),
+		CASE("row 67",
+			 "refused: *another forced cluster", "create data/" OWNER_FILE " with text 5 1 1 7"),
+		CASE("row 68",
+			 "refused: *another forced cluster", "create data/" OWNER_FILE " with text 8 1 1"),
+		CASE("row 69",
+			 "refused: *another forced cluster", "create data/" OWNER_FILE " with text 9 1 1"),
+		CASE("row 70",
+			 "refused: *gone on in a former cluster", "create data/" TIMELINE_FILE " with text 4"),
+		CASE("row 71",
+			 "refused: *gone on in a former cluster", "create data/pg_wal/00000003.history with text 1\t0/800\n"),
+		CASE("row 72",
+			 "refused: *gone on in a former cluster", "create data/" TIMELINE_FILE " with text 2",
+			 "create data/pg_wal/00000002.history with text 1\t0/8"),
+		CASE("row 73",
+			 OWN_DATA, "create data/" TIMELINE_FILE " with text 2",
+			 "create data/pg_wal/00000002.history with text 1\t0/1000"),
+		CASE("row 74",
+			 "refused: *from another cluster", "create node/secret with text hash"),
+		CASE("row 75",
+			 "refused: *from another cluster", "create node/secret with text hus"),
+		CASE("row 76",
+			 OWN_DATA, "create node/secret with text hash", NODE(1, IS_DOWN), "create node/" JOINING_FILE),
+		CASE("row 77",
+			 "refused: *not a standby", "remove node/secret"),
+		CASE("row 78",
+			 OWN_DATA, "remove node/secret", STATE "in archive recovery"),
+		CASE("row 79",
+			 OWN_DATA, "remove node/secret", "--replace=0", NODE(0, IS_DOWN)),
 
 		/* These are no nodes, but copies of one. */
-		{"refused: *not a standby", {"-data/" TIMELINE_FILE}},
-		{"refused: *not a standby", {"copied configuration"}},
-		{"refused: *not a standby", {"+data/backup_label", "-data/standby.signal"}}
+		CASE("row 80",
+			 "refused: *not a standby", "remove data/" TIMELINE_FILE),
+		CASE("row 81",
+			 "refused: *not a standby", "copied configuration"),
+		CASE("row 82",
+			 "refused: *not a standby", "create data/backup_label", "remove data/standby.signal")
 	};
 
 	RUN_CASES(ctl_commands_join, node, stopped_primary, cases);
@@ -174,31 +251,44 @@ test_server_is_recognized_as_a_member(void **state)
 {
 	static const char *const running[] = {"--dry-run", "--replace=1", NODE(1, IS_UP), NULL};
 	static const Case cases[] = {
-		{UPDATE},
-		{"refused: *still running", {"%pg_leader.port = 5434"}},
-		{"refused: *still running", {"-data/PG_VERSION"}},
-		{"refused: *still running", {"-node/secret"}},
-		{"refused: *still running", {"state=6 1 222"}},
-		{"refused: *still running", {"state=7 2 222"}},
-		{UPDATE, {"-node/state"}},
-		{"refused: *still running", {"control=43"}},
-		{UPDATE, {"control=43", "%pg_leader.witness = on"}},
-		{CLONE, {"control=43", "--replace-data"}},
-		{"refused: *still running", {"%pg_leader.node_id = 2", "state=7 2 222", "--replace=2", NODE(2, IS_UP)}},
-		{
-			OWN_DATA,
-			{
-				"%pg_leader.node_id = 2", "state=7 2 222", "--replace=2", NODE(2, IS_UP),
-				"%pg_leader.listen_addresses = '*'"
-			}
-		},
+		CASE("row 83",
+			 UPDATE),
+		CASE("row 84",
+			 "refused: *still running", "configure pg_leader.port = 5434"),
+		CASE("row 85",
+			 "refused: *still running", "remove data/PG_VERSION"),
+		CASE("row 86",
+			 "refused: *still running", "remove node/secret"),
+		CASE("row 87",
+			 "refused: *still running", "write state of cluster 6, node 1, roles voter voter voter"),
+		CASE("row 88",
+			 "refused: *still running", "write state of cluster 7, node 2, roles voter voter voter"),
+		CASE("row 89",
+			 UPDATE, "remove node/state"),
+		CASE("row 90",
+			 "refused: *still running", "write control file of database 43"),
+		CASE("row 91",
+			 UPDATE, "write control file of database 43", "configure pg_leader.witness = on"),
+		CASE("row 92",
+			 CLONE, "write control file of database 43", "--replace-data"),
+		CASE("row 93",
+			 "refused: *still running", "configure pg_leader.node_id = 2",
+			 "write state of cluster 7, node 2, roles voter voter voter", "--replace=2", NODE(2, IS_UP)),
+		CASE("row 94",
+			 OWN_DATA, "configure pg_leader.node_id = 2", "write state of cluster 7, node 2, roles voter voter voter",
+			 "--replace=2", NODE(2, IS_UP), "configure pg_leader.listen_addresses = '*'"),
 
 		/* A plain backup of the member has no node directory. */
-		{UPDATE, {"+data/backup_label"}},
-		{UPDATE, {"node directory=other"}},
-		{"refused: *still running", {"+data/backup_label", "node directory=other"}},
-		{UPDATE, {"+data/backup_label", "node directory=other", RUNNING}},
-		{UPDATE, {"+data/backup_label", "node directory=other", NODE(1, IS_DOWN)}}
+		CASE("row 95",
+			 UPDATE, "create data/backup_label"),
+		CASE("row 96",
+			 UPDATE, "node directory=other"),
+		CASE("row 97",
+			 "refused: *still running", "create data/backup_label", "node directory=other"),
+		CASE("row 98",
+			 UPDATE, "create data/backup_label", "node directory=other", RUNNING),
+		CASE("row 99",
+			 UPDATE, "create data/backup_label", "node directory=other", NODE(1, IS_DOWN))
 	};
 
 	RUN_CASES(ctl_commands_join, node, running, cases);
@@ -208,22 +298,38 @@ static void
 test_member_that_is_set_up(void **state)
 {
 	static const Case cases[] = {
-		{UPDATE},
-		{CLONE, {"--replace-data"}},
-		{UPDATE, {"--replace-data", FRESH, RUNNING, NODE(1, IS_UP)}},
-		{OWN_DATA, {"--udp-port=6000"}},
-		{OWN_DATA, {FRESH}},
-		{OWN_DATA, {"+data/" JOIN_VERIFIED_FILE}},
-		{OWN_DATA, {"+node/" JOINING_FILE, RUNNING}},
-		{OWN_DATA, {"+node/" JOINING_FILE, NODE(1, IS_UP)}},
-		{UPDATE, {"+node/" JOINING_FILE, RUNNING, NODE(1, IS_UP)}},
-		{"refused: *pg_leaderctl alter", {"--role=replica"}},
-		{"refused: *is node 1 of the cluster already", {"--replace=2", NODE(2, IS_DOWN)}},
-		{"refused: *is the primary", {"--replace-data", NODE(1, "is_leader=t,reachable=t")}},
-		{"refused: *needs this node", {"--replace-data", "needed=for a majority"}},
-		{CLONE, {"--replace-data", "needed=for commits"}},
-		{"refused: *server of a container", {"--replace-data", "in a container"}},
-		{UPDATE, {"--role=voter"}}
+		CASE("row 100",
+			 UPDATE),
+		CASE("row 101",
+			 CLONE, "--replace-data"),
+		CASE("row 102",
+			 UPDATE, "--replace-data", FRESH, RUNNING, NODE(1, IS_UP)),
+		CASE("row 103",
+			 OWN_DATA, "--udp-port=6000"),
+		CASE("row 104",
+			 OWN_DATA, FRESH),
+		CASE("row 105",
+			 OWN_DATA, "create data/" JOIN_VERIFIED_FILE),
+		CASE("row 106",
+			 OWN_DATA, "create node/" JOINING_FILE, RUNNING),
+		CASE("row 107",
+			 OWN_DATA, "create node/" JOINING_FILE, NODE(1, IS_UP)),
+		CASE("row 108",
+			 UPDATE, "create node/" JOINING_FILE, RUNNING, NODE(1, IS_UP)),
+		CASE("row 109",
+			 "refused: *pg_leaderctl alter", "--role=replica"),
+		CASE("row 110",
+			 "refused: *is node 1 of the cluster already", "--replace=2", NODE(2, IS_DOWN)),
+		CASE("row 111",
+			 "refused: *is the primary", "--replace-data", NODE(1, "is_leader=t,reachable=t")),
+		CASE("row 112",
+			 "refused: *needs this node", "--replace-data", "needed=for a majority"),
+		CASE("row 113",
+			 CLONE, "--replace-data", "needed=for commits"),
+		CASE("row 114",
+			 "refused: *server of a container", "--replace-data", "in a container"),
+		CASE("row 115",
+			 UPDATE, "--role=voter")
 	};
 
 	RUN_CASES(ctl_commands_join, member, dry_run, cases);
@@ -238,26 +344,46 @@ static void
 test_member_that_is_replaced(void **state)
 {
 	static const Case cases[] = {
-		{"refused: *has no node 2", {"--replace=2"}},
-		{"refused: *has no node 0", {"--replace=0"}},
-		{OWN_DATA, {"--replace=2", NODE(2, IS_DOWN), "needed=for a majority"}},
-		{"refused: *still running", {"--replace=2", NODE(2, IS_UP)}},
-		{"refused: *is the primary", {"--replace=0", NODE(0, "is_leader=t,reachable=f")}},
-		{"refused: *still running", {"?lower(n.address)*<h1:5433> => " NODE_ROW(1) IS_UP}},
-		{"refused: *node 2*is down, and has the address", {LOST("lost", "h1"), NODE(2, IS_DOWN)}},
-		{OWN_DATA, {LOST("lost", "h1"), NODE(2, IS_UP)}},
-		{OWN_DATA, {LOST("lost", "h1"), NODE(2, IS_DOWN), "--replace=2"}},
-		{"refused: *node 2*is down, and has the name", {LOST("h1", "far"), NODE(2, IS_DOWN)}},
-		{OWN_DATA, {LOST("lost", "far"), NODE(2, IS_DOWN)}},
-		{"refused: *node of another cluster", {RUNNING, "?own*leader_id, node_count => leader_id=0,node_count=3"}},
-		{OWN_DATA, {RUNNING, "?own*leader_id, node_count => leader_id=,node_count=3"}},
-		{"refused: *Patroni still manages", {RUNNING, "?'^Patroni => row="}},
-		{"refused: *lost the connection", {"primary is lost"}},
-		{"refused: *in use by a server", {"#data/pg_leader/" STATE_LOCK_NAME}},
-		{"refused: *another pg_leaderctl", {"#node/"}},
-		{"refused: *belongs to the server in", {"+node/" NODE_OWNER_FILE "=/"}},
-		{OWN_DATA, {LOST("lost", "far"), NODE(2, IS_DOWN), "--replace-name=lost"}},
-		{"refused: *has no node \"other\"", {LOST("lost", "far"), NODE(2, IS_DOWN), "--replace-name=other"}}
+		CASE("row 116",
+			 "refused: *has no node 2", "--replace=2"),
+		CASE("row 117",
+			 "refused: *has no node 0", "--replace=0"),
+		CASE("row 118",
+			 OWN_DATA, "--replace=2", NODE(2, IS_DOWN), "needed=for a majority"),
+		CASE("row 119",
+			 "refused: *still running", "--replace=2", NODE(2, IS_UP)),
+		CASE("row 120",
+			 "refused: *is the primary", "--replace=0", NODE(0, "is_leader=t,reachable=f")),
+		CASE("row 121",
+			 "refused: *still running", "?lower(n.address)*<h1:5433> => " NODE_ROW(1) IS_UP),
+		CASE("row 122",
+			 "refused: *node 2*is down, and has the address", LOST("lost", "h1"), NODE(2, IS_DOWN)),
+		CASE("row 123",
+			 OWN_DATA, LOST("lost", "h1"), NODE(2, IS_UP)),
+		CASE("row 124",
+			 OWN_DATA, LOST("lost", "h1"), NODE(2, IS_DOWN), "--replace=2"),
+		CASE("row 125",
+			 "refused: *node 2*is down, and has the name", LOST("h1", "far"), NODE(2, IS_DOWN)),
+		CASE("row 126",
+			 OWN_DATA, LOST("lost", "far"), NODE(2, IS_DOWN)),
+		CASE("row 127",
+			 "refused: *node of another cluster", RUNNING, "?own*leader_id, node_count => leader_id=0,node_count=3"),
+		CASE("row 128",
+			 OWN_DATA, RUNNING, "?own*leader_id, node_count => leader_id=,node_count=3"),
+		CASE("row 129",
+			 "refused: *Patroni still manages", RUNNING, "?'^Patroni => row="),
+		CASE("row 130",
+			 "refused: *lost the connection", "primary is lost"),
+		CASE("row 131",
+			 "refused: *in use by a server", "lock data/pg_leader/" STATE_LOCK_NAME),
+		CASE("row 132",
+			 "refused: *another pg_leaderctl", "lock node/"),
+		CASE("row 133",
+			 "refused: *belongs to the server in", "create node/" NODE_OWNER_FILE " with text /"),
+		CASE("row 134",
+			 OWN_DATA, LOST("lost", "far"), NODE(2, IS_DOWN), "--replace-name=lost"),
+		CASE("row 135",
+			 "refused: *has no node \"other\"", LOST("lost", "far"), NODE(2, IS_DOWN), "--replace-name=other")
 	};
 
 	RUN_CASES(ctl_commands_join, standby, dry_run, cases);
@@ -266,26 +392,44 @@ test_member_that_is_replaced(void **state)
 static void
 test_state_and_files_of_the_host(void **state)
 {
-	static const char *const with_notes[] = {"--replace-data", "+data/notes=own", NULL};
+	static const char *const with_notes[] = {"--replace-data", "create data/notes with text own", NULL};
 	static const Case cases[] = {
-		{"done: *<hold>*<clone", {RUNNING, "=data/base/1/1259=new", "=data.old.*/base/1/1259=old", "!data.replacing"}},
-		{"done: ", {"=node/state/state", "=data/notes=own", "!data/pg_leader.copy", "!node/" JOINING_FILE}},
-		{"done: ", {"-data/notes", "!data/notes"}},
-		{"done: ", {"-data/notes", "-node/state", "=data/notes=the primary's"}},
-		{
-			"done: ",
-			{"%pg_leader.state_directory = 'state'", "@data/state=node/state", "=data/state/state", "!data.old.*/state"}
-		},
-		{"done: ", {"--role=replica", "+node/state/progress", "=node/state/progress", "!node/state/members.0"}},
-		{"done: ", {"--role=replica", "!node/state/state", "!node/state/forgotten", "=data/notes=own"}},
-		{"done: ", {"--udp-port=6000", "!node/state/state"}},
-		{"done: ", {"state=6 1 222", "!node/state/state"}},
-		{"done: ", {"-node/state", "control=43", "=data/notes=the primary's", "=data.old.*/notes=own"}},
-		{"done: ", {"-node/state", "-node/secret", "=data/notes=the primary's"}},
-		{"done: ", {"control=43", "=data/notes=own"}},
-		{"done: ", {"%pg_leader.witness = on", "=data/notes=the primary's"}},
-		{"refused: *could not clone", {"clone fails", RUNNING, "=data/postmaster.pid"}},
-		{"refused: *could not clone*alter_node*<h1:5433> <voter>", {"clone fails", "--role=replica"}}
+		CASE("row 136",
+			 "done: *<hold>*<clone", RUNNING, "expect file data/base/1/1259 with text new",
+			 "expect file data.old.*/base/1/1259 with text old", "expect no file data.replacing"),
+		CASE("row 137",
+			 "done: ", "expect file node/state/state", "expect file data/notes with text own",
+			 "expect no file data/pg_leader.copy", "expect no file node/" JOINING_FILE),
+		CASE("row 138",
+			 "done: ", "remove data/notes", "expect no file data/notes"),
+		CASE("row 139",
+			 "done: ", "remove data/notes", "remove node/state", "expect file data/notes with text the primary's"),
+		CASE("row 140",
+			 "done: ", "configure pg_leader.state_directory = 'state'", "link data/state to node/state",
+			 "expect file data/state/state", "expect no file data.old.*/state"),
+		CASE("row 141",
+			 "done: ", "--role=replica", "create node/state/progress", "expect file node/state/progress",
+			 "expect no file node/state/members.0"),
+		CASE("row 142",
+			 "done: ", "--role=replica", "expect no file node/state/state", "expect no file node/state/forgotten",
+			 "expect file data/notes with text own"),
+		CASE("row 143",
+			 "done: ", "--udp-port=6000", "expect no file node/state/state"),
+		CASE("row 144",
+			 "done: ", "write state of cluster 6, node 1, roles voter voter voter", "expect no file node/state/state"),
+		CASE("row 145",
+			 "done: ", "remove node/state", "write control file of database 43",
+			 "expect file data/notes with text the primary's", "expect file data.old.*/notes with text own"),
+		CASE("row 146",
+			 "done: ", "remove node/state", "remove node/secret", "expect file data/notes with text the primary's"),
+		CASE("row 147",
+			 "done: ", "write control file of database 43", "expect file data/notes with text own"),
+		CASE("row 148",
+			 "done: ", "configure pg_leader.witness = on", "expect file data/notes with text the primary's"),
+		CASE("row 149",
+			 "refused: *could not clone", "clone fails", RUNNING, "expect file data/postmaster.pid"),
+		CASE("row 150",
+			 "refused: *could not clone*alter_node*<h1:5433> <voter>", "clone fails", "--role=replica")
 	};
 
 	RUN_CASES(ctl_commands_join, member, with_notes, cases);
@@ -295,32 +439,54 @@ static void
 test_undoing(void **state)
 {
 	static const Case cases[] = {
-		{"done: ", {"at start: -data/" JOIN_VERIFIED_FILE, "+node/" CREATING_FILE, "!node/" CREATING_FILE}},
-		{"done: *<stop after changes>*<start", {RUNNING, "=data/" JOIN_VERIFIED_FILE, "=data/base/1/1259=old"}},
-		{"failed: *could not start", {"--replace-data", "start fails", "!data/pg_leader.copy"}},
-		{
-			"failed: *could not start",
-			{"start fails", "at start: +data/pg_replslot/a/" SLOT_LABEL_FILE "=" SLOT_COPY_LABEL, "!data/pg_replslot/a"}
-		},
-		{"refused: *would not start", {"trial fails", "--replace-data", RUNNING, "~<hold", "~_node("}},
-		{"failed: *has begun to replace", {"start fails", "at start: at stop: +data/" REJOIN_PLAN_FILE}},
-		{"failed: *somebody else has changed", {"at trial: +node/" JOINING_FILE "=other"}},
-		{"failed: *could not start", {"start fails", "at start: +data/notes", "=data/notes", "=data/standby.signal"}},
-		{"refused: *could not clone*pg_leader_remove_node*<5>", {"--replace-data", "clone fails"}},
-		{"refused: *could not start", {"start fails", "at start: +data/" TIMELINE_FILE, "at start: state=7 5 222"}},
-		{
-			"failed: *has begun to replace its data",
-			{"start fails", "at start: +data/" REJOIN_PLAN_FILE, "at start: state=7 5 222", "=node/state/state"}
-		},
-		{"failed: *could not start", {"--replace-data", "start fails", "=data/base/1/1259=new"}},
-		{"refused: *could not start", {"start fails", "limits are too low", "!" AUTO_FILE}},
-		{"refused: *could not start", {RUNNING, "start fails", "!" AUTO_FILE}},
-		{"failed: *keeps the primary's limits*<start", {RUNNING, "start fails", "limits are too low", "=" AUTO_FILE}},
-		{"refused: *could not clone", {RUNNING, "--replace-data", "clone fails", "limits are too low"}},
-		{"refused: *has failed", {RUNNING, "?pg_leader_add_node => error", "limits are too low", "~<stop"}}
+		CASE("row 151",
+			 "done: ", "at start: remove data/" JOIN_VERIFIED_FILE, "create node/" CREATING_FILE,
+			 "expect no file node/" CREATING_FILE),
+		CASE("row 152",
+			 "done: *<stop after changes>*<start", RUNNING, "expect file data/" JOIN_VERIFIED_FILE,
+			 "expect file data/base/1/1259 with text old"),
+		CASE("row 153",
+			 "failed: *could not start", "--replace-data", "start fails", "expect no file data/pg_leader.copy"),
+		CASE("row 154",
+			 "failed: *could not start", "start fails",
+			 "at start: create data/pg_replslot/a/" SLOT_LABEL_FILE " with text " SLOT_COPY_LABEL,
+			 "expect no file data/pg_replslot/a"),
+		CASE("row 155",
+			 "refused: *would not start", "trial fails", "--replace-data", RUNNING, "expect no output <hold",
+			 "expect no output _node("),
+		CASE("row 156",
+			 "failed: *has begun to replace", "start fails", "at start: at stop: create data/" REJOIN_PLAN_FILE),
+		CASE("row 157",
+			 "failed: *somebody else has changed", "at trial: create node/" JOINING_FILE " with text other"),
+		CASE("row 158",
+			 "failed: *could not start", "start fails", "at start: create data/notes", "expect file data/notes",
+			 "expect file data/standby.signal"),
+		CASE("row 159",
+			 "refused: *could not clone*pg_leader_remove_node*<5>", "--replace-data", "clone fails"),
+		CASE("row 160",
+			 "refused: *could not start", "start fails", "at start: create data/" TIMELINE_FILE,
+			 "at start: write state of cluster 7, node 5, roles voter voter voter"),
+		CASE("row 161",
+			 "failed: *has begun to replace its data", "start fails", "at start: create data/" REJOIN_PLAN_FILE,
+			 "at start: write state of cluster 7, node 5, roles voter voter voter", "expect file node/state/state"),
+		CASE("row 162",
+			 "failed: *could not start", "--replace-data", "start fails", "expect file data/base/1/1259 with text new"),
+		CASE("row 163",
+			 "refused: *could not start", "start fails", "limits are too low", "expect no file " AUTO_FILE),
+		CASE("row 164",
+			 "refused: *could not start", RUNNING, "start fails", "expect no file " AUTO_FILE),
+		CASE("row 165",
+			 "failed: *keeps the primary's limits*<start", RUNNING, "start fails", "limits are too low",
+			 "expect file " AUTO_FILE),
+		CASE("row 166",
+			 "refused: *could not clone", RUNNING, "--replace-data", "clone fails", "limits are too low"),
+		CASE("row 167",
+			 "refused: *has failed", RUNNING, "?pg_leader_add_node => error", "limits are too low",
+			 "expect no output <stop")
 	};
 	static const Case of_node[] = {
-		{"failed: *<hold>*could not start", {RUNNING, "start fails", "!node/state/state"}}
+		CASE("row 168",
+			 "failed: *<hold>*could not start", RUNNING, "start fails", "expect no file node/state/state")
 	};
 
 	/*
@@ -328,11 +494,12 @@ test_undoing(void **state)
 	 * has added to that.
 	 */
 	static const Case of_member[] = {
-		{
-			"failed: *could not start",
-			{"+node/" JOINING_FILE, RUNNING, "start fails", "at start: +node/state/members.1", "=node/state/members.1"}
-		},
-		{"refused: *could not start", {"+node/" JOINING_FILE, RUNNING, "start fails", "+data/" PRIMARY_CHANGES_FILE}}
+		CASE("row 169",
+			 "failed: *could not start", "create node/" JOINING_FILE, RUNNING, "start fails",
+			 "at start: create node/state/members.1", "expect file node/state/members.1"),
+		CASE("row 170",
+			 "refused: *could not start", "create node/" JOINING_FILE, RUNNING, "start fails",
+			 "create data/" PRIMARY_CHANGES_FILE)
 	};
 
 	RUN_CASES(ctl_commands_join, standby, NULL, cases);
@@ -344,40 +511,78 @@ static void
 test_old_data_has_to_be_movable(void **state)
 {
 	static const Case cases[] = {
-		{"done: "},
-		{"refused: *cannot rename data directory", {"^data"}},
-		{"refused: *cannot rename data directory", {"^data/pg_wal"}},
-		{"refused: *cannot rename data directory", {"node directory=data/inner"}},
-		{"refused: *pg_wal/notes\" is not part of the database", {"+data/pg_wal/notes"}},
-		{"done: ", {"-data/pg_wal", "+wal/", "@data/pg_wal=wal", "=wal/000000030000000000000009"}},
-		{"done: ", {"-data/pg_wal", "^wal", "@data/pg_wal=wal", "=wal/pg_wal/000000030000000000000009"}},
-		{"refused: *is not empty", {"-data/pg_wal", "+wal/pg_wal/notes", "@data/pg_wal=wal"}},
-		{"refused: *cannot use*Mount its volume", {"-data/pg_wal", "@data/pg_wal=wal"}},
-		{"refused: *several versions", {TABLESPACE, "+space/PG_15_1/", "+space/PG_16_1/", "@data/pg_tblspc/9=space"}},
-		{"done: ", {TABLESPACE, "+space/PG_15_1/5/7=old", "@data/pg_tblspc/9=space", "=space.old.*/PG_15_1/5/7"}},
-		{"refused: *could not clone", {TABLESPACE, "+space/PG_15_1/5/7", "@data/pg_tblspc/9=space", "clone fails"}},
-		{"refused: *was started while", {"at hold: " RUNNING}},
-		{"refused: *cannot rename data", {"-data", "+real/PG_VERSION", "+real/postgresql.conf", "@data=real"}},
-		{"done: ", {"-data/pg_wal", "+data/own/", "@data/pg_wal=data/own", "=data.old.*/own", "!data/own*"}},
-		{
-			"failed: *could not clone",
-			{"-data/pg_wal", "+wal/", "@data/pg_wal=wal", "clone fails", "at end of clone: +wal/notes", "=wal/notes"}
-		},
+		CASE("row 171",
+			 "done: "),
+		CASE("row 172",
+			 "refused: *cannot rename data directory", "mount data"),
+		CASE("row 173",
+			 "refused: *cannot rename data directory", "mount data/pg_wal"),
+		CASE("row 174",
+			 "refused: *cannot rename data directory", "node directory=data/inner"),
+		CASE("row 175",
+			 "refused: *pg_wal/notes\" is not part of the database", "create data/pg_wal/notes"),
+		CASE("row 176",
+			 "done: ", "remove data/pg_wal", "create wal/", "link data/pg_wal to wal",
+			 "expect file wal/000000030000000000000009"),
+		CASE("row 177",
+			 "done: ", "remove data/pg_wal", "mount wal", "link data/pg_wal to wal",
+			 "expect file wal/pg_wal/000000030000000000000009"),
+		CASE("row 178",
+			 "refused: *is not empty", "remove data/pg_wal", "create wal/pg_wal/notes", "link data/pg_wal to wal"),
+		CASE("row 179",
+			 "refused: *cannot use*Mount its volume", "remove data/pg_wal", "link data/pg_wal to wal"),
+		CASE("row 180",
+			 "refused: *several versions", TABLESPACE, "create space/PG_15_1/", "create space/PG_16_1/",
+			 "link data/pg_tblspc/9 to space"),
+		CASE("row 181",
+			 "done: ", TABLESPACE, "create space/PG_15_1/5/7 with text old", "link data/pg_tblspc/9 to space",
+			 "expect file space.old.*/PG_15_1/5/7"),
+		CASE("row 182",
+			 "refused: *could not clone", TABLESPACE, "create space/PG_15_1/5/7", "link data/pg_tblspc/9 to space",
+			 "clone fails"),
+		CASE("row 183",
+			 "refused: *was started while", "at hold: " RUNNING),
+		CASE("row 184",
+			 "refused: *cannot rename data", "remove data", "create real/PG_VERSION", "create real/postgresql.conf",
+			 "link data to real"),
+		CASE("row 185",
+			 "done: ", "remove data/pg_wal", "create data/own/", "link data/pg_wal to data/own",
+			 "expect file data.old.*/own", "expect no file data/own*"),
+		CASE("row 186",
+			 "failed: *could not clone", "remove data/pg_wal", "create wal/", "link data/pg_wal to wal", "clone fails",
+			 "at end of clone: create wal/notes", "expect file wal/notes"),
 
 		/* The archive needs no segment that the primary's history has left. */
-		{"refused: *archive may lack", {HELD "000000030000000000000002"}},
-		{"refused: *archive may lack", {"+data/" HELD_IN_DATA "/000000020000000000000001"}},
-		{"refused: *archive may lack", {HELD "000000010000000000000000"}},
-		{"refused: *archive may lack", {HELD "000000020000000000000002", HELD "000000030000000000000002"}},
-		{"done: ", {HELD "000000010000000000000001"}},
-		{"done: *not archived its WAL", {"+data/pg_wal/archive_status/000000030000000000000002.ready"}},
-		{"done: ", {"+data/pg_wal/archive_status/000000030000000000000002.done", "~not archived"}},
-		{"done: ", {HELD "000000020000000000000002"}},
-		{"done: ", {HELD "000000040000000000000002"}},
-		{"refused: *archive may lack", {HELD "000000040000000000000002", "control=43"}},
-		{"failed: *archive may lack", {"at hold: " HELD "000000030000000000000002", "=data/base/1/1259=old"}},
-		{"refused: *directory*is not empty", {"-data/pg_wal", "+wal/pg_wal/notes", "@data/pg_wal=wal", "~<hold"}},
-		{"done: ", {TABLESPACE, "+data/pg_tblspc/9/PG_15_1/5/7=old", "=data.old.*/pg_tblspc/9/PG_15_1/5/7"}}
+		CASE("row 187",
+			 "refused: *archive may lack", HELD "000000030000000000000002"),
+		CASE("row 188",
+			 "refused: *archive may lack", "create data/" HELD_IN_DATA "/000000020000000000000001"),
+		CASE("row 189",
+			 "refused: *archive may lack", HELD "000000010000000000000000"),
+		CASE("row 190",
+			 "refused: *archive may lack", HELD "000000020000000000000002", HELD "000000030000000000000002"),
+		CASE("row 191",
+			 "done: ", HELD "000000010000000000000001"),
+		CASE("row 192",
+			 "done: *not archived its WAL", "create data/pg_wal/archive_status/000000030000000000000002.ready"),
+		CASE("row 193",
+			 "done: ", "create data/pg_wal/archive_status/000000030000000000000002.done",
+			 "expect no output not archived"),
+		CASE("row 194",
+			 "done: ", HELD "000000020000000000000002"),
+		CASE("row 195",
+			 "done: ", HELD "000000040000000000000002"),
+		CASE("row 196",
+			 "refused: *archive may lack", HELD "000000040000000000000002", "write control file of database 43"),
+		CASE("row 197",
+			 "failed: *archive may lack", "at hold: " HELD "000000030000000000000002",
+			 "expect file data/base/1/1259 with text old"),
+		CASE("row 198",
+			 "refused: *directory*is not empty", "remove data/pg_wal", "create wal/pg_wal/notes",
+			 "link data/pg_wal to wal", "expect no output <hold"),
+		CASE("row 199",
+			 "done: ", TABLESPACE, "create data/pg_tblspc/9/PG_15_1/5/7 with text old",
+			 "expect file data.old.*/pg_tblspc/9/PG_15_1/5/7")
 	};
 
 	RUN_CASES(ctl_commands_join, standby, replacing, cases);
@@ -388,22 +593,31 @@ static void
 test_volumes_of_another_server_stay(void **state)
 {
 	static const char *const copy[] = {
-		"--replace-data", "-data/pg_wal", "+wal/000000010000000000000001", "@data/pg_wal=wal", "+source/",
-		"@source/pg_wal=wal", "working directory=source", NULL
+		"--replace-data", "remove data/pg_wal", "create wal/000000010000000000000001", "link data/pg_wal to wal",
+		"create source/", "link source/pg_wal to wal", "working directory=source", NULL
 	};
 	static const Case cases[] = {
-		{"done: ", {"+source/postmaster.pid", "=wal/000000010000000000000001", "!wal.*"}},
-		{"done: ", {"!wal/000000010000000000000001", "=wal.old.*/000000010000000000000001"}},
-		{"done: ", {"+source/postmaster.pid", "-source/pg_wal", "=wal.old.*/000000010000000000000001"}},
-		{"done: ", {RUNNING, "working directory=data", "=wal.old.*/000000010000000000000001"}}
+		CASE("row 200",
+			 "done: ", "create source/postmaster.pid", "expect file wal/000000010000000000000001",
+			 "expect no file wal.*"),
+		CASE("row 201",
+			 "done: ", "expect no file wal/000000010000000000000001", "expect file wal.old.*/000000010000000000000001"),
+		CASE("row 202",
+			 "done: ", "create source/postmaster.pid", "remove source/pg_wal",
+			 "expect file wal.old.*/000000010000000000000001"),
+		CASE("row 203",
+			 "done: ", RUNNING, "working directory=data", "expect file wal.old.*/000000010000000000000001")
 	};
 	static const char *const with_tablespace[] = {
-		"--replace-data", TABLESPACE, "+space/PG_15_1/5/7", "@data/pg_tblspc/9=space", "+source/pg_tblspc/",
-		"@source/pg_tblspc/9=space", "working directory=source", "--tablespace-mapping=space", NULL
+		"--replace-data", TABLESPACE, "create space/PG_15_1/5/7", "link data/pg_tblspc/9 to space",
+		"create source/pg_tblspc/", "link source/pg_tblspc/9 to space", "working directory=source",
+		"--tablespace-mapping=space", NULL
 	};
 	static const Case of_tablespace[] = {
-		{"refused: *tablespace directory*is not empty", {"+source/postmaster.pid"}},
-		{"done: ", {"!space/PG_15_1/5/7", "=space.old.*/PG_15_1/5/7"}}
+		CASE("row 204",
+			 "refused: *tablespace directory*is not empty", "create source/postmaster.pid"),
+		CASE("row 205",
+			 "done: ", "expect no file space/PG_15_1/5/7", "expect file space.old.*/PG_15_1/5/7")
 	};
 
 	RUN_CASES(ctl_commands_join, standby, copy, cases);
@@ -426,9 +640,13 @@ static void
 test_join_of_run(void **state)
 {
 	static const Case cases[] = {
-		{"done: ", {"--role=witness", "=node/state/state", "=data/base/1/1259=old", "!node/" JOINING_FILE}},
-		{"refused: *major upgrade", {UPGRADING, "-data/global"}},
-		{"refused: *another database", {"control=43"}}
+		CASE("row 206",
+			 "done: ", "--role=witness", "expect file node/state/state", "expect file data/base/1/1259 with text old",
+			 "expect no file node/" JOINING_FILE),
+		CASE("row 207",
+			 "refused: *major upgrade", UPGRADING, "remove data/global"),
+		CASE("row 208",
+			 "refused: *another database", "write control file of database 43")
 	};
 
 	RUN_CASES(join_for_run, member, NULL, cases);
@@ -439,34 +657,46 @@ static void
 test_interrupted_replacement(void **state)
 {
 	static const char *const interrupted[] = {
-		"-data", "+data.replacing=.old\nstate\n", "+data.old/PG_VERSION", "+data.old/state/state=own", NULL
+		"remove data", "create data.replacing with text .old\nstate\n", "create data.old/PG_VERSION",
+		"create data.old/state/state with text own", NULL
 	};
 	static const Case cases[] = {
-		{"failed: *putting the former data back*another database", {"=data/state/state=own", "!data.*"}},
-		{"failed: *neither empty nor", {"+data/notes", "=data/notes", "=data.old/PG_VERSION", "!data.replacing"}},
-		{"done: ", {"-data.old", "=data/base/1/1259=new"}},
-		{
-			"failed: *renamed the former data",
-			{
-				"+data/pg_leader.copy/complete/PG_VERSION", "=data/state/state=own", "=data.old/PG_VERSION",
-				"!data.replacing"
-			}
-		},
-		{"refused: *another pg_leaderctl", {"#node/"}},
-		{"refused: *is missing", {"+data.replacing=.old\n\na\nb\nb\npg_wal\nc\nc\n", "+b.old/", "working directory=."}},
-		{"refused: *is damaged", {"+data.replacing=\n\n"}},
-		{"refused: *is damaged", {"+data.replacing=.old\n\npg_wal\n"}},
-		{"refused: *is missing*Mount its volume", {"+data.replacing=.old\n\npg_wal\n/nonexistent/a\n/nonexistent/a\n"}},
-		{"refused: *is damaged", {"+data.replacing=.old\nstate"}},
-		{"done: ", {"-data.old", "+data.replacing=.old\n\npg_wal\n$HOST/wal\n$HOST/wal\n", "+wal/", "=wal"}},
-		{
-			"failed: *neither empty nor",
-			{"+data/notes", "+data.replacing=.old\n\npg_wal\n$HOST/wal\n$HOST/wal\n", "+wal.old/", "=wal.old"}
-		},
-		{
-			"failed: *renamed the former data",
-			{FRESH "PG_VERSION", "-data.old/state", "+data/state/state=own", "=data/state/state"}
-		}
+		CASE("row 209",
+			 "failed: *putting the former data back*another database", "expect file data/state/state with text own",
+			 "expect no file data.*"),
+		CASE("row 210",
+			 "failed: *neither empty nor", "create data/notes", "expect file data/notes",
+			 "expect file data.old/PG_VERSION", "expect no file data.replacing"),
+		CASE("row 211",
+			 "done: ", "remove data.old", "expect file data/base/1/1259 with text new"),
+		CASE("row 212",
+			 "failed: *renamed the former data", "create data/pg_leader.copy/complete/PG_VERSION",
+			 "expect file data/state/state with text own", "expect file data.old/PG_VERSION",
+			 "expect no file data.replacing"),
+		CASE("row 213",
+			 "refused: *another pg_leaderctl", "lock node/"),
+		CASE("row 214",
+			 "refused: *is missing", "create data.replacing with text .old\n\na\nb\nb\npg_wal\nc\nc\n", "create b.old/",
+			 "working directory=."),
+		CASE("row 215",
+			 "refused: *is damaged", "create data.replacing with text \n\n"),
+		CASE("row 216",
+			 "refused: *is damaged", "create data.replacing with text .old\n\npg_wal\n"),
+		CASE("row 217",
+			 "refused: *is missing*Mount its volume",
+			 "create data.replacing with text .old\n\npg_wal\n/nonexistent/a\n/nonexistent/a\n"),
+		CASE("row 218",
+			 "refused: *is damaged", "create data.replacing with text .old\nstate"),
+		CASE("row 219",
+			 "done: ", "remove data.old", "create data.replacing with text .old\n\npg_wal\n$HOST/wal\n$HOST/wal\n",
+			 "create wal/", "expect file wal"),
+		CASE("row 220",
+			 "failed: *neither empty nor", "create data/notes",
+			 "create data.replacing with text .old\n\npg_wal\n$HOST/wal\n$HOST/wal\n", "create wal.old/",
+			 "expect file wal.old"),
+		CASE("row 221",
+			 "failed: *renamed the former data", FRESH "PG_VERSION", "remove data.old/state",
+			 "create data/state/state with text own", "expect file data/state/state")
 	};
 
 	RUN_CASES(ctl_commands_join, standby, interrupted, cases);
@@ -513,36 +743,64 @@ test_rebuilt_host_does_not_join_twice(void **state)
 {
 	static const char *const cluster[] = {"?SELECT address FROM => address=any:5433", NULL};
 	static const Case cases[] = {
-		{"done: ", {MEMBERS MEMBER(2, "far", "far")}},
-		{LOST_BY("address"), {MEMBERS MEMBER(2, "a", "h1"), "--name=b"}},
-		{LOST_BY("address"), {MEMBERS MEMBER(2, "a", "h1"), "--replace=3"}},
-		{LOST_BY("address"), {MEMBERS MEMBER(2, "a", "h1"), "--name=b", "own host=h3"}},
-		{LOST_BY("address"), {MEMBERS MEMBER(2, "a", "h3"), "--name=b", "own host=h3"}},
-		{LOST_BY("address"), {MEMBERS MEMBER(2, "a", "db"), "--name=b", "loopback=db"}},
-		{"done: ", {MEMBERS MEMBER(2, "a", "db"), "--name=b", "loopback=db", "others reach it"}},
-		{"done: ", {MEMBERS MEMBER(2, "far", "far"), "own host=db", "loopback=db"}},
-		{"done: ", {MEMBERS MEMBER(2, "a", "db"), "--name=b"}},
-		{"done: ", {MEMBERS MEMBER(2, "a", "localhost"), "loopback=localhost"}},
-		{"done: ", {MEMBERS MEMBER(2, "a", "h1"), "--replace=2"}},
-		{"done: ", {MEMBERS MEMBER(2, "a", "h1"), "node 2 runs"}},
+		CASE("row 222",
+			 "done: ", MEMBERS MEMBER(2, "far", "far")),
+		CASE("row 223",
+			 LOST_BY("address"), MEMBERS MEMBER(2, "a", "h1"), "--name=b"),
+		CASE("row 224",
+			 LOST_BY("address"), MEMBERS MEMBER(2, "a", "h1"), "--replace=3"),
+		CASE("row 225",
+			 LOST_BY("address"), MEMBERS MEMBER(2, "a", "h1"), "--name=b", "own host=h3"),
+		CASE("row 226",
+			 LOST_BY("address"), MEMBERS MEMBER(2, "a", "h3"), "--name=b", "own host=h3"),
+		CASE("row 227",
+			 LOST_BY("address"), MEMBERS MEMBER(2, "a", "db"), "--name=b", "loopback=db"),
+		CASE("row 228",
+			 "done: ", MEMBERS MEMBER(2, "a", "db"), "--name=b", "loopback=db", "others reach it"),
+		CASE("row 229",
+			 "done: ", MEMBERS MEMBER(2, "far", "far"), "own host=db", "loopback=db"),
+		CASE("row 230",
+			 "done: ", MEMBERS MEMBER(2, "a", "db"), "--name=b"),
+		CASE("row 231",
+			 "done: ", MEMBERS MEMBER(2, "a", "localhost"), "loopback=localhost"),
+		CASE("row 232",
+			 "done: ", MEMBERS MEMBER(2, "a", "h1"), "--replace=2"),
+		CASE("row 233",
+			 "done: ", MEMBERS MEMBER(2, "a", "h1"), "node 2 runs"),
 
 		/* The member may be another server. */
-		{LOST_BY("address") "*--name", {MEMBERS MEMBER(2, "a", "h1"), OTHER_PORT}},
-		{LOST_BY("address"), {MEMBERS MEMBER(2, "a", "localhost"), OTHER_PORT, "own host=localhost"}},
-		{"done: ", {MEMBERS MEMBER(2, "a", "h1"), OTHER_PORT, "--name=b"}},
-		{LOST_BY("name"), {MEMBERS MEMBER(2, "DB", "far")}},
-		{LOST_BY("name"), {MEMBERS MEMBER(2, "h1", "far")}},
-		{LOST_BY("name"), {MEMBERS MEMBER(2, "a", "db.elsewhere")}},
-		{"done: ", {MEMBERS MEMBER(2, "db", "far"), "--replace=3"}},
-		{LOST_BY("name"), {MEMBERS MEMBER(2, "a", "far"), "--name=A"}},
-		{"done: ", {MEMBERS MEMBER(2, "a", "far"), "--name=a", "node 2 runs"}},
-		{"done: ", {MEMBERS MEMBER(2, "db", "far") "|" MEMBER(3, "a", "db.elsewhere"), "node 3 runs"}},
-		{"done: ", {MEMBERS MEMBER(2, "db", "far") "|" MEMBER(3, "db-3", "near"), "node 3 runs"}},
-		{LOST_BY("name"), {MEMBERS MEMBER(2, "db", "far") "|" MEMBER(3, "db-4", "near"), "node 3 runs"}},
-		{LOST_BY("name"), {MEMBERS MEMBER(2, "db", "far") "|" MEMBER(3, "a-3", "near"), "node 3 runs"}},
-		{LOST_BY("name"), {MEMBERS MEMBER(2, "db", "far") "|" MEMBER(3, "db-3", "near")}},
-		{"done: ", {MEMBERS MEMBER(2, "db", "far") "|" MEMBER(3, "a", "h1"), "node 3 runs"}},
-		{LOST_BY("name"), {MEMBERS MEMBER(2, "db", "far") "|" MEMBER(3, "a", "10.0.0.1"), "node 3 runs"}}
+		CASE("row 234",
+			 LOST_BY("address") "*--name", MEMBERS MEMBER(2, "a", "h1"), OTHER_PORT),
+		CASE("row 235",
+			 LOST_BY("address"), MEMBERS MEMBER(2, "a", "localhost"), OTHER_PORT, "own host=localhost"),
+		CASE("row 236",
+			 "done: ", MEMBERS MEMBER(2, "a", "h1"), OTHER_PORT, "--name=b"),
+		CASE("row 237",
+			 LOST_BY("name"), MEMBERS MEMBER(2, "DB", "far")),
+		CASE("row 238",
+			 LOST_BY("name"), MEMBERS MEMBER(2, "h1", "far")),
+		CASE("row 239",
+			 LOST_BY("name"), MEMBERS MEMBER(2, "a", "db.elsewhere")),
+		CASE("row 240",
+			 "done: ", MEMBERS MEMBER(2, "db", "far"), "--replace=3"),
+		CASE("row 241",
+			 LOST_BY("name"), MEMBERS MEMBER(2, "a", "far"), "--name=A"),
+		CASE("row 242",
+			 "done: ", MEMBERS MEMBER(2, "a", "far"), "--name=a", "node 2 runs"),
+		CASE("row 243",
+			 "done: ", MEMBERS MEMBER(2, "db", "far") "|" MEMBER(3, "a", "db.elsewhere"), "node 3 runs"),
+		CASE("row 244",
+			 "done: ", MEMBERS MEMBER(2, "db", "far") "|" MEMBER(3, "db-3", "near"), "node 3 runs"),
+		CASE("row 245",
+			 LOST_BY("name"), MEMBERS MEMBER(2, "db", "far") "|" MEMBER(3, "db-4", "near"), "node 3 runs"),
+		CASE("row 246",
+			 LOST_BY("name"), MEMBERS MEMBER(2, "db", "far") "|" MEMBER(3, "a-3", "near"), "node 3 runs"),
+		CASE("row 247",
+			 LOST_BY("name"), MEMBERS MEMBER(2, "db", "far") "|" MEMBER(3, "db-3", "near")),
+		CASE("row 248",
+			 "done: ", MEMBERS MEMBER(2, "db", "far") "|" MEMBER(3, "a", "h1"), "node 3 runs"),
+		CASE("row 249",
+			 LOST_BY("name"), MEMBERS MEMBER(2, "db", "far") "|" MEMBER(3, "a", "10.0.0.1"), "node 3 runs")
 	};
 
 	RUN_CASES(look_for_lost_node, cluster, NULL, cases);
@@ -563,17 +821,25 @@ static void
 test_setup_takes_another_spelling_of_its_address(void **state)
 {
 	static const char *const rebuilt[] = {
-		"--dry-run", "-data", "?SELECT address FROM => address=any:5433", NODE(2, IS_DOWN), NULL
+		"--dry-run", "remove data", "?SELECT address FROM => address=any:5433", NODE(2, IS_DOWN), NULL
 	};
 	static const Case cases[] = {
-		{CLONE "*<node 2>", {MEMBERS MEMBER(2, "a", "10.0.0.1"), "10.0.0.1 is h1"}},
-		{CLONE "*<node 2>", {MEMBERS MEMBER(2, "a", "db"), "loopback=db"}},
-		{CLONE "*<node 2>", {MEMBERS MEMBER(2, "a", "h1"), "own host=db", "loopback=db"}},
-		{LOST_BY("address"), {MEMBERS MEMBER(2, "a", "10.0.0.1"), "10.0.0.1 is h1", "join"}},
-		{LOST_BY("address"), {MEMBERS MEMBER(2, "a", "h1"), "own host=h3"}},
-		{LOST_BY("address"), {MEMBERS MEMBER(2, "a", "10.0.0.1"), "10.0.0.1 is h1", OTHER_PORT}},
-		{CLONE, {MEMBERS MEMBER(2, "a", "10.0.0.1"), "10.0.0.1 is h1", NODE(2, IS_UP), "~<node 2>"}},
-		{CLONE, {MEMBERS MEMBER(2, "a", "10.0.0.1"), "~<node 2>"}}
+		CASE("row 250",
+			 CLONE "*<node 2>", MEMBERS MEMBER(2, "a", "10.0.0.1"), "10.0.0.1 is h1"),
+		CASE("row 251",
+			 CLONE "*<node 2>", MEMBERS MEMBER(2, "a", "db"), "loopback=db"),
+		CASE("row 252",
+			 CLONE "*<node 2>", MEMBERS MEMBER(2, "a", "h1"), "own host=db", "loopback=db"),
+		CASE("row 253",
+			 LOST_BY("address"), MEMBERS MEMBER(2, "a", "10.0.0.1"), "10.0.0.1 is h1", "join"),
+		CASE("row 254",
+			 LOST_BY("address"), MEMBERS MEMBER(2, "a", "h1"), "own host=h3"),
+		CASE("row 255",
+			 LOST_BY("address"), MEMBERS MEMBER(2, "a", "10.0.0.1"), "10.0.0.1 is h1", OTHER_PORT),
+		CASE("row 256",
+			 CLONE, MEMBERS MEMBER(2, "a", "10.0.0.1"), "10.0.0.1 is h1", NODE(2, IS_UP), "expect no output <node 2>"),
+		CASE("row 257",
+			 CLONE, MEMBERS MEMBER(2, "a", "10.0.0.1"), "expect no output <node 2>")
 	};
 
 	RUN_CASES(join_for_setup, standby, rebuilt, cases);
@@ -583,10 +849,16 @@ static void
 test_dry_run_names_the_replaced_node(void **state)
 {
 	static const Case cases[] = {
-		{"done: *would join*would take the place of node 1", {"-data", "?lower(n.address) => " NODE_ROW(1) IS_DOWN}},
-		{CLONE, {"-data", "~take the place"}}
+		CASE("row 258",
+			 "done: *would join*would take the place of node 1", "remove data",
+			 "?lower(n.address) => " NODE_ROW(1) IS_DOWN),
+		CASE("row 259",
+			 CLONE, "remove data", "expect no output take the place")
 	};
-	static const Case of_member[] = {{CLONE, {"--replace-data", "~take the place"}}};
+	static const Case of_member[] = {
+		CASE("row 260",
+			 CLONE, "--replace-data", "expect no output take the place")
+	};
 
 	RUN_CASES(join_for_setup, standby, dry_run, cases);
 	RUN_CASES(join_for_setup, member, dry_run, of_member);
@@ -596,18 +868,22 @@ test_dry_run_names_the_replaced_node(void **state)
 static void
 test_removal_is_suggested_only_for_a_new_node(void **state)
 {
-	static const char *const failing[] = {"-data", "start fails", NULL};
+	static const char *const failing[] = {"remove data", "start fails", NULL};
 	static const Case cases[] = {
-		{"failed: *same command again*pg_leaderctl remove 5", {"join"}},
-		{"failed: *same command again", {"~pg_leaderctl remove"}},
-		{"failed: *same command again", {"join", "?lower(n.address) => " NODE_ROW(1) IS_DOWN, "~pg_leaderctl remove"}}
+		CASE("row 261",
+			 "failed: *same command again*pg_leaderctl remove 5", "join"),
+		CASE("row 262",
+			 "failed: *same command again", "expect no output pg_leaderctl remove"),
+		CASE("row 263",
+			 "failed: *same command again", "join", "?lower(n.address) => " NODE_ROW(1) IS_DOWN,
+			 "expect no output pg_leaderctl remove")
 	};
 
 	RUN_CASES(join_for_setup, standby, failing, cases);
 }
 
 #define WORK			"data/pg_leader.copy"
-#define OWN_WAL			"-data/pg_wal", "+wal/000000010000000000000001", "@data/pg_wal=wal"
+#define OWN_WAL			"remove data/pg_wal", "create wal/000000010000000000000001", "link data/pg_wal to wal"
 
 /* After a crash between any two steps, the next run has to find out what has been done. */
 static void
@@ -615,26 +891,35 @@ test_order_of_a_replacement(void **state)
 {
 	static const char *const traced[] = {"--replace-data", "trace", NULL};
 	static const Case cases[] = {
-		{"done: *to data.replacing>*<sync .><rename data to data.old.*><sync .>*<clone"},
-		{"done: *<rename data to *<rename wal/0* to wal.old*><sync wal><rename data.old*/pg_wal>*<clone", {OWN_WAL}},
-		{"done: *to " WORK "/tablespaces>*<sync " WORK ">cloning*<clone", {OWN_WAL}},
-		{"done: *<end of clone*<sync .>*/unfinished to " WORK "/complete><sync " WORK ">", {OWN_WAL}},
-		{"done: *unfinished/standby.signal>*unfinished/" JOIN_VERIFIED_FILE ">*/unfinished to " WORK "/complete>"},
-		{"done: *<remove data.replacing>*to data/PG_VERSION><sync data>", {"~to data/PG_VERSION>*/complete/"}},
-		{"done: *<start", {OWN_WAL, "~<remove " WORK "/complete>*<remove " WORK "/tablespaces>"}},
-		{"done: *<remove " WORK "/tablespaces><sync " WORK ">*<remove " WORK ">", {OWN_WAL}},
-		{"done: *to data/PG_VERSION>*<hold*<start"},
-		{"done: *to node/" JOINING_FILE ">*_add_node(*<rename data to *<start*<remove node/" JOINING_FILE ">"},
-		{
-			"refused: *<rename wal.old*/0* to wal/0*<rename data.old* to data>*<remove data.replacing>",
-			{OWN_WAL, "clone fails"}
-		}
+		CASE("row 264",
+			 "done: *to data.replacing>*<sync .><rename data to data.old.*><sync .>*<clone"),
+		CASE("row 265",
+			 "done: *<rename data to *<rename wal/0* to wal.old*><sync wal><rename data.old*/pg_wal>*<clone", OWN_WAL),
+		CASE("row 266",
+			 "done: *to " WORK "/tablespaces>*<sync " WORK ">cloning*<clone", OWN_WAL),
+		CASE("row 267",
+			 "done: *<end of clone*<sync .>*/unfinished to " WORK "/complete><sync " WORK ">", OWN_WAL),
+		CASE("row 268",
+			 "done: *unfinished/standby.signal>*unfinished/" JOIN_VERIFIED_FILE ">*/unfinished to " WORK "/complete>"),
+		CASE("row 269",
+			 "done: *<remove data.replacing>*to data/PG_VERSION><sync data>",
+			 "expect no output to data/PG_VERSION>*/complete/"),
+		CASE("row 270",
+			 "done: *<start", OWN_WAL, "expect no output <remove " WORK "/complete>*<remove " WORK "/tablespaces>"),
+		CASE("row 271",
+			 "done: *<remove " WORK "/tablespaces><sync " WORK ">*<remove " WORK ">", OWN_WAL),
+		CASE("row 272",
+			 "done: *to data/PG_VERSION>*<hold*<start"),
+		CASE("row 273",
+			 "done: *to node/" JOINING_FILE ">*_add_node(*<rename data to *<start*<remove node/" JOINING_FILE ">"),
+		CASE("row 274",
+			 "refused: *<rename wal.old*/0* to wal/0*<rename data.old* to data>*<remove data.replacing>", OWN_WAL,
+			 "clone fails")
 	};
 	static const Case of_member[] = {
-		{
-			"done: *<sync " WORK "/unfinished/own><sync " WORK "/unfinished>*/unfinished to " WORK "/complete>",
-			{"+data/own/notes", "=data/own/notes", "=data.old.*/own/notes"}
-		}
+		CASE("row 275",
+			 "done: *<sync " WORK "/unfinished/own><sync " WORK "/unfinished>*/unfinished to " WORK "/complete>",
+			 "create data/own/notes", "expect file data/own/notes", "expect file data.old.*/own/notes")
 	};
 
 	RUN_CASES(ctl_commands_join, standby, traced, cases);
@@ -646,36 +931,58 @@ static void
 test_places_of_a_clone(void **state)
 {
 	static const Case cases[] = {
-		{"done: ", {"--waldir=wal", "=wal/000000030000000000000009"}},
-		{"done: ", {"primary's WAL=$HOST/wal", "=wal/000000030000000000000009"}},
-		{"done: *pg_wal will be in the data directory", {"primary's WAL=$HOST/absent/wal", "!absent"}},
-		{"refused: *WAL directory*is not empty", {"--waldir=wal", "+wal/000000010000000000000001"}},
-		{"refused: *is within the data directory", {"--waldir=data/wal"}},
-		{
-			"failed: *is not empty",
-			{"--waldir=wal", "at hold: +wal/000000010000000000000001", "=wal/000000010000000000000001", "~<clone"}
-		},
-		{"refused: *could not clone", {"--waldir=wal", "+wal/", "clone fails"}},
-		{"refused: *cannot take effect without a clone", {"--waldir=wal", "no --replace-data"}},
-		{"done: ", {TABLESPACE, "--tablespace-mapping=space", "=space/PG_*/5/2619=new"}},
-		{"refused: *is not empty", {TABLESPACE, "--tablespace-mapping=space", "+space/PG_15_1/5/7"}},
-		{"refused: *is within the data directory", {TABLESPACE, "--tablespace-mapping=data/space"}},
-		{"refused: *would be used twice", {TABLESPACE, "--tablespace-mapping=space", "--waldir=space"}},
-		{"refused: *has no tablespace in", {"--tablespace-mapping=space"}},
-		{"refused: *cannot take effect without a clone", {"--tablespace-mapping=space", "no --replace-data"}},
-		{
-			"failed: *is not empty",
-			{TABLESPACE, "--tablespace-mapping=space", "--waldir=wal", "at hold: +space/PG_15_1/7", "=space/PG_15_1/7"}
-		},
+		CASE("row 276",
+			 "done: ", "--waldir=wal", "expect file wal/000000030000000000000009"),
+		CASE("row 277",
+			 "done: ", "primary's WAL=$HOST/wal", "expect file wal/000000030000000000000009"),
+		CASE("row 278",
+			 "done: *pg_wal will be in the data directory", "primary's WAL=$HOST/absent/wal", "expect no file absent"),
+		CASE("row 279",
+			 "refused: *WAL directory*is not empty", "--waldir=wal", "create wal/000000010000000000000001"),
+		CASE("row 280",
+			 "refused: *is within the data directory", "--waldir=data/wal"),
+		CASE("row 281",
+			 "failed: *is not empty", "--waldir=wal", "at hold: create wal/000000010000000000000001",
+			 "expect file wal/000000010000000000000001", "expect no output <clone"),
+		CASE("row 282",
+			 "refused: *could not clone", "--waldir=wal", "create wal/", "clone fails"),
+		CASE("row 283",
+			 "refused: *cannot take effect without a clone", "--waldir=wal", "no --replace-data"),
+		CASE("row 284",
+			 "done: ", TABLESPACE, "--tablespace-mapping=space", "expect file space/PG_*/5/2619 with text new"),
+		CASE("row 285",
+			 "refused: *is not empty", TABLESPACE, "--tablespace-mapping=space", "create space/PG_15_1/5/7"),
+		CASE("row 286",
+			 "refused: *is within the data directory", TABLESPACE, "--tablespace-mapping=data/space"),
+		CASE("row 287",
+			 "refused: *would be used twice", TABLESPACE, "--tablespace-mapping=space", "--waldir=space"),
+		CASE("row 288",
+			 "refused: *has no tablespace in", "--tablespace-mapping=space"),
+		CASE("row 289",
+			 "refused: *cannot take effect without a clone", "--tablespace-mapping=space", "no --replace-data"),
+		CASE("row 290",
+			 "failed: *is not empty", TABLESPACE, "--tablespace-mapping=space", "--waldir=wal",
+			 "at hold: create space/PG_15_1/7", "expect file space/PG_15_1/7"),
 
 		/* These files of the source would make the clone pose as that server. */
-		{"done: ", {"at end of clone: +" WORK "/unfinished/pg_leader/state", "!data/pg_leader/state"}},
-		{"done: ", {"at end of clone: +" WORK "/unfinished/" INNER_NODE_DIRECTORY "/", "!data/" INNER_NODE_DIRECTORY}},
-		{"done: ", {"at end of clone: +" WORK "/unfinished/postgresql.auto.conf=a=1", "=data/postgresql.auto.conf="}},
-		{"done: ", {"=data/standby.signal"}},
-		{"done: ", {OWN_WAL, "--waldir=wal", "no --replace-data"}},
-		{"refused: *cannot take effect without a clone", {OWN_WAL, "--waldir=other", "no --replace-data"}},
-		{"done: ", {"+space/", "@data/pg_tblspc/9=space", "--tablespace-mapping=space", "no --replace-data"}}
+		CASE("row 291",
+			 "done: ", "at end of clone: create " WORK "/unfinished/pg_leader/state",
+			 "expect no file data/pg_leader/state"),
+		CASE("row 292",
+			 "done: ", "at end of clone: create " WORK "/unfinished/" INNER_NODE_DIRECTORY "/",
+			 "expect no file data/" INNER_NODE_DIRECTORY),
+		CASE("row 293",
+			 "done: ", "at end of clone: create " WORK "/unfinished/postgresql.auto.conf with text a=1",
+			 "expect empty file data/postgresql.auto.conf"),
+		CASE("row 294",
+			 "done: ", "expect file data/standby.signal"),
+		CASE("row 295",
+			 "done: ", OWN_WAL, "--waldir=wal", "no --replace-data"),
+		CASE("row 296",
+			 "refused: *cannot take effect without a clone", OWN_WAL, "--waldir=other", "no --replace-data"),
+		CASE("row 297",
+			 "done: ", "create space/", "link data/pg_tblspc/9 to space", "--tablespace-mapping=space",
+			 "no --replace-data")
 	};
 
 	RUN_CASES(ctl_commands_join, standby, replacing, cases);
@@ -697,16 +1004,30 @@ resume(Ctl *ctl)
 static void
 test_only_an_unfinished_clone_is_removed(void **state)
 {
-	static const char *const interrupted[] = {"+" WORK "/unfinished/PG_VERSION", "+wal/000000010000000000000001", NULL};
+	static const char *const interrupted[] = {
+		"create " WORK "/unfinished/PG_VERSION", "create wal/000000010000000000000001", NULL
+	};
 	static const Case cases[] = {
-		{"done: ", {"+wal/notes", "+data/standby.signal", "!wal/0*", "=wal/notes", "!data/*"}},
-		{"done: ", {"+data/PG_VERSION", "+data/standby.signal", "=wal/0*", "=data/standby.signal", "=" WORK}},
-		{"done: ", {FRESH, "=wal/0*", "=" WORK}},
-		{"done: ", {FRESH "PG_VERSION", FRESH "base/1", "=wal/0*", "=data/PG_VERSION", "=data/base/1"}},
-		{"done: ", {"without places", "+data/" TABLESPACE_STAND_INS "/9/own", "=data/" TABLESPACE_STAND_INS "/9/own"}},
-		{"done: ", {FRESH, "end", "=wal/0*", "!" WORK}},
-		{"done: ", {"+data/PG_VERSION", "end", "=" WORK "/unfinished"}},
-		{"done: ", {"+data/" TABLESPACE_STAND_INS "/9/PG_15_1/5/7", "!data/*"}}
+		CASE("row 298",
+			 "done: ", "create wal/notes", "create data/standby.signal", "expect no file wal/0*",
+			 "expect file wal/notes", "expect no file data/*"),
+		CASE("row 299",
+			 "done: ", "create data/PG_VERSION", "create data/standby.signal", "expect file wal/0*",
+			 "expect file data/standby.signal", "expect file " WORK),
+		CASE("row 300",
+			 "done: ", FRESH, "expect file wal/0*", "expect file " WORK),
+		CASE("row 301",
+			 "done: ", FRESH "PG_VERSION", FRESH "base/1", "expect file wal/0*", "expect file data/PG_VERSION",
+			 "expect file data/base/1"),
+		CASE("row 302",
+			 "done: ", "without places", "create data/" TABLESPACE_STAND_INS "/9/own",
+			 "expect file data/" TABLESPACE_STAND_INS "/9/own"),
+		CASE("row 303",
+			 "done: ", FRESH, "end", "expect file wal/0*", "expect no file " WORK),
+		CASE("row 304",
+			 "done: ", "create data/PG_VERSION", "end", "expect file " WORK "/unfinished"),
+		CASE("row 305",
+			 "done: ", "create data/" TABLESPACE_STAND_INS "/9/PG_15_1/5/7", "expect no file data/*")
 	};
 
 	RUN_CASES(resume, interrupted, NULL, cases);
@@ -716,12 +1037,16 @@ static void
 test_only_the_former_slot_is_dropped(void **state)
 {
 	static const char *const with_slot[] = {
-		"%primary_slot_name = 'own'", "&drop=primary: *drop_repl*slot_name = $1 AND slot_type = 'physical'*<own>", NULL
+		"configure primary_slot_name = 'own'",
+		"&drop=primary: *drop_repl*slot_name = $1 AND slot_type = 'physical'*<own>", NULL
 	};
 	static const Case cases[] = {
-		{"done: *<start*<drop", {"!node/former_slot"}},
-		{"refused: *could not start", {"start fails", "~<drop"}},
-		{"done: ", {"--replace-data", "~<drop"}}
+		CASE("row 306",
+			 "done: *<start*<drop", "expect no file node/former_slot"),
+		CASE("row 307",
+			 "refused: *could not start", "start fails", "expect no output <drop"),
+		CASE("row 308",
+			 "done: ", "--replace-data", "expect no output <drop")
 	};
 
 	RUN_CASES(ctl_commands_join, standby, with_slot, cases);
@@ -733,18 +1058,32 @@ test_each_volume_counts(void **state)
 {
 	static const char *const volumes[] = {
 		"--replace-data", OWN_WAL, "?SELECT oid, path FROM => oid=8,path=$HOST/far8|oid=9,path=$HOST/far9",
-		"?oid = $1::oid <8> => path=$HOST/far8", "?oid = $1::oid <9> => path=$HOST/far9", "+a/PG_15_1/5/7=a",
-		"+b/PG_15_1/5/7=b", "@data/pg_tblspc/8=a", "@data/pg_tblspc/9=b", NULL
+		"?oid = $1::oid <8> => path=$HOST/far8", "?oid = $1::oid <9> => path=$HOST/far9",
+		"create a/PG_15_1/5/7 with text a", "create b/PG_15_1/5/7 with text b", "link data/pg_tblspc/8 to a",
+		"link data/pg_tblspc/9 to b", NULL
 	};
 	static const Case cases[] = {
-		{"done: ", {"=data.old.*/pg_tblspc/8/PG_15_1/5/7=a", "=data.old.*/pg_tblspc/9/PG_15_1/5/7=b"}},
-		{"done: ", {"=data.old.*/pg_wal/000000010000000000000001", "=data/pg_tblspc/9/PG_*/5/2619=new"}},
-		{"done: ", {"+b/notes", "=b/notes", "=data.old.*/pg_tblspc/9/PG_15_1/5/7=b", "!data.old.*/pg_tblspc/9/notes"}},
-		{"done: ", {"--tablespace-mapping=c", "=b/PG_15_1/5/7=b", "=c/PG_*/5/2619=new"}},
-		{"refused: *could not clone", {"clone fails"}},
-		{"refused: *could not clone", {"clone fails", "+b/notes"}},
-		{"refused: *several versions", {"+b/PG_16_1/"}},
-		{"refused: *Mount its volume", {"-b"}}
+		CASE("row 309",
+			 "done: ", "expect file data.old.*/pg_tblspc/8/PG_15_1/5/7 with text a",
+			 "expect file data.old.*/pg_tblspc/9/PG_15_1/5/7 with text b"),
+		CASE("row 310",
+			 "done: ", "expect file data.old.*/pg_wal/000000010000000000000001",
+			 "expect file data/pg_tblspc/9/PG_*/5/2619 with text new"),
+		CASE("row 311",
+			 "done: ", "create b/notes", "expect file b/notes",
+			 "expect file data.old.*/pg_tblspc/9/PG_15_1/5/7 with text b",
+			 "expect no file data.old.*/pg_tblspc/9/notes"),
+		CASE("row 312",
+			 "done: ", "--tablespace-mapping=c", "expect file b/PG_15_1/5/7 with text b",
+			 "expect file c/PG_*/5/2619 with text new"),
+		CASE("row 313",
+			 "refused: *could not clone", "clone fails"),
+		CASE("row 314",
+			 "refused: *could not clone", "clone fails", "create b/notes"),
+		CASE("row 315",
+			 "refused: *several versions", "create b/PG_16_1/"),
+		CASE("row 316",
+			 "refused: *Mount its volume", "remove b")
 	};
 
 	RUN_CASES(ctl_commands_join, standby, volumes, cases);
@@ -756,16 +1095,19 @@ test_source_of_a_clone(void **state)
 {
 	static const char *const nearby[] = {"--replace-data", "standby nearby", NULL};
 	static const Case cases[] = {
-		{"done: *cloning server h2", {"~cloning server h0"}},
-		{
-			"done: *cloning server h2*cloning server h0",
-			{"--waldir=wal", "clone fails", "at clone: at clone: no clone fails"}
-		},
-		{"refused: *cloning server h2*cloning server h0*could not clone the primary", {"clone fails"}}
+		CASE("row 317",
+			 "done: *cloning server h2", "expect no output cloning server h0"),
+		CASE("row 318",
+			 "done: *cloning server h2*cloning server h0", "--waldir=wal", "clone fails",
+			 "at clone: at clone: no clone fails"),
+		CASE("row 319",
+			 "refused: *cloning server h2*cloning server h0*could not clone the primary", "clone fails")
 	};
 	static const Case of_member[] = {
-		{"done: *cloning server h0", {"~cloning server h2"}},
-		{"done: *cloning server h2", {"-node/state"}}
+		CASE("row 320",
+			 "done: *cloning server h0", "expect no output cloning server h2"),
+		CASE("row 321",
+			 "done: *cloning server h2", "remove node/state")
 	};
 
 	RUN_CASES(ctl_commands_join, standby, nearby, cases);
@@ -778,14 +1120,15 @@ test_failed_start_leaves_a_former_node_its_files(void **state)
 {
 	static const char *const failing[] = {"start fails", NULL};
 	static const Case of_member[] = {
-		{
-			"failed: *start*undoing",
-			{"-data/" TIMELINE_FILE, "+node/" JOINING_FILE, "at start: +node/state/members.1", "=node/state/members.1"}
-		}
+		CASE("row 322",
+			 "failed: *start*undoing", "remove data/" TIMELINE_FILE, "create node/" JOINING_FILE,
+			 "at start: create node/state/members.1", "expect file node/state/members.1")
 	};
 	static const Case of_standby[] = {
-		{"refused: *start*undoing", {"at start: +data/" SLOT_LIST_FILE, "+data/pg_logical/"}},
-		{"refused: *start*undoing", {"+data/" TIMELINE_FILE "=3", "+data/" SLOT_LIST_FILE}}
+		CASE("row 323",
+			 "refused: *start*undoing", "at start: create data/" SLOT_LIST_FILE, "create data/pg_logical/"),
+		CASE("row 324",
+			 "refused: *start*undoing", "create data/" TIMELINE_FILE " with text 3", "create data/" SLOT_LIST_FILE)
 	};
 
 	RUN_CASES(ctl_commands_join, member, failing, of_member);
@@ -821,14 +1164,21 @@ join_repeatedly(Ctl *ctl)
 static void
 test_failed_clones_of_run_become_rare(void **state)
 {
-	static const char *const failing[] = {"-data", "clone fails", NULL};
+	static const char *const failing[] = {"remove data", "clone fails", NULL};
 	static const Case cases[] = {
-		{"done: *could not clone*<0 s>", {"attempts=6", "~to spare"}},
-		{"done: *waiting for 22 s to spare*could not clone*<22 s>", {"attempts=7", "~to spare*to spare"}},
-		{"done: *could not clone*<9 s>", {"at clone: wait=9", "~to spare"}},
-		{"done: *waiting for 20 s to spare*<30 s>", {"at clone: wait=10"}},
-		{"done: *could not clone*<10 s>", {"at clone: wait=10", "attended"}},
-		{"done: *could not clone*<10 s>", {"at clone: wait=10", "at clone: ?primary: SELECT => error"}}
+		CASE("row 325",
+			 "done: *could not clone*<0 s>", "attempts=6", "expect no output to spare"),
+		CASE("row 326",
+			 "done: *waiting for 22 s to spare*could not clone*<22 s>", "attempts=7",
+			 "expect no output to spare*to spare"),
+		CASE("row 327",
+			 "done: *could not clone*<9 s>", "at clone: wait 9 s", "expect no output to spare"),
+		CASE("row 328",
+			 "done: *waiting for 20 s to spare*<30 s>", "at clone: wait 10 s"),
+		CASE("row 329",
+			 "done: *could not clone*<10 s>", "at clone: wait 10 s", "attended"),
+		CASE("row 330",
+			 "done: *could not clone*<10 s>", "at clone: wait 10 s", "at clone: ?primary: SELECT => error")
 	};
 
 	RUN_CASES(join_repeatedly, standby, failing, cases);

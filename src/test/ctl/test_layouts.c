@@ -20,9 +20,9 @@
 #define SIZE(oid, bytes) "oid=" #oid ",bytes=" CppAsString2(bytes) ",segment=" CppAsString2(SEGMENT_BYTES)
 
 static const char *const server[] = {
-	A_NODE, NODE(1, IS_DOWN), "-data/pg_wal", "+wal/000000010000000000000001=old", "+wal/archive_status/",
-	"@data/pg_wal=wal", "+" IN_SPACE "/5/2619=old", "@data/pg_tblspc/9=" SPACE, "Bytes per WAL segment=1",
-	"?FROM pg_tablespace* => oid=9,path=$HOST/far9", NULL
+	A_NODE, NODE(1, IS_DOWN), "remove data/pg_wal", "create wal/000000010000000000000001 with text old",
+	"create wal/archive_status/", "link data/pg_wal to wal", "create " IN_SPACE "/5/2619 with text old",
+	"link data/pg_tblspc/9 to " SPACE, "Bytes per WAL segment=1", "?FROM pg_tablespace* => oid=9,path=$HOST/far9", NULL
 };
 
 /* Returns where the host has a path of the table. */
@@ -47,30 +47,30 @@ make_layout(const Layout *layout)
 		kept = path;
 	if (layout->thing == A_MOUNT)
 	{
-		take_step(psprintf("^%s", path));
+		take_step(psprintf("mount %s", path));
 		if (layout->refused_by[0] != '\0')
 			kept = psprintf("%s/1259", path);
 	}
 	if (layout->thing == A_LINK)
 	{
-		take_step(psprintf("@%s=elsewhere", path));
+		take_step(psprintf("link %s to elsewhere", path));
 		kept = "elsewhere/1259";
 	}
 	if (layout->thing == AN_UNLOGGED_TABLE)
 	{
-		take_step(psprintf("+%s=old", path));
-		take_step(psprintf("+%s_init=old", path));
+		take_step(psprintf("create %s with text old", path));
+		take_step(psprintf("create %s_init with text old", path));
 	}
 	if (has_second_tablespace(layout))
 	{
-		take_step(psprintf("+%s/" TABLESPACE_VERSION_DIRECTORY "/5/7=old", path));
-		take_step(psprintf("@data/pg_tblspc/7=%s", path));
+		take_step(psprintf("create %s/" TABLESPACE_VERSION_DIRECTORY "/5/7 with text old", path));
+		take_step(psprintf("link data/pg_tblspc/7 to %s", path));
 		take_step("?FROM pg_tablespace* => oid=9,path=$HOST/far9|oid=7,path=$HOST/far7");
 	}
 	take_step("?oid = $1::oid <7> => path=$HOST/far7");
 	take_step("?oid = $1::oid <9> => path=$HOST/far9");
 	take_step("?pg_ls_dir => " SIZE(0, DATA_BYTES) "|" SIZE(9, SPACE_BYTES) "|" SIZE(7, SECOND_BYTES));
-	take_step(psprintf("+%s=foreign", kept));
+	take_step(psprintf("create %s with text foreign", kept));
 	return kept;
 }
 
@@ -88,14 +88,15 @@ test_join(void **state)
 		const char *kept = make_layout(layout);
 
 		/* A directory that each start empties goes with the old data. */
-		take_step(psprintf("=%s=foreign", after(kept, "data/pg_notify") ? "data.old.*/pg_notify/notes" : kept));
+		take_step(psprintf("expect file %s with text foreign",
+						   after(kept, "data/pg_notify") ? "data.old.*/pg_notify/notes" : kept));
 		take_step("--replace-data");
 		if (!is_refused_by(layout, 'j'))
 		{
-			take_step("=data/base/1/1259=new");
-			take_step("=data/pg_tblspc/9/" TABLESPACE_VERSION_DIRECTORY "/5/2619=new");
-			take_step("=data.old.*/pg_tblspc/9/" TABLESPACE_VERSION_DIRECTORY "/5/2619=old");
-			take_step("=data.old.*/pg_wal/000000010000000000000001=old");
+			take_step("expect file data/base/1/1259 with text new");
+			take_step("expect file data/pg_tblspc/9/" TABLESPACE_VERSION_DIRECTORY "/5/2619 with text new");
+			take_step("expect file data.old.*/pg_tblspc/9/" TABLESPACE_VERSION_DIRECTORY "/5/2619 with text old");
+			take_step("expect file data.old.*/pg_wal/000000010000000000000001 with text old");
 		}
 		host_check(layout->path, host_run(ctl_commands_join),
 				   !is_refused_by(layout, 'j') ? "done: " : layout->thing == A_FULL_VOLUME ? "refused: *no room" :
@@ -107,8 +108,9 @@ static void
 test_refusals_of_join(void **state)
 {
 	static const Case cases[] = {
-		{"refused: *\"*/base/one\" is not*Also, \"*/pg_xact/two\" is not*Also, \"*/dumps\" is a mount point",
-		{"--replace-data", "+data/base/one", "+data/pg_xact/two", "^data/dumps"}}
+		CASE("row 1",
+			 "refused: *\"*/base/one\" is not*Also, \"*/pg_xact/two\" is not*Also, \"*/dumps\" is a mount point",
+			 "--replace-data", "create data/base/one", "create data/pg_xact/two", "mount data/dumps")
 	};
 
 	present_layout = NULL;
@@ -118,7 +120,7 @@ test_refusals_of_join(void **state)
 		(void) make_layout(&layouts[0]);
 		take_step("--replace-data");
 		for (int i = 0; i < count; i++)
-			take_step(psprintf("+data/base/dump%d", i));
+			take_step(psprintf("create data/base/dump%d", i));
 		host_check("many files", strstr(host_run(ctl_commands_join), "There may be more") ? "cut" : "whole",
 				   count == 30 ? "cut" : "whole");
 	}
@@ -171,7 +173,7 @@ test_reinit(void **state)
 
 		(void) make_layout(layout);
 		take_step("--dry-run");
-		take_step("%pg_leader.clone_check_room = off");
+		take_step("configure pg_leader.clone_check_room = off");
 		host_check(layout->path, host_run(ctl_commands_reinit), "done: ");
 	}
 }
@@ -198,9 +200,9 @@ upgrade_files(Ctl *ctl)
 		ctl_upgrade_verify_layout(&upgrade);
 	if (holds("clone fails"))
 		ctl_upgrade_clone(&upgrade, &member);
-	take_step(psprintf("+%s=new", ctl_upgrade_new_file(&upgrade, "global/1262")));
-	take_step(psprintf("+%s=new", ctl_upgrade_new_file(&upgrade, "base/1/1259")));
-	take_step(psprintf("+%s=new", ctl_upgrade_new_file(&upgrade, "pg_wal/000000030000000000000009")));
+	take_step(psprintf("create %s with text new", ctl_upgrade_new_file(&upgrade, "global/1262")));
+	take_step(psprintf("create %s with text new", ctl_upgrade_new_file(&upgrade, "base/1/1259")));
+	take_step(psprintf("create %s with text new", ctl_upgrade_new_file(&upgrade, "pg_wal/000000030000000000000009")));
 	ctl_upgrade_tree_make(ctl_upgrade_new_file(&upgrade, "pg_stat"));
 	ctl_file_rename(on_host("data/global"), ctl_upgrade_path(&upgrade, WORK_SEALED));
 	ctl_upgrade_record(&upgrade, UPGRADE_LEAVING);
@@ -219,7 +221,7 @@ test_upgrade(void **state)
 	{
 		const char *expected = "done: ";
 
-		take_step(psprintf("=%s=foreign", make_layout(layout)));
+		take_step(psprintf("expect file %s with text foreign", make_layout(layout)));
 		if (layout->thing == A_FULL_VOLUME || layout->thing == A_TIGHT_VOLUME)
 		{
 			take_step("clone fails");
@@ -229,10 +231,10 @@ test_upgrade(void **state)
 			expected = "refused: *cannot upgrade";
 		else
 		{
-			take_step("=data/base/1/1259=new");
-			take_step("!" IN_SPACE);
-			take_step("!wal/000000010000000000000001");
-			take_step("!data/" UPGRADE_DIRECTORY "/" WORK_OLD);
+			take_step("expect file data/base/1/1259 with text new");
+			take_step("expect no file " IN_SPACE);
+			take_step("expect no file wal/000000010000000000000001");
+			take_step("expect no file data/" UPGRADE_DIRECTORY "/" WORK_OLD);
 		}
 		host_check(layout->path, host_run(upgrade_files), expected);
 	}
@@ -258,8 +260,8 @@ test_upgrade_without_its_check(void **state)
 		if (i % 2 == 1)
 		{
 			take_step("--undo");
-			take_step(psprintf("=%s=foreign", kept));
-			take_step("=data/pg_tblspc/9/" TABLESPACE_VERSION_DIRECTORY "/5/2619=old");
+			take_step(psprintf("expect file %s with text foreign", kept));
+			take_step("expect file data/pg_tblspc/9/" TABLESPACE_VERSION_DIRECTORY "/5/2619 with text old");
 		}
 		outcome = host_run(upgrade_files);
 		host_check(layout->path, nftw(host, is_foreign_file, 16, FTW_PHYS) == 1 ? outcome : "lost", "done: ");

@@ -19,9 +19,9 @@
 #define UNHEARD		STATUS("streaming", "voter", "")
 #define OWN_ROW		"?address FROM pg_leader_nodes WHERE is_self => node_id=1,address=h1"
 #define IS_MEMBER	OWN_ROW, "?lower(address) = lower($2) => row="
-#define LEFT_FILE	"+data/pg_leader.conf=pg_leaderctl.leaving = 'standby'"
-#define HELD_SEGMENT "+data/" HELD_IN_DATA "/000000010000000000000001"
-#define COPY_OF_SLOT "+data/pg_replslot/copy/" SLOT_LABEL_FILE "=" SLOT_COPY_LABEL
+#define LEFT_FILE	"create data/pg_leader.conf with text pg_leaderctl.leaving = 'standby'"
+#define HELD_SEGMENT "create data/" HELD_IN_DATA "/000000010000000000000001"
+#define COPY_OF_SLOT "create data/pg_replslot/copy/" SLOT_LABEL_FILE " with text " SLOT_COPY_LABEL
 
 static const char *const node[] = {
 	A_NODE, RUNNING, "?pg_stat_wal_receiver => replayed=0/1,is_streaming=t",
@@ -50,39 +50,42 @@ static void
 test_server_has_to_be_a_node(void **state)
 {
 	static const Case cases[] = {
-		{"refused: *not a data directory", {"-data/PG_VERSION"}},
-		{"refused: *major upgrade", {UPGRADING, "-data/global"}},
-		{"refused: *failover is off", {"%pg_leader.failover = off"}},
-		{"refused: *another pg_leaderctl", {"#node/"}},
-		{"refused: *server of a container", {"in a container"}},
-		{"refused: *has been part of a cluster", {"+data/postgresql.conf"}},
-		{
-			"done: *nothing to do",
-			{"+data/postgresql.conf", "-data/" TIMELINE_FILE, "+data/pg_leader.conf", "=data/pg_leader.conf"}
-		},
-		{
-			"done: *nothing to do",
-			{"+data/postgresql.conf", "-data/" TIMELINE_FILE, LEFT_FILE, "!data/pg_leader.conf"}
-		},
-		{
-			"done: *nothing to do",
-			{"+data/postgresql.conf", "-data/" TIMELINE_FILE, LEFT_FILE, "--dry-run", "=data/pg_leader.conf"}
-		},
-		{"refused: *archive may lack", {"+data/pg_wal/" HELD_DIRECTORY_NAME "/000000090000000000000001"}},
-		{"refused: *in use by a server", {STOPPED, "#node/state/" STATE_LOCK_NAME}},
-		{"refused: *archive may lack", {HELD_SEGMENT}},
-		{
-			"done: *witness is stopped",
-			{"%pg_leader.failover = off", "%pg_leader.witness = on", STATUS("", "replica", "0")}
-		},
-		{"done: *nothing to do", {"+data/postgresql.conf", "-data/" TIMELINE_FILE}},
-		{
-			"done: *nothing to do",
-			{
-				"+data/postgresql.conf=include pg_leader.conf", "-data/" TIMELINE_FILE,
-				"+data/pg_leader.conf=# pg_leaderctl.leaving", "=data/pg_leader.conf"
-			}
-		}
+		CASE("row 1",
+			 "refused: *not a data directory", "remove data/PG_VERSION"),
+		CASE("row 2",
+			 "refused: *major upgrade", UPGRADING, "remove data/global"),
+		CASE("row 3",
+			 "refused: *failover is off", "configure pg_leader.failover = off"),
+		CASE("row 4",
+			 "refused: *another pg_leaderctl", "lock node/"),
+		CASE("row 5",
+			 "refused: *server of a container", "in a container"),
+		CASE("row 6",
+			 "refused: *has been part of a cluster", "create data/postgresql.conf"),
+		CASE("row 7",
+			 "done: *nothing to do", "create data/postgresql.conf", "remove data/" TIMELINE_FILE,
+			 "create data/pg_leader.conf", "expect file data/pg_leader.conf"),
+		CASE("row 8",
+			 "done: *nothing to do", "create data/postgresql.conf", "remove data/" TIMELINE_FILE, LEFT_FILE,
+			 "expect no file data/pg_leader.conf"),
+		CASE("row 9",
+			 "done: *nothing to do", "create data/postgresql.conf", "remove data/" TIMELINE_FILE, LEFT_FILE,
+			 "--dry-run", "expect file data/pg_leader.conf"),
+		CASE("row 10",
+			 "refused: *archive may lack", "create data/pg_wal/" HELD_DIRECTORY_NAME "/000000090000000000000001"),
+		CASE("row 11",
+			 "refused: *in use by a server", STOPPED, "lock node/state/" STATE_LOCK_NAME),
+		CASE("row 12",
+			 "refused: *archive may lack", HELD_SEGMENT),
+		CASE("row 13",
+			 "done: *witness is stopped", "configure pg_leader.failover = off", "configure pg_leader.witness = on",
+			 STATUS("", "replica", "0")),
+		CASE("row 14",
+			 "done: *nothing to do", "create data/postgresql.conf", "remove data/" TIMELINE_FILE),
+		CASE("row 15",
+			 "done: *nothing to do", "create data/postgresql.conf with text include pg_leader.conf",
+			 "remove data/" TIMELINE_FILE, "create data/pg_leader.conf with text # pg_leaderctl.leaving",
+			 "expect file data/pg_leader.conf")
 	};
 
 	RUN_CASES(ctl_commands_leave, node, NULL, cases);
@@ -92,43 +95,84 @@ static void
 test_primary(void **state)
 {
 	static const char *const primary[] = {
-		STATUS("primary", "voter", "1"), ONE_VOTER, "+data/standby.signal=" GUARD_SENTINEL, STATE "shut down",
-		"state=7 1 121", "?pg_leader.state_directory => path=../node/state", NULL
+		STATUS("primary", "voter", "1"), ONE_VOTER, "create data/standby.signal with text " GUARD_SENTINEL,
+		STATE "shut down", "write state of cluster 7, node 1, roles replica voter replica",
+		"?pg_leader.state_directory => path=../node/state", NULL
 	};
 	static const Case cases[] = {
-		{"done: *<hold>*<start after changes>*DROP EXTENSION*plain primary", {"!data/standby.signal", "!node/state"}},
-		{"done: *nothing was changed", {"--dry-run", "=node/state/state", "=data/standby.signal"}},
-		{"refused: *did not stop as the primary", {"at hold: " STATE "shut down in recovery"}},
-		{"refused: *did not stop as the primary", {"at hold: " STATE "in production"}},
-		{"failed: *did not stop as the primary", {"at hold: +data/standby.signal", "=node/state/state"}},
-		{"refused: *did not stop as the only voter", {"state=7 1 122"}},
-		{"refused: *did not stop as the only voter", {"state=7 1 221"}},
-		{"refused: *did not stop as the only voter", {"-node/state/state"}},
-		{"refused: *did not stop as the only voter", {"-node/state/members.0"}},
-		{"refused: *did not stop as the only voter", {"state=7 1 123"}},
-		{"refused: *did not stop as the only voter", {"state=7 0 121"}},
-		{"done: *plain primary", {"state=7 1 021"}},
-		{"refused: *did not stop as the only voter", {"present roles=121", "state=7 1 122"}},
-		{"refused: *did not stop as the only voter", {"list number=1", "state=7 1 122"}},
-		{"done: *plain primary", {"state=7 1 222", "list number=1", "state=7 1 121"}},
-		{"refused: *did not stop as the only voter", {"fixed list=2", "state=7 1 121"}},
-		{"done: *plain primary", {"fixed list=1", "state=7 0"}},
-		{"failed: *did not stop as the only voter", {"at hold: state=7 1 122", "=data/standby.signal"}},
-		{"refused: *would not start", {"trial fails", VOTERS, "--yes", "~_node(", "~<hold"}},
-		{"refused: *ends automatic failover", {VOTERS, "no --yes"}},
-		{"refused: *changed the membership meanwhile*roles back", {VOTERS, "--yes"}},
-		{
-			"refused: *could not make the other nodes replicas",
-			{VOTERS, "--yes", "&demote=_node(*'replica'::text", "at demote: own is lost", "~<demote>*<demote>"}
-		},
-		{"failed: *is a standby", {"?AS is_standby => is_standby=t", "=data/" OWN_CONFIG_FILE}},
-		{"done: ", {COPY_OF_SLOT, "=data/pg_replslot/copy", "!data/pg_replslot/copy/" SLOT_LABEL_FILE}},
-		{"done: *would end failover", {VOTERS, "--dry-run", "~is down"}},
-		{"done: *node 2 is down", {VOTERS, "--dry-run", "?SELECT node_id, reachable => node_id=2,reachable=f"}},
-		{"refused: *no other primary was found", {"?pg_leader.state_directory => error"}},
-		{"refused: *no other primary was found", {"?SELECT node_id, reachable => error"}},
-		{"refused: *no other primary was found", {VOTERS, "&ask=<> 'replica'", "at ask: own is lost"}},
-		{"refused: *needs version 0.3", {"?SELECT server_state => error"}}
+		CASE("row 16",
+			 "done: *<hold>*<start after changes>*DROP EXTENSION*plain primary", "expect no file data/standby.signal",
+			 "expect no file node/state"),
+		CASE("row 17",
+			 "done: *nothing was changed", "--dry-run", "expect file node/state/state",
+			 "expect file data/standby.signal"),
+		CASE("row 18",
+			 "refused: *did not stop as the primary", "at hold: " STATE "shut down in recovery"),
+		CASE("row 19",
+			 "refused: *did not stop as the primary", "at hold: " STATE "in production"),
+		CASE("row 20",
+			 "failed: *did not stop as the primary", "at hold: create data/standby.signal",
+			 "expect file node/state/state"),
+		CASE("row 21",
+			 "refused: *did not stop as the only voter", "write state of cluster 7, node 1, roles replica voter voter"),
+		CASE("row 22",
+			 "refused: *did not stop as the only voter", "write state of cluster 7, node 1, roles voter voter replica"),
+		CASE("row 23",
+			 "refused: *did not stop as the only voter", "remove node/state/state"),
+		CASE("row 24",
+			 "refused: *did not stop as the only voter", "remove node/state/members.0"),
+		CASE("row 25",
+			 "refused: *did not stop as the only voter",
+			 "write state of cluster 7, node 1, roles replica voter witness"),
+		CASE("row 26",
+			 "refused: *did not stop as the only voter",
+			 "write state of cluster 7, node 0, roles replica voter replica"),
+		CASE("row 27",
+			 "done: *plain primary", "write state of cluster 7, node 1, roles removed voter replica"),
+		CASE("row 28",
+			 "refused: *did not stop as the only voter", "present roles=replica voter replica",
+			 "write state of cluster 7, node 1, roles replica voter voter"),
+		CASE("row 29",
+			 "refused: *did not stop as the only voter", "list number=1",
+			 "write state of cluster 7, node 1, roles replica voter voter"),
+		CASE("row 30",
+			 "done: *plain primary", "write state of cluster 7, node 1, roles voter voter voter", "list number=1",
+			 "write state of cluster 7, node 1, roles replica voter replica"),
+		CASE("row 31",
+			 "refused: *did not stop as the only voter", "fixed list=2",
+			 "write state of cluster 7, node 1, roles replica voter replica"),
+		CASE("row 32",
+			 "done: *plain primary", "fixed list=1", "write state of cluster 7, node 0"),
+		CASE("row 33",
+			 "failed: *did not stop as the only voter",
+			 "at hold: write state of cluster 7, node 1, roles replica voter voter", "expect file data/standby.signal"),
+		CASE("row 34",
+			 "refused: *would not start", "trial fails", VOTERS, "--yes", "expect no output _node(",
+			 "expect no output <hold"),
+		CASE("row 35",
+			 "refused: *ends automatic failover", VOTERS, "no --yes"),
+		CASE("row 36",
+			 "refused: *changed the membership meanwhile*roles back", VOTERS, "--yes"),
+		CASE("row 37",
+			 "refused: *could not make the other nodes replicas", VOTERS, "--yes", "&demote=_node(*'replica'::text",
+			 "at demote: own is lost", "expect no output <demote>*<demote>"),
+		CASE("row 38",
+			 "failed: *is a standby", "?AS is_standby => is_standby=t", "expect file data/" OWN_CONFIG_FILE),
+		CASE("row 39",
+			 "done: ", COPY_OF_SLOT, "expect file data/pg_replslot/copy",
+			 "expect no file data/pg_replslot/copy/" SLOT_LABEL_FILE),
+		CASE("row 40",
+			 "done: *would end failover", VOTERS, "--dry-run", "expect no output is down"),
+		CASE("row 41",
+			 "done: *node 2 is down", VOTERS, "--dry-run", "?SELECT node_id, reachable => node_id=2,reachable=f"),
+		CASE("row 42",
+			 "refused: *no other primary was found", "?pg_leader.state_directory => error"),
+		CASE("row 43",
+			 "refused: *no other primary was found", "?SELECT node_id, reachable => error"),
+		CASE("row 44",
+			 "refused: *no other primary was found", VOTERS, "&ask=<> 'replica'", "at ask: own is lost"),
+		CASE("row 45",
+			 "refused: *needs version 0.3", "?SELECT server_state => error")
 	};
 
 	RUN_CASES(ctl_commands_leave, node, primary, cases);
@@ -142,49 +186,86 @@ test_standby(void **state)
 		"?has_function_privilege => row=", NULL
 	};
 	static const Case cases[] = {
-		{"done: *<trial>*<hold>*as a plain server*plain standby", {"=data/standby.signal"}},
-		{"done: ", {"!data/" TIMELINE_FILE, "!node/secret", "!data/" OWN_CONFIG_FILE}},
-		{"done: ", {"at hold: -data/standby.signal", "=data/standby.signal"}},
-		{"done: ", {"at hold: +data/standby.signal=" GUARD_SENTINEL, "=data/standby.signal"}},
-		{"refused: *no other primary was found", {"no primary"}},
-		{"refused: *no other primary was found", {"+data/standby.signal=" GUARD_SENTINEL}},
-		{"refused: *no other primary was found", {STATUS("starting", "voter", "0")}},
-		{"refused: *ends automatic failover", {VOTERS, "no --yes"}},
-		{"refused: *does not hear the primary", {VOTERS, STATUS("streaming", "voter", "2"), "--yes"}},
-		{"refused: *does not hear the primary", {VOTERS, STATUS("streaming", "voter", ""), "--yes"}},
-		{"refused: *cannot leave before the primary", {VOTERS, "?has_function_privilege =>"}},
-		{"done: *plain standby", {VOTERS, STATUS("streaming", "removed", "")}},
-		{"done: *no longer a member", {VOTERS, OWN_ROW}},
-		{"refused: *could not start", {"start fails"}},
+		CASE("row 46",
+			 "done: *<trial>*<hold>*as a plain server*plain standby", "expect file data/standby.signal"),
+		CASE("row 47",
+			 "done: ", "expect no file data/" TIMELINE_FILE, "expect no file node/secret",
+			 "expect no file data/" OWN_CONFIG_FILE),
+		CASE("row 48",
+			 "done: ", "at hold: remove data/standby.signal", "expect file data/standby.signal"),
+		CASE("row 49",
+			 "done: ", "at hold: create data/standby.signal with text " GUARD_SENTINEL,
+			 "expect file data/standby.signal"),
+		CASE("row 50",
+			 "refused: *no other primary was found", "no primary"),
+		CASE("row 51",
+			 "refused: *no other primary was found", "create data/standby.signal with text " GUARD_SENTINEL),
+		CASE("row 52",
+			 "refused: *no other primary was found", STATUS("starting", "voter", "0")),
+		CASE("row 53",
+			 "refused: *ends automatic failover", VOTERS, "no --yes"),
+		CASE("row 54",
+			 "refused: *does not hear the primary", VOTERS, STATUS("streaming", "voter", "2"), "--yes"),
+		CASE("row 55",
+			 "refused: *does not hear the primary", VOTERS, STATUS("streaming", "voter", ""), "--yes"),
+		CASE("row 56",
+			 "refused: *cannot leave before the primary", VOTERS, "?has_function_privilege =>"),
+		CASE("row 57",
+			 "done: *plain standby", VOTERS, STATUS("streaming", "removed", "")),
+		CASE("row 58",
+			 "done: *no longer a member", VOTERS, OWN_ROW),
+		CASE("row 59",
+			 "refused: *could not start", "start fails"),
 
 		/* Only pg_leader's own files go. */
-		{"done: ", {COPY_OF_SLOT, "!data/pg_replslot/*"}},
-		{"done: ", {"+data/pg_replslot/a/state", COPY_OF_SLOT, "!data/pg_replslot/copy"}},
-		{"done: ", {"+data/pg_leader.notes", "=data/pg_leader.notes", "+node/notes", "=node/notes"}},
-		{"done: ", {"+data/pg_replslot/own/state", "=data/pg_replslot/own/state"}},
-		{"done: ", {"+data/pg_replslot/own/" SLOT_LABEL_FILE "=own\n", "=data/pg_replslot/own"}},
-		{"done: ", {"+node/state/notes", "=node/state/notes", "!node/state/state"}},
-		{"done: ", {"+node/pgpass", "=node/pgpass", "+data/pg_leader.saved/wal", "=data/pg_leader.saved/wal"}},
-		{"done: *is in use, and is not removed", {"#node/state/" STATE_LOCK_NAME, "=node/state/state"}},
-		{"done: ", {"+node/state/" STATE_LOCK_NAME, "!node/state"}},
-		{"done: *plain standby", {"primary is lost", "at pause: no primary is lost"}},
-		{"refused: *needs version 0.3", {VOTERS, "?SELECT server_state => error"}},
-		{"refused: *ends automatic failover", {VOTERS, IS_MEMBER, "no --yes"}},
-		{"done: *no longer a member", {VOTERS, OWN_ROW, STATUS("streaming", "voter", "")}},
-		{"refused: *ends automatic", {VOTERS, UNHEARD, "at pause: " STATUS("streaming", "voter", "0"), "no --yes"}},
-		{"refused: *could not get an answer", {VOTERS, UNHEARD, "at pause: primary is lost"}},
-		{"refused: *no other primary was found", {VOTERS, UNHEARD, "at pause: own is lost"}},
-		{"refused: *no other primary was found", {VOTERS, "&ask=WHERE is_self", "at ask: own is lost"}},
-		{
-			"refused: *could not get an answer",
-			{VOTERS, "?has_function_privilege => error", "&ask=has_function_privilege", "at ask: primary is lost"}
-		},
-		{
-			"done: *plain standby",
-			{VOTERS, "?has_function_privilege =>", "&ask=has_function_priv", "at ask: plain primary"}
-		},
-		{"refused: *could not get an answer", {VOTERS, "primary is down"}},
-		{"refused: *cannot leave before the primary", {VOTERS, "primary is down", "login is refused"}}
+		CASE("row 60",
+			 "done: ", COPY_OF_SLOT, "expect no file data/pg_replslot/*"),
+		CASE("row 61",
+			 "done: ", "create data/pg_replslot/a/state", COPY_OF_SLOT, "expect no file data/pg_replslot/copy"),
+		CASE("row 62",
+			 "done: ", "create data/pg_leader.notes", "expect file data/pg_leader.notes", "create node/notes",
+			 "expect file node/notes"),
+		CASE("row 63",
+			 "done: ", "create data/pg_replslot/own/state", "expect file data/pg_replslot/own/state"),
+		CASE("row 64",
+			 "done: ", "create data/pg_replslot/own/" SLOT_LABEL_FILE " with text own\n",
+			 "expect file data/pg_replslot/own"),
+		CASE("row 65",
+			 "done: ", "create node/state/notes", "expect file node/state/notes", "expect no file node/state/state"),
+		CASE("row 66",
+			 "done: ", "create node/pgpass", "expect file node/pgpass", "create data/pg_leader.saved/wal",
+			 "expect file data/pg_leader.saved/wal"),
+		CASE("row 67",
+			 "done: *is in use, and is not removed", "lock node/state/" STATE_LOCK_NAME,
+			 "expect file node/state/state"),
+		CASE("row 68",
+			 "done: ", "create node/state/" STATE_LOCK_NAME, "expect no file node/state"),
+		CASE("row 69",
+			 "done: *plain standby", "primary is lost", "at pause: no primary is lost"),
+		CASE("row 70",
+			 "refused: *needs version 0.3", VOTERS, "?SELECT server_state => error"),
+		CASE("row 71",
+			 "refused: *ends automatic failover", VOTERS, IS_MEMBER, "no --yes"),
+		CASE("row 72",
+			 "done: *no longer a member", VOTERS, OWN_ROW, STATUS("streaming", "voter", "")),
+		CASE("row 73",
+			 "refused: *ends automatic", VOTERS, UNHEARD, "at pause: " STATUS("streaming", "voter", "0"), "no --yes"),
+		CASE("row 74",
+			 "refused: *could not get an answer", VOTERS, UNHEARD, "at pause: primary is lost"),
+		CASE("row 75",
+			 "refused: *no other primary was found", VOTERS, UNHEARD, "at pause: own is lost"),
+		CASE("row 76",
+			 "refused: *no other primary was found", VOTERS, "&ask=WHERE is_self", "at ask: own is lost"),
+		CASE("row 77",
+			 "refused: *could not get an answer", VOTERS, "?has_function_privilege => error",
+			 "&ask=has_function_privilege", "at ask: primary is lost"),
+		CASE("row 78",
+			 "done: *plain standby", VOTERS, "?has_function_privilege =>", "&ask=has_function_priv",
+			 "at ask: plain primary"),
+		CASE("row 79",
+			 "refused: *could not get an answer", VOTERS, "primary is down"),
+		CASE("row 80",
+			 "refused: *cannot leave before the primary", VOTERS, "primary is down", "login is refused")
 	};
 
 	RUN_CASES(ctl_commands_leave, node, standby, cases);
@@ -194,13 +275,20 @@ test_standby(void **state)
 static void
 test_repeated_run(void **state)
 {
-	static const char *const half_left[] = {"+data/postgresql.conf", STOPPED,
-	"+data/standby.signal=" GUARD_SENTINEL, NULL};
+	static const char *const half_left[] = {"create data/postgresql.conf", STOPPED,
+	"create data/standby.signal with text " GUARD_SENTINEL, NULL};
 	static const Case cases[] = {
-		{"done: *plain primary", {"%pg_leaderctl.leaving = 'primary'", "!data/standby.signal"}},
-		{"done: *plain standby", {"%pg_leaderctl.leaving = 'standby'", "=data/standby.signal"}},
-		{"done: *plain standby", {"%pg_leaderctl.leaving = 'standby'", "-data/standby.signal", "=data/standby.signal"}},
-		{"done: ", {"%pg_leaderctl.leaving = 'primary'", "+data/standby.signal", "=data/standby.signal"}}
+		CASE("row 81",
+			 "done: *plain primary", "configure pg_leaderctl.leaving = 'primary'",
+			 "expect no file data/standby.signal"),
+		CASE("row 82",
+			 "done: *plain standby", "configure pg_leaderctl.leaving = 'standby'", "expect file data/standby.signal"),
+		CASE("row 83",
+			 "done: *plain standby", "configure pg_leaderctl.leaving = 'standby'", "remove data/standby.signal",
+			 "expect file data/standby.signal"),
+		CASE("row 84",
+			 "done: ", "configure pg_leaderctl.leaving = 'primary'", "create data/standby.signal",
+			 "expect file data/standby.signal")
 	};
 
 	RUN_CASES(ctl_commands_leave, node, half_left, cases);
@@ -209,14 +297,20 @@ test_repeated_run(void **state)
 static void
 test_witness(void **state)
 {
-	static const char *const witness[] = {"%pg_leader.witness = on", NULL};
+	static const char *const witness[] = {"configure pg_leader.witness = on", NULL};
 	static const Case cases[] = {
-		{"done: *witness is stopped", {STATUS("", "replica", "0"), "!data/postmaster.pid"}},
-		{"done: *witness is stopped", {STATUS("", "removed", "0")}},
-		{"refused: *may still need this witness*on a node with data", {STATUS("", "witness", "0")}},
-		{"refused: *may still need this witness*on a node with data", {STATUS("", "witness", "0"), "--yes"}},
-		{"refused: *may still need this witness*add --yes", {STATUS("", "witness", ""), "no --yes"}},
-		{"done: *witness is stopped", {STATUS("", "witness", ""), "--yes"}}
+		CASE("row 85",
+			 "done: *witness is stopped", STATUS("", "replica", "0"), "expect no file data/postmaster.pid"),
+		CASE("row 86",
+			 "done: *witness is stopped", STATUS("", "removed", "0")),
+		CASE("row 87",
+			 "refused: *may still need this witness*on a node with data", STATUS("", "witness", "0")),
+		CASE("row 88",
+			 "refused: *may still need this witness*on a node with data", STATUS("", "witness", "0"), "--yes"),
+		CASE("row 89",
+			 "refused: *may still need this witness*add --yes", STATUS("", "witness", ""), "no --yes"),
+		CASE("row 90",
+			 "done: *witness is stopped", STATUS("", "witness", ""), "--yes")
 	};
 
 	RUN_CASES(ctl_commands_leave, node, witness, cases);
@@ -254,29 +348,36 @@ test_standby_has_to_be_able_to_stream(void **state)
 		BEHIND("recovering", "1/0"), ONE_VOTER, "&stream=primary: START_REPLICATION 0/FFFFFFFF TIMELINE 2", NULL
 	};
 	static const Case cases[] = {
-		{"done: *<stream>*plain standby"},
-		{"refused: *could not stream*reinit", {"?START_REPLICATION => error"}},
-		{"refused: *could not stream*reinit", {"?START_REPLICATION => error", "--yes", "plain primary"}},
-		{"refused: *could not stream", {"streamed bytes=-1"}},
-		{"refused: *could not stream", {"streamed bytes=0", "at wait: streamed bytes=-1"}},
-		{"done: *plain standby", {"streamed bytes=-1", "timeline ends"}},
-		{"refused: *could not get an answer", {"streamed bytes=-2", "at stream: primary is lost"}},
-		{"done: *plain standby", {BEHIND("streaming", "1/0"), "~<stream"}},
-		{"refused: *no other primary was found", {BEHIND("recovering", "")}},
-		{"refused: *no other primary was found", {"own is lost"}},
-		{
-			"failed: *has left the cluster, but does not stream",
-			{"?pg_stat_wal_receiver => replayed=0/1,is_streaming=f"}
-		},
-		{"done: *plain standby", {REPLAYED("0/1", "f"), "at pause: at pause: at pause: " REPLAYED("0/1", "t")}},
-		{"done: *plain standby", {"--timeout=0", REPLAYED("0/1", "f"), "at pause: " REPLAYED("0/1", "t")}},
-		{
-			"done: *plain standby",
-			{
-				"--timeout=1", REPLAYED("0/1", "f"), "at pause: " REPLAYED("0/2", "f"),
-				"at pause: at pause: " REPLAYED("0/2", "t")
-			}
-		}
+		CASE("row 91",
+			 "done: *<stream>*plain standby"),
+		CASE("row 92",
+			 "refused: *could not stream*reinit", "?START_REPLICATION => error"),
+		CASE("row 93",
+			 "refused: *could not stream*reinit", "?START_REPLICATION => error", "--yes", "plain primary"),
+		CASE("row 94",
+			 "refused: *could not stream", "streamed bytes=-1"),
+		CASE("row 95",
+			 "refused: *could not stream", "streamed bytes=0", "at wait: streamed bytes=-1"),
+		CASE("row 96",
+			 "done: *plain standby", "streamed bytes=-1", "timeline ends"),
+		CASE("row 97",
+			 "refused: *could not get an answer", "streamed bytes=-2", "at stream: primary is lost"),
+		CASE("row 98",
+			 "done: *plain standby", BEHIND("streaming", "1/0"), "expect no output <stream"),
+		CASE("row 99",
+			 "refused: *no other primary was found", BEHIND("recovering", "")),
+		CASE("row 100",
+			 "refused: *no other primary was found", "own is lost"),
+		CASE("row 101",
+			 "failed: *has left the cluster, but does not stream",
+			 "?pg_stat_wal_receiver => replayed=0/1,is_streaming=f"),
+		CASE("row 102",
+			 "done: *plain standby", REPLAYED("0/1", "f"), "at pause: at pause: at pause: " REPLAYED("0/1", "t")),
+		CASE("row 103",
+			 "done: *plain standby", "--timeout=0", REPLAYED("0/1", "f"), "at pause: " REPLAYED("0/1", "t")),
+		CASE("row 104",
+			 "done: *plain standby", "--timeout=1", REPLAYED("0/1", "f"), "at pause: " REPLAYED("0/2", "f"),
+			 "at pause: at pause: " REPLAYED("0/2", "t"))
 	};
 
 	RUN_CASES(ctl_commands_leave, node, standby, cases);
@@ -299,67 +400,83 @@ test_failover_ends_before_the_server_leaves(void **state)
 		"&two copies=alter_cluster*<2>", NULL
 	};
 	static const Case cases[] = {
-		{"done: *<trial>*<demote>*<hold>*plain standby", {"at demote: " ONE_VOTER, "~<store", "~<one copy"}},
-		{"done: *<store>*<one copy>*<demote>", {"at demote: " ONE_VOTER, COPIES("2", "0")}},
-		{"done: *would end failover", {"--dry-run", "~<demote"}},
-		{"done: *plain standby", {"plain primary", "~<demote"}},
-		{"refused: *could not get an answer", {"?SELECT WHERE NOT pg_is_in_recovery =>", "~<demote"}},
-		{"refused: *could not get an answer", {"?SELECT node_id, reachable => error"}},
-		{"refused: *changed the membership meanwhile*<2> <voter>*<two copies>", {COPIES("2", "1"), "~<hold"}},
-		{"refused: *could not restore min_copies*min-copies 2", {COPIES("2", "1"), "?alter_cluster*<2> => error"}},
-		{"refused: *could not make the other nodes replicas", {NO_DEMOTION, "~<hold"}},
-		{"refused: *could not make", {COPIES("2", "1"), "?alter_cluster(NULL::boolean, 1) => error", "~<demote"}},
-		{"refused: *could not make*roles back", {"?alter_node*'replica'*<3> => error", TWO_OTHERS}},
-		{"done: *<2>*<3>*<hold>", {TWO_OTHERS, "at demote: at demote: " ONE_VOTER}},
-		{"refused: *roles back*<3> <witness>*<2> <voter>", {TWO_OTHERS}},
-		{
-			"done: *<ordered>",
-			{"at demote: " ONE_VOTER, "&ordered=NOT n.is_self AND wanted_role <> 'replica' ORDER BY reachable,"}
-		},
-		{"refused: *could not make", {COPIES("1", "0"), "?SELECT pg_leader_store_membership => error", "~<demote"}},
-		{"refused: *changed the membership", {"~<demote>*<demote>"}},
-		{"refused: *changed the membership*could not connect", {"at demote: primary is down", "~roles back"}},
-		{
-			"refused: *changed the membership*roles back",
-			{"at demote: primary is down", "at demote: at pause: no primary is down"}
-		},
-		{"refused: *could not make", {NO_DEMOTION, "at demote: at pause: plain primary"}},
-		{"refused: *could not start*roles back", {"at demote: " ONE_VOTER, "start fails"}},
+		CASE("row 105",
+			 "done: *<trial>*<demote>*<hold>*plain standby", "at demote: " ONE_VOTER, "expect no output <store",
+			 "expect no output <one copy"),
+		CASE("row 106",
+			 "done: *<store>*<one copy>*<demote>", "at demote: " ONE_VOTER, COPIES("2", "0")),
+		CASE("row 107",
+			 "done: *would end failover", "--dry-run", "expect no output <demote"),
+		CASE("row 108",
+			 "done: *plain standby", "plain primary", "expect no output <demote"),
+		CASE("row 109",
+			 "refused: *could not get an answer", "?SELECT WHERE NOT pg_is_in_recovery =>", "expect no output <demote"),
+		CASE("row 110",
+			 "refused: *could not get an answer", "?SELECT node_id, reachable => error"),
+		CASE("row 111",
+			 "refused: *changed the membership meanwhile*<2> <voter>*<two copies>", COPIES("2", "1"),
+			 "expect no output <hold"),
+		CASE("row 112",
+			 "refused: *could not restore min_copies*min-copies 2", COPIES("2", "1"), "?alter_cluster*<2> => error"),
+		CASE("row 113",
+			 "refused: *could not make the other nodes replicas", NO_DEMOTION, "expect no output <hold"),
+		CASE("row 114",
+			 "refused: *could not make", COPIES("2", "1"), "?alter_cluster(NULL::boolean, 1) => error",
+			 "expect no output <demote"),
+		CASE("row 115",
+			 "refused: *could not make*roles back", "?alter_node*'replica'*<3> => error", TWO_OTHERS),
+		CASE("row 116",
+			 "done: *<2>*<3>*<hold>", TWO_OTHERS, "at demote: at demote: " ONE_VOTER),
+		CASE("row 117",
+			 "refused: *roles back*<3> <witness>*<2> <voter>", TWO_OTHERS),
+		CASE("row 118",
+			 "done: *<ordered>", "at demote: " ONE_VOTER,
+			 "&ordered=NOT n.is_self AND wanted_role <> 'replica' ORDER BY reachable,"),
+		CASE("row 119",
+			 "refused: *could not make", COPIES("1", "0"), "?SELECT pg_leader_store_membership => error",
+			 "expect no output <demote"),
+		CASE("row 120",
+			 "refused: *changed the membership", "expect no output <demote>*<demote>"),
+		CASE("row 121",
+			 "refused: *changed the membership*could not connect", "at demote: primary is down",
+			 "expect no output roles back"),
+		CASE("row 122",
+			 "refused: *changed the membership*roles back", "at demote: primary is down",
+			 "at demote: at pause: no primary is down"),
+		CASE("row 123",
+			 "refused: *could not make", NO_DEMOTION, "at demote: at pause: plain primary"),
+		CASE("row 124",
+			 "refused: *could not start*roles back", "at demote: " ONE_VOTER, "start fails"),
 
 		/* The command on the primary's host has been faster. */
-		{"done: *plain standby", {NO_DEMOTION, "at demote: plain primary"}},
-		{"done: *<demote>*<search>\n<close primary>", {NO_DEMOTION, "at demote: plain primary", "trace connections"}},
-		{
-			"refused: *could not start",
-			{
-				"at demote: " ONE_VOTER, "start fails", "at hold: primary is down", "at hold: plain primary",
-				"~roles back", "~could not connect"
-			}
-		},
-		{
-			"done: *plain standby",
-			{
-				NO_DEMOTION, "at demote: no primary", "at demote: ?own: *wanted_role <> 'replica' => node_id=0",
-				"~<demote>*<search>*<search>"
-			}
-		},
-		{
-			"refused: *could not make",
-			{NO_DEMOTION, "at demote: plain primary", "at demote: timeline of the primary=4"}
-		},
-		{"done: ", {NO_DEMOTION, "at demote: ?own: *wanted_role <> 'replica' => node_id=0"}},
-		{
-			"refused: *could not make",
-			{NO_DEMOTION, "at demote: ?own: *wanted_role <> 'replica' => node_id=2"}
-		},
-		{"refused: *could not connect to the primary", {"at trial: primary is down"}},
-		{
-			"done: *<demote>",
-			{"at trial: primary is down", "at search: at search: no primary is down", "at demote: " ONE_VOTER}
-		},
-		{"refused: *could not make", {"at demote: primary is lost"}},
-		{"refused: *changed the membership", {"at demote: no primary"}},
-		{"done: ", {NO_DEMOTION, "at demote: no primary", "at pause: ?own: *wanted_role <> 'replica' => node_id=0"}}
+		CASE("row 125",
+			 "done: *plain standby", NO_DEMOTION, "at demote: plain primary"),
+		CASE("row 126",
+			 "done: *<demote>*<search>\n<close primary>", NO_DEMOTION, "at demote: plain primary", "trace connections"),
+		CASE("row 127",
+			 "refused: *could not start", "at demote: " ONE_VOTER, "start fails", "at hold: primary is down",
+			 "at hold: plain primary", "expect no output roles back", "expect no output could not connect"),
+		CASE("row 128",
+			 "done: *plain standby", NO_DEMOTION, "at demote: no primary",
+			 "at demote: ?own: *wanted_role <> 'replica' => node_id=0", "expect no output <demote>*<search>*<search>"),
+		CASE("row 129",
+			 "refused: *could not make", NO_DEMOTION, "at demote: plain primary",
+			 "at demote: timeline of the primary=4"),
+		CASE("row 130",
+			 "done: ", NO_DEMOTION, "at demote: ?own: *wanted_role <> 'replica' => node_id=0"),
+		CASE("row 131",
+			 "refused: *could not make", NO_DEMOTION, "at demote: ?own: *wanted_role <> 'replica' => node_id=2"),
+		CASE("row 132",
+			 "refused: *could not connect to the primary", "at trial: primary is down"),
+		CASE("row 133",
+			 "done: *<demote>", "at trial: primary is down", "at search: at search: no primary is down",
+			 "at demote: " ONE_VOTER),
+		CASE("row 134",
+			 "refused: *could not make", "at demote: primary is lost"),
+		CASE("row 135",
+			 "refused: *changed the membership", "at demote: no primary"),
+		CASE("row 136",
+			 "done: ", NO_DEMOTION, "at demote: no primary", "at pause: ?own: *wanted_role <> 'replica' => node_id=0")
 	};
 
 	RUN_CASES(ctl_commands_leave, node, standby, cases);
@@ -373,12 +490,19 @@ test_each_wait_ends_at_the_timeout(void **state)
 		"?has_function_privilege => row=", "&demote=SELECT*_node(*'replica'::text", "--timeout=3", NULL
 	};
 	static const Case cases[] = {
-		{"refused: *waited 3.0 s for the WAL that this node holds", {HELD_SEGMENT}},
-		{"refused: *waited 3.0 s for this server to hear the primary", {UNHEARD}},
-		{"refused: *waited 3.0 s for the primary", {"at trial: primary is down"}},
-		{"refused: *changed the membership*waited 3.0 s for a primary", {"at demote: primary is down"}},
-		{"refused: *waited 3.0 s for enough voters for min_copies", {COPIES("2", "1"), "?alter_cluster*<2> => error"}},
-		{"failed: *waited 3.0 s for this server to stream", {"at demote: " ONE_VOTER, REPLAYED("", "f")}}
+		CASE("row 137",
+			 "refused: *waited 3.0 s for the WAL that this node holds", HELD_SEGMENT),
+		CASE("row 138",
+			 "refused: *waited 3.0 s for this server to hear the primary", UNHEARD),
+		CASE("row 139",
+			 "refused: *waited 3.0 s for the primary", "at trial: primary is down"),
+		CASE("row 140",
+			 "refused: *changed the membership*waited 3.0 s for a primary", "at demote: primary is down"),
+		CASE("row 141",
+			 "refused: *waited 3.0 s for enough voters for min_copies", COPIES("2", "1"),
+			 "?alter_cluster*<2> => error"),
+		CASE("row 142",
+			 "failed: *waited 3.0 s for this server to stream", "at demote: " ONE_VOTER, REPLAYED("", "f"))
 	};
 
 	RUN_CASES(ctl_commands_leave, node, standby, cases);
@@ -389,9 +513,13 @@ test_order_of_the_changes(void **state)
 {
 	static const char *const standby[] = {STATUS("streaming", "voter", "0"), ONE_VOTER, "trace", NULL};
 	static const Case cases[] = {
-		{"done: *<hold>*<start*<remove node/state/state>*<remove data/" TIMELINE_FILE ">*<remove node/secret>"},
-		{"done: *to data/standby.signal>*.conf>*<start", {"at hold: -data/standby.signal", "~.conf>*standby.signal>"}},
-		{"done: *<rename data/pg_replslot/copy to data/pg_replslot/copy.tmp>*<start", {COPY_OF_SLOT}}
+		CASE("row 143",
+			 "done: *<hold>*<start*<remove node/state/state>*<remove data/" TIMELINE_FILE ">*<remove node/secret>"),
+		CASE("row 144",
+			 "done: *to data/standby.signal>*.conf>*<start", "at hold: remove data/standby.signal",
+			 "expect no output .conf>*standby.signal>"),
+		CASE("row 145",
+			 "done: *<rename data/pg_replslot/copy to data/pg_replslot/copy.tmp>*<start", COPY_OF_SLOT)
 	};
 
 	RUN_CASES(ctl_commands_leave, node, standby, cases);
@@ -411,18 +539,25 @@ test_settings_of_a_plain_standby(void **state)
 {
 	static const char *const standby[] = {STATUS("streaming", "voter", "0"), ONE_VOTER, NULL};
 	static const Case cases[] = {
-		{"done: *<host=h0>", {"name=primary_conninfo", "%primary_conninfo = 'host=former'"}},
-		{"done: *<unset>", {"name=recovery_target_timeline", "%recovery_target_timeline = 2"}},
-		{"done: *<unset>", {"name=synchronous_standby_names", "%synchronous_standby_names = 'a'"}},
-		{"done: *<unset>", {"name=primary_slot_name", "%primary_slot_name = 'a'"}},
-		{"done: *<unset>", {"name=recovery_min_apply_delay", "%recovery_min_apply_delay = 5"}},
-		{"done: *<a>", {"name=shared_preload_libraries", "%shared_preload_libraries = 'a,pg_leader'"}},
-		{"done: *<1GB>", {"name=wal_keep_size"}},
-		{"done: *<5GB>", {"name=wal_keep_size", "%wal_keep_size = 5GB"}},
-		{
-			"done: *<on>",
-			{"name=default_transaction_read_only", "%pg_leader.witness = on", STATUS("", "removed", "0")}
-		}
+		CASE("row 146",
+			 "done: *<host=h0>", "name=primary_conninfo", "configure primary_conninfo = 'host=former'"),
+		CASE("row 147",
+			 "done: *<unset>", "name=recovery_target_timeline", "configure recovery_target_timeline = 2"),
+		CASE("row 148",
+			 "done: *<unset>", "name=synchronous_standby_names", "configure synchronous_standby_names = 'a'"),
+		CASE("row 149",
+			 "done: *<unset>", "name=primary_slot_name", "configure primary_slot_name = 'a'"),
+		CASE("row 150",
+			 "done: *<unset>", "name=recovery_min_apply_delay", "configure recovery_min_apply_delay = 5"),
+		CASE("row 151",
+			 "done: *<a>", "name=shared_preload_libraries", "configure shared_preload_libraries = 'a,pg_leader'"),
+		CASE("row 152",
+			 "done: *<1GB>", "name=wal_keep_size"),
+		CASE("row 153",
+			 "done: *<5GB>", "name=wal_keep_size", "configure wal_keep_size = 5GB"),
+		CASE("row 154",
+			 "done: *<on>", "name=default_transaction_read_only", "configure pg_leader.witness = on",
+			 STATUS("", "removed", "0"))
 	};
 
 	RUN_CASES(leave_and_show, node, standby, cases);

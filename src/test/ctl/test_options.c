@@ -19,8 +19,9 @@
 #include "host_fixture.h"
 
 #define NODE \
-	"%shared_preload_libraries = 'pg_leader'", "%pg_leader.node_id = 1", "%pg_leader.port = 5433", "%port = 5432", \
-	"%pg_leader.secret_file = '../node/secret'", "+node/secret=hush"
+	"configure shared_preload_libraries = 'pg_leader'", "configure pg_leader.node_id = 1", \
+	"configure pg_leader.port = 5433", "configure port = 5432", "configure pg_leader.secret_file = '../node/secret'", \
+	"create node/secret with text hush"
 
 static const char *const node[] = {NODE, NULL};
 
@@ -141,25 +142,44 @@ static void
 test_addresses(void **state)
 {
 	static const Case cases[] = {
-		{ALLOWED},
-		{"refused: *\"h2\" is not an address of this host", {"--address=h2"}},
-		{ALLOWED, {"--address=h2", "--set=pg_leader.listen_addresses=*"}},
-		{ALLOWED, {"--address=h2", "%pg_leader.listen_addresses = h1"}},
-		{ALLOWED, {"--set=pg_leader.listen_addresses=h1"}},
-		{ALLOWED, {"--set=pg_leader.listen_addresses=", "loopback=localhost"}},
-		{"refused: *\"h2\" of pg_leader.listen_addresses", {"--set=pg_leader.listen_addresses=h2"}},
-		{"refused: *name different ports", {"--address=h1:1", "--udp-port=2"}},
-		{ALLOWED, {"--address=h1:1", "--udp-port=1"}},
-		{ALLOWED, {"present address=h1:1", "--udp-port=2"}},
-		{ALLOWED, {"--address=h1:1"}},
-		{ALLOWED, {"--address=h1", "--udp-port=2"}},
-		{"refused: *listen_addresses does not include", {"--set=listen_addresses=h2"}},
-		{ALLOWED, {"--set=listen_addresses=h2", "not reached"}},
-		{ALLOWED, {"--set=listen_addresses=h2", "loopback=h1"}},
-		{ALLOWED, {"--set=listen_addresses=h1"}},
-		{"refused: *--allow does not include h1", {"--allow=h2"}},
-		{"refused: *would lock out node 2", {"--allow=h1", OTHERS}},
-		{ALLOWED, {"--allow=h1,h2", OTHERS}}
+		CASE("row 1",
+			 ALLOWED),
+		CASE("row 2",
+			 "refused: *\"h2\" is not an address of this host", "--address=h2"),
+		CASE("row 3",
+			 ALLOWED, "--address=h2", "--set=pg_leader.listen_addresses=*"),
+		CASE("row 4",
+			 ALLOWED, "--address=h2", "configure pg_leader.listen_addresses = h1"),
+		CASE("row 5",
+			 ALLOWED, "--set=pg_leader.listen_addresses=h1"),
+		CASE("row 6",
+			 ALLOWED, "--set=pg_leader.listen_addresses=", "loopback=localhost"),
+		CASE("row 7",
+			 "refused: *\"h2\" of pg_leader.listen_addresses", "--set=pg_leader.listen_addresses=h2"),
+		CASE("row 8",
+			 "refused: *name different ports", "--address=h1:1", "--udp-port=2"),
+		CASE("row 9",
+			 ALLOWED, "--address=h1:1", "--udp-port=1"),
+		CASE("row 10",
+			 ALLOWED, "present address=h1:1", "--udp-port=2"),
+		CASE("row 11",
+			 ALLOWED, "--address=h1:1"),
+		CASE("row 12",
+			 ALLOWED, "--address=h1", "--udp-port=2"),
+		CASE("row 13",
+			 "refused: *listen_addresses does not include", "--set=listen_addresses=h2"),
+		CASE("row 14",
+			 ALLOWED, "--set=listen_addresses=h2", "not reached"),
+		CASE("row 15",
+			 ALLOWED, "--set=listen_addresses=h2", "loopback=h1"),
+		CASE("row 16",
+			 ALLOWED, "--set=listen_addresses=h1"),
+		CASE("row 17",
+			 "refused: *--allow does not include h1", "--allow=h2"),
+		CASE("row 18",
+			 "refused: *would lock out node 2", "--allow=h1", OTHERS),
+		CASE("row 19",
+			 ALLOWED, "--allow=h1,h2", OTHERS)
 	};
 
 	RUN_CASES(check, node, NULL, cases);
@@ -169,24 +189,38 @@ static void
 test_address_for_http(void **state)
 {
 	static const Case cases[] = {
-		{ALLOWED, {"--http-address=8008"}},
-		{ALLOWED, {"--http-address=h1:8008"}},
-		{ALLOWED, {"--http-address=0.0.0.0:8008"}},
-		{ALLOWED, {"--http-address=[::]:8008"}},
-		{ALLOWED, {"--http-address=off"}},
-		{ALLOWED, {"--http-address=*:8008", "--set=" HTTP_SETTING "=*:8008"}},
-		{"refused: *differ", {"--http-address=8008", "--set=" HTTP_SETTING "=8009"}},
-		{"refused: *invalid value", {"--set=" HTTP_SETTING "=h1"}},
-		{"refused: *is not an address of this host", {"--http-address=h2:8008"}},
-		{ALLOWED, {"%" HTTP_SETTING " = 'h2:8008'"}},
-		{"refused: *cannot use TCP port 5432", {"--http-address=5432"}},
-		{"refused: *cannot use TCP port", {"--http-address=8008", "port in use=8008", RUNNING}},
-		{"refused: *cannot use TCP port", {"--http-address=8008", "port in use=8008", "%" HTTP_SETTING " = 8008"}},
-		{ALLOWED, {"--http-address=8008", "port in use=8008", "%" HTTP_SETTING " = 8008", RUNNING}},
-		{
-			"refused: *cannot use TCP port",
-			{"--http-address=8008", "port in use=8008", "%" HTTP_SETTING " = 8008", RUNNING, "copied configuration"}
-		}
+		CASE("row 20",
+			 ALLOWED, "--http-address=8008"),
+		CASE("row 21",
+			 ALLOWED, "--http-address=h1:8008"),
+		CASE("row 22",
+			 ALLOWED, "--http-address=0.0.0.0:8008"),
+		CASE("row 23",
+			 ALLOWED, "--http-address=[::]:8008"),
+		CASE("row 24",
+			 ALLOWED, "--http-address=off"),
+		CASE("row 25",
+			 ALLOWED, "--http-address=*:8008", "--set=" HTTP_SETTING "=*:8008"),
+		CASE("row 26",
+			 "refused: *differ", "--http-address=8008", "--set=" HTTP_SETTING "=8009"),
+		CASE("row 27",
+			 "refused: *invalid value", "--set=" HTTP_SETTING "=h1"),
+		CASE("row 28",
+			 "refused: *is not an address of this host", "--http-address=h2:8008"),
+		CASE("row 29",
+			 ALLOWED, "configure " HTTP_SETTING " = 'h2:8008'"),
+		CASE("row 30",
+			 "refused: *cannot use TCP port 5432", "--http-address=5432"),
+		CASE("row 31",
+			 "refused: *cannot use TCP port", "--http-address=8008", "port in use=8008", RUNNING),
+		CASE("row 32",
+			 "refused: *cannot use TCP port", "--http-address=8008", "port in use=8008",
+			 "configure " HTTP_SETTING " = 8008"),
+		CASE("row 33",
+			 ALLOWED, "--http-address=8008", "port in use=8008", "configure " HTTP_SETTING " = 8008", RUNNING),
+		CASE("row 34",
+			 "refused: *cannot use TCP port", "--http-address=8008", "port in use=8008",
+			 "configure " HTTP_SETTING " = 8008", RUNNING, "copied configuration")
 	};
 
 	RUN_CASES(check, node, NULL, cases);
@@ -199,15 +233,24 @@ static void
 test_names(void **state)
 {
 	static const Case cases[] = {
-		{ALLOWED, {"--set=pg_leader.cluster_name=a"}},
-		{ALLOWED, {"--set=pg_leader.cluster_name=a", "settled=a"}},
-		{"refused: *cannot change pg_leader.cluster_name", {"--set=pg_leader.cluster_name=a", "settled=b"}},
-		{"refused: *invalid value", {"--set=pg_leader.cluster_name="}},
-		{ALLOWED, {"--name=a", MAY_NAME}},
-		{"refused: *needs version 0.4", {"--name=a"}},
-		{"refused: *node 2 is named \"a\" already", {"--name=a", MAY_NAME, NAMED(2)}},
-		{ALLOWED, {"--name=a", MAY_NAME, NAMED(2), "--force"}},
-		{ALLOWED, {"--name=a", MAY_NAME, NAMED(1)}}
+		CASE("row 35",
+			 ALLOWED, "--set=pg_leader.cluster_name=a"),
+		CASE("row 36",
+			 ALLOWED, "--set=pg_leader.cluster_name=a", "settled=a"),
+		CASE("row 37",
+			 "refused: *cannot change pg_leader.cluster_name", "--set=pg_leader.cluster_name=a", "settled=b"),
+		CASE("row 38",
+			 "refused: *invalid value", "--set=pg_leader.cluster_name="),
+		CASE("row 39",
+			 ALLOWED, "--name=a", MAY_NAME),
+		CASE("row 40",
+			 "refused: *needs version 0.4", "--name=a"),
+		CASE("row 41",
+			 "refused: *node 2 is named \"a\" already", "--name=a", MAY_NAME, NAMED(2)),
+		CASE("row 42",
+			 ALLOWED, "--name=a", MAY_NAME, NAMED(2), "--force"),
+		CASE("row 43",
+			 ALLOWED, "--name=a", MAY_NAME, NAMED(1))
 	};
 
 	RUN_CASES(check, node, NULL, cases);
@@ -219,26 +262,46 @@ static void
 test_files_and_units(void **state)
 {
 	static const Case cases[] = {
-		{"refused: *ident_file*does not exist", {"--set=ident_file=/nonexistent"}},
-		{ALLOWED, {"--set=ident_file=/dev/null"}},
-		{"refused: *of option --sslrootcert", {"--tls=sslrootcert=/nonexistent"}},
-		{ALLOWED, {"--tls=sslrootcert=/dev/null", "~<certificate"}},
-		{"refused: *demand TLS of each other", {DEMANDED}},
-		{ALLOWED "*<certificate>", {DEMANDED, "%ssl = on"}},
-		{ALLOWED, {DEMANDED, "witness", "~<certificate"}},
-		{"refused: *needs a systemd unit", {"--auto-restart=on"}},
-		{ALLOWED, {"--auto-restart=on", "unit"}},
-		{ALLOWED, {"--auto-restart=off"}},
-		{"refused: *--stop-in-turn needs a systemd unit", {"--stop-in-turn=60"}},
-		{ALLOWED, {"--stop-in-turn=60", "unit"}},
-		{ALLOWED, {"--stop-in-turn=0"}},
-		{ALLOWED, {"--set=fsync=true", "%fsync = off"}},
-		{ALLOWED, {"--set=wal_log_hints=true"}},
-		{"refused: *cannot change wal_log_hints", {"--set=wal_log_hints=off"}},
-		{ALLOWED, {"--set=sync_replication_slots=off"}},
-		{"refused: *cannot change sync_replication_slots", {"--set=sync_replication_slots=on"}},
-		{ALLOWED, {"--set=shared_preload_libraries=a"}},
-		{ALLOWED, {"--set=primary_conninfo=connect_timeout=5"}}
+		CASE("row 44",
+			 "refused: *ident_file*does not exist", "--set=ident_file=/nonexistent"),
+		CASE("row 45",
+			 ALLOWED, "--set=ident_file=/dev/null"),
+		CASE("row 46",
+			 "refused: *of option --sslrootcert", "--tls=sslrootcert=/nonexistent"),
+		CASE("row 47",
+			 ALLOWED, "--tls=sslrootcert=/dev/null", "expect no output <certificate"),
+		CASE("row 48",
+			 "refused: *demand TLS of each other", DEMANDED),
+		CASE("row 49",
+			 ALLOWED "*<certificate>", DEMANDED, "configure ssl = on"),
+		CASE("row 50",
+			 ALLOWED, DEMANDED, "witness", "expect no output <certificate"),
+		CASE("row 51",
+			 "refused: *needs a systemd unit", "--auto-restart=on"),
+		CASE("row 52",
+			 ALLOWED, "--auto-restart=on", "unit"),
+		CASE("row 53",
+			 ALLOWED, "--auto-restart=off"),
+		CASE("row 54",
+			 "refused: *--stop-in-turn needs a systemd unit", "--stop-in-turn=60"),
+		CASE("row 55",
+			 ALLOWED, "--stop-in-turn=60", "unit"),
+		CASE("row 56",
+			 ALLOWED, "--stop-in-turn=0"),
+		CASE("row 57",
+			 ALLOWED, "--set=fsync=true", "configure fsync = off"),
+		CASE("row 58",
+			 ALLOWED, "--set=wal_log_hints=true"),
+		CASE("row 59",
+			 "refused: *cannot change wal_log_hints", "--set=wal_log_hints=off"),
+		CASE("row 60",
+			 ALLOWED, "--set=sync_replication_slots=off"),
+		CASE("row 61",
+			 "refused: *cannot change sync_replication_slots", "--set=sync_replication_slots=on"),
+		CASE("row 62",
+			 ALLOWED, "--set=shared_preload_libraries=a"),
+		CASE("row 63",
+			 ALLOWED, "--set=primary_conninfo=connect_timeout=5")
 	};
 
 	RUN_CASES(check, node, NULL, cases);
@@ -249,17 +312,28 @@ test_node_that_is_set_up_keeps_its_identity(void **state)
 {
 	static const char *const update[] = {"update", NULL};
 	static const Case cases[] = {
-		{ALLOWED},
-		{"refused: *cannot change the TCP port", {"--pg-port=6432"}},
-		{ALLOWED, {"--pg-port=6432", "%port = 6432"}},
-		{ALLOWED, {"%port = 6432"}},
-		{"refused: *cannot change the UDP port", {"--udp-port=6433"}},
-		{"refused: *cannot change the node directory", {"other node directory"}},
-		{ALLOWED, {"without a node directory"}},
-		{"refused: *cannot change pg_leader.node_id", {"--set=pg_leader.node_id=2"}},
-		{ALLOWED, {"--set=pg_leader.node_id=1"}},
-		{"refused: *listen_addresses does not include", {"--set=listen_addresses=h2"}},
-		{"refused: *demand TLS of each other", {"--tls=sslmode=require"}}
+		CASE("row 64",
+			 ALLOWED),
+		CASE("row 65",
+			 "refused: *cannot change the TCP port", "--pg-port=6432"),
+		CASE("row 66",
+			 ALLOWED, "--pg-port=6432", "configure port = 6432"),
+		CASE("row 67",
+			 ALLOWED, "configure port = 6432"),
+		CASE("row 68",
+			 "refused: *cannot change the UDP port", "--udp-port=6433"),
+		CASE("row 69",
+			 "refused: *cannot change the node directory", "other node directory"),
+		CASE("row 70",
+			 ALLOWED, "without a node directory"),
+		CASE("row 71",
+			 "refused: *cannot change pg_leader.node_id", "--set=pg_leader.node_id=2"),
+		CASE("row 72",
+			 ALLOWED, "--set=pg_leader.node_id=1"),
+		CASE("row 73",
+			 "refused: *listen_addresses does not include", "--set=listen_addresses=h2"),
+		CASE("row 74",
+			 "refused: *demand TLS of each other", "--tls=sslmode=require")
 	};
 
 	RUN_CASES(check, node, update, cases);
@@ -272,21 +346,28 @@ begin(Ctl *ctl)
 	return CTL_YES;
 }
 
-#define OWN_FILE	"+data/" OWN_CONFIG_FILE "=pg_leader.node_id = 1"
+#define OWN_FILE	"create data/" OWN_CONFIG_FILE " with text pg_leader.node_id = 1"
 #define STATE_LOCK	"node/" NODE_STATE "/" STATE_LOCK_NAME
 
 static void
 test_running_node_is_not_taken_for_a_plain_server(void **state)
 {
-	static const char *const lost[] = {"+data/postgresql.conf", OWN_FILE, RUNNING, NULL};
+	static const char *const lost[] = {"create data/postgresql.conf", OWN_FILE, RUNNING, NULL};
 	static const Case cases[] = {
-		{"refused: *has lost pg_leader", {"#" STATE_LOCK}},
-		{"done: ", {"+" STATE_LOCK}},
-		{"done: "},
-		{"done: ", {"#" STATE_LOCK, "-data/" OWN_CONFIG_FILE}},
-		{"done: ", {"#" STATE_LOCK, "+data/" OWN_CONFIG_FILE "=work_mem = 1"}},
-		{"done: ", {"#" STATE_LOCK, "%include '" OWN_CONFIG_FILE "'"}},
-		{"done: ", {"#" STATE_LOCK, NODE}}
+		CASE("row 75",
+			 "refused: *has lost pg_leader", "lock " STATE_LOCK),
+		CASE("row 76",
+			 "done: ", "create " STATE_LOCK),
+		CASE("row 77",
+			 "done: "),
+		CASE("row 78",
+			 "done: ", "lock " STATE_LOCK, "remove data/" OWN_CONFIG_FILE),
+		CASE("row 79",
+			 "done: ", "lock " STATE_LOCK, "create data/" OWN_CONFIG_FILE " with text work_mem = 1"),
+		CASE("row 80",
+			 "done: ", "lock " STATE_LOCK, "configure include '" OWN_CONFIG_FILE "'"),
+		CASE("row 81",
+			 "done: ", "lock " STATE_LOCK, NODE)
 	};
 
 	RUN_CASES(begin, lost, NULL, cases);
@@ -308,7 +389,7 @@ read_join_file(Ctl *ctl)
 			text = psprintf("%s%s\r\n", text, lines[i]);
 	}
 	if (!holds("absent"))
-		take_step(psprintf("+file=%s%s", text, fact("added", "")));
+		take_step(psprintf("create file with text %s%s", text, fact("added", "")));
 	(void) ctl_join_file_read(on_host("file"));
 	return CTL_YES;
 }
@@ -319,20 +400,34 @@ static void
 test_join_file_has_to_be_whole(void **state)
 {
 	static const Case cases[] = {
-		{"done: "},
-		{"done: ", {"start=\xEF\xBB\xBF", "added=later = 1"}},
-		{"done: ", {"lacking=format", "added=format = 1"}},
-		{"refused: *does not exist", {"absent"}},
-		{DAMAGED, {"lacking=format", "added=format=2"}},
-		{DAMAGED, {"lacking=cluster_name"}},
-		{DAMAGED, {"lacking=password"}},
-		{DAMAGED, {"lacking=server"}},
-		{DAMAGED, {"lacking=secret"}},
-		{DAMAGED, {"added=secret=00"}},
-		{DAMAGED, {"added=secret=x"}},
-		{DAMAGED, {"added=secret=000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1x"}},
-		{DAMAGED, {"added=server=h0"}},
-		{DAMAGED, {"added=tls='"}}
+		CASE("row 82",
+			 "done: "),
+		CASE("row 83",
+			 "done: ", "start=\xEF\xBB\xBF", "added=later = 1"),
+		CASE("row 84",
+			 "done: ", "lacking=format", "added=format = 1"),
+		CASE("row 85",
+			 "refused: *does not exist", "absent"),
+		CASE("row 86",
+			 DAMAGED, "lacking=format", "added=format=2"),
+		CASE("row 87",
+			 DAMAGED, "lacking=cluster_name"),
+		CASE("row 88",
+			 DAMAGED, "lacking=password"),
+		CASE("row 89",
+			 DAMAGED, "lacking=server"),
+		CASE("row 90",
+			 DAMAGED, "lacking=secret"),
+		CASE("row 91",
+			 DAMAGED, "added=secret=00"),
+		CASE("row 92",
+			 DAMAGED, "added=secret=x"),
+		CASE("row 93",
+			 DAMAGED, "added=secret=000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1x"),
+		CASE("row 94",
+			 DAMAGED, "added=server=h0"),
+		CASE("row 95",
+			 DAMAGED, "added=tls='")
 	};
 
 	RUN_CASES(read_join_file, node, NULL, cases);
@@ -353,8 +448,10 @@ static void
 test_inherited_address_for_http_is_checked(void **state)
 {
 	static const Case cases[] = {
-		{"done: <h1:8008>"},
-		{"refused: *cannot use TCP port 8008", {"port in use=8008"}}
+		CASE("row 96",
+			 "done: <h1:8008>"),
+		CASE("row 97",
+			 "refused: *cannot use TCP port 8008", "port in use=8008")
 	};
 
 	RUN_CASES(inherit_http_address, node, NULL, cases);
@@ -366,21 +463,32 @@ static void
 test_only_one_cluster_stops_in_turn(void **state)
 {
 	static const char *const shared_host[] = {
-		"--stop-in-turn=60", "unit", "other turn=other", "+other/postgresql.conf=pg_leader.secret_file = 'secret'\n",
-		"+other/secret=hash", NULL
+		"--stop-in-turn=60", "unit", "other turn=other",
+		"create other/postgresql.conf with text pg_leader.secret_file = 'secret'\n",
+		"create other/secret with text hash", NULL
 	};
 	static const Case cases[] = {
-		{OF_OTHER_CLUSTER},
-		{ALLOWED, {"--stop-in-turn=0"}},
-		{ALLOWED, {"no --stop-in-turn"}},
-		{ALLOWED, {"+other/secret=hush"}},
-		{OF_OTHER_CLUSTER, {"+other/secret=hush", "+other/postgresql.auto.conf=pg_leader.cluster_name = 'other'\n"}},
-		{OF_OTHER_CLUSTER, {"+other/secret=hush", "as another user"}},
-		{OF_OTHER_CLUSTER, {"other turn=other/secret/hidden"}},
+		CASE("row 98",
+			 OF_OTHER_CLUSTER),
+		CASE("row 99",
+			 ALLOWED, "--stop-in-turn=0"),
+		CASE("row 100",
+			 ALLOWED, "no --stop-in-turn"),
+		CASE("row 101",
+			 ALLOWED, "create other/secret with text hush"),
+		CASE("row 102",
+			 OF_OTHER_CLUSTER, "create other/secret with text hush",
+			 "create other/postgresql.auto.conf with text pg_leader.cluster_name = 'other'\n"),
+		CASE("row 103",
+			 OF_OTHER_CLUSTER, "create other/secret with text hush", "as another user"),
+		CASE("row 104",
+			 OF_OTHER_CLUSTER, "other turn=other/secret/hidden"),
 
 		/* The other server is gone, or no node. */
-		{ALLOWED, {"-other"}},
-		{ALLOWED, {"+other/postgresql.conf"}}
+		CASE("row 105",
+			 ALLOWED, "remove other"),
+		CASE("row 106",
+			 ALLOWED, "create other/postgresql.conf")
 	};
 
 	RUN_CASES(check, node, shared_host, cases);
@@ -400,15 +508,22 @@ check_settings_early(Ctl *ctl)
 static void
 test_settings_are_checked_without_a_cluster(void **state)
 {
-	static const char *const empty[] = {"+data/", NULL};
+	static const char *const empty[] = {"create data/", NULL};
 	static const Case cases[] = {
-		{"done: ", {"~<settings>"}},
-		{"done: <settings>", {"--set=work_mem=1MB"}},
-		{"refused: *cannot change fsync", {"--set=fsync=off"}},
-		{"done: <settings>", {"--set=fsync=off", "witness"}},
-		{"refused: *invalid value", {"--set=pg_leader.cluster_name=a b"}},
-		{"refused: *a server or a login", {"--set=primary_conninfo=host=h2"}},
-		{"done: <settings>", {"--set=pg_leader.node_id=1", NODE}}
+		CASE("row 107",
+			 "done: ", "expect no output <settings>"),
+		CASE("row 108",
+			 "done: <settings>", "--set=work_mem=1MB"),
+		CASE("row 109",
+			 "refused: *cannot change fsync", "--set=fsync=off"),
+		CASE("row 110",
+			 "done: <settings>", "--set=fsync=off", "witness"),
+		CASE("row 111",
+			 "refused: *invalid value", "--set=pg_leader.cluster_name=a b"),
+		CASE("row 112",
+			 "refused: *a server or a login", "--set=primary_conninfo=host=h2"),
+		CASE("row 113",
+			 "done: <settings>", "--set=pg_leader.node_id=1", NODE)
 	};
 
 	RUN_CASES(check_settings_early, empty, NULL, cases);

@@ -78,20 +78,34 @@ become(Ctl *ctl)
 static void
 test_command_runs_as_the_owner(void **state)
 {
-	static const char *const server[] = {"+data/", "+etc/postgresql.conf=include_if_exists more", NULL};
+	static const char *const server[] = {
+		"create data/", "create etc/postgresql.conf with text include_if_exists more", NULL
+	};
 	static const Case cases[] = {
-		{"done: <7>"},
-		{"done: <unit as 0><7>", {"unit"}},
-		{"done: <7>", {"user=7", "unit", "owner of etc=8"}},
-		{"refused: *belongs to another user", {"user=8"}},
-		{"refused: *cannot run as root", {"owner of data=0"}},
-		{"done: <7>", {"owner of etc=0"}},
-		{"refused: *do not match", {"owner of etc=8"}},
-		{"refused: *do not match", {"+etc/more", "owner of etc/more=8"}},
-		{"done: <7>", {"-data"}},
-		{"done: <26>", {"-data", "-etc"}},
-		{"done: <8>", {"-data", "-etc", "user=8"}},
-		{"refused: *cannot run as root", {"-data", "-etc", "without postgres"}}
+		CASE("row 1",
+			 "done: <7>"),
+		CASE("row 2",
+			 "done: <unit as 0><7>", "unit"),
+		CASE("row 3",
+			 "done: <7>", "user=7", "unit", "owner of etc=8"),
+		CASE("row 4",
+			 "refused: *belongs to another user", "user=8"),
+		CASE("row 5",
+			 "refused: *cannot run as root", "owner of data=0"),
+		CASE("row 6",
+			 "done: <7>", "owner of etc=0"),
+		CASE("row 7",
+			 "refused: *do not match", "owner of etc=8"),
+		CASE("row 8",
+			 "refused: *do not match", "create etc/more", "owner of etc/more=8"),
+		CASE("row 9",
+			 "done: <7>", "remove data"),
+		CASE("row 10",
+			 "done: <26>", "remove data", "remove etc"),
+		CASE("row 11",
+			 "done: <8>", "remove data", "remove etc", "user=8"),
+		CASE("row 12",
+			 "refused: *cannot run as root", "remove data", "remove etc", "without postgres")
 	};
 
 	RUN_CASES(become, server, NULL, cases);
@@ -131,26 +145,40 @@ judge(Ctl *ctl)
 	return CTL_YES;
 }
 
-#define STATUS(name, state, parent)		"+status=Name:\t" name "\nState:\t" state "\nPPid:\t" parent "\n"
+#define STATUS(name, state, parent) \
+	"create status with text Name:\t" name "\nState:\t" state "\nPPid:\t" parent "\n"
 
 static void
 test_processes(void **state)
 {
 	static const char *const server[] = {STATUS("postgres", "S", "5"), NULL};
 	static const Case cases[] = {
-		{"done: <server><goes on>"},
-		{"done: <server>", {"foreign"}},
-		{"done: <other>", {"gone"}},
-		{"done: <other>", {STATUS("postgres", "Z", "5")}},
-		{"done: <other>", {STATUS("bash", "S", "5")}},
-		{"done: <server>", {"+status=Name:\tbash\n"}},
-		{"done: <server>", {"+status=State:\tS\n"}},
-		{"done: <server><goes on>", {"-status"}},
-		{"done: <server><ends>", {"-status", "process=1"}},
-		{"done: <server><ends>", {STATUS("postmaster", "S", "0")}},
-		{"done: <server><ends>", {STATUS("postgres", "S", "1")}},
-		{"done: <server><goes on>", {STATUS("postgres", "S", "1"), "own session"}},
-		{"done: <other><goes on>", {STATUS("postgres", "S", "0"), "process=0"}}
+		CASE("row 13",
+			 "done: <server><goes on>"),
+		CASE("row 14",
+			 "done: <server>", "foreign"),
+		CASE("row 15",
+			 "done: <other>", "gone"),
+		CASE("row 16",
+			 "done: <other>", STATUS("postgres", "Z", "5")),
+		CASE("row 17",
+			 "done: <other>", STATUS("bash", "S", "5")),
+		CASE("row 18",
+			 "done: <server>", "create status with text Name:\tbash\n"),
+		CASE("row 19",
+			 "done: <server>", "create status with text State:\tS\n"),
+		CASE("row 20",
+			 "done: <server><goes on>", "remove status"),
+		CASE("row 21",
+			 "done: <server><ends>", "remove status", "process=1"),
+		CASE("row 22",
+			 "done: <server><ends>", STATUS("postmaster", "S", "0")),
+		CASE("row 23",
+			 "done: <server><ends>", STATUS("postgres", "S", "1")),
+		CASE("row 24",
+			 "done: <server><goes on>", STATUS("postgres", "S", "1"), "own session"),
+		CASE("row 25",
+			 "done: <other><goes on>", STATUS("postgres", "S", "0"), "process=0")
 	};
 
 	RUN_CASES(judge, server, NULL, cases);
@@ -178,9 +206,12 @@ test_server_does_not_run_without_the_lock(void **state)
 {
 	static const char *const none[] = {NULL};
 	const Case	cases[] = {
-		{"done: <service>"},
-		{"refused: pg_leaderctl: error: lost the lock", {psprintf("lock=%d", EWOULDBLOCK)}},
-		{"refused: <service>*lost the lock", {psprintf("lock=%d", ENOLCK)}}
+		CASE("row 26",
+			 "done: <service>"),
+		CASE("row 27",
+			 "refused: pg_leaderctl: error: lost the lock", psprintf("lock=%d", EWOULDBLOCK)),
+		CASE("row 28",
+			 "refused: <service>*lost the lock", psprintf("lock=%d", ENOLCK))
 	};
 
 	RUN_CASES(serve, none, NULL, cases);

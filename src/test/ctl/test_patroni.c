@@ -14,9 +14,9 @@
 #include "host_fixture.h"
 
 #define MANAGED		"failed: *Patroni still manages"
-#define DYNAMIC		"+data/patroni.dynamic.json"
+#define DYNAMIC		"create data/patroni.dynamic.json"
 
-static const char *const server[] = {"+data/postgresql.conf", NULL};
+static const char *const server[] = {"create data/postgresql.conf", NULL};
 
 /* In /proc, only this process has a command line.  It is the file "command line" of the host. */
 FILE *
@@ -45,21 +45,34 @@ check_gone(Ctl *ctl)
 static void
 test_patroni_has_to_be_gone(void **state)
 {
-	static const char *const files[] = {"working directory=.", "+other.yml=data_dir: /other", NULL};
+	static const char *const files[] = {"working directory=.", "create other.yml with text data_dir: /other", NULL};
 	static const Case cases[] = {
-		{"done: "},
-		{MANAGED, {"?pg_stat_activity*'^Patroni( heartbeat| restapi) => row="}},
-		{MANAGED, {"command=patroni own.yml"}},
-		{MANAGED, {"command=patroni own.yml", "stopped"}},
-		{MANAGED, {"command=python3 /usr/bin/patroni own.yml"}},
-		{MANAGED, {"command=python3 patroni.py --verbose own.yml other.yml"}},
-		{MANAGED, {"command=patroni own.yml", "after the path=/\n"}},
-		{MANAGED, {"command=patroni own.yml", "after the path="}},
-		{"done: ", {"command=patroni own.yml", "after the path=2\n"}},
-		{"done: ", {"command=patroni own.yml", "after the path=/inner\n"}},
-		{"done: ", {"command=patroni other.yml"}},
-		{"done: ", {"command=less own.yml"}},
-		{"done: ", {"command=less own.yml patroni"}}
+		CASE("row 1",
+			 "done: "),
+		CASE("row 2",
+			 MANAGED, "?pg_stat_activity*'^Patroni( heartbeat| restapi) => row="),
+		CASE("row 3",
+			 MANAGED, "command=patroni own.yml"),
+		CASE("row 4",
+			 MANAGED, "command=patroni own.yml", "stopped"),
+		CASE("row 5",
+			 MANAGED, "command=python3 /usr/bin/patroni own.yml"),
+		CASE("row 6",
+			 MANAGED, "command=python3 patroni.py --verbose own.yml other.yml"),
+		CASE("row 7",
+			 MANAGED, "command=patroni own.yml", "after the path=/\n"),
+		CASE("row 8",
+			 MANAGED, "command=patroni own.yml", "after the path="),
+		CASE("row 9",
+			 "done: ", "command=patroni own.yml", "after the path=2\n"),
+		CASE("row 10",
+			 "done: ", "command=patroni own.yml", "after the path=/inner\n"),
+		CASE("row 11",
+			 "done: ", "command=patroni other.yml"),
+		CASE("row 12",
+			 "done: ", "command=less own.yml"),
+		CASE("row 13",
+			 "done: ", "command=less own.yml patroni")
 	};
 
 	RUN_CASES(check_gone, server, files, cases);
@@ -80,12 +93,18 @@ test_only_unused_slots_of_members_are_dropped(void **state)
 		"&drop=pg_drop_replication_slot*= ANY*AND NOT active <", NULL
 	};
 	static const Case cases[] = {
-		{"done: ", {"~drop"}},
-		{"done: *slots: pg1,backup\n<drop>", {DYNAMIC "={}"}},
-		{"done: *slots: pg1\n<drop>", {DYNAMIC "={\"slots\": {\"backup\": {}}}"}},
-		{"done: *slots: pg1,backup\n<drop>", {DYNAMIC "={\"slots\": {\"backup2\": {}}}"}},
-		{"done: ", {DYNAMIC "={\"slots\": {\"backup\": {}, \"pg1\": {}}}", "~drop"}},
-		{"done: *warning: The server has refused", {DYNAMIC "={}", "?pg_drop => error"}}
+		CASE("row 14",
+			 "done: ", "expect no output drop"),
+		CASE("row 15",
+			 "done: *slots: pg1,backup\n<drop>", DYNAMIC " with text {}"),
+		CASE("row 16",
+			 "done: *slots: pg1\n<drop>", DYNAMIC " with text {\"slots\": {\"backup\": {}}}"),
+		CASE("row 17",
+			 "done: *slots: pg1,backup\n<drop>", DYNAMIC " with text {\"slots\": {\"backup2\": {}}}"),
+		CASE("row 18",
+			 "done: ", DYNAMIC " with text {\"slots\": {\"backup\": {}, \"pg1\": {}}}", "expect no output drop"),
+		CASE("row 19",
+			 "done: *warning: The server has refused", DYNAMIC " with text {}", "?pg_drop => error")
 	};
 
 	RUN_CASES(drop_slots, server, slots, cases);
@@ -110,12 +129,21 @@ static void
 test_choices_of_the_operator_stay(void **state)
 {
 	static const Case cases[] = {
-		{"done: unset", {"%wal_keep_size = 128MB", DYNAMIC}},
-		{"done: 128MB", {"%wal_keep_size = 128MB"}},
-		{"done: 2GB*no longer starts", {"%wal_keep_size = 2GB", DYNAMIC}},
-		{"done: ", {"cluster=15/main", "+data/start.conf=manual", DYNAMIC, "=data/start.conf=auto\n"}},
-		{"done: *does not start", {"cluster=15/main", "+data/start.conf=manual", "=data/start.conf=manual"}},
-		{"done: ", {"cluster=15/main", "+data/start.conf=#\nauto", DYNAMIC, "=data/start.conf=#\nauto"}}
+		CASE("row 20",
+			 "done: unset", "configure wal_keep_size = 128MB", DYNAMIC),
+		CASE("row 21",
+			 "done: 128MB", "configure wal_keep_size = 128MB"),
+		CASE("row 22",
+			 "done: 2GB*no longer starts", "configure wal_keep_size = 2GB", DYNAMIC),
+		CASE("row 23",
+			 "done: ", "cluster=15/main", "create data/start.conf with text manual", DYNAMIC,
+			 "expect file data/start.conf with text auto\n"),
+		CASE("row 24",
+			 "done: *does not start", "cluster=15/main", "create data/start.conf with text manual",
+			 "expect file data/start.conf with text manual"),
+		CASE("row 25",
+			 "done: ", "cluster=15/main", "create data/start.conf with text #\nauto", DYNAMIC,
+			 "expect file data/start.conf with text #\nauto")
 	};
 
 	RUN_CASES(configure, server, NULL, cases);

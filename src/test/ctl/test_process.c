@@ -15,8 +15,8 @@
 #include "bin/run/run.h"
 #include "host_fixture.h"
 
-#define UPGRADING	"+data/" UPGRADE_RECORD_FILE
-#define FINISHED	"-data/" UPGRADE_RECORD_FILE
+#define UPGRADING	"create data/" UPGRADE_RECORD_FILE
+#define FINISHED	"remove data/" UPGRADE_RECORD_FILE
 #define CONTROL		"data/" CTL_CONTROL_FILE
 
 /* A signal that is due has long been sent.  This only keeps a faulty program from waiting forever. */
@@ -74,7 +74,7 @@ ctl_program_execute(const char *const *arguments)
 	printf("<server%s%s>\n", exists("held") || !exists(CONTROL) ? " too early" : "",
 		   fcntl(run.lock, F_GETFD) != 0 ? " without the lock" : "");
 	take_steps_at("server");
-	take_step(exists("started") ? FINISHED : "+started");
+	take_step(exists("started") ? FINISHED : "create started");
 	sigfillset(&all);
 	if (holds("signal"))
 	{
@@ -100,28 +100,43 @@ serve(Ctl *ctl)
 	return CTL_NO;
 }
 
-static const char *const volume[] = {"control=42", NULL};
+static const char *const volume[] = {"write control file of database 42", NULL};
 
 static void
 test_server_yields_to_an_upgrade(void **state)
 {
 	const Case	cases[] = {
-		{"done: <server>", {"~<server>*<server"}},
-		{"failed: <server>", {"server fails", "~<server>*<server"}},
-		{"done: <no service>\n<service>\n<server>\n<no service>\n<service>\n<server>", {UPGRADING}},
-		{"done: <server>\n<no service>\n<service>\n<server>", {"at server: " UPGRADING}},
-		{"done: <no service>\nwaiting*<service>\n<server>", {UPGRADING, "+held", "at pause: -held", "~early"}},
-		{"done: <no service>\nwaiting*<service>\n<server>", {UPGRADING, "-" CONTROL, "at pause: control=42", "~early"}},
+		CASE("row 1",
+			 "done: <server>", "expect no output <server>*<server"),
+		CASE("row 2",
+			 "failed: <server>", "server fails", "expect no output <server>*<server"),
+		CASE("row 3",
+			 "done: <no service>\n<service>\n<server>\n<no service>\n<service>\n<server>", UPGRADING),
+		CASE("row 4",
+			 "done: <server>\n<no service>\n<service>\n<server>", "at server: " UPGRADING),
+		CASE("row 5",
+			 "done: <no service>\nwaiting*<service>\n<server>", UPGRADING, "create held", "at pause: remove held",
+			 "expect no output early"),
+		CASE("row 6",
+			 "done: <no service>\nwaiting*<service>\n<server>", UPGRADING, "remove " CONTROL,
+			 "at pause: write control file of database 42", "expect no output early"),
 
 		/* The upgrade takes its lock just before "run" takes its own. */
-		{"done: *<service>\n<no service>\nwaiting", {UPGRADING, "at service: +held", "at pause: -held", "~early"}},
+		CASE("row 7",
+			 "done: *<service>\n<no service>\nwaiting", UPGRADING, "at service: create held", "at pause: remove held",
+			 "expect no output early"),
 
 		/* Only a request to stop ends the container during an upgrade. */
-		{"done: <server>\n<passed>", {psprintf("signal=%d", SIGHUP)}},
-		{"done: *<passed>*<server>", {UPGRADING, psprintf("signal=%d", SIGHUP)}},
-		{"done: *<passed>", {UPGRADING, psprintf("signal=%d", SIGINT), "~<server>*<server"}},
-		{"done: *<passed>", {UPGRADING, psprintf("signal=%d", SIGQUIT), "~<server>*<server"}},
-		{"done: *<passed>", {UPGRADING, psprintf("signal=%d", SIGTERM), "~<server>*<server"}}
+		CASE("row 8",
+			 "done: <server>\n<passed>", psprintf("signal=%d", SIGHUP)),
+		CASE("row 9",
+			 "done: *<passed>*<server>", UPGRADING, psprintf("signal=%d", SIGHUP)),
+		CASE("row 10",
+			 "done: *<passed>", UPGRADING, psprintf("signal=%d", SIGINT), "expect no output <server>*<server"),
+		CASE("row 11",
+			 "done: *<passed>", UPGRADING, psprintf("signal=%d", SIGQUIT), "expect no output <server>*<server"),
+		CASE("row 12",
+			 "done: *<passed>", UPGRADING, psprintf("signal=%d", SIGTERM), "expect no output <server>*<server")
 	};
 
 	RUN_CASES(serve, volume, NULL, cases);
@@ -163,12 +178,20 @@ static void
 test_only_finished_work_counts(void **state)
 {
 	const Case	cases[] = {
-		{"done: <status 0>"},
-		{"done: <status 1>", {"work fails"}},
-		{"done: <status 1>", {"killed"}},
-		{"done: <status 0>", {psprintf("signal=%d", SIGHUP)}},
-		{"done: received a request", {psprintf("signal=%d", SIGTERM), "endless", "~<status", "~<discard"}},
-		{"done: received a request*<discard>", {psprintf("signal=%d", SIGINT), "endless", "draft", "~<status"}}
+		CASE("row 13",
+			 "done: <status 0>"),
+		CASE("row 14",
+			 "done: <status 1>", "work fails"),
+		CASE("row 15",
+			 "done: <status 1>", "killed"),
+		CASE("row 16",
+			 "done: <status 0>", psprintf("signal=%d", SIGHUP)),
+		CASE("row 17",
+			 "done: received a request", psprintf("signal=%d", SIGTERM), "endless", "expect no output <status",
+			 "expect no output <discard"),
+		CASE("row 18",
+			 "done: received a request*<discard>", psprintf("signal=%d", SIGINT), "endless", "draft",
+			 "expect no output <status")
 	};
 
 	RUN_CASES(supervise, volume, NULL, cases);
@@ -227,8 +250,10 @@ static void
 test_no_descendant_outlives_the_command(void **state)
 {
 	static const Case cases[] = {
-		{"done: <none left>"},
-		{"done: <killed after 1 s><none left>", {"orphan"}}
+		CASE("row 19",
+			 "done: <none left>"),
+		CASE("row 20",
+			 "done: <killed after 1 s><none left>", "orphan")
 	};
 
 	RUN_CASES(end_with_orphan, volume, NULL, cases);

@@ -71,26 +71,44 @@ tell_obstacles(Ctl *ctl)
 static void
 test_cluster_is_created_only_on_empty_volumes(void **state)
 {
-	const char *const empty[] = {"+data/", psprintf("answer=%d", ANSWER_EMPTY), NULL};
+	const char *const empty[] = {"create data/", psprintf("answer=%d", ANSWER_EMPTY), NULL};
 	const Case	cases[] = {
-		{"done: <>"},
-		{"done: <>", {"+data/lost+found/"}},
-		{"done: <this node has files", {"+data/notes"}},
-		{"done: <this node has files", {"+data.replacing=.old\n\n"}},
-		{"done: *not PGDATA*<this node has files", {"+PG_VERSION"}},
-		{"done: *not PGDATA*<this node has files", {"^.", "+15/main/PG_VERSION"}},
-		{"done: <>", {"+15/main/PG_VERSION"}},
-		{"done: <this node has no data, but knows", {"+node/" NODE_JOIN_FILE}},
-		{"done: <this node has no data, but knows", {"+node/" NODE_STATE "/"}},
-		{"done: <this node has no data, but knows", {"+node/" RUN_PLEDGE_FILE "=" PLEDGE_MEMBER}},
-		{"done: <this node has no data, but knows", {"+node/" RUN_PLEDGE_FILE "=h2:5432/1"}},
-		{"done: <>", {"+node/" RUN_PLEDGE_FILE "=h1:5432/1"}},
-		{"done: <this node has files", {"+node/" RUN_PLEDGE_FILE "=h1:5432/1", "+data/notes"}},
-		{"done: <h2:5432 does not answer>", {psprintf("answer=%d", ANSWER_NONE)}},
-		{"done: <h2:5432 has files", {psprintf("answer=%d", ANSWER_HAS_DATA)}},
-		{"done: <h2:5432 has no data, but knows", {psprintf("answer=%d", ANSWER_BOUND)}},
-		{"done: <h2:5432 has yet to confirm", {"draft", "+data/PG_VERSION"}},
-		{"done: <>", {"draft", "+data/PG_VERSION", psprintf("answer=%d", ANSWER_PLEDGED)}}
+		CASE("row 1",
+			 "done: <>"),
+		CASE("row 2",
+			 "done: <>", "create data/lost+found/"),
+		CASE("row 3",
+			 "done: <this node has files", "create data/notes"),
+		CASE("row 4",
+			 "done: <this node has files", "create data.replacing with text .old\n\n"),
+		CASE("row 5",
+			 "done: *not PGDATA*<this node has files", "create PG_VERSION"),
+		CASE("row 6",
+			 "done: *not PGDATA*<this node has files", "mount .", "create 15/main/PG_VERSION"),
+		CASE("row 7",
+			 "done: <>", "create 15/main/PG_VERSION"),
+		CASE("row 8",
+			 "done: <this node has no data, but knows", "create node/" NODE_JOIN_FILE),
+		CASE("row 9",
+			 "done: <this node has no data, but knows", "create node/" NODE_STATE "/"),
+		CASE("row 10",
+			 "done: <this node has no data, but knows", "create node/" RUN_PLEDGE_FILE " with text " PLEDGE_MEMBER),
+		CASE("row 11",
+			 "done: <this node has no data, but knows", "create node/" RUN_PLEDGE_FILE " with text h2:5432/1"),
+		CASE("row 12",
+			 "done: <>", "create node/" RUN_PLEDGE_FILE " with text h1:5432/1"),
+		CASE("row 13",
+			 "done: <this node has files", "create node/" RUN_PLEDGE_FILE " with text h1:5432/1", "create data/notes"),
+		CASE("row 14",
+			 "done: <h2:5432 does not answer>", psprintf("answer=%d", ANSWER_NONE)),
+		CASE("row 15",
+			 "done: <h2:5432 has files", psprintf("answer=%d", ANSWER_HAS_DATA)),
+		CASE("row 16",
+			 "done: <h2:5432 has no data, but knows", psprintf("answer=%d", ANSWER_BOUND)),
+		CASE("row 17",
+			 "done: <h2:5432 has yet to confirm", "draft", "create data/PG_VERSION"),
+		CASE("row 18",
+			 "done: <>", "draft", "create data/PG_VERSION", psprintf("answer=%d", ANSWER_PLEDGED))
 	};
 
 	RUN_CASES(tell_obstacles, empty, NULL, cases);
@@ -153,16 +171,25 @@ ask_twice(Ctl *ctl)
 static void
 test_pledges(void **state)
 {
-	static const char *const empty[] = {"+data/", NULL};
+	static const char *const empty[] = {"create data/", NULL};
 	static const Case cases[] = {
-		{"done: <><>", {"!node/" RUN_PLEDGE_FILE}},
-		{"done: <*yet to confirm*>agreed*<>", {"draft", "=node/" RUN_PLEDGE_FILE "=h1:5432/1"}},
-		{"done: <*has files*><*has files", {"draft", "+data/notes", "!node/" RUN_PLEDGE_FILE}},
-		{"done: <*knows*><*knows", {"draft", "+node/" RUN_PLEDGE_FILE "=other", "=node/" RUN_PLEDGE_FILE "=other"}},
-		{"done: <*not answer*><*not answer", {"draft", "key=other", "!node/" RUN_PLEDGE_FILE}},
-		{"done: <*not answer*><*not answer*none has failed", {"late"}},
-		{"done: <><>h1:5432 has failed", {"reports"}},
-		{"done: *none has failed", {"reports", "late"}}
+		CASE("row 19",
+			 "done: <><>", "expect no file node/" RUN_PLEDGE_FILE),
+		CASE("row 20",
+			 "done: <*yet to confirm*>agreed*<>", "draft", "expect file node/" RUN_PLEDGE_FILE " with text h1:5432/1"),
+		CASE("row 21",
+			 "done: <*has files*><*has files", "draft", "create data/notes", "expect no file node/" RUN_PLEDGE_FILE),
+		CASE("row 22",
+			 "done: <*knows*><*knows", "draft", "create node/" RUN_PLEDGE_FILE " with text other",
+			 "expect file node/" RUN_PLEDGE_FILE " with text other"),
+		CASE("row 23",
+			 "done: <*not answer*><*not answer", "draft", "key=other", "expect no file node/" RUN_PLEDGE_FILE),
+		CASE("row 24",
+			 "done: <*not answer*><*not answer*none has failed", "late"),
+		CASE("row 25",
+			 "done: <><>h1:5432 has failed", "reports"),
+		CASE("row 26",
+			 "done: *none has failed", "reports", "late")
 	};
 
 	RUN_CASES(ask_twice, empty, NULL, cases);
@@ -178,11 +205,16 @@ static void
 test_only_a_whole_node_is_started(void **state)
 {
 	static const Case cases[] = {
-		{"done: "},
-		{"refused: ", {"-data/PG_VERSION"}},
-		{"refused: ", {"+data/postgresql.conf"}},
-		{"refused: ", {"-node/" NODE_SECRET_FILE}},
-		{"refused: ", {"+node/" JOINING_FILE}}
+		CASE("row 27",
+			 "done: "),
+		CASE("row 28",
+			 "refused: ", "remove data/PG_VERSION"),
+		CASE("row 29",
+			 "refused: ", "create data/postgresql.conf"),
+		CASE("row 30",
+			 "refused: ", "remove node/" NODE_SECRET_FILE),
+		CASE("row 31",
+			 "refused: ", "create node/" JOINING_FILE)
 	};
 
 	RUN_CASES(tell_whether_set_up, node, NULL, cases);
@@ -199,15 +231,29 @@ static void
 test_only_a_draft_is_discarded(void **state)
 {
 	static const Case cases[] = {
-		{"done: ", {"=data/base/1/1259", "=node/secret", "=node/state/state"}},
-		{"done: *<stop>", {"+" DRAFT "/", RUNNING, "!data/*", "!node/secret", "!node/state"}},
-		{"done: *<stop>*<remove node/secret>*<remove " DRAFT ">", {"+" DRAFT "/", RUNNING, "trace"}},
-		{"done: ", {"+" DRAFT "/", "+data/postmaster.opts", "!data/*"}},
-		{"done: ", {"+" DRAFT "/", "+data/postmaster.opts=postgres \"" CTL_NO_TCP_OPTION "\"", "!data/*"}},
-		{"refused: *started by other means", {"+" DRAFT "/", "+data/postmaster.opts=postgres"}},
-		{"refused: *started by other means", {"+" DRAFT "/", "+data/postmaster.opts=\"" CTL_NO_TCP_OPTION "*\""}},
-		{"done: ", {"+" DRAFT "/", "+data/lost+found/", "=data/lost+found", "+node/run.pledge", "=node/run.pledge"}},
-		{"done: ", {"+" DRAFT "/", "+data/" INNER_NODE_DIRECTORY "/", "=data/" INNER_NODE_DIRECTORY}}
+		CASE("row 32",
+			 "done: ", "expect file data/base/1/1259", "expect file node/secret", "expect file node/state/state"),
+		CASE("row 33",
+			 "done: *<stop>", "create " DRAFT "/", RUNNING, "expect no file data/*", "expect no file node/secret",
+			 "expect no file node/state"),
+		CASE("row 34",
+			 "done: *<stop>*<remove node/secret>*<remove " DRAFT ">", "create " DRAFT "/", RUNNING, "trace"),
+		CASE("row 35",
+			 "done: ", "create " DRAFT "/", "create data/postmaster.opts", "expect no file data/*"),
+		CASE("row 36",
+			 "done: ", "create " DRAFT "/", "create data/postmaster.opts with text postgres \"" CTL_NO_TCP_OPTION "\"",
+			 "expect no file data/*"),
+		CASE("row 37",
+			 "refused: *started by other means", "create " DRAFT "/", "create data/postmaster.opts with text postgres"),
+		CASE("row 38",
+			 "refused: *started by other means", "create " DRAFT "/",
+			 "create data/postmaster.opts with text \"" CTL_NO_TCP_OPTION "*\""),
+		CASE("row 39",
+			 "done: ", "create " DRAFT "/", "create data/lost+found/", "expect file data/lost+found",
+			 "create node/run.pledge", "expect file node/run.pledge"),
+		CASE("row 40",
+			 "done: ", "create " DRAFT "/", "create data/" INNER_NODE_DIRECTORY "/",
+			 "expect file data/" INNER_NODE_DIRECTORY)
 	};
 
 	RUN_CASES(discard, node, NULL, cases);
@@ -236,19 +282,36 @@ static void
 test_only_stale_lock_files_are_removed(void **state)
 {
 	static const Case cases[] = {
-		{"done: ", {"+" PID_FILE "=78", "!" PID_FILE}},
-		{"done: ", {"+" PID_FILE "=77", "=" PID_FILE}},
-		{"done: ", {"+" PID_FILE "=77", "crashed", "!" PID_FILE}},
-		{"done: ", {"+" PID_FILE "=-77", "=" PID_FILE}},
-		{"done: ", {"+" PID_FILE "=78", "+data/postgresql.conf", "=" PID_FILE}},
-		{"done: ", {"+" PID_FILE "=78", "+data/postgresql.conf", "-data/PG_VERSION", "!" PID_FILE}},
-		{"refused: *in use by a server", {"+" PID_FILE "=78", "#node/state/" STATE_LOCK_NAME, "=" PID_FILE}},
-		{"refused: *in use by a server", {"+" PID_FILE "=78", "#node/state/" STATE_LOCK_NAME, "-data/PG_VERSION"}},
-		{"done: ", {"+" LOCK_FILE "=-77", "=" LOCK_FILE}},
-		{"done: ", {"%unix_socket_directories = 'a, b'", "+data/b/.s.PGSQL.5432.lock=78", "!data/b/.s.*"}},
-		{"done: ", {"+" LOCK_FILE "=78", "!" LOCK_FILE}},
-		{"done: ", {"+" LOCK_FILE "=78", "listener", "=" LOCK_FILE}},
-		{"done: ", {"+" LOCK_FILE "=77", "=" LOCK_FILE}}
+		CASE("row 41",
+			 "done: ", "create " PID_FILE " with text 78", "expect no file " PID_FILE),
+		CASE("row 42",
+			 "done: ", "create " PID_FILE " with text 77", "expect file " PID_FILE),
+		CASE("row 43",
+			 "done: ", "create " PID_FILE " with text 77", "crashed", "expect no file " PID_FILE),
+		CASE("row 44",
+			 "done: ", "create " PID_FILE " with text -77", "expect file " PID_FILE),
+		CASE("row 45",
+			 "done: ", "create " PID_FILE " with text 78", "create data/postgresql.conf", "expect file " PID_FILE),
+		CASE("row 46",
+			 "done: ", "create " PID_FILE " with text 78", "create data/postgresql.conf", "remove data/PG_VERSION",
+			 "expect no file " PID_FILE),
+		CASE("row 47",
+			 "refused: *in use by a server", "create " PID_FILE " with text 78", "lock node/state/" STATE_LOCK_NAME,
+			 "expect file " PID_FILE),
+		CASE("row 48",
+			 "refused: *in use by a server", "create " PID_FILE " with text 78", "lock node/state/" STATE_LOCK_NAME,
+			 "remove data/PG_VERSION"),
+		CASE("row 49",
+			 "done: ", "create " LOCK_FILE " with text -77", "expect file " LOCK_FILE),
+		CASE("row 50",
+			 "done: ", "configure unix_socket_directories = 'a, b'", "create data/b/.s.PGSQL.5432.lock with text 78",
+			 "expect no file data/b/.s.*"),
+		CASE("row 51",
+			 "done: ", "create " LOCK_FILE " with text 78", "expect no file " LOCK_FILE),
+		CASE("row 52",
+			 "done: ", "create " LOCK_FILE " with text 78", "listener", "expect file " LOCK_FILE),
+		CASE("row 53",
+			 "done: ", "create " LOCK_FILE " with text 77", "expect file " LOCK_FILE)
 	};
 
 	RUN_CASES(clear_locks, node, NULL, cases);
@@ -361,8 +424,8 @@ ctl_program_run(const char *const *arguments, int flags, char **output)
 	event(name);
 	if (strcmp(name, "initdb") == 0)
 	{
-		take_step("+" DRAFT "/data/PG_VERSION");
-		take_step("+" DRAFT "/data/pg_hba.conf");
+		take_step("create " DRAFT "/data/PG_VERSION");
+		take_step("create " DRAFT "/data/pg_hba.conf");
 	}
 	return !holds(psprintf("%s fails", name));
 }
@@ -390,55 +453,94 @@ ctl_commands_join_without_start(const Ctl *ctl, CtlJoinFile *file, void (*found)
 }
 
 static const char *const container[] = {
-	"PG_LEADER_NODES=h1:5432,h2:5432", "PG_LEADER_ADDRESS=h1", "POSTGRES_PASSWORD=word", "+secret=" SECRET,
-	"+node/" RUN_LOCK_FILE, NULL
+	"PG_LEADER_NODES=h1:5432,h2:5432", "PG_LEADER_ADDRESS=h1", "POSTGRES_PASSWORD=word",
+	"create secret with text " SECRET, "create node/" RUN_LOCK_FILE, NULL
 };
 
 static void
 test_environment(void **state)
 {
-	static const char *const member[] = {A_NODE, "+node/" RUN_PLEDGE_FILE "=" PLEDGE_MEMBER, NULL};
+	static const char *const member[] = {A_NODE, "create node/" RUN_PLEDGE_FILE " with text " PLEDGE_MEMBER, NULL};
 	const Case	cases[] = {
-		{"done: <options>\n<serve>"},
-		{"refused: *invalid or repeated", {"PG_LEADER_NODES=h1:5432,:5432"}},
-		{"refused: *invalid or repeated", {psprintf("PG_LEADER_NODES=h1:5432,%0*d:5432", HOST_MAX_BYTES + 1, 0)}},
-		{SERVES, {psprintf("PG_LEADER_NODES=h1:5432,%0*d:5432", HOST_MAX_BYTES, 0)}},
-		{SERVES, {"--set=work_mem=1"}},
-		{SERVES, {"+secret=" JOIN_FILE}},
-		{SERVES, {"PG_LEADER_NODES=H2, H1", "PGPORT=5432"}},
-		{"refused: *at least two", {"PG_LEADER_NODES=h1:5432"}},
-		{"refused: *at least two", {"no PG_LEADER_NODES"}},
-		{"refused: *invalid or repeated", {"PG_LEADER_NODES=h1:5432,h2:5432,H2:5432"}},
-		{"refused: *invalid or repeated", {"PG_LEADER_NODES=h1:5432,h2:0"}},
-		{"refused: *invalid or repeated", {"PG_LEADER_NODES=h1:5432,h2:65535"}},
-		{"refused: *invalid or repeated", {"PG_LEADER_NODES=h1:5432,h/2:5432"}},
-		{"refused: *has no entry", {"PG_LEADER_ADDRESS=h3"}},
-		{"refused: *has no entry", {"PG_LEADER_NODES=h10:5432,h2:5432"}},
-		{SERVES, {"PG_LEADER_NODES=h1.a:5432,h10:5432", "owner of the volume=h1.a:5432"}},
-		{"refused: *more than one entry", {"PG_LEADER_NODES=h1:5432,h1:6432"}},
-		{SERVES, {"PG_LEADER_NODES=h1:5432,h1:6432", "PG_LEADER_ADDRESS=h1:5432"}},
-		{"refused: *must be a voter", {"--role=witness"}},
-		{SERVES, {"--role=witness", "PG_LEADER_NODES=h2:5432,h1:5432"}},
-		{"refused: *cannot choose a port", {"--set=port=6432"}},
-		{"refused: *cannot choose a port", {"--set=pg_leader.port=6433"}},
-		{"refused: *line break", {"--set=work_mem=1\nport=1"}},
-		{"refused: *file \"/*/secret\" of PG_LEADER_SECRET_FILE does not exist", {"-secret"}},
-		{"refused: *must name a file", {"without a secret"}},
-		{"refused: *neither one line", {"+secret=short"}},
+		CASE("row 54",
+			 "done: <options>\n<serve>"),
+		CASE("row 55",
+			 "refused: *invalid or repeated", "PG_LEADER_NODES=h1:5432,:5432"),
+		CASE("row 56",
+			 "refused: *invalid or repeated", psprintf("PG_LEADER_NODES=h1:5432,%0*d:5432", HOST_MAX_BYTES + 1, 0)),
+		CASE("row 57",
+			 SERVES, psprintf("PG_LEADER_NODES=h1:5432,%0*d:5432", HOST_MAX_BYTES, 0)),
+		CASE("row 58",
+			 SERVES, "--set=work_mem=1"),
+		CASE("row 59",
+			 SERVES, "create secret with text " JOIN_FILE),
+		CASE("row 60",
+			 SERVES, "PG_LEADER_NODES=H2, H1", "PGPORT=5432"),
+		CASE("row 61",
+			 "refused: *at least two", "PG_LEADER_NODES=h1:5432"),
+		CASE("row 62",
+			 "refused: *at least two", "no PG_LEADER_NODES"),
+		CASE("row 63",
+			 "refused: *invalid or repeated", "PG_LEADER_NODES=h1:5432,h2:5432,H2:5432"),
+		CASE("row 64",
+			 "refused: *invalid or repeated", "PG_LEADER_NODES=h1:5432,h2:0"),
+		CASE("row 65",
+			 "refused: *invalid or repeated", "PG_LEADER_NODES=h1:5432,h2:65535"),
+		CASE("row 66",
+			 "refused: *invalid or repeated", "PG_LEADER_NODES=h1:5432,h/2:5432"),
+		CASE("row 67",
+			 "refused: *has no entry", "PG_LEADER_ADDRESS=h3"),
+		CASE("row 68",
+			 "refused: *has no entry", "PG_LEADER_NODES=h10:5432,h2:5432"),
+		CASE("row 69",
+			 SERVES, "PG_LEADER_NODES=h1.a:5432,h10:5432", "owner of the volume=h1.a:5432"),
+		CASE("row 70",
+			 "refused: *more than one entry", "PG_LEADER_NODES=h1:5432,h1:6432"),
+		CASE("row 71",
+			 SERVES, "PG_LEADER_NODES=h1:5432,h1:6432", "PG_LEADER_ADDRESS=h1:5432"),
+		CASE("row 72",
+			 "refused: *must be a voter", "--role=witness"),
+		CASE("row 73",
+			 SERVES, "--role=witness", "PG_LEADER_NODES=h2:5432,h1:5432"),
+		CASE("row 74",
+			 "refused: *cannot choose a port", "--set=port=6432"),
+		CASE("row 75",
+			 "refused: *cannot choose a port", "--set=pg_leader.port=6433"),
+		CASE("row 76",
+			 "refused: *line break", "--set=work_mem=1\nport=1"),
+		CASE("row 77",
+			 "refused: *file \"/*/secret\" of PG_LEADER_SECRET_FILE does not exist", "remove secret"),
+		CASE("row 78",
+			 "refused: *must name a file", "without a secret"),
+		CASE("row 79",
+			 "refused: *neither one line", "create secret with text short"),
 
 		/* The volume has to be this node's, and nobody else may use it. */
-		{"refused: *the volume is that of h2:5432", {"owner of the volume=h2:5432"}},
-		{"refused: *the volume is that of h1:6432", {"owner of the volume=h1:6432"}},
-		{"done: *keeps its secret*<serve>", {"secret of the volume=other"}},
-		{"refused: *another pg_leaderctl", {"#node/" RUN_LOCK_FILE, "+" PID_FILE "=78", "=" PID_FILE}},
-		{"refused: *already runs", {"+" PID_FILE "=77"}},
-		{"refused: *needs the configuration in the data directory", {"configuration directory=etc"}},
-		{SERVES, {"+" PID_FILE "=78", "!" PID_FILE}},
-		{SERVES, {"+" LOCK_FILE "=78", "!" LOCK_FILE}},
-		{SERVES, {"at options: +" LOCK_FILE "=78", "!" LOCK_FILE}},
-		{SERVES, {UPGRADING, "-data/global", "~<options"}},
-		{SERVES, {"-node/" RUN_PLEDGE_FILE, "=node/" RUN_PLEDGE_FILE "=" PLEDGE_MEMBER}},
-		{SERVES, {"volume names no server"}}
+		CASE("row 80",
+			 "refused: *the volume is that of h2:5432", "owner of the volume=h2:5432"),
+		CASE("row 81",
+			 "refused: *the volume is that of h1:6432", "owner of the volume=h1:6432"),
+		CASE("row 82",
+			 "done: *keeps its secret*<serve>", "secret of the volume=other"),
+		CASE("row 83",
+			 "refused: *another pg_leaderctl", "lock node/" RUN_LOCK_FILE, "create " PID_FILE " with text 78",
+			 "expect file " PID_FILE),
+		CASE("row 84",
+			 "refused: *already runs", "create " PID_FILE " with text 77"),
+		CASE("row 85",
+			 "refused: *needs the configuration in the data directory", "configuration directory=etc"),
+		CASE("row 86",
+			 SERVES, "create " PID_FILE " with text 78", "expect no file " PID_FILE),
+		CASE("row 87",
+			 SERVES, "create " LOCK_FILE " with text 78", "expect no file " LOCK_FILE),
+		CASE("row 88",
+			 SERVES, "at options: create " LOCK_FILE " with text 78", "expect no file " LOCK_FILE),
+		CASE("row 89",
+			 SERVES, UPGRADING, "remove data/global", "expect no output <options"),
+		CASE("row 90",
+			 SERVES, "remove node/" RUN_PLEDGE_FILE, "expect file node/" RUN_PLEDGE_FILE " with text " PLEDGE_MEMBER),
+		CASE("row 91",
+			 SERVES, "volume names no server")
 	};
 
 	RUN_CASES(run_command, member, container, cases);
@@ -447,47 +549,81 @@ test_environment(void **state)
 static void
 test_creation(void **state)
 {
-	static const char *const empty[] = {"+data/", NULL};
+	static const char *const empty[] = {"create data/", NULL};
 	const char *const has_data = psprintf("at roll call: at roll call: answer=%d", ANSWER_HAS_DATA);
 	const char *const runs = "h2=running";
 	const Case	cases[] = {
-		{
-			"done: <roll call>*<initdb*<start*<scripts after*<stop*<sync*<init *<stop*<roll call*been created*<serve",
-			{"!" DRAFT, "=data/PG_VERSION", "=node/" RUN_PLEDGE_FILE "=" PLEDGE_MEMBER}
-		},
-		{"refused: *does not answer*still waiting", {psprintf("answer=%d", ANSWER_NONE)}},
-		{"refused: *this node has files*still waiting", {"+data/notes"}},
-		{"refused: *waiting for h2:5432 to create", {"PG_LEADER_NODES=h2:5432,h1:5432"}},
-		{"failed: *<init *still waiting", {has_data, "=" DRAFT, "=node/" RUN_PLEDGE_FILE}},
-		{"done: *<init *_add_node(*<h2:5433> <voter>*<copies*<stop", {"&copies=min_copies => 2)*'voter' HAVING*>= 3"}},
-		{"done: *<init *<roll call*<remove " DRAFT ">*<sync data>*<serve", {"trace"}},
-		{"refused: *initdb failed*no cluster was created", {"initdb fails"}},
-		{"refused: *could not sync*no cluster was created", {"sync fails"}},
+		CASE("row 92",
+			 "done: <roll call>*<initdb*<start*<scripts after*<stop*<sync*<init *<stop*<roll call*been created*<serve",
+			 "expect no file " DRAFT, "expect file data/PG_VERSION",
+			 "expect file node/" RUN_PLEDGE_FILE " with text " PLEDGE_MEMBER),
+		CASE("row 93",
+			 "refused: *does not answer*still waiting", psprintf("answer=%d", ANSWER_NONE)),
+		CASE("row 94",
+			 "refused: *this node has files*still waiting", "create data/notes"),
+		CASE("row 95",
+			 "refused: *waiting for h2:5432 to create", "PG_LEADER_NODES=h2:5432,h1:5432"),
+		CASE("row 96",
+			 "failed: *<init *still waiting", has_data, "expect file " DRAFT, "expect file node/" RUN_PLEDGE_FILE),
+		CASE("row 97",
+			 "done: *<init *_add_node(*<h2:5433> <voter>*<copies*<stop",
+			 "&copies=min_copies => 2)*'voter' HAVING*>= 3"),
+		CASE("row 98",
+			 "done: *<init *<roll call*<remove " DRAFT ">*<sync data>*<serve", "trace"),
+		CASE("row 99",
+			 "refused: *initdb failed*no cluster was created", "initdb fails"),
+		CASE("row 100",
+			 "refused: *could not sync*no cluster was created", "sync fails"),
 
 		/* An earlier start was interrupted. */
-		{"done: removing the unfinished*been created", {"+" DRAFT "/", "+data/base/1", "!data/base"}},
-		{"done: *<remove data/base>*<remove " DRAFT ">*<roll call", {"+" DRAFT "/", "+data/base/1", "trace"}},
-		{"done: *<remove data/zone>*<remove " DRAFT ">*<roll call", {"+" DRAFT "/", "+data/zone", "trace"}},
-		{"failed: *still waiting", {"+node/" RUN_PLEDGE_FILE "=h1:5432/1", has_data, "=node/run.pledge=h1:5432/1"}},
-		{"refused: *knows that a cluster*still waiting", {"+node/" RUN_PLEDGE_FILE "=h2:5432/1"}},
+		CASE("row 101",
+			 "done: removing the unfinished*been created", "create " DRAFT "/", "create data/base/1",
+			 "expect no file data/base"),
+		CASE("row 102",
+			 "done: *<remove data/base>*<remove " DRAFT ">*<roll call", "create " DRAFT "/", "create data/base/1",
+			 "trace"),
+		CASE("row 103",
+			 "done: *<remove data/zone>*<remove " DRAFT ">*<roll call", "create " DRAFT "/", "create data/zone",
+			 "trace"),
+		CASE("row 104",
+			 "failed: *still waiting", "create node/" RUN_PLEDGE_FILE " with text h1:5432/1", has_data,
+			 "expect file node/run.pledge with text h1:5432/1"),
+		CASE("row 105",
+			 "refused: *knows that a cluster*still waiting", "create node/" RUN_PLEDGE_FILE " with text h2:5432/1"),
 
 		/* A server runs on the other node. */
-		{"done: *<join>*<serve", {runs, "~<initdb"}},
-		{"done: *<join>*<serve", {"h2=starting", "~<initdb"}},
-		{"*<silent: h2:5432 h3:5432>", {"PG_LEADER_NODES=h1:5432,h2:5432,h3:5432", "any server=silent", "trace pings"}},
-		{"done: *<init *removing the unfinished*<join>", {psprintf("at roll call: at roll call: %s", runs)}},
-		{"refused: *could not join", {runs, "join fails"}},
-		{"failed: *could not join", {runs, "join fails", "login works", "=node/" RUN_PLEDGE_FILE "=" PLEDGE_MEMBER}},
+		CASE("row 106",
+			 "done: *<join>*<serve", runs, "expect no output <initdb"),
+		CASE("row 107",
+			 "done: *<join>*<serve", "h2=starting", "expect no output <initdb"),
+		CASE("row 108",
+			 "*<silent: h2:5432 h3:5432>", "PG_LEADER_NODES=h1:5432,h2:5432,h3:5432", "any server=silent",
+			 "trace pings"),
+		CASE("row 109",
+			 "done: *<init *removing the unfinished*<join>", psprintf("at roll call: at roll call: %s", runs)),
+		CASE("row 110",
+			 "refused: *could not join", runs, "join fails"),
+		CASE("row 111",
+			 "failed: *could not join", runs, "join fails", "login works",
+			 "expect file node/" RUN_PLEDGE_FILE " with text " PLEDGE_MEMBER),
 
 		/* The variables matter only for a new database. */
-		{"refused: *needs a password", {"no POSTGRES_PASSWORD"}},
-		{SERVES, {"no POSTGRES_PASSWORD", runs}},
-		{"done: *anyone who reaches*<serve", {"no POSTGRES_PASSWORD", "POSTGRES_HOST_AUTH_METHOD=trust"}},
-		{"refused: *cannot both be set", {"POSTGRES_PASSWORD_FILE=/dev/null"}},
-		{"refused: *could not read file", {"POSTGRES_USER_FILE=/nonexistent"}},
-		{"refused: *must be one line", {"POSTGRES_PASSWORD=a\nb"}},
-		{"refused: *role of the nodes", {"POSTGRES_USER=" NODE_ROLE}},
-		{"refused: *is not supported", {"POSTGRES_INITDB_WALDIR=/wal"}}
+		CASE("row 112",
+			 "refused: *needs a password", "no POSTGRES_PASSWORD"),
+		CASE("row 113",
+			 SERVES, "no POSTGRES_PASSWORD", runs),
+		CASE("row 114",
+			 "done: *anyone who reaches*<serve", "no POSTGRES_PASSWORD", "POSTGRES_HOST_AUTH_METHOD=trust"),
+		CASE("row 115",
+			 "refused: *cannot both be set", "POSTGRES_PASSWORD_FILE=/dev/null"),
+		CASE("row 116",
+			 "refused: *could not read file", "POSTGRES_USER_FILE=/nonexistent"),
+		CASE("row 117",
+			 "refused: *must be one line", "POSTGRES_PASSWORD=a\nb"),
+		CASE("row 118",
+			 "refused: *role of the nodes", "POSTGRES_USER=" NODE_ROLE),
+		CASE("row 119",
+			 "refused: *is not supported", "POSTGRES_INITDB_WALDIR=/wal")
 	};
 
 	RUN_CASES(run_command, empty, container, cases);
@@ -511,12 +647,16 @@ take_volume(Ctl *ctl)
 static void
 test_only_a_volume_that_is_too_open_is_made_private(void **state)
 {
-	static const char *const linked[] = {"+other", "@data/link=other", NULL};
+	static const char *const linked[] = {"create other", "link data/link to other", NULL};
 	static const Case cases[] = {
-		{"done: 700 700 700 700 700 770"},
-		{"done: 700 700 600 700 700 770", {"data=701", "data/base/1/1259=666"}},
-		{"done: 750 770 770 700 700 770", {"data=750"}},
-		{"done: 700 700 700 700 770 770", {"node=700"}}
+		CASE("row 120",
+			 "done: 700 700 700 700 700 770"),
+		CASE("row 121",
+			 "done: 700 700 600 700 700 770", "data=701", "data/base/1/1259=666"),
+		CASE("row 122",
+			 "done: 750 770 770 700 700 770", "data=750"),
+		CASE("row 123",
+			 "done: 700 700 700 700 770 770", "node=700")
 	};
 
 	RUN_CASES(take_volume, node, linked, cases);
@@ -535,15 +675,23 @@ take_new_volume(Ctl *ctl)
 static void
 test_data_is_nested_only_to_keep_a_new_secret_outside(void **state)
 {
-	static const char *const no_other_place[] = {"+data/", "node directory=" INNER, NULL};
+	static const char *const no_other_place[] = {"create data/", "node directory=" INNER, NULL};
 	static const Case cases[] = {
-		{"done: ", {"=" NESTED}},
-		{"done: ", {"+data/lost+found/", "=" NESTED}},
-		{"refused: *no place for the secret", {"+data/PG_VERSION"}},
-		{"done: ", {"node directory=node", "!" NESTED}},
-		{"done: ", {"+" INNER "/", "!" NESTED}},
-		{"done: ", {"+" INNER "/", "+data/PG_VERSION", "+data/postgresql.conf", "!" NESTED}},
-		{"done: ", {"-data", "!" NESTED}}
+		CASE("row 124",
+			 "done: ", "expect file " NESTED),
+		CASE("row 125",
+			 "done: ", "create data/lost+found/", "expect file " NESTED),
+		CASE("row 126",
+			 "refused: *no place for the secret", "create data/PG_VERSION"),
+		CASE("row 127",
+			 "done: ", "node directory=node", "expect no file " NESTED),
+		CASE("row 128",
+			 "done: ", "create " INNER "/", "expect no file " NESTED),
+		CASE("row 129",
+			 "done: ", "create " INNER "/", "create data/PG_VERSION", "create data/postgresql.conf",
+			 "expect no file " NESTED),
+		CASE("row 130",
+			 "done: ", "remove data", "expect no file " NESTED)
 	};
 
 	RUN_CASES(take_new_volume, no_other_place, NULL, cases);

@@ -30,17 +30,29 @@ identify(Ctl *ctl)
 static void
 test_identity(void **state)
 {
-	static const char *const node[] = {"%shared_preload_libraries = 'a, pg_leader'", "%pg_leader.node_id = 1", NULL};
+	static const char *const node[] = {
+		"configure shared_preload_libraries = 'a, pg_leader'", "configure pg_leader.node_id = 1", NULL
+	};
 	static const Case cases[] = {
-		{"done: node 1, port 0."},
-		{"done: node 1, port 7.", {"%pg_leader.port = 7"}},
-		{"done: node -1, port 0.", {"%pg_leader.port = 7", "%shared_preload_libraries = 'a'"}},
-		{"done: node -1, port 0.", {"%pg_leader.port = 7", "copied configuration"}},
-		{"done: node -1, port 0.", {"+data/postgresql.conf", "%shared_preload_libraries = 'pg_leader'"}},
-		{"done: node 1, port 5.", {"%pg_leader.cluster = 'a:4, [::1]:5, c:6'"}},
-		{"done: node 1, port 7.", {"%pg_leader.cluster = 'a:4, b:5'", "%pg_leader.port = 7"}},
-		{"done: node 1, port 0.", {"%pg_leader.cluster = 'a:4'"}},
-		{"done: node -1, port 0.", {"%pg_leader.cluster = 'a:4, b:5'", "copied configuration"}}
+		CASE("row 1",
+			 "done: node 1, port 0."),
+		CASE("row 2",
+			 "done: node 1, port 7.", "configure pg_leader.port = 7"),
+		CASE("row 3",
+			 "done: node -1, port 0.", "configure pg_leader.port = 7", "configure shared_preload_libraries = 'a'"),
+		CASE("row 4",
+			 "done: node -1, port 0.", "configure pg_leader.port = 7", "copied configuration"),
+		CASE("row 5",
+			 "done: node -1, port 0.", "create data/postgresql.conf",
+			 "configure shared_preload_libraries = 'pg_leader'"),
+		CASE("row 6",
+			 "done: node 1, port 5.", "configure pg_leader.cluster = 'a:4, [::1]:5, c:6'"),
+		CASE("row 7",
+			 "done: node 1, port 7.", "configure pg_leader.cluster = 'a:4, b:5'", "configure pg_leader.port = 7"),
+		CASE("row 8",
+			 "done: node 1, port 0.", "configure pg_leader.cluster = 'a:4'"),
+		CASE("row 9",
+			 "done: node -1, port 0.", "configure pg_leader.cluster = 'a:4, b:5'", "copied configuration")
 	};
 
 	RUN_CASES(identify, node, NULL, cases);
@@ -82,24 +94,41 @@ inherit(Ctl *ctl)
 static void
 test_host_keeps_its_own_files_and_settings(void **state)
 {
-	static const char *const empty[] = {"+data/", NULL};
+	static const char *const empty[] = {"create data/", NULL};
 	static const Case cases[] = {
-		{"done: <theirs>", {"=data/more.conf=geqo = off\n", "=data/pg_hba.conf=theirs", "!data/*.orig"}},
-		{"refused: *has sent an invalid file", {"garbled"}},
-		{"done: <theirs>", {"%work_mem = own"}},
-		{"done: ", {"+data/more.conf=# own\n", "=data/more.conf=# own\n"}},
-		{"done: ", {"further file=/p/" OWN_CONFIG_FILE, "!data/" OWN_CONFIG_FILE}},
-		{"done: ", {"further file=/p/../more.conf", "!more.conf", "!data/more.conf"}},
-		{"done: ", {"+data/pg_hba.conf=own", "=data/pg_hba.conf=theirs", "=data/pg_hba.conf.orig=own"}},
-		{"done: ", {"+data/pg_hba.conf=later", "+data/pg_hba.conf.orig=own", "=data/pg_hba.conf.orig=own"}},
-		{"done: <theirs>", {"name=pg_leader.failover_slots", "%geqo = on"}},
+		CASE("row 10",
+			 "done: <theirs>", "expect file data/more.conf with text geqo = off\n",
+			 "expect file data/pg_hba.conf with text theirs", "expect no file data/*.orig"),
+		CASE("row 11",
+			 "refused: *has sent an invalid file", "garbled"),
+		CASE("row 12",
+			 "done: <theirs>", "configure work_mem = own"),
+		CASE("row 13",
+			 "done: ", "create data/more.conf with text # own\n", "expect file data/more.conf with text # own\n"),
+		CASE("row 14",
+			 "done: ", "further file=/p/" OWN_CONFIG_FILE, "expect no file data/" OWN_CONFIG_FILE),
+		CASE("row 15",
+			 "done: ", "further file=/p/../more.conf", "expect no file more.conf", "expect no file data/more.conf"),
+		CASE("row 16",
+			 "done: ", "create data/pg_hba.conf with text own", "expect file data/pg_hba.conf with text theirs",
+			 "expect file data/pg_hba.conf.orig with text own"),
+		CASE("row 17",
+			 "done: ", "create data/pg_hba.conf with text later", "create data/pg_hba.conf.orig with text own",
+			 "expect file data/pg_hba.conf.orig with text own"),
+		CASE("row 18",
+			 "done: <theirs>", "name=pg_leader.failover_slots", "configure geqo = on"),
 
 		/* These would make the server another node, or outlast a repair. */
-		{"done: <unset>", {"name=pg_leader.node_id"}},
-		{"done: <own>", {"name=pg_leader.state_directory", "%pg_leader.state_directory = own"}},
-		{"done: *may be temporary*<unset>", {"name=pg_leader.allow_discard"}},
-		{"done: *may be temporary*<unset>", {"name=pg_leader.commit_quorum", "%geqo = on"}},
-		{"done: *may be temporary*<unset>", {"name=zero_damaged_pages"}}
+		CASE("row 19",
+			 "done: <unset>", "name=pg_leader.node_id"),
+		CASE("row 20",
+			 "done: <own>", "name=pg_leader.state_directory", "configure pg_leader.state_directory = own"),
+		CASE("row 21",
+			 "done: *may be temporary*<unset>", "name=pg_leader.allow_discard"),
+		CASE("row 22",
+			 "done: *may be temporary*<unset>", "name=pg_leader.commit_quorum", "configure geqo = on"),
+		CASE("row 23",
+			 "done: *may be temporary*<unset>", "name=zero_damaged_pages")
 	};
 
 	RUN_CASES(inherit, empty, NULL, cases);
@@ -126,23 +155,43 @@ change_file(Ctl *ctl)
 static void
 test_planned_change_loses_nothing(void **state)
 {
-	static const char *const file[] = {"+data/file=old", NULL};
+	static const char *const file[] = {"create data/file with text old", NULL};
 	static const Case cases[] = {
-		{"done: ", {"=data/file=new"}},
-		{"done: *<sync data/file.new><rename data/file.new to data/file>*<sync data>", {"trace"}},
-		{"failed: *somebody else", {"at planned: +data/file=odd", "=data/file=odd"}},
-		{"failed: *somebody else", {"-data/file", "at planned: +data/file", "=data/file="}},
-		{"refused: *undone", {"fails"}},
-		{"refused: *undone", {"fails", "-data/file"}},
-		{"done: ", {"-data/file", "+other=old", "@data/file=other", "=other=new"}},
-		{"done: ", {"-data/file", "+other=old", "@data/file=other", "unlink", "=other=old", "=data/file=new"}},
-		{"refused: *undone", {"-data/file", "+other=old", "@data/file=other", "unlink", "fails"}},
-		{"done: ", {"directory", "=data/new"}},
-		{"done: ", {"directory", "at planned: +data/new/", "=data/new"}},
-		{"refused: *undone", {"directory", "fails"}},
-		{"failed: *undone", {"directory", "fails", "at planned: +data/new/own", "=data/new/own"}},
-		{"refused: *undone", {"link", "+other=other", "+data/link=own", "fails"}},
-		{"refused: *undone", {"fails", "trace", "~<remove data/file>"}}
+		CASE("row 24",
+			 "done: ", "expect file data/file with text new"),
+		CASE("row 25",
+			 "done: *<sync data/file.new><rename data/file.new to data/file>*<sync data>", "trace"),
+		CASE("row 26",
+			 "failed: *somebody else", "at planned: create data/file with text odd",
+			 "expect file data/file with text odd"),
+		CASE("row 27",
+			 "failed: *somebody else", "remove data/file", "at planned: create data/file",
+			 "expect empty file data/file"),
+		CASE("row 28",
+			 "refused: *undone", "fails"),
+		CASE("row 29",
+			 "refused: *undone", "fails", "remove data/file"),
+		CASE("row 30",
+			 "done: ", "remove data/file", "create other with text old", "link data/file to other",
+			 "expect file other with text new"),
+		CASE("row 31",
+			 "done: ", "remove data/file", "create other with text old", "link data/file to other", "unlink",
+			 "expect file other with text old", "expect file data/file with text new"),
+		CASE("row 32",
+			 "refused: *undone", "remove data/file", "create other with text old", "link data/file to other", "unlink",
+			 "fails"),
+		CASE("row 33",
+			 "done: ", "directory", "expect file data/new"),
+		CASE("row 34",
+			 "done: ", "directory", "at planned: create data/new/", "expect file data/new"),
+		CASE("row 35",
+			 "refused: *undone", "directory", "fails"),
+		CASE("row 36",
+			 "failed: *undone", "directory", "fails", "at planned: create data/new/own", "expect file data/new/own"),
+		CASE("row 37",
+			 "refused: *undone", "link", "create other with text other", "create data/link with text own", "fails"),
+		CASE("row 38",
+			 "refused: *undone", "fails", "trace", "expect no output <remove data/file>")
 	};
 
 	RUN_CASES(change_file, file, NULL, cases);
@@ -153,7 +202,7 @@ test_planned_change_loses_nothing(void **state)
  * ----------
  */
 
-#define FORMER(line)	"+node/" RUN_OPTIONS_FILE "=\n--http-address \n--tls \n" line "\n"
+#define FORMER(line)	"create node/" RUN_OPTIONS_FILE " with text \n--http-address \n--tls \n" line "\n"
 
 CtlJoinFile *
 ctl_node_secrets_read(const CtlLocal *local)
@@ -207,31 +256,45 @@ static void
 test_only_the_effect_of_an_option_is_taken_back(void **state)
 {
 	static const char *const node[] = {
-		"%shared_preload_libraries = 'pg_leader'", "%pg_leader.node_id = 1", "%work_mem = 1", FORMER("work_mem=1"), NULL
+		"configure shared_preload_libraries = 'pg_leader'", "configure pg_leader.node_id = 1", "configure work_mem = 1",
+		FORMER("work_mem=1"), NULL
 	};
 	static const Case cases[] = {
-		{"done: <trial>*<unset>"},
-		{"done: <1>", {"--set=work_mem=1"}},
-		{"done: <trial>*<1>", {FORMER("work_mem=2")}},
-		{"done: *<unset>", {FORMER("-? work_mem=1")}},
-		{"done: *<1>", {FORMER("pg_leader.node_id=1"), "name=pg_leader.node_id"}},
-		{
-			"done: *<own>",
-			{FORMER("pg_leader.secret_file=own"), "%pg_leader.secret_file = own", "name=pg_leader.secret_file"}
-		},
-		{"done: *<pg_leader>", {FORMER("shared_preload_libraries=pg_leader"), "name=shared_preload_libraries"}},
-		{"refused: *lacks the secret", {"secret is lost"}},
-		{"done: *has to finish a rejoin*<1>", {"+data/" REJOIN_PLAN_FILE}},
-		{"done: *to node/" RUN_OPTIONS_FILE ">*to data/postgresql.conf>*to node/" RUN_OPTIONS_FILE ">", {"trace"}},
-		{"refused: *lacks the secret or the password", {"password is lost"}},
-		{"done: <trial>*<unset>", {"+data/" REJOIN_PLAN_FILE, "control=42"}},
-		{"done: <trial>*<1>", {"--set=geqo=off", "+node/" RUN_OPTIONS_FILE "=\n--http-address \n--tls \n"}},
-		{"done: <trial>*<1>", {"--set=work_mem=1", "socket directory=/tmp"}},
-		{"done: <1>", {"--set=work_mem=1", "socket directory=/tmp", "%unix_socket_directories = own"}},
-		{
-			"done: *<user=*",
-			{FORMER("primary_conninfo=port=5"), "%primary_conninfo = 'user=a port=5'", "name=primary_conninfo", "~port"}
-		}
+		CASE("row 39",
+			 "done: <trial>*<unset>"),
+		CASE("row 40",
+			 "done: <1>", "--set=work_mem=1"),
+		CASE("row 41",
+			 "done: <trial>*<1>", FORMER("work_mem=2")),
+		CASE("row 42",
+			 "done: *<unset>", FORMER("-? work_mem=1")),
+		CASE("row 43",
+			 "done: *<1>", FORMER("pg_leader.node_id=1"), "name=pg_leader.node_id"),
+		CASE("row 44",
+			 "done: *<own>", FORMER("pg_leader.secret_file=own"), "configure pg_leader.secret_file = own",
+			 "name=pg_leader.secret_file"),
+		CASE("row 45",
+			 "done: *<pg_leader>", FORMER("shared_preload_libraries=pg_leader"), "name=shared_preload_libraries"),
+		CASE("row 46",
+			 "refused: *lacks the secret", "secret is lost"),
+		CASE("row 47",
+			 "done: *has to finish a rejoin*<1>", "create data/" REJOIN_PLAN_FILE),
+		CASE("row 48",
+			 "done: *to node/" RUN_OPTIONS_FILE ">*to data/postgresql.conf>*to node/" RUN_OPTIONS_FILE ">", "trace"),
+		CASE("row 49",
+			 "refused: *lacks the secret or the password", "password is lost"),
+		CASE("row 50",
+			 "done: <trial>*<unset>", "create data/" REJOIN_PLAN_FILE, "write control file of database 42"),
+		CASE("row 51",
+			 "done: <trial>*<1>", "--set=geqo=off",
+			 "create node/" RUN_OPTIONS_FILE " with text \n--http-address \n--tls \n"),
+		CASE("row 52",
+			 "done: <trial>*<1>", "--set=work_mem=1", "socket directory=/tmp"),
+		CASE("row 53",
+			 "done: <1>", "--set=work_mem=1", "socket directory=/tmp", "configure unix_socket_directories = own"),
+		CASE("row 54",
+			 "done: *<user=*", FORMER("primary_conninfo=port=5"), "configure primary_conninfo = 'user=a port=5'",
+			 "name=primary_conninfo", "expect no output port")
 	};
 
 	RUN_CASES(apply_options, node, NULL, cases);
@@ -278,13 +341,15 @@ configure(Ctl *ctl)
 	return CTL_YES;
 }
 
-#define BECOMES(name, former, value)	{"done: *<" value ">", {"name=" name, "%" name " = '" former "'"}}
+#define BECOMES(name, former, value) \
+	CASE("on a node, " name " = '" former "' becomes " value, \
+		 "done: *<" value ">", "name=" name, "configure " name " = '" former "'")
 
 /* With the former values, a node would lose commits, fail to start, or pose as another. */
 static void
 test_settings_of_a_node(void **state)
 {
-	static const char *const plain[] = {"+data/postgresql.conf", NULL};
+	static const char *const plain[] = {"create data/postgresql.conf", NULL};
 	static const Case cases[] = {
 		BECOMES("fsync", "off", "on"),
 		BECOMES("full_page_writes", "off", "on"),
@@ -310,24 +375,38 @@ test_settings_of_a_node(void **state)
 		BECOMES("pg_leader.node_id", "1", "2"),
 		BECOMES("pg_leader.state_directory", "theirs", "own"),
 		BECOMES("pg_leader.secret_file", "theirs", "*/node/secret"),
-		{"done: <unset>", {"witness", "name=pg_leader.failover", "%pg_leader.failover = on"}},
-		{"done: <user=*", {"name=primary_conninfo", "%primary_conninfo = 'host=former'", "~former"}},
-		{"refused: *cannot change fsync", {"--set=fsync=off"}},
-		{"refused: *cannot change pg_leader.node_id", {"--set=pg_leader.node_id=1"}},
-		{"refused: *cannot change data_directory", {"--set=data_directory=/"}},
-		{"refused: *a server or a login", {"--set=primary_conninfo=host=h0"}},
+		CASE("row 79",
+			 "done: <unset>", "witness", "name=pg_leader.failover", "configure pg_leader.failover = on"),
+		CASE("row 80",
+			 "done: <user=*", "name=primary_conninfo", "configure primary_conninfo = 'host=former'",
+			 "expect no output former"),
+		CASE("row 81",
+			 "refused: *cannot change fsync", "--set=fsync=off"),
+		CASE("row 82",
+			 "refused: *cannot change pg_leader.node_id", "--set=pg_leader.node_id=1"),
+		CASE("row 83",
+			 "refused: *cannot change data_directory", "--set=data_directory=/"),
+		CASE("row 84",
+			 "refused: *a server or a login", "--set=primary_conninfo=host=h0"),
 
 		/*
 		 * Recovery stops at a limit that is lower than the primary's is or
 		 * was.
 		 */
-		{"done: <200>", {"name=max_connections", "primary's max_connections=200", "max_connections setting=150"}},
-		{"done: <200>", {"name=max_connections", "primary's max_connections=150", "max_connections setting=200"}},
-		{"done: <300>", {"name=max_connections", "primary's max_connections=200", "%max_connections = 300"}},
-		{"done: <30>", {"name=max_worker_processes", "max_worker_processes setting=30"}},
-		{"done: <30>", {"name=max_wal_senders", "max_wal_senders setting=30"}},
-		{"done: <1>", {"name=max_prepared_transactions", "max_prepared_xacts setting=1"}},
-		{"done: <65>", {"name=max_locks_per_transaction", "max_locks_per_xact setting=65"}},
+		CASE("row 85",
+			 "done: <200>", "name=max_connections", "primary's max_connections=200", "max_connections setting=150"),
+		CASE("row 86",
+			 "done: <200>", "name=max_connections", "primary's max_connections=150", "max_connections setting=200"),
+		CASE("row 87",
+			 "done: <300>", "name=max_connections", "primary's max_connections=200", "configure max_connections = 300"),
+		CASE("row 88",
+			 "done: <30>", "name=max_worker_processes", "max_worker_processes setting=30"),
+		CASE("row 89",
+			 "done: <30>", "name=max_wal_senders", "max_wal_senders setting=30"),
+		CASE("row 90",
+			 "done: <1>", "name=max_prepared_transactions", "max_prepared_xacts setting=1"),
+		CASE("row 91",
+			 "done: <65>", "name=max_locks_per_transaction", "max_locks_per_xact setting=65"),
 		BECOMES("shared_preload_libraries", "a,", "a,pg_leader")
 	};
 
@@ -358,43 +437,62 @@ edit(Ctl *ctl)
 
 #define AUTO_FILE	"data/postgresql.auto.conf"
 #define OWN_FILE	"data/" OWN_CONFIG_FILE
-#define INCLUDED	"%include '" OWN_CONFIG_FILE "'"
+#define INCLUDED	"configure include '" OWN_CONFIG_FILE "'"
 #define SHARED \
-	INCLUDED, "+" OWN_FILE "=include_if_exists '" SHARED_CONFIG_FILE "'", \
-	"+data/" SHARED_CONFIG_FILE "=work_mem = shared"
+	INCLUDED, "create " OWN_FILE " with text include_if_exists '" SHARED_CONFIG_FILE "'", \
+	"create data/" SHARED_CONFIG_FILE " with text work_mem = shared"
 
 /* The editor reads what the server would read, and no change loses a value. */
 static void
 test_editor(void **state)
 {
-	static const char *const plain[] = {"%work_mem = main", NULL};
+	static const char *const plain[] = {"configure work_mem = main", NULL};
 	static const Case cases[] = {
-		{"done: <later>", {"%WORK_MEM later # comment", "%#work_mem = comment"}},
-		{"done: <auto>", {"+" AUTO_FILE "=work_mem = auto"}},
-		{"done: <more>", {"%include_if_exists 'more'", "+data/more=work_mem = more"}},
-		{"done: <b>", {"%include_dir 'd'", "+data/d/b.conf=work_mem = b", "+data/d/a.conf=work_mem = a"}},
-		{"done: <main>", {"%include_dir 'd'", "+data/d/.a.conf=work_mem = a", "+data/d/b.conf.old=work_mem = b"}},
-		{"done: <it's\\\\>", {"set=it's\\"}},
-		{"done: <new>", {"set=new", "+" AUTO_FILE "=work_mem = auto\nwork_mem = again"}},
-		{"done: <main>", {"set=new", "at end: -" OWN_FILE}},
-		{
-			"done: *to " OWN_FILE ">*to data/postgresql.conf>*to " AUTO_FILE,
-			{"set=new", "+" AUTO_FILE "=work_mem 1", "trace"}
-		},
-		{"done: <new>", {"set=new", SHARED, "=data/" SHARED_CONFIG_FILE "=work_mem = shared"}},
-		{"done: <unset>", {"unset", "+" AUTO_FILE "=work_mem = auto"}},
-		{"done: <shared>", {"unset", SHARED}},
-		{"done: <shared>", {"unshare", SHARED, "at end: -data/" SHARED_CONFIG_FILE}},
-		{"done: <auto>", {"unshare", SHARED, "+" AUTO_FILE "=work_mem = auto"}},
-		{"done: <own>", {"dissolve", INCLUDED, "+" OWN_FILE "=work_mem = own", "at end: -" OWN_FILE}},
-		{"done: <unset>", {"dissolve", INCLUDED, "+" OWN_FILE "=geqo = off", "name=geqo"}},
+		CASE("row 93",
+			 "done: <later>", "configure WORK_MEM later # comment", "configure #work_mem = comment"),
+		CASE("row 94",
+			 "done: <auto>", "create " AUTO_FILE " with text work_mem = auto"),
+		CASE("row 95",
+			 "done: <more>", "configure include_if_exists 'more'", "create data/more with text work_mem = more"),
+		CASE("row 96",
+			 "done: <b>", "configure include_dir 'd'", "create data/d/b.conf with text work_mem = b",
+			 "create data/d/a.conf with text work_mem = a"),
+		CASE("row 97",
+			 "done: <main>", "configure include_dir 'd'", "create data/d/.a.conf with text work_mem = a",
+			 "create data/d/b.conf.old with text work_mem = b"),
+		CASE("row 98",
+			 "done: <it's\\\\>", "set=it's\\"),
+		CASE("row 99",
+			 "done: <new>", "set=new", "create " AUTO_FILE " with text work_mem = auto\nwork_mem = again"),
+		CASE("row 100",
+			 "done: <main>", "set=new", "at end: remove " OWN_FILE),
+		CASE("row 101",
+			 "done: *to " OWN_FILE ">*to data/postgresql.conf>*to " AUTO_FILE, "set=new",
+			 "create " AUTO_FILE " with text work_mem 1", "trace"),
+		CASE("row 102",
+			 "done: <new>", "set=new", SHARED, "expect file data/" SHARED_CONFIG_FILE " with text work_mem = shared"),
+		CASE("row 103",
+			 "done: <unset>", "unset", "create " AUTO_FILE " with text work_mem = auto"),
+		CASE("row 104",
+			 "done: <shared>", "unset", SHARED),
+		CASE("row 105",
+			 "done: <shared>", "unshare", SHARED, "at end: remove data/" SHARED_CONFIG_FILE),
+		CASE("row 106",
+			 "done: <auto>", "unshare", SHARED, "create " AUTO_FILE " with text work_mem = auto"),
+		CASE("row 107",
+			 "done: <own>", "dissolve", INCLUDED, "create " OWN_FILE " with text work_mem = own",
+			 "at end: remove " OWN_FILE),
+		CASE("row 108",
+			 "done: <unset>", "dissolve", INCLUDED, "create " OWN_FILE " with text geqo = off", "name=geqo"),
 
 		/*
 		 * A backup lacks the files outside the data directory, but needs
 		 * these limits.
 		 */
-		{"done: <200>", {"configuration directory=etc", "name=max_connections", "set=200", "at end: -etc"}},
-		{"refused: *nested too deeply", {"%include 'postgresql.conf'"}}
+		CASE("row 109",
+			 "done: <200>", "configuration directory=etc", "name=max_connections", "set=200", "at end: remove etc"),
+		CASE("row 110",
+			 "refused: *nested too deeply", "configure include 'postgresql.conf'")
 	};
 
 	RUN_CASES(edit, plain, NULL, cases);
@@ -412,11 +510,14 @@ look_into_plan(Ctl *ctl)
 static void
 test_replaced_directory_has_only_the_planned_files(void **state)
 {
-	static const char *const files[] = {"+data/file", "+other", NULL};
+	static const char *const files[] = {"create data/file", "create other", NULL};
 	static const Case cases[] = {
-		{"done: exists", {"path=data/planned"}},
-		{"done: is missing", {"path=data/file"}},
-		{"done: exists", {"path=other"}}
+		CASE("row 111",
+			 "done: exists", "path=data/planned"),
+		CASE("row 112",
+			 "done: is missing", "path=data/file"),
+		CASE("row 113",
+			 "done: exists", "path=other")
 	};
 
 	RUN_CASES(look_into_plan, files, NULL, cases);
@@ -432,11 +533,14 @@ look_for_own_file(Ctl *ctl)
 static void
 test_own_file_has_to_be_included_and_to_exist(void **state)
 {
-	static const char *const plain[] = {"+data/postgresql.conf", NULL};
+	static const char *const plain[] = {"create data/postgresql.conf", NULL};
 	static const Case cases[] = {
-		{"done: yes", {INCLUDED, "+" OWN_FILE "=geqo = off"}},
-		{"done: no", {"+" OWN_FILE "=geqo = off"}},
-		{"done: no", {"%include_if_exists '" OWN_CONFIG_FILE "'"}}
+		CASE("row 114",
+			 "done: yes", INCLUDED, "create " OWN_FILE " with text geqo = off"),
+		CASE("row 115",
+			 "done: no", "create " OWN_FILE " with text geqo = off"),
+		CASE("row 116",
+			 "done: no", "configure include_if_exists '" OWN_CONFIG_FILE "'")
 	};
 
 	RUN_CASES(look_for_own_file, plain, NULL, cases);
@@ -462,13 +566,21 @@ write_secret(Ctl *ctl)
 static void
 test_only_an_update_writes_to_a_secret_elsewhere(void **state)
 {
-	static const char *const by_hand[] = {"%pg_leader.secret_file = '$HOST/other'", "+other=old", NULL};
+	static const char *const by_hand[] = {
+		"configure pg_leader.secret_file = '$HOST/other'", "create other with text old", NULL
+	};
 	static const Case cases[] = {
-		{"done: <600>", {"=node/secret=new", "=other=old"}},
-		{"done: <640>", {"+node/secret=old", "=node/secret=new"}},
-		{"done: <600>", {"@node/secret=other", "=node/secret=new", "=other=old"}},
-		{"done: <link>", {"update", "=other=new"}},
-		{"done: <link>", {"update", "@node/secret=other", "=other=new"}}
+		CASE("row 117",
+			 "done: <600>", "expect file node/secret with text new", "expect file other with text old"),
+		CASE("row 118",
+			 "done: <640>", "create node/secret with text old", "expect file node/secret with text new"),
+		CASE("row 119",
+			 "done: <600>", "link node/secret to other", "expect file node/secret with text new",
+			 "expect file other with text old"),
+		CASE("row 120",
+			 "done: <link>", "update", "expect file other with text new"),
+		CASE("row 121",
+			 "done: <link>", "update", "link node/secret to other", "expect file other with text new")
 	};
 
 	RUN_CASES(write_secret, by_hand, NULL, cases);

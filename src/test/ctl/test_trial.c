@@ -19,7 +19,8 @@
 #define WOULD_START		"done: *<postgres -C"
 
 static const char *const server[] = {
-	"+data/postgresql.conf", "+data/pg_hba.conf=rules", "+temporary/", "+bin/postgres=15", "+bin/pg_leaderctl", NULL
+	"create data/postgresql.conf", "create data/pg_hba.conf with text rules", "create temporary/",
+	"create bin/postgres with text 15", "create bin/pg_leaderctl", NULL
 };
 
 /* Each file of the host counts as a program, and no file elsewhere. */
@@ -56,7 +57,7 @@ ctl_program_run(const char *const *arguments, int flags, char **output)
 		printf(" %s", *argument);
 	puts(">");
 	if (strcmp(name, "initdb") == 0)
-		take_step(psprintf("+%s/database/", ctl_trial_directory()));
+		take_step(psprintf("create %s/database/", ctl_trial_directory()));
 	if (holds("shown"))
 		puts(ctl_file_read(psprintf("%s/files%s", ctl_trial_directory(), on_host(fact("shown", NULL))), NULL));
 	return !holds(psprintf("%s fails", name));
@@ -120,9 +121,13 @@ static void
 test_only_own_settings_need_a_database(void **state)
 {
 	static const Case cases[] = {
-		{"done: <postgres -Cport * --work_mem=1>", {"--set=work_mem=1", "~<initdb", "!temporary/*"}},
-		{"done: *prefix=>*<initdb*--pg_leader.priority=1 *node_id=-1>", {"--set=pg_leader.priority=1"}},
-		{"refused: *would not accept option --set*A reason.", {"--set=a=1", "postgres fails", "output=A reason."}}
+		CASE("row 1",
+			 "done: <postgres -Cport * --work_mem=1>", "--set=work_mem=1", "expect no output <initdb",
+			 "expect no file temporary/*"),
+		CASE("row 2",
+			 "done: *prefix=>*<initdb*--pg_leader.priority=1 *node_id=-1>", "--set=pg_leader.priority=1"),
+		CASE("row 3",
+			 "refused: *would not accept option --set*A reason.", "--set=a=1", "postgres fails", "output=A reason.")
 	};
 
 	RUN_CASES(try_settings_alone, server, NULL, cases);
@@ -134,37 +139,57 @@ static void
 test_server_has_to_be_able_to_start(void **state)
 {
 	static const Case cases[] = {
-		{WOULD_START "* -D*/temporary/*--data_directory=*/temporary/*node_id=-1>", {"!temporary/*"}},
-		{WOULD_START "*stderr>", {"%shared_preload_libraries = pg_leader"}},
-		{"refused: *would not start*A reason.", {"postgres fails", "output=A reason."}},
-		{"refused: *could not create a temporary directory", {"no temporary directory"}},
-		{"refused: *missing or too short", {"short control file"}},
-		{WOULD_START, {"short control file", "new data"}},
-		{WOULD_START, {"mode=750"}},
-		{"refused: *invalid permissions", {"mode=770"}},
-		{"refused: *invalid permissions", {"mode=701"}},
-		{WOULD_START, {"mode=770", "new data"}},
-		{WOULD_START, {"%logging_collector = on"}},
-		{"refused: *cannot use log_directory", {"%logging_collector = on", "+data/log"}},
-		{WOULD_START, {"+data/log"}},
-		{WOULD_START, {SOCKETS("$HOST/bin , @name, $HOST/data/new")}},
-		{WOULD_START, {SOCKETS("$HOST/a b"), "+a b/"}},
-		{"refused: *of unix_socket_directories", {SOCKETS("$HOST/bin, $HOST/absent")}},
-		{WOULD_START, {SOCKETS("$HOST/absent"), "unit"}},
+		CASE("row 4",
+			 WOULD_START "* -D*/temporary/*--data_directory=*/temporary/*node_id=-1>", "expect no file temporary/*"),
+		CASE("row 5",
+			 WOULD_START "*stderr>", "configure shared_preload_libraries = pg_leader"),
+		CASE("row 6",
+			 "refused: *would not start*A reason.", "postgres fails", "output=A reason."),
+		CASE("row 7",
+			 "refused: *could not create a temporary directory", "no temporary directory"),
+		CASE("row 8",
+			 "refused: *missing or too short", "short control file"),
+		CASE("row 9",
+			 WOULD_START, "short control file", "new data"),
+		CASE("row 10",
+			 WOULD_START, "mode=750"),
+		CASE("row 11",
+			 "refused: *invalid permissions", "mode=770"),
+		CASE("row 12",
+			 "refused: *invalid permissions", "mode=701"),
+		CASE("row 13",
+			 WOULD_START, "mode=770", "new data"),
+		CASE("row 14",
+			 WOULD_START, "configure logging_collector = on"),
+		CASE("row 15",
+			 "refused: *cannot use log_directory", "configure logging_collector = on", "create data/log"),
+		CASE("row 16",
+			 WOULD_START, "create data/log"),
+		CASE("row 17",
+			 WOULD_START, SOCKETS("$HOST/bin , @name, $HOST/data/new")),
+		CASE("row 18",
+			 WOULD_START, SOCKETS("$HOST/a b"), "create a b/"),
+		CASE("row 19",
+			 "refused: *of unix_socket_directories", SOCKETS("$HOST/bin, $HOST/absent")),
+		CASE("row 20",
+			 WOULD_START, SOCKETS("$HOST/absent"), "unit"),
 
 		/* The trial reads the files as they will be. */
-		{
-			WOULD_START "*>\nwork_mem = 1",
-			{"planned=work_mem = 1", "shown=data/postgresql.conf", "=data/postgresql.conf="}
-		},
-		{WOULD_START, {"%include_dir 'empty'", "+data/empty/"}},
-		{WOULD_START "*>\nrules", {"shown=data/pg_hba.conf"}},
-		{
-			WOULD_START "*>\ninclude*/temporary/*/more",
-			{"planned=include '$HOST/more'", "+more", "shown=data/postgresql.conf"}
-		},
-		{WOULD_START "*secret_file=*/temporary/*", {"%pg_leader.secret_file = absent"}},
-		{WOULD_START, {"%pg_leader.secret_file = secret", "+data/secret", "~secret_file=*/temporary/*/secret"}}
+		CASE("row 21",
+			 WOULD_START "*>\nwork_mem = 1", "planned=work_mem = 1", "shown=data/postgresql.conf",
+			 "expect empty file data/postgresql.conf"),
+		CASE("row 22",
+			 WOULD_START, "configure include_dir 'empty'", "create data/empty/"),
+		CASE("row 23",
+			 WOULD_START "*>\nrules", "shown=data/pg_hba.conf"),
+		CASE("row 24",
+			 WOULD_START "*>\ninclude*/temporary/*/more", "planned=include '$HOST/more'", "create more",
+			 "shown=data/postgresql.conf"),
+		CASE("row 25",
+			 WOULD_START "*secret_file=*/temporary/*", "configure pg_leader.secret_file = absent"),
+		CASE("row 26",
+			 WOULD_START, "configure pg_leader.secret_file = secret", "create data/secret",
+			 "expect no output secret_file=*/temporary/*/secret")
 	};
 
 	RUN_CASES(try, server, NULL, cases);
@@ -186,21 +211,38 @@ try_for_server(Ctl *ctl)
 static void
 test_shared_configuration_is_tried(void **state)
 {
-	static const char *const offered[] = {"+used=rules", "+settings=work_mem = 1\n", "+rules=new rules", NULL};
+	static const char *const offered[] = {
+		"create used with text rules", "create settings with text work_mem = 1\n", "create rules with text new rules",
+		NULL
+	};
 	static const Case cases[] = {
-		{WOULD_START "*>\nnew rules", {"shown=data/pg_hba.conf", "=data/pg_hba.conf=rules", "!data/" OWN_CONFIG_FILE}},
-		{WOULD_START, {"include", "=data/" OWN_CONFIG_FILE, "!data/" SHARED_CONFIG_FILE, "=data/pg_hba.conf=rules"}},
-		{"refused: *would not start", {"include", "postgres fails"}},
+		CASE("row 27",
+			 WOULD_START "*>\nnew rules", "shown=data/pg_hba.conf", "expect file data/pg_hba.conf with text rules",
+			 "expect no file data/" OWN_CONFIG_FILE),
+		CASE("row 28",
+			 WOULD_START, "include", "expect file data/" OWN_CONFIG_FILE, "expect no file data/" SHARED_CONFIG_FILE,
+			 "expect file data/pg_hba.conf with text rules"),
+		CASE("row 29",
+			 "refused: *would not start", "include", "postgres fails"),
 
 		/* The server gets the bare reason, whose words it need not know. */
-		{"refused: *one\ntwo", {"postgres fails", "output=one\ntwo", "~would not", "~detail", "~Correct"}},
-		{"refused: could not read the files", {"-used"}},
-		{"refused: *could not read the files", {"-settings"}},
-		{"refused: *could not read the files", {"-rules"}},
-		{"refused: *could not read the files", {"data directory=absent"}},
-		{"refused: *is not supported", {"config_file=data/other.conf"}},
-		{"refused: *is not supported", {"+used=other rules"}},
-		{"refused: *is not supported", {"-data/pg_hba.conf"}}
+		CASE("row 30",
+			 "refused: *one\ntwo", "postgres fails", "output=one\ntwo", "expect no output would not",
+			 "expect no output detail", "expect no output Correct"),
+		CASE("row 31",
+			 "refused: could not read the files", "remove used"),
+		CASE("row 32",
+			 "refused: *could not read the files", "remove settings"),
+		CASE("row 33",
+			 "refused: *could not read the files", "remove rules"),
+		CASE("row 34",
+			 "refused: *could not read the files", "data directory=absent"),
+		CASE("row 35",
+			 "refused: *is not supported", "config_file=data/other.conf"),
+		CASE("row 36",
+			 "refused: *is not supported", "create used with text other rules"),
+		CASE("row 37",
+			 "refused: *is not supported", "remove data/pg_hba.conf")
 	};
 
 	RUN_CASES(try_for_server, server, offered, cases);
@@ -254,12 +296,18 @@ static void
 test_certificate_has_to_be_accepted(void **state)
 {
 	static const Case cases[] = {
-		{"done: <initdb --data-checksums*<end>", {"~<initdb*<initdb"}},
-		{"done: *<end>", {"silent", "at pause: no silent"}},
-		{"refused: *would not accept the certificate", {"other name"}},
-		{"refused: *initdb failed", {"initdb fails"}},
-		{"refused: *could not start a temporary server", {"silent"}},
-		{"refused: *could not start a temporary server", {"silent", "server ends", "at pause: no silent"}}
+		CASE("row 38",
+			 "done: <initdb --data-checksums*<end>", "expect no output <initdb*<initdb"),
+		CASE("row 39",
+			 "done: *<end>", "silent", "at pause: no silent"),
+		CASE("row 40",
+			 "refused: *would not accept the certificate", "other name"),
+		CASE("row 41",
+			 "refused: *initdb failed", "initdb fails"),
+		CASE("row 42",
+			 "refused: *could not start a temporary server", "silent"),
+		CASE("row 43",
+			 "refused: *could not start a temporary server", "silent", "server ends", "at pause: no silent")
 	};
 
 	RUN_CASES(try_certificate, server, NULL, cases);
@@ -287,14 +335,22 @@ static void
 test_programs_have_to_be_of_the_version(void **state)
 {
 	static const Case cases[] = {
-		{"done: <bin>"},
-		{"done: <bin>", {"+first/postgres=16", "+first/pg_leaderctl"}},
-		{"done: <first>", {"+first/postgres=16", "+first/pg_leaderctl", "version=0"}},
-		{"refused: *could not find the programs of PostgreSQL 16", {"version=16"}},
-		{"refused: *pg_leader is not installed", {"-bin/pg_leaderctl"}},
-		{"done: *<a b>", {"output=\nOther Label: c\nLabel:  a b\n"}},
-		{"refused: *could not read the control file", {"output=\nOther Label: c\n"}},
-		{"refused: *could not read the control file", {"output=\nLabel: a\n", "pg_controldata fails"}}
+		CASE("row 44",
+			 "done: <bin>"),
+		CASE("row 45",
+			 "done: <bin>", "create first/postgres with text 16", "create first/pg_leaderctl"),
+		CASE("row 46",
+			 "done: <first>", "create first/postgres with text 16", "create first/pg_leaderctl", "version=0"),
+		CASE("row 47",
+			 "refused: *could not find the programs of PostgreSQL 16", "version=16"),
+		CASE("row 48",
+			 "refused: *pg_leader is not installed", "remove bin/pg_leaderctl"),
+		CASE("row 49",
+			 "done: *<a b>", "output=\nOther Label: c\nLabel:  a b\n"),
+		CASE("row 50",
+			 "refused: *could not read the control file", "output=\nOther Label: c\n"),
+		CASE("row 51",
+			 "refused: *could not read the control file", "output=\nLabel: a\n", "pg_controldata fails")
 	};
 
 	RUN_CASES(find_programs, server, NULL, cases);
@@ -311,7 +367,7 @@ read_options(Ctl *ctl)
 {
 	CtlLocal   *local = ctl_local_find(ctl->local);
 
-	take_step(psprintf("+data/postmaster.opts=postgres \"%s\" \"-F\"\n", fact("options", NULL)));
+	take_step(psprintf("create data/postmaster.opts with text postgres \"%s\" \"-F\"\n", fact("options", NULL)));
 	atexit(forget_start);
 	ctl_start_options_read(local);
 	for (const SimpleStringListCell *cell = local->former_options.head; cell; cell = cell->next)
@@ -327,26 +383,39 @@ test_server_has_to_use_the_files_that_are_edited(void **state)
 {
 	static const char *const running[] = {RUNNING, NULL};
 	static const Case cases[] = {
-		{"done: <-F>.", {"options=-D" AND "$HOST/data"}},
-		{"done: <-F>.", {"options=-Drelative"}},
-		{"done: .", {"options=-D$HOST/data", STOPPED}},
-		{"done: <--work_mem=a b><-F>.", {"options=-c" AND "Work-Mem=a b"}},
-		{"done: <-p><1><-F>.", {"options=-p" AND "1"}},
-		{"done: <-F>.", {"options=--config-file=$HOST/data/postgresql.conf"}},
-		{"done: <-F>.", {"options=--config_file=data/postgresql.conf"}},
-		{"done: <-F>.", {"options=--hba_file=$HOST/link/pg_hba.conf", "@link=data"}},
-		{"refused: *started with config_file", {"options=--config_file=$HOST/other.conf"}},
-		{"refused: *started with config_file", {"options=--config_file=other.conf", STOPPED}},
-		{"refused: *started with config_file", {"options=--config_file=/data/postgresql.conf"}},
-		{"refused: *started with hba_file", {"options=-chba_file=$HOST/data/pg_ident.conf"}},
-		{"refused: *started with ident_file", {"options=--ident_file=$HOST/data/pg_hba.conf"}},
-		{
-			"refused: *started with config_file",
-			{"options=-D$HOST/etc", "+etc/postgresql.conf=data_directory = '../data'", "working directory=etc"}
-		},
+		CASE("row 52",
+			 "done: <-F>.", "options=-D" AND "$HOST/data"),
+		CASE("row 53",
+			 "done: <-F>.", "options=-Drelative"),
+		CASE("row 54",
+			 "done: .", "options=-D$HOST/data", STOPPED),
+		CASE("row 55",
+			 "done: <--work_mem=a b><-F>.", "options=-c" AND "Work-Mem=a b"),
+		CASE("row 56",
+			 "done: <-p><1><-F>.", "options=-p" AND "1"),
+		CASE("row 57",
+			 "done: <-F>.", "options=--config-file=$HOST/data/postgresql.conf"),
+		CASE("row 58",
+			 "done: <-F>.", "options=--config_file=data/postgresql.conf"),
+		CASE("row 59",
+			 "done: <-F>.", "options=--hba_file=$HOST/link/pg_hba.conf", "link link to data"),
+		CASE("row 60",
+			 "refused: *started with config_file", "options=--config_file=$HOST/other.conf"),
+		CASE("row 61",
+			 "refused: *started with config_file", "options=--config_file=other.conf", STOPPED),
+		CASE("row 62",
+			 "refused: *started with config_file", "options=--config_file=/data/postgresql.conf"),
+		CASE("row 63",
+			 "refused: *started with hba_file", "options=-chba_file=$HOST/data/pg_ident.conf"),
+		CASE("row 64",
+			 "refused: *started with ident_file", "options=--ident_file=$HOST/data/pg_hba.conf"),
+		CASE("row 65",
+			 "refused: *started with config_file", "options=-D$HOST/etc",
+			 "create etc/postgresql.conf with text data_directory = '../data'", "working directory=etc"),
 
 		/* The data directory is a copy of another server's. */
-		{"done: .", {"options=-D$HOST/source", "+source/postgresql.conf"}}
+		CASE("row 66",
+			 "done: .", "options=-D$HOST/source", "create source/postgresql.conf")
 	};
 
 	RUN_CASES(read_options, server, running, cases);

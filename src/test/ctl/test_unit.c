@@ -20,7 +20,7 @@
 #define WANTS				DROP_INS("15") "/pg_leader_turn.conf"
 #define RESTARTS			"shown=Restart=always"
 
-static const char *const debian[] = {"working directory=.", "+units/", NULL};
+static const char *const debian[] = {"working directory=.", "create units/", NULL};
 
 /* Plays systemctl.  Each of its commands is an event. */
 bool
@@ -63,16 +63,26 @@ static void
 test_unit_has_to_exist(void **state)
 {
 	static const Case cases[] = {
-		{"done: <stop a.service><reset-failed a.service><restart a.service>started", {"unit=a"}},
-		{"done: <stop a.service>", {"unit=a.service"}},
-		{"done: <stop a.b.service>", {"unit=a.b"}},
-		{"refused: *invalid name", {"unit=../a"}},
-		{"refused: *cannot use systemd unit", {"shown=LoadState=not-found", "~<stop"}},
-		{"done: *starting", {"shown=LoadState=loaded Type=simple MainPID=7"}},
-		{"done: *starting", {"shown=LoadState=loaded Type=exec MainPID=7"}},
-		{"done: *starting", {"shown=LoadState=loaded Type=idle MainPID=7"}},
-		{"done: *started", {"shown=LoadState=loaded Type=simple MainPID=0"}},
-		{"done: *started", {"shown=LoadState=loaded Type=forking MainPID=7"}}
+		CASE("row 1",
+			 "done: <stop a.service><reset-failed a.service><restart a.service>started", "unit=a"),
+		CASE("row 2",
+			 "done: <stop a.service>", "unit=a.service"),
+		CASE("row 3",
+			 "done: <stop a.b.service>", "unit=a.b"),
+		CASE("row 4",
+			 "refused: *invalid name", "unit=../a"),
+		CASE("row 5",
+			 "refused: *cannot use systemd unit", "shown=LoadState=not-found", "expect no output <stop"),
+		CASE("row 6",
+			 "done: *starting", "shown=LoadState=loaded Type=simple MainPID=7"),
+		CASE("row 7",
+			 "done: *starting", "shown=LoadState=loaded Type=exec MainPID=7"),
+		CASE("row 8",
+			 "done: *starting", "shown=LoadState=loaded Type=idle MainPID=7"),
+		CASE("row 9",
+			 "done: *started", "shown=LoadState=loaded Type=simple MainPID=0"),
+		CASE("row 10",
+			 "done: *started", "shown=LoadState=loaded Type=forking MainPID=7")
 	};
 
 	RUN_CASES(control, debian, NULL, cases);
@@ -88,7 +98,7 @@ static CtlExit
 change(Ctl *ctl)
 {
 	if (holds("up to date"))
-		take_step(psprintf("+" DROP_IN "=%s", make_cleanup("/etc/postgresql/15/main")));
+		take_step(psprintf("create " DROP_IN " with text %s", make_cleanup("/etc/postgresql/15/main")));
 	begin();
 	ctl_unit_plan_restart(!holds("unwanted"));
 	ctl_unit_apply();
@@ -103,27 +113,49 @@ static void
 test_only_the_own_drop_in_is_changed(void **state)
 {
 	static const Case cases[] = {
-		{"done: *<daemon-reload>*<# Written*Restart=on-abnormal*ExecStartPre=-*\"/etc/postgresql/15/main\"\n>"},
-		{"done: <none>", {"not root"}},
-		{"done: <none>", {"unwanted"}},
-		{"done: <none>", {"unwanted", "read-only"}},
-		{"done: *no longer restarts*<none>", {"unwanted", "+" DROP_IN, "!" DROP_INS("15")}},
-		{"done: *no longer removes*<none>", {"unwanted", RESTARTS, "+" DROP_IN}},
-		{"done: *<none>", {"unwanted", "+" DROP_IN, "+" DROP_INS("15") "/own.conf", "=" DROP_INS("15") "/own.conf"}},
-		{"refused: *cannot change file*--auto-restart=off", {"read-only"}},
-		{"refused: *cannot change file", {"read-only", "unwanted", "+" DROP_IN}},
-		{"refused: *could not change systemd unit", {"daemon-reload fails"}},
-		{"refused: *undone", {"fails"}},
-		{"refused: *undone", {"fails", "+" DROP_IN "=former"}},
-		{"refused: *undone", {"fails", "unwanted", "+" DROP_IN "=former"}},
+		CASE("row 11",
+			 "done: *<daemon-reload>*<# Written*Restart=on-abnormal*ExecStartPre=-*\"/etc/postgresql/15/main\"\n>"),
+		CASE("row 12",
+			 "done: <none>", "not root"),
+		CASE("row 13",
+			 "done: <none>", "unwanted"),
+		CASE("row 14",
+			 "done: <none>", "unwanted", "read-only"),
+		CASE("row 15",
+			 "done: *no longer restarts*<none>", "unwanted", "create " DROP_IN, "expect no file " DROP_INS("15")),
+		CASE("row 16",
+			 "done: *no longer removes*<none>", "unwanted", RESTARTS, "create " DROP_IN),
+		CASE("row 17",
+			 "done: *<none>", "unwanted", "create " DROP_IN, "create " DROP_INS("15") "/own.conf",
+			 "expect file " DROP_INS("15") "/own.conf"),
+		CASE("row 18",
+			 "refused: *cannot change file*--auto-restart=off", "read-only"),
+		CASE("row 19",
+			 "refused: *cannot change file", "read-only", "unwanted", "create " DROP_IN),
+		CASE("row 20",
+			 "refused: *could not change systemd unit", "daemon-reload fails"),
+		CASE("row 21",
+			 "refused: *undone", "fails"),
+		CASE("row 22",
+			 "refused: *undone", "fails", "create " DROP_IN " with text former"),
+		CASE("row 23",
+			 "refused: *undone", "fails", "unwanted", "create " DROP_IN " with text former"),
 
 		/* The unit restarts its server already. */
-		{"done: *<# Written*Service]\nExecStartPre=", {RESTARTS, "~Restart="}},
-		{"done: *<[[]Service]\nown\nExecStartPre=", {RESTARTS, "+" DROP_IN "=[Service]\nown\n"}},
-		{"done: *<[[]Unit]\nown\n[[]Service]\nExecStartPre=", {RESTARTS, "+" DROP_IN "=[Unit]\nown\n"}},
-		{"done: *ExecStartPre=", {RESTARTS, "+" DROP_IN "=older " CTL_UNIT_CLEANUP_OPTION, "~older"}},
-		{"done: <ExecStartPre=", {RESTARTS, "up to date"}},
-		{"done: *warning: cannot change file*<none>", {RESTARTS, "read-only"}}
+		CASE("row 24",
+			 "done: *<# Written*Service]\nExecStartPre=", RESTARTS, "expect no output Restart="),
+		CASE("row 25",
+			 "done: *<[[]Service]\nown\nExecStartPre=", RESTARTS, "create " DROP_IN " with text [Service]\nown\n"),
+		CASE("row 26",
+			 "done: *<[[]Unit]\nown\n[[]Service]\nExecStartPre=", RESTARTS,
+			 "create " DROP_IN " with text [Unit]\nown\n"),
+		CASE("row 27",
+			 "done: *ExecStartPre=", RESTARTS, "create " DROP_IN " with text older " CTL_UNIT_CLEANUP_OPTION,
+			 "expect no output older"),
+		CASE("row 28",
+			 "done: <ExecStartPre=", RESTARTS, "up to date"),
+		CASE("row 29",
+			 "done: *warning: cannot change file*<none>", RESTARTS, "read-only")
 	};
 
 	RUN_CASES(change, debian, NULL, cases);
@@ -137,7 +169,7 @@ change_turn(Ctl *ctl)
 	if (holds("has turn"))
 	{
 		name_unit("postgresql@15-main.service", "/etc/postgresql/15/main");
-		take_step(psprintf("+" TURN("15") "=%s", make_turn_unit(60)));
+		take_step(psprintf("create " TURN("15") " with text %s", make_turn_unit(60)));
 	}
 	ctl_unit_want_turn(seconds);
 	begin();
@@ -156,28 +188,34 @@ static void
 test_stop_in_turn_is_a_unit_of_its_own(void **state)
 {
 	static const Case cases[] = {
-		{
-			"done: <changed><daemon-reload><start pg_leader-turn-*<stop --job-mode=ignore-requirements>*"
-			"After=postgresql@15-main.service\nPartOf=postgresql@15-main.service\n*"
-			"ExecStop=-* --in-turn --timeout=60 -D \"/etc/postgresql/15/main\"\nTimeoutStopSec=65\n>"
-		},
-		{"done: <same><stop postgresql@15-main.service><none>", {"seconds=0"}},
-		{"done: *<same>", {"has turn", "+" WANTS}},
-		{"done: *<changed>", {"has turn"}},
-		{"done: *<changed>", {"has turn", "+" WANTS, "is-active fails"}},
-		{"done: <changed>*--timeout=90 ", {"has turn", "+" WANTS, "seconds=90"}},
-		{
-			"done: <changed><daemon-reload><stop pg_leader-turn-*<stop postgresql@15-main.service><none>",
-			{"has turn", "+" WANTS, "seconds=0", "!" DROP_INS("15")}
-		},
-		{"refused: *cannot change file*Leave out --stop-in-turn", {"read-only"}},
-		{"refused: *could not change systemd unit", {"start fails"}},
-		{"refused: *could not change systemd unit", {"daemon-reload fails", "~<start"}},
-		{
-			"failed: *could not change systemd unit*undone",
-			{"has turn", "+" WANTS, "seconds=0", "daemon-reload fails", "~<stop", "=" TURN("15"), "=" WANTS}
-		},
-		{"refused: *undone", {"fails"}}
+		CASE("row 30",
+			 "done: <changed><daemon-reload><start pg_leader-turn-*<stop --job-mode=ignore-requirements>*"
+			 "After=postgresql@15-main.service\nPartOf=postgresql@15-main.service\n*"
+			 "ExecStop=-* --in-turn --timeout=60 -D \"/etc/postgresql/15/main\"\nTimeoutStopSec=65\n>"),
+		CASE("row 31",
+			 "done: <same><stop postgresql@15-main.service><none>", "seconds=0"),
+		CASE("row 32",
+			 "done: *<same>", "has turn", "create " WANTS),
+		CASE("row 33",
+			 "done: *<changed>", "has turn"),
+		CASE("row 34",
+			 "done: *<changed>", "has turn", "create " WANTS, "is-active fails"),
+		CASE("row 35",
+			 "done: <changed>*--timeout=90 ", "has turn", "create " WANTS, "seconds=90"),
+		CASE("row 36",
+			 "done: <changed><daemon-reload><stop pg_leader-turn-*<stop postgresql@15-main.service><none>", "has turn",
+			 "create " WANTS, "seconds=0", "expect no file " DROP_INS("15")),
+		CASE("row 37",
+			 "refused: *cannot change file*Leave out --stop-in-turn", "read-only"),
+		CASE("row 38",
+			 "refused: *could not change systemd unit", "start fails"),
+		CASE("row 39",
+			 "refused: *could not change systemd unit", "daemon-reload fails", "expect no output <start"),
+		CASE("row 40",
+			 "failed: *could not change systemd unit*undone", "has turn", "create " WANTS, "seconds=0",
+			 "daemon-reload fails", "expect no output <stop", "expect file " TURN("15"), "expect file " WANTS),
+		CASE("row 41",
+			 "refused: *undone", "fails")
 	};
 
 	RUN_CASES(change_turn, debian, NULL, cases);
@@ -187,7 +225,7 @@ static CtlExit
 list_turns(Ctl *ctl)
 {
 	name_unit("postgresql@18-main.service", "/a \"b\"/%$\xc3\xa4");
-	take_step(psprintf("+%s=%s", fact("file", TURN("18")), make_turn_unit(60)));
+	take_step(psprintf("create %s with text %s", fact("file", TURN("18")), make_turn_unit(60)));
 	begin();
 	for (const SimpleStringListCell *cell = ctl_unit_list_other_turns().head; cell; cell = cell->next)
 		printf("<%s>", cell->val);
@@ -199,11 +237,16 @@ static void
 test_turn_units_of_other_servers_are_found(void **state)
 {
 	static const Case cases[] = {
-		{"done: </a \"b\"/%$\xc3\xa4>end"},
-		{"done: end", {"+" TURN("15")}},
-		{"done: end", {"file=units/other.service"}},
-		{"done: end", {"file=" TURN("18") ".new"}},
-		{"done: end", {"not root"}}
+		CASE("row 42",
+			 "done: </a \"b\"/%$\xc3\xa4>end"),
+		CASE("row 43",
+			 "done: end", "create " TURN("15")),
+		CASE("row 44",
+			 "done: end", "file=units/other.service"),
+		CASE("row 45",
+			 "done: end", "file=" TURN("18") ".new"),
+		CASE("row 46",
+			 "done: end", "not root")
 	};
 
 	RUN_CASES(list_turns, debian, NULL, cases);
@@ -224,28 +267,42 @@ static void
 test_drop_ins_follow_an_upgrade(void **state)
 {
 	static const Case cases[] = {
-		{"done: <daemon-reload><stop postgresql@18-main.service><none>"},
-		{"done: *<none>", {"+" DROP_INS("15") "/own.conf=own", "=" DROP_INS("18") "/own.conf=own", "!" DROP_INS("15")}},
-		{
-			"done: *<own\n*\"/etc/postgresql/18/main\"\n>",
-			{"+" DROP_IN "=own\n15/main " CTL_UNIT_CLEANUP_OPTION, "~15/"}
-		},
-		{
-			"done: *PartOf=postgresql@18-main.service*--timeout=7 -D \"/etc/postgresql/18/main\"",
-			{"shows turn", "+" TURN("15") "=" TURN_COMMAND "7", "+" WANTS, "!" TURN("15"), "!" DROP_INS("15")}
-		},
-		{"done: <none>", {"not root", "+" DROP_IN, "=" DROP_IN}},
-		{"refused: *could not change systemd unit", {"unit=own-main", "+" DROP_IN}},
-		{"refused: *could not change systemd unit", {"unit=postgresql@main"}},
-		{"refused: *could not change systemd unit", {"daemon-reload fails"}}
+		CASE("row 47",
+			 "done: <daemon-reload><stop postgresql@18-main.service><none>"),
+		CASE("row 48",
+			 "done: *<none>", "create " DROP_INS("15") "/own.conf with text own",
+			 "expect file " DROP_INS("18") "/own.conf with text own", "expect no file " DROP_INS("15")),
+		CASE("row 49",
+			 "done: *<own\n*\"/etc/postgresql/18/main\"\n>",
+			 "create " DROP_IN " with text own\n15/main " CTL_UNIT_CLEANUP_OPTION, "expect no output 15/"),
+		CASE("row 50",
+			 "done: *PartOf=postgresql@18-main.service*--timeout=7 -D \"/etc/postgresql/18/main\"", "shows turn",
+			 "create " TURN("15") " with text " TURN_COMMAND "7", "create " WANTS, "expect no file " TURN("15"),
+			 "expect no file " DROP_INS("15")),
+		CASE("row 51",
+			 "done: <none>", "not root", "create " DROP_IN, "expect file " DROP_IN),
+		CASE("row 52",
+			 "refused: *could not change systemd unit", "unit=own-main", "create " DROP_IN),
+		CASE("row 53",
+			 "refused: *could not change systemd unit", "unit=postgresql@main"),
+		CASE("row 54",
+			 "refused: *could not change systemd unit", "daemon-reload fails")
 	};
 
 	/* If the turn unit cannot be moved, the drop-ins stay where they are. */
-	static const char *const with_turn[] = {"+" TURN("15") "=" TURN_COMMAND "7", "+" WANTS, "+" DROP_IN, NULL};
+	static const char *const with_turn[] = {
+		"create " TURN("15") " with text " TURN_COMMAND "7", "create " WANTS, "create " DROP_IN, NULL
+	};
 	static const Case of_turn[] = {
-		{"done: *<start pg_leader-turn-postgresql-18-*<stop pg_leader-turn-postgresql-15-", {"!" DROP_IN}},
-		{"failed: *could not change systemd unit", {"start fails", "=" TURN("15"), "=" WANTS, "=" DROP_IN, "~<stop"}},
-		{"failed: *could not change systemd unit", {"at start: daemon-reload fails", "=" DROP_IN, "~<stop"}}
+		CASE("row 55",
+			 "done: *<start pg_leader-turn-postgresql-18-*<stop pg_leader-turn-postgresql-15-",
+			 "expect no file " DROP_IN),
+		CASE("row 56",
+			 "failed: *could not change systemd unit", "start fails", "expect file " TURN("15"), "expect file " WANTS,
+			 "expect file " DROP_IN, "expect no output <stop"),
+		CASE("row 57",
+			 "failed: *could not change systemd unit", "at start: daemon-reload fails", "expect file " DROP_IN,
+			 "expect no output <stop")
 	};
 
 	RUN_CASES(move, debian, NULL, cases);

@@ -84,13 +84,20 @@ test_root_gives_away_only_unused_directories(void **state)
 {
 	static const char *const root[] = {"root", NULL};
 	static const Case cases[] = {
-		{"done: <give " BESIDE "><give data>ready"},
-		{"done: <give " BESIDE "><give data>ready", {"+data/lost+found/"}},
-		{"done: ready", {"+data/PG_VERSION"}},
-		{"done: ready", {"+data/lost+found/", "+data/notes"}},
-		{"done: ready", {"+data/", "$data"}},
-		{"done: <give data>ready", {"^data"}},
-		{"done: <give data>ready", {"+" BESIDE "/secret"}}
+		CASE("row 1",
+			 "done: <give " BESIDE "><give data>ready"),
+		CASE("row 2",
+			 "done: <give " BESIDE "><give data>ready", "create data/lost+found/"),
+		CASE("row 3",
+			 "done: ready", "create data/PG_VERSION"),
+		CASE("row 4",
+			 "done: ready", "create data/lost+found/", "create data/notes"),
+		CASE("row 5",
+			 "done: ready", "create data/", "let another user own data"),
+		CASE("row 6",
+			 "done: <give data>ready", "mount data"),
+		CASE("row 7",
+			 "done: <give data>ready", "create " BESIDE "/secret")
 	};
 
 	RUN_CASES(prepare, root, NULL, cases);
@@ -100,39 +107,69 @@ static void
 test_files_of_another_user_are_taken_over(void **state)
 {
 	static const char *const volume[] = {
-		"+data/PG_VERSION", "+data/base/1=rows", "+" BESIDE "/secret=hush", "+" BESIDE "/state/state=vote", "$data",
-		"$" BESIDE, "$" BESIDE "/secret", "$" BESIDE "/state", "$" BESIDE "/state/state", "trace", "=data/base/1=rows",
-		"=" BESIDE "/secret=hush", "=" BESIDE "/state/state=vote", "!*.new_owner", NULL
+		"create data/PG_VERSION", "create data/base/1 with text rows", "create " BESIDE "/secret with text hush",
+		"create " BESIDE "/state/state with text vote", "let another user own data", "let another user own " BESIDE,
+		"let another user own " BESIDE "/secret", "let another user own " BESIDE "/state",
+		"let another user own " BESIDE "/state/state", "trace", "expect file data/base/1 with text rows",
+		"expect file " BESIDE "/secret with text hush", "expect file " BESIDE "/state/state with text vote",
+		"expect no file *.new_owner", NULL
 	};
 	static const Case cases[] = {
-		{"done: *to " BESIDE ">*to " BESIDE "/state>*to " BESIDE "/secret>*<rename data.new_owner to data>"},
-		{"done: ", {"~" BESIDE "/state/state.new"}},
-		{"done: ", {"+data.new_owner/global/1=moved", "=data/global/1=moved"}},
-		{"done: ", {"-data/PG_VERSION", "+data.new_owner/PG_VERSION", "=data/PG_VERSION"}},
-		{"refused: *another pg_leaderctl", {"#" BESIDE "/" RUN_LOCK_FILE}},
-		{"refused: *cannot use*base/1", {"inaccessible=data/base/1"}},
-		{"refused: *cannot use*state/state", {"inaccessible=" BESIDE "/state/state"}},
-		{"done: ", {"+data/lost+found/", "inaccessible=data/lost+found"}},
-		{"refused: *cannot be replaced", {"^data"}},
-		{"refused: *cannot be replaced", {"^" BESIDE}},
-		{"refused: *cannot be replaced", {"^" BESIDE "/state"}},
-		{"refused: *cannot be replaced", {"inaccessible=."}},
-		{"refused: *cannot be replaced", {"sticky", "$."}},
-		{"done: ", {"sticky"}},
-		{"done: ", {"$."}},
-		{"done: *to data/server.key>*to data>", {"+data/server.key=key", "$data/server.key", "=data/server.key=key"}},
-		{"refused: *could not create directory*new_owner*No space", {"without room=data.new_owner"}},
-		{"refused: *does not give new files", {"all_squash"}},
-		{"done: ", {"@data/link=absent"}}
+		CASE("row 8",
+			 "done: *to " BESIDE ">*to " BESIDE "/state>*to " BESIDE "/secret>*<rename data.new_owner to data>"),
+		CASE("row 9",
+			 "done: ", "expect no output " BESIDE "/state/state.new"),
+		CASE("row 10",
+			 "done: ", "create data.new_owner/global/1 with text moved", "expect file data/global/1 with text moved"),
+		CASE("row 11",
+			 "done: ", "remove data/PG_VERSION", "create data.new_owner/PG_VERSION", "expect file data/PG_VERSION"),
+		CASE("row 12",
+			 "refused: *another pg_leaderctl", "lock " BESIDE "/" RUN_LOCK_FILE),
+		CASE("row 13",
+			 "refused: *cannot use*base/1", "inaccessible=data/base/1"),
+		CASE("row 14",
+			 "refused: *cannot use*state/state", "inaccessible=" BESIDE "/state/state"),
+		CASE("row 15",
+			 "done: ", "create data/lost+found/", "inaccessible=data/lost+found"),
+		CASE("row 16",
+			 "refused: *cannot be replaced", "mount data"),
+		CASE("row 17",
+			 "refused: *cannot be replaced", "mount " BESIDE),
+		CASE("row 18",
+			 "refused: *cannot be replaced", "mount " BESIDE "/state"),
+		CASE("row 19",
+			 "refused: *cannot be replaced", "inaccessible=."),
+		CASE("row 20",
+			 "refused: *cannot be replaced", "sticky", "let another user own ."),
+		CASE("row 21",
+			 "done: ", "sticky"),
+		CASE("row 22",
+			 "done: ", "let another user own ."),
+		CASE("row 23",
+			 "done: *to data/server.key>*to data>", "create data/server.key with text key",
+			 "let another user own data/server.key", "expect file data/server.key with text key"),
+		CASE("row 24",
+			 "refused: *could not create directory*new_owner*No space", "without room=data.new_owner"),
+		CASE("row 25",
+			 "refused: *does not give new files", "all_squash"),
+		CASE("row 26",
+			 "done: ", "link data/link to absent")
 	};
-	static const char *const own[] = {"+data/", NULL};
+	static const char *const own[] = {"create data/", NULL};
 	static const Case of_own[] = {
-		{"done: ready", {"=data"}},
-		{"done: ready", {"$data", "!data"}},
-		{"done: taking over", {"$data", "+data.new_owner/PG_VERSION", "=data/PG_VERSION"}},
-		{"done: taking over", {"+" BESIDE "/state/", "$" BESIDE "/state"}},
-		{"done: taking over", {"+data.new_owner/PG_VERSION", "=data/PG_VERSION"}},
-		{"done: ready", {"-data", "+real/", "@data=real", "all_squash"}}
+		CASE("row 27",
+			 "done: ready", "expect file data"),
+		CASE("row 28",
+			 "done: ready", "let another user own data", "expect no file data"),
+		CASE("row 29",
+			 "done: taking over", "let another user own data", "create data.new_owner/PG_VERSION",
+			 "expect file data/PG_VERSION"),
+		CASE("row 30",
+			 "done: taking over", "create " BESIDE "/state/", "let another user own " BESIDE "/state"),
+		CASE("row 31",
+			 "done: taking over", "create data.new_owner/PG_VERSION", "expect file data/PG_VERSION"),
+		CASE("row 32",
+			 "done: ready", "remove data", "create real/", "link data to real", "all_squash")
 	};
 
 	RUN_CASES(prepare, volume, NULL, cases);
@@ -171,27 +208,45 @@ static void
 test_only_abandoned_lock_files_are_removed(void **state)
 {
 	static const char *const crashed[] = {
-		"%unix_socket_directories = '@name, \"sockets\"'", "+" PID_FILE, "working directory=data", NULL
+		"configure unix_socket_directories = '@name, \"sockets\"'", "create " PID_FILE, "working directory=data", NULL
 	};
 	static const Case cases[] = {
-		{"done: ", {"!" PID_FILE}},
-		{"done: ", {"zeros", "!" PID_FILE}},
-		{"done: ", {"+" PID_FILE "=7", "=" PID_FILE}},
-		{"done: ", {"+" PID_FILE "=7", "server", "=" PID_FILE}},
-		{"done: ", {"$" PID_FILE, "=" PID_FILE}},
-		{"refused: *may be a server", {"server", "=" PID_FILE}},
-		{"done: ", {"server", "working directory=node", "!" PID_FILE}},
-		{"refused: *may be a server", {"server", "working directory=node", "hidden=1000"}},
-		{"refused: *may be a server", {"server", "working directory=node", "hidden=0"}},
-		{"done: ", {"server", "hidden=1001", "!" PID_FILE}},
-		{"done: ", {"-" PID_FILE, "+other", "@" PID_FILE "=other", "=" PID_FILE}},
-		{"refused: *in use by a server", {"#data/pg_leader/" STATE_LOCK_NAME, "=" PID_FILE}},
-		{"done: ", {"at search: +" PID_FILE "=7", "=" PID_FILE}},
-		{"done: ", {"+" LOCK_FILE, "!" LOCK_FILE}},
-		{"done: ", {"+" LOCK_FILE "=7", "=" LOCK_FILE}},
-		{"done: ", {"+data/sockets/.s.PGSQL.6432.lock", "=data/sockets/.s.PGSQL.6432.lock"}},
-		{"done: ", {"+data/@name/.s.PGSQL.5432.lock", "=data/@name/.s.PGSQL.5432.lock"}},
-		{"refused: *may be a server", {"-" PID_FILE, "+" LOCK_FILE, "server"}}
+		CASE("row 33",
+			 "done: ", "expect no file " PID_FILE),
+		CASE("row 34",
+			 "done: ", "zeros", "expect no file " PID_FILE),
+		CASE("row 35",
+			 "done: ", "create " PID_FILE " with text 7", "expect file " PID_FILE),
+		CASE("row 36",
+			 "done: ", "create " PID_FILE " with text 7", "server", "expect file " PID_FILE),
+		CASE("row 37",
+			 "done: ", "let another user own " PID_FILE, "expect file " PID_FILE),
+		CASE("row 38",
+			 "refused: *may be a server", "server", "expect file " PID_FILE),
+		CASE("row 39",
+			 "done: ", "server", "working directory=node", "expect no file " PID_FILE),
+		CASE("row 40",
+			 "refused: *may be a server", "server", "working directory=node", "hidden=1000"),
+		CASE("row 41",
+			 "refused: *may be a server", "server", "working directory=node", "hidden=0"),
+		CASE("row 42",
+			 "done: ", "server", "hidden=1001", "expect no file " PID_FILE),
+		CASE("row 43",
+			 "done: ", "remove " PID_FILE, "create other", "link " PID_FILE " to other", "expect file " PID_FILE),
+		CASE("row 44",
+			 "refused: *in use by a server", "lock data/pg_leader/" STATE_LOCK_NAME, "expect file " PID_FILE),
+		CASE("row 45",
+			 "done: ", "at search: create " PID_FILE " with text 7", "expect file " PID_FILE),
+		CASE("row 46",
+			 "done: ", "create " LOCK_FILE, "expect no file " LOCK_FILE),
+		CASE("row 47",
+			 "done: ", "create " LOCK_FILE " with text 7", "expect file " LOCK_FILE),
+		CASE("row 48",
+			 "done: ", "create data/sockets/.s.PGSQL.6432.lock", "expect file data/sockets/.s.PGSQL.6432.lock"),
+		CASE("row 49",
+			 "done: ", "create data/@name/.s.PGSQL.5432.lock", "expect file data/@name/.s.PGSQL.5432.lock"),
+		CASE("row 50",
+			 "refused: *may be a server", "remove " PID_FILE, "create " LOCK_FILE, "server")
 	};
 
 	RUN_CASES(remove_empty, crashed, NULL, cases);

@@ -1,0 +1,156 @@
+/*-------------------------------------------------------------------------
+ *
+ * system_fixture.h
+ *		Stand-ins for the file system, the clock and the network of a host.
+ *
+ * With the fact "trace", each rename, removal and sync is printed.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef SYSTEM_FIXTURE_H
+#define SYSTEM_FIXTURE_H
+
+#include <sys/socket.h>
+
+#include "bin/lib/address.h"
+#include "bin/lib/clock.h"
+#include "common/mount_point.h"
+#include "common/udp_probe.h"
+#include "host_steps.h"
+
+/* A command that waits for longer than this, by the clock of the stand-ins, would wait forever. */
+#define WAIT_LIMIT_US	INT64CONST(7200000000)
+
+static int	late_sender = -1;	/* sends to the socket of the fact "datagrams" */
+
+/* Returns a path without the part that leads to the host. */
+static const char *
+within_host(const char *path)
+{
+	const char *rest = strstr(path, strrchr(host, '/'));
+
+	rest = rest ? strchr(rest + 1, '/') : path;
+	return rest ? rest + 1 : ".";
+}
+
+int
+fsync(int fd)
+{
+	if (is_tracing)
+		printf("<sync %s>", within_host(ctl_file_read_link(psprintf("/proc/self/fd/%d", fd))));
+	return 0;
+}
+
+int
+rename(const char *from, const char *to)
+{
+	if (is_tracing)
+		printf("<rename %s to %s>", within_host(from), within_host(to));
+	return renameat(AT_FDCWD, from, AT_FDCWD, to);
+}
+
+int
+unlink(const char *path)
+{
+	int			result = unlinkat(AT_FDCWD, path, 0);
+
+	if (is_tracing && result == 0)
+		printf("<remove %s>", within_host(path));
+	return result;
+}
+
+int
+rmdir(const char *path)
+{
+	int			result = unlinkat(AT_FDCWD, path, AT_REMOVEDIR);
+
+	if (is_tracing && result == 0)
+		printf("<remove %s>", within_host(path));
+	return result;
+}
+
+void
+pg_usleep(long microsec)
+{
+	if ((now_us += microsec) > WAIT_LIMIT_US)
+		abort();
+}
+
+int64
+ctl_clock_now_us(void)
+{
+	return now_us;
+}
+
+/* A pause is an event that is not printed.  Each takes a second. */
+void
+ctl_clock_pause(int64 pause_us)
+{
+	static const char message[UDP_MESSAGE_2_SIZE] = UDP_MESSAGE_2_START;
+
+	take_steps_at("pause");
+	pg_usleep(1000000);
+	if (holds("a node sends"))
+		(void) send(late_sender, message, sizeof(message), 0);
+}
+
+bool
+mount_point_is(const char *path)
+{
+	struct stat found;
+
+	for (int i = 0; i < mount_count; i++)
+	{
+		if (stat(path, &found) == 0 && found.st_ino == mounts[i])
+			return true;
+	}
+	return false;
+}
+
+/* The host is called "h1".  Another name may lead to its loopback address. */
+bool
+ctl_address_is_local(const char *host)
+{
+	return strcmp(host, "h1") == 0 || strcmp(host, fact("loopback", "")) == 0;
+}
+
+bool
+ctl_address_is_of_interface(const char *host)
+{
+	return strcmp(host, "h1") == 0;
+}
+
+bool
+ctl_address_is_same(const char *one, const char *other)
+{
+	return strcmp(one, other) == 0 || holds(psprintf("%s is %s", one, other));
+}
+
+int
+ctl_address_bind(const char *host, int port, bool is_udp)
+{
+	const char *waiting = fact("datagrams", NULL);
+	int			ends[2];
+
+	if (!waiting)
+		return open("/dev/null", O_RDWR);
+
+	/*
+	 * The fact has the size and the first bytes of each, as in
+	 * "9abc,288PGLD".
+	 */
+	assert_int_equal(socketpair(AF_UNIX, SOCK_DGRAM, 0, ends), 0);
+	late_sender = ends[1];
+	for (char *rest = pg_strdup(waiting); rest;)
+	{
+		char		bytes[512] = "";
+		char	   *start;
+		long		size = strtol(strsep(&rest, ","), &start, 10);
+
+		strlcpy(bytes, start, sizeof(bytes));
+		assert_int_equal(write(ends[1], bytes, size), size);
+	}
+	return ends[0];
+}
+
+#endif							/* SYSTEM_FIXTURE_H */
