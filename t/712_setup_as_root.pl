@@ -16,6 +16,7 @@ use Test::More;
 my ($version) = `pg_config --version` =~ /(\d+)/;
 my $unit      = "postgresql\@$version-shop";
 my $drop_in   = "/etc/systemd/system/$unit.service.d/pg_leader.conf";
+my $of_all    = '/etc/systemd/system/postgresql.service.d';
 my @cluster   = ("--cluster=$version/shop");
 my @init =
   qw(pg_leaderctl init --address=127.0.0.1 --set=shared_buffers=16MB);
@@ -84,6 +85,50 @@ starts_with_empty_files(
 	"/var/lib/postgresql/$version/shop",
 	"Debian's unit");
 
+# --- Debian's unit for all clusters
+
+# This application needs the server while it stops.  It is slow: it goes on only when that unit waits, or has stopped.
+PgLeader::Systemd::write_units('application.service' => <<"END");
+[Unit]
+After=$unit.service
+PartOf=$unit.service
+[Service]
+User=postgres
+Type=oneshot
+RemainAfterExit=yes
+ExecStop=+/bin/sh -c 'until systemctl status postgresql | grep -qE "[0-9] sleep |inactive"; do sleep 0.1; done'
+ExecStop=/usr/bin/psql -X -p 6000 -c SELECT -o /tmp/test/served
+END
+
+sub stop_all_clusters
+{
+	return as_root('sh', '-c',
+		"systemctl stop postgresql && systemctl show -P ActiveState $unit");
+}
+
+as_root(qw(systemctl start postgresql application));
+is(stop_all_clusters(), "inactive\n",
+	'"systemctl stop postgresql" returns when the server has stopped');
+ok(-s '/tmp/test/served', '... after a unit that has to stop before it');
+
+# Version 0.6 has written nothing for that unit.
+as_root(qw(systemctl start postgresql), $unit);
+as_root(@init, @cluster, '--stop-in-turn=1');
+as_root(qw(rm -r), $of_all);
+as_root(qw(systemctl daemon-reload));
+like(as_root(@init, @cluster), qr/waits for the server/, 'init adds that');
+is(stop_all_clusters(), "inactive\n", '... also for a stop in turn');
+unlike(as_root(qw(systemd-analyze verify --man=no postgresql.service)),
+	qr/cycle/, '... without a cycle in the order of the units');
+
+as_root(qw(systemctl start postgresql), $unit);
+my $former = property('MainPID');
+as_root(qw(systemctl restart postgresql));
+unlike(property('MainPID'), qr/^(0|$former)$/, 'a restart remains a restart');
+as_root(@init, @cluster, '--stop-in-turn=0');
+
+# --- Changes of the drop-in
+
 # As version 0.4 wrote it, and with an edit.
 as_root(qw(sed -i -e /^ExecStartPre=/d -e s/RestartSec=1/RestartSec=2/),
 	$drop_in);
@@ -101,7 +146,8 @@ is(property('Restart'), 'no', 'an option declines that, also for later runs');
 as_root(@init, @cluster, '--auto-restart=on');
 is(property('Restart'), 'on-abnormal', '... until it is asked for');
 as_root(qw(pg_leaderctl leave), @cluster);
-ok(property('Restart') eq 'no' && !-e $drop_in, 'leave undoes it');
+ok(property('Restart') eq 'no' && !-e $drop_in && !-e $of_all,
+	'leave undoes it');
 as_root('systemctl', 'stop', $unit);
 
 # --- A plain directory, whose name systemd must not expand, and a unit with a Restart= of its own

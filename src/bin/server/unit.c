@@ -33,6 +33,9 @@
 /* How the name of a Debian cluster's unit begins. */
 #define DEBIAN_UNIT		"postgresql@"
 
+/* Debian's unit for all clusters of a host. */
+#define GROUP_UNIT		"postgresql.service"
+
 #define FILE_HEAD		"# Written by pg_leaderctl, and removed by \"pg_leaderctl leave\".\n"
 #define DROP_IN_HEAD	FILE_HEAD "[Service]\n"
 
@@ -54,6 +57,19 @@
  */
 #define DROP_IN_RESTART \
 "Restart=on-abnormal\nRestartForceExitStatus=SIGKILL SIGSEGV SIGBUS SIGILL SIGFPE SIGABRT\nRestartSec=1\n"
+
+/*
+ * The script that a stop of GROUP_UNIT runs, with the server's unit as $0.  systemd has queued that unit's stop behind
+ * this one, so the script lets it go ahead, and waits for it.  A restart needs no such help.  Other units that have to
+ * stop before the server keep their place: the script waits for those that are stopping, and gives up if any still
+ * has a job, which may be waiting for this one.  It thus also gives up in a shutdown, for the job of shutdown.target.
+ */
+#define GROUP_STOP_SCRIPT \
+"queued() { systemctl list-jobs --full --no-legend -- \"$$@\" | grep -vF \" " GROUP_UNIT " \"; }; \\\n" \
+"  stops() { queued \"$$0\" | grep -q \" stop \"; }; \\\n" \
+"  others=$$(systemctl show --property=Before --value \"$$0\"); \\\n" \
+"  while stops && queued $$others | grep -q \" stop  *running\"; do sleep 0.2; done; \\\n" \
+"  queued $$others || ! stops || systemctl stop --job-mode=ignore-dependencies \"$$0\""
 
 typedef enum UnitRequest
 {
@@ -78,6 +94,10 @@ typedef enum UnitRequest
 	UNIT_ADD_TURN,
 	UNIT_REMOVE_TURN,
 	UNIT_RESTORE_TURN,			/* as it was before either of these two */
+	UNIT_GROUP_IS_STALE,		/* answer whether the drop-in of GROUP_UNIT
+								 * should and can be changed */
+	UNIT_UPDATE_GROUP,
+	UNIT_RESTORE_GROUP,
 	UNIT_TAKE_DROP_INS,			/* those beside "former_drop_in" */
 	UNIT_USE_VERSION = 128		/* plus a major version of PostgreSQL */
 } UnitRequest;
@@ -96,6 +116,7 @@ static const char *former_name;
 static const char *cleanup;		/* the line that removes empty lock files */
 static const char *previous;	/* in the child, the drop-in's text before any
 								 * change, or NULL */
+static const char *previous_of_group;	/* likewise for that of GROUP_UNIT */
 static int	child_fd = -1;
 static UnitRequest planned = UNIT_NOTHING;
 static UnitRequest planned_turn = UNIT_NOTHING;
@@ -200,27 +221,32 @@ add_cleanup(const char *text)
 	return result->data;
 }
 
-/*
- * Writes pg_leader's drop-in for the server's systemd unit, or removes it if "text" is NULL, and makes systemd
- * reload.  Returns whether the reload succeeded.
- */
-static bool
-set_drop_in(const char *text, char **output)
+/* Writes a drop-in, or removes it if "text" is NULL. */
+static void
+write_drop_in(const char *path, const char *text)
 {
-	const char *const reload[] = {"systemctl", "daemon-reload", NULL};
-	const char *directory = ctl_path_parent(drop_in);
+	const char *directory = ctl_path_parent(path);
 
 	if (text)
 	{
 		(void) mkdir(directory, 0755);
 		ctl_directory_make(directory);
-		ctl_file_write_bytes(drop_in, text, strlen(text), 0644);
+		ctl_file_write_bytes(path, text, strlen(text), 0644);
 	}
 	else
 	{
-		ctl_file_remove(drop_in);
+		ctl_file_remove(path);
 		(void) rmdir(directory);
 	}
+}
+
+/* Like write_drop_in(), but then makes systemd reload.  Returns whether the reload succeeded. */
+static bool
+set_drop_in(const char *path, const char *text, char **output)
+{
+	const char *const reload[] = {"systemctl", "daemon-reload", NULL};
+
+	write_drop_in(path, text);
 	return ctl_program_run(reload, 0, output);
 }
 
@@ -310,6 +336,45 @@ set_turn(int limit_s, char **output)
 	return ctl_program_run(reload, 0, output) && ctl_program_run(start, 0, output);
 }
 
+/* Returns the path of the drop-in by which GROUP_UNIT waits for the stop of a server's unit. */
+static char *
+group_drop_in(const char *unit)
+{
+	return psprintf(UNIT_DIRECTORY "/" GROUP_UNIT ".d/pg_leader-%s.conf", unit);
+}
+
+/*
+ * Returns the text of that drop-in, or NULL if there is to be none: the unit is not Debian's, or pg_leader has added
+ * nothing else to it.  The line for the turn unit works even if GROUP_UNIT is not active, and so runs no script.  The
+ * time limit is that of the server's unit.
+ */
+static char *
+make_group_drop_in(void)
+{
+	PQExpBuffer text = createPQExpBuffer();
+	bool		has_turn = ctl_file_exists(turn_file(name));
+
+	if (strncmp(name, DEBIAN_UNIT, strlen(DEBIAN_UNIT)) != 0 || (!has_turn && !ctl_file_exists(drop_in)))
+		return NULL;
+	appendPQExpBufferStr(text, FILE_HEAD);
+	if (has_turn)
+		appendPQExpBuffer(text, "[Unit]\nBefore=%s\n\n", turn_name(name));
+	appendPQExpBufferStr(text, "[Service]\nTimeoutStopSec=1h\nExecStop=-/bin/sh -c '" GROUP_STOP_SCRIPT "' ");
+	append_word(text, name);
+	appendPQExpBufferChar(text, '\n');
+	return text->data;
+}
+
+static bool
+group_is_stale(void)
+{
+	const char *present = ctl_file_read(group_drop_in(name), NULL);
+	const char *wanted = make_group_drop_in();
+
+	return strcmp(present ? present : "", wanted ? wanted : "") != 0 &&
+		ctl_directory_is_writable(ctl_path_parent(group_drop_in(name)));
+}
+
 /* Moves all drop-ins and the turn unit of the former unit to the present one, and makes systemd reload. */
 static bool
 take_drop_ins(char **output)
@@ -326,8 +391,11 @@ take_drop_ins(char **output)
 		ctl_file_rename(ctl_path(from, *file), ctl_path(ctl_path_parent(drop_in), *file));
 	}
 	(void) rmdir(from);
+	write_drop_in(group_drop_in(former_name), NULL);
+	if (group_is_stale())
+		write_drop_in(group_drop_in(name), make_group_drop_in());
 	text = ctl_file_read(drop_in, NULL);
-	return set_drop_in(text ? add_cleanup(text) : NULL, output);
+	return set_drop_in(drop_in, text ? add_cleanup(text) : NULL, output);
 }
 
 /*
@@ -374,13 +442,13 @@ carry_out(UnitRequest request, char **output)
 		case UNIT_HAS_CLEANUP:
 			return previous && strstr(previous, cleanup);
 		case UNIT_ADD_DROP_IN:
-			return set_drop_in(add_cleanup(DROP_IN_HEAD DROP_IN_RESTART), output);
+			return set_drop_in(drop_in, add_cleanup(DROP_IN_HEAD DROP_IN_RESTART), output);
 		case UNIT_ADD_CLEANUP:
-			return set_drop_in(add_cleanup(previous ? previous : DROP_IN_HEAD), output);
+			return set_drop_in(drop_in, add_cleanup(previous ? previous : DROP_IN_HEAD), output);
 		case UNIT_REMOVE_DROP_IN:
-			return set_drop_in(NULL, output);
+			return set_drop_in(drop_in, NULL, output);
 		case UNIT_RESTORE_DROP_IN:
-			return set_drop_in(previous, output);
+			return set_drop_in(drop_in, previous, output);
 		case UNIT_HAS_TURN:
 			return ctl_file_exists(turn_file(name)) || ctl_file_exists(turn_drop_in(name));
 		case UNIT_HAS_WANTED_TURN:
@@ -393,6 +461,13 @@ carry_out(UnitRequest request, char **output)
 			return set_turn(request == UNIT_ADD_TURN ? wanted_turn_s : 0, output);
 		case UNIT_RESTORE_TURN:
 			return set_turn(previous_turn_s, output);
+		case UNIT_GROUP_IS_STALE:
+			return group_is_stale();
+		case UNIT_UPDATE_GROUP:
+			previous_of_group = ctl_file_read(group_drop_in(name), NULL);
+			return set_drop_in(group_drop_in(name), make_group_drop_in(), output);
+		case UNIT_RESTORE_GROUP:
+			return set_drop_in(group_drop_in(name), previous_of_group, output);
 		case UNIT_TAKE_DROP_INS:
 			return former_drop_in && take_drop_ins(output);
 		case UNIT_USE_VERSION:
@@ -615,7 +690,8 @@ ctl_unit_list_other_turns(void)
 bool
 ctl_unit_has_plan(void)
 {
-	return planned != UNIT_NOTHING || planned_turn != UNIT_NOTHING;
+	return planned != UNIT_NOTHING || planned_turn != UNIT_NOTHING ||
+		(ctl_unit_is_controlled() && ask(UNIT_GROUP_IS_STALE)->is_done);
 }
 
 static void
@@ -631,6 +707,12 @@ undo_turn(void *argument)
 }
 
 static void
+undo_group(void *argument)
+{
+	(void) ask(UNIT_RESTORE_GROUP);
+}
+
+static void
 apply_turn(void)
 {
 	ctl_steps_on_failure(undo_turn, NULL);
@@ -641,13 +723,9 @@ apply_turn(void)
 		ctl_say("a stop by systemd no longer waits for its turn");
 }
 
-void
-ctl_unit_apply(void)
+static void
+apply_drop_in(void)
 {
-	if (planned_turn != UNIT_NOTHING)
-		apply_turn();
-	if (planned == UNIT_NOTHING)
-		return;
 	ctl_steps_on_failure(undo_drop_in, NULL);
 	require(planned);
 	if (planned == UNIT_ADD_CLEANUP)
@@ -658,6 +736,23 @@ ctl_unit_apply(void)
 		ctl_say("systemd no longer restarts the server if it is killed");
 	else
 		ctl_say("systemd no longer removes empty lock files before it starts the server");
+}
+
+void
+ctl_unit_apply(void)
+{
+	if (planned_turn != UNIT_NOTHING)
+		apply_turn();
+	if (planned != UNIT_NOTHING)
+		apply_drop_in();
+	if (!ctl_unit_is_controlled() || !ask(UNIT_GROUP_IS_STALE)->is_done)
+		return;
+	ctl_steps_on_failure(undo_group, NULL);
+	require(UNIT_UPDATE_GROUP);
+
+	/* This is the only change after version 0.6, or an interrupted run. */
+	if (planned_turn == UNIT_NOTHING && planned == UNIT_NOTHING)
+		ctl_say("changed \"%s\", by which \"systemctl stop postgresql\" waits for the server", group_drop_in(name));
 }
 
 /* ----------

@@ -12,6 +12,10 @@
  * the primary's grant.  A line in the server's own unit would not do, since a drop-in can add an ExecStop= only
  * after the one that stops the server, and since the unit's time limit may be shorter than the wait.
  *
+ * Debian's postgresql.service stops before the units of the clusters, and systemctl waits only for the unit that it
+ * was given.  So while a cluster's unit has pg_leader's drop-in or a turn unit, postgresql.service has a drop-in too,
+ * by which its own stop lasts until that server has stopped.
+ *
  *-------------------------------------------------------------------------
  */
 #ifndef PG_LEADER_UNIT_H

@@ -18,6 +18,7 @@
 #define DROP_IN				DROP_INS("15") "/pg_leader.conf"
 #define TURN(version)		"units/pg_leader-turn-postgresql-" version "-main.service"
 #define WANTS				DROP_INS("15") "/pg_leader_turn.conf"
+#define GROUP(version)		"units/postgresql.service.d/pg_leader-postgresql@" version "-main.service.conf"
 #define RESTARTS			"shown=Restart=always"
 
 static const char *const debian[] = {"working directory=.", "create units/", NULL};
@@ -46,6 +47,8 @@ begin(void)
 	setvbuf(stdout, NULL, _IONBF, 0);
 	if (!holds("not root"))
 		ctl_unit_begin(fact("unit", "postgresql@15-main"), "/etc/postgresql/15/main");
+	if ((holds("up to date") || holds("has turn")) && !holds("written by 0.6"))
+		write_drop_in(group_drop_in(name), make_group_drop_in());
 }
 
 static CtlExit
@@ -105,7 +108,7 @@ change(Ctl *ctl)
 	if (holds("fails"))
 		pg_fatal("a later step has failed");
 	ctl_steps_keep();
-	show_drop_in(DROP_IN);
+	show_drop_in(fact("shows", DROP_IN));
 	return CTL_YES;
 }
 
@@ -180,7 +183,7 @@ change_turn(Ctl *ctl)
 		pg_fatal("a later step has failed");
 	ctl_steps_keep();
 	(void) ctl_unit_stop();
-	show_drop_in(TURN("15"));
+	show_drop_in(fact("shows", TURN("15")));
 	return CTL_YES;
 }
 
@@ -309,6 +312,44 @@ test_drop_ins_follow_an_upgrade(void **state)
 	RUN_CASES(move, debian, with_turn, of_turn);
 }
 
+static void
+test_stop_of_all_clusters_waits_for_the_server(void **state)
+{
+	static const char *const of_group[] = {"shows=" GROUP("15"), NULL};
+	static const Case without_turn[] = {
+		CASE("postgresql.service gets a drop-in along with the server's unit",
+			 "done: *ExecStop=*' \"postgresql@15-main.service\"\n>", "expect no output Before="),
+		CASE("a node of version 0.6 gets it, and is told so",
+			 "done: *waits for the server*ExecStop=", RESTARTS, "up to date", "written by 0.6"),
+		CASE("read-only unit files are no reason to fail",
+			 "done: <none>", RESTARTS, "up to date", "written by 0.6", "read-only"),
+		CASE("it is removed along with the server's drop-in",
+			 "done: *<none>", "up to date", "unwanted", "expect no file units/postgresql.service.d"),
+		CASE("a unit that is not Debian's gets none",
+			 "done: *<none>", "unit=own", "expect no file units/postgresql.service.d")
+	};
+	static const Case with_turn[] = {
+		CASE("postgresql.service stops after the turn unit",
+			 "done: *Before=pg_leader-turn-postgresql-15-main.service\n*ExecStop="),
+		CASE("a turn unit of version 0.6 is completed",
+			 "done: *<changed>*Before=pg_leader-turn-", "has turn", "create " WANTS, "written by 0.6"),
+		CASE("the drop-in outlasts the turn unit if the server's does",
+			 "done: *ExecStop=", "has turn", "create " WANTS, "create " DROP_IN, "seconds=0",
+			 "expect no output Before="),
+		CASE("otherwise it is removed with the turn unit",
+			 "done: *<none>", "has turn", "create " WANTS, "seconds=0")
+	};
+	static const Case of_upgrade[] = {
+		CASE("the drop-in follows an upgrade",
+			 "done: ", "create " DROP_IN, "create " GROUP("15"), "expect no file " GROUP("15"),
+			 "expect file " GROUP("18"))
+	};
+
+	RUN_CASES(change, debian, of_group, without_turn);
+	RUN_CASES(change_turn, debian, of_group, with_turn);
+	RUN_CASES(move, debian, NULL, of_upgrade);
+}
+
 int
 main(void)
 {
@@ -318,6 +359,7 @@ main(void)
 		TEST(test_stop_in_turn_is_a_unit_of_its_own),
 		TEST(test_turn_units_of_other_servers_are_found),
 		TEST(test_drop_ins_follow_an_upgrade),
+		TEST(test_stop_of_all_clusters_waits_for_the_server),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);
