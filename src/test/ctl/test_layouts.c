@@ -108,7 +108,7 @@ static void
 test_refusals_of_join(void **state)
 {
 	static const Case cases[] = {
-		CASE("row 1",
+		CASE("one refusal names all obstacles",
 			 "refused: *\"*/base/one\" is not*Also, \"*/pg_xact/two\" is not*Also, \"*/dumps\" is a mount point",
 			 "--replace-data", "create data/base/one", "create data/pg_xact/two", "mount data/dumps")
 	};
