@@ -82,29 +82,29 @@ test_command_runs_as_the_owner(void **state)
 		"create data/", "create etc/postgresql.conf with text include_if_exists more", NULL
 	};
 	static const Case cases[] = {
-		CASE("row 1",
+		CASE("root becomes the owner of the data",
 			 "done: <7>"),
-		CASE("row 2",
+		CASE("root takes control of the unit before it becomes the owner",
 			 "done: <unit as 0><7>", "unit"),
-		CASE("row 3",
+		CASE("the owner neither controls the unit nor checks who owns the configuration",
 			 "done: <7>", "user=7", "unit", "owner of etc=8"),
-		CASE("row 4",
+		CASE("another user is refused",
 			 "refused: *belongs to another user", "user=8"),
-		CASE("row 5",
+		CASE("data that belongs to root is refused",
 			 "refused: *cannot run as root", "owner of data=0"),
-		CASE("row 6",
+		CASE("the configuration may belong to root",
 			 "done: <7>", "owner of etc=0"),
-		CASE("row 7",
+		CASE("root refuses a configuration that belongs to a third user",
 			 "refused: *do not match", "owner of etc=8"),
-		CASE("row 8",
+		CASE("root refuses an included file that belongs to a third user",
 			 "refused: *do not match", "create etc/more", "owner of etc/more=8"),
-		CASE("row 9",
+		CASE("without data, root becomes the owner of the configuration",
 			 "done: <7>", "remove data"),
-		CASE("row 10",
+		CASE("without any files, root becomes postgres",
 			 "done: <26>", "remove data", "remove etc"),
-		CASE("row 11",
+		CASE("without any files, an ordinary user stays the same",
 			 "done: <8>", "remove data", "remove etc", "user=8"),
-		CASE("row 12",
+		CASE("without any files and without the user postgres, root is refused",
 			 "refused: *cannot run as root", "remove data", "remove etc", "without postgres")
 	};
 
@@ -153,31 +153,31 @@ test_processes(void **state)
 {
 	static const char *const server[] = {STATUS("postgres", "S", "5"), NULL};
 	static const Case cases[] = {
-		CASE("row 13",
+		CASE("an ordinary postgres is a server on which no container depends",
 			 "done: <server><goes on>"),
-		CASE("row 14",
+		CASE("another user's process may be a server",
 			 "done: <server>", "foreign"),
-		CASE("row 15",
+		CASE("a process that is gone is no server",
 			 "done: <other>", "gone"),
-		CASE("row 16",
+		CASE("a zombie is no server",
 			 "done: <other>", STATUS("postgres", "Z", "5")),
-		CASE("row 17",
+		CASE("a process with another name is no server",
 			 "done: <other>", STATUS("bash", "S", "5")),
-		CASE("row 18",
+		CASE("a process whose state is unknown may be a server",
 			 "done: <server>", "create status with text Name:\tbash\n"),
-		CASE("row 19",
+		CASE("a process whose name is unknown may be a server",
 			 "done: <server>", "create status with text State:\tS\n"),
-		CASE("row 20",
+		CASE("a process without a readable status may be a server",
 			 "done: <server><goes on>", "remove status"),
-		CASE("row 21",
+		CASE("a container ends with process 1",
 			 "done: <server><ends>", "remove status", "process=1"),
-		CASE("row 22",
+		CASE("a container ends with a server whose parent is outside it",
 			 "done: <server><ends>", STATUS("postmaster", "S", "0")),
-		CASE("row 23",
+		CASE("a container ends with a server that process 1 runs in the foreground",
 			 "done: <server><ends>", STATUS("postgres", "S", "1")),
-		CASE("row 24",
+		CASE("a container outlasts a daemon that process 1 has adopted",
 			 "done: <server><goes on>", STATUS("postgres", "S", "1"), "own session"),
-		CASE("row 25",
+		CASE("process 0 is no server",
 			 "done: <other><goes on>", STATUS("postgres", "S", "0"), "process=0")
 	};
 
@@ -206,11 +206,11 @@ test_server_does_not_run_without_the_lock(void **state)
 {
 	static const char *const none[] = {NULL};
 	const Case	cases[] = {
-		CASE("row 26",
+		CASE("the server runs under the lock",
 			 "done: <service>"),
-		CASE("row 27",
+		CASE("the server does not start if another process has taken the lock",
 			 "refused: pg_leaderctl: error: lost the lock", psprintf("lock=%d", EWOULDBLOCK)),
-		CASE("row 28",
+		CASE("another error of the lock ends the command only after the service",
 			 "refused: <service>*lost the lock", psprintf("lock=%d", ENOLCK))
 	};
 
