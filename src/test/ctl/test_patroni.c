@@ -47,31 +47,31 @@ test_patroni_has_to_be_gone(void **state)
 {
 	static const char *const files[] = {"working directory=.", "create other.yml with text data_dir: /other", NULL};
 	static const Case cases[] = {
-		CASE("row 1",
+		CASE("a server without a trace of Patroni is accepted",
 			 "done: "),
-		CASE("row 2",
+		CASE("a session of Patroni counts",
 			 MANAGED, "?pg_stat_activity*'^Patroni( heartbeat| restapi) => row="),
-		CASE("row 3",
+		CASE("a Patroni whose file names this data directory counts",
 			 MANAGED, "command=patroni own.yml"),
-		CASE("row 4",
+		CASE("Patroni counts although the server is stopped",
 			 MANAGED, "command=patroni own.yml", "stopped"),
-		CASE("row 5",
+		CASE("Patroni is recognized behind its interpreter",
 			 MANAGED, "command=python3 /usr/bin/patroni own.yml"),
-		CASE("row 6",
+		CASE("patroni.py is recognized, and its file among other arguments",
 			 MANAGED, "command=python3 patroni.py --verbose own.yml other.yml"),
-		CASE("row 7",
+		CASE("the path in Patroni's file may end with a slash",
 			 MANAGED, "command=patroni own.yml", "after the path=/\n"),
-		CASE("row 8",
+		CASE("the path may be the very end of Patroni's file",
 			 MANAGED, "command=patroni own.yml", "after the path="),
-		CASE("row 9",
+		CASE("a longer name is another data directory",
 			 "done: ", "command=patroni own.yml", "after the path=2\n"),
-		CASE("row 10",
+		CASE("a subdirectory is another data directory",
 			 "done: ", "command=patroni own.yml", "after the path=/inner\n"),
-		CASE("row 11",
+		CASE("the Patroni of another server does not count",
 			 "done: ", "command=patroni other.yml"),
-		CASE("row 12",
+		CASE("another program that reads Patroni's file does not count",
 			 "done: ", "command=less own.yml"),
-		CASE("row 13",
+		CASE("a later argument that is called patroni does not count",
 			 "done: ", "command=less own.yml patroni")
 	};
 
@@ -93,17 +93,17 @@ test_only_unused_slots_of_members_are_dropped(void **state)
 		"&drop=pg_drop_replication_slot*= ANY*AND NOT active <", NULL
 	};
 	static const Case cases[] = {
-		CASE("row 14",
+		CASE("a server that Patroni has never managed keeps its slots",
 			 "done: ", "expect no output drop"),
-		CASE("row 15",
+		CASE("the unused slots of Patroni's server are dropped",
 			 "done: *slots: pg1,backup\n<drop>", DYNAMIC " with text {}"),
-		CASE("row 16",
+		CASE("a permanent slot stays",
 			 "done: *slots: pg1\n<drop>", DYNAMIC " with text {\"slots\": {\"backup\": {}}}"),
-		CASE("row 17",
+		CASE("a permanent slot does not protect one with a shorter name",
 			 "done: *slots: pg1,backup\n<drop>", DYNAMIC " with text {\"slots\": {\"backup2\": {}}}"),
-		CASE("row 18",
+		CASE("nothing is dropped if all slots are permanent",
 			 "done: ", DYNAMIC " with text {\"slots\": {\"backup\": {}, \"pg1\": {}}}", "expect no output drop"),
-		CASE("row 19",
+		CASE("a slot that cannot be dropped only causes a warning",
 			 "done: *warning: The server has refused", DYNAMIC " with text {}", "?pg_drop => error")
 	};
 
@@ -129,19 +129,19 @@ static void
 test_choices_of_the_operator_stay(void **state)
 {
 	static const Case cases[] = {
-		CASE("row 20",
+		CASE("Patroni's default of wal_keep_size is removed",
 			 "done: unset", "configure wal_keep_size = 128MB", DYNAMIC),
-		CASE("row 21",
+		CASE("the same wal_keep_size stays on a server without Patroni",
 			 "done: 128MB", "configure wal_keep_size = 128MB"),
-		CASE("row 22",
+		CASE("another wal_keep_size stays, and the user is told that Patroni no longer starts the server",
 			 "done: 2GB*no longer starts", "configure wal_keep_size = 2GB", DYNAMIC),
-		CASE("row 23",
+		CASE("a Debian cluster that Patroni has started is made to start at boot",
 			 "done: ", "cluster=15/main", "create data/start.conf with text manual", DYNAMIC,
 			 "expect file data/start.conf with text auto\n"),
-		CASE("row 24",
+		CASE("without Patroni, a manual start is only reported",
 			 "done: *does not start", "cluster=15/main", "create data/start.conf with text manual",
 			 "expect file data/start.conf with text manual"),
-		CASE("row 25",
+		CASE("a start.conf that says auto stays as it is",
 			 "done: ", "cluster=15/main", "create data/start.conf with text #\nauto", DYNAMIC,
 			 "expect file data/start.conf with text #\nauto")
 	};
