@@ -106,36 +106,36 @@ static void
 test_server_yields_to_an_upgrade(void **state)
 {
 	const Case	cases[] = {
-		CASE("row 1",
+		CASE("the command ends with its server",
 			 "done: <server>", "expect no output <server>*<server"),
-		CASE("row 2",
+		CASE("the command fails with its server, and does not restart it",
 			 "failed: <server>", "server fails", "expect no output <server>*<server"),
-		CASE("row 3",
+		CASE("during an upgrade, a server that ends is started again",
 			 "done: <no service>\n<service>\n<server>\n<no service>\n<service>\n<server>", UPGRADING),
-		CASE("row 4",
+		CASE("a server that ends for a new upgrade is started again",
 			 "done: <server>\n<no service>\n<service>\n<server>", "at server: " UPGRADING),
-		CASE("row 5",
+		CASE("the server does not start while the upgrade holds its lock",
 			 "done: <no service>\nwaiting*<service>\n<server>", UPGRADING, "create held", "at pause: remove held",
 			 "expect no output early"),
-		CASE("row 6",
+		CASE("the server does not start while the upgrade has the control file",
 			 "done: <no service>\nwaiting*<service>\n<server>", UPGRADING, "remove " CONTROL,
 			 "at pause: write control file of database 42", "expect no output early"),
 
 		/* The upgrade takes its lock just before "run" takes its own. */
-		CASE("row 7",
+		CASE("the upgrade's lock is checked again just before the start",
 			 "done: *<service>\n<no service>\nwaiting", UPGRADING, "at service: create held", "at pause: remove held",
 			 "expect no output early"),
 
 		/* Only a request to stop ends the container during an upgrade. */
-		CASE("row 8",
+		CASE("SIGHUP is passed to the server",
 			 "done: <server>\n<passed>", psprintf("signal=%d", SIGHUP)),
-		CASE("row 9",
+		CASE("SIGHUP does not prevent the next start",
 			 "done: *<passed>*<server>", UPGRADING, psprintf("signal=%d", SIGHUP)),
-		CASE("row 10",
+		CASE("SIGINT is passed on, and prevents the next start",
 			 "done: *<passed>", UPGRADING, psprintf("signal=%d", SIGINT), "expect no output <server>*<server"),
-		CASE("row 11",
+		CASE("SIGQUIT is passed on, and prevents the next start",
 			 "done: *<passed>", UPGRADING, psprintf("signal=%d", SIGQUIT), "expect no output <server>*<server"),
-		CASE("row 12",
+		CASE("SIGTERM is passed on, and prevents the next start",
 			 "done: *<passed>", UPGRADING, psprintf("signal=%d", SIGTERM), "expect no output <server>*<server")
 	};
 
@@ -178,18 +178,18 @@ static void
 test_only_finished_work_counts(void **state)
 {
 	const Case	cases[] = {
-		CASE("row 13",
+		CASE("finished work is a success",
 			 "done: <status 0>"),
-		CASE("row 14",
+		CASE("failed work is a failure",
 			 "done: <status 1>", "work fails"),
-		CASE("row 15",
+		CASE("work that is killed is a failure",
 			 "done: <status 1>", "killed"),
-		CASE("row 16",
+		CASE("SIGHUP does not disturb the work",
 			 "done: <status 0>", psprintf("signal=%d", SIGHUP)),
-		CASE("row 17",
+		CASE("a request to stop ends the work and the command",
 			 "done: received a request", psprintf("signal=%d", SIGTERM), "endless", "expect no output <status",
 			 "expect no output <discard"),
-		CASE("row 18",
+		CASE("a request to stop discards an unfinished draft",
 			 "done: received a request*<discard>", psprintf("signal=%d", SIGINT), "endless", "draft",
 			 "expect no output <status")
 	};
@@ -250,9 +250,9 @@ static void
 test_no_descendant_outlives_the_command(void **state)
 {
 	static const Case cases[] = {
-		CASE("row 19",
+		CASE("ordinary work leaves no process",
 			 "done: <none left>"),
-		CASE("row 20",
+		CASE("an orphan is killed after a second",
 			 "done: <killed after 1 s><none left>", "orphan")
 	};
 
