@@ -66,25 +66,25 @@ static void
 test_unit_has_to_exist(void **state)
 {
 	static const Case cases[] = {
-		CASE("row 1",
+		CASE("a unit is stopped, cleared of failures and restarted under its full name",
 			 "done: <stop a.service><reset-failed a.service><restart a.service>started", "unit=a"),
-		CASE("row 2",
+		CASE("a name that ends with .service stays as it is",
 			 "done: <stop a.service>", "unit=a.service"),
-		CASE("row 3",
+		CASE("a name with another dot still gets .service",
 			 "done: <stop a.b.service>", "unit=a.b"),
-		CASE("row 4",
+		CASE("a name with a slash is refused",
 			 "refused: *invalid name", "unit=../a"),
-		CASE("row 5",
+		CASE("an unknown unit is refused before the stop",
 			 "refused: *cannot use systemd unit", "shown=LoadState=not-found", "expect no output <stop"),
-		CASE("row 6",
+		CASE("a simple unit with a process may still be starting",
 			 "done: *starting", "shown=LoadState=loaded Type=simple MainPID=7"),
-		CASE("row 7",
+		CASE("a unit of type exec with a process may still be starting",
 			 "done: *starting", "shown=LoadState=loaded Type=exec MainPID=7"),
-		CASE("row 8",
+		CASE("a unit of type idle with a process may still be starting",
 			 "done: *starting", "shown=LoadState=loaded Type=idle MainPID=7"),
-		CASE("row 9",
+		CASE("a simple unit without a process is not starting",
 			 "done: *started", "shown=LoadState=loaded Type=simple MainPID=0"),
-		CASE("row 10",
+		CASE("a forking unit has finished its start",
 			 "done: *started", "shown=LoadState=loaded Type=forking MainPID=7")
 	};
 
@@ -116,48 +116,48 @@ static void
 test_only_the_own_drop_in_is_changed(void **state)
 {
 	static const Case cases[] = {
-		CASE("row 11",
+		CASE("the drop-in restarts the server, and clears its lock files",
 			 "done: *<daemon-reload>*<# Written*Restart=on-abnormal*ExecStartPre=-*\"/etc/postgresql/15/main\"\n>"),
-		CASE("row 12",
+		CASE("only root writes a drop-in",
 			 "done: <none>", "not root"),
-		CASE("row 13",
+		CASE("no drop-in is written unless it is wanted",
 			 "done: <none>", "unwanted"),
-		CASE("row 14",
+		CASE("a read-only directory is no obstacle if nothing is to change",
 			 "done: <none>", "unwanted", "read-only"),
-		CASE("row 15",
+		CASE("an unwanted drop-in is removed with its directory",
 			 "done: *no longer restarts*<none>", "unwanted", "create " DROP_IN, "expect no file " DROP_INS("15")),
-		CASE("row 16",
+		CASE("a unit that restarts by itself is said to lose only the clearing of lock files",
 			 "done: *no longer removes*<none>", "unwanted", RESTARTS, "create " DROP_IN),
-		CASE("row 17",
+		CASE("the operator's own drop-in stays",
 			 "done: *<none>", "unwanted", "create " DROP_IN, "create " DROP_INS("15") "/own.conf",
 			 "expect file " DROP_INS("15") "/own.conf"),
-		CASE("row 18",
+		CASE("a drop-in that cannot be written is refused, with a way out",
 			 "refused: *cannot change file*--auto-restart=off", "read-only"),
-		CASE("row 19",
+		CASE("a drop-in that cannot be removed is refused",
 			 "refused: *cannot change file", "read-only", "unwanted", "create " DROP_IN),
-		CASE("row 20",
+		CASE("a failed reload of systemd is undone",
 			 "refused: *could not change systemd unit", "daemon-reload fails"),
-		CASE("row 21",
+		CASE("a later failure removes the new drop-in",
 			 "refused: *undone", "fails"),
-		CASE("row 22",
+		CASE("a later failure restores a changed drop-in",
 			 "refused: *undone", "fails", "create " DROP_IN " with text former"),
-		CASE("row 23",
+		CASE("a later failure restores a removed drop-in",
 			 "refused: *undone", "fails", "unwanted", "create " DROP_IN " with text former"),
 
 		/* The unit restarts its server already. */
-		CASE("row 24",
+		CASE("the drop-in only clears lock files",
 			 "done: *<# Written*Service]\nExecStartPre=", RESTARTS, "expect no output Restart="),
-		CASE("row 25",
+		CASE("the operator's lines in the drop-in stay",
 			 "done: *<[[]Service]\nown\nExecStartPre=", RESTARTS, "create " DROP_IN " with text [Service]\nown\n"),
-		CASE("row 26",
+		CASE("a missing section for the service is added",
 			 "done: *<[[]Unit]\nown\n[[]Service]\nExecStartPre=", RESTARTS,
 			 "create " DROP_IN " with text [Unit]\nown\n"),
-		CASE("row 27",
+		CASE("an older line that clears lock files is replaced",
 			 "done: *ExecStartPre=", RESTARTS, "create " DROP_IN " with text older " CTL_UNIT_CLEANUP_OPTION,
 			 "expect no output older"),
-		CASE("row 28",
+		CASE("a drop-in that is up to date causes no reload",
 			 "done: <ExecStartPre=", RESTARTS, "up to date"),
-		CASE("row 29",
+		CASE("a drop-in that cannot be written only causes a warning",
 			 "done: *warning: cannot change file*<none>", RESTARTS, "read-only")
 	};
 
@@ -191,33 +191,33 @@ static void
 test_stop_in_turn_is_a_unit_of_its_own(void **state)
 {
 	static const Case cases[] = {
-		CASE("row 30",
+		CASE("the turn unit is bound to the server's unit, and a command's own stop passes it by",
 			 "done: <changed><daemon-reload><start pg_leader-turn-*<stop --job-mode=ignore-requirements>*"
 			 "After=postgresql@15-main.service\nPartOf=postgresql@15-main.service\n*"
 			 "ExecStop=-* --in-turn --timeout=60 -D \"/etc/postgresql/15/main\"\nTimeoutStopSec=65\n>"),
-		CASE("row 31",
+		CASE("without the option, there is no turn unit",
 			 "done: <same><stop postgresql@15-main.service><none>", "seconds=0"),
-		CASE("row 32",
+		CASE("a turn unit that is up to date stays",
 			 "done: *<same>", "has turn", "create " WANTS),
-		CASE("row 33",
+		CASE("a turn unit that the server's unit does not want is repaired",
 			 "done: *<changed>", "has turn"),
-		CASE("row 34",
+		CASE("a turn unit that is not active is repaired",
 			 "done: *<changed>", "has turn", "create " WANTS, "is-active fails"),
-		CASE("row 35",
+		CASE("another time limit rewrites the turn unit",
 			 "done: <changed>*--timeout=90 ", "has turn", "create " WANTS, "seconds=90"),
-		CASE("row 36",
+		CASE("a limit of 0 stops and removes the turn unit",
 			 "done: <changed><daemon-reload><stop pg_leader-turn-*<stop postgresql@15-main.service><none>", "has turn",
 			 "create " WANTS, "seconds=0", "expect no file " DROP_INS("15")),
-		CASE("row 37",
+		CASE("a turn unit that cannot be written is refused, with a way out",
 			 "refused: *cannot change file*Leave out --stop-in-turn", "read-only"),
-		CASE("row 38",
+		CASE("a turn unit that does not start is removed again",
 			 "refused: *could not change systemd unit", "start fails"),
-		CASE("row 39",
+		CASE("the turn unit is not started after a failed reload",
 			 "refused: *could not change systemd unit", "daemon-reload fails", "expect no output <start"),
-		CASE("row 40",
+		CASE("a removal whose reload fails is undone, and stops nothing",
 			 "failed: *could not change systemd unit*undone", "has turn", "create " WANTS, "seconds=0",
 			 "daemon-reload fails", "expect no output <stop", "expect file " TURN("15"), "expect file " WANTS),
-		CASE("row 41",
+		CASE("a later failure removes the new turn unit",
 			 "refused: *undone", "fails")
 	};
 
@@ -240,15 +240,15 @@ static void
 test_turn_units_of_other_servers_are_found(void **state)
 {
 	static const Case cases[] = {
-		CASE("row 42",
+		CASE("another server's directory is read back with all special characters",
 			 "done: </a \"b\"/%$\xc3\xa4>end"),
-		CASE("row 43",
+		CASE("a server that has its turn unit already looks for no others",
 			 "done: end", "create " TURN("15")),
-		CASE("row 44",
+		CASE("a unit with another name is not listed",
 			 "done: end", "file=units/other.service"),
-		CASE("row 45",
+		CASE("a temporary file is not listed",
 			 "done: end", "file=" TURN("18") ".new"),
-		CASE("row 46",
+		CASE("only root lists the turn units",
 			 "done: end", "not root")
 	};
 
@@ -270,25 +270,25 @@ static void
 test_drop_ins_follow_an_upgrade(void **state)
 {
 	static const Case cases[] = {
-		CASE("row 47",
+		CASE("the command controls the new version's unit afterwards",
 			 "done: <daemon-reload><stop postgresql@18-main.service><none>"),
-		CASE("row 48",
+		CASE("the operator's drop-in moves to the new unit",
 			 "done: *<none>", "create " DROP_INS("15") "/own.conf with text own",
 			 "expect file " DROP_INS("18") "/own.conf with text own", "expect no file " DROP_INS("15")),
-		CASE("row 49",
+		CASE("pg_leader's drop-in names the new directory, and keeps the operator's lines",
 			 "done: *<own\n*\"/etc/postgresql/18/main\"\n>",
 			 "create " DROP_IN " with text own\n15/main " CTL_UNIT_CLEANUP_OPTION, "expect no output 15/"),
-		CASE("row 50",
+		CASE("the turn unit moves, and keeps its time limit",
 			 "done: *PartOf=postgresql@18-main.service*--timeout=7 -D \"/etc/postgresql/18/main\"", "shows turn",
 			 "create " TURN("15") " with text " TURN_COMMAND "7", "create " WANTS, "expect no file " TURN("15"),
 			 "expect no file " DROP_INS("15")),
-		CASE("row 51",
+		CASE("only root moves drop-ins",
 			 "done: <none>", "not root", "create " DROP_IN, "expect file " DROP_IN),
-		CASE("row 52",
+		CASE("a unit that is not Debian's is refused",
 			 "refused: *could not change systemd unit", "unit=own-main", "create " DROP_IN),
-		CASE("row 53",
+		CASE("a unit without a version in its name is refused",
 			 "refused: *could not change systemd unit", "unit=postgresql@main"),
-		CASE("row 54",
+		CASE("a failed reload of systemd is reported",
 			 "refused: *could not change systemd unit", "daemon-reload fails")
 	};
 
@@ -297,13 +297,13 @@ test_drop_ins_follow_an_upgrade(void **state)
 		"create " TURN("15") " with text " TURN_COMMAND "7", "create " WANTS, "create " DROP_IN, NULL
 	};
 	static const Case of_turn[] = {
-		CASE("row 55",
+		CASE("the new turn unit starts before the old one stops",
 			 "done: *<start pg_leader-turn-postgresql-18-*<stop pg_leader-turn-postgresql-15-",
 			 "expect no file " DROP_IN),
-		CASE("row 56",
+		CASE("all old files stay if the new turn unit does not start",
 			 "failed: *could not change systemd unit", "start fails", "expect file " TURN("15"), "expect file " WANTS,
 			 "expect file " DROP_IN, "expect no output <stop"),
-		CASE("row 57",
+		CASE("the drop-ins stay if the reload after that start fails",
 			 "failed: *could not change systemd unit", "at start: daemon-reload fails", "expect file " DROP_IN,
 			 "expect no output <stop")
 	};
