@@ -301,7 +301,8 @@ FINDING(FINDING_REJOIN_FAILED, "rejoin_failed", "note", SEVERITY_WARNING,
 		.depth = DEPTH_LOGIN)
 FINDING(FINDING_REJOIN_REFUSED, "rejoin_refused", "note", SEVERITY_WARNING,
 		"Compare this node's data with the primary's, and save what you need.  To discard what only this node has, "
-		"set pg_leader.allow_discard.  To discard the primary's later commits instead, "
+		"set pg_leader.allow_discard if the finding names a value, and otherwise [run pg_leaderctl reinit there|"
+		"start its container with an empty volume].  To discard the primary's later commits instead, "
 		"make a new cluster from this node.",
 		.depth = DEPTH_FAULT)
 FINDING(FINDING_NO_ROOM_FOR_CLONE, "no_room_for_clone", "note", SEVERITY_WARNING,

@@ -19,9 +19,9 @@
  *
  * After a start, the node has no position, and receives no WAL, until check_at_start() knows
  * its data to be the cluster's, and to be either complete or marked.  Foreign data never gets
- * a position, so it is not elected, and its timeline is not taken for a term; it is replaced
- * by a clone.  While the node follows, check_while_following() looks for WAL that is damaged,
- * or that the leader cannot have sent.
+ * a position, so it is not elected, and its timeline is not taken for a term; it has to be
+ * replaced by a clone.  While the node follows, check_while_following() looks for WAL that is
+ * damaged, or that the leader cannot have sent.
  *
  *	failover worker		this file			the verdict
  *						data_owner.c		whether the data belongs to this state directory
@@ -379,7 +379,7 @@ check_at_start(const PublishedState *published)
 		failover_note_set(NOTE_STANDBY, origin_rules_describe(origin));
 	else if (origin_rules_is_foreign(origin))
 		failover_note_set(NOTE_STANDBY, "");
-	origin_accept((TimeLineID) first_position.timeline);
+	origin_accept((TimeLineID) first_position.timeline, first_position.lsn);
 	LIFECYCLE_SET(is_copy, false);
 	return DATA_SOUND;
 }
@@ -478,13 +478,15 @@ report_foreign(const PublishedState *published)
 {
 	static bool is_logged = false;
 	const char *cause = origin_rules_describe(present_origin());
-	const char *remedy = "It is replaced by a base backup of the next leader.";
+	const char *remedy = "It is replaced by a base backup of the next leader, unless that could lose commits.";
 	PostedNote	note = rejoin_plan_obstacle(published->raft.leader_term);
 
 	if (published->raft.standing == RAFT_AMNESIAC && members_count() == 0)
-		remedy = "It is replaced by a base backup if this node joins a cluster.";
+		remedy = "It has to be replaced by a base backup if this node joins a cluster.";
 	else if (!guc_rejoin || published->raft.standing < RAFT_MEMBER)
 		remedy = "Replace it by a base backup of the primary.";
+	else if (present_origin() == ORIGIN_PREDATES)
+		remedy = "It is kept until you run \"pg_leaderctl reinit\", which discards the whole database.";
 	if (note.text == NULL)
 		note.text = psprintf("%s %s", cause, remedy);
 	failover_note_post(NOTE_STANDBY, note);

@@ -59,6 +59,15 @@ read_record(OriginRecord *record)
 	return marker.is_copy;
 }
 
+OriginRecord
+origin_read(void)
+{
+	OriginRecord record;
+
+	(void) read_record(&record);
+	return record;
+}
+
 /*
  * Durably writes pg_leader's record of who has written the data directory.  The file is overwritten in
  * place if possible, so that a server with a full disk can still restart.  A copied file, or one with
@@ -162,7 +171,9 @@ examine(const ControlFileData *control, OriginPhase phase, OriginRecord *record)
 	 */
 	if (phase == PHASE_STOPPED && record->phase == PHASE_RUNNING)
 		record->phase = PHASE_STOPPING;
-	record->origin = origin_rules_judge(record, &found);
+	origin_rules_set_verdict(record, origin_rules_judge(record, &found));
+	if (origin_rules_is_adopted(record, &found))
+		record->adopted_end = ORIGIN_ALL_WAL;
 
 	/*
 	 * Adopt the timeline of pg_control if it is later than the one that
@@ -303,12 +314,12 @@ origin_enter_single_user_mode(void)
 	(void) read_record(&record);
 	if (record.joined == 0 || origin_rules_is_foreign(record.origin))
 		return;
-	record.origin = ORIGIN_UNMANAGED;
+	origin_rules_set_verdict(&record, ORIGIN_UNMANAGED);
 	write_record(&record);
 }
 
 void
-origin_accept(TimeLineID timeline)
+origin_accept(TimeLineID timeline, XLogRecPtr end)
 {
 	OriginRecord record;
 
@@ -319,9 +330,7 @@ origin_accept(TimeLineID timeline)
 	 */
 	fsync_fname(OPTIONS_FILE, false);
 	(void) read_record(&record);
-	record.joined = Max(record.joined, timeline);
-	record.phase = PHASE_RUNNING;
-	record.origin = ORIGIN_OWN;
+	origin_rules_accept(&record, timeline, end);
 	record.options_written = time_written(OPTIONS_FILE);
 	write_record(&record);
 	publish(ORIGIN_OWN);

@@ -27,13 +27,16 @@ extern bool origin_begin(void);
  */
 extern void origin_enter_single_user_mode(void);
 
+/* Returns the record.  Its "joined" is 0 if pg_leader has never accepted the data. */
+extern OriginRecord origin_read(void);
+
 /* The remaining functions are for the failover worker.  What they record is durable when they return. */
 
 /*
- * Records that the data is accepted as this node's own, after recovery has reached the end of its WAL on the
- * given timeline.
+ * Records that the data is accepted as this node's own, after recovery has reached the end of its WAL at the
+ * given position.
  */
-extern void origin_accept(TimeLineID timeline);
+extern void origin_accept(TimeLineID timeline, XLogRecPtr end);
 
 /*
  * Records and publishes a new verdict, if a later check shows that the data is not what it seemed to be at the

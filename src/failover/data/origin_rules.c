@@ -16,6 +16,9 @@
 
 #define ORIGIN_FORMAT	1
 
+/* The length of the fields that versions up to 0.6 write. */
+#define BASE_LENGTH		77
+
 /*
  * Returns whether the state in pg_control is one of recovery.  In any other state, the server has been able to
  * write WAL of its own.
@@ -202,6 +205,32 @@ origin_rules_judge(const OriginRecord *record, const OriginEvidence *found)
 	return found->has_backup_label || found->is_copy ? ORIGIN_COPY : record->origin;
 }
 
+void
+origin_rules_set_verdict(OriginRecord *record, Origin origin)
+{
+	if (origin_rules_is_foreign(origin) && !origin_rules_is_foreign(record->origin))
+		record->own_checkpoint = record->checkpoint;
+	record->origin = origin;
+}
+
+/* A base backup of a member that has never been started has only that member's WAL. */
+bool
+origin_rules_is_adopted(const OriginRecord *record, const OriginEvidence *found)
+{
+	return found->has_join_file && (record->joined == 0 || !found->has_backup_label);
+}
+
+void
+origin_rules_accept(OriginRecord *record, uint32_t timeline, uint64_t end)
+{
+	if (record->joined == 0 || origin_rules_is_foreign(record->origin) || record->adopted_end > end)
+		record->adopted_end = end;
+	record->joined = MAX(record->joined, timeline);
+	record->phase = PHASE_RUNNING;
+	record->origin = ORIGIN_OWN;
+	record->own_checkpoint = 0;
+}
+
 const char *
 origin_rules_describe(Origin origin)
 {
@@ -234,12 +263,13 @@ origin_rules_describe(Origin origin)
 void
 origin_rules_format(const OriginRecord *record, char text[ORIGIN_TEXT_SIZE])
 {
-	snprintf(text, ORIGIN_TEXT_SIZE, " %X %X %X %08X %016llX %X %016llX %08X %016llX",
+	snprintf(text, ORIGIN_TEXT_SIZE, " %X %X %X %08X %016llX %X %016llX %08X %016llX %016llX %016llX",
 			 ORIGIN_FORMAT, record->phase, record->origin, record->granted,
 			 (unsigned long long) record->checkpoint, record->state,
 			 (unsigned long long) record->options_written.tv_sec,
 			 (uint32_t) record->options_written.tv_nsec,
-			 (unsigned long long) record->damaged_at);
+			 (unsigned long long) record->damaged_at,
+			 (unsigned long long) record->adopted_end, (unsigned long long) record->own_checkpoint);
 }
 
 /* Parses a hexadecimal number, and advances *text past it. */
@@ -278,6 +308,14 @@ origin_rules_parse(const char *text, OriginRecord *record)
 	parsed.options_written.tv_sec = (time_t) next_number(&rest);
 	parsed.options_written.tv_nsec = (uint32_t) next_number(&rest);
 	parsed.damaged_at = next_number(&rest);
+	origin_rules_format(&parsed, expected);
+	if (strncmp(text, expected, BASE_LENGTH) != 0)
+		return;
+	*record = parsed;
+
+	/* The record is valid without the remaining fields. */
+	parsed.adopted_end = next_number(&rest);
+	parsed.own_checkpoint = next_number(&rest);
 	origin_rules_format(&parsed, expected);
 	if (strncmp(text, expected, ORIGIN_TEXT_SIZE - 1) == 0)
 		*record = parsed;

@@ -96,7 +96,22 @@ typedef struct OriginRecord
 
 	/* Where replay has met a damaged record; 0: nowhere. */
 	uint64_t	damaged_at;
+
+	/*
+	 * Where the WAL ended when the cluster took the data over from outside;
+	 * 0: not recorded.  No election vouches for a fork below this position.
+	 */
+	uint64_t	adopted_end;
+
+	/*
+	 * With a foreign verdict, the last checkpoint that was recorded before
+	 * it, and so precedes all foreign WAL; 0: unknown.
+	 */
+	uint64_t	own_checkpoint;
 } OriginRecord;
+
+/* As "adopted_end": recovery has yet to find the end of that WAL. */
+#define ORIGIN_ALL_WAL		UINT64_MAX
 
 /* What a scan of the joined timeline's WAL has found, from shortly before "own_end" to its end. */
 typedef struct OriginWal
@@ -152,15 +167,25 @@ origin_rules_is_foreign(Origin origin)
 	return origin > ORIGIN_UNCLAIMED;
 }
 
+/* Stores a verdict in the record, along with what is known of where foreign WAL begins. */
+extern void origin_rules_set_verdict(OriginRecord *record, Origin origin);
+
+/* Returns whether "pg_leaderctl join" brings data whose WAL may have come from a server outside the cluster. */
+extern bool origin_rules_is_adopted(const OriginRecord *record, const OriginEvidence *found);
+
+/* Updates the record for data that becomes the node's own, and whose WAL ends at that position. */
+extern void origin_rules_accept(OriginRecord *record, uint32_t timeline, uint64_t end);
+
 /* Returns the meaning of a verdict, as a sentence for the log and for the node's note. */
 extern const char *origin_rules_describe(Origin origin);
 
 /*
  * origin_rules_format() writes all of the record but "joined", as a text of this constant size: the format
  * (1), phase, origin, granted, checkpoint, state, the seconds and nanoseconds of options_written, and
- * damaged_at, each in hexadecimal after a space.
+ * damaged_at, each in hexadecimal after a space.  Then adopted_end and own_checkpoint follow, which versions up
+ * to 0.6 neither write nor read.
  */
-#define ORIGIN_TEXT_SIZE	78
+#define ORIGIN_TEXT_SIZE	112
 extern void origin_rules_format(const OriginRecord *record, char text[ORIGIN_TEXT_SIZE]);
 
 /*

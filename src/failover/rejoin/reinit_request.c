@@ -19,6 +19,12 @@
 #include "guc_values.h"
 #include "storage/fd.h"
 
+bool
+reinit_request_is_pending(void)
+{
+	return access(REINIT_REQUEST_FILE, F_OK) == 0;
+}
+
 /*
  * Reads the primary's ID, term and port from the request file of "pg_leaderctl reinit" into the plan
  * for a clone, and any ports of other nodes.  Returns false if there is no request.  The numbers are not
@@ -108,7 +114,7 @@ reinit_request_answer(void)
 {
 	RejoinPlan	plan;
 
-	if (access(REINIT_REQUEST_FILE, F_OK) != 0 || !rejoin_plan_read(&plan) || plan.is_lost)
+	if (!reinit_request_is_pending() || !rejoin_plan_read(&plan) || plan.is_lost)
 		return;
 	if (plan.step == STEP_FAILED)
 		write_failure(&plan);

@@ -17,6 +17,9 @@
 #ifndef PG_LEADER_REINIT_REQUEST_H
 #define PG_LEADER_REINIT_REQUEST_H
 
+/* Returns whether the command has asked for a clone that has not ended yet. */
+extern bool reinit_request_is_pending(void);
+
 /* Writes the plan of a clone if the command has asked for one.  Call this before rejoin_carry_out(). */
 extern void reinit_request_take(void);
 

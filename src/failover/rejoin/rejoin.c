@@ -14,7 +14,9 @@
 #include "common/remedy.h"
 #include "datatype/timestamp.h"
 #include "failover/archive/archive_held.h"
+#include "failover/data/origin.h"
 #include "failover/fetch/archive_restore.h"
+#include "failover/rejoin/reinit_request.h"
 #include "failover/rejoin/rejoin.h"
 #include "failover/rejoin/rejoin_counts.h"
 #include "failover/rejoin/rejoin_files.h"
@@ -238,8 +240,37 @@ is_still_there(const RejoinSource *source)
 }
 
 /*
+ * Returns whether the old data has to be kept because the loss includes something that the cluster has not
+ * written.  If so, this logs a warning, and plan->obstacle says why.  Data that a rewind has set aside has passed
+ * this check, and has taken its record along.
+ */
+static bool
+keeps_outside_data(RejoinPlan *plan, const RejoinLoss *loss)
+{
+	OriginRecord record;
+	OutsideLoss outside;
+
+	if (plan->is_lost || reinit_request_is_pending())
+		return false;
+	record = origin_read();
+	outside = rejoin_loss_assess_outside(loss, &record);
+	plan->obstacle = rejoin_rules_outside_obstacle(&outside);
+	if (plan->obstacle == OBSTACLE_NONE)
+		return false;
+	plan->acknowledged = outside.commits;
+	ereport(WARNING,
+			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			 errmsg("node %d refuses to discard data that the cluster has not written", guc_node_id),
+			 errdetail("It keeps its data because %s.", rejoin_plan_describe_outside(plan)),
+			 errhint("To discard what only this node has, run \"pg_leaderctl reinit\" on it.  "
+					 "To discard what only the cluster has instead, make a new cluster from this node.")));
+	return true;
+}
+
+/*
  * Returns whether data with the given history may replace the old data, which is so unless
- * acknowledged commits would be lost without the operator's consent.  If not, plan->obstacle says why.
+ * acknowledged commits, or data that the cluster has not written, would be lost without the operator's
+ * consent.  If not, plan->obstacle says why.
  * With "is_final", the old data is about to change, so this also saves the WAL that will be discarded,
  * and returns false if it cannot.  Old data that a rewind has already overwritten may always be
  * replaced.
@@ -269,6 +300,10 @@ may_replace(RejoinPlan *plan, List *history, bool is_final)
 						 rejoin_plan_name_fork(plan))));
 		return false;
 	}
+
+	/* A consent by pg_leader.allow_discard covers all that is lost. */
+	if (!loss.is_acknowledged && keeps_outside_data(plan, &loss))
+		return false;
 	if (!is_final)
 		return true;
 	if (!rejoin_save_wal(&loss, plan->since_s))

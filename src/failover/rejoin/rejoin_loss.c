@@ -108,3 +108,74 @@ rejoin_loss_assess(TimeLineID own_timeline, bool is_foreign, List *other,
 	loss->acknowledged = scan.commits;
 	loss->is_acknowledged = scan.commits > 0 || scan.end < committed;
 }
+
+/*
+ * Scans the WAL between two positions, of which the second may be ORIGIN_ALL_WAL.  Notes in *outside if that WAL
+ * is known to go on where the scan has ended, or may do so.
+ */
+static WalScan
+scan_outside(List *history, XLogRecPtr from, XLogRecPtr to, OutsideLoss *outside)
+{
+	ControlFileData *control = read_control_file();
+	WalScan		scan = wal_scan_records(history, from, to);
+	XLogRecPtr	known_end = to != ORIGIN_ALL_WAL ? to : Max(control->checkPoint + 1, control->minRecoveryPoint);
+
+	outside->is_uncertain |= scan.has_failed || scan.end < known_end;
+	return scan;
+}
+
+/* Returns the number of commits that the writer of foreign data has made. */
+static uint64
+count_foreign_commits(const RejoinLoss *loss, const OriginRecord *record, OutsideLoss *outside)
+{
+	XLogRecPtr	begin = ((const TimeLineHistoryEntry *) linitial(loss->history))->begin;
+	XLogRecPtr	from;
+
+	switch (record->origin)
+	{
+		case ORIGIN_PROMOTED:
+		case ORIGIN_TIMELINE:
+
+			/*
+			 * The cluster may have begun a timeline with the same number at
+			 * the same position, and the histories then hide the fork.
+			 */
+			from = Min(loss->fork, begin);
+			break;
+		case ORIGIN_UNMANAGED:
+
+			/*
+			 * Without a new timeline, a server accepts writes only after a
+			 * shutdown checkpoint, after which no leader writes anything.
+			 */
+			from = Max(record->own_checkpoint, begin);
+			from = scan_outside(loss->history, from, ORIGIN_ALL_WAL, outside).shutdown_end;
+			if (from == InvalidXLogRecPtr)
+				return 0;
+			break;
+		default:
+			/* The WAL is gone, or nothing shows which of it is foreign. */
+			outside->is_uncertain = true;
+			return 0;
+	}
+	return scan_outside(loss->history, from, ORIGIN_ALL_WAL, outside).commits;
+}
+
+OutsideLoss
+rejoin_loss_assess_outside(const RejoinLoss *loss, const OriginRecord *record)
+{
+	OutsideLoss outside = {.is_unclaimed = record->joined == 0};
+	uint64		adopted = 0;
+	uint64		foreign = 0;
+
+	if (outside.is_unclaimed)
+		return outside;
+	if (loss->fork < record->adopted_end)
+		adopted = scan_outside(loss->history, loss->fork, record->adopted_end, &outside).commits;
+	if (origin_rules_is_foreign(record->origin))
+		foreign = count_foreign_commits(loss, record, &outside);
+
+	/* The two ranges of WAL can overlap. */
+	outside.commits = Max(adopted, foreign);
+	return outside;
+}

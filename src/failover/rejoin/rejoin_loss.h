@@ -7,6 +7,9 @@
  * hold.  This check does not rely on them: it compares the other server's history with
  * the position that this node knows a quorum to have had (progress.h).
  *
+ * Those rules say nothing of commits that were made outside the cluster, so each of these
+ * counts as acknowledged.  The record of origin_rules.h tells where they can be.
+ *
  * Postmaster only, before recovery.
  *
  *-------------------------------------------------------------------------
@@ -14,6 +17,7 @@
 #ifndef PG_LEADER_REJOIN_LOSS_H
 #define PG_LEADER_REJOIN_LOSS_H
 
+#include "failover/data/origin_rules.h"
 #include "failover/wal/wal_history.h"
 
 /* The result of rejoin_loss_assess(). */
@@ -50,5 +54,16 @@ typedef struct RejoinLoss
  */
 extern void rejoin_loss_assess(TimeLineID own_timeline, bool is_foreign,
 							   List *other, RejoinLoss *loss);
+
+/* What would be lost that the cluster has not written. */
+typedef struct OutsideLoss
+{
+	bool		is_unclaimed;	/* the whole database */
+	uint64		commits;		/* as far as the WAL can be read */
+	bool		is_uncertain;	/* the WAL does not show all that was written */
+} OutsideLoss;
+
+/* Returns that part of a loss, for data with the given record. */
+extern OutsideLoss rejoin_loss_assess_outside(const RejoinLoss *loss, const OriginRecord *record);
 
 #endif							/* PG_LEADER_REJOIN_LOSS_H */

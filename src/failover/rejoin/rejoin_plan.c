@@ -182,6 +182,17 @@ rejoin_plan_describe_commits(const RejoinPlan *plan)
 					plan->acknowledged == 1 ? "" : "s");
 }
 
+const char *
+rejoin_plan_describe_outside(const RejoinPlan *plan)
+{
+	if (plan->obstacle == OBSTACLE_UNCLAIMED)
+		return "pg_leader has never run on it, and a clone would discard the whole database";
+	if (plan->acknowledged == 0)
+		return "commits may have been made outside the cluster, and its WAL does not show how many";
+	return psprintf("a rejoin would discard " UINT64_FORMAT " commit%s from outside the cluster",
+					plan->acknowledged, plan->acknowledged == 1 ? "" : "s");
+}
+
 /*
  * Returns whether the last rewind or clone has failed, and that failure still applies to the leader of
  * the given term.
@@ -199,7 +210,7 @@ has_failed(const RejoinPlan *plan, uint64 leader_term)
 
 	if (plan->step != STEP_FAILED || plan->leader_term == leader_term)
 		return plan->step == STEP_FAILED;
-	return plan->obstacle == OBSTACLE_ACKNOWLEDGED && !plan->is_foreign &&
+	return (plan->obstacle == OBSTACLE_ACKNOWLEDGED || plan->obstacle == OBSTACLE_OUTSIDE) && !plan->is_foreign &&
 		timelines_of_data() == plan->timeline &&
 		(own = wal_history_read(XLOGDIR, plan->timeline)) != NIL &&
 		(leaders = wal_history_read(XLOGDIR, (TimeLineID) leader_term)) != NIL &&
@@ -249,6 +260,12 @@ rejoin_plan_obstacle(uint64 leader_term)
 		note.code = FINDING_NO_ROOM_FOR_CLONE;
 		note.text = "It needs a clone, which begins when you free space or enlarge a volume";
 		note.detail = psprintf("%s.", plan.failure);
+	}
+	else if (rejoin_rules_awaits_reinit(&plan))
+	{
+		note.code = FINDING_REJOIN_REFUSED;
+		note.text = psprintf("It keeps its data because %s", rejoin_plan_describe_outside(&plan));
+		note.detail = "to discard what only this node has, run \"pg_leaderctl reinit\".";
 	}
 	else if (plan.obstacle != OBSTACLE_ACKNOWLEDGED)
 	{

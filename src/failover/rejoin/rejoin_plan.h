@@ -22,7 +22,8 @@
 /*
  * Returns whether a rejoin to the leader of that term may begin now.  It may not if pg_leader.rejoin is off,
  * if the cluster is paused, during the pause after a failed rejoin, while a volume is still too full for a
- * clone, or if it would discard acknowledged commits and the operator has not allowed that.  For any process.
+ * clone, or if it would discard commits that have to be kept and the operator has not allowed that.
+ * For any process.
  */
 extern bool rejoin_plan_may_begin(uint64 leader_term);
 
@@ -69,5 +70,8 @@ extern bool rejoin_plan_may_discard(const RejoinPlan *plan);
 
 /* Returns words for what OBSTACLE_ACKNOWLEDGED protects, such as "3 acknowledged commits". */
 extern char *rejoin_plan_describe_commits(const RejoinPlan *plan);
+
+/* Returns what a rejoin would lose, as a clause, if rejoin_rules_awaits_reinit(). */
+extern const char *rejoin_plan_describe_outside(const RejoinPlan *plan);
 
 #endif							/* PG_LEADER_REJOIN_PLAN_H */

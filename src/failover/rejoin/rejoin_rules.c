@@ -41,6 +41,8 @@ rejoin_rules_retry(const RejoinPlan *failed, const RejoinRetryFacts *facts)
 
 	if (failed->obstacle == OBSTACLE_ACKNOWLEDGED)
 		return facts->may_discard ? RETRY_NOW : RETRY_NOT_YET;
+	if (rejoin_rules_awaits_reinit(failed))
+		return RETRY_NOT_YET;
 	if (!has_paused(failed, facts->now_s, Max(pause_s, clone_rules_pause_s(failed->wasted_s))))
 		return RETRY_NOT_YET;
 	if (failed->obstacle != OBSTACLE_NO_ROOM || !facts->checks_room ||
@@ -159,6 +161,20 @@ bool
 rejoin_rules_refuses_loss(bool is_acknowledged, bool may_discard)
 {
 	return is_acknowledged && !may_discard;
+}
+
+RejoinObstacle
+rejoin_rules_outside_obstacle(const OutsideLoss *outside)
+{
+	if (outside->is_unclaimed)
+		return OBSTACLE_UNCLAIMED;
+	return outside->commits > 0 || outside->is_uncertain ? OBSTACLE_OUTSIDE : OBSTACLE_NONE;
+}
+
+bool
+rejoin_rules_awaits_reinit(const RejoinPlan *plan)
+{
+	return plan->obstacle == OBSTACLE_UNCLAIMED || plan->obstacle == OBSTACLE_OUTSIDE;
 }
 
 /* ----------

@@ -12,6 +12,7 @@
 
 #include "catalog/pg_control.h"
 #include "common/database_names.h"
+#include "failover/rejoin/rejoin_loss.h"
 #include "failover/rejoin/rejoin_source.h"
 #include "failover/rejoin/rejoin_steps.h"
 #include "failover/wal/wal_scan.h"
@@ -118,6 +119,12 @@ extern bool rejoin_rules_protects_data(const RejoinPlan *plan);
 
 /* Returns whether the old data has to be kept for its acknowledged commits. */
 extern bool rejoin_rules_refuses_loss(bool is_acknowledged, bool may_discard);
+
+/* Returns why the old data has to be kept for what the cluster has not written, or OBSTACLE_NONE. */
+extern RejoinObstacle rejoin_rules_outside_obstacle(const OutsideLoss *outside);
+
+/* Returns whether the plan has met one of those obstacles, which only "pg_leaderctl reinit" overrides. */
+extern bool rejoin_rules_awaits_reinit(const RejoinPlan *plan);
 
 /* ----------
  * A rewind

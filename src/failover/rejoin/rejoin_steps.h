@@ -38,7 +38,10 @@ typedef enum RejoinObstacle
 	OBSTACLE_NONE = 0,
 	OBSTACLE_ACKNOWLEDGED,		/* the source lacks acknowledged commits */
 	OBSTACLE_NOT_SAVED,			/* the WAL to be discarded could not be saved */
-	OBSTACLE_NO_ROOM			/* a volume is too full for a clone */
+	OBSTACLE_NO_ROOM,			/* a volume is too full for a clone */
+	OBSTACLE_UNCLAIMED,			/* the old data has never been the cluster's */
+	OBSTACLE_OUTSIDE			/* the source lacks commits that were made
+								 * outside the cluster */
 } RejoinObstacle;
 
 #define REJOIN_FAILURE_SIZE		190
@@ -67,8 +70,8 @@ typedef struct RejoinPlan
 	RejoinObstacle obstacle;
 	XLogRecPtr	fork;			/* where the old data's history diverges from
 								 * the source's */
-	uint64		acknowledged;	/* with OBSTACLE_ACKNOWLEDGED, the number of
-								 * commits; 0: their WAL cannot be read */
+	uint64		acknowledged;	/* the number of commits that are the
+								 * obstacle; 0: their WAL cannot be read */
 	RaftPosition bound;			/* how far the node's data had come, which a
 								 * standby must have reached to be cloned */
 	int64		failed_s;		/* with STEP_FAILED, the Unix time of the

@@ -209,6 +209,23 @@ rejoin_loss_assess(TimeLineID own_timeline, bool is_foreign, List *other,
 	loss->acknowledged = 90;
 }
 
+/* What the old data has that the cluster has not written. */
+static OutsideLoss outside_loss;
+
+OriginRecord
+origin_read(void)
+{
+	OriginRecord record = {0};
+
+	return record;
+}
+
+OutsideLoss
+rejoin_loss_assess_outside(const RejoinLoss *loss, const OriginRecord *record)
+{
+	return outside_loss;
+}
+
 bool
 rejoin_save_wal(const RejoinLoss *loss, int64 planned_at_s)
 {

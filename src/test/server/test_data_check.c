@@ -163,7 +163,7 @@ wal_tail_recover(const RaftDataMark *mark, bool has_all_commits)
 }
 
 void
-origin_accept(TimeLineID timeline)
+origin_accept(TimeLineID timeline, XLogRecPtr end)
 {
 	stored_origin = ORIGIN_OWN;
 }

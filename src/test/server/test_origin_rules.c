@@ -304,13 +304,16 @@ static void
 test_stored_format(void **state)
 {
 	static const char stored[] =
-	" 1 2 8 00000007 0000000003000028 6 000000006553F100 075BCD15 00000001000000A0";
+	" 1 2 8 00000007 0000000003000028 6 000000006553F100 075BCD15 00000001000000A0 0000000000000B00 0000000000000C00";
+	const int	length_in_0_6 = 77;
 	char		text[ORIGIN_TEXT_SIZE];
 
 	leave(PHASE_RUNNING, ORIGIN_DB_IN_PRODUCTION);
 	record.origin = ORIGIN_UNMANAGED;
 	record.granted = 7;
 	record.damaged_at = UINT64CONST(0x1000000A0);
+	record.adopted_end = 0xB00;
+	record.own_checkpoint = 0xC00;
 	origin_rules_format(&record, text);
 	assert_string_equal(text, stored);
 
@@ -323,8 +326,44 @@ test_stored_format(void **state)
 	{
 		text[length] = '\0';
 		origin_rules_parse(text, &record);
-		assert_int_equal(record.phase, PHASE_UNRECORDED);
+		assert_int_equal(record.phase, length < length_in_0_6 ? PHASE_UNRECORDED : PHASE_RUNNING);
+		assert_true(record.adopted_end == 0 && record.own_checkpoint == 0);
 	}
+}
+
+static void
+test_only_outside_wal_is_adopted(void **state)
+{
+	OriginRecord data = {0};
+	OriginEvidence backup = {.has_join_file = true,.has_backup_label = true};
+	OriginEvidence standby = {.has_join_file = true};
+	OriginEvidence member = {0};
+
+	assert_true(origin_rules_is_adopted(&data, &backup));
+	origin_rules_accept(&data, 1, 0x100);
+	origin_rules_accept(&data, 2, 0x200);
+	assert_int_equal(data.adopted_end, 0x100);
+	assert_false(origin_rules_is_adopted(&data, &backup));
+	assert_false(origin_rules_is_adopted(&data, &member));
+	assert_true(origin_rules_is_adopted(&data, &standby));
+
+	data.adopted_end = ORIGIN_ALL_WAL;
+	origin_rules_accept(&data, 2, 0x300);
+	assert_int_equal(data.adopted_end, 0x300);
+	data.origin = ORIGIN_UNMANAGED;
+	origin_rules_accept(&data, 2, 0x400);
+	assert_int_equal(data.adopted_end, 0x400);
+}
+
+static void
+test_own_checkpoint_outlasts_later_starts(void **state)
+{
+	OriginRecord data = {.joined = 1,.checkpoint = 0x100};
+
+	origin_rules_set_verdict(&data, ORIGIN_UNMANAGED);
+	data.checkpoint = 0x200;
+	origin_rules_set_verdict(&data, ORIGIN_UNMANAGED);
+	assert_int_equal(data.own_checkpoint, 0x100);
 }
 
 static void
@@ -367,6 +406,8 @@ main(void)
 		cmocka_unit_test(test_verdict_outlasts_its_evidence),
 		cmocka_unit_test(test_data_of_earlier_versions),
 		cmocka_unit_test(test_stored_format),
+		cmocka_unit_test(test_only_outside_wal_is_adopted),
+		cmocka_unit_test(test_own_checkpoint_outlasts_later_starts),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

@@ -146,6 +146,7 @@ set_up(void **state)
 	near_id = advanced_id = -1;
 	copy_s = 0;
 	memset(&lack, 0, sizeof(lack));
+	memset(&outside_loss, 0, sizeof(outside_loss));
 	guc_allow_discard = holding_error = source_obstacle = NULL;
 	memset(successes, 0, sizeof(successes));
 	memset(failures, 0, sizeof(failures));
@@ -585,6 +586,54 @@ test_acknowledged_commits_are_kept(void **state)
 	assert_null(rejoin_plan_obstacle(TERM + 2).text);
 	failures[CHECK_COMMITS] = 0;
 	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?RF");
+}
+
+static void
+test_outside_data_is_kept_until_reinit(void **state)
+{
+	static const struct
+	{
+		RejoinNeed	need;
+		OutsideLoss loss;
+		const char *words;
+	}			rows[] = {
+		{REJOIN_FOREIGN, {.is_unclaimed = true}, "the whole database"},
+		{REJOIN_FOREIGN, {.is_uncertain = true}, "does not show how many"},
+		{REJOIN_FOREIGN, {.commits = 1}, "1 commit from outside"},
+		{REJOIN_DIVERGED, {.commits = 20}, "20 commits from outside"}
+	};
+
+	/* A permission that is left over from another loss does not count. */
+	guc_allow_discard = "7:0/A28";
+	for (int i = 0; i < lengthof(rows); i++)
+	{
+		outside_loss = rows[i].loss;
+		assert_string_equal(rejoin(rows[i].need), "");
+		assert_int_equal(rejoin_plan_obstacle(TERM).code, FINDING_REJOIN_REFUSED);
+		assert_non_null(strstr(rejoin_plan_obstacle(TERM).text, rows[i].words));
+		pass_time(3600);
+		assert_false(rejoin_plan_may_begin(TERM));
+		assert_int_equal(rejoin_plan_may_begin(TERM + 1), rows[i].need == REJOIN_FOREIGN);
+
+		files_write(REINIT_REQUEST_FILE, "1 8 5432\n");
+		reinit_request_take();
+		assert_true(rejoin_carry_out(members_current()));
+		reinit_request_answer();
+		assert_string_equal(trace, "bwXC");
+	}
+}
+
+static void
+test_outside_data_is_not_asked_for_twice(void **state)
+{
+	outside_loss.commits = 1;
+	failures[CHECK_COMMITS] = 1000;
+	guc_allow_discard = "7:0/A28";
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?RF");
+
+	/* That rewind has not helped, and has left nothing to keep. */
+	failures[CHECK_COMMITS] = 0;
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "bwXC");
 }
 
 static void
@@ -1128,6 +1177,8 @@ main(void)
 		TEST(test_copy_of_standby_ends_with_the_primary),
 		TEST(test_foreign_data_is_cloned),
 		TEST(test_acknowledged_commits_are_kept),
+		TEST(test_outside_data_is_kept_until_reinit),
+		TEST(test_outside_data_is_not_asked_for_twice),
 		TEST(test_operator_allows_one_fork),
 		TEST(test_source_changes_after_the_first_check),
 		TEST(test_nothing_changes_before_wal_is_saved),

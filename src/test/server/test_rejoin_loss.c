@@ -35,6 +35,7 @@ static RaftPosition committed;
 static XLogRecPtr readable_from;
 static XLogRecPtr readable_to;
 static XLogRecPtr commit_end;	/* of the only commit */
+static XLogRecPtr shutdown_end; /* of the only shutdown checkpoint */
 static bool is_foreign;
 static bool has_failing_file;	/* at readable_to, instead of the end of WAL */
 
@@ -62,6 +63,8 @@ wal_scan_records(List *history, XLogRecPtr from, XLogRecPtr to)
 	{
 		scan.end += RECORD;
 		scan.commits += scan.end == commit_end && scan.end <= to;
+		if (scan.end == shutdown_end)
+			scan.shutdown_end = scan.end;
 	}
 	scan.has_failed = has_failing_file && scan.end < to;
 	return scan;
@@ -78,6 +81,7 @@ set_up(void **state)
 	readable_from = RECORD;
 	readable_to = 0x900;
 	commit_end = 0x600;
+	shutdown_end = InvalidXLogRecPtr;
 	is_foreign = false;
 	has_failing_file = false;
 	return 0;
@@ -201,7 +205,7 @@ test_same_number_is_not_same_timeline(void **state)
 }
 
 static void
-test_foreign_commits_are_only_saved(void **state)
+test_foreign_commits_are_not_a_quorums(void **state)
 {
 	RejoinLoss	loss;
 
@@ -217,6 +221,61 @@ test_foreign_commits_are_only_saved(void **state)
 	/* Or on one that the data never had. */
 	committed.timeline = 2;
 	assert_false(assess(2, "1\t0/200\n").is_acknowledged);
+}
+
+/* The only commit ends at 0x600, the last checkpoint begins at 0x700, and the WAL ends at 0x900. */
+static void
+test_what_the_cluster_has_not_written(void **state)
+{
+	static const struct
+	{
+		const char *title;
+		OutsideLoss expected;
+		OriginRecord record;
+		XLogRecPtr	fork;		/* 0: the histories are equal */
+		XLogRecPtr	shutdown_end;
+		XLogRecPtr	removed_to;
+		bool		lacks_commit;
+		bool		has_failing_file;
+	}			rows[] = {
+		{"no record", {.is_unclaimed = true}},
+		{"an ordinary failover", {0}, {3},.fork = 0x500},
+		{"a restored backup", {0}, {3,.origin = ORIGIN_COPY},.fork = 0x500,.removed_to = 0x700},
+		{"adopted with the commit", {.commits = 1}, {3,.adopted_end = 0x600},.fork = 0x500},
+		{"adopted before the commit", {0}, {3,.adopted_end = 0x500},.fork = 0x400},
+		{"adopted at the fork", {0}, {3,.adopted_end = 0x500},.fork = 0x500,.removed_to = 0x700},
+		{"adopted, not recovered", {.commits = 1}, {3,.adopted_end = ORIGIN_ALL_WAL},.fork = 0x500},
+		{"adopted, WAL removed", {.is_uncertain = true}, {3,.adopted_end = 0x600},.fork = 0x500,.removed_to = 0x700},
+		{"adopted, then run alone", {.commits = 1}, {3,.origin = ORIGIN_UNMANAGED,.adopted_end = 0x600},.fork = 0x500},
+		{"promoted", {.commits = 1}, {3,.origin = ORIGIN_PROMOTED},.fork = 0x100},
+		{"promoted where the leader was", {.commits = 1}, {3,.origin = ORIGIN_TIMELINE}},
+		{"promoted, and idle", {0}, {3,.origin = ORIGIN_TIMELINE},.lacks_commit = true},
+		{"promoted, WAL removed", {.is_uncertain = true}, {3,.origin = ORIGIN_TIMELINE},.removed_to = 0x700},
+		{"a failed read", {.is_uncertain = true}, {3,.origin = ORIGIN_UNMANAGED},.has_failing_file = true},
+		{"run alone", {.commits = 1}, {3,.origin = ORIGIN_UNMANAGED},.shutdown_end = 0x500},
+		{"run alone, and idle", {0}, {3,.origin = ORIGIN_UNMANAGED},.shutdown_end = 0x700},
+		{"only own WAL removed", {0}, {3,.origin = ORIGIN_UNMANAGED,.own_checkpoint = 0x400},.removed_to = 0x400},
+		{"any WAL removed", {.is_uncertain = true}, {3,.origin = ORIGIN_UNMANAGED},.removed_to = 0x400},
+		{"pg_resetwal", {.is_uncertain = true}, {3,.origin = ORIGIN_RESET}},
+		{"an unknown writer", {.is_uncertain = true}, {3,.origin = ORIGIN_MISMATCH}}
+	};
+	ControlFileData control = {.checkPoint = 0x700};
+
+	update_controlfile(DataDir, &control, false);
+	for (int i = 0; i < lengthof(rows); i++)
+	{
+		RejoinLoss	loss = {wal_history_parse(OWN_TIMELINE, OWN_HISTORY), rows[i].fork ? rows[i].fork : HISTORY_NO_END};
+		OutsideLoss found;
+
+		shutdown_end = rows[i].shutdown_end;
+		readable_from = rows[i].removed_to;
+		commit_end = rows[i].lacks_commit ? InvalidXLogRecPtr : 0x600;
+		has_failing_file = rows[i].has_failing_file;
+		found = rejoin_loss_assess_outside(&loss, &rows[i].record);
+		if (found.is_unclaimed != rows[i].expected.is_unclaimed || found.commits != rows[i].expected.commits ||
+			found.is_uncertain != rows[i].expected.is_uncertain)
+			fail_msg("%s", rows[i].title);
+	}
 }
 
 static void
@@ -277,7 +336,8 @@ main(void)
 		TEST(test_control_file_shows_wal_beyond_the_fork),
 		TEST(test_failed_read_at_the_fork_is_not_the_end),
 		TEST(test_same_number_is_not_same_timeline),
-		TEST(test_foreign_commits_are_only_saved),
+		TEST(test_foreign_commits_are_not_a_quorums),
+		TEST(test_what_the_cluster_has_not_written),
 		TEST(test_two_writers_of_one_timeline),
 		TEST(test_missing_history_is_no_fork),
 		TEST(test_invalid_history),
