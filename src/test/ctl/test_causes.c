@@ -20,6 +20,7 @@
 #include "bin/cluster/old_words.h"
 #include "common/refusal.h"
 #include "common/remedy.h"
+#include "titled_rows.h"
 
 #define NODES		3
 
@@ -178,21 +179,29 @@ test_the_action_follows_from_what_was_seen(void **state)
 {
 	static const struct
 	{
+		const char *title;
 		LoginFailure failure;
 		FindingAction action;
 	}			cases[] = {
-
-		{LOGIN_FAILURE_NONE, ACTION_OF(FINDING_NODE_DOWN)},
-		{LOGIN_FAILURE_TIMEOUT, ACTION_REACH_HOST},
-		{LOGIN_FAILURE_NOT_LISTENING, ACTION_START_SERVER},
-		{LOGIN_FAILURE_NOT_READY, ACTION_AWAIT_START},
-		{LOGIN_FAILURE_FULL, ACTION_OPEN_UDP_PORT},
-		{LOGIN_FAILURE_SLOW, ACTION_RELIEVE_SERVER},
-		{LOGIN_FAILURE_PASSWORD, ACTION_IDENTIFY_STRANGER},
-		{LOGIN_FAILURE_OTHER_CLUSTER, ACTION_IDENTIFY_STRANGER}
+		ROW("without a failed login, the usual action applies",
+			LOGIN_FAILURE_NONE, ACTION_OF(FINDING_NODE_DOWN)),
+		ROW("a host that does not answer has to be reached",
+			LOGIN_FAILURE_TIMEOUT, ACTION_REACH_HOST),
+		ROW("a server that does not listen has to be started",
+			LOGIN_FAILURE_NOT_LISTENING, ACTION_START_SERVER),
+		ROW("a server that is starting is awaited",
+			LOGIN_FAILURE_NOT_READY, ACTION_AWAIT_START),
+		ROW("a server without free connections runs, so its UDP port must be closed",
+			LOGIN_FAILURE_FULL, ACTION_OPEN_UDP_PORT),
+		ROW("a slow server has to be relieved",
+			LOGIN_FAILURE_SLOW, ACTION_RELIEVE_SERVER),
+		ROW("a server that alone refuses the password has to be identified",
+			LOGIN_FAILURE_PASSWORD, ACTION_IDENTIFY_STRANGER),
+		ROW("a server of another cluster has to be identified",
+			LOGIN_FAILURE_OTHER_CLUSTER, ACTION_IDENTIFY_STRANGER)
 	};
 
-	for (size_t i = 0; i < lengthof(cases); i++)
+	for (size_t i = 0; BEGIN_ROW(cases, i); i++)
 	{
 		begin();
 		assert_int_equal(lose(2, cases[i].failure)->action, cases[i].action);
@@ -233,30 +242,36 @@ test_a_login_is_weighed_against_datagrams(void **state)
 {
 	static const struct
 	{
+		const char *title;
 		LoginFailure login;
 		LoginFailure drop;
 		FindingAction action;
 		FindingAction next_action;
 	}			cases[] = {
-
-		/* A name leads to another member, or a cluster name is mistyped. */
-		{LOGIN_FAILURE_OTHER_CLUSTER, LOGIN_FAILURE_NONE, ACTION_IDENTIFY_STRANGER, ACTION_FINISH_JOIN_OR_LEAVE},
-		{LOGIN_FAILURE_OTHER_CLUSTER, LOGIN_FAILURE_OTHER_CLUSTER, ACTION_IDENTIFY_STRANGER, ACTION_SHARE_CLUSTER_NAME},
-
-		/* A host was rebuilt, or a member has missed a new password. */
-		{LOGIN_FAILURE_PASSWORD, LOGIN_FAILURE_NONE, ACTION_IDENTIFY_STRANGER, ACTION_REPLACE_STRANGER},
-		{LOGIN_FAILURE_PASSWORD, LOGIN_FAILURE_OTHER_SECRET, ACTION_SHARE_SECRET, ACTION_IDENTIFY_STRANGER},
-		{LOGIN_FAILURE_PASSWORD, LOGIN_FAILURE_OTHER_ADDRESS, ACTION_CORRECT_HOST_NAME, ACTION_NONE},
-
-		/* Only the last datagram of these is signed. */
-		{LOGIN_FAILURE_TIMEOUT, LOGIN_FAILURE_OTHER_CLUSTER, ACTION_IDENTIFY_STRANGER, ACTION_SHARE_CLUSTER_NAME},
-		{LOGIN_FAILURE_TIMEOUT, LOGIN_FAILURE_OTHER_SECRET, ACTION_SHARE_SECRET, ACTION_NONE},
-		{LOGIN_FAILURE_NOT_LISTENING, LOGIN_FAILURE_OTHER_CLUSTER, ACTION_START_SERVER, ACTION_REPLACE_LOST_NODE},
-		{LOGIN_FAILURE_NOT_LISTENING, LOGIN_FAILURE_OTHER_SECRET, ACTION_START_SERVER, ACTION_REPLACE_LOST_NODE},
-		{LOGIN_FAILURE_NOT_LISTENING, LOGIN_FAILURE_OTHER_ADDRESS, ACTION_CORRECT_HOST_NAME, ACTION_NONE}
+		ROW("a foreign server that sends nothing may be in the middle of a join or leave",
+			LOGIN_FAILURE_OTHER_CLUSTER, LOGIN_FAILURE_NONE, ACTION_IDENTIFY_STRANGER, ACTION_FINISH_JOIN_OR_LEAVE),
+		ROW("a foreign server that sends another cluster name may have mistyped it",
+			LOGIN_FAILURE_OTHER_CLUSTER, LOGIN_FAILURE_OTHER_CLUSTER, ACTION_IDENTIFY_STRANGER,
+			ACTION_SHARE_CLUSTER_NAME),
+		ROW("a server that refuses the password, and sends nothing, may have to be replaced",
+			LOGIN_FAILURE_PASSWORD, LOGIN_FAILURE_NONE, ACTION_IDENTIFY_STRANGER, ACTION_REPLACE_STRANGER),
+		ROW("a server with another password and another secret needs the secret first",
+			LOGIN_FAILURE_PASSWORD, LOGIN_FAILURE_OTHER_SECRET, ACTION_SHARE_SECRET, ACTION_IDENTIFY_STRANGER),
+		ROW("datagrams from another address outweigh a refused password",
+			LOGIN_FAILURE_PASSWORD, LOGIN_FAILURE_OTHER_ADDRESS, ACTION_CORRECT_HOST_NAME, ACTION_NONE),
+		ROW("a silent server that sends another cluster name has to be identified",
+			LOGIN_FAILURE_TIMEOUT, LOGIN_FAILURE_OTHER_CLUSTER, ACTION_IDENTIFY_STRANGER, ACTION_SHARE_CLUSTER_NAME),
+		ROW("a silent server that signs with another secret needs the secret",
+			LOGIN_FAILURE_TIMEOUT, LOGIN_FAILURE_OTHER_SECRET, ACTION_SHARE_SECRET, ACTION_NONE),
+		ROW("a closed port outweighs datagrams with another cluster name",
+			LOGIN_FAILURE_NOT_LISTENING, LOGIN_FAILURE_OTHER_CLUSTER, ACTION_START_SERVER, ACTION_REPLACE_LOST_NODE),
+		ROW("a closed port outweighs datagrams with another secret",
+			LOGIN_FAILURE_NOT_LISTENING, LOGIN_FAILURE_OTHER_SECRET, ACTION_START_SERVER, ACTION_REPLACE_LOST_NODE),
+		ROW("signed datagrams from another address outweigh a closed port",
+			LOGIN_FAILURE_NOT_LISTENING, LOGIN_FAILURE_OTHER_ADDRESS, ACTION_CORRECT_HOST_NAME, ACTION_NONE)
 	};
 
-	for (size_t i = 0; i < lengthof(cases); i++)
+	for (size_t i = 0; BEGIN_ROW(cases, i); i++)
 	{
 		const Finding *down;
 
@@ -364,21 +379,27 @@ test_nodes_that_may_be_well_are_not_given_up(void **state)
 {
 	static const struct
 	{
+		const char *title;
 		LoginFailure first;
 		LoginFailure failure;
 		FindingAction action;
 		FindingAction next_action;
 	}			cases[] = {
-
-		{LOGIN_FAILURE_TIMEOUT, LOGIN_FAILURE_NOT_LISTENING, ACTION_START_SERVERS, ACTION_FORCE_BY_COMMAND},
-		{LOGIN_FAILURE_TIMEOUT, LOGIN_FAILURE_TIMEOUT, ACTION_REACH_HOSTS, ACTION_NONE},
-		{LOGIN_FAILURE_TIMEOUT, LOGIN_FAILURE_OTHER_CLUSTER, ACTION_IDENTIFY_STRANGER, ACTION_REACH_HOSTS},
-		{LOGIN_FAILURE_NOT_LISTENING, LOGIN_FAILURE_PASSWORD, ACTION_OPEN_UDP_PORT, ACTION_START_SERVERS},
-		{LOGIN_FAILURE_FULL, LOGIN_FAILURE_NOT_LISTENING, ACTION_OPEN_UDP_PORT, ACTION_START_SERVERS},
-		{LOGIN_FAILURE_FULL, LOGIN_FAILURE_PASSWORD, ACTION_OPEN_UDP_PORT, ACTION_NONE}
+		ROW("a force is the last resort if one server is stopped, and the other silent",
+			LOGIN_FAILURE_TIMEOUT, LOGIN_FAILURE_NOT_LISTENING, ACTION_START_SERVERS, ACTION_FORCE_BY_COMMAND),
+		ROW("no force is suggested if both hosts are only silent",
+			LOGIN_FAILURE_TIMEOUT, LOGIN_FAILURE_TIMEOUT, ACTION_REACH_HOSTS, ACTION_NONE),
+		ROW("a foreign server is identified before a silent host is looked for",
+			LOGIN_FAILURE_TIMEOUT, LOGIN_FAILURE_OTHER_CLUSTER, ACTION_IDENTIFY_STRANGER, ACTION_REACH_HOSTS),
+		ROW("a server that refuses the password is reached before a stopped one is started",
+			LOGIN_FAILURE_NOT_LISTENING, LOGIN_FAILURE_PASSWORD, ACTION_OPEN_UDP_PORT, ACTION_START_SERVERS),
+		ROW("a server without free connections is reached before a stopped one is started",
+			LOGIN_FAILURE_FULL, LOGIN_FAILURE_NOT_LISTENING, ACTION_OPEN_UDP_PORT, ACTION_START_SERVERS),
+		ROW("two servers that run only need their UDP ports opened",
+			LOGIN_FAILURE_FULL, LOGIN_FAILURE_PASSWORD, ACTION_OPEN_UDP_PORT, ACTION_NONE)
 	};
 
-	for (size_t i = 0; i < lengthof(cases); i++)
+	for (size_t i = 0; BEGIN_ROW(cases, i); i++)
 	{
 		begin();
 		check->leader_id = CTL_NONE;
@@ -436,27 +457,34 @@ test_only_a_change_of_the_leader_excuses_an_outage(void **state)
 {
 	static const struct
 	{
+		const char *title;
 		FindingCode code;
 		int			leader_id;
 		int			changed;	/* a bit for each node; node 2 is a replica */
 		int			waiting;	/* the node that has just begun to wait */
 		Severity	severity;
 	}			cases[] = {
-
-		{FINDING_COMMITS_WAITING, 0, 1, CTL_NONE, SEVERITY_WARNING},
-		{FINDING_COMMITS_WAITING, 0, 6, 1, SEVERITY_CRITICAL},
-		{FINDING_LEADER_MISSING, 0, 1, 0, SEVERITY_WARNING},
-		{FINDING_LEADER_MISSING, 0, 6, 1, SEVERITY_CRITICAL},
-		{FINDING_LEADER_MISSING, CTL_NONE, 3, 1, SEVERITY_WARNING},
-		{FINDING_LEADER_MISSING, CTL_NONE, 6, 1, SEVERITY_CRITICAL},
-		{FINDING_LEADER_MISSING, CTL_NONE, 7, 2, SEVERITY_CRITICAL},
-
-		/* A voter that returns explains why a failover lacks it. */
-		{FINDING_TOO_FEW_STANDBYS, 0, 2, CTL_NONE, SEVERITY_WARNING},
-		{FINDING_TOO_FEW_STANDBYS, 0, 4, 2, SEVERITY_CRITICAL}
+		ROW("a change on the leader excuses waiting commits",
+			FINDING_COMMITS_WAITING, 0, 1, CTL_NONE, SEVERITY_WARNING),
+		ROW("changes on other nodes do not excuse waiting commits",
+			FINDING_COMMITS_WAITING, 0, 6, 1, SEVERITY_CRITICAL),
+		ROW("a new leader's wait excuses the missing primary",
+			FINDING_LEADER_MISSING, 0, 1, 0, SEVERITY_WARNING),
+		ROW("a follower's wait does not excuse the missing primary",
+			FINDING_LEADER_MISSING, 0, 6, 1, SEVERITY_CRITICAL),
+		ROW("an election is excused if all voters have just changed",
+			FINDING_LEADER_MISSING, CTL_NONE, 3, 1, SEVERITY_WARNING),
+		ROW("an election is not excused if one voter has been without a leader for long",
+			FINDING_LEADER_MISSING, CTL_NONE, 6, 1, SEVERITY_CRITICAL),
+		ROW("a replica's wait does not excuse the missing leader",
+			FINDING_LEADER_MISSING, CTL_NONE, 7, 2, SEVERITY_CRITICAL),
+		ROW("a voter that has just returned excuses a lack of standbys",
+			FINDING_TOO_FEW_STANDBYS, 0, 2, CTL_NONE, SEVERITY_WARNING),
+		ROW("a replica that has just returned does not excuse a lack of standbys",
+			FINDING_TOO_FEW_STANDBYS, 0, 4, 2, SEVERITY_CRITICAL)
 	};
 
-	for (size_t i = 0; i < lengthof(cases); i++)
+	for (size_t i = 0; BEGIN_ROW(cases, i); i++)
 	{
 		begin();
 		check->leader_id = cases[i].leader_id;
@@ -524,23 +552,31 @@ test_a_server_that_rejoins_is_not_to_be_started(void **state)
 {
 	static const struct
 	{
+		const char *title;
 		CtlLocalState state;	/* of node 2, if this is its host */
 		bool		has_begun;	/* according to its source */
 		LoginFailure failure;
 		FindingAction action;
 	}			cases[] = {
-
-		{CTL_LOCAL_UNKNOWN, true, LOGIN_FAILURE_NOT_LISTENING, ACTION_AWAIT_REJOIN},
-		{CTL_LOCAL_UNKNOWN, false, LOGIN_FAILURE_NOT_LISTENING, ACTION_START_SERVER},
-		{CTL_LOCAL_UNKNOWN, true, LOGIN_FAILURE_TIMEOUT, ACTION_REACH_HOST},
-		{CTL_LOCAL_STOPPED, true, LOGIN_FAILURE_NOT_LISTENING, ACTION_START_SERVER},
-		{CTL_LOCAL_REJOINING, false, LOGIN_FAILURE_NOT_LISTENING, ACTION_AWAIT_REJOIN},
-		{CTL_LOCAL_WITHOUT_DATA, true, LOGIN_FAILURE_NOT_LISTENING, ACTION_RESTORE_DATA},
-		{CTL_LOCAL_KEPT_STOPPED, false, LOGIN_FAILURE_NOT_LISTENING, ACTION_AWAIT_COMMAND},
-		{CTL_LOCAL_RUNNING, false, LOGIN_FAILURE_NOT_LISTENING, ACTION_AWAIT_START}
+		ROW("a rejoin that its source reports is awaited",
+			CTL_LOCAL_UNKNOWN, true, LOGIN_FAILURE_NOT_LISTENING, ACTION_AWAIT_REJOIN),
+		ROW("a stopped server without a rejoin has to be started",
+			CTL_LOCAL_UNKNOWN, false, LOGIN_FAILURE_NOT_LISTENING, ACTION_START_SERVER),
+		ROW("a reported rejoin does not explain a silent host",
+			CTL_LOCAL_UNKNOWN, true, LOGIN_FAILURE_TIMEOUT, ACTION_REACH_HOST),
+		ROW("a host that knows its server to be stopped outweighs the source",
+			CTL_LOCAL_STOPPED, true, LOGIN_FAILURE_NOT_LISTENING, ACTION_START_SERVER),
+		ROW("a rejoin that only its own host knows of is awaited",
+			CTL_LOCAL_REJOINING, false, LOGIN_FAILURE_NOT_LISTENING, ACTION_AWAIT_REJOIN),
+		ROW("a host without data needs that restored, whatever the source says",
+			CTL_LOCAL_WITHOUT_DATA, true, LOGIN_FAILURE_NOT_LISTENING, ACTION_RESTORE_DATA),
+		ROW("a command that keeps the server stopped is awaited",
+			CTL_LOCAL_KEPT_STOPPED, false, LOGIN_FAILURE_NOT_LISTENING, ACTION_AWAIT_COMMAND),
+		ROW("a server that runs, but does not listen yet, is awaited",
+			CTL_LOCAL_RUNNING, false, LOGIN_FAILURE_NOT_LISTENING, ACTION_AWAIT_START)
 	};
 
-	for (size_t i = 0; i < lengthof(cases); i++)
+	for (size_t i = 0; BEGIN_ROW(cases, i); i++)
 	{
 		begin();
 		ctl.local_node = &answers[2];
@@ -722,19 +758,19 @@ main(void)
 		cmocka_unit_test(test_no_words_change_a_conclusion),
 		cmocka_unit_test(test_a_failed_login_follows_from_its_other_end),
 		cmocka_unit_test(test_a_planned_shortage_is_no_consequence),
-		cmocka_unit_test(test_the_action_follows_from_what_was_seen),
-		cmocka_unit_test(test_a_login_is_weighed_against_datagrams),
+		TABLE_TEST(test_the_action_follows_from_what_was_seen),
+		TABLE_TEST(test_a_login_is_weighed_against_datagrams),
 		cmocka_unit_test(test_only_another_cluster_id_leads_to_discarding),
 		cmocka_unit_test(test_an_address_is_corrected_where_it_is_kept),
 		cmocka_unit_test(test_findings_are_alike_by_their_object),
 		cmocka_unit_test(test_an_older_extension_is_understood),
-		cmocka_unit_test(test_nodes_that_may_be_well_are_not_given_up),
+		TABLE_TEST(test_nodes_that_may_be_well_are_not_given_up),
 		cmocka_unit_test(test_only_a_change_that_goes_well_is_excused),
-		cmocka_unit_test(test_only_a_change_of_the_leader_excuses_an_outage),
+		TABLE_TEST(test_only_a_change_of_the_leader_excuses_an_outage),
 		cmocka_unit_test(test_a_restart_is_not_shown_as_critical),
 		cmocka_unit_test(test_a_full_tablespace_stops_only_some_writes),
 		cmocka_unit_test(test_only_a_members_own_database_is_to_be_restored),
-		cmocka_unit_test(test_a_server_that_rejoins_is_not_to_be_started),
+		TABLE_TEST(test_a_server_that_rejoins_is_not_to_be_started),
 		cmocka_unit_test(test_a_rejoin_that_is_no_longer_seen_is_not_awaited),
 		cmocka_unit_test(test_a_granted_stop_is_awaited),
 		cmocka_unit_test(test_a_frozen_server_is_not_given_up),

@@ -22,6 +22,7 @@
 #include "bin/lib/steps.h"
 #include "bin/output/result.h"
 #include "bin/output/say.h"
+#include "titled_rows.h"
 
 #define NO_TIMEOUT	(-1)
 #define MS			INT64CONST(1000)
@@ -120,6 +121,7 @@ test_a_silent_session_ends_a_command_that_has_changed_nothing(void **state)
 {
 	static const struct
 	{
+		const char *title;
 		int64		timeout_ms;
 		int64		end_ms;
 		const char *waited;		/* NULL: only the connection is given up */
@@ -127,19 +129,29 @@ test_a_silent_session_ends_a_command_that_has_changed_nothing(void **state)
 		bool		has_steps;
 		bool		is_work;
 	}			rows[] = {
-		{3000, 3000, "3.0"},
-		{100, 2000, "2.0"},
-		{9750, 9750, "9.8"},
-		{10000, 10000},
-		{20000, 20000},
-		{3000, 10000,.has_changed = true},
-		{3000, 10000,.has_steps = true},
-		{3000, 10000,.is_work = true},
-		{0, 10000},
-		{NO_TIMEOUT, 130000}
+		ROW("the command ends at its timeout",
+			3000, 3000, "3.0"),
+		ROW("a very short timeout still leaves two seconds for an answer",
+			100, 2000, "2.0"),
+		ROW("a timeout just below ten seconds ends the command",
+			9750, 9750, "9.8"),
+		ROW("a timeout of ten seconds only gives up the connection",
+			10000, 10000),
+		ROW("a longer timeout gives up the connection later",
+			20000, 20000),
+		ROW("a command that has changed something only gives up the connection",
+			3000, 10000,.has_changed = true),
+		ROW("a command with steps to undo only gives up the connection",
+			3000, 10000,.has_steps = true),
+		ROW("a statement that does work is not cut short",
+			3000, 10000,.is_work = true),
+		ROW("a timeout of 0 leaves ten seconds for an answer",
+			0, 10000),
+		ROW("without a timeout, the connection is given up after about two minutes",
+			NO_TIMEOUT, 130000)
 	};
 
-	for (int i = 0; i < lengthof(rows); i++)
+	for (size_t i = 0; BEGIN_ROW(rows, i); i++)
 	{
 		int			port = listen_silently();
 		PGconn	   *connection = PQconnectStart(psprintf("host=127.0.0.1 port=%d user=u", port));
@@ -176,25 +188,41 @@ test_a_ping_takes_as_long_for_two_hosts_as_for_one(void **state)
 static void
 test_the_time_lost_for_a_ticket_is_not_granted_again(void **state)
 {
-	static const int64 rows[][2] = {{3000, 3000}, {1500, 2000}, {60000, 4000}, {0, 4000}, {NO_TIMEOUT, 4000}};
+	static const struct
+	{
+		const char *title;
+		int64		timeout_ms;
+		int64		end_ms;
+	}			rows[] = {
+		ROW("the lost second counts against the timeout",
+			3000, 3000),
+		ROW("a short timeout still leaves a second for the answer",
+			1500, 2000),
+		ROW("a long timeout leaves the whole time for the answer",
+			60000, 4000),
+		ROW("a timeout of 0 leaves the whole time for the answer",
+			0, 4000),
+		ROW("without a timeout, the answer has its whole time",
+			NO_TIMEOUT, 4000)
+	};
 	CtlNode		silent[] = {{.has_timed_out = true}, {.has_timed_out = true}};
 	const CtlTicket ticket = {.nodes = silent,.count = lengthof(silent)};
 
-	for (int i = 0; i < lengthof(rows); i++)
+	for (size_t i = 0; BEGIN_ROW(rows, i); i++)
 	{
 		Ctl		   *roster = ctl_roster_make("user=u", 3000 * MS);
 
 		for (int j = 0; j < ticket.count; j++)
 			(void) ctl_roster_node(roster, "127.0.0.1", listen_silently());
-		begin(rows[i][0]);
+		begin(rows[i].timeout_ms);
 		now_us = ANSWER_LIMIT_US;
 		charge_silence(&ticket, roster);
 		ctl_roster_ask(roster, NULL, NULL, NULL);
-		assert_int_equal(now_us, rows[i][1] * MS);
+		assert_int_equal(now_us, rows[i].end_ms * MS);
 
 		/* That holds for one query. */
 		ctl_roster_ask(roster, NULL, NULL, NULL);
-		assert_int_equal(now_us, (rows[i][1] + 3000) * MS);
+		assert_int_equal(now_us, (rows[i].end_ms + 3000) * MS);
 	}
 }
 
@@ -202,9 +230,9 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_a_silent_session_ends_a_command_that_has_changed_nothing),
+		TABLE_TEST(test_a_silent_session_ends_a_command_that_has_changed_nothing),
 		cmocka_unit_test(test_a_ping_takes_as_long_for_two_hosts_as_for_one),
-		cmocka_unit_test(test_the_time_lost_for_a_ticket_is_not_granted_again),
+		TABLE_TEST(test_the_time_lost_for_a_ticket_is_not_granted_again),
 	};
 
 	pg_logging_init("test");

@@ -16,6 +16,7 @@
 #include "bin/lib/clock.h"
 #include "bin/lib/wait.h"
 #include "bin/output/say.h"
+#include "titled_rows.h"
 
 #define NO_TIMEOUT	(-1)
 
@@ -74,22 +75,32 @@ test_each_kind_ends_exactly_at_its_limit(void **state)
 {
 	static const struct
 	{
+		const char *title;
 		CtlWait		(*begin_wait) (int64 limit_us);
 		int64		timeout_us;
 		int64		end_us;
 	}			rows[] = {
-		{ctl_wait_begin, NO_TIMEOUT, 15000000},
-		{ctl_wait_begin, 0, 0},
-		{ctl_wait_begin, 1234567, 1234567},
-		{ctl_wait_begin, 120000001, 120000001},
-		{ctl_wait_begin_optional, NO_TIMEOUT, 15000000},
-		{ctl_wait_begin_optional, 1234567, 1234567},
-		{ctl_wait_begin_optional, 120000001, 15000000},
-		{ctl_wait_begin_fixed, 0, 15000000},
-		{ctl_wait_begin_fixed, 120000001, 15000000},
+		ROW("without a timeout, a needed wait has its own limit",
+			ctl_wait_begin, NO_TIMEOUT, 15000000),
+		ROW("a timeout of 0 ends a needed wait at once",
+			ctl_wait_begin, 0, 0),
+		ROW("a timeout shortens a needed wait",
+			ctl_wait_begin, 1234567, 1234567),
+		ROW("a timeout prolongs a needed wait",
+			ctl_wait_begin, 120000001, 120000001),
+		ROW("without a timeout, an optional wait has its own limit",
+			ctl_wait_begin_optional, NO_TIMEOUT, 15000000),
+		ROW("a timeout shortens an optional wait",
+			ctl_wait_begin_optional, 1234567, 1234567),
+		ROW("a timeout does not prolong an optional wait",
+			ctl_wait_begin_optional, 120000001, 15000000),
+		ROW("a timeout does not shorten a fixed wait",
+			ctl_wait_begin_fixed, 0, 15000000),
+		ROW("a timeout does not prolong a fixed wait",
+			ctl_wait_begin_fixed, 120000001, 15000000)
 	};
 
-	for (int i = 0; i < lengthof(rows); i++)
+	for (size_t i = 0; BEGIN_ROW(rows, i); i++)
 	{
 		begin(rows[i].timeout_us);
 		assert_int_equal(wait_out(rows[i].begin_wait(15 * US_PER_S), NULL), rows[i].end_us);
@@ -118,18 +129,24 @@ test_a_backdated_wait_counts_from_the_last_progress(void **state)
 {
 	static const struct
 	{
+		const char *title;
 		CtlWait		(*begin_wait) (int64 limit_us);
 		int64		timeout_us;
 		int64		end_us;
 	}			rows[] = {
-		{ctl_wait_begin, NO_TIMEOUT, 25 * US_PER_S},
-		{ctl_wait_begin, 4 * US_PER_S, 10 * US_PER_S},
-		{ctl_wait_begin, 20 * US_PER_S, 22 * US_PER_S},
-		{ctl_wait_begin_optional, 20 * US_PER_S, 22 * US_PER_S},
-		{ctl_wait_begin_optional, 60 * US_PER_S, 25 * US_PER_S},
+		ROW("without a timeout, nothing is backdated",
+			ctl_wait_begin, NO_TIMEOUT, 25 * US_PER_S),
+		ROW("a timeout that has passed since the last progress ends the wait at once",
+			ctl_wait_begin, 4 * US_PER_S, 10 * US_PER_S),
+		ROW("a needed wait ends one timeout after the last progress",
+			ctl_wait_begin, 20 * US_PER_S, 22 * US_PER_S),
+		ROW("an optional wait ends one timeout after the last progress",
+			ctl_wait_begin_optional, 20 * US_PER_S, 22 * US_PER_S),
+		ROW("an optional wait ends at its own limit if that comes first",
+			ctl_wait_begin_optional, 60 * US_PER_S, 25 * US_PER_S)
 	};
 
-	for (int i = 0; i < lengthof(rows); i++)
+	for (size_t i = 0; BEGIN_ROW(rows, i); i++)
 	{
 		begin(rows[i].timeout_us);
 		now_us = 2 * US_PER_S;
@@ -160,25 +177,36 @@ test_an_answer_is_limited_by_what_is_left(void **state)
 {
 	static const struct
 	{
+		const char *title;
 		CtlWait		(*begin_wait) (int64 limit_us);
 		int64		timeout_us;
 		int64		spent_us;
 		int64		answer_us;
 		bool		is_first_look;
 	}			rows[] = {
-		{ctl_wait_begin, 10 * US_PER_S, 10 * US_PER_S, 3 * US_PER_S, true},
-		{ctl_wait_begin, 2 * US_PER_S, 10 * US_PER_S, 2 * US_PER_S, true},
-		{ctl_wait_begin, 1, 0, US_PER_S, true},
-		{ctl_wait_begin, 10 * US_PER_S, 0, 3 * US_PER_S},
-		{ctl_wait_begin, 10 * US_PER_S, 8 * US_PER_S, 2 * US_PER_S},
-		{ctl_wait_begin, 10 * US_PER_S, 10 * US_PER_S, US_PER_S},
-		{ctl_wait_begin, 0, 0, 3 * US_PER_S, true},
-		{ctl_wait_begin, NO_TIMEOUT, 15 * US_PER_S, 3 * US_PER_S},
-		{ctl_wait_begin_optional, 10 * US_PER_S, 10 * US_PER_S, 3 * US_PER_S},
-		{ctl_wait_begin_fixed, 10 * US_PER_S, 15 * US_PER_S, 3 * US_PER_S},
+		ROW("the first look has its whole time, although the timeout has passed",
+			ctl_wait_begin, 10 * US_PER_S, 10 * US_PER_S, 3 * US_PER_S, true),
+		ROW("the first look takes no longer than the timeout",
+			ctl_wait_begin, 2 * US_PER_S, 10 * US_PER_S, 2 * US_PER_S, true),
+		ROW("the first look has at least a second",
+			ctl_wait_begin, 1, 0, US_PER_S, true),
+		ROW("a later look has its whole time while enough is left",
+			ctl_wait_begin, 10 * US_PER_S, 0, 3 * US_PER_S),
+		ROW("a later look has only what is left",
+			ctl_wait_begin, 10 * US_PER_S, 8 * US_PER_S, 2 * US_PER_S),
+		ROW("a later look has at least a second",
+			ctl_wait_begin, 10 * US_PER_S, 10 * US_PER_S, US_PER_S),
+		ROW("a timeout of 0 does not shorten an answer",
+			ctl_wait_begin, 0, 0, 3 * US_PER_S, true),
+		ROW("without a timeout, no answer is shortened",
+			ctl_wait_begin, NO_TIMEOUT, 15 * US_PER_S, 3 * US_PER_S),
+		ROW("an optional wait does not shorten an answer",
+			ctl_wait_begin_optional, 10 * US_PER_S, 10 * US_PER_S, 3 * US_PER_S),
+		ROW("a fixed wait does not shorten an answer",
+			ctl_wait_begin_fixed, 10 * US_PER_S, 15 * US_PER_S, 3 * US_PER_S)
 	};
 
-	for (int i = 0; i < lengthof(rows); i++)
+	for (size_t i = 0; BEGIN_ROW(rows, i); i++)
 	{
 		CtlWait		wait;
 
@@ -193,16 +221,32 @@ test_an_answer_is_limited_by_what_is_left(void **state)
 static void
 test_a_limit_is_shortened_by_the_time_since_the_last_progress(void **state)
 {
-	static const int64 rows[][3] = {
-		/* the timeout, the time that is spent, and the result, in seconds */
-		{10, 0, 3}, {10, 8, 2}, {10, 20, 1}, {2, 0, 2}, {0, 20, 3}, {NO_TIMEOUT, 20, 3}
+	static const struct
+	{
+		const char *title;
+		int64		timeout_s;
+		int64		spent_s;
+		int64		limit_s;
+	}			rows[] = {
+		ROW("a limit stays while enough time is left",
+			10, 0, 3),
+		ROW("a limit shrinks to what is left",
+			10, 8, 2),
+		ROW("at least a second remains",
+			10, 20, 1),
+		ROW("a limit is no longer than the timeout",
+			2, 0, 2),
+		ROW("a timeout of 0 shortens nothing",
+			0, 20, 3),
+		ROW("without a timeout, nothing is shortened",
+			NO_TIMEOUT, 20, 3)
 	};
 
-	for (int i = 0; i < lengthof(rows); i++)
+	for (size_t i = 0; BEGIN_ROW(rows, i); i++)
 	{
-		begin(rows[i][0] * US_PER_S);
-		now_us = rows[i][1] * US_PER_S;
-		assert_int_equal(ctl_wait_shortened_us(3 * US_PER_S), rows[i][2] * US_PER_S);
+		begin(rows[i].timeout_s * US_PER_S);
+		now_us = rows[i].spent_s * US_PER_S;
+		assert_int_equal(ctl_wait_shortened_us(3 * US_PER_S), rows[i].limit_s * US_PER_S);
 	}
 }
 
@@ -287,12 +331,12 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_each_kind_ends_exactly_at_its_limit),
+		TABLE_TEST(test_each_kind_ends_exactly_at_its_limit),
 		cmocka_unit_test(test_only_progress_renews_the_limit),
-		cmocka_unit_test(test_a_backdated_wait_counts_from_the_last_progress),
+		TABLE_TEST(test_a_backdated_wait_counts_from_the_last_progress),
 		cmocka_unit_test(test_an_event_is_progress_only_if_it_was_waited_for),
-		cmocka_unit_test(test_an_answer_is_limited_by_what_is_left),
-		cmocka_unit_test(test_a_limit_is_shortened_by_the_time_since_the_last_progress),
+		TABLE_TEST(test_an_answer_is_limited_by_what_is_left),
+		TABLE_TEST(test_a_limit_is_shortened_by_the_time_since_the_last_progress),
 		cmocka_unit_test(test_one_timeout_is_reported_once),
 		cmocka_unit_test(test_a_new_default_yields_to_the_option),
 		cmocka_unit_test(test_a_long_wait_says_what_it_is_for),
