@@ -74,12 +74,6 @@ make_layout(const Layout *layout)
 	return kept;
 }
 
-static bool
-is_refused_by(const Layout *layout, char way)
-{
-	return strchr(layout->refused_by, way) != NULL;
-}
-
 static void
 test_join(void **state)
 {
@@ -91,7 +85,7 @@ test_join(void **state)
 		take_step(psprintf("expect file %s with text foreign",
 						   after(kept, "data/pg_notify") ? "data.old.*/pg_notify/notes" : kept));
 		take_step("--replace-data");
-		if (!is_refused_by(layout, 'j'))
+		if (!is_refused_by(layout, "join"))
 		{
 			take_step("expect file data/base/1/1259 with text new");
 			take_step("expect file data/pg_tblspc/9/" TABLESPACE_VERSION_DIRECTORY "/5/2619 with text new");
@@ -99,7 +93,8 @@ test_join(void **state)
 			take_step("expect file data.old.*/pg_wal/000000010000000000000001 with text old");
 		}
 		host_check(layout->path, host_run(ctl_commands_join),
-				   !is_refused_by(layout, 'j') ? "done: " : layout->thing == A_FULL_VOLUME ? "refused: *no room" :
+				   !is_refused_by(layout, "join") ? "done: " :
+				   layout->thing == A_FULL_VOLUME ? "refused: *no room" :
 				   strstr(kept, "/PG_14_") ? "refused: *several versions" : "refused: *cannot replace the data");
 	}
 }
@@ -148,7 +143,7 @@ test_failed_join(void **state)
 {
 	for (const Layout *layout = layouts; layout < layouts + lengthof(layouts); layout++)
 	{
-		if (is_refused_by(layout, 'j'))
+		if (is_refused_by(layout, "join"))
 			continue;
 		(void) make_layout(layout);
 		take_step("--replace-data");
@@ -166,7 +161,8 @@ test_reinit(void **state)
 		(void) make_layout(layout);
 		take_step("--dry-run");
 		host_check(layout->path, host_run(ctl_commands_reinit),
-				   !is_refused_by(layout, 'c') ? "done: " : layout->thing == A_FULL_VOLUME ? "refused: *no room" :
+				   !is_refused_by(layout, "clone") ? "done: " :
+				   layout->thing == A_FULL_VOLUME ? "refused: *no room" :
 				   "refused: *cannot replace the data");
 		if (!has_second_tablespace(layout))
 			continue;
@@ -225,9 +221,9 @@ test_upgrade(void **state)
 		if (layout->thing == A_FULL_VOLUME || layout->thing == A_TIGHT_VOLUME)
 		{
 			take_step("clone fails");
-			expected = is_refused_by(layout, 'u') ? "refused: *no room" : "failed: *<clone";
+			expected = is_refused_by(layout, "upgrade") ? "refused: *no room" : "failed: *<clone";
 		}
-		else if (is_refused_by(layout, 'u'))
+		else if (is_refused_by(layout, "upgrade"))
 			expected = "refused: *cannot upgrade";
 		else
 		{

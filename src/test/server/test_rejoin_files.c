@@ -551,7 +551,7 @@ make_layout(const Layout *layout)
 			kept = "elsewhere/1259";
 			assert_int_equal(symlink(psprintf("%s/elsewhere", DataDir), layout->path), 0);
 			make(kept, "foreign");
-			if (strchr(layout->refused_by, 'j') != NULL)
+			if (is_refused_by(layout, "join"))
 				kept = psprintf("%s/1259", layout->path);
 			break;
 		case AN_UNLOGGED_TABLE:
@@ -593,20 +593,14 @@ has_room(const Layout *layout)
 	return rejoin_tools_prepare_copy(&copy, &shortage);
 }
 
-static bool
-is_refused_by(const Layout *layout, char way)
-{
-	return strchr(layout->refused_by, way) != NULL;
-}
-
 static void
 test_layouts_that_are_refused(void **state)
 {
 	for (const Layout *layout = layouts; layout < layouts + lengthof(layouts); layout++)
 	{
 		(void) make_layout(layout);
-		if ((rejoin_files_check_rewind() != NULL) != is_refused_by(layout, 'r') ||
-			(rejoin_files_check_replace() != NULL || !has_room(layout)) != is_refused_by(layout, 'c'))
+		if ((rejoin_files_check_rewind() != NULL) != is_refused_by(layout, "rewind") ||
+			(rejoin_files_check_replace() != NULL || !has_room(layout)) != is_refused_by(layout, "clone"))
 			fail_msg("\"%s\" is not refused by exactly \"%s\"", layout->path, layout->refused_by);
 		files_end();
 	}
@@ -749,7 +743,7 @@ test_clone_keeps_what_is_foreign(void **state)
 	{
 		const Layout *layout = &layouts[i];
 
-		for (int steps = i % 7; !is_refused_by(layout, 'c') && steps < 70; steps += 7)
+		for (int steps = i % 7; !is_refused_by(layout, "clone") && steps < 70; steps += 7)
 		{
 			const char *kept = make_layout(layout);
 
@@ -779,7 +773,7 @@ test_rewind_keeps_what_is_foreign(void **state)
 	{
 		const char *kept;
 
-		if (is_refused_by(layout, 'r'))
+		if (is_refused_by(layout, "rewind"))
 			continue;
 		kept = make_layout(layout);
 		rejoin_files_set_aside();
