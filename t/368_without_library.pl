@@ -214,7 +214,10 @@ is(value($primary, 'SELECT count(*) FROM written'),
 	rename $aside, guard($primary) or die "could not rename: $!";
 	start_without_library($primary);
 	$database->stop('fast', $primary);
-	recover($primary);
+	$database->try_start($primary);
+	$database->wait_for_note($primary, qr/keeps its data because/);
+	$database->reinit($primary);
+	await_both();
 	$database->log_ok(
 		$primary,
 		qr/A server has run on its data without pg_leader/,

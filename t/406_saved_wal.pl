@@ -92,8 +92,15 @@ my $newest = $node->safe_psql('postgres',
 $node->stop;
 $database->set($id, node_id => $id, max_saved_wal_size => '3MB');
 
-$log = rejoin_log();
-like($log, qr/by a base backup took/, 'foreign commits cause no refusal');
+my $from = $database->log_size($id);
+like(
+	rejoin_log(),
+	qr/would discard 4 commits from outside/,
+	'foreign commits are kept until reinit');
+$database->wait_for_note($id, qr/keeps its data/);
+$database->reinit($id);
+$database->wait_for_log($id, qr/by a base backup took/, $from);
+$log = $database->log_of($id, $from);
 like(
 	$log,
 	qr/saved WAL: 3\..*fork is not known.*saved only 3 of/s,

@@ -1,7 +1,8 @@
 # Data that something other than the cluster has written.
 #
 # If this broke, a node whose data something else has written would win an
-# election, and the healthy nodes would replace their data by it.
+# election, and the healthy nodes would replace their data by it.  Or it would
+# discard the only copy of what was written there.
 
 use strict;
 use warnings;
@@ -14,7 +15,7 @@ use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Cluster->new;
+my $database = PgLeader::Cluster->new(conf => "autovacuum = off\n");
 $database->start_database;
 
 
@@ -42,10 +43,22 @@ sub write_alone
 	return;
 }
 
+my $one_commit = qr/a rejoin would discard 1 commit from outside/;
+my $unknown    = qr/its WAL does not show how many/;
+
+# With $loss, the node has to name that and wait for "reinit".
 sub check_replaced
 {
-	my ($id, $from, $cause, $about) = @_;
+	my ($id, $from, $cause, $about, $loss) = @_;
 
+	if ($loss)
+	{
+		$database->note_ok(
+			$id,
+			qr/keeps its data because .*$loss.*pg_leaderctl reinit/,
+			"$about: the node keeps its data");
+		$database->reinit($id);
+	}
 	$database->wait_for_log($id, qr/Replacing its data by a base backup took/,
 		$from);
 	$database->wait_until_healthy;
@@ -67,6 +80,7 @@ my @faults = (
 	[
 		'archive recovery',
 		qr/Its data is on a timeline that no elected leader began/,
+		$one_commit,
 		sub {
 			my ($id, $backup) = @_;
 			$database->replace_data($id, $backup);
@@ -79,6 +93,7 @@ my @faults = (
 	[
 		'a backup from before the cluster',
 		qr/Its data is not from this cluster, or is older/,
+		qr/the whole database/,
 		sub {
 			my ($id, $backup) = @_;
 			$database->replace_data($id, $backup);
@@ -89,7 +104,7 @@ my @faults = (
 
 foreach my $fault (@faults)
 {
-	my ($about, $cause, $provoke) = @$fault;
+	my ($about, $cause, $loss, $provoke) = @$fault;
 	my $primary = $database->wait_until_healthy;
 	my $victim  = ($primary + 1) % 3;
 	my $backup  = $database->node($victim)->basedir . '/old';
@@ -103,7 +118,7 @@ foreach my $fault (@faults)
 
 	my $from = $database->log_size($victim);
 	$database->start($victim);
-	check_replaced($victim, $from, $cause, $about);
+	check_replaced($victim, $from, $cause, $about, $loss);
 }
 
 # The only other node that is up lacks a commit, so nobody may be elected.
@@ -135,7 +150,7 @@ foreach my $fault (@faults)
 	check_replaced(
 		$victim, $from,
 		qr/A server has run on its data without pg_leader/,
-		'a start without pg_leader');
+		'a start without pg_leader', $one_commit);
 }
 
 {
@@ -149,7 +164,26 @@ foreach my $fault (@faults)
 	check_replaced(
 		$primary, $from,
 		qr/A server has run on its data without pg_leader/,
-		'a crashed primary that has run alone');
+		'a crashed primary that has run alone', $one_commit);
+}
+
+# A server that has committed nothing leaves nothing to keep.
+{
+	my $victim = ($database->wait_until_healthy + 1) % 3;
+	my $from   = $database->log_size($victim);
+
+	$database->commit_row;
+	$database->stop('fast', $victim);
+	unlink data_of($victim) . '/standby.signal';
+	$database->try_start($victim,
+		'-c pg_leader.node_id=-1 -c wal_keep_size=1GB')
+	  or die "node $victim does not start";
+	$database->stop('fast', $victim);
+	$database->start($victim);
+	check_replaced(
+		$victim, $from,
+		qr/A server has run on its data without pg_leader/,
+		'a start without a commit');
 }
 
 # It erases the traces of pg_resetwal, and a crash leaves none of its own.
@@ -168,7 +202,7 @@ foreach my $fault (@faults)
 	check_replaced(
 		$primary, $from,
 		qr/A server has run on its data without pg_leader/,
-		'single-user mode');
+		'single-user mode', $unknown);
 }
 
 # pg_resetwal goes on from the last restartpoint, which is on an earlier timeline.
@@ -188,7 +222,7 @@ foreach my $fault (@faults)
 	my $from = $database->log_size($victim);
 	$database->start($victim);
 	check_replaced($victim, $from, qr/Its WAL was reset by pg_resetwal/,
-		'pg_resetwal');
+		'pg_resetwal', $unknown);
 }
 
 {
@@ -222,7 +256,7 @@ foreach my $case ([ 'ahead of the leader', 0 ], [ 'behind the leader', 1 ])
 	check_replaced(
 		$victim, $from,
 		qr/Its WAL is not the leader's/,
-		"foreign WAL on the leader's timeline, $about");
+		"foreign WAL on the leader's timeline, $about", $unknown);
 }
 
 # Started without pg_leader, a primary that has handed over would be a second one.

@@ -1333,6 +1333,24 @@ sub _start_ended_servers
 	return;
 }
 
+# Only an operator can give up what was written outside the cluster.
+sub _answer_refusals
+{
+	my ($self) = @_;
+
+	foreach my $id (grep { !$self->{is_away}{$_} && !$self->_is_down($_) }
+		$self->{dba}->refusing_nodes)
+	{
+		my $primary = $self->_find_primary // return;
+
+		$self->{database}->power_off($id);
+		$self->{dba}->request_clone($id, $primary);
+		$self->announce("node $id keeps foreign data, and is asked to clone");
+		$self->start($id);
+	}
+	return;
+}
+
 sub _out_of_step
 {
 	my ($self) = @_;
@@ -1413,6 +1431,7 @@ sub _is_healthy
 	my %is_lost = map { $_ => 1 } @lost;
 
 	delete $self->{lag};
+	$self->_answer_refusals;
 	$self->_start_ended_servers;
 	return 0 if grep { !$is_lost{$_} } $self->_out_of_step;
 

@@ -24,7 +24,7 @@ use Test::More;
 
 our @EXPORT = qw(standbys ask_primary commit_row committed_rows
   wait_for_primary wait_for_state takes_writes wal_writer wait_for_standbys
-  rejoin make_primary hand_over timeline current_segment wal_file
+  reinit rejoin make_primary hand_over timeline current_segment wal_file
   checkpoint_all remove_wal wait_until_healthy let_diverge);
 
 =over
@@ -245,6 +245,22 @@ sub _have_replayed
 	  . " AND pg_last_wal_replay_lsn() >= '$end->{lsn}'";
 
 	return !grep { !@{ $cluster->session($_)->query($sql) // [] } } @ids;
+}
+
+=item $cluster->reinit($id)
+
+Has a running node cloned by C<pg_leaderctl reinit>, which starts another postmaster.
+
+=cut
+
+sub reinit
+{
+	my ($cluster, $id) = @_;
+
+	system_or_bail(qw(pg_leaderctl reinit -D), $cluster->node($id)->data_dir);
+	$cluster->_forget($id);
+	$cluster->_note_start($id);
+	return;
 }
 
 =item $cluster->rejoin($id)

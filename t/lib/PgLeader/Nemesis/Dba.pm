@@ -182,6 +182,55 @@ sub release
 	return;
 }
 
+=item $dba->refusing_nodes
+
+The nodes that keep what a fault has written outside the cluster, and wait for C<reinit>.
+
+=item $dba->request_clone($id, $primary)
+
+Leaves the request of C<pg_leaderctl reinit> with such a node, which has to be down.  The
+command itself would start a server that the nemesis does not control.
+
+=cut
+
+sub refusing_nodes
+{
+	my ($self) = @_;
+	my $from = $self->{may_refuse_from} //= {};
+	my @ids;
+
+	foreach my $id (sort keys %$from)
+	{
+		my $log = $self->{database}->log_of($id, $from->{$id});
+
+		if ($log =~ /Replacing its data by a base backup took/)
+		{
+			delete $from->{$id};
+		}
+		elsif ($log =~ /refuses to discard data .*with the data that it had/s)
+		{
+			push @ids, $id;
+		}
+	}
+	return @ids;
+}
+
+sub request_clone
+{
+	my ($self, $id, $primary) = @_;
+	my $database = $self->{database};
+
+	append_to_file(
+		$database->node($id)->data_dir . '/pg_leader.reinit',
+		sprintf("%d 1 %d\n",
+			$database->node_id($primary),
+			$database->node($primary)->port));
+
+	# If the clone fails, the node refuses again.
+	$self->_expect_refusal({ id => $id });
+	return;
+}
+
 =item $dba->wait_for_wal($id)
 
 Waits until the node has some pages of WAL more than it has now.  Returns where its
@@ -305,6 +354,15 @@ sub _data
 	return $self->{database}->node($case->{id})->data_dir;
 }
 
+sub _expect_refusal
+{
+	my ($self, $case) = @_;
+
+	$self->{may_refuse_from}{ $case->{id} } =
+	  $self->{database}->log_size($case->{id});
+	return;
+}
+
 # Several choices from the case's one number: each takes another of its digits.
 sub _chooses
 {
@@ -339,6 +397,8 @@ sub _foreign_writes
 sub _write
 {
 	my ($self, $case) = @_;
+
+	$self->_expect_refusal($case);
 	my ($rows) = $self->{archive}->run_alone(
 		$self->_data($case),
 		$self->_foreign_writes($case),
@@ -427,6 +487,8 @@ sub _promote
 	my $from     = $database->log_size($id);
 	my $restart  = qr/LOG:  starting PostgreSQL /;
 
+	# Its WAL may end beyond the fork of the next election.
+	$self->_expect_refusal($case);
 	$database->session($id)->query('SELECT pg_promote(false)') // return;
 	PgLeader::Process::within(PATIENCE,
 		sub { $database->log_of($id, $from) =~ $restart });
@@ -464,6 +526,7 @@ sub _reset_wal
 	my $data    = $self->_data($case);
 	my $stopped = $self->_stop($case);
 
+	$self->_expect_refusal($case);
 	system_log('pg_resetwal', '-f', $data) == 0 or return;
 	return "$stopped, and its WAL reset" if _chooses($case, 1, 4);
 
