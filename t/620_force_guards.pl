@@ -5,6 +5,7 @@ use warnings;
 
 use PgLeader::Assert;
 use PgLeader::Cluster;
+use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -127,12 +128,25 @@ is_now(
 	'f',
 	'the lost server is not elected when it returns');
 
+like(
+	(   $database->node($second)->psql(
+			'postgres',
+			"SELECT pg_leader_init('"
+			  . $database->address($second)
+			  . "', true)"))[2],
+	qr/has replaced this one.*Join the cluster of node 3/s,
+	'no second survivor is forced, even by SQL');
+
+# Without its receiver, the forced node does not answer the former cluster.
+my $receiver = $database->status($replica)->{receiver_pid};
+PgLeader::Process::suspend($receiver);
 append_to_file($database->join_file($second),
 	'server=127.0.0.1:' . $database->node($replica)->port . "\n");
 like(
 	force($second, '--dry-run'),
 	qr/^1 .*runs, but this node cannot reach it/s,
 	'no force beside a server that the node cannot judge');
+kill 'CONT', $receiver;
 
 join_replica($first);
 $database->wait_for_sql($first, 'SELECT count(*) = 3 FROM written');

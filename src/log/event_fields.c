@@ -500,6 +500,10 @@ static const EventField transfer_fields[] = {
 	NAMED("successor", RaftInput, of.successor, FIELD_INT32, NULL)
 };
 
+static const EventField departure_fields[] = {
+	NAMED("member", RaftInput, of.departed, FIELD_INT32, NULL)
+};
+
 static const EventField switchover_fields[] = {
 	NAMED("successor", RaftInput, of.switchover.successor, FIELD_INT32, NULL),
 	NAMED("reason", RaftInput, of.switchover.reason, FIELD_PHRASE, reason_word)
@@ -687,6 +691,9 @@ const EventShape event_shapes[LOG_EVENT_TYPES] = {
 	[LOG_EVENT_IN_REQUEST] = {"in_request",
 		{INPUT, PART(request_fields, AT(of.input.of.request))},
 	END_OF(of.input.of.request)},
+	[LOG_EVENT_IN_DEPARTURE] = {"in_departure",
+		{INPUT, PART(departure_fields, AT(of.input))},
+	END_OF(of.input.of.departed)},
 	[LOG_EVENT_IN_KEEP_ALIVE] = {"in_keep_alive",
 		{INPUT, SPARSE(position_fields, AT(of.input)), SPARSE(standby_fields, AT(of.input))},
 	END_OF(of.input.of.data)},

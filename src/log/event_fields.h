@@ -69,6 +69,7 @@ typedef enum LogEventType
 	LOG_EVENT_IN_SWITCHOVER,
 	LOG_EVENT_IN_MEMBERSHIP,
 	LOG_EVENT_IN_REQUEST,
+	LOG_EVENT_IN_DEPARTURE,
 	LOG_EVENT_IN_KEEP_ALIVE,
 
 	/* Then the outputs of the Raft core. */

@@ -36,8 +36,11 @@ former_cluster_remember(const RaftMembership *next)
 {
 	const RaftMembership *present = &members_current()->membership;
 	int32		author = next->stamp.author;
+	bool		creates = next->cluster_id != present->cluster_id && author == guc_node_id && next->stamp.version == 1;
 	const char *line;
 	const char *failed;
+
+	pg_atomic_write_u64(&shared_state->leaving_cluster, creates ? present->cluster_id : 0);
 
 	/*
 	 * Return unless "init --force" is ending a cluster in which this node
@@ -47,8 +50,7 @@ former_cluster_remember(const RaftMembership *next)
 	 */
 	if (!membership_is_stored(present) || membership_is_given_up(present) ||
 		shared_state->published.raft.node_role == RAFT_NODE_NONE ||
-		(next->cluster_id == present->cluster_id ? !membership_is_given_up(next) :
-		 author != guc_node_id || next->stamp.version != 1))
+		(next->cluster_id == present->cluster_id ? !membership_is_given_up(next) : !creates))
 		return;
 	line = psprintf("%d " UINT64_FORMAT " " UINT64_FORMAT "\n",
 					author, present->members[author].incarnation, next->stamp.term);
@@ -118,6 +120,7 @@ former_cluster_answer(const WireConfig *own, int udp_socket, const PeerAddress *
 	FormerCluster former;
 	const uint8 *bytes;
 	uint64		suppressed;
+	bool		has_left;
 	WireDrop	drop = pieces_decode(&wire, datagram, length, &header, &piece);
 
 	/*
@@ -132,11 +135,17 @@ former_cluster_answer(const WireConfig *own, int udp_socket, const PeerAddress *
 	if (drop != WIRE_OK || (bytes = pieces_add(&pieces, &piece)) == NULL ||
 		!member_list_decode(bytes, piece.length, &list))
 		return;
-	if (list.membership.cluster_id == own->cluster_id || shared_state_acting_leader(0) == RAFT_NO_NODE ||
-		!recall(list.membership.cluster_id, &former) || !offers_make_answer(&list.membership, &former))
-		return;
-
 	wire.piece_token = offers_answer_token(piece.token);
+	has_left = list.membership.cluster_id != own->cluster_id && recall(list.membership.cluster_id, &former);
+	if (!has_left || shared_state_acting_leader(0) == RAFT_NO_NODE || !offers_make_answer(&list.membership, &former))
+	{
+		if (offers_is_offer_token(piece.token) &&
+			(list.membership.cluster_id == pg_atomic_read_u64(&shared_state->leaving_cluster) ||
+			 offers_needs_echo(&members_current()->membership, &list.membership, has_left)))
+			send_list(&wire, udp_socket, *source, header.from, &list);
+		return;
+	}
+
 	send_list(&wire, udp_socket, *source, header.from, &list);
 	if (worker_may_log(&limit, clock_now_ns(), &suppressed))
 		ereport(LOG,

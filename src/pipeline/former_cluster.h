@@ -25,6 +25,9 @@
  * A copy of a member's disk may have such a file too.  But the original cluster sends it no list,
  * and takes only an answer to a recent offer of its own (wire/offers.h).
  *
+ * A list that gets no such answer may get an echo (wire/offers.h), which ends no cluster, and so needs no
+ * leader.  Echoes begin before the new cluster is written, since the ticker is silent during that write.
+ *
  * The file is in the state directory, and has the former cluster's ID in its name.  Its one line
  * has the ID of the forced node, that node's former incarnation, and the term of the force.
  *

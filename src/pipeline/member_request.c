@@ -225,6 +225,10 @@ check_force(const Drive *drive, const RaftRequest *request)
 		case RAFT_FORCE_OTHER_FORCE:
 			hint = psprintf("Wait for the new cluster of node %d.", id);
 			break;
+		case RAFT_FORCE_REPLACED:
+			hint = psprintf("Join the cluster of node %d with \"pg_leaderctl join\".  "
+							"To go on without that cluster, stop all its nodes.", id);
+			break;
 	}
 	return answer(RAFT_REFUSED, objection, hint);
 }

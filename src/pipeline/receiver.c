@@ -309,6 +309,10 @@ judge_list(const Datagram *datagram, const WireHeader *header, const Piece *piec
 			if (is_answer_without_token(datagram, header, piece))
 				return hand_over_list(bytes, length, list.membership.cluster_id);
 			break;
+		case OFFER_ECHOED:
+			pg_atomic_write_u32(&shared_state->departed_peer, 1 + header->from);
+			worker_wake(WORKER_TICKER);
+			break;
 		case OFFER_IGNORED:
 			break;
 	}

@@ -525,6 +525,19 @@ take_member_lists(void)
 	}
 }
 
+/* Tells the Raft core if the receiver has heard a peer from a cluster that has replaced this one. */
+static void
+take_departure(void)
+{
+	RaftInput	input = {RAFT_INPUT_DEPARTURE};
+
+	input.of.departed = (int32) pg_atomic_exchange_u32(&shared_state->departed_peer, 0) - 1;
+	if (input.of.departed == RAFT_NO_NODE)
+		return;
+	(void) drive_feed(&ticker.drive, &input);
+	carry_out();
+}
+
 /* Publishes the Raft state in shared memory now, even if it has not changed. */
 static void
 publish_at_once(void)
@@ -874,6 +887,7 @@ pg_leader_ticker_main(Datum main_arg)
 			reload();
 		}
 
+		take_departure();
 		take_member_lists();
 		drive_turn(&ticker.drive, MESSAGES_PER_TURN(ticker.drive.view.node_count), true);
 		carry_out();

@@ -55,6 +55,8 @@ control_is_valid(const RaftNode *node, const RaftInput *input)
 			return membership_is_valid(input->of.membership);
 		case RAFT_INPUT_REQUEST:
 			return plan_is_valid(&input->of.request);
+		case RAFT_INPUT_DEPARTURE:
+			return is_other_node(node, input->of.departed);
 		case RAFT_INPUT_MARK_DATA:
 			return node->config.failover && !node->config.is_witness;
 		case RAFT_INPUT_RENEW:

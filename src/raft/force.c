@@ -11,6 +11,13 @@
  * stored that membership too.  The last membership is also the durable record
  * of the decision, so a node that restarts in between continues by itself.
  *
+ * Of the nodes that hear each other, only one creates a cluster.  If several
+ * store a last membership at once, one of these supersedes the others.  A node
+ * that has created its cluster sends nothing more to the old one, but that
+ * silence must not be taken for its loss.  So it answers each offer of the old
+ * membership (wire/offers.h), which the offering node learns as a "departure".
+ * While those answers come, no force begins, and one that has begun ends.
+ *
  * restore.c adds what is needed if some of the nodes were restored.
  *
  *-------------------------------------------------------------------------
@@ -58,6 +65,20 @@ is_forced_by_peer(const RaftNode *node)
 	return membership_is_given_up(&node->wanted.membership) && force_hears(node, author) &&
 		(node->peers[author].incarnation == MEMBERSHIP_FORCING_INCARNATION ||
 		 !exchange_has_own_stamp(node, &node->peers[author].stamp));
+}
+
+void
+force_observe_departure(RaftNode *node, int32_t peer_id)
+{
+	node->departed_id = peer_id;
+	node->departed_ns = node->now_ns;
+}
+
+/* Is a peer running in a cluster that has replaced this one? */
+static bool
+is_replaced(const RaftNode *node)
+{
+	return node->departed_ns != 0 && node->now_ns - node->departed_ns < RAFT_LISTENING_NS;
 }
 
 /*
@@ -163,6 +184,11 @@ raft_force_obstacle(const RaftNode *node, int32_t *node_id)
 		*node_id = lease_acting_leader(node);
 	if (*node_id != RAFT_NO_NODE)
 		return RAFT_FORCE_LEADER;
+	if (is_replaced(node))
+	{
+		*node_id = node->departed_id;
+		return RAFT_FORCE_REPLACED;
+	}
 	if (is_forced_by_peer(node))
 	{
 		*node_id = node->wanted.membership.stamp.author;
@@ -194,6 +220,7 @@ force_objection(const RaftNode *node)
 		[RAFT_FORCE_OTHER_DATABASE] = "Another node that is running has a different database.",
 		[RAFT_FORCE_NEWER_DATA] = "Another node that is running has newer data.",
 		[RAFT_FORCE_OTHER_FORCE] = "Another node that is running is being forced.",
+		[RAFT_FORCE_REPLACED] = "Another node that is running belongs to a cluster that has replaced this one.",
 	};
 	int32_t		node_id;
 
@@ -207,7 +234,8 @@ force_objection(const RaftNode *node)
 /*
  * Returns until when a node that forces a new cluster has to wait for running peers that have not
  * yet stored the membership which ends the old one.  That is the time at which the last of them
- * will count as silent, or 0 if there is no such peer.
+ * will count as silent, or 0 if there is no such peer.  This node hears nothing while it writes
+ * that membership, so their silence counts only from the end of the write.
  */
 static uint64_t
 survivors_awaited_until_ns(const RaftNode *node)
@@ -217,10 +245,12 @@ survivors_awaited_until_ns(const RaftNode *node)
 	for (int32_t i = 0; i < node->config.node_count; i++)
 	{
 		const RaftPeer *peer = &node->peers[i];
+		uint64_t	since_ns = force_hears(node, i) ? peer->last_heard_ns : 0;
 
-		if (force_hears(node, i) && until_ns < peer->last_heard_ns + RAFT_LISTENING_NS &&
-			!(membership_is_given_up(&node->wanted.membership) && exchange_has_own_stamp(node, &peer->stamp)))
-			until_ns = peer->last_heard_ns + RAFT_LISTENING_NS;
+		if (quorum_set_has(&node->force_awaited, i) && since_ns < node->force_stored_ns)
+			since_ns = node->force_stored_ns;
+		if (since_ns != 0 && until_ns < since_ns + RAFT_LISTENING_NS && !exchange_has_own_stamp(node, &peer->stamp))
+			until_ns = since_ns + RAFT_LISTENING_NS;
 	}
 	return until_ns;
 }
@@ -243,6 +273,10 @@ give_up_cluster(RaftNode *node, uint64_t address, uint64_t term)
 	{
 		RaftMember *member = &last->members[i];
 
+		/* The marks of an earlier force do not hold for this one. */
+		if (member->incarnation == MEMBERSHIP_FORCING_INCARNATION ||
+			member->incarnation == MEMBERSHIP_FOLLOWING_INCARNATION)
+			member->incarnation = 0;
 		if (member->address == address)
 			member->role = member->wanted = RAFT_NODE_NONE;
 		else if (member->role != RAFT_NODE_NONE)
@@ -259,10 +293,11 @@ give_up_cluster(RaftNode *node, uint64_t address, uint64_t term)
 	last->stamp.author = self;
 
 	/*
-	 * Make the version depend on the node ID, so that if two nodes force a
-	 * new cluster at once, one membership supersedes the other.
+	 * Choose a version that no other node can choose, whichever it had, so
+	 * that if two nodes force a new cluster at once, one membership
+	 * supersedes the other.
 	 */
-	last->stamp.version += 1 + (uint32_t) self;
+	last->stamp.version = (last->stamp.version / RAFT_MAX_NODES + 1) * RAFT_MAX_NODES + (uint32_t) self;
 
 	node->wanted.incarnation = MEMBERSHIP_FORCING_INCARNATION;
 	exchange_set_membership(node, last);
@@ -271,26 +306,44 @@ give_up_cluster(RaftNode *node, uint64_t address, uint64_t term)
 
 /*
  * Begins to force a new cluster from this node, as for "init --force".  The new cluster is created
- * at once if the old one has already been ended, or if no peer is running.  Otherwise this node
- * first stores a last membership, which ends the old cluster and spreads to the peers.
+ * at once if no peer is running.  Otherwise this node first stores a last membership, which ends
+ * the old cluster and spreads to the peers.  After an earlier force it always does, and gives all
+ * peers time to answer, since a silent one may have left for the cluster of that force.
  */
 void
 force_begin(RaftNode *node, uint64_t address)
 {
 	uint64_t	term = standing_term_past_all(node);
+	bool		is_alone = true;
 
 	if (is_under_way(node))
 		return;
-	if (membership_is_given_up(&node->wanted.membership) || survivors_awaited_until_ns(node) == 0)
+	quorum_set_clear(&node->force_awaited);
+	for (int32_t i = 0; i < node->config.node_count; i++)
+	{
+		if (force_hears(node, i) || (membership_is_given_up(&node->wanted.membership) && exchange_is_peer(node, i)))
+		{
+			quorum_set_add(&node->force_awaited, i);
+			is_alone = false;
+		}
+	}
+	if (is_alone)
 		exchange_found(node, address, term, true);
 	else
 		give_up_cluster(node, address, term);
 }
 
+void
+force_observe_written(RaftNode *node)
+{
+	if (is_under_way(node) && !exchange_has_own_stamp(node, &node->durable.membership.stamp))
+		node->force_stored_ns = node->now_ns;
+}
+
 /*
  * If this node is forcing a new cluster, returns when it may create that cluster; otherwise
  * UINT64_MAX.  That is after this node has listened for peers for a while, and every running peer
- * has stored the membership that ends the old cluster.
+ * has stored the membership that ends the old cluster.  A force that comes too late ends at once.
  */
 uint64_t
 force_deadline(const RaftNode *node)
@@ -300,6 +353,8 @@ force_deadline(const RaftNode *node)
 
 	if (!is_under_way(node) || node->storage_failed || node->is_data_leaving)
 		return UINT64_MAX;
+	if (is_replaced(node))
+		return node->departed_ns;
 	awaited_ns = survivors_awaited_until_ns(node);
 	return awaited_ns > listened_ns ? awaited_ns : listened_ns;
 }
@@ -307,6 +362,13 @@ force_deadline(const RaftNode *node)
 void
 force_tick(RaftNode *node)
 {
-	if (node->now_ns >= force_deadline(node))
+	if (node->now_ns < force_deadline(node))
+		return;
+	if (is_replaced(node))
+	{
+		exchange_end_force(node);
+		persistence_want(node);
+	}
+	else
 		exchange_found(node, node->wanted.membership.members[node->config.node_id].address, node->wanted.term, true);
 }

@@ -96,23 +96,29 @@ lacks_membership(const RaftNode *node, const RaftPeer *peer)
  * leader, or from any node while there is no leader: that peer may be new or
  * know none of the present addresses, and can answer only once it has the
  * membership.
+ *
+ * A cluster's last membership goes with every probe of a quiet peer, since a
+ * peer that has left for the new cluster answers nothing else (force.c).
  */
 bool
 exchange_offer_is_due(const RaftNode *node, int32_t peer_id)
 {
 	const RaftPeer *peer = &node->peers[peer_id];
 	uint64_t	pause_ns = RAFT_PROBE_INTERVAL_NS / 2;
+	bool		is_last = membership_is_given_up(&node->wanted.membership);
+	uint64_t	silence_ns = is_last ? RAFT_PROBE_INTERVAL_NS / 2 : 2 * RAFT_PROBE_INTERVAL_NS;
 
 	if (!membership_is_stored(&node->wanted.membership))
 		return false;
 
 	/*
 	 * Nodes that count in no cluster make no offers, or they would pull each
-	 * other from cluster to cluster forever.
+	 * other from cluster to cluster forever.  A last membership pulls no
+	 * node into its cluster (wire/offers.h).
 	 */
-	if (is_unattached(node))
+	if (is_unattached(node) && !is_last)
 		return false;
-	if (peer->last_heard_ns != 0 && node->now_ns - peer->last_heard_ns < 2 * RAFT_PROBE_INTERVAL_NS)
+	if (peer->last_heard_ns != 0 && node->now_ns - peer->last_heard_ns < silence_ns)
 	{
 		if (!lacks_membership(node, peer))
 			return false;
@@ -157,6 +163,8 @@ exchange_set_membership(RaftNode *node, const RaftMembership *membership)
 		if (own->cluster_id != membership->cluster_id)
 			peer->last_heard_ns = peer->measured_ns = 0;
 	}
+	if (own->cluster_id != membership->cluster_id)
+		node->departed_ns = 0;
 	*own = *membership;
 	node->config.node_count = membership->count;
 	if (node->wanted.vote >= membership->count)
@@ -242,6 +250,17 @@ draw_nonzero(RaftNode *node)
 }
 
 /*
+ * Ends this node's force, if there is one, because another has prevailed.  The node draws a new
+ * random identity, so that it takes no last membership for its own.  The caller asks for the write.
+ */
+void
+exchange_end_force(RaftNode *node)
+{
+	if (node->wanted.incarnation == MEMBERSHIP_FORCING_INCARNATION)
+		node->wanted.incarnation = draw_nonzero(node);
+}
+
+/*
  * May this node take the offered membership?  It takes a newer one of its own cluster.  It takes
  * one of another cluster only if that names it, and if this node counts in no cluster so far and
  * has no leader.
@@ -298,14 +317,7 @@ exchange_take_membership(RaftNode *node, const RaftMembership *membership)
 	if (node->role == RAFT_LEADER && !leads_on)
 		handover_resign(node, RAFT_NO_NODE, RAFT_REASON_MEMBERSHIP);
 
-	/*
-	 * This node was forcing a new cluster, but another membership has
-	 * superseded the one by which it ended the old cluster.  Draw a new
-	 * random identity, so that the node does not mistake a later membership
-	 * for its own.
-	 */
-	if (node->wanted.incarnation == MEMBERSHIP_FORCING_INCARNATION)
-		node->wanted.incarnation = draw_nonzero(node);
+	exchange_end_force(node);
 	exchange_set_membership(node, membership);
 	if (node->role == RAFT_LEADER)
 		change_stamp(node);

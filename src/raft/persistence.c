@@ -95,6 +95,7 @@ persistence_done(RaftNode *node, uint64_t storage_ns)
 	if (node->wanted.vote >= 0 && (node->wanted.term != node->durable.term || node->wanted.vote != node->durable.vote))
 		election_observe_vote_written(node, storage_ns);
 	persistence_observe_duration(node, storage_ns);
+	force_observe_written(node);
 	node->persist_pending = false;
 	node->durable = node->wanted;
 	if (node->storage_ns == 0)

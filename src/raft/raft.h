@@ -907,6 +907,12 @@ typedef enum RaftInputType
 	RAFT_INPUT_REQUEST,
 
 	/*
+	 * Reports that a peer has answered an offer of the membership from a
+	 * cluster that has replaced this one; see force.c.
+	 */
+	RAFT_INPUT_DEPARTURE,
+
+	/*
 	 * Reports that time has passed during a write; allowed only if
 	 * raft_keeps_alive().  With failover, a leader also passes its current
 	 * WAL position.
@@ -960,7 +966,8 @@ typedef enum RaftForceObstacle
 								 * another running node */
 	RAFT_FORCE_OTHER_DATABASE,
 	RAFT_FORCE_NEWER_DATA,
-	RAFT_FORCE_OTHER_FORCE		/* a running node is about to create a cluster */
+	RAFT_FORCE_OTHER_FORCE,		/* a running node is about to create a cluster */
+	RAFT_FORCE_REPLACED			/* a running node has left for a new cluster */
 } RaftForceObstacle;
 
 typedef struct RaftSwitchover
@@ -986,6 +993,7 @@ typedef struct RaftInput
 		RaftData	data;		/* DATA, KEEP_ALIVE; PROMOTE: a standby's */
 		const RaftMembership *membership;	/* MEMBERSHIP */
 		RaftRequest request;	/* REQUEST */
+		int32_t		departed;	/* DEPARTURE: the peer */
 	}			of;
 } RaftInput;
 

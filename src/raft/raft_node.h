@@ -249,6 +249,17 @@ struct RaftNode
 	uint32_t	rank_epoch;
 	uint64_t	rank_delay_ns;	/* delta, as the leader measured it */
 
+	/*
+	 * The peers whose answer this node's force awaits even if they are
+	 * silent, and when it could first ask them.
+	 */
+	QuorumSet	force_awaited;
+	uint64_t	force_stored_ns;
+
+	/* The last peer that has answered from a new cluster, and when (0: none). */
+	int32_t		departed_id;
+	uint64_t	departed_ns;
+
 	/* The promise to vote for no node other than promise_leader. */
 	int32_t		promise_leader; /* RAFT_NO_NODE: none */
 	uint64_t	promise_term;
@@ -635,6 +646,7 @@ extern void exchange_set_membership(RaftNode *node, const RaftMembership *member
 extern bool exchange_observe_stamp(RaftNode *node, const RaftMessage *message);
 extern RaftResult exchange_take_membership(RaftNode *node, const RaftMembership *membership);
 extern void exchange_reincarnate(RaftNode *node);
+extern void exchange_end_force(RaftNode *node);
 extern const char *exchange_birth_objection(const RaftNode *node, const RaftRequest *request);
 
 /* Stops leading or campaigning in the present cluster. */
@@ -648,6 +660,10 @@ extern bool force_hears(const RaftNode *node, int32_t node_id);
 
 extern const char *force_objection(const RaftNode *node);
 extern void force_begin(RaftNode *node, uint64_t address);
+extern void force_observe_departure(RaftNode *node, int32_t peer_id);
+
+/* Called when a write has succeeded, before "wanted" becomes "durable". */
+extern void force_observe_written(RaftNode *node);
 
 /* Creates the new cluster once the surviving nodes have given up the old one. */
 extern void force_tick(RaftNode *node);

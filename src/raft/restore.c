@@ -147,11 +147,12 @@ restore_mark_followers(const RaftNode *node, RaftMembership *last)
 		/*
 		 * Take along the peers that we hear.  If this node was itself
 		 * restored from a copy, drop the silent ones: they may be the
-		 * originals, whose cluster a copy must not end.
+		 * originals, whose cluster a copy must not end.  Those that an
+		 * earlier force has kept stay, as they may be in its new cluster.
 		 */
 		if (force_hears(node, i))
 			last->members[i].incarnation = MEMBERSHIP_FOLLOWING_INCARNATION;
-		else if (restore_applies_to(node, self))
+		else if (restore_applies_to(node, self) && !membership_is_given_up(&node->wanted.membership))
 			last->members[i] = nobody;
 	}
 	keep_min_copies(last, &node->wanted.membership);
@@ -159,9 +160,7 @@ restore_mark_followers(const RaftNode *node, RaftMembership *last)
 
 /*
  * When a new cluster is forced, adds the nodes that the old cluster's last membership has marked to
- * be taken along to "first", the first membership of the new one, as replicas.  If another node has
- * marked them, only those that this node hears are added, since the others' data was never compared
- * with this node's.
+ * be taken along to "first", the first membership of the new one, as replicas.
  */
 void
 restore_add_followers(const RaftNode *node, RaftMembership *first)
@@ -172,8 +171,7 @@ restore_add_followers(const RaftNode *node, RaftMembership *first)
 	{
 		const RaftMember *follower = &last->members[i];
 
-		if (follower->incarnation != MEMBERSHIP_FOLLOWING_INCARNATION || follower->role == RAFT_NODE_NONE ||
-			(last->stamp.author != node->config.node_id && !force_hears(node, i)) ||
+		if (follower->incarnation != MEMBERSHIP_FOLLOWING_INCARNATION || !exchange_is_peer(node, i) ||
 			first->members[i].role != RAFT_NODE_NONE ||
 			membership_find_address(first, follower->address) != RAFT_NO_NODE)
 			continue;

@@ -130,6 +130,9 @@ raft_step(RaftNode *node, const RaftInput *input)
 			return exchange_take_membership(node, input->of.membership);
 		case RAFT_INPUT_REQUEST:
 			return plan_request(node, &input->of.request);
+		case RAFT_INPUT_DEPARTURE:
+			force_observe_departure(node, input->of.departed);
+			break;
 		case RAFT_INPUT_KEEP_ALIVE:
 		case RAFT_INPUT_PERSISTED:
 		case RAFT_INPUT_PERSIST_FAILED:

@@ -155,6 +155,8 @@ init_state(SharedState *state)
 	state->lifecycle.since_ns = state->lifecycle.progress_ns = clock_now_ns();
 	failover_state_init(&state->failover);
 	pg_atomic_init_u32(&state->stale_checks, 0);
+	pg_atomic_init_u64(&state->leaving_cluster, 0);
+	pg_atomic_init_u32(&state->departed_peer, 0);
 	pg_atomic_init_u32(&state->session_signs.started, 0);
 	pg_atomic_init_u32(&state->session_signs.late, 0);
 	pg_atomic_init_u32(&state->session_signs.failed, 0);

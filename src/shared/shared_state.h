@@ -24,6 +24,7 @@
  *	control				see control_slot.h
  *	failover			see failover_state.h, atomics
  *	stale_checks		the worker of each check, atomics
+ *	leaving_cluster, departed_peer	ticker and receiver, atomics
  *
  * Nothing but copying is done under "lock", and no other lock is acquired.  The
  * ticker, as the only writer of "published", reads that field without the lock.
@@ -177,6 +178,12 @@ typedef struct SharedState
 	RenewalState renewal;
 	SessionSigns session_signs;
 	pg_atomic_uint32 stale_checks;	/* see process/periodic.h */
+
+	/* See pipeline/former_cluster.h. */
+	pg_atomic_uint64 leaving_cluster;	/* the cluster that the ticker's
+										 * latest write replaces, or 0 */
+	pg_atomic_uint32 departed_peer; /* 1 + the ID of a peer whose echo the
+									 * ticker has yet to take, or 0 */
 } SharedState;
 
 /* The shared state; NULL if the library was not preloaded, or pg_leader is disabled. */

@@ -66,6 +66,7 @@ typedef struct Change
 								 * no effect */
 	bool		is_campaigning; /* this node campaigns in order to resume a
 								 * paused cluster */
+	RaftStamp	began_stamp;	/* of the membership when the call began */
 	uint64		began_ns;
 	uint64		deadline_ns;
 } Change;
@@ -165,7 +166,16 @@ static void
 prepare_birth(const Change *change)
 {
 	bool		is_forced = change->control.request.kind == RAFT_REQUEST_FORCE;
+	const RaftMembership *membership = &change->members.membership;
 
+	/*
+	 * The caller has not known of a force that arrives during the call, so do
+	 * not wait for that node to fall silent.
+	 */
+	if (is_forced && membership_is_given_up(membership) && membership->stamp.author != guc_node_id &&
+		!membership_same_contents(&membership->stamp, &change->began_stamp))
+		refuse(change, REFUSAL_OTHER, "Another node has been forced meanwhile.",
+			   psprintf("Join the cluster of node %d with \"pg_leaderctl join\".", membership->stamp.author));
 	if (!is_forced && !guc_witness && change->members.membership.count != 0)
 		refuse(change, REFUSAL_OTHER, "This node belongs to a cluster already.",
 			   membership_is_stored(&change->members.membership) ?
@@ -466,6 +476,7 @@ make_change(Change *change)
 
 	strlcpy(change->control.purpose, describe_purpose(change), sizeof(change->control.purpose));
 	(void) shared_state_read(&change->state);
+	change->began_stamp = members_current()->membership.stamp;
 	change->began_ns = clock_now_ns();
 	change->deadline_ns = change->began_ns +
 		Max(CHANGE_TIMEOUT_MIN_NS, CHANGE_TIMEOUTS * change->state.raft.timings.election_timeout_max_ns);

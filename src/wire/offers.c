@@ -65,6 +65,33 @@ is_newer(const RaftMembership *list, const RaftMembership *own)
 	return list->cluster_id == own->cluster_id && membership_compare_stamps(&list->stamp, &own->stamp) > 0;
 }
 
+bool
+offers_needs_echo(const RaftMembership *own, const RaftMembership *list, bool has_left)
+{
+	return membership_is_stored(own) && !membership_is_given_up(own) && list->cluster_id != own->cluster_id &&
+		(has_left || membership_is_given_up(list));
+}
+
+bool
+offers_is_offer_token(uint16_t token)
+{
+	return token != 0 && (token & ANSWER_BIT) == 0;
+}
+
+/*
+ * Judges a list of this node's cluster that is not newer than its own.  An echo can only hold up a
+ * force, so one with an old token counts too.  But it counts only once, as it may be a recorded one.
+ */
+static OfferVerdict
+judge_echo(OfferTable *table, uint16_t token, uint64_t now_ns, uint64_t draw)
+{
+	if (token != offers_answer_token(table->token))
+		return OFFER_IGNORED;
+	if (now_ns - table->token_ns >= OFFERS_FRESH_NS)
+		renew_token(table, now_ns, draw);
+	return OFFER_ECHOED;
+}
+
 OfferVerdict
 offers_judge(OfferTable *table, const RaftMembership *own, const RaftMembership *list, uint16_t token, uint64_t source,
 			 uint64_t now_ns, uint64_t draw)
@@ -72,7 +99,7 @@ offers_judge(OfferTable *table, const RaftMembership *own, const RaftMembership 
 	if (own->count == 0 || list->cluster_id != own->cluster_id)
 		return membership_is_given_up(list) ? OFFER_IGNORED : OFFER_TAKEN;
 	if (!is_newer(list, own))
-		return OFFER_IGNORED;
+		return judge_echo(table, token, now_ns, draw);
 	if (token == offers_answer_token(table->token))
 	{
 		if (now_ns - table->token_ns < OFFERS_FRESH_NS)

@@ -40,6 +40,10 @@
  * A list of another cluster needs no confirmation, as the core takes it only if nothing rests on
  * this node.  But a last membership is of no use to such a node, and has a term far ahead.
  *
+ * A node that has left a cluster for one that has replaced it sends that cluster's offers back
+ * unchanged, with the token of an answer.  This "echo" shows that it still runs, so that no second
+ * node is forced (raft/force.c).  Versions up to 0.6 ignore an echo, as its list is not newer.
+ *
  * Two cases remain, in which no node can tell a copy from a member.  One is a copy that takes over
  * a member's address; with the member's memory, sending from its address and port is enough.  The
  * other is rule 3: a copy that was taken just before this node was cut off, and has then changed
@@ -85,7 +89,8 @@ typedef enum OfferVerdict
 	OFFER_IGNORED = 0,			/* this node has no use for the list */
 	OFFER_PENDING,				/* the list awaits confirmation, in place of
 								 * any list pending before */
-	OFFER_TAKEN					/* the caller passes the list to the core */
+	OFFER_TAKEN,				/* the caller passes the list to the core */
+	OFFER_ECHOED				/* the caller reports the sender's departure */
 } OfferVerdict;
 
 /* What a node remembers of a cluster that it has left by a force. */
@@ -116,6 +121,15 @@ extern uint16_t offers_answer_token(uint16_t offer_token);
  */
 extern OfferVerdict offers_judge(OfferTable *table, const RaftMembership *own, const RaftMembership *list,
 								 uint16_t token, uint64_t source, uint64_t now_ns, uint64_t draw);
+
+/*
+ * Returns true if a node with the membership "own" has to echo an offered list.  "has_left" says that it
+ * remembers having left the list's cluster by a force.
+ */
+extern bool offers_needs_echo(const RaftMembership *own, const RaftMembership *list, bool has_left);
+
+/* Returns true if the token is that of an offer.  An answer is never echoed. */
+extern bool offers_is_offer_token(uint16_t token);
 
 /* Notes that a member was heard.  To be called for each message that session_check() has accepted. */
 extern void offers_observe_peer(OfferTable *table, const RaftMembership *own, const RaftMessage *message,

@@ -10,6 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "wire/offers.h"
+
 #define WRITE_INTERVAL_NS	(100 * SMALL_MS)
 #define CLUSTER_ID			4711
 
@@ -265,8 +267,12 @@ deliver(SmallCluster *cluster)
 			.type = RAFT_INPUT_MEMBERSHIP,
 			.of.membership = &cluster->nodes[message->from].disk.membership
 		};
+		RaftInput	echo = {.type = RAFT_INPUT_DEPARTURE,.of.departed = message->to};
 
-		(void) small_feed(cluster, message->to, &offer);
+		if (!offers_needs_echo(&node->disk.membership, offer.of.membership, false))
+			(void) small_feed(cluster, message->to, &offer);
+		else if (cluster->nodes[message->from].is_up && (cluster->deaf_to[message->from] & SMALL_BIT(message->to)) == 0)
+			(void) small_feed(cluster, message->from, &echo);
 	}
 	message->stranger = message->to_session != node->config.session;
 	if (node->reports[message->from].incarnation == message->incarnation)

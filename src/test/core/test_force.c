@@ -189,11 +189,107 @@ test_only_one_of_two_forces_succeeds(void **state)
 	assert_int_not_equal(VIEW(B).incarnation, MEMBERSHIP_FORCING_INCARNATION);
 	assert_int_equal(VIEW(B).cluster_id, VIEW(A).cluster_id);
 	assert_int_not_equal(VIEW(C).cluster_id, VIEW(A).cluster_id);
+	assert_obstacle(B, RAFT_FORCE_REPLACED, C);
 
 	/* If that one is lost too, the other can still be forced. */
 	small_crash(cluster, C);
+	small_run(cluster, 3001);
 	ask(B, RAFT_REQUEST_FORCE, B, RAFT_NODE_VOTER, RAFT_OK);
 	RUN_WHILE(small_primary(cluster) != B);
+}
+
+/* Leaves the replicas, which have the same data. */
+static void
+lose_voter_of(const char *roles)
+{
+	cluster = small_create_stored(roles);
+	cluster->is_not_promoted = SMALL_ALL;
+	small_crash(cluster, A);
+	small_run(cluster, 5000);
+}
+
+/* Lets all forces end, and checks that just these nodes have left the cluster of A. */
+static void
+assert_forced(unsigned nodes)
+{
+	small_run(cluster, 8000);
+	for (int32_t id = B; id < VIEW(A).node_count; id++)
+	{
+		assert_int_equal(VIEW(id).cluster_id != VIEW(A).cluster_id, (nodes & SMALL_BIT(id)) != 0);
+		assert_int_not_equal(VIEW(id).incarnation, MEMBERSHIP_FORCING_INCARNATION);
+	}
+}
+
+static void
+test_later_force_is_refused_at_any_time(void **state)
+{
+	lose_voter_of("vll");
+	ask(B, RAFT_REQUEST_FORCE, B, RAFT_NODE_VOTER, RAFT_OK);
+	RUN_WHILE(!membership_is_given_up(&cluster->nodes[C].disk.membership));
+	for (int ms = 0; ms < 10000; ms += 50)
+	{
+		ask(C, RAFT_REQUEST_FORCE, C, RAFT_NODE_VOTER, RAFT_REFUSED);
+		small_run(cluster, 50);
+	}
+	assert_obstacle(C, RAFT_FORCE_REPLACED, B);
+}
+
+static void
+test_later_force_asks_the_silent_nodes(void **state)
+{
+	lose_voter_of("vll");
+	ask(B, RAFT_REQUEST_FORCE, B, RAFT_NODE_VOTER, RAFT_OK);
+	assert_forced(SMALL_BIT(B));
+	small_partition(cluster, SMALL_BIT(C));
+	small_run(cluster, 5000);
+	ask(C, RAFT_REQUEST_FORCE, C, RAFT_NODE_VOTER, RAFT_OK);
+	small_run(cluster, 1000);
+	small_heal(cluster);
+	assert_forced(SMALL_BIT(B));
+}
+
+static void
+test_interrupted_force_yields_to_a_finished_one(void **state)
+{
+	lose_voter_of("vll");
+	cluster->loses_memberships = SMALL_ALL;
+	ask(C, RAFT_REQUEST_FORCE, C, RAFT_NODE_VOTER, RAFT_OK);
+	small_crash(cluster, C);
+	small_run(cluster, 5000);
+	cluster->loses_memberships = 0;
+	ask(B, RAFT_REQUEST_FORCE, B, RAFT_NODE_VOTER, RAFT_OK);
+	small_start(cluster, C);
+	assert_forced(SMALL_BIT(B));
+}
+
+static void
+test_only_one_of_two_second_forces_succeeds(void **state)
+{
+	lose_voter_of("vlll");
+	ask(D, RAFT_REQUEST_FORCE, D, RAFT_NODE_VOTER, RAFT_OK);
+	assert_forced(SMALL_BIT(D));
+	small_crash(cluster, D);
+	small_run(cluster, 5000);
+	ask(B, RAFT_REQUEST_FORCE, B, RAFT_NODE_VOTER, RAFT_OK);
+	ask(C, RAFT_REQUEST_FORCE, C, RAFT_NODE_VOTER, RAFT_OK);
+	assert_forced(SMALL_BIT(C) | SMALL_BIT(D));
+}
+
+/* C has missed the last change of the membership. */
+static void
+test_only_one_force_from_different_memberships_succeeds(void **state)
+{
+	cluster = small_create_stored("vll");
+	cluster->loses_memberships = SMALL_BIT(C);
+	change(RAFT_REQUEST_PAUSE, A, RAFT_NODE_NONE);
+	small_run(cluster, 200);
+	small_crash(cluster, A);
+	small_run(cluster, 5000);
+	assert_int_equal(VIEW(B).stamp.version, VIEW(C).stamp.version + 1);
+	ask(B, RAFT_REQUEST_FORCE, B, RAFT_NODE_VOTER, RAFT_OK);
+	ask(C, RAFT_REQUEST_FORCE, C, RAFT_NODE_VOTER, RAFT_OK);
+	cluster->loses_memberships = 0;
+	assert_forced(SMALL_BIT(C));
 }
 
 int
@@ -209,6 +305,11 @@ main(void)
 		TEST(test_force_waits_for_survivors_across_a_restart),
 		TEST(test_given_up_primary_gets_no_successor),
 		TEST(test_only_one_of_two_forces_succeeds),
+		TEST(test_later_force_is_refused_at_any_time),
+		TEST(test_later_force_asks_the_silent_nodes),
+		TEST(test_interrupted_force_yields_to_a_finished_one),
+		TEST(test_only_one_of_two_second_forces_succeeds),
+		TEST(test_only_one_force_from_different_memberships_succeeds),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

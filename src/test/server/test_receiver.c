@@ -181,6 +181,11 @@ worker_begin(WorkerKind kind)
 }
 
 void
+worker_wake(WorkerKind kind)
+{
+}
+
+void
 worker_set_up_wire(WireConfig *config)
 {
 	*config = wire;

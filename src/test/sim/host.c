@@ -167,7 +167,7 @@ host_crash(World *world, Host *host, bool whole_machine, bool orderly,
 	host->write_number++;
 	host->start_number++;
 	host->crash_step = CRASH_NOWHERE;
-	host->inbox_count = host->outbox_count = host->offer_count = 0;
+	host->inbox_count = host->outbox_count = host->offer_count = host->departed_peer = 0;
 	while (host->buffer_count > 0)
 	{
 		uint32_t	index = host->buffer_first;

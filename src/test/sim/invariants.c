@@ -33,6 +33,7 @@
  *
  *	17	a datagram is believed as it was sent, by whom it was sent to, and once
  *	18 to 21 are of membership changes: membership_oracle.c
+ *	22 is of several forces: rival_forces.c
  *
  * When the claims of a seed are over (vote_oracle.c), 1, 2, 5, 8, 10 and what 7 says
  * of releases are not checked any more.
@@ -75,6 +76,7 @@ static const char *const names[] = {
 	"a change carries over what was promised",
 	"commits have their copies",
 	"a pause and a forced birth keep others from leading",
+	"only one survivor is forced",
 };
 
 void

@@ -80,6 +80,7 @@ links_new_packet(World *world)
 	world->packets[packet].damaged = false;
 	world->packets[packet].trick = TRICK_NONE;
 	world->packets[packet].membership = 0;
+	world->packets[packet].is_echo = false;
 	world->packets[packet].length = WIRE_DATAGRAM_SIZE;
 	return packet;
 }
@@ -231,7 +232,8 @@ links_send(World *world, uint32_t index)
 {
 	Packet	   *packet = &world->packets[index];
 
-	if (!memberships_knows_address(world, &world->hosts[packet->from], packet->to))
+	/* An echo goes to the source of the offer. */
+	if (!packet->is_echo && !memberships_knows_address(world, &world->hosts[packet->from], packet->to))
 	{
 		world_cover(world, COVER_MEMBERSHIP_WRONG_ADDRESS);
 		links_free_packet(world, index);

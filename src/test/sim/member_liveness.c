@@ -12,6 +12,7 @@
  *		wanted role and the leader's membership, a removed one learns of its removal, and
  *		the leader commits.
  *	4.	Thereafter neither the leader nor the membership changes.
+ *	5.	In some runs the majority is then lost, and of the survivors one is forced (rival_forces.c).
  *
  *-------------------------------------------------------------------------
  */
@@ -371,6 +372,8 @@ await_roles(World *world)
 		else if (world->now_ns >= calm_ns)
 		{
 			world_cover(world, COVER_MEMBERSHIP_LIVE_ROLES);
+			if (sim_below(&world->membership_oracle.random, 4) == 0)
+				rival_forces_run(world, leader);
 			return;
 		}
 		if (anybody_abstains(world))

@@ -353,7 +353,10 @@ membership_oracle_observe_durable(World *world, Host *host, const RaftDurable *r
 		return;
 	revision = find_revision(world, membership);
 	if (world->membership_oracle.revisions[revision].is_unborn)
+	{
+		rival_forces_observe_birth(world, host);
 		begin_cluster(world, revision);
+	}
 	if (record->incarnation != host->disk.confirmed.incarnation)
 		oracle_observe_incarnation(world, host, record);
 	if (old->cluster_id == membership->cluster_id && !descends(world, revision, find_revision(world, old)))

@@ -13,6 +13,8 @@
 
 #include <stdlib.h>
 
+#include "wire/offers.h"
+
 /* What the host has on disk, or else the setting's. */
 const RaftMembership *
 memberships_of(const World *world, const Host *host)
@@ -53,7 +55,7 @@ keep(MembershipOracle *oracle, const RaftMembership *membership)
 }
 
 static void
-send_membership(World *world, const Host *host, int32_t to, uint32_t place)
+send_membership(World *world, const Host *host, int32_t to, uint32_t place, bool is_echo)
 {
 	uint32_t	index = links_new_packet(world);
 	Packet	   *packet = &world->packets[index];
@@ -63,6 +65,7 @@ send_membership(World *world, const Host *host, int32_t to, uint32_t place)
 	packet->to = (int16_t) to;
 	packet->type = UINT8_MAX;
 	packet->is_from_elsewhere = false;
+	packet->is_echo = is_echo;
 	links_send(world, index);
 }
 
@@ -73,20 +76,44 @@ memberships_send(World *world, const Host *host, int32_t to)
 	uint32_t	place = keep(oracle, raft_membership(host->raft));
 
 	if (!sim_chance(&oracle->random, world->options.membership_loss_ppm))
-		send_membership(world, host, to, place);
+		send_membership(world, host, to, place, false);
 	if (!sim_chance(&oracle->random, world->options.membership_replay_ppm))
 		return;
 	world_cover(world, COVER_MEMBERSHIP_REPLAYED);
 	to = (int32_t) sim_below(&oracle->random, (uint64_t) world->count);
-	send_membership(world, host, to, (uint32_t) sim_below(&oracle->random, oracle->sent_count));
+	send_membership(world, host, to, (uint32_t) sim_below(&oracle->random, oracle->sent_count), false);
+}
+
+/* As in pipeline/former_cluster.c, except that a host keeps no file on the clusters that it has left. */
+static bool
+needs_echo(const World *world, const Host *host, const RaftMembership *list)
+{
+	const RaftMembership *own = memberships_of(world, host);
+	const RaftMembership *next = &host->record.membership;
+
+	return offers_needs_echo(own, list, false) ||
+		(host->writing && list->cluster_id == own->cluster_id && next->cluster_id != own->cluster_id &&
+		 next->stamp.author == host->id && next->stamp.version == 1);
 }
 
 void
 memberships_receive(World *world, Host *host, const Packet *packet)
 {
-	if (packet->damaged || host->offer_count == SIM_OFFERS)
+	uint32_t	place = packet->membership - 1;
+	const RaftMembership *list = &world->membership_oracle.sent[place];
+	bool		is_of_own_cluster = list->cluster_id == raft_membership(host->raft)->cluster_id;
+
+	if (packet->damaged)
 		return;
-	host->offers[host->offer_count++] = packet->membership - 1;
+	if (packet->is_echo)
+	{
+		if (is_of_own_cluster)
+			host->departed_peer = 1 + world->hosts[packet->from].id;
+	}
+	else if (needs_echo(world, host, list))
+		send_membership(world, host, packet->from, place, true);
+	else if (host->offer_count < SIM_OFFERS && (is_of_own_cluster || !membership_is_given_up(list)))
+		host->offers[host->offer_count++] = place;
 	ticker_reschedule(world, host);
 }
 
@@ -114,6 +141,16 @@ cover_offer(World *world, const RaftView *before, const RaftMembership *membersh
 void
 memberships_feed(World *world, Host *host)
 {
+	if (host->departed_peer != 0 && ticker_is_free(world, host))
+	{
+		RaftInput	input = {.type = RAFT_INPUT_DEPARTURE,.of.departed = host->departed_peer - 1};
+
+		trace_event(world, host, "hears node %d from a new cluster", input.of.departed);
+		host->departed_peer = 0;
+		server_enter(world, host);
+		(void) drive_feed(&host->drive, &input);
+		ticker_carry_out(world, host);
+	}
 	while (host->offer_count > 0 && ticker_is_free(world, host))
 	{
 		RaftMembership membership = world->membership_oracle.sent[host->offers[--host->offer_count]];

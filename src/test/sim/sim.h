@@ -586,6 +586,8 @@ typedef enum Coverage
 	COVER_MEMBERSHIP_STORED,
 	COVER_MEMBERSHIP_FORCED,
 	COVER_MEMBERSHIP_FORCE_REFUSED,
+	COVER_MEMBERSHIP_FORCES_AT_ONCE,
+	COVER_MEMBERSHIP_FORCE_TOO_LATE,
 	COVER_MEMBERSHIP_OLD_CLUSTER_REFUSED,
 	COVER_MEMBERSHIP_TAKEN,
 	COVER_MEMBERSHIP_TAKEN_TERM,
@@ -704,6 +706,7 @@ typedef struct Packet
 	uint8_t		trick;
 	bool		damaged;
 	bool		is_from_elsewhere;	/* not from its node's address */
+	bool		is_echo;		/* of a membership: see wire/offers.h */
 } Packet;
 
 typedef struct Link
@@ -1018,6 +1021,7 @@ typedef struct Host
 	int32_t		inbox_count;
 	uint32_t	offers[SIM_OFFERS]; /* places in Membership.sent */
 	int32_t		offer_count;
+	int32_t		departed_peer;	/* as in SharedState */
 	bool		is_woken;		/* a message has come since the last turn
 								 * began */
 	uint64_t	contest_ns[RAFT_MAX_NODES]; /* when the last challenge in a
@@ -1190,6 +1194,7 @@ typedef struct MembershipOracle
 
 	uint64_t	alive_ns;		/* real: when the cluster last had a chance */
 	Host	   *creator;		/* that was asked to create one, and may have */
+	uint64_t	contested_id;	/* the cluster of rival_forces.c, or 0 */
 	uint64_t	last_address;
 } MembershipOracle;
 
@@ -1548,6 +1553,10 @@ extern bool memberships_knows_address(const World *world, const Host *host, int3
 extern void memberships_send(World *world, const Host *host, int32_t to);
 extern void memberships_receive(World *world, Host *host, const Packet *packet);
 extern void memberships_feed(World *world, Host *host);
+
+/* rival_forces.c */
+extern void rival_forces_run(World *world, const Host *leader);
+extern void rival_forces_observe_birth(World *world, const Host *host);
 
 /* operator.c */
 extern void operator_begin(World *world);

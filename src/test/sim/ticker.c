@@ -350,7 +350,7 @@ ticker_reschedule(World *world, Host *host)
 	{
 		host->deadline_ns = raft_next_deadline(host->raft);
 		due_ns = host->inbox_count > 0 || host->drive.deferred_count > 0 || host->offer_count > 0 ||
-			host->database.is_news || host->database.asks_for_mark ? world->now_ns :
+			host->departed_peer != 0 || host->database.is_news || host->database.asks_for_mark ? world->now_ns :
 			clock_real_ns(&host->clock, host->deadline_ns);
 		if (due_ns < host->ticker_paused_ns)
 			due_ns = host->ticker_paused_ns;

@@ -248,6 +248,40 @@ test_only_a_cluster_that_counts_the_forced_node_is_ended(void **state)
 
 #define TEST(function)	cmocka_unit_test_setup(function, set_up)
 
+static void
+test_echo_counts_only_with_the_present_token(void **state)
+{
+	uint16_t	answer = offers_answer_token(offers_token(&table));
+
+	list = own;
+	assert_int_equal(judge(offers_token(&table)), OFFER_IGNORED);
+	now_ns = START_NS + OFFERS_FRESH_NS - 1;
+	assert_int_equal(judge(answer), OFFER_ECHOED);
+	now_ns++;
+	assert_int_equal(judge(answer), OFFER_ECHOED);
+	assert_int_equal(judge(answer), OFFER_IGNORED);
+
+	assert_true(offers_is_offer_token(offers_token(&table)));
+	assert_false(offers_is_offer_token(answer));
+	assert_false(offers_is_offer_token(0));
+}
+
+static void
+test_only_a_replaced_cluster_gets_an_echo(void **state)
+{
+	const RaftMembership none = {0};
+
+	assert_false(offers_needs_echo(&own, &list, true));
+	list.cluster_id++;
+	assert_true(offers_needs_echo(&own, &list, true));
+	assert_false(offers_needs_echo(&own, &list, false));
+	give_up();
+	assert_true(offers_needs_echo(&own, &list, false));
+	assert_false(offers_needs_echo(&none, &list, true));
+	own.members[own.stamp.author].incarnation = MEMBERSHIP_FORCING_INCARNATION;
+	assert_false(offers_needs_echo(&own, &list, true));
+}
+
 int
 main(void)
 {
@@ -255,6 +289,8 @@ main(void)
 		TEST(test_accepted_message),
 		TEST(test_challenge),
 		TEST(test_answer),
+		TEST(test_echo_counts_only_with_the_present_token),
+		TEST(test_only_a_replaced_cluster_gets_an_echo),
 		TEST(test_each_token_differs_from_the_last),
 		TEST(test_list_that_is_no_longer_offered),
 		TEST(test_generation),
