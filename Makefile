@@ -193,7 +193,13 @@ endif
 
 # Its own tracking of dependencies takes files of the same name in two folders for one; see below.
 override autodepend =
+
+# To PGXS, NO_INSTALL means that "install" does nothing.  So it is hidden from PGXS, but not from the scripts.
+given_no_install := $(NO_INSTALL)
+override NO_INSTALL :=
 include $(PGXS)
+override NO_INSTALL := $(given_no_install)
+export NO_INSTALL
 
 # The tests share two modules with the test stand.
 PG_PROVE_FLAGS += -I $(abspath $(srcdir))/script/test_stand/lib
