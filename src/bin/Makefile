@@ -1,10 +1,11 @@
 # Builds and installs pg_leaderctl; the Makefile of the source tree calls it.
-# A program of libpq's: of the extension's sources it has ../common, and the arithmetic of
-# the membership from the core.  Their objects lie here, apart from those of the server.
+# A program of libpq's: of the extension's sources it has ../common, the arithmetic of the membership
+# from the core, and the decoders of the stored state.  Their objects lie here, apart from those of the server.
 
 PROGRAM = pg_leaderctl
 OBJS = $(patsubst %.c,%.o,$(sort $(wildcard *.c */*.c))) \
-	$(patsubst ../common/%.c,common_%.o,$(sort $(wildcard ../common/*.c))) raft_membership.o raft_quorum.o
+	$(patsubst ../common/%.c,common_%.o,$(sort $(wildcard ../common/*.c))) raft_membership.o raft_quorum.o \
+	member_list.o state_record.o
 
 EXTENSION_VERSION := $(shell sed -n "s/^default_version = '\(.*\)'/\1/p" ../../pg_leader.control)
 PG_CPPFLAGS = -I.. -I$(libpq_srcdir) -DPG_LEADER_VERSION='"$(EXTENSION_VERSION)"'
@@ -28,6 +29,9 @@ override with_llvm = no
 PG_CONFIG ?= pg_config
 PGXS := $(shell $(PG_CONFIG) --pgxs)
 override autodepend =
+
+# This concerns packages, but PGXS would take it to mean that "install" does nothing.
+override NO_INSTALL =
 include $(PGXS)
 
 # What the server was linked with is not needed, and perhaps not installed.
@@ -40,6 +44,11 @@ $(OBJS): private override CFLAGS += -MMD -MP
 $(OBJS): Makefile ../../pg_leader.control ../../build/flags
 
 common_%.o: ../common/%.c
+	$(CC) $(CFLAGS) $(CPPFLAGS) -DFRONTEND -c -o $@ $<
+
+member_list.o: ../members/member_list.c
+	$(CC) $(CFLAGS) $(CPPFLAGS) -DFRONTEND -c -o $@ $<
+state_record.o: ../state/state_record.c
 	$(CC) $(CFLAGS) $(CPPFLAGS) -DFRONTEND -c -o $@ $<
 
 # The core is C99, and declares variables after statements.

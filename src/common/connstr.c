@@ -202,5 +202,8 @@ connstr_require_auth(const char *connstr, const char *state_directory)
 	if (own != NULL || !connstr_knows_require_auth() || connstr_value(connstr, "service") != NULL ||
 		getenv("PGSERVICE") != NULL || getenv("PGREQUIREAUTH") != NULL)
 		return own;
-	return access(psprintf("%s/" STATE_REQUIRE_AUTH_NAME, state_directory), F_OK) == 0 ? "!password" : NULL;
+	if (access(psprintf("%s/" STATE_REQUIRE_AUTH_NAME, state_directory), F_OK) != 0 &&
+		(errno == ENOENT || errno == ENOTDIR))
+		return NULL;
+	return "!password";
 }

@@ -126,15 +126,6 @@
 /* A setting by which "pg_leaderctl repair-login" marks its change of that role (failover/commit/node_role.c). */
 #define REPAIR_LOGIN_SETTING	"pg_leaderctl.repair_login"
 
-/* Offsets of the fields of the state file that pg_leaderctl reads; see state/state_record.h. */
-#define STATE_SLOT_SPACING		4096
-#define STATE_AT_NODE_ID		12
-#define STATE_AT_NODE_COUNT		16
-#define STATE_AT_CLUSTER_ID		24
-#define STATE_AT_GENERATION		48
-#define STATE_AT_STAMP_VERSION	1136
-#define STATE_AT_LIST_NUMBER	1145
-
 /* Files in the state directory. */
 #define STATE_FILE_NAME			"state"
 #define STATE_LOCK_NAME			"lock"

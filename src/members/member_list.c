@@ -5,15 +5,18 @@
  *
  *-------------------------------------------------------------------------
  */
-#include "postgres.h"
+#include "c.h"
 
-#include "common/member_layout.h"
 #include "members/member_list.h"
 #include "port/checksum.h"
 
 #define MAGIC			"PGLNODES"
 #define MAGIC_SIZE		8
 #define CRC_SIZE		4
+
+/* The sizes of what precedes the entries, and of an entry without its host. */
+#define MEMBER_LIST_HEADER_SIZE	41
+#define MEMBER_FIXED_SIZE		13
 
 /* The constants of the 64-bit FNV-1a hash. */
 #define DIGEST_BASIS	UINT64CONST(0xcbf29ce484222325)
@@ -131,6 +134,14 @@ decode_member(const uint8 **at, const uint8 *end, RaftMember *member, PeerName *
 	}
 	member->address = length == 0 ? 0 : member_list_digest(address);
 	return true;
+}
+
+uint32
+member_list_checksum(const uint8 *bytes, size_t length)
+{
+	const uint8 *at = bytes + length - CRC_SIZE;
+
+	return (uint32) get(&at, CRC_SIZE);
 }
 
 bool

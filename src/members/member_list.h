@@ -69,4 +69,7 @@ extern size_t member_list_encode(const MemberList *list, uint8 *bytes);
  */
 extern bool member_list_decode(const uint8 *bytes, size_t length, MemberList *list);
 
+/* Returns the CRC with which an encoded list ends. */
+extern uint32 member_list_checksum(const uint8 *bytes, size_t length);
+
 #endif							/* PG_LEADER_MEMBER_LIST_H */

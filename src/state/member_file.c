@@ -35,26 +35,10 @@ member_file_any_exists(int directory_fd)
 		faccessat(directory_fd, member_file_name(1), F_OK, 0) == 0;
 }
 
-/*
- * Returns the CRC that is stored in the last four bytes of the encoded list of that length in
- * list_image.
- */
-static uint32
-checksum_of_image(size_t length)
-{
-	uint32		checksum = 0;
-
-	for (size_t i = 1; i <= sizeof(checksum); i++)
-		checksum = checksum << 8 | list_image[length - i];
-	return checksum;
-}
-
 MemberFileStatus
 member_file_read(int directory_fd, const StateRecord *record, MemberList *list)
 {
 	const char *name = member_file_name(record->list.number);
-	const RaftMembership *named = &record->durable.membership;
-	RaftMembership *membership = &list->membership;
 	struct stat found;
 	ssize_t		length;
 	int			fd;
@@ -72,13 +56,9 @@ member_file_read(int directory_fd, const StateRecord *record, MemberList *list)
 		return MEMBER_FILE_UNREADABLE;
 
 	if (!member_list_decode(list_image, length, list) ||
-		checksum_of_image(length) != record->list.checksum ||
-		membership->cluster_id != record->fingerprint || membership->count != record->node_count ||
-		membership->stamp.version != named->stamp.version)
+		!state_record_adopt_list(record, member_list_checksum(list_image, length), &list->membership))
 		return MEMBER_FILE_DAMAGED;
-	membership->stamp.term = named->stamp.term;
-	membership->stamp.author = named->stamp.author;
-	return membership_is_valid(membership) ? MEMBER_FILE_OK : MEMBER_FILE_DAMAGED;
+	return MEMBER_FILE_OK;
 }
 
 /*
@@ -141,7 +121,7 @@ member_file_write(int directory_fd, const MemberList *list, StateListPlace *plac
 	bool		is_written;
 	int			fd;
 
-	place->checksum = checksum_of_image(length);
+	place->checksum = member_list_checksum(list_image, length);
 	fd = open_for_writing(directory_fd, member_file_name(place->number));
 	if (fd < 0)
 		return false;

@@ -17,13 +17,13 @@
 /* The offset of each field in a record, as in the table in state_record.h. */
 #define OFFSET_MAGIC			0
 #define OFFSET_VERSION			8
-#define OFFSET_NODE_ID			STATE_AT_NODE_ID
-#define OFFSET_NODE_COUNT		STATE_AT_NODE_COUNT
+#define OFFSET_NODE_ID			12
+#define OFFSET_NODE_COUNT		16
 #define OFFSET_VOTE				20
-#define OFFSET_FINGERPRINT		STATE_AT_CLUSTER_ID
+#define OFFSET_FINGERPRINT		24
 #define OFFSET_INODE			32
 #define OFFSET_BIRTH			40
-#define OFFSET_GENERATION		STATE_AT_GENERATION
+#define OFFSET_GENERATION		48
 #define OFFSET_TERM				56
 #define OFFSET_MAX_PROMISE		64
 #define OFFSET_STANDING			72
@@ -32,10 +32,10 @@
 #define OFFSET_DATA_BOUND		1104
 #define OFFSET_INCARNATION		1120
 #define OFFSET_STAMP_TERM		1128
-#define OFFSET_STAMP_VERSION	STATE_AT_STAMP_VERSION
+#define OFFSET_STAMP_VERSION	1136
 #define OFFSET_LIST_CHECKSUM	1140
 #define OFFSET_STAMP_AUTHOR		1144
-#define OFFSET_LIST_NUMBER		STATE_AT_LIST_NUMBER
+#define OFFSET_LIST_NUMBER		1145
 #define OFFSET_RESERVED			1146
 #define OFFSET_CHECKSUM			1148
 #define OFFSET_END				1152
@@ -129,7 +129,7 @@ are_zero(const uint8 *bytes, size_t length)
 static bool
 is_mark_valid(const RaftDataMark *mark)
 {
-	if (!mark->is_set || !raft_is_known(&mark->bound))
+	if (!mark->is_set || mark->bound.timeline == 0)
 		return mark->bound.timeline == 0 && mark->bound.lsn == 0;
 	return mark->bound.timeline < RAFT_TIMELINE_LIMIT;
 }
@@ -373,6 +373,19 @@ state_record_choose(const StateSlot *first, const StateSlot *second)
 			STATE_CHOICE_FIRST : STATE_CHOICE_CONTRADICTION;
 	return two->term >= one->term ?
 		STATE_CHOICE_SECOND : STATE_CHOICE_CONTRADICTION;
+}
+
+bool
+state_record_adopt_list(const StateRecord *record, uint32 checksum, RaftMembership *membership)
+{
+	const RaftStamp *named = &record->durable.membership.stamp;
+
+	if (checksum != record->list.checksum || membership->cluster_id != record->fingerprint ||
+		membership->count != record->node_count || membership->stamp.version != named->version)
+		return false;
+	membership->stamp.term = named->term;
+	membership->stamp.author = named->author;
+	return membership_is_valid(membership);
 }
 
 const char *

@@ -4,7 +4,7 @@
  *		The format of the state file: encodes and decodes a record, and chooses between the file's two.
  *
  * These functions are pure: they do no I/O, allocate nothing, and raise no errors.  The ticker uses
- * them, and so do test programs outside the server.
+ * them, and so does pg_leaderctl.
  *
  * The file has STATE_FILE_SIZE bytes: two slots, STATE_SLOT_SPACING bytes
  * apart, so that no disk's sector and no page of memory holds parts of both.
@@ -79,6 +79,7 @@
 /* The size of a record, which is the same in every version. */
 #define STATE_RECORD_SIZE		1152
 
+#define STATE_SLOT_SPACING		4096
 #define STATE_SLOT_COUNT		2
 #define STATE_FILE_SIZE			(STATE_SLOT_COUNT * STATE_SLOT_SPACING)
 
@@ -153,6 +154,12 @@ extern void state_record_decode(const uint8_t *bytes, size_t length,
 /* Returns which of the file's two slots holds the newest record, or why neither can be used. */
 extern StateChoice state_record_choose(const StateSlot *first,
 									   const StateSlot *second);
+
+/*
+ * Returns true if a membership, which was decoded from a member list with that CRC, is the one that the record names.
+ * It then has the term and author of the record, which may be newer.
+ */
+extern bool state_record_adopt_list(const StateRecord *record, uint32_t checksum, RaftMembership *membership);
 
 /* Returns a constant string that describes the status of a slot, for messages. */
 extern const char *state_record_status_name(StateRecordStatus status);

@@ -177,12 +177,15 @@ check_core_includes()
 	done
 }
 
-# A program of libpq's, to be built on a machine without the extension.
+# A program of libpq's, to be built on a machine without the extension.  It shares two pure decoders.
 check_program_includes()
 {
 	local file header
 	for file in src/bin/*.c src/bin/*/*.[ch]; do
 		for header in $(includes_of "$file"); do
+			case $file:$header in
+				*/stored_state.h:members/member_list.h | */stored_state.h:state/state_record.h) continue ;;
+			esac
 			[[ $header == bin/* || $header == common/* || ! -f src/$header ]] ||
 				echo "$file includes $header, of the extension"
 			[[ $header != ../* ]] || echo "$file includes $header"

@@ -33,7 +33,7 @@ FIXTURE_OBJS := $(filter-out $(CORE_TESTS:%=%.o),$(call objects_of,src/test/core
 SERVER_OBJS := $(filter-out $(CORE_OBJS) $(BUILD)/bin/%,$(call objects_of,src src/* src/failover/*))
 CTL_OBJS := $(patsubst $(BUILD)/%,$(BUILD)/frontend/%,$(call objects_of,src/common \
 	$(addprefix src/bin/,check client cluster lib output process run server setup shared_config upgrade))) \
-	$(BUILD)/frontend/raft/membership.o $(BUILD)/frontend/raft/quorum.o
+	$(addprefix $(BUILD)/frontend/,raft/membership.o raft/quorum.o members/member_list.o state/state_record.o)
 
 SERVER_INCLUDE := $(wildcard $(shell $(PG_CONFIG) --includedir-server 2>/dev/null)/postgres.h)
 ifneq ($(SERVER_INCLUDE),)

@@ -19,11 +19,14 @@
 #include "common/file_perm.h"
 #include "common/file_utils.h"
 #include "common/logging.h"
+#include "common/string.h"
 
 bool
 ctl_directory_exists(const char *path)
 {
-	return ctl_file_exists(psprintf("%s/.", path));
+	struct stat found;
+
+	return ctl_file_stat(path, &found) && S_ISDIR(found.st_mode);
 }
 
 bool
@@ -57,13 +60,16 @@ ctl_directory_make(const char *path)
 }
 
 char	  **
-ctl_directory_list(const char *path)
+ctl_directory_try_list(const char *path)
 {
 	struct dirent **entries = NULL;
 	int			count = scandir(path, &entries, NULL, alphasort);
-	char	  **names = pg_malloc0((Max(count, 0) + 1) * sizeof(char *));
+	char	  **names;
 	int			used = 0;
 
+	if (count < 0 && !ctl_file_error_is_absence())
+		return NULL;
+	names = pg_malloc0((Max(count, 0) + 1) * sizeof(char *));
 	for (int i = 0; i < count; i++)
 	{
 		if (strcmp(entries[i]->d_name, ".") != 0 && strcmp(entries[i]->d_name, "..") != 0)
@@ -72,6 +78,30 @@ ctl_directory_list(const char *path)
 	}
 	free(entries);
 	return names;
+}
+
+char	  **
+ctl_directory_list(const char *path)
+{
+	char	  **names = ctl_directory_try_list(path);
+
+	if (names)
+		return names;
+
+	/* Only root can read this directory, which belongs to the file system. */
+	if (errno != EACCES || !pg_str_endswith(path, "/lost+found"))
+		pg_fatal("could not read directory \"%s\": %m", path);
+	return pg_malloc0(sizeof(char *));
+}
+
+char	  **
+ctl_directory_list_in_reach(const char *path)
+{
+	char	  **names = ctl_directory_try_list(path);
+
+	if (names)
+		return names;
+	return ctl_file_error_is_privacy(path) ? pg_malloc0(sizeof(char *)) : ctl_directory_list(path);
 }
 
 void

@@ -21,4 +21,10 @@ extern const char *ctl_path_below(const char *directory, const char *path);
  */
 extern char *ctl_path_resolve(const char *path);
 
+/*
+ * Returns whether two paths lead to the same file, also through links and bind mounts, or would do so if it existed.
+ * Fails if that cannot be told.
+ */
+extern bool ctl_path_is_same(const char *one, const char *other);
+
 #endif							/* CTL_PATH_H */

@@ -52,12 +52,12 @@
 static bool
 is_unused(const char *directory)
 {
-	char	  **names = ctl_directory_list(directory);
+	char	  **names = ctl_directory_try_list(directory);
 	struct stat found;
 
 	if (lstat(directory, &found) != 0)
 		return errno == ENOENT;
-	return S_ISDIR(found.st_mode) && found.st_uid == 0 &&
+	return S_ISDIR(found.st_mode) && found.st_uid == 0 && names &&
 		(!names[0] || (strcmp(names[0], "lost+found") == 0 && !names[1]));
 }
 
@@ -215,7 +215,7 @@ copy_secret(const char *path)
 static int
 lock_volume(const char *data_directory, const char *node_directory)
 {
-	int			fd = open(ctl_path(node_directory, RUN_LOCK_FILE), O_RDWR | O_CLOEXEC);
+	int			fd = ctl_file_open(ctl_path(node_directory, RUN_LOCK_FILE), O_RDWR);
 
 	if (fd >= 0)
 		ctl_file_lock_open(fd, data_directory);

@@ -64,7 +64,7 @@ ctl_container_end_service(int lock)
 static bool
 conflicts(const char *path, int kind)
 {
-	int			fd = open(path, O_RDWR | O_CLOEXEC);
+	int			fd = ctl_file_open(path, O_RDWR);
 	bool		is_refused = fd >= 0 && flock(fd, kind | LOCK_NB) != 0 && errno == EWOULDBLOCK;
 
 	if (fd >= 0)

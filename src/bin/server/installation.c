@@ -1,8 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * installation.c
- *		Finds the PostgreSQL programs that belong to a server of this host, and reads the server's
- *		control file with them.
+ *		Finds the PostgreSQL programs that belong to a server of this host.
  *
  *-------------------------------------------------------------------------
  */
@@ -83,19 +82,12 @@ ctl_installation_program(const CtlLocal *local, const char *name)
 	return ctl_path(local->bin_directory, name);
 }
 
-char *
-ctl_installation_read_control(const CtlLocal *local, const char *label)
+bool
+ctl_installation_run_controldata(const CtlLocal *local, char **output)
 {
 	const char *const arguments[] = {
 		ctl_installation_program(local, "pg_controldata"), "-D", local->data_directory, NULL
 	};
-	const char *wanted = psprintf("\n%s:", label);
-	char	   *output;
-	const char *value = ctl_program_run(arguments, PROGRAM_C_LOCALE, &output) ? strstr(output, wanted) : NULL;
 
-	if (!value)
-		ctl_fail(psprintf("could not read the control file in \"%s\"", local->data_directory), output, NULL);
-	value += strlen(wanted);
-	value += strspn(value, " ");
-	return pnstrdup(value, strcspn(value, "\n"));
+	return ctl_program_run(arguments, PROGRAM_C_LOCALE, output);
 }

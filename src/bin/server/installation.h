@@ -1,8 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * installation.h
- *		Finds the PostgreSQL programs that belong to a server of this host, and reads the server's
- *		control file with them.
+ *		Finds the PostgreSQL programs that belong to a server of this host.
  *
  *-------------------------------------------------------------------------
  */
@@ -26,7 +25,7 @@ extern void ctl_installation_find_last_used(CtlLocal *local);
 /* Returns the path of one of the programs that ctl_installation_find() has found. */
 extern char *ctl_installation_program(const CtlLocal *local, const char *name);
 
-/* Returns the value that pg_controldata shows for a label, such as "Database cluster state", or fails. */
-extern char *ctl_installation_read_control(const CtlLocal *local, const char *label);
+/* Runs pg_controldata as ctl_program_run() does.  This is only for control_file.h. */
+extern bool ctl_installation_run_controldata(const CtlLocal *local, char **output);
 
 #endif							/* CTL_INSTALLATION_H */

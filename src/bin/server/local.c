@@ -40,15 +40,16 @@ static bool
 is_debian_cluster(const char *name)
 {
 	return isdigit((unsigned char) name[0]) &&
-		ctl_file_exists(psprintf("%s/%s/postgresql.conf", debian_root(), name));
+		ctl_file_is_in_reach(psprintf("%s/%s/postgresql.conf", debian_root(), name));
 }
 
 char *
 ctl_local_data_directory_of(const char *directory)
 {
+	const char *path = ctl_path(directory, "postgresql.conf");
 	const char *named = NULL;
 
-	if (access(ctl_path(directory, "postgresql.conf"), R_OK) == 0)
+	if (access(path, R_OK) == 0 || !(ctl_file_error_is_absence() || ctl_file_error_is_privacy(path)))
 		named = ctl_editor_get(ctl_editor_open(directory, directory), "data_directory", NULL);
 	return ctl_path_resolve(named ? ctl_path(directory, named) : directory);
 }
@@ -58,9 +59,9 @@ ctl_local_list_debian(void)
 {
 	SimpleStringList directories = {0};
 
-	for (char **version = ctl_directory_list(debian_root()); *version; version++)
+	for (char **version = ctl_directory_list_in_reach(debian_root()); *version; version++)
 	{
-		for (char **name = ctl_directory_list(ctl_path(debian_root(), *version)); *name; name++)
+		for (char **name = ctl_directory_list_in_reach(ctl_path(debian_root(), *version)); *name; name++)
 		{
 			if (is_debian_cluster(ctl_path(*version, *name)))
 				simple_string_list_append(&directories, psprintf("%s/%s/%s", debian_root(), *version, *name));
@@ -115,7 +116,7 @@ find_directories(CtlLocal *local, const CtlLocalOptions *options)
 		refuse_choice("options -D and --cluster cannot be used together");
 	if (!directory && !cluster && getenv("PGDATA") && getenv("PGDATA")[0] != '\0')
 		directory = getenv("PGDATA");
-	if (directory && !ctl_file_exists(directory) && is_debian_cluster(directory))
+	if (directory && is_debian_cluster(directory) && !ctl_file_is_in_reach(make_absolute_path(directory)))
 		cluster = directory;
 	if (cluster)
 	{
@@ -230,13 +231,13 @@ ctl_local_examine(CtlLocal *local, const CtlLocalOptions *options)
 	struct stat found;
 
 	local->version = version ? (int) strtol(version, NULL, 10) : 0;
-	if (stat(local->data_directory, &found) == 0 && (found.st_mode & PG_MODE_MASK_GROUP) == 0)
+	if (ctl_file_stat(local->data_directory, &found) && (found.st_mode & PG_MODE_MASK_GROUP) == 0)
 		SetDataDirectoryCreatePerm(found.st_mode);
 	local->configured_node_directory = configured_node_directory(local);
 	local->node_directory = ctl_node_directory_choose(ctl_local_site(local), options);
 	local->log_file = local->cluster ?
 		ctl_path(local->config_directory, "log") : ctl_local_node_file(local, "server.log");
-	if (local->cluster && !ctl_file_exists(local->log_file))
+	if (local->cluster && !ctl_file_is_in_reach(local->log_file))
 		local->log_file = psprintf("/var/log/postgresql/postgresql-%s.log", debian_instance(local));
 }
 
@@ -255,7 +256,7 @@ is_guard(const char *path)
 	struct stat found;
 	const char *text;
 
-	if (lstat(path, &found) != 0)
+	if (!ctl_file_lstat(path, &found))
 		return false;
 	return S_ISLNK(found.st_mode) || S_ISSOCK(found.st_mode) ||
 		((text = ctl_file_read(path, NULL)) != NULL && strncmp(text, GUARD_SENTINEL, strlen(GUARD_SENTINEL)) == 0);

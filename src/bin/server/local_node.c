@@ -31,9 +31,9 @@
 #include "bin/server/local_node.h"
 #include "bin/server/node_secrets.h"
 #include "bin/server/postmaster.h"
+#include "bin/server/stored_state.h"
 #include "bin/server/tls.h"
 #include "common/logging.h"
-#include "common/member_layout.h"
 #include "common/remedy.h"
 #include "common/start_lock.h"
 #include "fe_utils/string_utils.h"
@@ -78,28 +78,21 @@ observe_server(HostNode *node, const char *server)
 
 /*
  * Adds the other members to node->servers, from the stored member list numbered "file", which is 0 or 1.  A
- * node stores its membership in two such files.  The list is not verified.  It may be outdated or damaged, but
- * it only suggests which servers to ask.
+ * node stores its membership in two such files.  The list may be outdated, but it only
+ * suggests which servers to ask.
  */
 static void
 observe_members(HostNode *node, const CtlLocal *local, int file)
 {
-	const char *directory = ctl_identity_state_directory(local);
-	size_t		length = 0;
-	const uint8 *bytes = (uint8 *) ctl_file_read(psprintf("%s/" STATE_MEMBERS_PREFIX "%d", directory, file), &length);
-	size_t		at = MEMBER_LIST_HEADER_SIZE;
+	const MemberList *list = ctl_stored_state_any_members(ctl_identity_state_directory(local), file);
 	int			own_udp_port = ctl_identity_udp_port(local);
 
-	for (int id = 0; bytes && at + MEMBER_FIXED_SIZE <= length && id < bytes[MEMBER_LIST_AT_COUNT]; id++)
+	for (int id = 0; list && id < list->membership.count; id++)
 	{
-		const uint8 *member = bytes + at;
-		int			port = ctl_members_infer_port(member[MEMBER_AT_PORT] | member[MEMBER_AT_PORT + 1] << 8,
-												  own_udp_port, node->port);
+		int			port = ctl_members_infer_port(list->addresses[id].port, own_udp_port, node->port);
 
-		if (member[MEMBER_AT_ROLE] != MEMBER_ROLE_NONE && id != node->node_id && port > 0)
-			observe_server(node, ctl_address_join(pnstrdup((const char *) member + MEMBER_FIXED_SIZE,
-														   member[MEMBER_AT_HOST_LENGTH]), port));
-		at += MEMBER_FIXED_SIZE + member[MEMBER_AT_HOST_LENGTH];
+		if (list->membership.members[id].role != RAFT_NODE_NONE && id != node->node_id && port > 0)
+			observe_server(node, ctl_address_join(list->addresses[id].host, port));
 	}
 }
 
@@ -153,7 +146,7 @@ lacks_data(const CtlLocal *local, const CtlJoinFile *file)
 {
 	const char *version = ctl_local_data_file(local, "PG_VERSION");
 
-	return file->servers.head && !ctl_file_exists(version) && errno == ENOENT &&
+	return file->servers.head && !ctl_file_exists(version) &&
 		!ctl_file_exists(ctl_local_node_file(local, CREATING_FILE)) &&
 		!ctl_file_exists(ctl_local_data_file(local, UPGRADE_RECORD_FILE));
 }
@@ -378,7 +371,7 @@ list_directories(const char *sockets)
 {
 	SimpleStringList directories = ctl_local_list_debian();
 
-	for (char **name = ctl_directory_list(sockets); *name; name++)
+	for (char **name = ctl_directory_try_list(sockets); name && *name; name++)
 	{
 		const char *directory = fnmatch(".s.PGSQL.*.lock", *name, 0) == 0 ?
 		read_socket_lock(ctl_path(sockets, *name)) : NULL;

@@ -50,7 +50,8 @@ place_at_home(CtlNodeSite site)
 	struct stat found;
 	char	   *name;
 
-	if (!get_home_path(home) || !is_absolute_path(home) || stat(home, &found) != 0 || found.st_uid != geteuid())
+	if (!get_home_path(home) || !is_absolute_path(home) || !ctl_file_is_in_reach(home) ||
+		!ctl_file_stat(home, &found) || found.st_uid != geteuid())
 		return NULL;
 	(void) gethostname(host_name, sizeof(host_name) - 1);
 	name = psprintf("%s%s", host_name, site.data_directory);
@@ -128,6 +129,6 @@ ctl_node_directory_choose(CtlNodeSite site, const CtlLocalOptions *options)
 char *
 ctl_node_directory_unnest(const char *directory)
 {
-	return has_file(directory, NESTED_DATA_DIRECTORY) && !has_file(directory, "PG_VERSION") ?
+	return ctl_file_is_in_reach(ctl_path(directory, NESTED_DATA_DIRECTORY)) && !has_file(directory, "PG_VERSION") ?
 		ctl_path(directory, NESTED_DATA_DIRECTORY) : pg_strdup(directory);
 }

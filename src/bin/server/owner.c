@@ -28,7 +28,7 @@ check_same_owner(const char *path, uid_t owner)
 {
 	struct stat found;
 
-	if (stat(path, &found) == 0 && found.st_uid != 0 && found.st_uid != owner)
+	if (ctl_file_stat(path, &found) && found.st_uid != 0 && found.st_uid != owner)
 		ctl_fail(psprintf("the owners of \"%s\" and of the data directory do not match", path),
 				 "The configuration must belong to the owner of the data directory, or to root.", NULL);
 }

@@ -84,7 +84,7 @@ read_present(const char *path)
 	struct stat found;
 
 	if (!is_emptied(path) && (contents.bytes = ctl_file_read(path, &contents.length)) != NULL &&
-		stat(path, &found) == 0)
+		ctl_file_stat(path, &found))
 		contents.mode = found.st_mode & ACCESSPERMS;
 	return contents;
 }
@@ -285,8 +285,8 @@ ctl_plan_empty(const char *directory)
 void
 ctl_plan_check_writable(const char *path)
 {
-	char		resolved[PATH_MAX];
-	bool		exists = realpath(path, resolved) != NULL;
+	const char *resolved = ctl_path_resolve(path);
+	bool		exists = ctl_file_look(path) != CTL_ABSENT;
 
 	if (!ctl_directory_is_writable(ctl_path_parent(exists ? resolved : path)) ||
 		(exists && access(resolved, W_OK) != 0))
@@ -301,9 +301,7 @@ ctl_plan_check_writable(const char *path)
 static bool
 leads_out(const char *directory, const char *path)
 {
-	char		resolved[PATH_MAX];
-
-	return realpath(path, resolved) != NULL && !ctl_path_below(directory, resolved);
+	return ctl_file_exists(path) && !ctl_path_below(directory, ctl_path_resolve(path));
 }
 
 /*
@@ -351,7 +349,7 @@ make_change(const FileChange *change, const char *path)
 	if (!ctl_file_exists(directory))
 	{
 		ctl_directory_make(directory);
-		if (stat(ctl_path_parent(directory), &of_parent) == 0)
+		if (ctl_file_stat(ctl_path_parent(directory), &of_parent))
 			(void) chmod(directory, of_parent.st_mode & ALLPERMS & ~(S_IWGRP | S_IWOTH));
 	}
 	if (change->former_link)

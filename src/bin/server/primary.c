@@ -26,7 +26,7 @@
 #include "bin/lib/hex.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
-#include "bin/server/installation.h"
+#include "bin/server/control_file.h"
 #include "bin/server/login_error.h"
 #include "bin/server/postmaster.h"
 #include "bin/server/primary.h"
@@ -642,7 +642,7 @@ ctl_primary_find_for_standby(const Ctl *ctl, const CtlLocal *local, PGconn *own,
 {
 	Search		search = {
 		.local = local,
-		.system_identifier = ctl_installation_read_control(local, "Database system identifier"),
+		.system_identifier = ctl_control_read(local).system_identifier,
 		.problems = createPQExpBuffer(),
 	};
 	CtlPrimary *primary;

@@ -302,7 +302,7 @@ check_directories(const CtlLocal *local, const CtlEditor *editor, bool keeps_dat
 	const char *logs = ctl_local_data_file(local, ctl_editor_get(editor, "log_directory", "log"));
 	struct stat found;
 
-	if (keeps_data && stat(local->data_directory, &found) == 0 && (found.st_mode & PG_MODE_MASK_GROUP) != 0)
+	if (keeps_data && ctl_file_stat(local->data_directory, &found) && (found.st_mode & PG_MODE_MASK_GROUP) != 0)
 		ctl_fail(psprintf("data directory \"%s\" has invalid permissions", local->data_directory),
 				 "They must be 0700 or 0750.", NULL);
 	if (ctl_editor_get_boolean(editor, "logging_collector", false) && !ctl_directory_is_writable(logs))

@@ -129,14 +129,15 @@ belongs_to(const char *link, const char *name)
 	return strcmp(link, "pg_wal") == 0 ? is_of_wal(name) : is_tablespace(name);
 }
 
+/* Returns whether a path in /proc leads to that file.  The process may have ended, or be another user's. */
 static bool
-is_same_file(const char *one, const char *other)
+leads_to(const char *of_process, const char *path)
 {
-	struct stat of_one;
-	struct stat of_other;
+	struct stat reached;
+	struct stat wanted;
 
-	return stat(one, &of_one) == 0 && stat(other, &of_other) == 0 && of_one.st_dev == of_other.st_dev &&
-		of_one.st_ino == of_other.st_ino;
+	return stat(of_process, &reached) == 0 && ctl_file_stat(path, &wanted) && reached.st_dev == wanted.st_dev &&
+		reached.st_ino == wanted.st_ino;
 }
 
 /*
@@ -150,9 +151,9 @@ is_shared(const CtlLocal *local, const char *link)
 	{
 		const char *directory = psprintf("/proc/%s/cwd", *process);
 
-		if (is_same_file(ctl_path(directory, link), ctl_local_data_file(local, link)) &&
-			!is_same_file(directory, local->data_directory) &&
-			ctl_file_exists(ctl_path(directory, "postmaster.pid")))
+		if (leads_to(ctl_path(directory, link), ctl_local_data_file(local, link)) &&
+			!leads_to(directory, local->data_directory) &&
+			ctl_file_look(ctl_path(directory, "postmaster.pid")) != CTL_ABSENT)
 			return true;
 	}
 	return false;
@@ -375,7 +376,7 @@ link_tree(const char *from, const char *to)
 		pg_log_warning("could not take over \"%s\": %m", from);
 	else if (S_ISDIR(found.st_mode))
 	{
-		for (char **name = ctl_directory_list(from); *name; name++)
+		for (char **name = ctl_directory_list_in_reach(from); *name; name++)
 			link_tree(ctl_path(from, *name), ctl_path(to, *name));
 		(void) chmod(to, (found.st_mode & ALLPERMS) | S_IRWXU);
 		(void) fsync_fname(to, true);

@@ -13,15 +13,14 @@
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
+#include "bin/server/control_file.h"
 #include "bin/server/identity.h"
-#include "bin/server/installation.h"
 #include "bin/server/postmaster.h"
+#include "bin/server/stored_state.h"
 #include "bin/server/superuser.h"
 #include "bin/server/trial.h"
 #include "bin/setup/found_data.h"
 #include "bin/setup/new_data.h"
-#include "common/member_layout.h"
-#include "common/timeline_history.h"
 
 /* ----------
  * Whether the data has been used, and whether it can follow the primary
@@ -50,11 +49,18 @@ has_no_objects(const CtlLocal *local, const char *database)
 }
 
 /* Each start writes a checkpoint, and each database has its own system identifier. */
+static char *
+describe_control(const CtlControl *control)
+{
+	return psprintf("%s %s\n", control->system_identifier, ctl_control_checkpoint_text(control));
+}
+
 char *
 ctl_found_describe_stopped(const CtlLocal *local)
 {
-	return psprintf("%s %s\n", ctl_installation_read_control(local, "Database system identifier"),
-					ctl_installation_read_control(local, "Latest checkpoint location"));
+	const CtlControl control = ctl_control_read(local);
+
+	return describe_control(&control);
 }
 
 /*
@@ -68,18 +74,19 @@ bool
 ctl_found_is_unused(const CtlLocal *local)
 {
 	const char *judged = ctl_file_read(ctl_local_node_file(local, JOINING_FILE), NULL);
+	CtlControl	control;
 
 	if (ctl_file_exists(ctl_local_data_file(local, "standby.signal")) ||
 		ctl_file_exists(ctl_local_data_file(local, "recovery.signal")))
 		return false;
 	if (ctl_postmaster_is_running(local))
 		return has_no_objects(local, "postgres") && has_no_objects(local, "template1");
-	if (strcmp(ctl_installation_read_control(local, "Database cluster state"), "shut down") != 0)
+	control = ctl_control_read(local);
+	if (strcmp(control.state, "shut down") != 0)
 		return false;
-	if (judged && judged[0] != '\0' && strcmp(judged, ctl_found_describe_stopped(local)) == 0)
+	if (judged && strcmp(judged, describe_control(&control)) == 0)
 		return true;
-	return strtoul(ctl_installation_read_control(local, "Latest checkpoint's NextOID"), NULL, 10) <=
-		FirstNormalObjectId;
+	return control.next_oid <= FirstNormalObjectId;
 }
 
 bool
@@ -91,14 +98,6 @@ ctl_found_is_plain_primary(const CtlLocal *local)
 		!ctl_file_exists(ctl_local_data_file(local, "recovery.signal"));
 }
 
-static uint64
-parse_lsn(const char *text)
-{
-	uint64		lsn;
-
-	return history_take_lsn(&text, &lsn) ? lsn : 0;
-}
-
 static JoinHistory
 read_history(const CtlLocal *local, uint32 timeline)
 {
@@ -108,31 +107,18 @@ read_history(const CtlLocal *local, uint32 timeline)
 	return history;
 }
 
-static uint32
-read_timeline(const CtlLocal *local, const char *label)
-{
-	return (uint32) strtoul(ctl_installation_read_control(local, label), NULL, 10);
-}
-
-/*
- * Fails unless the local data is a standby that can follow the primary, and that replays without a delay.  The server
- * may be running, and switch to the primary's timeline at any moment.  So the positions are read before the
- * timelines, or a position of the new timeline could be taken for one beyond the end of the old.
- */
+/* Fails unless the local data is a standby that can follow the primary, and that replays without a delay. */
 static void
 check_standby(const CtlLocal *local, const CtlPrimary *primary)
 {
-	uint64		checkpoint = parse_lsn(ctl_installation_read_control(local, "Latest checkpoint location"));
-	uint64		recovery_point = parse_lsn(ctl_installation_read_control(local, "Minimum recovery ending location"));
-	uint32		of_checkpoint = read_timeline(local, "Latest checkpoint's TimeLineID");
-	uint32		of_replay = read_timeline(local, "Min recovery ending loc's timeline");
+	const CtlControl control = ctl_control_read(local);
 	const JoinStandbyFacts facts = {
 		.has_signal = ctl_file_exists(ctl_local_data_file(local, "standby.signal")),
 		.has_backup_label = ctl_file_exists(ctl_local_data_file(local, "backup_label")),
-		.state = ctl_installation_read_control(local, "Database cluster state"),
-		.checkpoint = checkpoint,
-		.min_recovery_point = recovery_point,
-		.own = read_history(local, Max(of_checkpoint, of_replay)),
+		.state = control.state,
+		.checkpoint = control.checkpoint,
+		.min_recovery_point = control.min_recovery_point,
+		.own = read_history(local, Max(control.checkpoint_timeline, control.min_recovery_timeline)),
 		.of_primary = {primary->timeline, primary->history},
 		.is_delayed = ctl_editor_get_integer(ctl_local_editor(local), "recovery_min_apply_delay", 0) != 0
 	};
@@ -169,79 +155,38 @@ ctl_found_same_database(const CtlLocal *local, const CtlPrimary *primary)
 	return length >= sizeof(wanted) && memcmp(control, &wanted, sizeof(wanted)) == 0;
 }
 
-static uint64
-little_endian(const char *bytes, int size)
-{
-	uint64		number = 0;
-
-	while (size-- > 0)
-		number = number << BITS_PER_BYTE | (unsigned char) bytes[size];
-	return number;
-}
-
-/*
- * Returns the newer of the two records in the directory's state file, which stores the node's term and vote,
- * or NULL if the file is missing or short.
- */
-static const char *
-read_newest_record(const char *directory)
-{
-	size_t		length = 0;
-	const char *first = ctl_file_read(ctl_path(directory, STATE_FILE_NAME), &length);
-	const char *second;
-
-	if (length <= STATE_SLOT_SPACING + STATE_AT_LIST_NUMBER)
-		return NULL;
-	second = first + STATE_SLOT_SPACING;
-	return little_endian(second + STATE_AT_GENERATION, 8) > little_endian(first + STATE_AT_GENERATION, 8) ?
-		second : first;
-}
-
 FoundState
 ctl_found_state(const char *directory, const CtlPrimary *primary, int node_id)
 {
-	const char *record = read_newest_record(directory);
+	const CtlStoredState *state = ctl_stored_state_read(directory);
 
-	if (!record)
+	if (!state)
 		return FOUND_NO_STATE;
-	return little_endian(record + STATE_AT_CLUSTER_ID, 8) == strtou64(primary->owner, NULL, 10) &&
-		little_endian(record + STATE_AT_NODE_ID, 4) == (uint64) node_id ? FOUND_OWN_STATE : FOUND_OTHER_STATE;
-}
-
-/* Returns the member list that a record of the state file refers to, and sets *length; 0 if the file is missing. */
-static const char *
-read_member_list(const char *directory, const char *record, size_t *length)
-{
-	*length = 0;
-	return ctl_file_read(psprintf("%s/" STATE_MEMBERS_PREFIX "%d", directory, record[STATE_AT_LIST_NUMBER]), length);
+	return state->record.fingerprint == strtou64(primary->owner, NULL, 10) && state->record.node_id == node_id ?
+		FOUND_OWN_STATE : FOUND_OTHER_STATE;
 }
 
 FoundMembers
 ctl_found_members(const char *directory)
 {
-	const char *record = read_newest_record(directory);
+	const CtlStoredState *state = ctl_stored_state_read(directory);
+	const MemberList *list = state ? ctl_stored_state_members(state) : NULL;
 	FoundMembers members = {0};
-	size_t		length;
-	size_t		at = MEMBER_LIST_HEADER_SIZE;
-	const char *list;
 
-	if (!record || little_endian(record + STATE_AT_STAMP_VERSION, 4) == 0)
+	if (!list)
 		return members;
-	members.cluster_id = little_endian(record + STATE_AT_CLUSTER_ID, 8);
-	members.own_id = (int) little_endian(record + STATE_AT_NODE_ID, 4);
-	list = read_member_list(directory, record, &length);
-	for (int id = 0; at + MEMBER_FIXED_SIZE <= length && id < (uint8) list[MEMBER_LIST_AT_COUNT]; id++)
+	members.cluster_id = state->record.fingerprint;
+	members.own_id = state->record.node_id;
+	for (int id = 0; id < list->membership.count; id++)
 	{
-		int			port = (int) little_endian(list + at + MEMBER_AT_PORT, 2);
-		size_t		host_length = (uint8) list[at + MEMBER_AT_HOST_LENGTH];
-		const char *address = ctl_address_join(pnstrdup(list + at + MEMBER_FIXED_SIZE, host_length), port);
+		const PeerName *name = &list->addresses[id];
+		const char *address = name->port != 0 ? ctl_address_join(name->host, name->port) : NULL;
 
 		/* A node that was removed keeps its address in the list. */
-		if (port != 0 && list[at + MEMBER_AT_ROLE] != MEMBER_ROLE_NONE)
+		if (list->membership.members[id].role != RAFT_NODE_NONE)
 			simple_string_list_append(&members.addresses, address);
-		if (port != 0 && id == members.own_id)
+		if (id == members.own_id)
 			members.own_address = address;
-		at += MEMBER_FIXED_SIZE + host_length;
 	}
 	return members;
 }
@@ -249,26 +194,20 @@ ctl_found_members(const char *directory)
 bool
 ctl_found_only_replicas(const char *directory)
 {
-	const char *record = read_newest_record(directory);
-	size_t		length = 0;
-	size_t		at = MEMBER_LIST_HEADER_SIZE;
-	const uint8 *list;
+	const CtlStoredState *state = ctl_stored_state_read(directory);
+	const MemberList *list;
 
-	if (!record)
+	if (!state || state->may_be_outdated)
 		return false;
-	if (little_endian(record + STATE_AT_STAMP_VERSION, 4) == 0)
-		return little_endian(record + STATE_AT_NODE_COUNT, 4) == 1;
-
-	list = (const uint8 *) read_member_list(directory, record, &length);
-	if (length < MEMBER_LIST_HEADER_SIZE)
+	if (!membership_is_stored(&state->record.durable.membership))
+		return state->record.node_count == 1;
+	list = ctl_stored_state_members(state);
+	if (!list)
 		return false;
-	for (uint64 id = 0; id < list[MEMBER_LIST_AT_COUNT]; id++)
+	for (int id = 0; id < list->membership.count; id++)
 	{
-		if (at + MEMBER_FIXED_SIZE > length ||
-			(list[at + MEMBER_AT_WANTED_ROLE] > MEMBER_ROLE_REPLICA &&
-			 id != little_endian(record + STATE_AT_NODE_ID, 4)))
+		if (list->membership.members[id].wanted > RAFT_NODE_REPLICA && id != state->record.node_id)
 			return false;
-		at += MEMBER_FIXED_SIZE + list[at + MEMBER_AT_HOST_LENGTH];
 	}
 	return true;
 }

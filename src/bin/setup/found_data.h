@@ -47,18 +47,18 @@ extern bool ctl_found_is_unused(const CtlLocal *local);
 extern char *ctl_found_describe_stopped(const CtlLocal *local);
 
 /*
- * Returns whose state file is in the state directory.  This does not verify the file.  Only the server can tell
- * whether it is sound and current, and the server does not trust one that is not.
+ * Returns whose state file is in the state directory.  Only the server can tell whether the file is current, and
+ * it does not trust one that is not.
  */
 extern FoundState ctl_found_state(const char *directory, const CtlPrimary *primary, int node_id);
 
 /*
  * Returns whether all other nodes are to be replicas, in the membership that a stopped server has left in that
- * state directory.  Returns false if the files cannot be read.
+ * state directory.  Returns false if that is not certain.
  */
 extern bool ctl_found_only_replicas(const char *directory);
 
-/* Returns the membership in that state directory.  It has no addresses if none is stored, or can be read. */
+/* Returns the membership in that state directory.  It has no addresses if none is stored. */
 extern FoundMembers ctl_found_members(const char *directory);
 
 /* Returns whether the local data has the primary's system identifier. */

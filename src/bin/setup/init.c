@@ -129,7 +129,7 @@ check_unlogged(const CtlSetup *setup, PGconn *connection)
 static void
 check_unlogged_files(const char *directory, int depth)
 {
-	for (char **name = ctl_directory_list(directory); *name; name++)
+	for (char **name = ctl_directory_list_in_reach(directory); *name; name++)
 	{
 		if (depth > 0)
 			check_unlogged_files(ctl_path(directory, *name), depth - 1);

@@ -35,6 +35,7 @@
 #include "bin/output/result.h"
 #include "bin/output/say.h"
 #include "bin/server/changes.h"
+#include "bin/server/control_file.h"
 #include "bin/server/identity.h"
 #include "bin/server/installation.h"
 #include "bin/server/local.h"
@@ -168,7 +169,7 @@ check_stopped_primary(const Leave *leave)
 {
 	const LeavePrimaryFacts facts = {
 		.is_standby = ctl_local_is_standby(leave->local),
-		.state = ctl_installation_read_control(leave->local, "Database cluster state"),
+		.state = ctl_control_read(leave->local).state,
 		.is_only_voter = ctl_found_only_replicas(leave->state_directory)
 	};
 	LeaveRefusal refusal = ctl_rules_leave_as_primary(&facts);
@@ -229,7 +230,7 @@ remove_state(const char *directory)
 		STATE_DATABASE_NAME, STATE_DATABASE_NAME ".tmp", STATE_REJOINS_NAME "*", STATE_LOCK_NAME, PROBE_FILE_NAME,
 		STATE_NAMES_NAME, STATE_NAMES_NAME ".tmp", STATE_REQUIRE_AUTH_NAME, NULL
 	};
-	int			fd = open(ctl_path(directory, STATE_LOCK_NAME), O_RDONLY | O_CLOEXEC);
+	int			fd = ctl_file_open(ctl_path(directory, STATE_LOCK_NAME), O_RDONLY);
 
 	if (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) != 0)
 		pg_log_warning("state directory \"%s\" is in use, and is not removed", directory);

@@ -203,7 +203,7 @@ gains_group_access(const CtlLocal *local)
 {
 	struct stat found;
 
-	return pg_dir_create_mode == PG_DIR_MODE_GROUP && stat(local->data_directory, &found) == 0 &&
+	return pg_dir_create_mode == PG_DIR_MODE_GROUP && ctl_file_stat(local->data_directory, &found) &&
 		(found.st_mode & S_IXGRP) == 0;
 }
 
@@ -220,7 +220,7 @@ carry_over(const CtlLocal *local, const char *path, bool is_of_tls)
 	const char *bytes;
 	size_t		length;
 
-	if (!path || !ctl_path_below(local->data_directory, path) || stat(path, &found) != 0)
+	if (!path || !ctl_path_below(local->data_directory, path) || !ctl_file_stat(path, &found))
 		return;
 	if (target && !S_ISDIR(found.st_mode) && !ctl_path_below(local->data_directory, target))
 		ctl_plan_link(path, target);
@@ -347,7 +347,8 @@ place_wal(CtlNewData *data, const char *given, const CtlPrimary *primary)
 	const char *obstacle = NULL;
 
 	if (!place && (place = given ? given : ctl_primary_get(primary, "path", "pg_wal")) != NULL)
-		obstacle = !given && !ctl_file_exists(ctl_path_parent(place)) ? "does not exist" : find_obstacle(data, place);
+		obstacle = !given && !ctl_file_is_in_reach(ctl_path_parent(place)) ?
+			"does not exist" : find_obstacle(data, place);
 	if (obstacle && given)
 		pg_fatal("WAL directory \"%s\" %s", place, obstacle);
 	if (obstacle)
@@ -487,7 +488,7 @@ begin(CtlNewData *data)
 	const CtlLocal *local = data->local;
 	struct stat former = {.st_gid = (gid_t) -1};
 
-	if (stat(local->data_directory, &former) != 0)
+	if (!ctl_file_stat(local->data_directory, &former))
 		ctl_steps_on_failure(remove_if_empty, local->data_directory);
 	ctl_steps_on_failure(take_back, data);
 	if (data->former)

@@ -16,7 +16,7 @@
 #include "bin/lib/wait.h"
 #include "bin/lib/word_list.h"
 #include "bin/output/say.h"
-#include "bin/server/installation.h"
+#include "bin/server/control_file.h"
 #include "bin/server/plan.h"
 #include "bin/server/postmaster.h"
 #include "bin/server/superuser.h"
@@ -71,7 +71,7 @@ was_member(const CtlSetup *setup, const FoundMembers *members)
 	int			port;
 
 	return members->own_address && database && ctl_file_exists(ctl_local_node_file(local, NODE_SECRET_FILE)) &&
-		strstr(database, psprintf(" %s", ctl_installation_read_control(local, "Database system identifier"))) &&
+		strstr(database, psprintf(" %s", ctl_control_read(local).system_identifier)) &&
 		(ctl_address_is_local(ctl_address_split(members->own_address, &port)) ||
 		 !ctl_path_below(local->data_directory, local->node_directory));
 }
@@ -203,7 +203,7 @@ describe_private_start(const CtlSetup *setup)
 	CtlLocal	local = *setup->local;
 	const CtlEditor *planned = ctl_local_editor(&local);
 	SimpleStringList options = {0};
-	long		prepared = strtol(ctl_installation_read_control(&local, "max_prepared_xacts setting"), NULL, 10);
+	long		prepared = ctl_control_read(&local).max_prepared_transactions;
 
 	simple_string_list_append(&options, psprintf("--max_prepared_transactions=%ld",
 												 Max(prepared,
@@ -289,7 +289,7 @@ ctl_recovery_replay(const CtlSetup *setup)
 							 "Run the command again to go on.  For another target, first restore the backup again.\n");
 	ctl_file_write(ctl_local_data_file(local, RECOVERY_FILE), "");
 	ctl_postmaster_keep_stopped(local);
-	state = ctl_installation_read_control(local, "Database cluster state");
+	state = ctl_control_read(local).state;
 	if (ctl_rules_lacks_signal(ctl_file_exists(signal_file), state))
 		ctl_file_write(signal_file, "");
 
@@ -369,5 +369,5 @@ ctl_recovery_end(const CtlSetup *setup, CtlRecovery *recovery, PGconn *connectio
 	ctl_file_remove(ctl_local_data_file(local, ARCHIVED_FILE));
 	ctl_file_remove(ctl_local_data_file(local, TIMELINE_FILE));
 	ctl_file_write(ctl_local_data_file(local, RECOVERY_FILE),
-				   psprintf("%s\n", ctl_installation_read_control(local, "Latest checkpoint's TimeLineID")));
+				   psprintf("%u\n", ctl_control_read(local).checkpoint_timeline));
 }

@@ -21,6 +21,7 @@
 #include "bin/output/result.h"
 #include "bin/server/access.h"
 #include "bin/server/changes.h"
+#include "bin/server/control_file.h"
 #include "bin/server/identity.h"
 #include "bin/server/installation.h"
 #include "bin/server/local.h"
@@ -61,7 +62,7 @@ check_lost_inclusion(const CtlLocal *local)
 
 	if (!own || !strstr(own, "pg_leader.node_id") || ctl_identity_node_id(local) >= 0 ||
 		ctl_editor_has_own_file(ctl_local_editor(local)) ||
-		(fd = open(ctl_local_node_file(local, NODE_STATE "/" STATE_LOCK_NAME), O_RDONLY | O_CLOEXEC)) < 0)
+		(fd = ctl_file_open(ctl_local_node_file(local, NODE_STATE "/" STATE_LOCK_NAME), O_RDONLY)) < 0)
 		return;
 	if (flock(fd, LOCK_SH | LOCK_NB) != 0)
 		ctl_fail("this server runs as a node, but its postgresql.conf has lost pg_leader", NULL,
@@ -500,24 +501,25 @@ ctl_setup_check_settings(const CtlSetup *setup, const char *host, bool is_witnes
 bool
 ctl_setup_raise_limits(CtlLocal *local, const CtlPrimary *primary, CtlEditor *editor, const char *path)
 {
-	static const struct
+	const CtlControl control = ctl_control_read(local);
+	const struct
 	{
 		const char *name;
-		const char *label;		/* its label in pg_controldata's output */
+		long		of_wal;
 		int			by_default;
 	}			limits[] = {
-		{"max_connections", "max_connections setting", 100},
-		{"max_worker_processes", "max_worker_processes setting", DEFAULT_WORKERS},
-		{"max_wal_senders", "max_wal_senders setting", DEFAULT_SENDERS},
-		{"max_prepared_transactions", "max_prepared_xacts setting", 0},
-		{"max_locks_per_transaction", "max_locks_per_xact setting", 64}
+		{"max_connections", control.max_connections, 100},
+		{"max_worker_processes", control.max_worker_processes, DEFAULT_WORKERS},
+		{"max_wal_senders", control.max_wal_senders, DEFAULT_SENDERS},
+		{"max_prepared_transactions", control.max_prepared_transactions, 0},
+		{"max_locks_per_transaction", control.max_locks_per_transaction, 64}
 	};
 	bool		is_raised = false;
 
 	for (size_t i = 0; i < lengthof(limits); i++)
 	{
 		long		of_primary = primary ? strtol(ctl_primary_show(primary, limits[i].name), NULL, 10) : 0;
-		long		of_wal = strtol(ctl_installation_read_control(local, limits[i].label), NULL, 10);
+		long		of_wal = limits[i].of_wal;
 		const char *needed = psprintf("%ld", Max(of_primary, of_wal));
 
 		if (ctl_editor_get_integer(editor, limits[i].name, limits[i].by_default) >= Max(of_primary, of_wal))
@@ -680,8 +682,8 @@ plan_secret(const CtlSetup *setup)
 	struct stat of_usual = {0};
 	struct stat of_used = {0};
 
-	(void) stat(usual, &of_usual);
-	(void) stat(used, &of_used);
+	(void) ctl_file_stat(usual, &of_usual);
+	(void) ctl_file_stat(used, &of_used);
 	if (setup->is_update && (of_used.st_ino != of_usual.st_ino || of_used.st_dev != of_usual.st_dev))
 		ctl_plan_link(usual, used);
 	if (!setup->is_update && ctl_file_read_link(usual))

@@ -102,7 +102,7 @@ take_backup_apart(const Upgrade *upgrade, const char *backup)
 
 	if (!file_modes_adjust(backup))
 		pg_fatal("could not set permissions of \"%s\": %m", backup);
-	for (char **oid = ctl_upgrade_tree_list(ctl_path(backup, "pg_tblspc")); *oid; oid++)
+	for (char **oid = ctl_directory_list(ctl_path(backup, "pg_tblspc")); *oid; oid++)
 	{
 		const char *location = ctl_path(links, *oid);
 

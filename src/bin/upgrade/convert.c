@@ -9,6 +9,7 @@
 
 #include <unistd.h>
 
+#include "bin/lib/directory.h"
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
 #include "bin/lib/program.h"
@@ -48,8 +49,9 @@ void
 ctl_upgrade_convert_begin(const Upgrade *upgrade)
 {
 	const CtlLocal *converted = ctl_upgrade_private_server(upgrade, WORK_CONVERTED);
-	int64		segment = ctl_upgrade_control_number(upgrade->local, "Bytes per WAL segment");
-	bool		has_checksums = ctl_upgrade_control_number(upgrade->local, "Data page checksum version") != 0;
+	const CtlControl control = ctl_upgrade_control(upgrade->local);
+	int64		segment = control.segment_bytes;
+	bool		has_checksums = control.checksum_version != 0;
 	const char *const arguments[] = {
 		ctl_installation_program(converted, "initdb"), "--no-sync", "--no-locale", "--auth=trust",
 		"-D", converted->data_directory, "-U", upgrade->owner, "-E", upgrade->encoding,
@@ -97,7 +99,7 @@ report_step(void *path)
 static void
 collect_errors(const char *directory, PQExpBuffer excerpts)
 {
-	for (char **name = ctl_upgrade_tree_list(directory); *name; name++)
+	for (char **name = ctl_directory_list(directory); *name; name++)
 	{
 		const char *path = ctl_path(directory, *name);
 		bool		is_list = pg_str_endswith(*name, ".txt");
@@ -187,8 +189,8 @@ run_pg_upgrade(const Upgrade *upgrade, const CtlLocal *shadow, const CtlLocal *c
 static void
 keep_timeline(const CtlLocal *shadow, const CtlLocal *converted)
 {
-	const char *old_segment = ctl_installation_read_control(shadow, "Latest checkpoint's REDO WAL file");
-	const char *new_segment = ctl_installation_read_control(converted, "Latest checkpoint's REDO WAL file");
+	const char *old_segment = ctl_control_read(shadow).redo_segment;
+	const char *new_segment = ctl_control_read(converted).redo_segment;
 	const char *const arguments[] = {
 		ctl_installation_program(converted, "pg_resetwal"),
 		"-l", psprintf("%.*s%s", TIMELINE_LENGTH, old_segment, new_segment + TIMELINE_LENGTH),
@@ -196,7 +198,7 @@ keep_timeline(const CtlLocal *shadow, const CtlLocal *converted)
 	};
 
 	run(arguments, 0);
-	for (char **name = ctl_upgrade_tree_list(ctl_local_data_file(shadow, "pg_wal")); *name; name++)
+	for (char **name = ctl_directory_list(ctl_local_data_file(shadow, "pg_wal")); *name; name++)
 	{
 		const char *path = ctl_path("pg_wal", *name);
 

@@ -117,7 +117,7 @@ follow_renaming(CtlLocalOptions *options)
 	char	   *path = given ? ctl_path("/", given) : NULL;
 	const char *successor;
 
-	if (!path || (options->cluster && options->directory) || (!options->cluster && ctl_file_exists(given)))
+	if (!path || (options->cluster && options->directory) || (!options->cluster && ctl_file_is_in_reach(make_absolute_path(given))))
 		return;
 	if (options->cluster && path[1 + strspn(path + 1, "0123456789")] == '-')
 		*strchr(path, '-') = '/';
@@ -214,7 +214,7 @@ has_links_into_itself(const CtlLocal *local)
 
 	has_any = wal && (ctl_path_below(local->data_directory, wal) ||
 					  (readlink(ctl_local_data_file(local, "pg_wal"), &first, 1) == 1 && first != '/'));
-	for (char **name = ctl_upgrade_tree_list(links); *name; name++)
+	for (char **name = ctl_directory_list(links); *name; name++)
 		has_any |= ctl_path_below(local->data_directory, ctl_file_read_link(ctl_path(links, *name))) != NULL;
 	return has_any;
 }

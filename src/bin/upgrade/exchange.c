@@ -75,7 +75,7 @@ move_rest(const Upgrade *upgrade, const char *version, bool is_out)
 
 	for (const char *const *entry = ctl_upgrade_entries + 1; *entry; entry++)
 		move_entry(places[!is_out], places[is_out], *entry);
-	for (char **name = ctl_upgrade_tree_list(wal[!is_out]); *name; name++)
+	for (char **name = ctl_directory_list(wal[!is_out]); *name; name++)
 	{
 		if (ctl_upgrade_rules_moves_wal(*name, is_out))
 			move_entry(wal[!is_out], wal[is_out], *name);
@@ -153,7 +153,7 @@ ctl_upgrade_exchange_begin(Upgrade *upgrade)
 	ctl_upgrade_room_reserve(upgrade);
 	ctl_upgrade_tree_sync(links);
 	ctl_upgrade_tree_sync(wal_of(upgrade, WORK_NEW));
-	for (char **name = ctl_upgrade_tree_list(links); *name; name++)
+	for (char **name = ctl_directory_list(links); *name; name++)
 		ctl_upgrade_tree_sync(ctl_path(links, *name));
 	ctl_upgrade_record(upgrade, UPGRADE_LEAVING);
 }

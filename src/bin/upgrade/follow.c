@@ -45,11 +45,12 @@ verify_position(const Upgrade *upgrade)
 {
 	const CtlLocal *local = upgrade->local;
 	const UpgradeRecord *record = &upgrade->record;
+	const CtlControl control = ctl_upgrade_control(local);
 	const UpgradePosition position = {
-		.state = ctl_upgrade_control_text(local, "Database cluster state"),
-		.checkpoint = ctl_upgrade_control_text(local, "Latest checkpoint location"),
-		.timeline = ctl_upgrade_control_number(local, "Latest checkpoint's TimeLineID"),
-		.checksums = ctl_upgrade_control_number(local, "Data page checksum version"),
+		.state = control.state,
+		.checkpoint = ctl_control_checkpoint_text(&control),
+		.timeline = control.checkpoint_timeline,
+		.checksums = control.checksum_version,
 		.has_later_timeline = ctl_upgrade_has_later_timeline(upgrade)
 	};
 	UpgradeMatch match = ctl_upgrade_rules_match(record, &position);

@@ -107,7 +107,7 @@ is_of_placeholder(const char *file)
 	const char *name = strrchr(file, '/') + 1;
 	char	   *main_fork = pnstrdup(file, name - file + strspn(name, "0123456789"));
 	struct stat found;
-	bool		is_so = stat(main_fork, &found) == 0 && S_ISREG(found.st_mode) && (found.st_mode & ACCESSPERMS) == 0;
+	bool		is_so = ctl_file_stat(main_fork, &found) && (found.st_mode & (S_IFMT | ACCESSPERMS)) == S_IFREG;
 
 	pg_free(main_fork);
 	return is_so;
@@ -144,7 +144,7 @@ pack_entry(const Upgrade *upgrade, KitFile *kit, const char *path)
 	else if (S_ISDIR(found.st_mode))
 	{
 		append_line(kit, 'D', path);
-		for (char **entry = ctl_upgrade_tree_list(file); *entry; entry++)
+		for (char **entry = ctl_directory_list(file); *entry; entry++)
 		{
 			if (strcmp(*entry, upgrade->record.old_space) != 0 && strcmp(*entry, "pg_internal.init") != 0)
 				pack_entry(upgrade, kit, ctl_path(path, *entry));

@@ -8,6 +8,7 @@
 #include "postgres_fe.h"
 
 #include "bin/client/extension.h"
+#include "bin/lib/directory.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
 #include "bin/output/say.h"
@@ -87,7 +88,7 @@ verify_archived(const Upgrade *upgrade)
 {
 	const char *statuses = ctl_local_data_file(upgrade->local, "pg_wal/archive_status");
 
-	for (char **name = ctl_upgrade_tree_list(statuses); *name; name++)
+	for (char **name = ctl_directory_list(statuses); *name; name++)
 	{
 		if (pg_str_endswith(*name, ".ready"))
 			ctl_fail(psprintf("file \"%.*s\" is not archived", (int) (strlen(*name) - strlen(".ready")), *name),
@@ -106,13 +107,15 @@ convert_own_data(Upgrade *upgrade)
 	const PGresult *slots;
 	char	  **relations;
 	size_t		count;
+	CtlControl	control;
 
 	ctl_upgrade_stop_server(upgrade);
-	if (strcmp(ctl_upgrade_control_text(local, "Database cluster state"), "shut down") != 0)
+	control = ctl_upgrade_control(local);
+	if (strcmp(control.state, "shut down") != 0)
 		ctl_fail("the server has not stopped cleanly as the primary", NULL, "See its log, and run the command again.");
-	record->system_identifier = ctl_upgrade_control_text(local, "Database system identifier");
-	record->checkpoint = ctl_upgrade_control_text(local, "Latest checkpoint location");
-	record->timeline = ctl_upgrade_control_number(local, "Latest checkpoint's TimeLineID");
+	record->system_identifier = control.system_identifier;
+	record->checkpoint = ctl_control_checkpoint_text(&control);
+	record->timeline = control.checkpoint_timeline;
 	record->maker = upgrade->self->id;
 	if (archives)
 		verify_archived(upgrade);

@@ -10,12 +10,12 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include "bin/lib/directory.h"
 #include "bin/lib/files.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
 #include "bin/output/say.h"
 #include "bin/server/container.h"
-#include "bin/server/installation.h"
 #include "bin/server/postmaster.h"
 #include "bin/upgrade/upgrade.h"
 
@@ -122,20 +122,14 @@ ctl_upgrade_stop_server(Upgrade *upgrade)
 	seal(upgrade);
 }
 
-char *
-ctl_upgrade_control_text(const CtlLocal *server, const char *label)
+CtlControl
+ctl_upgrade_control(const CtlLocal *server)
 {
 	CtlLocal	holder = *server;
 
 	if (ctl_upgrade_is_sealed(server))
 		holder.data_directory = ctl_local_data_file(server, UPGRADE_DIRECTORY);
-	return ctl_installation_read_control(&holder, label);
-}
-
-int64
-ctl_upgrade_control_number(const CtlLocal *server, const char *label)
-{
-	return strtoi64(ctl_upgrade_control_text(server, label), NULL, 10);
+	return ctl_control_read(&holder);
 }
 
 /*
@@ -148,11 +142,10 @@ ctl_upgrade_has_later_timeline(const Upgrade *upgrade)
 	const CtlLocal *local = upgrade->local;
 	const char *joined = ctl_file_read(ctl_local_data_file(local, TIMELINE_FILE), NULL);
 	int64		latest = joined ? strtoi64(joined, NULL, 10) : 0;
-	int64		of_checkpoint = ctl_upgrade_control_number(local, "Latest checkpoint's TimeLineID");
-	int64		of_replay = ctl_upgrade_control_number(local, "Min recovery ending loc's timeline");
+	const CtlControl control = ctl_upgrade_control(local);
 
-	latest = Max(latest, Max(of_checkpoint, of_replay));
-	for (char **name = ctl_upgrade_tree_list(ctl_local_data_file(local, "pg_wal")); *name; name++)
+	latest = Max(latest, Max(control.checkpoint_timeline, control.min_recovery_timeline));
+	for (char **name = ctl_directory_list(ctl_local_data_file(local, "pg_wal")); *name; name++)
 	{
 		int64		of_segment = strspn(*name, "0123456789ABCDEF") != SEGMENT_NAME_LENGTH ? 0 :
 		strtoi64(pnstrdup(*name, TIMELINE_LENGTH), NULL, 16);

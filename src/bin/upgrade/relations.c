@@ -9,6 +9,7 @@
 
 #include <unistd.h>
 
+#include "bin/lib/directory.h"
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
 #include "bin/server/superuser.h"
@@ -112,7 +113,7 @@ link_directory(const Upgrade *upgrade, const char *directory, char *const *relat
 	const char *target = ctl_upgrade_new_file(upgrade, directory);
 	size_t		found = 0;
 
-	for (char **name = ctl_upgrade_tree_list(source); *name; name++)
+	for (char **name = ctl_directory_list(source); *name; name++)
 	{
 		char	   *path = ctl_path(directory, *name);
 		char	   *from = ctl_path(source, *name);

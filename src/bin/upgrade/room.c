@@ -33,7 +33,7 @@
 static int64
 segment_bytes(const Upgrade *upgrade)
 {
-	return ctl_upgrade_control_number(upgrade->local, "Bytes per WAL segment");
+	return ctl_upgrade_control(upgrade->local).segment_bytes;
 }
 
 /* Returns the real path of pg_wal if that is on another volume than the data directory, or else NULL. */
@@ -44,7 +44,8 @@ separate_wal(const Upgrade *upgrade)
 	struct stat data;
 	struct stat wal;
 
-	if (stat(upgrade->local->data_directory, &data) != 0 || stat(path, &wal) != 0 || data.st_dev == wal.st_dev)
+	if (!ctl_file_stat(upgrade->local->data_directory, &data) || !ctl_file_stat(path, &wal) ||
+		data.st_dev == wal.st_dev)
 		return NULL;
 	return ctl_path_resolve(path);
 }

@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "bin/lib/directory.h"
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
@@ -81,7 +82,7 @@ copy_entry(const Upgrade *upgrade, const char *path, ShadowMode mode)
 	{
 		if (mode != SHADOW_MEASURE)
 			ctl_upgrade_tree_make(to);
-		for (char **name = ctl_upgrade_tree_list(from); *name; name++)
+		for (char **name = ctl_directory_list(from); *name; name++)
 		{
 			bool		is_temporary = (**name == 't' && isdigit((unsigned char) (*name)[1])) ||
 			strncmp(*name, "pgsql_tmp", strlen("pgsql_tmp")) == 0 || strcmp(*name, "pg_internal.init") == 0;
@@ -109,14 +110,14 @@ static int64
 copy_database(const Upgrade *upgrade, ShadowMode mode)
 {
 	const char *own_space = psprintf("PG_" INT64_FORMAT "_%s", upgrade->record.old_version,
-									 ctl_upgrade_control_text(upgrade->local, "Catalog version number"));
+									 ctl_upgrade_control(upgrade->local).catalog_version);
 	int64		bytes = 0;
 
 	for (size_t i = 0; i < lengthof(empty) && mode != SHADOW_MEASURE; i++)
 		ctl_upgrade_tree_make(in_shadow(upgrade, empty[i]));
 	for (size_t i = 0; i < lengthof(copied); i++)
 		bytes += copy_entry(upgrade, copied[i], mode);
-	for (char **name = ctl_upgrade_tree_list(ctl_local_data_file(upgrade->local, "pg_tblspc")); *name; name++)
+	for (char **name = ctl_directory_list(ctl_local_data_file(upgrade->local, "pg_tblspc")); *name; name++)
 	{
 		const char *place = ctl_upgrade_path(upgrade, psprintf(WORK_SCRATCH "/tablespaces/%s", *name));
 
@@ -140,7 +141,7 @@ copy_wal(const Upgrade *upgrade, const char *first, const char *last, bool links
 {
 	int			count = 0;
 
-	for (char **name = ctl_upgrade_tree_list(ctl_local_data_file(upgrade->local, "pg_wal")); *name; name++)
+	for (char **name = ctl_directory_list(ctl_local_data_file(upgrade->local, "pg_wal")); *name; name++)
 	{
 		const char *path = ctl_path("pg_wal", *name);
 		const char *from = ctl_local_data_file(upgrade->local, path);
@@ -166,11 +167,11 @@ ctl_upgrade_shadow_size(const Upgrade *upgrade)
 void
 ctl_upgrade_shadow_stopped(const Upgrade *upgrade)
 {
-	bool		has_slots = ctl_upgrade_tree_list(ctl_local_data_file(upgrade->local, "pg_replslot"))[0] != NULL;
+	bool		has_slots = ctl_directory_list(ctl_local_data_file(upgrade->local, "pg_replslot"))[0] != NULL;
 
 	(void) copy_database(upgrade, SHADOW_STOPPED);
 	(void) copy_entry(upgrade, "pg_replslot", SHADOW_STOPPED);
-	copy_wal(upgrade, ctl_upgrade_control_text(upgrade->local, "Latest checkpoint's REDO WAL file"), NULL,
+	copy_wal(upgrade, ctl_upgrade_control(upgrade->local).redo_segment, NULL,
 			 has_slots);
 	ctl_upgrade_private_configure(upgrade, ctl_upgrade_private_server(upgrade, WORK_SHADOW));
 }

@@ -11,6 +11,7 @@
  */
 #include "postgres_fe.h"
 
+#include "bin/lib/directory.h"
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
@@ -120,7 +121,7 @@ ctl_upgrade_slots_take(const Upgrade *upgrade)
 	PGconn	   *connection;
 	PGresult   *slots;
 
-	if (!ctl_upgrade_tree_list(directory)[0])
+	if (!ctl_directory_list(directory)[0])
 		return NULL;
 	postmaster = ctl_upgrade_private_start(upgrade, shadow);
 	connection = ctl_upgrade_private_connect(upgrade, "postgres");
@@ -163,7 +164,7 @@ ctl_upgrade_slots_select(const Upgrade *upgrade)
 {
 	const char *directory = ctl_upgrade_new_file(upgrade, "pg_replslot");
 
-	for (char **name = ctl_upgrade_tree_list(directory); *name; name++)
+	for (char **name = ctl_directory_list(directory); *name; name++)
 	{
 		const char *path = psprintf("pg_replslot/%s/" SLOT_LABEL_FILE, *name);
 		const char *label = ctl_file_read(ctl_local_data_file(upgrade->local, path), NULL);

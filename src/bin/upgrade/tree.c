@@ -12,23 +12,11 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "bin/lib/directory.h"
 #include "bin/lib/steps.h"
 #include "bin/upgrade/upgrade.h"
 #include "common/file_perm.h"
 
 #define COPY_BYTES	(128 * 1024)
-
-char	  **
-ctl_upgrade_tree_list(const char *directory)
-{
-	char	  **names = ctl_directory_list(directory);
-	int			state = names[0] ? 1 : pg_check_dir(directory);
-
-	if (state < 0 || state > 1)
-		pg_fatal("could not read directory \"%s\": %m", directory);
-	return names;
-}
 
 void
 ctl_upgrade_tree_make(const char *directory)

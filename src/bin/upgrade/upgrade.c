@@ -347,6 +347,8 @@ observe_primary(Upgrade *upgrade)
 static void
 prepare(Upgrade *upgrade)
 {
+	CtlControl	control;
+
 	CtlWait		wait;
 	bool		has_rehearsed = false;
 	bool		was_streaming = false;
@@ -359,8 +361,9 @@ prepare(Upgrade *upgrade)
 		ctl_upgrade_unseal(upgrade);
 	}
 	ctl_upgrade_verify_layout(upgrade);
-	upgrade->record.system_identifier = ctl_installation_read_control(upgrade->local, "Database system identifier");
-	upgrade->record.checksums = ctl_upgrade_control_number(upgrade->local, "Data page checksum version");
+	control = ctl_control_read(upgrade->local);
+	upgrade->record.system_identifier = control.system_identifier;
+	upgrade->record.checksums = control.checksum_version;
 	ctl_changes_begin(upgrade->local, "upgrade");
 	ctl_steps_set_unfinished(BOTH_WAYS "\n");
 	ctl_upgrade_record(upgrade, UPGRADE_PREPARING);

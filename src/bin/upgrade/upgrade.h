@@ -11,6 +11,7 @@
 #define CTL_UPGRADE_H
 
 #include "bin/lib/wait.h"
+#include "bin/server/control_file.h"
 #include "bin/server/local.h"
 
 #define NEW_VERSION		PG_MAJORVERSION_NUM
@@ -289,9 +290,6 @@ extern bool ctl_upgrade_discard(const char *path);
 
 /* upgrade/tree.c: many files at once.  Nothing is durable before ctl_upgrade_tree_sync(). */
 
-/* Like ctl_directory_list(), but fails if the directory exists and cannot be read. */
-extern char **ctl_upgrade_tree_list(const char *directory);
-
 /* These create a directory, which may exist already, and a symbolic link. */
 extern void ctl_upgrade_tree_make(const char *directory);
 extern void ctl_upgrade_tree_symlink(const char *target, const char *path);
@@ -338,9 +336,8 @@ extern bool ctl_upgrade_is_sealed(const CtlLocal *server);
 /* Allows a server to start again.  Does nothing unless the database is sealed. */
 extern void ctl_upgrade_unseal(const Upgrade *upgrade);
 
-/* Like ctl_installation_read_control(), but also for a sealed database.  The second is for a decimal number. */
-extern char *ctl_upgrade_control_text(const CtlLocal *server, const char *label);
-extern int64 ctl_upgrade_control_number(const CtlLocal *server, const char *label);
+/* Like ctl_control_read(), but also for a sealed database. */
+extern CtlControl ctl_upgrade_control(const CtlLocal *server);
 
 /* Returns whether the data that is in place has any WAL of a later timeline than the kit's. */
 extern bool ctl_upgrade_has_later_timeline(const Upgrade *upgrade);

@@ -16,7 +16,6 @@
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
 #include "bin/output/say.h"
-#include "bin/server/installation.h"
 #include "bin/server/postmaster.h"
 #include "bin/server/trial.h"
 #include "bin/setup/held_wal.h"
@@ -107,7 +106,7 @@ ctl_upgrade_verify_layout(Upgrade *upgrade)
 	}
 	refuse_read_only(ctl_local_data_file(local, "pg_wal"));
 	refuse_read_only(ctl_local_data_file(local, "pg_wal/archive_status"));
-	for (char **name = ctl_upgrade_tree_list(links); *name; name++)
+	for (char **name = ctl_directory_list(links); *name; name++)
 		verify_tablespace(local, ctl_path(links, *name));
 
 	/* The directories of the old version are moved and deleted as a whole. */
@@ -128,7 +127,7 @@ ctl_upgrade_verify_layout(Upgrade *upgrade)
 static char *
 space_of(const CtlLocal *server)
 {
-	return psprintf("PG_%d_%s", server->version, ctl_installation_read_control(server, "Catalog version number"));
+	return psprintf("PG_%d_%s", server->version, ctl_control_read(server).catalog_version);
 }
 
 /*
@@ -178,7 +177,7 @@ verify_spaces(Upgrade *upgrade, const CtlLocal *converted)
 	const char *new_space = space_of(converted);
 
 	verify_hard_links(ctl_upgrade_path(upgrade, WORK_SCRATCH));
-	for (char **name = ctl_upgrade_tree_list(links); *name; name++)
+	for (char **name = ctl_directory_list(links); *name; name++)
 	{
 		const char *place = ctl_file_read_link(ctl_path(links, *name));
 
@@ -295,7 +294,7 @@ verify_archive(const Upgrade *upgrade)
 
 	if (ctl_sql_equals(ctl_sql(upgrade->self->connection, "SHOW archive_mode", NULL), "archive_mode", "off"))
 		return;
-	for (char **name = ctl_upgrade_tree_list(statuses); *name; name++)
+	for (char **name = ctl_directory_list(statuses); *name; name++)
 	{
 		const char *path = ctl_path(statuses, *name);
 

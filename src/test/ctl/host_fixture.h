@@ -26,6 +26,7 @@
  *	configure LINE					adds a line to postgresql.conf
  *	write control file of database SYSTEM_IDENTIFIER
  *	write state of cluster ID, node ID[, roles ROLE ...]	with the wanted role of each member, from node 0 on
+ *	damage PATH at byte OFFSET		changes one bit of a file
  *	wait SECONDS s					advances the clock
  *
  * These direct the stand-ins, as do the steps for queries in sql_fixture.h.  A later one overrides an earlier one.

@@ -22,9 +22,9 @@
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
 #include "bin/server/installation.h"
+#include "bin/server/stored_state.h"
 #include "bin/server/trial.h"
 #include "bin/setup/commands.h"
-#include "common/member_layout.h"
 
 #define RUNNING			"create data/postmaster.pid"
 #define STOPPED			"remove data/postmaster.pid"
@@ -111,8 +111,8 @@ write_bytes(const char *path, const void *bytes, size_t length, int flags)
 	close(fd);
 }
 
-/* Returns the stored number of the first role in a list of words, and advances the list. */
-static char
+/* Returns the first role in a list of words, and advances the list. */
+static RaftNodeRole
 take_role(const char **list)
 {
 	static const char *const names[] = {"removed", "replica", "witness", "voter"};
@@ -122,41 +122,73 @@ take_role(const char **list)
 		assert_true(++role < lengthof(names));
 	*list += strlen(names[role]);
 	*list += strspn(*list, " ");
-	return (char) role;
+	return (RaftNodeRole) role;
+}
+
+/* Writes a member list with these wanted roles, and lets the record name it. */
+static void
+write_members(StateRecord *record, const char *roles)
+{
+	const char *present = fact("present roles", NULL);
+	MemberList	list = {.membership = {.cluster_id = record->fingerprint,.min_copies = 1,.stamp.version = 1}};
+	uint8		bytes[MEMBER_LIST_MAX_SIZE];
+	size_t		length;
+
+	while (*roles != '\0')
+	{
+		int			id = list.membership.count++;
+		RaftMember *member = &list.membership.members[id];
+
+		member->wanted = take_role(&roles);
+		member->role = present ? take_role(&present) : member->wanted;
+		if (member->role == RAFT_NODE_VOTER)
+			list.membership.stamp.author = id;
+		list.addresses[id].port = 5433;
+		sprintf(list.addresses[id].host, "h%d", id);
+	}
+	length = member_list_encode(&list, bytes);
+	record->node_count = list.membership.count;
+	record->durable.membership = list.membership;
+	record->list.number = (int) strtol(fact("list number", "0"), NULL, 10);
+	record->list.checksum = member_list_checksum(bytes, length);
+	write_bytes(psprintf("node/state/" STATE_MEMBERS_PREFIX "%d", record->list.number), bytes, length, O_TRUNC);
 }
 
 /*
- * The first record of the file is an older one, of another cluster.  The facts "fixed list", "present roles" and
- * "list number" apply if they precede the step.
+ * The first record of the file is an older one.  With a member list, it is of another cluster, unless the fact
+ * "mirrored state" holds.  That fact, "fixed list", "present roles" and "list number" apply if they precede the step.
  */
 static void
 write_state(const char *text)
 {
-	char		file[2 * STATE_SLOT_SPACING] = {[STATE_AT_GENERATION] = 1};
-	char	   *record = file + STATE_SLOT_SPACING;
-	char		list[256] = "";
-	char	   *member = list + MEMBER_LIST_HEADER_SIZE;
-	const char *present = fact("present roles", NULL);
-	const char *roles = behind(text, ", roles ");
+	uint8		file[STATE_FILE_SIZE] = {0};
+	StateRecord record = {
+		.fingerprint = strtou64(text, NULL, 10),
+		.node_id = (int) strtol(behind(text, ", node "), NULL, 10),
+		.node_count = (int) strtol(fact("fixed list", "0"), NULL, 10),
+		.durable = {.generation = 2,.vote = RAFT_VOTE_NONE,.standing = RAFT_MEMBER}
+	};
 
-	record[STATE_AT_GENERATION] = 2;
-	record[STATE_AT_CLUSTER_ID] = (char) strtol(text, NULL, 10);
-	record[STATE_AT_NODE_ID] = (char) strtol(behind(text, ", node "), NULL, 10);
-	record[STATE_AT_STAMP_VERSION] = !holds("fixed list");
-	record[STATE_AT_NODE_COUNT] = (char) strtol(fact("fixed list", "0"), NULL, 10);
-	record[STATE_AT_LIST_NUMBER] = (char) strtol(fact("list number", "0"), NULL, 10);
-	for (; *roles != '\0'; member += MEMBER_FIXED_SIZE + 2)
-	{
-		member[MEMBER_AT_WANTED_ROLE] = take_role(&roles);
-		member[MEMBER_AT_ROLE] = present ? take_role(&present) : member[MEMBER_AT_WANTED_ROLE];
-		member[MEMBER_AT_PORT] = 5433 % 256;
-		member[MEMBER_AT_PORT + 1] = 5433 / 256;
-		member[MEMBER_AT_HOST_LENGTH] = 2;
-		sprintf(member + MEMBER_FIXED_SIZE, "h%d", list[MEMBER_LIST_AT_COUNT]++);
-	}
+	if (!holds("fixed list"))
+		write_members(&record, behind(text, ", roles "));
+	assert_true(state_record_is_valid(&record));
+	state_record_encode(&record, file + STATE_SLOT_SPACING);
+	record.durable.generation = 1;
+	if (!holds("fixed list") && !holds("mirrored state"))
+		record.fingerprint = 99;
+	state_record_encode(&record, file);
 	write_bytes("node/state/" STATE_FILE_NAME, file, sizeof(file), O_TRUNC);
-	write_bytes(psprintf("node/state/" STATE_MEMBERS_PREFIX "%d", record[STATE_AT_LIST_NUMBER]),
-				list, member - list, O_TRUNC);
+}
+
+static void
+damage_byte(const char *path, size_t offset)
+{
+	size_t		length = 0;
+	char	   *bytes = ctl_file_read(on_host(path), &length);
+
+	assert_true(offset < length);
+	bytes[offset] ^= 2;
+	write_bytes(path, bytes, length, O_TRUNC);
 }
 
 static void
@@ -205,6 +237,8 @@ take_step(const char *given)
 		write_control_file(strtou64(rest, NULL, 10));
 	else if ((rest = after(step, "write state of cluster ")) != NULL)
 		write_state(rest);
+	else if ((rest = after(step, "damage ")) != NULL)
+		damage_byte(up_to(rest, " at byte "), strtoul(behind(rest, " at byte "), NULL, 10));
 	else if ((rest = after(step, "wait ")) != NULL)
 		now_us += strtol(rest, NULL, 10) * INT64CONST(1000000);
 	else if (!isalnum((unsigned char) step[0]) && !after(step, "--") && !strchr("?&", step[0]))

@@ -57,15 +57,24 @@ ctl_installation_program(const CtlLocal *local, const char *name)
 	return pg_strdup(name);
 }
 
-char *
-ctl_installation_read_control(const CtlLocal *local, const char *label)
+/* Each line of the output is a fact.  A read is the event "control file", which is not printed. */
+bool
+ctl_installation_run_controldata(const CtlLocal *local, char **output)
 {
-	char	   *value = pg_strdup(fact(label, "0"));
+	static const char *const labels[] = {
+		"Database system identifier", "Catalog version number", "Database cluster state", "Bytes per WAL segment",
+		"Data page checksum version", "Latest checkpoint location", "Latest checkpoint's TimeLineID",
+		"Latest checkpoint's REDO WAL file", "Latest checkpoint's NextOID", "Minimum recovery ending location",
+		"Min recovery ending loc's timeline", "max_connections setting", "max_worker_processes setting",
+		"max_wal_senders setting", "max_prepared_xacts setting", "max_locks_per_xact setting"
+	};
 
-	if (holds("damaged control file"))
-		pg_fatal("could not read the control file");
-	take_steps_at(label);
-	return value;
+	*output = pg_strdup(holds("damaged control file") ? "WARNING: Calculated CRC checksum does not match" : "");
+	for (int i = 0; i < lengthof(labels); i++)
+		*output = psprintf("%s\nOther %s: x\n%s:  %s", *output, labels[i], labels[i],
+						   fact(labels[i], strstr(labels[i], "location") ? "0/0" : "0"));
+	take_steps_at("control file");
+	return true;
 }
 
 void

@@ -12,6 +12,7 @@
 #define REAL_TRIAL
 
 #include "bin/lib/program.h"
+#include "bin/server/control_file.h"
 #include "bin/server/plan.h"
 #include "common/shared_config.h"
 #include "host_fixture.h"
@@ -327,7 +328,7 @@ find_programs(Ctl *ctl)
 	ctl_installation_find(local, (int) strtol(fact("version", "15"), NULL, 10));
 	printf("<%s>", within_host(local->bin_directory));
 	if (holds("output"))
-		printf("<%s>", ctl_installation_read_control(local, "Label"));
+		printf("<%s>", ctl_control_read(local).state);
 	return CTL_YES;
 }
 
@@ -345,12 +346,11 @@ test_programs_have_to_be_of_the_version(void **state)
 			 "refused: *could not find the programs of PostgreSQL 16", "version=16"),
 		CASE("row 48",
 			 "refused: *pg_leader is not installed", "remove bin/pg_leaderctl"),
-		CASE("row 49",
-			 "done: *<a b>", "output=\nOther Label: c\nLabel:  a b\n"),
-		CASE("row 50",
-			 "refused: *could not read the control file", "output=\nOther Label: c\n"),
-		CASE("row 51",
-			 "refused: *could not read the control file", "output=\nLabel: a\n", "pg_controldata fails")
+		CASE("a control file for which pg_controldata leaves a line out is refused",
+			 "refused: *could not read the control file*does not show", "output=\nDatabase cluster state: shut down\n"),
+		CASE("a failure of pg_controldata is passed on",
+			 "refused: *could not read the control file*Input/output error", "output=Input/output error",
+			 "pg_controldata fails")
 	};
 
 	RUN_CASES(find_programs, server, NULL, cases);

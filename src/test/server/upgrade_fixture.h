@@ -61,6 +61,7 @@ static bool lacks_fallocate(void);
 #include "bin/lib/path.c"
 #include "bin/lib/steps.c"
 #include "bin/lib/wait.c"
+#include "bin/server/control_file.c"
 
 /* A write may take fewer bytes than it is given. */
 #define write(fd, bytes, length)	(is_broken(fd, "write") ? -1 : write(fd, bytes, Min(length, 50000)))
@@ -637,6 +638,9 @@ put_control(const char *directory, int version)
 				 "Database cluster state:in production\nData page checksum version:1\n"
 				 "Bytes per WAL segment:1048576\nLatest checkpoint location:0/300028\n"
 				 "Latest checkpoint's TimeLineID:4\nMin recovery ending loc's timeline:0\n"
+				 "Minimum recovery ending location:0/0\nLatest checkpoint's NextOID:16384\n"
+				 "max_connections setting:100\nmax_worker_processes setting:8\nmax_wal_senders setting:10\n"
+				 "max_prepared_xacts setting:0\nmax_locks_per_xact setting:64\n"
 				 "Latest checkpoint's REDO WAL file:%s\n",
 				 version, version == 15 ? 1 : 2, version, version == 15 ? OLD_SEGMENT : "000000010000000000000005"));
 }
@@ -781,17 +785,19 @@ supervise(void)
 	world->is_stopping = false;
 }
 
-char *
-ctl_installation_read_control(const CtlLocal *local, const char *label)
+/* While a server can run on the data, the checkpoint is one that will not be the last. */
+bool
+ctl_installation_run_controldata(const CtlLocal *local, char **output)
 {
 	const char *path = ctl_local_data_file(local, CTL_CONTROL_FILE);
 	const char *version = value_in(path, "Version:");
 
 	if (!version || strcmp(version, local->bin_directory) != 0)
 		pg_fatal("could not read the control file in \"%s\"", local->data_directory);
-	if (strcmp(label, "Latest checkpoint location") == 0)
-		demand_seal(path);
-	return value_in(path, psprintf("%s:", label));
+	*output = psprintf("\n%s", ctl_file_read(path, NULL));
+	if (world->servers[world->self].version != 0 || ctl_file_exists(in_data("global")))
+		*output = psprintf("\nLatest checkpoint location:0/28%s", *output);
+	return true;
 }
 
 /* ----------
