@@ -5,6 +5,7 @@
 use strict;
 use warnings;
 
+use File::Find;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
@@ -63,6 +64,23 @@ sub wait_for_replicas
 sub rows_at
 {
 	return $database->value(shift, 'SELECT count(*) FROM written');
+}
+
+# Returns the files of pg_leader's that a node has, except for those that "leave" keeps by common/own_files.c.
+sub unkept_files
+{
+	my ($id) = @_;
+	my $kept = qr/^(pg_leader\.saved|(pg_leader|pgsql_tmp)\.unarchived)$/;
+	my @found = grep { !/^(\.\.?|data_directory|pgpass|server\.log)$/ }
+	  slurp_dir(data($id) . '.pg_leader');
+
+	find(
+		sub {
+			return $File::Find::prune = 1 if /$kept/;
+			push @found, $File::Find::name if /pg_leader|^pgsql_tmp\./;
+		},
+		data($id) . '/.');
+	return "@found";
 }
 
 $database->ask_primary('INSERT INTO written SELECT generate_series(1, 100)');
@@ -163,10 +181,21 @@ $primary = $database->wait_until_healthy;
 
 # --- The primary leaves first
 
+# A failover and a rewind make most of the files that a node can have.
 my $former = $primary;
+my $from   = $database->log_size($former);
+$database->let_diverge($former);
+$database->rejoin($former);
+$database->wait_for_log($former, qr/Rewinding its data took/, $from);
+
+$former = $database->wait_until_healthy;
 $primary = $database->let_diverge($former);
 ($standby) = grep { $_ != $primary && $_ != $former } $database->ids;
 $database->wait_for_standbys($primary);
+
+$database->wait_for(
+	sub { -e data($standby) . '/pg_wal/pgsql_tmp.pg_leader_spare' },
+	'a spare WAL segment');
 
 my $version = $database->status($primary)->{membership_version};
 answers(
@@ -237,8 +266,7 @@ foreach my $id ($database->ids)
 		),
 		($id == $primary ? 'f' : 't') . '||0',
 		"node $id is a plain " . ($id == $primary ? 'primary' : 'standby'));
-	is_deeply([ grep { /^pg_leader(?!\.saved)/ } slurp_dir(data($id)) ],
-		[], 'without files of pg_leader');
+	is(unkept_files($id), '', 'without files of pg_leader');
 }
 answers($primary, ['leave'], 0, qr/nothing to do/, 'leave can be repeated');
 answers($primary, [qw(leave --json)], 0, qr/"changed":false/,

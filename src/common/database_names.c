@@ -10,6 +10,7 @@
 #include <fnmatch.h>
 
 #include "common/database_names.h"
+#include "common/own_files.h"
 #include "common/server_files.h"
 
 /* Parts of patterns.  A range such as A-F would depend on the locale. */
@@ -40,12 +41,11 @@ static const KnownName known_names[] = {
 	{PART_TEMPORARY, PART_SCRATCH, "pgsql_tmp[0123456789]*"},
 	{PART_TABLESPACES, PART_LOCATION, NUMBER UNFINISHED},
 	{PART_LOCATION, PART_DATABASES, "PG_" NUMBER "?(." NUMBER ")_" NUMBER},
-	{PART_LOCATION, PART_SCRATCH, "pg_leader.copy"},
+	{PART_LOCATION, PART_SCRATCH, REJOIN_COPY},
 	{PART_NUMBERED, PART_FILE, HEX4 "*(" HEX ")"},
 	{PART_MULTIXACT, PART_NUMBERED, "@(members|offsets)"},
 	{PART_LOGICAL, PART_DECODING, "@(mappings|snapshots)"},
 	{PART_LOGICAL, PART_FILE, "replorigin_checkpoint" UNFINISHED},
-	{PART_LOGICAL, PART_FILE, "pg_leader_@(slots|primaries|pauses|servers|recovery)" UNFINISHED},
 	{PART_DECODING, PART_FILE, "@(map-+([[:xdigit:]_-])|+(" HEX "|-).snap?(." NUMBER "))" UNFINISHED},
 	{PART_SLOTS, PART_SLOT, "+([abcdefghijklmnopqrstuvwxyz0123456789_])" UNFINISHED},
 	{PART_SLOT, PART_FILE, "@(state|" SLOT_LABEL_FILE "|xid-*.spill)" UNFINISHED},
@@ -55,8 +55,8 @@ static const KnownName known_names[] = {
 	{PART_STATISTICS, PART_FILE, "@(*.stat" UNFINISHED "|pgstat.tmp)"},
 
 	{PART_WAL, PART_FILE, WAL_FILE},
-	{PART_WAL, PART_FILE, "@(xlogtemp." NUMBER "|RECOVERY@(XLOG|HISTORY)?(.*)|pg_leader.found*)"},
-	{PART_WAL, PART_SCRATCH, "pg_leader.copy"},
+	{PART_WAL, PART_FILE, "@(xlogtemp." NUMBER "|RECOVERY@(XLOG|HISTORY)?(.*))"},
+	{PART_WAL, PART_SCRATCH, REJOIN_COPY},
 	{PART_WAL, PART_ARCHIVE_STATUS, "archive_status"},
 	{PART_WAL, PART_SUMMARIES, "summaries"},
 	{PART_ARCHIVE_STATUS, PART_FILE, WAL_FILE ".@(ready|done)" UNFINISHED},
@@ -72,12 +72,60 @@ static const KnownName known_names[] = {
 	{PART_DATA_DIRECTORY, PART_SLOTS, "pg_replslot"},
 	{PART_DATA_DIRECTORY, PART_SNAPSHOTS, "pg_snapshots"},
 	{PART_DATA_DIRECTORY, PART_STATISTICS, "pg_stat"},
-	{PART_DATA_DIRECTORY, PART_FILE, "@(backup_label|tablespace_map|" TIMELINE_FILE "|" OWNER_FILE ")"},
+	{PART_DATA_DIRECTORY, PART_FILE, "@(backup_label|tablespace_map)"},
 	{PART_DATA_DIRECTORY, PART_OF_SERVER, "@(PG_VERSION|pg_@(dynshmem|notify|stat_tmp)|postmaster.@(pid|opts))"},
 	{PART_DATA_DIRECTORY, PART_OF_SERVER, "@(@(backup_label|tablespace_map).old|backup_manifest?(.tmp))"},
 	{PART_DATA_DIRECTORY, PART_OF_SERVER, "@(standby.signal|recovery.@(signal|conf|done)*|pg_leader?(.*))"},
 	{PART_DATA_DIRECTORY, PART_OF_SERVER, "@(current_logfiles|patroni.dynamic.json|lost+found)"},
 };
+
+/* PostgreSQL's entries of the data directory that make up the database, besides pg_wal. */
+static const char *const entries[] = {
+	"global", "base", "pg_commit_ts", "pg_logical", "pg_multixact", "pg_replslot", "pg_serial", "pg_snapshots",
+	"pg_stat", "pg_subtrans", "pg_tblspc", "pg_twophase", "pg_xact", "backup_label", "tablespace_map"
+};
+
+/* Fills "list" with those entries, and with pg_leader's files of that fate.  Returns the place behind them. */
+static const char **
+list_entries(const char **list, int fate)
+{
+	for (size_t i = 0; i < lengthof(entries); i++)
+		*list++ = entries[i];
+	for (const OwnFile *file = own_files; file->path != NULL; file++)
+	{
+		if ((file->fates & fate) != 0)
+			*list++ = file->path;
+	}
+	return list;
+}
+
+const char *const *
+database_names_of_clone(void)
+{
+	static const char *list[lengthof(entries) + OWN_FILES_MAX];
+
+	(void) list_entries(list, CLONE_REPLACES);
+	return list;
+}
+
+const char *const *
+database_names_of_version(void)
+{
+	static const char *list[lengthof(entries) + OWN_FILES_MAX + 1];
+
+	*list_entries(list, UPGRADE_REPLACES) = "postmaster.opts";
+	return list;
+}
+
+/* Returns whether an entry of a subdirectory of the data directory is one of pg_leader's own files. */
+static bool
+is_own_file(const char *directory, const char *name)
+{
+	char		path[MAXPGPATH];
+
+	snprintf(path, sizeof(path), "%s/%s", directory, name);
+	return own_files_find(IN_DATA_DIRECTORY, path) != NULL;
+}
 
 /* Skips "prefix" and a number behind it.  Returns false, and skips nothing, if the name does not go on so. */
 static bool
@@ -120,6 +168,8 @@ database_names_classify(DatabasePart parent, const char *name)
 		return PART_FOREIGN;
 	if ((parent == PART_DATABASE || parent == PART_GLOBAL) && is_relation(name))
 		return PART_FILE;
+	if (parent == PART_DATA_DIRECTORY && own_files_has_fate(IN_DATA_DIRECTORY, name, CLONE_REPLACES))
+		return PART_FILE;
 	for (size_t i = 0; i < lengthof(known_names); i++)
 	{
 		if (known_names[i].parent == parent && fnmatch(known_names[i].pattern, name, FNM_EXTMATCH) == 0)
@@ -131,5 +181,10 @@ database_names_classify(DatabasePart parent, const char *name)
 		return PART_FOREIGN;
 	if (strncmp(name, "pgsql_tmp.", strlen("pgsql_tmp.")) == 0)
 		return PART_SCRATCH;
-	return strcmp(name, PROBE_FILE_NAME) == 0 ? PART_FILE : PART_FOREIGN;
+	if (strcmp(name, PROBE_FILE_NAME) == 0)
+		return PART_FILE;
+
+	if (parent == PART_LOGICAL && is_own_file("pg_logical", name))
+		return PART_FILE;
+	return parent == PART_WAL && is_own_file("pg_wal", name) ? PART_FILE : PART_FOREIGN;
 }

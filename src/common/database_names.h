@@ -51,4 +51,11 @@ typedef enum DatabasePart
 /* Returns what an entry of that name is, in a directory that is "parent". */
 extern DatabasePart database_names_classify(DatabasePart parent, const char *name);
 
+/*
+ * These return the entries of a data directory that a clone replaces, and those that a major upgrade exchanges, besides
+ * the contents of pg_wal.  "global" is the first, and NULL the last.
+ */
+extern const char *const *database_names_of_clone(void);
+extern const char *const *database_names_of_version(void);
+
 #endif							/* PG_LEADER_DATABASE_NAMES_H */

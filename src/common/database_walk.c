@@ -308,7 +308,7 @@ walk_host_files(const Walk *walk, const char *directory, bool is_data_directory)
 static char *
 walk_database(const Walk *walk, const char *directory)
 {
-	static const char *const names[] = {"global", DATABASE_FILES};
+	const char *const *names = database_names_of_clone();
 	const char *wal = join_path(directory, "pg_wal");
 	char	   *finding = check_writable(walk, wal);
 
@@ -316,7 +316,7 @@ walk_database(const Walk *walk, const char *directory)
 		finding = check_writable(walk, join_path(directory, "global"));
 	if (finding == NULL)
 		finding = walk_entries(walk, wal, PART_WAL, ODD_BESIDE);
-	for (size_t i = 0; i < lengthof(names) && finding == NULL; i++)
+	for (size_t i = 0; names[i] != NULL && finding == NULL; i++)
 		finding = walk_part(walk, join_path(directory, names[i]),
 							database_names_classify(PART_DATA_DIRECTORY, names[i]));
 	if (finding == NULL && (walk->wanted & ODD_HOST_VOLUME) != 0)

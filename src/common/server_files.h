@@ -4,7 +4,7 @@
  *		The files that the server keeps, and that pg_leaderctl reads, writes or removes.
  *
  * All of these names and sentinels are stored, so none may change.  The module that writes
- * a file describes its contents.
+ * a file describes its contents, and own_files.c says what becomes of it.
  *
  *-------------------------------------------------------------------------
  */
@@ -26,13 +26,7 @@
 /* An empty file of that kind, by which "pg_leaderctl upgrade" asks for the planner's statistics. */
 #define UNANALYZED_FILE			"pg_stat/pg_leader_unanalyzed.stat"
 
-/*
- * DATABASE_FILES lists what a clone replaces in the data directory, besides "global" and pg_wal.
- * EMPTIED_DIRECTORIES lists the directories that PostgreSQL empties at each start.
- */
-#define DATABASE_FILES \
-	"base", "pg_commit_ts", "pg_logical", "pg_multixact", "pg_replslot", "pg_serial", "pg_snapshots", "pg_stat", \
-	"pg_subtrans", "pg_tblspc", "pg_twophase", "pg_xact", "backup_label", "tablespace_map", TIMELINE_FILE, OWNER_FILE
+/* The directories that PostgreSQL empties at each start. */
 #define EMPTIED_DIRECTORIES		"pg_dynshmem", "pg_notify", "pg_stat_tmp"
 
 /* The file beside postgresql.conf into which pg_leaderctl writes. */
@@ -49,6 +43,44 @@
 #define HELD_DIRECTORY_NAME		"pgsql_tmp.unarchived"
 #define HELD_IN_DATA_PARENT		"pg_leader.unarchived"
 #define HELD_IN_DATA			HELD_IN_DATA_PARENT "/pgsql_tmp.wal"
+
+/*
+ * This file keeps the values that the primary has announced in the WAL, while pg_control has lower ones.  If
+ * the file is lost, a limit that is too low is merely raised in larger steps.
+ */
+#define LIMITS_FILE			"pg_leader.limits"
+
+/*
+ * A directory in the data directory that marks the database as a draft.  It is
+ * created before the draft's first file, and removed when the cluster exists.
+ */
+#define DRAFT_FLAG		"pg_leader.draft"
+
+/*
+ * Directories in the data directory: for the old data while it is rewound, for a base backup while it arrives, and for
+ * the WAL that either has discarded.  pg_wal and the tablespaces may have a REJOIN_COPY too.
+ */
+#define REJOIN_FORMER			"pg_leader.former"
+#define REJOIN_COPY				"pg_leader.copy"
+#define REJOIN_SAVED			"pg_leader.saved"
+
+/*
+ * "pg_leaderctl upgrade" works below the first directory.  The second is in pg_wal and in each tablespace, for what
+ * cannot be renamed from there.
+ */
+#define UPGRADE_PARENT			"pg_leader.upgrade"
+#define VOLUME_WORK				"pgsql_tmp.upgrade"
+
+/*
+ * Scratch files, and directories of them.  A new one, in the data directory or in pg_wal, should begin with
+ * SCRATCH_PREFIX, which base backups and pg_rewind skip.
+ */
+#define SCRATCH_PREFIX			"pgsql_tmp.pg_leader"
+#define WAL_COMPARED_PREFIX		"pg_wal/pg_leader.found"
+#define WAL_FOR_BACKLOG			"pg_wal/pgsql_tmp.backlog"
+#define WAL_FOR_GAP				"pg_wal/pgsql_tmp.gap"
+#define WAL_FOR_SLOTS			"pg_wal/pgsql_tmp.slots"
+#define WAL_FROM_HELD			"pg_wal/pgsql_tmp.held"
 
 /* The label of a base backup that becomes a member's data.  Such a backup is not kept for restoring. */
 #define ARCHIVE_CLONE_LABEL		"pg_leader clone"
@@ -83,9 +115,46 @@
  */
 #define NODE_OWNER_FILE			"data_directory"
 #define NODE_JOIN_FILE			"cluster.join"
+#define NODE_LOG_FILE			"server.log"
 #define NODE_PASSWORD_FILE		"pgpass"
 #define NODE_SECRET_FILE		"secret"
 #define NODE_STATE				"state"
+
+/*
+ * A file in the node directory that exists from when "init" configures the server until the cluster exists.
+ * Without this file, a node that knows no cluster has lost its state, and must not create a second cluster.
+ */
+#define CREATING_FILE	"founding"
+
+/* A file in the node directory that exists from the first change of "join" until the server runs as a node. */
+#define JOINING_FILE		"joining"
+
+/*
+ * A file in the node directory that exists from the force until the command has finished.  If a repeated
+ * command finds it and the cluster has a leader, it takes that as success instead of refusing.
+ */
+#define RESTORING_FILE		"restoring"
+
+/*
+ * A file in the node directory that lists Patroni's unused slots, which are dropped after the command's point
+ * of no return.
+ */
+#define UNUSED_SLOTS_FILE	"unused_slots"
+
+/*
+ * A file in the node directory with the old primary_slot_name of a standby that has joined with its own data.
+ * It exists until the slots of that standby have been dropped.
+ */
+#define FORMER_SLOT_FILE	"former_slot"
+
+/* A file in the node directory that records the value of --auto-restart, so that a later run need not repeat it. */
+#define AUTO_RESTART_FILE	"auto_restart"
+
+/* A file in the new node directory with the paths of the originals that are yet to be removed, one on each line. */
+#define ORIGINALS_FILE		"moved_from"
+
+/* The default of pg_leader.state_directory, which only a node that was set up by hand uses. */
+#define INNER_STATE_DIRECTORY	"pg_leader"
 
 /* The name under which versions before 0.6 could make the node directory inside the data directory. */
 #define INNER_NODE_DIRECTORY	"pg_leader.node"

@@ -29,12 +29,6 @@
 #include "common/string.h"
 
 /*
- * A directory in the data directory that marks the database as a draft.  It is
- * created before the draft's first file, and removed when the cluster exists.
- */
-#define DRAFT_FLAG		"pg_leader.draft"
-
-/*
  * The shell command that runs initdb.  It uses eval, because
  * POSTGRES_INITDB_ARGS is quoted as for a shell.
  */
@@ -221,7 +215,7 @@ ctl_draft_discard(Run *run)
 {
 	static const char *const kept[] = {DRAFT_FLAG, INNER_NODE_DIRECTORY, "lost+found", NULL};
 	static const char *const of_init[] = {
-		NODE_JOIN_FILE, NODE_PASSWORD_FILE, NODE_SECRET_FILE, NODE_STATE, CREATING_FILE, "server.log", NULL
+		NODE_JOIN_FILE, NODE_PASSWORD_FILE, NODE_SECRET_FILE, NODE_STATE, CREATING_FILE, NODE_LOG_FILE, NULL
 	};
 	CtlLocal   *local = run->local;
 	const char *flag = ctl_local_data_file(local, DRAFT_FLAG);

@@ -236,7 +236,7 @@ ctl_local_examine(CtlLocal *local, const CtlLocalOptions *options)
 	local->configured_node_directory = configured_node_directory(local);
 	local->node_directory = ctl_node_directory_choose(ctl_local_site(local), options);
 	local->log_file = local->cluster ?
-		ctl_path(local->config_directory, "log") : ctl_local_node_file(local, "server.log");
+		ctl_path(local->config_directory, "log") : ctl_local_node_file(local, NODE_LOG_FILE);
 	if (local->cluster && !ctl_file_is_in_reach(local->log_file))
 		local->log_file = psprintf("/var/log/postgresql/postgresql-%s.log", debian_instance(local));
 }

@@ -18,7 +18,7 @@
  * The work directory of "upgrade" in the data directory, whose name backups and rewinds skip, and the file that
  * exists while an upgrade is unfinished.
  */
-#define UPGRADE_DIRECTORY		"pg_leader.upgrade/pgsql_tmp.work"
+#define UPGRADE_DIRECTORY		UPGRADE_PARENT "/pgsql_tmp.work"
 #define UPGRADE_RECORD_FILE		UPGRADE_DIRECTORY "/record"
 
 /*
@@ -34,12 +34,6 @@ CTL_NO_TCP_OPTION " --archive_command= --archive_library= --pg_leader.http_addre
  * written atomically with the removal of pg_leader from shared_preload_libraries.
  */
 #define LEAVING_SETTING			"pg_leaderctl.leaving"
-
-/*
- * A file in the node directory that exists from when "init" configures the server until the cluster exists.
- * Without this file, a node that knows no cluster has lost its state, and must not create a second cluster.
- */
-#define CREATING_FILE	"founding"
 
 /* A server of this host.  All paths are absolute, and none of them need exist. */
 typedef struct CtlLocal

@@ -14,9 +14,6 @@
 
 #include "bin/ctl.h"
 
-/* A file in the node directory that records the value of --auto-restart, so that a later run need not repeat it. */
-#define AUTO_RESTART_FILE	"auto_restart"
-
 /* What the choice depends on.  These are the fields of CtlLocal with the same names. */
 typedef struct CtlNodeSite
 {

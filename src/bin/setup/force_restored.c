@@ -27,12 +27,6 @@
 #include "bin/server/superuser.h"
 #include "bin/setup/force.h"
 
-/*
- * A file in the node directory that exists from the force until the command has finished.  If a repeated
- * command finds it and the cluster has a leader, it takes that as success instead of refusing.
- */
-#define RESTORING_FILE		"restoring"
-
 #define DEFAULT_LIMIT_US	(120 * US_PER_S)
 #define HEARING_LIMIT_US	(10 * US_PER_S)
 

@@ -43,12 +43,6 @@
 #include "bin/setup/udp_check.h"
 #include "common/shared_config.h"
 
-/*
- * A file in the node directory that lists Patroni's unused slots, which are dropped after the command's point
- * of no return.
- */
-#define UNUSED_SLOTS_FILE	"unused_slots"
-
 #define UNLOGGED_DETAIL	"Unlogged tables and sequences are emptied now, and whenever the primary restarts or changes."
 #define UNLOGGED_HINT	"Use ALTER TABLE ... SET LOGGED for what must be kept, or add --discard-unlogged."
 

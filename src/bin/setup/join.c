@@ -46,12 +46,6 @@
  * ----------
  */
 
-/*
- * A file in the node directory with the old primary_slot_name of a standby that has joined with its own data.
- * It exists until the slots of that standby have been dropped.
- */
-#define FORMER_SLOT_FILE	"former_slot"
-
 static bool
 needs_new_data(const Join *join)
 {
@@ -95,7 +89,7 @@ plan_new_data(Join *join)
 											ctl_local_data_file(local, setup->state_directory) : NULL);
 		ctl_say_detail("rename \"%s\" to \"%s\"", local->data_directory, ctl_former_data_path(data->former));
 		if (!data->keeps_files && ctl_path_below(local->data_directory, local->log_file))
-			setup->local->log_file = ctl_local_node_file(local, "server.log");
+			setup->local->log_file = ctl_local_node_file(local, NODE_LOG_FILE);
 		ctl_new_data_plan_host_files(data, ctl_setup_tls(setup));
 	}
 	if (setup->is_witness)

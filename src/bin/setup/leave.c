@@ -27,7 +27,6 @@
 #include "bin/client/sql.h"
 #include "bin/ctl.h"
 #include "bin/lib/clock.h"
-#include "bin/lib/directory.h"
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
@@ -46,6 +45,7 @@
 #include "bin/server/trial.h"
 #include "bin/server/unit.h"
 #include "bin/setup/commands.h"
+#include "bin/setup/fates.h"
 #include "bin/setup/found_data.h"
 #include "bin/setup/leave.h"
 #include "bin/setup/rules.h"
@@ -224,19 +224,13 @@ switch_off(const Leave *leave, bool is_node)
 static void
 remove_state(const char *directory)
 {
-	static const char *const names[] = {
-		STATE_FILE_NAME, STATE_FILE_NAME ".new", STATE_FILE_NAME ".tmp", STATE_MEMBERS_PREFIX "*",
-		STATE_CONFIG_PREFIX "*", STATE_PROGRESS_NAME, STATE_RENEWAL_PREFIX "*",
-		STATE_DATABASE_NAME, STATE_DATABASE_NAME ".tmp", STATE_REJOINS_NAME "*", STATE_LOCK_NAME, PROBE_FILE_NAME,
-		STATE_NAMES_NAME, STATE_NAMES_NAME ".tmp", STATE_REQUIRE_AUTH_NAME, NULL
-	};
 	int			fd = ctl_file_open(ctl_path(directory, STATE_LOCK_NAME), O_RDONLY);
 
 	if (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) != 0)
 		pg_log_warning("state directory \"%s\" is in use, and is not removed", directory);
 	else
 	{
-		ctl_directory_remove_listed(directory, names);
+		ctl_fates_remove(IN_STATE_DIRECTORY, directory, LEAVE_REMOVES, NULL);
 		(void) rmdir(directory);
 	}
 	if (fd >= 0)
@@ -251,21 +245,11 @@ remove_state(const char *directory)
 static void
 remove_files(const Leave *leave)
 {
-	static const char *const of_data[] = {
-		TIMELINE_FILE "*", REJOIN_PLAN_FILE, REINIT_REQUEST_FILE "*", REINIT_FAILURE_FILE, JOIN_VERIFIED_FILE,
-		ARCHIVED_FILE "*", SHARED_CONFIG_FILE "*", OWNER_FILE "*", PROBE_FILE_NAME, NULL
-	};
-	static const char *const of_node[] = {NODE_SECRET_FILE, NODE_JOIN_FILE, NULL};
 	const CtlLocal *local = leave->local;
 
 	remove_state(ctl_local_data_file(local, ctl_editor_get(leave->editor, FORMER_STATE, "pg_leader")));
-	ctl_file_remove(ctl_local_data_file(local, SLOT_LIST_FILE));
-	ctl_file_remove(ctl_local_data_file(local, PRIMARY_CHANGES_FILE));
-	ctl_file_remove(ctl_local_data_file(local, WRITE_PAUSES_FILE));
-	ctl_file_remove(ctl_local_data_file(local, SERVER_LIST_FILE));
-	ctl_file_remove(ctl_local_data_file(local, RECOVERY_FILE));
-	ctl_directory_remove_listed(local->data_directory, of_data);
-	ctl_directory_remove_listed(local->node_directory, of_node);
+	ctl_fates_remove(IN_DATA_DIRECTORY, local->data_directory, LEAVE_REMOVES, NULL);
+	ctl_fates_remove(IN_NODE_DIRECTORY, local->node_directory, LEAVE_REMOVES, NULL);
 }
 
 /* Drops the extension on the primary, if that is possible.  Fails if the server turns out to be a standby. */

@@ -29,6 +29,7 @@
 #include "bin/server/tls.h"
 #include "bin/server/trial.h"
 #include "bin/setup/base_backup.h"
+#include "bin/setup/fates.h"
 #include "bin/setup/new_data.h"
 #include "common/clone_rules.h"
 #include "common/file_modes.h"
@@ -37,7 +38,7 @@
 #include "common/server_files.h"
 #include "pqexpbuffer.h"
 
-#define WORK			"pg_leader.copy"
+#define WORK			REJOIN_COPY
 #define UNFINISHED		WORK "/unfinished"
 #define COMPLETE		WORK "/complete"
 #define PLACES			WORK "/tablespaces"
@@ -49,23 +50,19 @@
 
 static const char *const configuration[] = {"postgresql.conf", "pg_hba.conf", "pg_ident.conf", NULL};
 
-/*
- * The files that a running server writes again after its data directory has been emptied.  Without the data
- * they mean nothing, so they do not count as contents.
- */
-static const char *const leftovers[] = {
-	"standby.signal", TIMELINE_FILE "*", OWNER_FILE "*", ARCHIVED_FILE "*", PROBE_FILE_NAME, "current_logfiles", NULL
-};
+/* PostgreSQL writes this file again in an emptied data directory, as pg_leader does those of CLONE_CLEARS. */
+#define LOG_NAMES		"current_logfiles"
 
 bool
 ctl_new_data_has_room(const CtlLocal *local)
 {
-	static const char *const harmless[] = {WORK, INNER_NODE_DIRECTORY, "lost+found", NULL};
+	static const char *const harmless[] = {LOG_NAMES, "lost+found", NULL};
 	bool		has_cloned = ctl_file_exists(ctl_local_data_file(local, PLACES));
 
 	for (char **name = ctl_directory_list(local->data_directory); *name; name++)
 	{
-		if (!ctl_word_list_contains(*name, harmless) && !ctl_word_list_contains(*name, leftovers) &&
+		if (!ctl_word_list_contains(*name, harmless) &&
+			!own_files_has_fate(IN_DATA_DIRECTORY, *name, CLONE_CLEARS | CLONE_TOLERATES) &&
 			!(has_cloned && strcmp(*name, TABLESPACE_STAND_INS) == 0))
 			return false;
 	}
@@ -117,7 +114,8 @@ clean(const CtlLocal *local)
 		ctl_former_data_clear(cell->val);
 	if (own.head)
 		ctl_file_remove(ctl_local_data_file(local, TABLESPACE_STAND_INS));
-	ctl_directory_remove_listed(local->data_directory, leftovers);
+	ctl_fates_remove(IN_DATA_DIRECTORY, local->data_directory, CLONE_CLEARS, NULL);
+	ctl_file_remove(ctl_local_data_file(local, LOG_NAMES));
 	remove_work(local);
 }
 
@@ -699,12 +697,11 @@ void
 ctl_new_data_clone(CtlNewData *data, const CtlPrimary *primary, const CtlPrimary *standby, const char *tls)
 {
 	/*
-	 * The files that belong to the server that is being cloned, as a node of
-	 * pg_leader or a server of Patroni's.  They are removed from the clone.
+	 * The files that belong to the server that is being cloned, besides
+	 * pg_leader's own.  They are removed from the clone.
 	 */
 	static const char *const of_source[] = {
-		OWN_CONFIG_FILE, INNER_NODE_DIRECTORY, WORK, "pg_leader", TABLESPACE_STAND_INS, "postgresql.auto.conf",
-		"postgresql.base.conf*", "patroni.dynamic.json", "lost+found", NULL
+		"postgresql.auto.conf", "postgresql.base.conf*", "patroni.dynamic.json", "lost+found", NULL
 	};
 	const CtlLocal *local = data->local;
 	const char *directory = begin(data);
@@ -731,6 +728,7 @@ ctl_new_data_clone(CtlNewData *data, const CtlPrimary *primary, const CtlPrimary
 		if (ctl_file_exists(cell->val))
 			ctl_directory_make(cell->val);
 	}
+	ctl_fates_remove(IN_DATA_DIRECTORY, directory, CLONE_OMITS, NULL);
 	ctl_directory_remove_listed(directory, of_source);
 	for (const SimpleStringListCell *cell = data->of_source.head; cell; cell = cell->next)
 		ctl_file_remove(ctl_path(directory, cell->val));

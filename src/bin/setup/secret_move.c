@@ -26,9 +26,6 @@
 #include "bin/setup/secret_move.h"
 #include "pqexpbuffer.h"
 
-/* A file in the new node directory with the paths of the originals that are yet to be removed, one on each line. */
-#define ORIGINALS_FILE		"moved_from"
-
 #define RELOAD_LIMIT_US		INT64CONST(30000000)
 
 #define SECRET_SETTING		"pg_leader.secret_file"

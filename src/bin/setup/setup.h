@@ -14,9 +14,6 @@
 #include "bin/server/local.h"
 #include "bin/server/primary.h"
 
-/* A file in the node directory that exists from the first change of "join" until the server runs as a node. */
-#define JOINING_FILE		"joining"
-
 #define HTTP_SETTING	"pg_leader.http_address"
 
 /* What "init" and "join" have found out and chosen about the node that they set up. */

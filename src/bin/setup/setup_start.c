@@ -19,6 +19,7 @@
 #include "bin/server/plan.h"
 #include "bin/server/postmaster.h"
 #include "bin/server/unit.h"
+#include "bin/setup/fates.h"
 #include "bin/setup/new_data.h"
 #include "bin/setup/setup.h"
 
@@ -115,25 +116,14 @@ ctl_setup_remove_slot_copies(const CtlLocal *local, bool is_standby)
 	}
 }
 
-/* The entries that the data directory and the state directory had before the server's first start as a node. */
+/* The files that the data directory and the state directory had before the server's first start as a node. */
 typedef struct FirstStart
 {
 	const CtlLocal *local;
 	const char *state_directory;
-	char	  **of_data;
-	char	  **of_state;
+	SimpleStringList of_data;
+	SimpleStringList of_state;
 } FirstStart;
-
-/* Removes the directory's entries that match "names" and are not in "former", its earlier listing. */
-static void
-remove_new_files(const char *directory, char **former, const char *const *names)
-{
-	for (char **name = ctl_directory_list(directory); *name; name++)
-	{
-		if (ctl_word_list_contains(*name, names) && !ctl_word_list_contains(*name, (const char *const *) former))
-			ctl_file_remove(ctl_path(directory, *name));
-	}
-}
 
 void
 ctl_setup_refuse_undo_in_rejoin(const CtlLocal *local)
@@ -149,27 +139,20 @@ ctl_setup_refuse_undo_in_rejoin(const CtlLocal *local)
 static void
 undo_first_start(void *argument)
 {
-	static const char *const of_data[] = {
-		"standby.signal", PROMOTION_FILE, TIMELINE_FILE, OWNER_FILE, ARCHIVED_FILE, NULL
-	};
-	static const char *const any[] = {"*", NULL};
-	const FirstStart *start = argument;
+	FirstStart *start = argument;
 	const CtlLocal *local = start->local;
 
 	ctl_setup_refuse_undo_in_rejoin(local);
 	ctl_postmaster_stop(local);
 	ctl_setup_refuse_undo_in_rejoin(local);
-	remove_new_files(local->data_directory, start->of_data, of_data);
-	if (!ctl_word_list_contains(STATE_FILE_NAME, (const char *const *) start->of_state))
-		remove_new_files(start->state_directory, start->of_state, any);
+	ctl_fates_remove(IN_DATA_DIRECTORY, local->data_directory, UNDO_REMOVES, &start->of_data);
+	if (!simple_string_list_member(&start->of_state, ctl_path(start->state_directory, STATE_FILE_NAME)))
+		ctl_fates_remove(IN_STATE_DIRECTORY, start->state_directory, UNDO_REMOVES, &start->of_state);
 	(void) rmdir(start->state_directory);
 	if (!ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)))
 	{
 		ctl_setup_remove_slot_copies(local, ctl_local_is_standby(local));
-		ctl_file_remove(ctl_local_data_file(local, SLOT_LIST_FILE));
-		ctl_file_remove(ctl_local_data_file(local, PRIMARY_CHANGES_FILE));
-		ctl_file_remove(ctl_local_data_file(local, WRITE_PAUSES_FILE));
-		ctl_file_remove(ctl_local_data_file(local, SERVER_LIST_FILE));
+		ctl_fates_remove(IN_DATA_DIRECTORY, local->data_directory, UNDO_FORGETS, NULL);
 	}
 }
 
@@ -185,8 +168,8 @@ ctl_setup_restart(const CtlSetup *setup)
 	ctl_new_data_end(local);
 	start->local = local;
 	start->state_directory = ctl_local_data_file(local, setup->state_directory);
-	start->of_data = ctl_directory_list(local->data_directory);
-	start->of_state = ctl_directory_list(start->state_directory);
+	start->of_data = ctl_fates_list(IN_DATA_DIRECTORY, local->data_directory, UNDO_REMOVES);
+	start->of_state = ctl_fates_list(IN_STATE_DIRECTORY, start->state_directory, UNDO_REMOVES);
 	ctl_steps_on_failure(undo_first_start, start);
 
 	/*

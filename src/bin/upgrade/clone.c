@@ -21,6 +21,7 @@
 #include "bin/server/installation.h"
 #include "bin/setup/base_backup.h"
 #include "bin/upgrade/upgrade.h"
+#include "common/database_names.h"
 #include "common/file_modes.h"
 
 /* The directory that receives the backup, before its links to the tablespaces are replaced. */
@@ -112,7 +113,7 @@ take_backup_apart(const Upgrade *upgrade, const char *backup)
 						ctl_path(location, upgrade->record.new_space));
 		ctl_file_remove(ctl_path(location, VOLUME_WORK));
 	}
-	for (const char *const *entry = ctl_upgrade_entries; *entry; entry++)
+	for (const char *const *entry = database_names_of_version(); *entry; entry++)
 	{
 		if (strcmp(*entry, "pg_tblspc") != 0 && strcmp(*entry, REJOIN_PLAN_FILE) != 0 &&
 			ctl_file_exists(ctl_path(backup, *entry)))

@@ -18,6 +18,7 @@
 #include "bin/server/installation.h"
 #include "bin/server/trial.h"
 #include "bin/upgrade/upgrade.h"
+#include "common/own_files.h"
 #include "common/string.h"
 #include "pqexpbuffer.h"
 
@@ -221,10 +222,11 @@ ctl_upgrade_convert(const Upgrade *upgrade, const PGresult *slots)
 	/* pg_upgrade has renamed the control file, to disable the shadow. */
 	ctl_file_rename(psprintf("%s.old", control), control);
 	keep_timeline(shadow, converted);
-	ctl_upgrade_tree_copy(ctl_local_data_file(shadow, PRIMARY_CHANGES_FILE),
-						  ctl_local_data_file(converted, PRIMARY_CHANGES_FILE));
-	ctl_upgrade_tree_copy(ctl_local_data_file(shadow, WRITE_PAUSES_FILE),
-						  ctl_local_data_file(converted, WRITE_PAUSES_FILE));
+	for (const OwnFile *file = own_files; file->path; file++)
+	{
+		if ((file->fates & UPGRADE_COPIES) != 0)
+			ctl_upgrade_tree_copy(ctl_local_data_file(shadow, file->path), ctl_local_data_file(converted, file->path));
+	}
 
 	/*
 	 * The server has to run even if there are no slots.  pg_resetwal leaves

@@ -21,13 +21,9 @@
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
 #include "bin/upgrade/upgrade.h"
+#include "common/database_names.h"
 #include "common/database_walk.h"
 #include "common/file_utils.h"
-
-const char *const ctl_upgrade_entries[] = {
-	"global", DATABASE_FILES, ARCHIVED_FILE, HELD_IN_DATA_PARENT, JOIN_VERIFIED_FILE, REJOIN_PLAN_FILE,
-	"postmaster.opts", NULL
-};
 
 /* Returns the directory that has the contents of pg_wal for WORK_OLD or WORK_NEW. */
 static char *
@@ -73,7 +69,7 @@ move_rest(const Upgrade *upgrade, const char *version, bool is_out)
 	const char *const places[] = {upgrade->local->data_directory, ctl_upgrade_path(upgrade, version)};
 	const char *const wal[] = {ctl_local_data_file(upgrade->local, "pg_wal"), wal_of(upgrade, version)};
 
-	for (const char *const *entry = ctl_upgrade_entries + 1; *entry; entry++)
+	for (const char *const *entry = database_names_of_version() + 1; *entry; entry++)
 		move_entry(places[!is_out], places[is_out], *entry);
 	for (char **name = ctl_directory_list(wal[!is_out]); *name; name++)
 	{
@@ -278,7 +274,7 @@ remove_both(const Upgrade *upgrade)
 	const char *aside = ctl_upgrade_path(upgrade, WORK_OLD);
 	bool		is_done = true;
 
-	for (const char *const *entry = ctl_upgrade_entries; *entry; entry++)
+	for (const char *const *entry = database_names_of_version(); *entry; entry++)
 	{
 		DatabasePart part = database_names_classify(PART_DATA_DIRECTORY, *entry);
 

@@ -26,6 +26,7 @@
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
 #include "bin/upgrade/upgrade.h"
+#include "common/database_names.h"
 #include "common/file_perm.h"
 #include "port/pg_crc32c.h"
 
@@ -160,7 +161,7 @@ ctl_upgrade_kit_pack(Upgrade *upgrade)
 {
 	KitFile		kit = begin_kit(upgrade);
 
-	for (const char *const *entry = ctl_upgrade_entries; *entry; entry++)
+	for (const char *const *entry = database_names_of_version(); *entry; entry++)
 	{
 		if (strcmp(*entry, "postmaster.opts") != 0)
 			pack_entry(upgrade, &kit, *entry);

@@ -37,9 +37,6 @@
 #define WORK_SHADOW		WORK_SCRATCH "/shadow"
 #define WORK_CONVERTED	WORK_SCRATCH "/converted"
 
-/* A directory in pg_wal and in each tablespace, for what cannot be renamed from there into the work directory. */
-#define VOLUME_WORK		"pgsql_tmp.upgrade"
-
 /* The path in the data directory of the file that takes up room on the volume of pg_wal; see room.c. */
 #define WAL_RESERVE		"pg_wal/" VOLUME_WORK "/" WORK_RESERVE
 
@@ -462,9 +459,6 @@ extern bool ctl_upgrade_kit_fetch(const Upgrade *upgrade, const UpgradeMember *s
 extern char **ctl_upgrade_kit_unpack(const Upgrade *upgrade, size_t *count);
 
 /* upgrade/exchange.c */
-
-/* The entries of a data directory that belong to one version, besides the contents of pg_wal; "global" is first. */
-extern const char *const ctl_upgrade_entries[];
 
 /* Returns where a file of the new database, given by its path in a data directory, waits to be put in place. */
 extern char *ctl_upgrade_new_file(const Upgrade *upgrade, const char *path);

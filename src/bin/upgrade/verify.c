@@ -20,6 +20,7 @@
 #include "bin/server/trial.h"
 #include "bin/setup/held_wal.h"
 #include "bin/upgrade/upgrade.h"
+#include "common/database_names.h"
 #include "common/database_walk.h"
 #include "common/mount_point.h"
 #include "common/string.h"
@@ -70,7 +71,7 @@ verify_tablespace(const CtlLocal *local, const char *path)
 	/* The work directories of the two would have the same name. */
 	if (strcmp(ctl_path_resolve(path), ctl_path_resolve(ctl_local_data_file(local, "pg_wal"))) == 0)
 		ctl_fail(psprintf("cannot upgrade tablespace \"%s\"", path), "Its location is the directory of the WAL.", NULL);
-	for (const char *const *entry = ctl_upgrade_entries; *entry; entry++)
+	for (const char *const *entry = database_names_of_version(); *entry; entry++)
 	{
 		if (ctl_path_below(ctl_local_data_file(local, *entry), ctl_path_resolve(path)))
 			ctl_fail(psprintf("cannot upgrade tablespace \"%s\"", path),
@@ -99,7 +100,7 @@ ctl_upgrade_verify_layout(Upgrade *upgrade)
 					 "Wait until that is done.  If the cluster has the new version already, empty the data "
 					 "directory, and use \"pg_leaderctl join\".");
 	}
-	for (const char *const *entry = ctl_upgrade_entries; *entry; entry++)
+	for (const char *const *entry = database_names_of_version(); *entry; entry++)
 	{
 		refuse_other_volume(ctl_local_data_file(local, *entry));
 		refuse_read_only(ctl_local_data_file(local, *entry));

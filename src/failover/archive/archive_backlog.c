@@ -14,6 +14,7 @@
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
 #include "access/xlogarchive.h"
+#include "common/server_files.h"
 #include "failover/archive/archive_backlog.h"
 #include "failover/fetch/wal_fetch.h"
 #include "guc_values.h"
@@ -27,7 +28,7 @@
  * Where the child puts the fetched segments.  pg_rewind does not copy a directory with such a name, and
  * removes it from its target.
  */
-#define DIRECTORY			XLOGDIR "/pgsql_tmp.backlog"
+#define DIRECTORY			WAL_FOR_BACKLOG
 #define NEW_FILE			DIRECTORY "/new"
 
 /*

@@ -25,7 +25,7 @@
 #include "utils/timestamp.h"
 
 /* Where a segment of the gap is put when the archive returns it.  pg_rewind does not copy such a name. */
-#define FOUND_FILE			XLOGDIR "/pgsql_tmp.gap"
+#define FOUND_FILE			WAL_FOR_GAP
 
 /* How long the archive may take for one segment, and the pause after it has not returned one. */
 #define SEARCH_LIMIT_NS		(300 * CLOCK_NS_PER_S)

@@ -15,6 +15,7 @@
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
 #include "access/xlogarchive.h"
+#include "common/server_files.h"
 #include "failover/archive/archive_command.h"
 #include "failover/archive/archive_held.h"
 #include "failover/archive/archive_orphans.h"
@@ -36,10 +37,10 @@
 #define PAUSE_NS			(10 * CLOCK_NS_PER_S)
 
 /* Where the archive's version of a file is put, for comparison. */
-#define FOUND_FILE			XLOGDIR "/pg_leader.found_held"
+#define FOUND_FILE			WAL_COMPARED_PREFIX "_held"
 
 /* The name that a copy of a segment for pg_wal has until it is complete.  pg_rewind does not copy such a name. */
-#define NEW_FILE			XLOGDIR "/pgsql_tmp.held"
+#define NEW_FILE			WAL_FROM_HELD
 
 /* What the child is to archive. */
 typedef struct SendJob

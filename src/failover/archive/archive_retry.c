@@ -14,6 +14,7 @@
 
 #include "access/xlog_internal.h"
 #include "access/xlogarchive.h"
+#include "common/server_files.h"
 #include "failover/archive/archive_command.h"
 #include "failover/archive/archive_retry.h"
 #include "failover/fetch/archive_restore.h"
@@ -26,7 +27,7 @@
 #include "utils/timestamp.h"
 
 /* Where the archive's version of a file is put, for comparison. */
-#define FOUND_FILE			XLOGDIR "/pg_leader.found"
+#define FOUND_FILE			WAL_COMPARED_PREFIX
 #define RESTORE_TIMEOUT_NS	(60 * CLOCK_NS_PER_S)
 
 /* The pause between the attempts at one file doubles, within these bounds. */

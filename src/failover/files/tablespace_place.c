@@ -16,6 +16,7 @@
 #include "commands/tablespace.h"
 #include "common/file_perm.h"
 #include "common/relpath.h"
+#include "common/server_files.h"
 #include "failover/files/tablespace_place.h"
 #include "internals/redo_hook.h"
 #include "miscadmin.h"
@@ -24,7 +25,7 @@
 #include "storage/fd.h"
 
 /* The end of DataDir while a single-user server replays old data for a rewind; see rejoin/rejoin_files.h. */
-#define SET_ASIDE	"/pg_leader.former"
+#define SET_ASIDE	"/" REJOIN_FORMER
 
 /* ----------
  * Choosing the place

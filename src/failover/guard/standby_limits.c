@@ -15,6 +15,7 @@
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
 #include "catalog/pg_control.h"
+#include "common/server_files.h"
 #include "failover/guard/standby_limits.h"
 #include "internals/compat.h"
 #include "internals/control_file.h"
@@ -42,11 +43,6 @@
 /* The prefix of the environment variables, one for each setting, that pass raised values through exec(). */
 #define RAISED_VARIABLE		"PG_LEADER_RAISED_"
 
-/*
- * This file keeps the values that the primary has announced in the WAL, while pg_control has lower ones.  If
- * the file is lost, a limit that is too low is merely raised in larger steps.
- */
-#define LIMITS_FILE			"pg_leader.limits"
 #define LIMITS_FORMAT		1
 
 /* How long the startup process waits for the restart after an overflow, and how often it checks for interrupts. */

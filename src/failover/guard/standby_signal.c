@@ -36,7 +36,7 @@
 #include "utils/fmgroids.h"
 
 /* The temporary name of a new signal file.  Base backups and pg_rewind skip names with this prefix. */
-#define NEW_FILE			"pgsql_tmp.pg_leader.signal"
+#define NEW_FILE			SCRATCH_PREFIX ".signal"
 
 /*
  * The target of a guard that is a link.  PostgreSQL follows the link, so the target must exist whichever

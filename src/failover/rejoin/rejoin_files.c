@@ -36,7 +36,7 @@
  * The names in the data directory that make up the database, besides "global" and pg_wal.  All others belong
  * to the node, and stay.
  */
-static const char *const database[] = {DATABASE_FILES};
+#define DATABASE_FILES	(database_names_of_clone() + 1)
 
 /*
  * Directories whose contents PostgreSQL discards at each start.  They need not be moved, and so may be mount
@@ -546,10 +546,10 @@ rejoin_files_check_rewind(void)
 		if (problem == NULL)
 			problem = check_place(lfirst(cell));
 	}
-	for (int i = 0; i < lengthof(database) && problem == NULL; i++)
+	for (const char *const *name = DATABASE_FILES; *name != NULL && problem == NULL; name++)
 	{
-		if (is_directory(database[i]))
-			problem = file_obstacles_rewind_target(database[i]);
+		if (is_directory(*name))
+			problem = file_obstacles_rewind_target(*name);
 	}
 	return problem != NULL ? problem : file_obstacles_rewind_target("global");
 }
@@ -594,18 +594,18 @@ rejoin_files_set_aside(void)
 	make_directory(REJOIN_FORMER "/global");
 	for (int i = 0; i < lengthof(emptied); i++)
 		make_directory(psprintf(REJOIN_FORMER "/%s", emptied[i]));
-	for (int i = 0; i < lengthof(database); i++)
+	for (const char *const *name = DATABASE_FILES; *name != NULL; name++)
 	{
-		char	   *aside = psprintf(REJOIN_FORMER "/%s", database[i]);
+		char	   *aside = psprintf(REJOIN_FORMER "/%s", *name);
 
 		/*
 		 * If an interrupted run has moved this entry already, anything of
 		 * that name that has appeared since is not part of the database.
 		 */
 		if (exists(aside))
-			remove_from_data(database[i]);
-		else if (exists(database[i]))
-			move(database[i], aside);
+			remove_from_data(*name);
+		else if (exists(*name))
+			move(*name, aside);
 	}
 	sync_directory(REJOIN_FORMER);
 	move_content("global", REJOIN_FORMER "/global", PART_GLOBAL, file_name(CONTROL_FILE));
@@ -704,8 +704,8 @@ rejoin_files_clear(void)
 {
 	clear_tablespaces(old_tablespaces());
 	remove_former();
-	for (int i = 0; i < lengthof(database); i++)
-		remove_from_data(database[i]);
+	for (const char *const *name = DATABASE_FILES; *name != NULL; name++)
+		remove_from_data(*name);
 	sync_directory(".");
 	remove_content("global", PART_GLOBAL, file_name(CONTROL_FILE));
 	remove_content(XLOGDIR, PART_WAL, REJOIN_COPY);
@@ -717,15 +717,15 @@ rejoin_files_return(const char *directory)
 	char	   *control = psprintf("%s/" CONTROL_FILE, directory);
 
 	settle_tablespaces(psprintf("%s/" TABLESPACES, directory));
-	for (int i = 0; i < lengthof(database); i++)
+	for (const char *const *name = DATABASE_FILES; *name != NULL; name++)
 	{
-		char	   *path = psprintf("%s/%s", directory, database[i]);
+		char	   *path = psprintf("%s/%s", directory, *name);
 
 		if (!exists(path))
 			continue;
-		if (!is_directory(path) || !is_directory(database[i]))
-			remove_from_data(database[i]);
-		move_entry(directory, ".", PART_DATA_DIRECTORY, database[i]);
+		if (!is_directory(path) || !is_directory(*name))
+			remove_from_data(*name);
+		move_entry(directory, ".", PART_DATA_DIRECTORY, *name);
 	}
 	sync_directory(".");
 	sync_directory(directory);

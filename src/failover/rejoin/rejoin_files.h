@@ -17,12 +17,9 @@
 #ifndef PG_LEADER_REJOIN_FILES_H
 #define PG_LEADER_REJOIN_FILES_H
 
+#include "common/server_files.h"
 #include "failover/files/tablespace_place.h"
 #include "nodes/pg_list.h"
-
-#define REJOIN_FORMER		"pg_leader.former"	/* has the old data while it
-												 * is rewound */
-#define REJOIN_COPY			"pg_leader.copy"	/* receives a base backup */
 
 /*
  * These return a clause that names an obstacle, or NULL.  The first finds what keeps any other database from

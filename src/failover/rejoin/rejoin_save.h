@@ -13,9 +13,8 @@
 #ifndef PG_LEADER_REJOIN_SAVE_H
 #define PG_LEADER_REJOIN_SAVE_H
 
+#include "common/server_files.h"
 #include "failover/rejoin/rejoin_loss.h"
-
-#define REJOIN_SAVED		"pg_leader.saved"
 
 /*
  * Durably saves the WAL beyond the fork, and logs how many commits it has.  A second call for the same time

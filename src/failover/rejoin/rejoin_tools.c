@@ -53,7 +53,7 @@
 #define REWIND_LOGIN_FAILS		"pg_rewind: error: connection to server"
 
 /* The service file of a program's login, in the data directory.  Base backups skip such a name. */
-#define SERVICE_FILE			"pgsql_tmp.pg_leader_service"
+#define SERVICE_FILE			SCRATCH_PREFIX "_service"
 
 /* The most shared buffers that the single-user server gets.  This is PostgreSQL's default of 128 MB. */
 #define RECOVERY_BUFFERS		(128 * 1024 * 1024 / BLCKSZ)

@@ -17,6 +17,7 @@
 
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
+#include "common/server_files.h"
 #include "failover/fetch/archive_restore.h"
 #include "failover/fetch/wal_fetch.h"
 #include "failover/server/note_text.h"
@@ -31,7 +32,7 @@
  * The directory for segments that are being fetched.  pg_rewind does not copy names that begin with
  * "pgsql_tmp", and removes them from its target.
  */
-#define DIRECTORY			XLOGDIR "/pgsql_tmp.slots"
+#define DIRECTORY			WAL_FOR_SLOTS
 #define FIRST_FILE			DIRECTORY "/first"
 #define NEXT_FILE			DIRECTORY "/next"
 #define COPIED_FILE			DIRECTORY "/copied"

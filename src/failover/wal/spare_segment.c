@@ -19,6 +19,7 @@
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
 #include "common/file_utils.h"
+#include "common/server_files.h"
 #include "failover/wal/spare_segment.h"
 #include "internals/wal_locks.h"
 #include "port/clock.h"
@@ -31,7 +32,7 @@
 #define PIECE_SIZE			(1024 * 1024)
 
 /* The spare segment.  Its name has the prefix of temporary files, which pg_rewind does not copy. */
-#define SPARE_FILE		XLOGDIR "/" PG_TEMP_FILE_PREFIX ".pg_leader_spare"
+#define SPARE_FILE		XLOGDIR "/" SCRATCH_PREFIX "_spare"
 
 /* The name of the spare segment until all of it is on disk. */
 #define PARTIAL_FILE	SPARE_FILE ".new"

@@ -16,13 +16,14 @@
 #include "access/xlog_internal.h"
 #include "access/xlogarchive.h"
 #include "common/file_utils.h"
+#include "common/server_files.h"
 #include "failover/wal/wal_files.h"
 #include "storage/fd.h"
 
 #define COMMENT_BEGIN		"# pg_leader: "
 
 /* The temporary file of wal_files_complete_forks().  pg_rewind does not copy names with this prefix. */
-#define NEW_FORK_FILE		XLOGDIR "/" PG_TEMP_FILE_PREFIX ".pg_leader_fork"
+#define NEW_FORK_FILE		XLOGDIR "/" SCRATCH_PREFIX "_fork"
 
 /* The name of a file in pg_wal begins with this many hexadecimal digits of its timeline. */
 #define TIMELINE_DIGITS		8

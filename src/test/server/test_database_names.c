@@ -65,7 +65,7 @@ test_own_files(void **state)
 		"pg_wal/archive_status/0000000A.history.done", "pg_wal/summaries/temp.summary",
 		"pg_wal/summaries/0000000100000000010000280000000001A2B3C8.summary",
 		"PG_VERSION", "postmaster.pid", "backup_label.old", "backup_manifest", "standby.signal", "recovery.signal",
-		PROMOTION_FILE, "pg_leader", "pg_leader.conf", EMPTIED_DIRECTORIES, DATABASE_FILES
+		PROMOTION_FILE, "pg_leader", "pg_leader.conf", EMPTIED_DIRECTORIES
 	};
 
 	for (int i = 0; i < lengthof(paths); i++)
@@ -84,6 +84,7 @@ test_foreign_files(void **state)
 		"base/5/1259/1259", "base/5/core", "base/pgsql_tmp/lost+found", "base/PG_15_202209061", "global/PG_VERSION",
 		"global/pg_control.bak", "pg_tblspc/notes", "pg_tblspc/16385/PG_BACKUP", "pg_tblspc/16385/PG_15_old",
 		SPACE ".old", SPACE "/notes", "pg_xact/0000.bak", "pg_xact/BAK", "pg_xact/face", "pg_multixact/0000",
+		"pg_xact/pg_leader_slots", "pg_xact/pg_leader.found", "pg_logical/pg_leader_slots.bak",
 		"pg_logical/notes", "pg_logical/snapshots/old.snap", "pg_replslot/Notes", "pg_replslot/app_1/state.bak",
 		"pg_snapshots/notes", "pg_stat/notes", "pg_wal/lost+found", "pg_wal/" SEGMENT ".gz", "pg_wal/" SEGMENT "0",
 		"pg_wal/000_backup", "pg_wal/archive_status.bak", "pg_wal/summaries_2024", "pg_wal/RECOVERY.txt",
@@ -104,10 +105,13 @@ test_foreign_files(void **state)
 static void
 test_replaced_entries_are_parts_of_the_database(void **state)
 {
-	static const char *const names[] = {DATABASE_FILES};
-
-	for (int i = 0; i < lengthof(names); i++)
-		assert_int_not_equal(classify(names[i]), PART_OF_SERVER);
+	for (const char *const *name = database_names_of_clone(); *name != NULL; name++)
+	{
+		assert_int_not_equal(classify(*name), PART_FOREIGN);
+		assert_int_not_equal(classify(*name), PART_OF_SERVER);
+	}
+	assert_int_equal(classify(ARCHIVED_FILE), PART_OF_SERVER);
+	assert_int_equal(classify("base/" TIMELINE_FILE), PART_FOREIGN);
 }
 
 int
