@@ -57,9 +57,11 @@ TESTS := $(CORE_TESTS) $(SERVER_TESTS) $(CTL_TESTS)
 all: $(TESTS)
 core: $(CORE_TESTS)
 .SECONDARY:
-.PHONY: all core run-core run-server FORCE
+.PHONY: all core run-core run-ctl run-server FORCE
 
 run-core: $(CORE_TESTS)
+run-ctl: $(CTL_TESTS)
+run-core run-ctl:
 	@prove -j $$(nproc) -e '' $^
 
 run-server: $(SERVER_TESTS) $(CTL_TESTS)
@@ -94,9 +96,12 @@ $(SERVER_TESTS:%=%.o) $(SERVER_OBJS): CFLAGS += $(SERVER_CFLAGS)
 $(CTL_TESTS:%=%.o) $(CTL_OBJS): CFLAGS += $(SERVER_CFLAGS) -DFRONTEND -Dpg_log_generic=ctl_message_log \
 	-DPG_LEADER_VERSION='"0.0"' -DPG_LEADER_MEMBERS='{"", 0, 0}'
 
-# To instrument these would take longer than all their tests.
+# To instrument these takes longer than all their tests, so only
+# "check_core.sh commands" does, in a BUILD of its own.
+ifndef SANITIZE_CTL
 $(CTL_TESTS:%=%.o) $(CTL_OBJS): CFLAGS += -fno-sanitize=all
 $(CTL_TESTS): private CFLAGS += -fno-sanitize=all
+endif
 
 # Another PostgreSQL has other headers.
 $(SERVER_TESTS:%=%.o) $(SERVER_OBJS) $(CTL_TESTS:%=%.o) $(CTL_OBJS): $(BUILD)/headers

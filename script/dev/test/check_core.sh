@@ -6,8 +6,9 @@
 #	server	unit tests of the rest of the extension, which compile all of it with the sanitizers, and of the commands
 #	rest	fixed seeds of the simulator, the explorer with tiny bounds, the fuzz corpus
 #	largest	one simulated cluster of 128 nodes, which no seed draws by itself
+#	commands	unit tests of the commands, which "server" runs without the sanitizers; only if named
 #
-# Only "server" needs PostgreSQL.  It is built against the server's headers, and left out with a
+# Only "server" and "commands" need PostgreSQL's headers.  "server" is left out with a
 # message where there are none.
 set -euo pipefail
 . "$(dirname "$0")/../environment.sh"
@@ -31,6 +32,11 @@ for part; do
 			KIND=safe SEEDFILE=src/test/sim/seeds.txt script/dev/test/sim.sh
 			;;
 		server) make -s -j"$(nproc)" -f script/dev/mk/core_tests.mk run-server ;;
+		commands)
+			# A command leaves its memory to the end of its process.
+			ASAN_OPTIONS=detect_leaks=0 make -s -j"$(nproc)" -f script/dev/mk/core_tests.mk \
+				BUILD=build/commands SANITIZE_CTL=1 run-ctl
+			;;
 		rest)
 			env -u SEED KIND=safe SEEDS="${SEEDS:-1000}" COVERAGE=0 script/dev/test/sim.sh
 			script/dev/test/explore.sh check
