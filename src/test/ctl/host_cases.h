@@ -18,8 +18,9 @@
 #include "bin/lib/wait.h"
 #include "bin/setup/commands.h"
 #include "host_steps.h"
+#include "titled_rows.h"
 
-#define TEST(function)	cmocka_unit_test(function)
+#define TEST(function)	TABLE_TEST(function)
 
 typedef struct Case
 {
@@ -118,6 +119,13 @@ host_run(CtlExit (*command) (Ctl *ctl))
 	rewind(output);
 	text[fread(text, 1, sizeof(text) - 1, output)] = '\0';
 	fclose(output);
+
+	/* A sanitizer exits as a refusal does, and may end a further child. */
+	if (strstr(text, "AddressSanitizer") || strstr(text, ": runtime error: "))
+	{
+		fputs(text, stderr);
+		fail_msg("a sanitizer has reported the above");
+	}
 	return psprintf("%s: %s", !WIFEXITED(status) ? "crashed" : WEXITSTATUS(status) == 0 ? "done" :
 					digest_of(".") == before ? "refused" : "failed", text);
 }
@@ -226,6 +234,7 @@ run_cases(CtlExit (*command) (Ctl *ctl), bool is_whole, const char *const *base,
 		bool		repeats_confirmed;
 		bool		repeats_dry;
 
+		(void) begin_row(cases[i].title);
 		begin_case(base, more, &cases[i]);
 		repeats_confirmed = !after(cases[i].outcome, "done") && !holds("--yes") && !has_step("no --yes");
 		repeats_dry = is_whole && !holds("--dry-run");
@@ -242,6 +251,7 @@ run_cases(CtlExit (*command) (Ctl *ctl), bool is_whole, const char *const *base,
 			check_dry_run(psprintf("%s (repeated with --dry-run)", cases[i].title), command);
 		}
 	}
+	(void) end_rows();
 }
 
 #endif							/* HOST_CASES_H */
