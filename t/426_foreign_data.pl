@@ -15,7 +15,9 @@ use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Cluster->new(conf => "autovacuum = off\n");
+# Commits can be counted only while their WAL is there.
+my $database =
+  PgLeader::Cluster->new(conf => "autovacuum = off\nwal_keep_size = 1GB\n");
 $database->start_database;
 
 
@@ -175,8 +177,7 @@ foreach my $fault (@faults)
 	$database->commit_row;
 	$database->stop('fast', $victim);
 	unlink data_of($victim) . '/standby.signal';
-	$database->try_start($victim,
-		'-c pg_leader.node_id=-1 -c wal_keep_size=1GB')
+	$database->try_start($victim, '-c pg_leader.node_id=-1')
 	  or die "node $victim does not start";
 	$database->stop('fast', $victim);
 	$database->start($victim);

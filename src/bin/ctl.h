@@ -118,6 +118,7 @@ typedef struct Ctl
 								 * CtlServer.user */
 	bool		is_upgrading;	/* local_node has an unfinished major upgrade */
 	CtlLocalState local_state;
+	const char *kept_data;		/* why local_node waits for "reinit", or NULL */
 	const char *start_command;	/* the shell command that starts local_node */
 	const char *plain_data;		/* without local_node, the data directory of a
 								 * server of this host that runs without

@@ -85,6 +85,12 @@
 /* The label of a base backup that becomes a member's data.  Such a backup is not kept for restoring. */
 #define ARCHIVE_CLONE_LABEL		"pg_leader clone"
 
+/*
+ * While a node keeps data that the cluster has not written, the line in REJOIN_PLAN_FILE ends with a sentence that
+ * begins like this.  Such data may lack the extension, so pg_leaderctl cannot always ask the server.
+ */
+#define KEPT_DATA_SENTINEL		"It keeps its data because "
+
 /* This file shows that "pg_leaderctl join" has verified the data.  The server removes it when it starts. */
 #define JOIN_VERIFIED_FILE		"pg_leader.join"
 

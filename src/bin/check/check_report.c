@@ -131,6 +131,12 @@ ctl_check_add_failure(CtlCheck *check, const char *name, int server)
 		return;
 	}
 	finding->detail = ctl_check_text(check, "%s", node->message);
+	if (check->ctl->kept_data && node == check->ctl->nodes && node->state != CTL_UNREACHABLE)
+	{
+		finding->text = ctl_check_text(check, "it keeps its data because %s, and cannot be checked",
+									   check->ctl->kept_data);
+		finding->action = ACTION_OF(FINDING_REJOIN_REFUSED);
+	}
 	if (check->ctl->local_state == CTL_LOCAL_WITHOUT_DATA && node == check->ctl->nodes &&
 		node->failure == LOGIN_FAILURE_NOT_LISTENING)
 	{

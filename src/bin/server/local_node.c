@@ -52,6 +52,7 @@ typedef struct HostNode
 	bool		is_plain;		/* it runs, and is not set up as a node */
 	bool		is_upgrading;
 	CtlLocalState state;
+	char		kept_data[MAXPGPATH];
 	char		start_command[4 * MAXPGPATH];
 	char		data_directory[MAXPGPATH];
 	char		secret_file[MAXPGPATH];
@@ -164,6 +165,15 @@ refuse_without_data(const CtlLocal *local)
 			 remedy_text(&finding, &place));
 }
 
+char *
+ctl_local_node_kept_data(const CtlLocal *local)
+{
+	char	   *plan = ctl_file_read(ctl_local_data_file(local, REJOIN_PLAN_FILE), NULL);
+	char	   *rest = plan ? strstr(plan, KEPT_DATA_SENTINEL) : NULL;
+
+	return rest ? strsep(&rest, "\n") + strlen(KEPT_DATA_SENTINEL) : NULL;
+}
+
 static CtlLocalState
 find_state(const CtlLocal *local, const CtlJoinFile *file, bool is_running)
 {
@@ -192,6 +202,7 @@ describe(const CtlLocalOptions *options, bool is_named, HostNode *node)
 	file->tls : ctl_editor_get(editor, "primary_conninfo", NULL);
 	const char *conninfo = ctl_editor_get(editor, "primary_conninfo", "");
 	const char *required;
+	const char *kept_data;
 	int			port;
 
 	node->node_id = ctl_identity_node_id(local);
@@ -233,6 +244,8 @@ describe(const CtlLocalOptions *options, bool is_named, HostNode *node)
 	node->owner = geteuid();
 	node->is_running = ctl_postmaster_is_running(local);
 	node->state = find_state(local, file, node->is_running);
+	if (node->state == CTL_LOCAL_REJOINING && (kept_data = ctl_local_node_kept_data(local)) != NULL)
+		strlcpy(node->kept_data, kept_data, sizeof(node->kept_data));
 	strlcpy(node->start_command, make_start_command(local, is_root), sizeof(node->start_command));
 	node->is_upgrading = ctl_file_exists(ctl_local_data_file(local, UPGRADE_RECORD_FILE));
 	strlcpy(node->secret_file, ctl_local_data_file(local, ctl_editor_get(editor, "pg_leader.secret_file", "")),
@@ -501,6 +514,7 @@ ctl_local_node_find(Ctl *ctl)
 	ctl->plain_data = NULL;
 	ctl->is_upgrading = node->is_upgrading;
 	ctl->local_state = node->state;
+	ctl->kept_data = node->kept_data[0] != '\0' ? node->kept_data : NULL;
 	ctl->start_command = node->start_command;
 	ctl->node_login = node->login;
 	ctl->node_user = geteuid() == 0 ? node->owner : 0;

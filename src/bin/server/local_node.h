@@ -21,6 +21,7 @@
 #define CTL_LOCAL_NODE_H
 
 #include "bin/ctl.h"
+#include "bin/server/local.h"
 
 /*
  * If this host has a node that the command can use, makes it the server to ask, and sets ctl->local_node and
@@ -37,5 +38,11 @@ extern void ctl_local_node_find_members(Ctl *ctl, SimpleStringList others);
 
 /* Returns the data directory of the node of this host whose pg_leader.secret_file is the given file, or NULL. */
 extern const char *ctl_local_node_find_user_of(const Ctl *ctl, const char *secret_file);
+
+/*
+ * Returns the reason, as a clause, if the server's last rejoin has kept data that the cluster has not written;
+ * otherwise NULL.  It may be outdated, so use it only if the data lacks what it takes to ask the server.
+ */
+extern char *ctl_local_node_kept_data(const CtlLocal *local);
 
 #endif							/* CTL_LOCAL_NODE_H */

@@ -16,6 +16,7 @@
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
 #include "bin/server/local.h"
+#include "bin/server/local_node.h"
 #include "bin/server/login_error.h"
 #include "bin/server/postmaster.h"
 #include "bin/server/superuser.h"
@@ -160,8 +161,20 @@ check_refusal(const CtlLocal *local, PGconn *connection, const char *note)
 	status = ctl_sql_try(connection, "SELECT note FROM pg_leader_status", NULL);
 	ctl_fail("this server keeps its data so as not to lose commits",
 			 status ? ctl_sql_text(status, "note") : note,
-			 "Save what you need.  To discard what only this server has, run the command with --set for that setting, "
-			 "or with --replace-data.");
+			 "Save what you need.  To discard what only this server has, run the command with --replace-data, "
+			 "or with --set if a setting is named above.");
+}
+
+/* Does the same for data that lacks the nodes' role, as it is older than the cluster. */
+static void
+check_refusal_without_login(const CtlLocal *local, LoginFailure failure)
+{
+	const char *reason = failure == LOGIN_FAILURE_PASSWORD || failure == LOGIN_FAILURE_ROLE ?
+	ctl_local_node_kept_data(local) : NULL;
+
+	if (reason)
+		ctl_fail(psprintf("this server keeps its data because %s", reason), NULL,
+				 "Save what you need.  To discard what only this server has, run \"pg_leaderctl reinit\".");
 }
 
 PGconn *
@@ -180,7 +193,9 @@ ctl_setup_await(const CtlSetup *setup, bool as_node, const char *goal, CtlReache
 			is_refused_for_good(setup, ctl_sql_login_failure()))
 			ctl_login_error_report(ctl_address_join(setup->host, setup->pg_port), ctl_sql_login_failure(),
 								   progress.note);
-		if (connection)
+		if (!connection)
+			check_refusal_without_login(setup->local, ctl_sql_login_failure());
+		else
 			status = ctl_sql_try(connection, "SELECT *, " CTL_IS_PRIMARY " FROM pg_leader_status s", NULL);
 		if (status && reached(status, about))
 			return connection;

@@ -12,6 +12,7 @@
 #include <time.h>
 
 #include "common/remedy.h"
+#include "common/server_files.h"
 #include "datatype/timestamp.h"
 #include "failover/archive/archive_held.h"
 #include "failover/data/origin.h"
@@ -258,10 +259,11 @@ keeps_outside_data(RejoinPlan *plan, const RejoinLoss *loss)
 	if (plan->obstacle == OBSTACLE_NONE)
 		return false;
 	plan->acknowledged = outside.commits;
+	(void) has_failed(plan, psprintf(KEPT_DATA_SENTINEL "%s", rejoin_plan_describe_outside(plan)));
 	ereport(WARNING,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 			 errmsg("node %d refuses to discard data that the cluster has not written", guc_node_id),
-			 errdetail("It keeps its data because %s.", rejoin_plan_describe_outside(plan)),
+			 errdetail("%s.", plan->failure),
 			 errhint("To discard what only this node has, run \"pg_leaderctl reinit\" on it.  "
 					 "To discard what only the cluster has instead, make a new cluster from this node.")));
 	return true;

@@ -264,7 +264,7 @@ rejoin_plan_obstacle(uint64 leader_term)
 	else if (rejoin_rules_awaits_reinit(&plan))
 	{
 		note.code = FINDING_REJOIN_REFUSED;
-		note.text = psprintf("It keeps its data because %s", rejoin_plan_describe_outside(&plan));
+		note.text = pstrdup(plan.failure);
 		note.detail = "to discard what only this node has, run \"pg_leaderctl reinit\".";
 	}
 	else if (plan.obstacle != OBSTACLE_ACKNOWLEDGED)
