@@ -19,6 +19,7 @@
 #include "bin/server/stored_state.h"
 #include "bin/server/superuser.h"
 #include "bin/server/trial.h"
+#include "bin/setup/forked_wal.h"
 #include "bin/setup/found_data.h"
 #include "bin/setup/new_data.h"
 
@@ -107,19 +108,47 @@ read_history(const CtlLocal *local, uint32 timeline)
 	return history;
 }
 
+/*
+ * Returns what pg_wal has that the primary's history lacks, on the given timeline and on later ones, which the
+ * control file need not show yet.
+ */
+static ForkedWal
+find_forked_wal(const CtlLocal *local, const CtlPrimary *primary, int64 segment_bytes, uint32 first_timeline)
+{
+	const char *directory = ctl_local_data_file(local, "pg_wal");
+	const JoinHistory of_primary = {primary->timeline, primary->history};
+	uint32		timeline = first_timeline - 1;
+	ForkedWal	wal = {0};
+
+	while (!wal.exists && (timeline = ctl_forked_wal_next_timeline(directory, timeline)) != 0)
+	{
+		const JoinHistory own = read_history(local, timeline);
+		uint64		fork = ctl_join_rules_fork(&own, &of_primary);
+
+		if (fork == 0)
+			wal.exists = true;
+		else if (fork != JOIN_NO_FORK)
+			wal = ctl_forked_wal_read(directory, segment_bytes, timeline, fork);
+	}
+	return wal;
+}
+
 /* Fails unless the local data is a standby that can follow the primary, and that replays without a delay. */
 static void
 check_standby(const CtlLocal *local, const CtlPrimary *primary)
 {
 	const CtlControl control = ctl_control_read(local);
+	uint32		timeline = Max(control.checkpoint_timeline, control.min_recovery_timeline);
+	const ForkedWal forked = find_forked_wal(local, primary, control.segment_bytes, timeline);
 	const JoinStandbyFacts facts = {
 		.has_signal = ctl_file_exists(ctl_local_data_file(local, "standby.signal")),
 		.has_backup_label = ctl_file_exists(ctl_local_data_file(local, "backup_label")),
 		.state = control.state,
 		.checkpoint = control.checkpoint,
 		.min_recovery_point = control.min_recovery_point,
-		.own = read_history(local, Max(control.checkpoint_timeline, control.min_recovery_timeline)),
+		.own = read_history(local, timeline),
 		.of_primary = {primary->timeline, primary->history},
+		.has_forked_wal = forked.exists,
 		.is_delayed = ctl_editor_get_integer(ctl_local_editor(local), "recovery_min_apply_delay", 0) != 0
 	};
 	JoinRefusal refusal = ctl_join_rules_standby(&facts);
@@ -129,7 +158,10 @@ check_standby(const CtlLocal *local, const CtlPrimary *primary)
 				 "It may have commits that the cluster lacks.", REPLACE_HINT);
 	if (refusal == JOIN_DIVERGED)
 		ctl_fail(psprintf("the standby in \"%s\" has diverged from the cluster", local->data_directory),
-				 "It has replayed WAL that is not in the primary's history.", REPLACE_HINT);
+				 forked.commits == 0 ? "It has WAL that is not in the primary's history." :
+				 psprintf("It has at least " UINT64_FORMAT " commit%s that the primary lacks.",
+						  forked.commits, forked.commits == 1 ? "" : "s"),
+				 REPLACE_HINT);
 	if (refusal == JOIN_DELAYED)
 		ctl_fail("this standby is delayed", "A node replays all WAL at once.",
 				 "Remove recovery_min_apply_delay first.");

@@ -79,9 +79,17 @@ has_same_ancestors(const JoinHistory *own, const JoinHistory *of_primary)
 	return true;
 }
 
+uint64
+ctl_join_rules_fork(const JoinHistory *own, const JoinHistory *of_primary)
+{
+	if (!has_same_ancestors(own, of_primary))
+		return 0;
+	return own->timeline == of_primary->timeline ? JOIN_NO_FORK : switch_point(of_primary->text, own->timeline);
+}
+
 /*
- * The WAL that the standby has replayed, according to its control file, has to be part of the primary's history.
- * The control file lags behind replay.  If only later WAL has diverged, the server is rewound after it has joined.
+ * All of the standby's WAL has to be part of the primary's history.  The control file lags behind pg_wal, but also
+ * tells of WAL that has been removed.  Commits that arrive after this check are kept by the server itself.
  */
 JoinRefusal
 ctl_join_rules_standby(const JoinStandbyFacts *facts)
@@ -90,9 +98,7 @@ ctl_join_rules_standby(const JoinStandbyFacts *facts)
 
 	if (!facts->has_signal || (!facts->has_backup_label && !strstr(facts->state, "recovery")))
 		return JOIN_NO_STANDBY;
-	if (!has_same_ancestors(&facts->own, &facts->of_primary) ||
-		(facts->own.timeline != facts->of_primary.timeline &&
-		 end > switch_point(facts->of_primary.text, facts->own.timeline)))
+	if (facts->has_forked_wal || end > ctl_join_rules_fork(&facts->own, &facts->of_primary))
 		return JOIN_DIVERGED;
 	return facts->is_delayed ? JOIN_DELAYED : JOIN_ALLOWED;
 }

@@ -69,6 +69,13 @@ typedef struct JoinHistory
 	const char *text;
 } JoinHistory;
 
+/*
+ * Returns the position at which the primary's history leaves a local timeline.  That is JOIN_NO_FORK if the primary
+ * is still on that timeline, and 0 if it has never been.
+ */
+#define JOIN_NO_FORK	PG_UINT64_MAX
+extern uint64 ctl_join_rules_fork(const JoinHistory *own, const JoinHistory *of_primary);
+
 typedef struct JoinStandbyFacts
 {
 	bool		has_signal;		/* the file standby.signal */
@@ -78,6 +85,7 @@ typedef struct JoinStandbyFacts
 	uint64		min_recovery_point;
 	JoinHistory own;			/* of the latest timeline in the control file */
 	JoinHistory of_primary;
+	bool		has_forked_wal; /* pg_wal has records that the primary lacks */
 	bool		is_delayed;
 } JoinStandbyFacts;
 
