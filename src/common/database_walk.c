@@ -45,12 +45,13 @@ join_path(const char *directory, const char *name)
 	return psprintf("%s%s%s", directory, directory[0] != '\0' ? "/" : "", name);
 }
 
-/* Returns the next entry of a directory, other than "." and "..", or NULL after the last. */
+/* Returns the next entry of a directory, other than "." and "..", or NULL after the last or with errno set. */
 static const struct dirent *
 next_entry(DIR *entries)
 {
 	const struct dirent *entry;
 
+	errno = 0;
 	/* cppcheck-suppress readdirCalled; there is one thread */
 	while ((entry = readdir(entries)) != NULL)
 	{
@@ -116,15 +117,41 @@ report(const Walk *walk, DatabaseOddity oddity, const char *path)
 	return collect(walk, psprintf("\"%s\" is %s", path, predicate));
 }
 
+/* Reports a path after an attempt to read it, if errno shows a failure.  A running server may remove any file. */
+static char *
+report_error(const Walk *walk, const char *path)
+{
+	if ((walk->wanted & ODD_UNREADABLE) == 0 || errno == 0 || errno == ENOENT || errno == ENOTDIR)
+		return NULL;
+	return collect(walk, psprintf("\"%s\" cannot be read (%s)", path, strerror(errno)));
+}
+
+/* Does the same for a directory or its entry, unless another user keeps the directory closed. */
+static char *
+report_error_if_own(const Walk *walk, const char *directory, const char *path)
+{
+	int			error = errno;
+	struct stat found;
+
+	if (error == EACCES && lstat(directory, &found) == 0 && found.st_uid != geteuid())
+		return NULL;
+	errno = error;
+	return report_error(walk, path);
+}
+
 /* Reports a foreign entry of a part of the database, by default as a finding of the kind "oddity". */
 static char *
 report_foreign(const Walk *walk, DatabasePart parent, DatabaseOddity oddity, const char *path)
 {
 	struct stat found;
 
-	if (parent == PART_TABLESPACES && (walk->wanted & ODD_FALSE_TABLESPACE) != 0 && stat(path, &found) == 0 &&
-		!S_ISDIR(found.st_mode))
-		oddity = ODD_FALSE_TABLESPACE;
+	if (parent == PART_TABLESPACES && (walk->wanted & ODD_FALSE_TABLESPACE) != 0)
+	{
+		if (stat(path, &found) != 0)
+			return report_error(walk, path);
+		if (!S_ISDIR(found.st_mode))
+			oddity = ODD_FALSE_TABLESPACE;
+	}
 	return report(walk, oddity, path);
 }
 
@@ -153,7 +180,7 @@ walk_entries(const Walk *walk, const char *directory, DatabasePart parent, Datab
 	char	   *finding = NULL;
 
 	if (entries == NULL)
-		return NULL;
+		return report_error_if_own(walk, directory, directory);
 	while (finding == NULL && (entry = next_entry(entries)) != NULL)
 	{
 		const char *name = entry->d_name;
@@ -174,6 +201,8 @@ walk_entries(const Walk *walk, const char *directory, DatabasePart parent, Datab
 			walk_part(walk, path, part);
 		pfree(path);
 	}
+	if (finding == NULL)
+		finding = report_error(walk, directory);
 	closedir(entries);
 	return finding;
 }
@@ -232,7 +261,7 @@ walk_part(const Walk *walk, const char *path, DatabasePart part)
 	struct stat found;
 
 	if (lstat(path, &found) != 0)
-		return NULL;
+		return report_error(walk, path);
 	if (S_ISLNK(found.st_mode))
 	{
 		if (part == PART_LOCATION)
@@ -287,7 +316,7 @@ walk_host_files(const Walk *walk, const char *directory, bool is_data_directory)
 	char	   *finding = NULL;
 
 	if (entries == NULL)
-		return NULL;
+		return report_error_if_own(walk, directory, directory);
 	while (finding == NULL && (entry = next_entry(entries)) != NULL)
 	{
 		char	   *path;
@@ -296,11 +325,15 @@ walk_host_files(const Walk *walk, const char *directory, bool is_data_directory)
 		if (entry->d_type == DT_REG || (is_data_directory && !is_of_host(entry->d_name)))
 			continue;
 		path = join_path(directory, entry->d_name);
-		if (lstat(path, &found) == 0 && S_ISDIR(found.st_mode))
+		if (lstat(path, &found) != 0)
+			finding = report_error_if_own(walk, directory, path);
+		else if (S_ISDIR(found.st_mode))
 			finding = mount_point_is(path) ? report(walk, ODD_HOST_VOLUME, path) :
 				walk_host_files(walk, path, false);
 		pfree(path);
 	}
+	if (finding == NULL)
+		finding = report_error(walk, directory);
 	closedir(entries);
 	return finding;
 }

@@ -3,8 +3,7 @@
  * database_walk.h
  *		Finds what lies among the files of a database without being a part of it.
  *
- * Whoever moves or deletes a database looks here first.  Nothing is changed, and the server may be running.  A
- * directory that cannot be read has no findings within it; nothing in it can be deleted either.
+ * Whoever moves or deletes a database looks here first.  Nothing is changed, and the server may be running.
  *
  *-------------------------------------------------------------------------
  */
@@ -30,21 +29,23 @@ typedef enum DatabaseOddity
 								 * location or directory cannot be written */
 	ODD_FALSE_TABLESPACE = 0x40,	/* a file in pg_tblspc, at which every
 									 * recovery of PostgreSQL fails */
-	ODD_HOST_VOLUME = 0x80		/* a mount point among the other entries of
+	ODD_HOST_VOLUME = 0x80,		/* a mount point among the other entries of
 								 * the data directory, or below them */
+	ODD_UNREADABLE = 0x100		/* a part that cannot be read, and so may hide
+								 * any of these */
 } DatabaseOddity;
 
 /*
  * What each way to replace a database cannot handle.  A clone in place works around foreign files, but has to write
  * in the directories that stay.  "join" and "upgrade" move whole directories, and "upgrade" also makes hard links.
  * "join" also moves the data directory itself.  pg_rewind removes whatever its source lacks, and fails halfway if that
- * is a mount point.
+ * is a mount point.  A failed read does not rule a rewind out, since a clone would then delete more.
  */
 #define ODD_FOR_CLONE		(ODD_MOUNT | ODD_READ_ONLY | ODD_FALSE_TABLESPACE)
 #define ODD_FOR_MOVE		(ODD_MOUNT | ODD_FOREIGN | ODD_TEMPORARY_VOLUME)
-#define ODD_FOR_JOIN		(ODD_FOR_MOVE | ODD_HOST_VOLUME)
-#define ODD_FOR_UPGRADE		(ODD_FOR_MOVE | ODD_LINK)
-#define ODD_FOR_REWIND		(ODD_FOR_UPGRADE | ODD_BESIDE | ODD_READ_ONLY)
+#define ODD_FOR_JOIN		(ODD_FOR_MOVE | ODD_HOST_VOLUME | ODD_UNREADABLE)
+#define ODD_FOR_UPGRADE		(ODD_FOR_MOVE | ODD_LINK | ODD_UNREADABLE)
+#define ODD_FOR_REWIND		(ODD_FOR_MOVE | ODD_LINK | ODD_BESIDE | ODD_READ_ONLY)
 
 /*
  * Walks all of a database, including pg_wal and the tablespaces.  Returns a clause that names the first finding of

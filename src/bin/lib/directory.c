@@ -84,8 +84,11 @@ char	  **
 ctl_directory_list(const char *path)
 {
 	char	  **names = ctl_directory_try_list(path);
+	struct stat found;
 
-	if (names)
+	if (names && !names[0] && ctl_file_stat(path, &found) && !S_ISDIR(found.st_mode))
+		errno = ENOTDIR;
+	else if (names)
 		return names;
 
 	/* Only root can read this directory, which belongs to the file system. */

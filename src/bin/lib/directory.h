@@ -22,10 +22,10 @@ extern void ctl_directory_make(const char *path);
 /* Returns the sorted names in a directory, followed by NULL.  The list is empty if the directory does not exist. */
 extern char **ctl_directory_list(const char *path);
 
-/* Does the same, but returns NULL, with errno set, if the directory cannot be read. */
+/* Does the same, but returns NULL, with errno set, if the directory cannot be read.  A file has no names. */
 extern char **ctl_directory_try_list(const char *path);
 
-/* Like ctl_directory_list(), but the list is also empty if another user keeps the directory closed to this one. */
+/* Like ctl_directory_list(), but the list is also empty for a file, and for what another user keeps closed. */
 extern char **ctl_directory_list_in_reach(const char *path);
 
 /* Removes the directory's entries that match "names", which is a list as for ctl_word_list_contains(). */
