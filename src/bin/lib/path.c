@@ -9,6 +9,7 @@
 
 #include <sys/stat.h>
 
+#include "bin/lib/files.h"
 #include "bin/lib/path.h"
 #include "common/logging.h"
 
@@ -76,4 +77,49 @@ ctl_path_is_same(const char *one, const char *other)
 	if (read_identity(one, &of_one) && read_identity(other, &of_other))
 		return of_one.st_dev == of_other.st_dev && of_one.st_ino == of_other.st_ino;
 	return strcmp(ctl_path_resolve(one), ctl_path_resolve(other)) == 0;
+}
+
+static bool
+is_closed(const char *path)
+{
+	return ctl_file_look(path) == CTL_UNSEEN && ctl_file_error_is_privacy(path);
+}
+
+bool
+ctl_path_leads_to(const char *path, const char *target)
+{
+	return is_closed(path) || is_closed(target) ? strcmp(path, target) == 0 : ctl_path_is_same(path, target);
+}
+
+/* Returns what follows the shortest beginning of "path" that leads to "directory", or NULL if none does. */
+static const char *
+skip_directory(const char *directory, const char *path)
+{
+	for (const char *end = path; *end != '\0';)
+	{
+		end += 1 + strcspn(end + 1, "/");
+		if (ctl_path_leads_to(pnstrdup(path, end - path), directory))
+			return end + strspn(end, "/");
+	}
+	return NULL;
+}
+
+const char *
+ctl_path_within(const char *directory, const char *path)
+{
+	const char *rest = ctl_path_below(directory, path);
+
+	if (!rest)
+		rest = skip_directory(directory, path);
+
+	/* A link may also lead to something further down. */
+	return rest || !is_absolute_path(path) ? rest : skip_directory(directory, ctl_path_resolve(path));
+}
+
+const char *
+ctl_path_respell(const char *directory, const char *path)
+{
+	const char *rest = path ? ctl_path_within(directory, path) : NULL;
+
+	return rest ? ctl_path(directory, rest) : path;
 }

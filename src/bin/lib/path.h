@@ -12,7 +12,10 @@
 extern char *ctl_path(const char *directory, const char *name);
 extern char *ctl_path_parent(const char *path);
 
-/* Returns "path" relative to "directory" if it lies below that directory, and otherwise NULL. */
+/*
+ * Returns "path" relative to "directory" if it is spelled as lying below that, and otherwise NULL.  This is for the
+ * paths of another host, and for those that the program has put together itself.
+ */
 extern const char *ctl_path_below(const char *directory, const char *path);
 
 /*
@@ -26,5 +29,17 @@ extern char *ctl_path_resolve(const char *path);
  * Fails if that cannot be told.
  */
 extern bool ctl_path_is_same(const char *one, const char *other);
+
+/* Like ctl_path_is_same(), but a path that another user keeps closed is no error, and is only compared as text. */
+extern bool ctl_path_leads_to(const char *path, const char *target);
+
+/*
+ * Like ctl_path_below(), but "path" may reach the directory under another name, such as the one that it had before it
+ * was moved behind a link.  Returns an empty string for the directory itself.
+ */
+extern const char *ctl_path_within(const char *directory, const char *path);
+
+/* Returns "path" so that it begins with "directory", if it lies within that.  Any other, or NULL, stays as it is. */
+extern const char *ctl_path_respell(const char *directory, const char *path);
 
 #endif							/* CTL_PATH_H */

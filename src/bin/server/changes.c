@@ -108,7 +108,7 @@ ctl_changes_prepare(CtlLocal *local, bool dry_run)
 	else if (local->unit)
 		ctl_fail(psprintf("only root can start and stop systemd unit \"%s\"", local->unit), NULL,
 				 "Run the command as root.  It changes files as the server's user.");
-	if (owner && strcmp(owner, local->data_directory) != 0 && ctl_file_exists(owner))
+	if (ctl_node_directory_is_foreign(owner, local->data_directory))
 		pg_fatal("node directory \"%s\" belongs to the server in \"%s\"", local->node_directory, owner);
 	if (!ctl_directory_is_writable(local->node_directory))
 		pg_fatal("cannot use node directory \"%s\": %m", local->node_directory);

@@ -142,6 +142,8 @@ read_included(CtlEditor *editor, const File *file, Line *line, int depth)
 	 */
 	if (pg_str_endswith(path, "/" SHARED_CONFIG_FILE))
 		path = editor->shared_path;
+	if (pg_str_endswith(path, "/" OWN_CONFIG_FILE) && ctl_path_leads_to(path, editor->own_path))
+		path = editor->own_path;
 	if (pg_strcasecmp(line->name, "include_dir") != 0)
 	{
 		*place = read_file(editor, path, depth + 1);

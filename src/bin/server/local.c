@@ -83,7 +83,8 @@ find_debian_cluster(const char *directory)
 	{
 		char	   *config = ctl_path_resolve(cell->val);
 
-		if (directory && strcmp(directory, config) != 0 && strcmp(directory, ctl_local_data_directory_of(config)) != 0)
+		if (directory && !ctl_path_leads_to(config, directory) &&
+			!ctl_path_leads_to(ctl_local_data_directory_of(config), directory))
 			continue;
 		if (found)
 			return NULL;
@@ -138,6 +139,7 @@ find_directories(CtlLocal *local, const CtlLocalOptions *options)
 		directory = ctl_path(debian_root(), local->cluster);
 	if (!directory)
 		refuse_choice("could not tell which server is meant");
+	local->named_directory = make_absolute_path(directory);
 	local->config_directory = ctl_node_directory_unnest(ctl_path_resolve(directory));
 	local->data_directory = ctl_local_data_directory_of(local->config_directory);
 }
@@ -155,12 +157,7 @@ configured_node_directory(CtlLocal *local)
 	const char *owner = is_absolute_path(secret_file) ?
 	ctl_file_read(ctl_path(directory, NODE_OWNER_FILE), NULL) : NULL;
 
-	/*
-	 * The directory of the secret file belongs to another server only if the
-	 * other data directory that it has recorded, "owner", still exists.
-	 * Otherwise this server's data directory has been moved.
-	 */
-	local->has_copied_configuration = owner && strcmp(owner, local->data_directory) != 0 && ctl_file_exists(owner);
+	local->has_copied_configuration = ctl_node_directory_is_foreign(owner, local->data_directory);
 	return owner && !local->has_copied_configuration ? directory : NULL;
 }
 
@@ -311,7 +308,7 @@ ctl_local_site(const CtlLocal *local)
 {
 	CtlNodeSite site = {
 		local->data_directory, local->config_directory, local->configured_node_directory,
-		local->has_copied_configuration
+		local->has_copied_configuration, local->named_directory
 	};
 
 	return site;

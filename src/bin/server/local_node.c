@@ -409,7 +409,7 @@ find_only_node(Ctl *ctl)
 	{
 		HostNode   *node = try_directory(ctl, cell->val);
 
-		if (node && found && strcmp(node->data_directory, found->data_directory) != 0)
+		if (node && found && !ctl_path_leads_to(node->data_directory, found->data_directory))
 		{
 			pg_log_warning("this host has several nodes");
 			pg_log_warning_hint("Choose one with -D, --cluster or -p.");

@@ -32,6 +32,26 @@ ctl_node_directory_exposure(CtlNodeSite site, const char *path)
 	return exposure_of(path, site.data_directory, ctl_editor_get(editor, "log_directory", ""));
 }
 
+bool
+ctl_node_directory_is_foreign(const char *owner, const char *data_directory)
+{
+	return owner && ctl_file_exists(owner) && !ctl_path_is_same(owner, data_directory);
+}
+
+/* Returns the node directory beside the link by which the user has named moved data, or NULL if there is none. */
+static char *
+place_before_move(CtlNodeSite site)
+{
+	char	   *place;
+	const char *owner;
+
+	if (!site.named_directory)
+		return NULL;
+	place = psprintf("%s.pg_leader", site.named_directory);
+	owner = ctl_file_read(ctl_path(place, NODE_OWNER_FILE), NULL);
+	return owner && ctl_path_is_same(owner, site.data_directory) ? ctl_path_resolve(place) : NULL;
+}
+
 static char *
 place_beside(CtlNodeSite site)
 {
@@ -90,7 +110,7 @@ static char *
 find_existing(CtlNodeSite site)
 {
 	char	   *inner = ctl_path(site.data_directory, INNER_NODE_DIRECTORY);
-	char	   *outer[] = {place_beside(site), place_at_home(site)};
+	char	   *outer[] = {place_beside(site), place_at_home(site), place_before_move(site)};
 	bool		uses_inner = has_file(inner, NODE_PASSWORD_FILE) || has_file(inner, NODE_SECRET_FILE);
 
 	for (size_t i = 0; i < lengthof(outer); i++)

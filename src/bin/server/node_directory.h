@@ -21,7 +21,14 @@ typedef struct CtlNodeSite
 	const char *config_directory;
 	char	   *configured_node_directory;
 	bool		has_copied_configuration;
+	const char *named_directory;
 } CtlNodeSite;
+
+/*
+ * Returns whether a node directory belongs to another server than that of "data_directory".  "owner" is the text of
+ * its NODE_OWNER_FILE, or NULL.  If that path is gone, or leads to this data directory, the data has been moved.
+ */
+extern bool ctl_node_directory_is_foreign(const char *owner, const char *data_directory);
 
 /* Calls exposure_of() for this server, with any planned change of its configuration. */
 extern const char *ctl_node_directory_exposure(CtlNodeSite site, const char *path);

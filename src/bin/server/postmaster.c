@@ -162,7 +162,7 @@ ctl_postmaster_refuse_hidden_server(const CtlLocal *local)
 	const char *state = ctl_local_data_file(local, configured);
 	CtlWait		wait = ctl_wait_begin_fixed(HIDDEN_SERVER_LIMIT_US);
 
-	if (!ctl_path_below(local->node_directory, state) && !ctl_path_below(local->data_directory, state))
+	if (!ctl_path_within(local->node_directory, state) && !ctl_path_within(local->data_directory, state))
 		state = NULL;
 	while (ctl_container_has_server(local->node_directory, state))
 	{

@@ -21,7 +21,7 @@
 static void
 refuse_other_file(const char *setting, const char *used, const char *expected)
 {
-	if (strcmp(ctl_path_resolve(used), ctl_path_resolve(expected)) != 0)
+	if (!ctl_path_leads_to(used, expected))
 		ctl_fail(psprintf("the server was started with %s \"%s\"", setting, used),
 				 psprintf("The command would edit \"%s\", and start the server with that.", expected),
 				 strcmp(setting, "config_file") == 0 ?
@@ -90,7 +90,7 @@ ctl_start_options_read(CtlLocal *local)
 
 		if (value && word[1] == 'D')
 		{
-			if (!is_absolute_path(value) || strcmp(ctl_path_resolve(value), local->data_directory) == 0)
+			if (!is_absolute_path(value) || ctl_path_leads_to(value, local->data_directory))
 				continue;
 
 			/*
@@ -98,7 +98,7 @@ ctl_start_options_read(CtlLocal *local)
 			 * postmaster.opts describes a start of its source.  Ignore the
 			 * file.
 			 */
-			if (strcmp(ctl_local_data_directory_of(value), local->data_directory) != 0)
+			if (!ctl_path_leads_to(ctl_local_data_directory_of(value), local->data_directory))
 				return;
 			ctl_start_options_check_config_file(local, ctl_path(value, "postgresql.conf"));
 			continue;

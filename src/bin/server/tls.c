@@ -71,7 +71,7 @@ ctl_tls_resolve(const char *tls, const char *data_directory, const char *moved)
 	{
 		const char *value = ctl_conninfo_get(tls, *keyword);
 		const char *path = ctl_path(data_directory, value);
-		const char *below = ctl_path_below(data_directory, path);
+		const char *below = ctl_path_within(data_directory, path);
 
 		/*
 		 * Two kinds of values are no paths: "system" stands for the system's

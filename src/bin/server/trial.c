@@ -317,7 +317,7 @@ check_directories(const CtlLocal *local, const CtlEditor *editor, bool keeps_dat
 		char	   *path = strsep(&rest, ",");
 
 		path += strspn(path, " \t");
-		if (is_absolute_path(path) && !path_is_prefix_of_path(local->data_directory, path) &&
+		if (is_absolute_path(path) && !ctl_path_within(local->data_directory, path) &&
 			access(path, W_OK) != 0 && access(pnstrdup(path, strcspn(path, " \t")), W_OK) != 0)
 			pg_fatal("cannot use \"%s\" of unix_socket_directories: %m", path);
 	}

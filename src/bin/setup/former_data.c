@@ -77,14 +77,14 @@ CtlFormerData *
 ctl_former_data_plan(const CtlLocal *local, const char *state_directory)
 {
 	CtlFormerData *former = pg_malloc0(sizeof(CtlFormerData));
-	const char *kept = state_directory ? ctl_path_below(local->data_directory, state_directory) : NULL;
+	const char *kept = state_directory ? ctl_path_within(local->data_directory, state_directory) : NULL;
 	time_t		now = time(NULL);
 	struct tm	parts;
 	char		suffix[32];
 
 	ctl_held_wal_check(local);
 	if (!ctl_rules_may_set_aside(examine(local->data_directory), examine(ctl_local_data_file(local, "pg_wal")),
-								 path_is_prefix_of_path(local->data_directory, local->node_directory)))
+								 ctl_path_within(local->data_directory, local->node_directory) != NULL))
 		ctl_fail(psprintf("cannot rename data directory \"%s\"", local->data_directory),
 				 "It or its pg_wal is a mount point, or it holds the node directory, or its parent is not writable.",
 				 "For a member, use \"pg_leaderctl reinit\".  "
@@ -174,7 +174,7 @@ ctl_former_data_vacate(CtlFormerData *former, const char *link)
 	bool		has_other_files = false;
 	int			tablespaces = 0;
 
-	if (!target || ctl_path_below(local->data_directory, target) || is_shared(local, link))
+	if (!target || ctl_path_within(local->data_directory, target) || is_shared(local, link))
 		return NULL;
 	if (access(target, W_OK) != 0)
 		ctl_fail(psprintf("cannot use \"%s\", to which \"%s\" leads: %m", target, ctl_local_data_file(local, link)),

@@ -69,8 +69,8 @@ ctl_former_servers_find(const CtlSetup *setup)
 	 * A node whose secrets were moved out of the data directory has left its
 	 * state there.
 	 */
-	if (!members.addresses.head && ctl_path_below(ctl_local_data_file(local, INNER_NODE_DIRECTORY),
-												  ctl_identity_state_directory(local)))
+	if (!members.addresses.head && ctl_path_within(ctl_local_data_file(local, INNER_NODE_DIRECTORY),
+												   ctl_identity_state_directory(local)))
 		members = ctl_found_members(ctl_identity_state_directory(local));
 	servers.is_one_cluster = owner && members.addresses.head && strtou64(owner, NULL, 10) == members.cluster_id;
 	for (char *rest = pg_strdup(list); rest;)

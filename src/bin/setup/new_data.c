@@ -206,13 +206,14 @@ gains_group_access(const CtlLocal *local)
 }
 
 /*
- * Plans to recreate in the new data directory a file or directory that lies in the old one.  "path" may be
+ * Plans to recreate in the new data directory a file or directory that lies in the old one.  "named" may be
  * NULL.  A file for TLS that is a link to the outside stays a link, since a certificate is often renewed there.
  * Such a file also never gains group access with the directory, as it may be a key.
  */
 static void
-carry_over(const CtlLocal *local, const char *path, bool is_of_tls)
+carry_over(const CtlLocal *local, const char *named, bool is_of_tls)
 {
+	const char *path = ctl_path_respell(local->data_directory, named);
 	const char *target = path && is_of_tls ? ctl_file_read_link(path) : NULL;
 	struct stat found;
 	const char *bytes;
@@ -220,7 +221,7 @@ carry_over(const CtlLocal *local, const char *path, bool is_of_tls)
 
 	if (!path || !ctl_path_below(local->data_directory, path) || !ctl_file_stat(path, &found))
 		return;
-	if (target && !S_ISDIR(found.st_mode) && !ctl_path_below(local->data_directory, target))
+	if (target && !S_ISDIR(found.st_mode) && !ctl_path_within(local->data_directory, target))
 		ctl_plan_link(path, target);
 	else if (S_ISDIR(found.st_mode))
 	{
@@ -260,7 +261,7 @@ ctl_new_data_plan_host_files(const CtlNewData *data, const char *tls)
 void
 ctl_new_data_keep_tls_file(const CtlLocal *local, const char *path)
 {
-	if (path && !ctl_plan_exists(path))
+	if (path && !ctl_plan_exists(ctl_path_respell(local->data_directory, path)))
 		carry_over(local, path, true);
 }
 
@@ -305,19 +306,29 @@ mapping_part(const char *mapping, bool is_new)
 	return part;
 }
 
+static bool
+has_place(const SimpleStringList *places, const char *place)
+{
+	const SimpleStringListCell *cell = places->head;
+
+	while (cell && !ctl_path_leads_to(place, cell->val))
+		cell = cell->next;
+	return cell != NULL;
+}
+
 /* Returns NULL if a base backup can fill the directory, or else a phrase that says why not. */
 static const char *
 find_obstacle(CtlNewData *data, const char *place)
 {
 	SimpleStringList own = read_own_places(data->local);
 
-	if (path_is_prefix_of_path(data->local->data_directory, place))
+	if (ctl_path_within(data->local->data_directory, place))
 		return "is within the data directory";
-	if (simple_string_list_member(&data->places, place))
+	if (has_place(&data->places, place))
 		return "would be used twice";
 	if (!ctl_directory_is_writable(place))
 		return "cannot be created or written";
-	return ctl_directory_list(place)[0] && !simple_string_list_member(&own, place) ? "is not empty" : NULL;
+	return ctl_directory_list(place)[0] && !has_place(&own, place) ? "is not empty" : NULL;
 }
 
 /*
@@ -330,7 +341,7 @@ own_place(const CtlNewData *data, const char *link, const char *given)
 {
 	const char *target = data->former ? ctl_file_read_link(ctl_local_data_file(data->local, link)) : NULL;
 
-	return target && (!given || strcmp(given, target) == 0) ? ctl_former_data_vacate(data->former, link) : NULL;
+	return target && (!given || ctl_path_leads_to(given, target)) ? ctl_former_data_vacate(data->former, link) : NULL;
 }
 
 /*
@@ -437,7 +448,7 @@ leads_into(const char *link, const char *directory)
 {
 	const char *target = ctl_file_read_link(link);
 
-	return target && path_is_prefix_of_path(directory, target);
+	return target && ctl_path_within(directory, target);
 }
 
 void

@@ -73,7 +73,7 @@ was_member(const CtlSetup *setup, const FoundMembers *members)
 	return members->own_address && database && ctl_file_exists(ctl_local_node_file(local, NODE_SECRET_FILE)) &&
 		strstr(database, psprintf(" %s", ctl_control_read(local).system_identifier)) &&
 		(ctl_address_is_local(ctl_address_split(members->own_address, &port)) ||
-		 !ctl_path_below(local->data_directory, local->node_directory));
+		 !ctl_path_within(local->data_directory, local->node_directory));
 }
 
 CtlRecovery *

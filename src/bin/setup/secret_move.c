@@ -66,7 +66,7 @@ find_obstacle(const CtlLocal *local, const char *directory)
 {
 	const char *owner = ctl_file_read(ctl_path(directory, NODE_OWNER_FILE), NULL);
 
-	if (owner && strcmp(owner, local->data_directory) != 0 && ctl_file_exists(owner))
+	if (ctl_node_directory_is_foreign(owner, local->data_directory))
 		return psprintf("belongs to the server in \"%s\"", owner);
 	if (!ctl_directory_is_writable(directory))
 		return "cannot be created or written";
@@ -82,7 +82,7 @@ choose_destination(const CtlLocal *local, const CtlLocalOptions *options)
 	ctl_node_directory_find_place(ctl_local_site(local)) : local->node_directory;
 	const char *obstacle = place ? find_obstacle(local, place) : NULL;
 
-	if (obstacle && given && strcmp(given, local->node_directory) != 0)
+	if (obstacle && given && !ctl_path_is_same(given, local->node_directory))
 		ctl_fail(psprintf("node directory \"%s\" %s", given, obstacle), NULL, OPTION_HINT);
 	return obstacle ? NULL : place;
 }
@@ -92,7 +92,7 @@ ctl_secret_move_plan(const CtlLocal *local, const CtlLocalOptions *options, bool
 {
 	const char *safe_directory;
 	const char *exposure = find_exposure(local);
-	bool		is_inner = strcmp(local->node_directory, ctl_local_data_file(local, INNER_NODE_DIRECTORY)) == 0;
+	bool		is_inner = ctl_path_is_same(local->node_directory, ctl_local_data_file(local, INNER_NODE_DIRECTORY));
 
 	if (!exposure)
 		return NULL;
@@ -150,7 +150,7 @@ copy_secrets(CtlLocal *local, const char *destination)
 	const char *source = local->node_directory;
 	const char *secret_file = secret_file_of(local);
 	const char *earlier = ctl_file_read(ctl_path(destination, ORIGINALS_FILE), NULL);
-	bool		is_other = strcmp(source, destination) != 0;
+	bool		is_other = !ctl_path_is_same(source, destination);
 	PQExpBuffer list = createPQExpBuffer();
 
 	appendPQExpBufferStr(list, earlier ? earlier : "");
@@ -281,7 +281,7 @@ ctl_secret_move(CtlLocal *local, const char *safe_directory, PGconn *connection)
 	 */
 	for (const SimpleStringListCell *cell = originals.head; cell; cell = cell->next)
 	{
-		if (!ctl_path_below(local->node_directory, cell->val) &&
+		if (!ctl_path_within(local->node_directory, ctl_path_parent(cell->val)) &&
 			ctl_node_directory_exposure(ctl_local_site(local), cell->val) &&
 			!ctl_directory_exists(cell->val) && !ctl_file_try_remove(cell->val))
 			pg_log_warning("could not remove file \"%s\": %m", cell->val);

@@ -69,11 +69,11 @@ verify_tablespace(const CtlLocal *local, const char *path)
 		pg_fatal("cannot write to tablespace \"%s\": %m", path);
 
 	/* The work directories of the two would have the same name. */
-	if (strcmp(ctl_path_resolve(path), ctl_path_resolve(ctl_local_data_file(local, "pg_wal"))) == 0)
+	if (ctl_path_is_same(path, ctl_local_data_file(local, "pg_wal")))
 		ctl_fail(psprintf("cannot upgrade tablespace \"%s\"", path), "Its location is the directory of the WAL.", NULL);
 	for (const char *const *entry = database_names_of_version(); *entry; entry++)
 	{
-		if (ctl_path_below(ctl_local_data_file(local, *entry), ctl_path_resolve(path)))
+		if (ctl_path_within(ctl_local_data_file(local, *entry), ctl_path_resolve(path)))
 			ctl_fail(psprintf("cannot upgrade tablespace \"%s\"", path),
 					 psprintf("It lies within \"%s\" of the data directory.", *entry), NULL);
 	}
