@@ -43,6 +43,9 @@
 #:                        of them), and FAULTS=busy saturates the primary with pgbench; FAULTS=calm
 #:                        has backups and other chores on disks of limited bandwidth, which must
 #:                        not move the primary, and then volumes that hang (root)
+#:   make check-operator  a careless operator runs commands at random, on hosts whose volumes go
+#:                        missing, move or are copied; SECONDS=120, SEED=n is the first episode,
+#:                        and COMMIT=name tries the programs of another commit
 #:   make check-memory    a failover and a rewind while AddressSanitizer, and then valgrind,
 #:                        watch the servers; TOOL=asan or TOOL=valgrind for one of them
 #:   make check-stand     test stand of five nodes in network namespaces: every scenario
@@ -162,8 +165,8 @@ DEV = script/dev
 # and perhaps not installed yet; "check" among others - each goal gets a make
 # of its own, in order; anything else - PGXS.
 OUR_GOALS = bench check check-all check-containers check-core check-data check-deb check-long check-major \
-	check-memory check-stand check-systemd check-upgrade check-versions coverage deb demo dist docs explore failover \
-	format fuzz help idle lint mutants replay sim soak
+	check-memory check-operator check-stand check-systemd check-upgrade check-versions coverage deb demo dist docs \
+	explore failover format fuzz help idle lint mutants replay sim soak
 GOALS := $(or $(MAKECMDGOALS),all)
 .DEFAULT_GOAL := all
 .PHONY: $(OUR_GOALS)
@@ -337,6 +340,10 @@ check-data:
 	@$(if $(filter-out 0,$(POWER))$(filter calm,$(FAULTS)),$(DEV)/test/with_disks.sh) \
 		$(DEV)/test/as_test_user.sh $(DEV)/test/check_data.sh $(or $(SECONDS),120) $(or $(NODES),3) \
 		"$(SEED)" "$(WAYS)" "$(FAULTS)" "$(LAYOUT)" "$(CONSUMERS)" "$(POWER)"
+
+check-operator:
+	@$(DEV)/install_packages.sh check $$([ "$$(id -u)" -ne 0 ] || echo stand)
+	@$(DEV)/test/check_operator.sh $(or $(SECONDS),120) "$(SEED)" "$(COMMIT)"
 
 check-deb: deb
 	@$(DEV)/install_packages.sh check-deb

@@ -41,6 +41,8 @@ $(call part,data-calm,28,code,$(data) FAULTS=calm SECONDS=1200)
 $(call part,data-unsynced,3,code,! $(data) POWER=unsynced >build/long/unsynced.out 2>&1 && \
 	grep 'acknowledged commits are lost' build/long/unsynced.out || ! cat build/long/unsynced.out)
 
+$(foreach half,0 1, \
+	$(call part,operator/$(half),31,code,make check-operator SECONDS=1800 SEED=$(shell expr $(seed) + 1000 \* $(half))))
 $(call part,stand,8,code,make check-stand SEED=$(seed) PROVE_TESTS=t/708_stand_nemesis.pl)
 $(call part,lasting-faults,18,code,RETRIES=50 make check PROVE_TESTS=t/378_lasting_faults.pl)
 $(call part,clients,4,manual,script/dev/install_packages.sh lint drivers && script/dev/lint/lint.sh drivers && \

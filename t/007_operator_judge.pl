@@ -1,0 +1,183 @@
+# The judge and the plans of the careless operator.
+#
+# If this broke, t/696 would pass whatever the commands do, blame them for what the operator
+# has asked for, or never try some of its mistakes.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use List::Util qw(uniq);
+use PgLeader::Operator::Judge;
+use PgLeader::Operator::Plan;
+use Test::More;
+
+# A member of the cluster of hosts 0 and 1, which has row 1.
+sub member
+{
+	return {
+		(map { $_ => [1] } qw(copies in_sight tables)),
+		is_node  => 1,
+		has_data => 1,
+		server   => 100,
+		state    => 'streaming',
+		epoch    => 'first',
+		members  => { 0      => 'voter', 1 => 'voter' },
+		files    => { secret => 'old' },
+		@_
+	};
+}
+
+sub primary { return member(state => 'primary', @_) }
+
+sub command
+{
+	my ($host, $outcome, %meaning) = @_;
+	return { runs => [ { host => $host, outcome => $outcome } ], %meaning };
+}
+
+# The facts and the steps alternate.
+sub breaks
+{
+	my ($promise, $title, $before, @rest) = @_;
+	my $judge = PgLeader::Operator::Judge->new(1);
+	my @broken;
+	local $Test::Builder::Level = $Test::Builder::Level + 1;
+
+	while (my ($step, $after) = splice @rest, 0, 2)
+	{
+		push @broken, $judge->verdict($before, $step, $after);
+		$before = $after;
+	}
+	return is(join(', ', map { s/:.*//r } @broken), $promise, $title);
+}
+
+sub allows { return breaks('', @_) }
+
+my ($one_copy, $no_copy) = ([ member(), {} ], [ {}, {} ]);
+breaks('last copy', 'the last copy of a row must stay',
+	$one_copy, command(0, 'done'), $no_copy);
+allows('... on any host', $one_copy, {}, [ {}, member() ]);
+allows('... unless it is deleted by hand',
+	$one_copy, { destroys => [0] }, $no_copy);
+allows('... or given up', $one_copy, { gives_up => [ [ 1, 0 ] ] }, $no_copy);
+allows(
+	'... or replaced on request, however late',
+	$one_copy,     command(0, 'unknown', replaces => 1),
+	$one_copy, {}, $no_copy);
+breaks(
+	'last copy',   'a refused request is no consent',
+	$one_copy,     command(0, 'refused', replaces => 1),
+	$one_copy, {}, $no_copy);
+breaks('last copy', '... nor is one on another host',
+	$one_copy, command(1, 'done', replaces => 1), $no_copy);
+allows(
+	'a force gives up what its host lacks', $one_copy,
+	command(1, 'done', forces => 1),        $no_copy);
+breaks('last copy', '... but not what it has',
+	$one_copy, command(0, 'done', forces => 1), $no_copy);
+breaks(
+	'last copy',  'a new row counts once it is acknowledged',
+	$no_copy, {}, [ { copies => [2], commits => [2] }, {} ],
+	{},           $no_copy);
+allows(
+	'... and not otherwise',
+	$no_copy, {}, [ { copies => [2] }, {} ],
+	{},           $no_copy);
+
+my $pair  = [ primary(), member() ];
+my $split = [ primary(commits => [ 2, 4 ]), primary(commits => [ 3, 5 ]) ];
+breaks('one primary', 'two members must not commit in turn',
+	$pair, command(1, 'done', forces => 1), $split);
+allows('... but may one after the other',
+	$pair, {}, [ primary(commits => [2]), primary(commits => [ 3, 5 ]) ]);
+allows(
+	'... or if one was down during a force',
+	$pair, {},
+	[ {}, member() ],
+	command(1, 'done', forces => 1), $split);
+allows('... or was taken out', $pair, { parts => [1] }, $split);
+allows(
+	'two clusters have two primaries',
+	[ map { primary(members => { $_ => 'voter' }) } 0, 1 ],
+	{}, $split);
+
+my $setup = command(0, 'done', founds => [ 0, 1 ]);
+my $empty = [ primary(tables => [2], attempts => [2]), member() ];
+breaks(
+	'no empty primary',
+	'no empty cluster is created beside data',
+	[ {}, { in_sight => [1] } ],
+	$setup, $empty);
+breaks(
+	'no empty primary',
+	'... nor on a node whose volume is missing',
+	[ { is_node => 1, copies => [1] }, {} ],
+	$setup, $empty);
+allows(
+	'... but on a host that shows no trace of one',
+	[ { copies => [1] }, {} ],
+	$setup, $empty);
+allows(
+	'... and beside data that is not listed',
+	[ {}, member() ],
+	command(0, 'done', founds => []), $empty);
+allows(
+	'a cluster is created from data',
+	[ { in_sight => [1] }, {} ],
+	$setup, $pair);
+
+my $outside = [ @$pair, {} ];
+my $joined =
+  [ primary(members => { map { $_ => 'voter' } 0 .. 2 }), member(), {} ];
+breaks(
+	'named cluster',
+	'a host joins no cluster that it was not told of',
+	$outside, command(2, 'done', told => [ 2, 3 ]), $joined);
+allows(
+	'... for which any member will do',   $outside,
+	command(2, 'done', told => [ 1, 2 ]), $joined);
+
+my @new_file = (files => { secret => 'new' });
+my $denial   = { host => 1, outcome => 'done', denies_change => 1 };
+foreach my $case (
+	[ 'dry run',    'a dry run',    command(1, 'done', is_dry => 1) ],
+	[ 'refusal',    'a refusal',    command(1, 'refused') ],
+	[ 'repetition', 'a repetition', command(1, 'done', is_repeated => 1) ],
+	[ 'repetition', 'a run that reports no change', { runs => [$denial] } ])
+{
+	my ($promise, $title, $step) = @$case;
+
+	allows("$title leaves all as it is", $pair, $step, $pair);
+	breaks($promise, '... and changes no file',
+		$pair, $step, [ primary(), member(@new_file) ]);
+	breaks($promise, '... restarts no server',
+		$pair, $step, [ primary(), member(server => 101) ]);
+	breaks($promise, '... and adds no member', $outside, $step, $joined);
+	allows('... but is not blamed for a rejoin',
+		$pair, $step, [ primary(), member(@new_file, epoch => 'second') ]);
+}
+allows(
+	'a failure halfway may have changed something',
+	$pair,
+	command(1, 'unknown'),
+	[ primary(), member(@new_file) ]);
+
+sub plans
+{
+	srand 1;
+	return map {
+		PgLeader::Operator::Plan::draw(sub { rand })
+	} 1 .. $_[0];
+}
+
+is_deeply([ plans(5) ], [ plans(5) ], 'the same numbers give the same plans');
+my $steps = join "\n", uniq map { PgLeader::Operator::Plan::words($_) }
+  map { @{ $_->{steps} } } plans(100);
+ok(index($steps, $_) >= 0, "some step has \"$_\"")
+  foreach map({ "$_ volume" } qw(missing unreadable moved copied)),
+  'rebuilt host', 'plain standby', 'listing 3 4', 'killed', 'twice',
+  'dry run', 'host 0 1 2: pg_leaderctl', 'host 4: pg_leaderctl';
+
+done_testing();

@@ -1,0 +1,552 @@
+
+=head1 NAME
+
+PgLeader::Nemesis::Operator - a careless operator, who runs commands at random
+
+=head1 SYNOPSIS
+
+  use PgLeader::Hosts;
+  use PgLeader::Nemesis::Operator;
+
+  my $operator = PgLeader::Nemesis::Operator->new;
+  my @broken   = $operator->play($seed, sub { 0 });
+  diag $_ foreach @broken ? $operator->steps : ();
+
+=head1 DESCRIPTION
+
+The other nemeses break a cluster that was set up correctly.  This one makes the mistakes of a
+person or a playbook, after which there need not be a working cluster.  So it plays short episodes,
+each on rebuilt hosts, and no command has to succeed.  This file carries the steps out.
+
+  PgLeader::Operator::Plan      draws the steps
+  PgLeader::Operator::Site      has the hosts, disks and servers
+  PgLeader::Operator::Observer  gathers the facts after each step
+  PgLeader::Operator::Judge     says which promises they break
+
+=cut
+
+package PgLeader::Nemesis::Operator;
+
+use strict;
+use warnings;
+
+use parent 'PgLeader::Nemesis';
+
+use Digest::MD5 qw(md5);
+use List::Util  qw(all any);
+use PgLeader::Build;
+use PgLeader::Limits;
+use PgLeader::Operator::Judge;
+use PgLeader::Operator::Observer;
+use PgLeader::Operator::Plan;
+use PgLeader::Operator::Site;
+use PgLeader::Process;
+use PostgreSQL::Test::Utils;
+use Test::More;
+use Time::HiRes qw(clock_gettime CLOCK_MONOTONIC);
+
+# Seconds.  Many commands wait for what never comes, so they get a short --timeout, and are killed if they
+# go on for too long.  On a busy machine more of them fail, which breaks no promise.
+use constant {
+	TIMEOUT          => 8,
+	DRY_TIMEOUT      => 3,
+	CREATION_TIMEOUT => 15,
+	PATIENCE         => 50,
+	SETTLING         => 8
+};
+
+# Each gets the operator, the step and one of its hosts, and returns the keys under which the judge has to
+# hear of that host.
+my %events = (
+	'missing volume' => sub {
+		my ($self, undef, $host) = @_;
+
+		$self->{site}->unmount($host);
+		return 'parts';
+	},
+	'unreadable volume' => sub {
+		my ($self, $step, $host) = @_;
+		return $self->{site}->make_unreadable($host, $step->{how});
+	},
+	'moved volume' => sub {
+		my ($self, $step, $host) = @_;
+
+		$self->{site}->stop($host);
+		$self->{site}->move($host, $step->{how} eq 'behind a link');
+		$self->{site}->start($host);
+		return $step->{how} eq 'behind a link' ? () : 'parts';
+	},
+	'copied volume' => sub {
+		my ($self, $step, $host) = @_;
+
+		$self->{site}->stop($step->{other});
+		$self->{site}->copy($step->{other}, $host, $step->{how} ne 'alone');
+		$self->{site}->start($step->{other});
+		return 'destroys';
+	},
+	'rebuilt host' => sub {
+		my ($self, $step, $host) = @_;
+
+		$self->{site}->rebuild($host, ($step->{how} // '') eq 'bare');
+		return 'destroys';
+	},
+	'plain standby' => sub {
+		my ($self, $step, $host) = @_;
+
+		$self->{site}->make_standby($step->{other}, $host);
+		return 'destroys';
+	},
+	'promotion by hand' => \&_promote,
+	'power cut'         => sub { return },
+	'shutdown'          => sub { return $_[0]{site}->stop($_[2]) },
+	'repair and boot'   => sub { return $_[0]{site}->repair($_[2]) });
+
+# What only leads to a starting situation.  Each gets the operator, the step and all of its hosts.
+my %preparations = (
+	'database'                             => \&_make_used_database,
+	'rows'                                 => \&_write_rows,
+	'cluster'                              => \&_make_cluster,
+	'retirement'                           => \&_retire,
+	'promotion by hand'                    => \&_promote_for_certain,
+	'delayed standby, and a dropped table' => \&_make_delayed_standby);
+
+=over
+
+=item PgLeader::Nemesis::Operator->new
+
+Makes the hosts.
+
+=item $operator->play($seed, $is_over)
+
+Plays the episode of that seed, and returns the promises that were broken.  It ends early at the
+first step that breaks any, or when the function returns true.
+
+=item $operator->steps
+
+The steps of the last episode, with the exit statuses of their commands, a line each.
+
+=item $operator->checks, $operator->summary
+
+How often each promise has applied, as a hash; and lines about all episodes.
+
+=back
+
+=cut
+
+sub new
+{
+	my ($class) = @_;
+
+	return bless {
+		site        => PgLeader::Operator::Site->new,
+		interrupter => PgLeader::Build::module('interrupter'),
+		began       => clock_gettime(CLOCK_MONOTONIC),
+		map { $_ => {} } qw(made outcomes checks)
+	}, $class;
+}
+
+sub play
+{
+	my ($self, $seed, $is_over) = @_;
+
+	# Neighboring seeds would begin with similar numbers.
+	$self->{chance}{common} = unpack('N', md5($seed)) >> 1;
+	my $plan = PgLeader::Operator::Plan::draw(sub { $self->_draw });
+
+	$self->{$_} = [] foreach qw(steps findings gives_up join_files);
+	$self->announce("seed $seed: " . PgLeader::Operator::Plan::title($plan));
+	eval { $self->_play_plan($plan, $is_over); 1 }
+	  or push @{ $self->{findings} }, "the episode could not go on: $@";
+	$self->{site}->keep_logs("operator_$seed") if $self->findings;
+	return $self->findings;
+}
+
+sub steps
+{
+	my ($self) = @_;
+	return @{ $self->{steps} };
+}
+
+sub checks
+{
+	my ($self) = @_;
+	return %{ $self->{checks} };
+}
+
+sub summary
+{
+	my ($self) = @_;
+
+	return map {
+		my $counts = $self->{$_};
+		"$_: " . join ', ', map { "$counts->{$_} $_" } sort keys %$counts
+	} qw(made outcomes checks);
+}
+
+sub announce
+{
+	my ($self, $words) = @_;
+
+	push @{ $self->{steps} }, $words;
+	note sprintf '%8.3f  %s',
+	  clock_gettime(CLOCK_MONOTONIC) - $self->{began}, $words;
+	return;
+}
+
+sub _play_plan
+{
+	my ($self, $plan, $is_over) = @_;
+
+	$self->{site}->renew(%{ $plan->{layout} });
+	$self->{secrets}  = $plan->{layout}{secrets};
+	$self->{observer} = PgLeader::Operator::Observer->new($self->{site});
+	foreach my $step (@{ $plan->{preparation} })
+	{
+		my $action = $preparations{ $step->{event} } // \&_make_event;
+
+		return if $is_over->();
+		$self->announce('(' . PgLeader::Operator::Plan::words($step) . ')');
+		$self->$action($step, @{ $step->{hosts} });
+	}
+	$self->{observer}->settle(SETTLING);
+	$self->{facts} = $self->{observer}->look;
+	$self->{judge} =
+	  PgLeader::Operator::Judge->new($self->{observer}->acknowledged);
+
+	foreach my $step (@{ $plan->{steps} })
+	{
+		last if $self->findings || $is_over->();
+		$self->announce(PgLeader::Operator::Plan::words($step));
+		$self->{made}{ $step->{event} // $step->{command} =~ s/ .*//r }++;
+		$step->{event}
+		  ? $self->_judge($self->_make_event($step), 1)
+		  : $self->_give_command($step);
+	}
+
+	my %checks = $self->{judge}->checks;
+	$self->{checks}{$_} += $checks{$_} foreach keys %checks;
+	return;
+}
+
+sub _judge
+{
+	my ($self, $deed, $may_have_acted) = @_;
+	my $before = $self->{facts};
+
+	$self->{observer}->settle(SETTLING) if $may_have_acted;
+	$self->{facts}    = $self->{observer}->look;
+	$deed->{gives_up} = $self->{gives_up};
+	$self->announce(
+		'    hosts: ' . join ', ',
+		map { $_->{state} // ($_->{server} ? 'silent' : 'down') }
+		  @{ $self->{facts} });
+	push @{ $self->{findings} },
+	  $self->{judge}->verdict($before, $deed, $self->{facts});
+	return;
+}
+
+#
+# Events
+#
+
+sub _make_event
+{
+	my ($self,  $step)  = @_;
+	my ($event, $hosts) = @$step{qw(event hosts)};
+	my %deed;
+
+	$self->{site}->switch_off(@$hosts)
+	  if $event =~ /^(missing|unreadable|rebuilt|power)/;
+	$self->{site}->stop(@$hosts) if $event eq 'repair and boot';
+	foreach my $host (@$hosts)
+	{
+		push @{ $deed{$_} }, $host
+		  foreach $events{$event}->($self, $step, $host);
+	}
+	$self->{site}->start(@$hosts) if $event eq 'repair and boot';
+	return \%deed;
+}
+
+sub _promote
+{
+	my ($self, undef, $host) = @_;
+
+	return if ($self->{observer}->answer($host)->{state} // '') ne 'plain';
+	$self->_accept_drop($host);
+	$self->{site}
+	  ->ask($host, 'SELECT pg_promote()', $PgLeader::Limits::answer_seconds);
+	return 'parts';
+}
+
+# These hosts are meant to replay all WAL, and so any DROP TABLE too.
+sub _accept_drop
+{
+	my ($self, @hosts) = @_;
+
+	foreach my $row ($self->{observer}->dropped)
+	{
+		push @{ $self->{gives_up} }, map { [ $row, $_ ] } @hosts;
+	}
+	return;
+}
+
+#
+# Commands
+#
+
+sub _private_file
+{
+	my ($self, $name, $contents) = @_;
+	my $path = $self->{site}->TOP . "/$name";
+
+	unlink $path;
+	append_to_file($path, $contents);
+	chmod 0600, $path;
+	return $path;
+}
+
+# If the host has none any more, the operator uses the copy that was fetched last.
+sub _fetch_join_file
+{
+	my ($self, $host) = @_;
+	my $path =
+	  $self->{site}->disk($host) . '/srv/data.pg_leader/cluster.join';
+
+	$self->{join_files}[$host] = slurp_file($path) if -f $path;
+	return $self->{join_files}[$host] // '';
+}
+
+# Returns the arguments of a command, and what the judge has to know of their meaning.
+sub _spell_out
+{
+	my ($self, $step) = @_;
+	my $command   = $step->{command};
+	my @arguments = split ' ', $command;
+	my %meaning   = (
+		forces   => scalar($command =~ /--force/),
+		replaces => scalar($command =~ /^reinit|--replace-data/));
+
+	$meaning{founds} = [] if $command eq 'init';
+	if (my $list = $step->{list})
+	{
+		my $secret = $self->{secrets} > 1 ? $list->[0] : 0;
+
+		push @arguments, '--nodes=' . join(',', map { "10.9.0.1$_" } @$list),
+		  '--secret-file='
+		  . $self->_private_file('secret', sprintf "%064d\n", $secret);
+		$meaning{founds} = $meaning{told} = $list;
+	}
+	if ($command =~ /^join/)
+	{
+		my $text = $self->_fetch_join_file($step->{other});
+
+		push @arguments, $self->_private_file('cluster.join', $text);
+		$meaning{told} = [ $text =~ /10\.9\.0\.1(\d)/g ];
+	}
+	return (\@arguments, \%meaning);
+}
+
+sub _command_line
+{
+	my ($self, $host, @arguments) = @_;
+
+	push @arguments, "--address=10.9.0.1$host" if $arguments[0] eq 'init';
+	push @arguments, $self->{site}->missing_settings($host)
+	  if $arguments[0] =~ /^(init|join|setup)$/;
+	return ('pg_leaderctl', @arguments);
+}
+
+# A refusal and a failure halfway have the same exit status.  It is a refusal if the dry run has failed too,
+# and no wait can have run out in either.
+sub _has_failed_at_once
+{
+	my ($run) = @_;
+	return $run && $run->{status} eq '1' && $run->{seconds} < $run->{timeout};
+}
+
+sub _outcome
+{
+	my ($run, $dry_run) = @_;
+
+	return 'done' if $run->{status} eq '0';
+	return 'refused'
+	  if $run->{status} eq '3'
+	  || _has_failed_at_once($run) && _has_failed_at_once($dry_run);
+	return 'unknown';
+}
+
+# Runs the command of a step once on each of its hosts, has the result judged, and returns the runs.
+sub _run_command
+{
+	my ($self, $step, $arguments, %deed) = @_;
+	my $may_create = $step->{command} eq 'setup'
+	  && @{ $step->{hosts} } == @{ $step->{list} };
+	my $timeout =
+	  $deed{is_dry} ? DRY_TIMEOUT : $may_create ? CREATION_TIMEOUT : TIMEOUT;
+	my @options =
+	  ('--json', "--timeout=$timeout", $deed{is_dry} ? '--dry-run' : ());
+	my %prefixes;
+
+	return if $self->findings;
+	$prefixes{ $step->{victim} } = [
+		'env',                      "LD_PRELOAD=$self->{interrupter}",
+		"INTERRUPT_AT=$step->{at}", "INTERRUPT_BY=$deed{interruption}"
+	  ]
+	  if $deed{interruption};
+	my @runs = $self->{site}->run(
+		PATIENCE,
+		map {
+			[
+				$_,
+				@{ $prefixes{$_} // [] },
+				$self->_command_line($_, @$arguments, @options)
+			]
+		} @{ $step->{hosts} });
+
+	while (my ($index, $run) = each @runs)
+	{
+		$run->{timeout} = $timeout;
+		$run->{outcome} = _outcome($run, $deed{dry_runs}[$index]);
+		$run->{denies_change} =
+		  $run->{status} eq '0' && $run->{output} =~ /"changed": ?false/;
+		$self->{outcomes}{ $run->{outcome} }++ unless $deed{is_dry};
+		push @{ $self->{findings} },
+		  "the command has crashed on host $run->{host}"
+		  if $run->{status} !~ /^([0-3]|signal 9)$/;
+	}
+	$self->announce('    '
+		  . ($deed{is_dry} ? 'dry run' : 'exit status') . ': '
+		  . join(', ', map { $_->{status} } @runs));
+
+	my $has_acted = !$deed{is_dry}
+	  && any { !_has_failed_at_once($_) && !$_->{denies_change} } @runs;
+	$self->_judge({ %deed, runs => \@runs }, $has_acted);
+	return @runs;
+}
+
+sub _give_command
+{
+	my ($self, $step)         = @_;
+	my ($command, $how)       = @$step{qw(command how)};
+	my ($arguments, $meaning) = $self->_spell_out($step);
+	my $run = sub { $self->_run_command($step, $arguments, %$meaning, @_) };
+	my %interruptions = (
+		'killed'             => 'kill',
+		'killed, then again' => 'kill',
+		'failing'            => 'failure',
+		'held up'            => 'run sleep 2');
+
+	my @dry_runs = $how eq 'after a dry run' ? $run->(is_dry => 1) : ();
+
+	$self->_accept_drop(@{ $step->{hosts} }) if $command =~ /^(join|setup)/;
+	$meaning->{parts} = [ $self->{site}->ids ]
+	  if $command =~ /^(leave|remove)|--replace=/;
+	my @runs =
+	  $run->(dry_runs => \@dry_runs, interruption => $interruptions{$how});
+
+	$run->() if $how eq 'killed, then again';
+	$run->(is_repeated => !$meaning->{replaces}
+		  && $command !~ /^(restart|switchover)/)
+	  if $how eq 'twice'
+	  && all { $_->{outcome} eq 'done' } @runs;
+	return;
+}
+
+#
+# Starting situations.  These have to succeed, however long that takes.
+#
+
+sub _insist
+{
+	my ($what, $attempt) = @_;
+	return PgLeader::Process::poll($attempt) || die "could not $what\n";
+}
+
+sub _insist_on_command
+{
+	my ($self, $step, @hosts) = @_;
+	my ($arguments) = $self->_spell_out($step);
+
+	return _insist(
+		"run $step->{command}",
+		sub {
+			all { $_->{status} eq '0' } $self->{site}->run(
+				$PostgreSQL::Test::Utils::timeout_default,
+				map { [ $_, $self->_command_line($_, @$arguments) ] } @hosts);
+		});
+}
+
+sub _write_rows
+{
+	my ($self, undef, $host) = @_;
+	return _insist('commit', sub { $self->{observer}->commit($host) });
+}
+
+sub _make_used_database
+{
+	my ($self, $step, $host) = @_;
+
+	$self->{site}->rebuild($host);
+	$self->{site}->start($host);
+	return $self->_write_rows($step, $host);
+}
+
+sub _make_cluster
+{
+	my ($self, undef, @hosts) = @_;
+
+	$self->_insist_on_command(
+		@hosts > 1
+		? { command => 'setup', list => \@hosts }
+		: { command => 'init' },
+		@hosts);
+	return $self->_fetch_join_file($hosts[0]);
+}
+
+sub _retire
+{
+	my ($self, undef, $host) = @_;
+
+	$self->{site}->stop($host);
+	return $self->_insist_on_command({ command => "remove db$host" }, 0);
+}
+
+sub _promote_for_certain
+{
+	my ($self, $step, $host) = @_;
+
+	_insist('promote', sub { $self->_promote($step, $host) });
+	return $self->_write_rows($step, $host);
+}
+
+sub _make_delayed_standby
+{
+	my ($self, $step, $host) = @_;
+	my ($site, $primary) = ($self->{site}, $step->{other});
+	my $row   = $self->_write_rows($step, $primary);
+	my $value = sub {
+		my ($id, $what) = @_;
+		_insist("get $what",
+			sub { ($site->ask($id, "SELECT $what") // [])->[0][0] });
+	};
+
+	_insist(
+		'make a standby',
+		sub {
+			$site->make_standby($primary, $host,
+				"recovery_min_apply_delay = '1h'");
+		});
+	my $time = $value->($primary, 'now()');
+	$self->{observer}->drop($primary, $row);
+	$self->_accept_drop(grep { $_ != $host } $site->ids);
+
+	my $end = $value->($primary, 'pg_current_wal_flush_lsn()');
+	$value->($host, "(pg_last_wal_receive_lsn() >= '$end')::int");
+	$site->ask($host, 'SELECT pg_wal_replay_pause()')
+	  if $step->{how} ne 'as it is';
+	$site->configure($host, "recovery_target_time = '$time'")
+	  if $step->{how} eq 'with a target';
+	return;
+}
+
+1;

@@ -1,0 +1,329 @@
+
+=head1 NAME
+
+PgLeader::Operator::Plan - draws an episode of the careless operator
+
+=head1 DESCRIPTION
+
+An episode is a layout of the hosts, a starting situation, and a few steps.  All of it follows from
+the seed alone, and not from what the servers do, so a seed has the same steps with any programs.
+Like a careless person, the plan does not look whether a step has worked.
+
+Any step can come in any situation, on any host.  The weights only favor what an operator would be
+about to do there, and the hosts that were touched last.
+
+=cut
+
+package PgLeader::Operator::Plan;
+
+use strict;
+use warnings;
+
+use List::Util qw(pairs uniq);
+
+my @hosts = 0 .. 4;
+
+# The two lists of hosts that the operator's playbooks have.
+my @production = (0, 1, 2);
+my @staging    = (3, 4);
+
+my @commands = (
+	'setup'                     => 12,
+	'setup --replace-data'      => 3,
+	'init'                      => 4,
+	'init --force'              => 1,
+	'init --force --yes'        => 4,
+	'join'                      => 6,
+	'join --role=witness'       => 1,
+	'join --replace=NODE'       => 1,
+	'join --replace-data'       => 2,
+	'reinit'                    => 1,
+	'reinit --yes'              => 1,
+	'leave'                     => 1,
+	'leave --yes'               => 2,
+	'remove NODE'               => 2,
+	'alter NODE --role=replica' => 1,
+	'switchover'                => 2,
+	'restart'                   => 1,
+	'pause'                     => 1,
+	'resume'                    => 1,
+	'repair-login'              => 1,
+	'config set work_mem=5MB'   => 1);
+
+my @events = (
+	'missing volume'    => 9,
+	'unreadable volume' => 3,
+	'moved volume'      => 2,
+	'copied volume'     => 3,
+	'rebuilt host'      => 3,
+	'plain standby'     => 2,
+	'promotion by hand' => 1,
+	'power cut'         => 2,
+	'shutdown'          => 1,
+	'repair and boot'   => 2);
+
+my @ways = (
+	'once'               => 3,
+	'after a dry run'    => 4,
+	'twice'              => 3,
+	'killed'             => 1,
+	'killed, then again' => 1,
+	'failing'            => 1,
+	'held up'            => 1);
+
+my @unreadable = qw(srv srv/data srv/data/global/pg_control srv/data/base
+  srv/data/pg_wal srv/data.pg_leader srv/data.pg_leader/state);
+
+# Each returns the steps that lead to it, and says what the operator has in mind, and where.
+my %situations = (
+	'a database and new hosts' => sub {
+		my ($self) = @_;
+		my $host = $self->_weighted(0 => 4, 1 => 1, 2 => 1);
+
+		$self->{is_in_order} = 1;
+		$self->_intend([$host], 'setup');
+		return _step('database', [$host]);
+	},
+	'a cluster' => sub {
+		my ($self) = @_;
+
+		$self->{is_in_order} = 1;
+		$self->_intend(\@production, 'setup');
+		return _cluster(@production);
+	},
+	'survivors' => sub {
+		my ($self) = @_;
+		my @members = 0 .. $self->_weighted(2 => 1, 3 => 3);
+		my ($one, $other, @left) = $self->_shuffled(@members);
+
+		$self->_intend(\@left, 'init --force --yes');
+		return _cluster(@members),
+		  _step($self->_pick('power cut', 'rebuilt host'), [ $one, $other ]);
+	},
+	'two clusters' => sub {
+		my ($self) = @_;
+		my $host = $self->_pick(1, 2);
+
+		$self->{has_staging} = 1;
+		$self->_intend([$host], 'setup --replace-data', 'setup', 'join');
+		return _cluster(@production), _cluster(@staging),
+		  $self->_chance(0.7) ? _step('retirement', [$host]) : ();
+	},
+	'plain standbys' => sub {
+		my ($self) = @_;
+		my @steps = (
+			_step('database',      [0]),
+			_step('plain standby', [ 1, 2 ], other => 0),
+			_step('shutdown',      [ $self->_pick(1, 2) ]),
+			_step('rows',          [0]));
+		my ($first, $second) = $self->_shuffled(1, 2);
+
+		$self->_intend(\@production, 'init', 'join', 'setup');
+		return @steps if $self->_chance(0.25);
+		$self->_intend([$second], 'join');
+		$self->{founder} = $first;
+		return @steps,
+		  _step($self->_weighted('rebuilt host' => 3, 'power cut' => 1), [0]),
+		  map { _step($_, [$first]) } 'repair and boot', 'promotion by hand',
+		  'cluster';
+	},
+	'a delayed standby' => sub {
+		my ($self) = @_;
+
+		$self->_intend([1], 'init --force --yes');
+		return _cluster(0),
+		  _step(
+			'delayed standby, and a dropped table', [1],
+			other => 0,
+			how   => $self->_pick('as it is', 'paused', 'with a target')),
+		  $self->_chance(0.7) ? _step('shutdown', [0]) : ();
+	});
+
+sub _step
+{
+	my ($event, $hosts, %details) = @_;
+	return { event => $event, hosts => [ sort @$hosts ], %details };
+}
+
+sub _cluster
+{
+	my (@members) = @_;
+	return _step('database', [ $members[0] ]), _step('cluster', \@members);
+}
+
+sub _intend
+{
+	my ($self, $hosts, @intents) = @_;
+
+	$self->{focus}   = $hosts;
+	$self->{intents} = \@intents;
+	return;
+}
+
+sub _chance
+{
+	my ($self, $probability) = @_;
+	return $self->{draw}->() < $probability;
+}
+
+sub _pick
+{
+	my ($self, @choices) = @_;
+	return $choices[ $self->{draw}->() * @choices ];
+}
+
+sub _weighted
+{
+	my ($self, @weights) = @_;
+	return $self->_pick(map { ($_->[0]) x $_->[1] } pairs @weights);
+}
+
+sub _shuffled
+{
+	my ($self, @rest) = @_;
+	return map { splice @rest, $self->{draw}->() * @rest, 1 } 1 .. @rest;
+}
+
+# The hosts in mind, one of them, all of production, or just any host, which is most often the wrong one.
+sub _draw_hosts
+{
+	my ($self, $weight_of_all) = @_;
+
+	return $self->_weighted(
+		$self->{focus}                        => 5,
+		[ $self->_pick(@{ $self->{focus} }) ] => 2,
+		\@production                          => $weight_of_all,
+		[ $self->_pick(@hosts) ]              => 2);
+}
+
+sub _draw_event
+{
+	my ($self) = @_;
+	my $event  = $self->_weighted(@events);
+	my $step   = _step($event, $self->_draw_hosts(1));
+
+	if ($event eq 'copied volume' || $event eq 'plain standby')
+	{
+		$step->{other} = $self->_pick(@{ $step->{hosts} });
+		$step->{hosts} =
+		  [ $self->_pick(grep { $_ != $step->{other} } @hosts) ];
+	}
+	$step->{hosts} = [ $self->_pick(@{ $step->{hosts} }) ]
+	  if $event eq 'rebuilt host';
+	$step->{how} = $self->_pick(
+		  $event eq 'unreadable volume' ? @unreadable
+		: $event eq 'moved volume'      ? ('behind a link', 'without a link')
+		: $event eq 'copied volume'     ? ('with the whole disk', 'alone')
+		: $event eq 'rebuilt host'      ? ('bare', 'from the image')
+		:                                 undef);
+	push @{ $self->{broken} }, @{ $step->{hosts} }
+	  if $event =~ /^(missing|unreadable|power|shutdown)/;
+	$self->{focus} = $step->{hosts};
+	return $step;
+}
+
+sub _draw_command
+{
+	my ($self) = @_;
+	my $command =
+		$self->_chance($self->{commands}++ ? 0.2 : 0.8)
+	  ? $self->_pick(@{ $self->{intents} })
+	  : $self->_weighted(@commands);
+	my $is_staging  = $self->_chance($self->{has_staging} ? 0.6 : 0.1);
+	my $is_playbook = $command eq 'setup' && !$is_staging;
+	my @where       = sort @{ $self->_draw_hosts($is_playbook ? 20 : 1) };
+	my $step        = {
+		command => $command =~ s/NODE/$self->_pick(@production)/er,
+		hosts   => \@where,
+		how     => $self->_weighted(@ways, 'held up' => @where > 1 ? 4 : 0)
+	};
+
+	if ($step->{how} =~ /^(killed|failing|held up)/)
+	{
+		$step->{victim} = $self->_pick(@where);
+		$step->{at}     = 1 + int(25 * $self->{draw}->()**3);
+	}
+	$step->{list} = [ uniq $is_staging ? @staging : @production, @where ]
+	  if $command =~ /^setup/;
+	$step->{other} = $is_staging ? $staging[0] : $self->{founder}
+	  if $command =~ /^join/;
+	$self->{founder} = $where[0]
+	  if $command =~ /^init/ && $self->_chance(0.5);
+	return $step;
+}
+
+sub _repair
+{
+	my ($self) = @_;
+	return _step('repair and boot', [ uniq splice @{ $self->{broken} } ]);
+}
+
+=over
+
+=item PgLeader::Operator::Plan::draw($function)
+
+Returns a hash with C<layout>, C<situation>, C<preparation> and C<steps>.  The function returns
+numbers from 0 to 1.  A step has C<hosts>, and either an C<event> or a C<command>.
+
+=cut
+
+sub draw
+{
+	my ($function) = @_;
+	my $self       = bless { draw => $function, founder => 0, broken => [] };
+	my %plan       = (
+		layout => {
+			volume      => $self->_pick('srv', 'srv/data'),
+			is_apart    => $self->_chance(0.7),
+			is_packaged => $self->_chance(0.5),
+			secrets     => $self->_pick(1, 1, 2)
+		},
+		situation => $self->_pick(sort keys %situations));
+
+	$plan{preparation} = [ $situations{ $plan{situation} }->($self) ];
+	foreach my $round (1 .. 4)
+	{
+		# Other tests cover the commands on hosts where nothing has gone wrong yet.
+		push @{ $plan{steps} }, $self->_draw_event
+		  if delete $self->{is_in_order}
+		  || $self->_chance($round == 1 ? 0.25 : 0.5);
+		push @{ $plan{steps} }, $self->_draw_command;
+		push @{ $plan{steps} }, $self->_repair
+		  if @{ $self->{broken} } && ($round == 4 || $self->_chance(0.6));
+	}
+	return \%plan;
+}
+
+=item PgLeader::Operator::Plan::words($step), PgLeader::Operator::Plan::title($plan)
+
+Describe a step, and how an episode begins.
+
+=back
+
+=cut
+
+sub words
+{
+	my ($step) = @_;
+
+	return join ', ',
+	  "host @{ $step->{hosts} }: "
+	  . ($step->{event} // "pg_leaderctl $step->{command}"),
+	  $step->{list}          ? "listing @{ $step->{list} }" : (),
+	  defined $step->{other} ? "from host $step->{other}"   : (),
+	  $step->{how} // (),
+	  $step->{at} ? "at step $step->{at} on host $step->{victim}" : ();
+}
+
+sub title
+{
+	my ($plan) = @_;
+	my $layout = $plan->{layout};
+
+	return join ', ', $plan->{situation}, "volume at $layout->{volume}",
+	  $layout->{is_packaged} ? 'over an unused database' : (),
+	  $layout->{is_apart}    ? 'configuration apart'     : (),
+	  $layout->{secrets} > 1 ? 'a secret for each list'  : ();
+}
+
+1;
