@@ -127,6 +127,18 @@ as_root(qw(systemctl restart postgresql));
 unlike(property('MainPID'), qr/^(0|$former)$/, 'a restart remains a restart');
 as_root(@init, @cluster, '--stop-in-turn=0');
 
+# --- The data directory under other names
+
+my $usual = "/var/lib/postgresql/$version/shop";
+as_root('systemctl', 'stop', $unit);
+as_root('sh', '-c',
+	"mv $usual $usual.moved && ln -s $usual.moved $usual && mount --bind $usual.moved /mnt"
+);
+as_root('systemctl', 'start', $unit);
+like(as_root(@init, qw(--json -D), $_),
+	qr/"changed":false/, "a moved node is recognized as $_")
+  foreach $usual, '/mnt';
+
 # --- Changes of the drop-in
 
 # As version 0.4 wrote it, and with an edit.
