@@ -33,7 +33,8 @@ FIXTURE_OBJS := $(filter-out $(CORE_TESTS:%=%.o),$(call objects_of,src/test/core
 SERVER_OBJS := $(filter-out $(CORE_OBJS) $(BUILD)/bin/%,$(call objects_of,src src/* src/failover/*))
 CTL_OBJS := $(patsubst $(BUILD)/%,$(BUILD)/frontend/%,$(call objects_of,src/common \
 	$(addprefix src/bin/,check client cluster lib output process run server setup shared_config upgrade))) \
-	$(addprefix $(BUILD)/frontend/,raft/membership.o raft/quorum.o members/member_list.o state/state_record.o)
+	$(addprefix $(BUILD)/frontend/,raft/membership.o raft/quorum.o members/member_list.o state/state_record.o) \
+	$(BUILD)/frontend/test/ctl/read_faults.o
 
 SERVER_INCLUDE := $(wildcard $(shell $(PG_CONFIG) --includedir-server 2>/dev/null)/postgres.h)
 ifneq ($(SERVER_INCLUDE),)
@@ -120,6 +121,8 @@ $(CORE_TESTS): %: %.o $(BUILD)/core.a
 $(SERVER_TESTS): %: %.o $(BUILD)/server.a $(BUILD)/core.a
 $(SERVER_TESTS): LIBRARIES := $(PG_LIBS)
 $(CTL_TESTS): %: %.o $(BUILD)/ctl.a
+$(CTL_TESTS): LDFLAGS += $(foreach name,access fopen lstat open opendir readlink realpath scandir stat, \
+	-Xlinker --wrap=$(name)) -u read_faults
 $(CTL_TESTS): LIBRARIES := -lpgfeutils $(PG_LIBS)
 
 # script/dev/test/guards.pl sets SWITCH to a further object.

@@ -66,7 +66,7 @@ verify_layout(const CtlLocal *local)
 
 	/* Files beside the WAL stay only if that is on a volume. */
 	if (!finding && !ctl_file_read_link(wal))
-		finding = database_walk_part(wal, PART_WAL, ODD_FOREIGN);
+		finding = database_walk_part(wal, PART_WAL, ODD_FOREIGN | ODD_UNREADABLE);
 	if (finding)
 		ctl_fail(psprintf("cannot replace the data, as %s", finding), others,
 				 "Move it out of the data directory, and run the command again.  For a member, \"pg_leaderctl reinit\" "

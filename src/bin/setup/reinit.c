@@ -264,7 +264,7 @@ check_layout(const CtlLocal *local)
 {
 	char	   *others;
 	const char *finding = database_walk_on(local->data_directory, psprintf("PG_%d_", local->version),
-										   ODD_FOR_CLONE, &others);
+										   ODD_FOR_CLONE | ODD_UNREADABLE, &others);
 
 	if (finding)
 		ctl_fail(psprintf("cannot replace the data, as %s", finding), others,

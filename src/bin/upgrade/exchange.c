@@ -234,7 +234,7 @@ ctl_upgrade_exchange_examine(Upgrade *upgrade)
 static bool
 discard_part(const char *path, DatabasePart part)
 {
-	const char *finding = database_walk_part(path, part, ODD_FOR_MOVE);
+	const char *finding = database_walk_part(path, part, ODD_FOR_MOVE | ODD_UNREADABLE);
 
 	if (!finding)
 		return ctl_upgrade_discard(path);

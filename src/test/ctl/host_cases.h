@@ -17,6 +17,8 @@
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
 #include "bin/setup/commands.h"
+#include "common/hashfn.h"
+#include "fault_verdict.h"
 #include "host_steps.h"
 #include "titled_rows.h"
 
@@ -30,6 +32,9 @@ typedef struct Case
 } Case;
 
 #define CASE(title, outcome, ...)	{title, outcome, {__VA_ARGS__}}
+
+/* How often a failed read has let a command do more, in the present table. */
+static int	excess_count;
 
 static void
 host_begin(const char *const *base)
@@ -98,6 +103,8 @@ run_in_child(CtlExit (*command) (Ctl *ctl), int output)
 		simple_string_list_append(&options.tablespace_mappings,
 								  psprintf("%s/far9=%s", host, on_host(fact("--tablespace-mapping", NULL))));
 	is_tracing = holds("trace");
+	if (holds("faulty reads"))
+		read_faults_begin(host);
 	exit(command(&ctl));
 }
 
@@ -220,6 +227,57 @@ check_dry_run(const char *name, CtlExit (*command) (Ctl *ctl))
 	host_check(name, outcome, digest_of(".") == before ? "[dr]" : "no change");
 }
 
+/* Runs a command on the host while the read of that number fails, and removes the host. */
+static Deeds
+run_with_fault(CtlExit (*command) (Ctl *ctl), int number, int error)
+{
+	uint64		before = digest_of(".");
+	Deeds		deeds;
+
+	read_faults()->failing = number;
+	read_faults()->error = error;
+	take_step("faulty reads");
+	watch_files();
+	deeds.outcome = host_run(command);
+	deeds.has_changed_files = digest_of(".") != before;
+	deeds.lost = find_lost_files();
+	host_end();
+	return deeds;
+}
+
+/*
+ * Repeats a case with EIO and with EACCES at each of its reads.  The variable FAULT_STRIDE turns that on, and a value
+ * above 1 takes only a sample of the faults.
+ */
+static void
+check_failed_reads(CtlExit (*command) (Ctl *ctl), const char *const *base, const char *const *more, const Case *one)
+{
+	static const int errors[] = {EIO, EACCES};
+	int			stride = getenv("FAULT_STRIDE") ? (int) strtol(getenv("FAULT_STRIDE"), NULL, 10) : 0;
+	Deeds		usual;
+	int			faults;
+
+	if (stride <= 0)
+		return;
+	begin_case(base, more, one);
+	usual = run_with_fault(command, 0, 0);
+	faults = read_faults()->count * lengthof(errors);
+	for (int i = string_hash(one->title, MAXPGPATH) % stride; i < faults; i += stride)
+	{
+		int			error = errors[i % lengthof(errors)];
+		const char *excess;
+		Deeds		faulty;
+
+		begin_case(base, more, one);
+		faulty = run_with_fault(command, 1 + i / lengthof(errors), error);
+		if ((excess = find_excess(&usual, &faulty)) == NULL)
+			continue;
+		fprintf(stderr, "%s: if %s fails (%s), the command %s\n%s\n", one->title, read_faults()->failed,
+				strerror(error), excess, faulty.outcome);
+		excess_count++;
+	}
+}
+
 /* Runs each case of an array.  "base" are the steps that they have in common, and "more" may be further ones. */
 #define RUN_CASES(command, base, more, cases) \
 	run_cases(command, after(#command, "ctl_commands_") != NULL, base, more, cases, lengthof(cases))
@@ -229,6 +287,7 @@ void
 run_cases(CtlExit (*command) (Ctl *ctl), bool is_whole, const char *const *base, const char *const *more,
 		  const Case *cases, int count)
 {
+	excess_count = 0;
 	for (int i = 0; i < count; i++)
 	{
 		bool		repeats_confirmed;
@@ -250,7 +309,9 @@ run_cases(CtlExit (*command) (Ctl *ctl), bool is_whole, const char *const *base,
 			begin_case(base, more, &cases[i]);
 			check_dry_run(psprintf("%s (repeated with --dry-run)", cases[i].title), command);
 		}
+		check_failed_reads(command, base, more, &cases[i]);
 	}
+	assert_int_equal(excess_count, 0);
 	(void) end_rows();
 }
 

@@ -25,6 +25,7 @@
 #include "bin/server/stored_state.h"
 #include "bin/server/trial.h"
 #include "bin/setup/commands.h"
+#include "read_faults.h"
 
 #define RUNNING			"create data/postmaster.pid"
 #define STOPPED			"remove data/postmaster.pid"
@@ -216,6 +217,7 @@ take_step(const char *given)
 
 	assert_true(step_count < lengthof(steps));
 	steps[step_count++] = step;
+	read_faults_paused++;
 	if ((rest = after(step, "create ")) != NULL)
 		create_on_host(up_to(rest, " with text "), behind(rest, " with text "));
 	else if ((rest = after(step, "lock ")) != NULL)
@@ -243,6 +245,7 @@ take_step(const char *given)
 		now_us += strtol(rest, NULL, 10) * INT64CONST(1000000);
 	else if (!isalnum((unsigned char) step[0]) && !after(step, "--") && !strchr("?&", step[0]))
 		fail_msg("step \"%s\" begins with neither a word nor an option", step);
+	read_faults_paused--;
 }
 
 static uint64 digest;
@@ -269,7 +272,9 @@ static uint64
 digest_of(const char *directory)
 {
 	digest = 0;
+	read_faults_paused++;
 	(void) nftw(on_host(directory), add_to_digest, 16, FTW_PHYS);
+	read_faults_paused--;
 	return digest;
 }
 

@@ -101,7 +101,7 @@ mount_point_is(const char *path)
 
 	for (int i = 0; i < mount_count; i++)
 	{
-		if (stat(path, &found) == 0 && found.st_ino == mounts[i])
+		if (fstatat(AT_FDCWD, path, &found, 0) == 0 && found.st_ino == mounts[i])
 			return true;
 	}
 	return false;

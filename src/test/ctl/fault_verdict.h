@@ -1,0 +1,106 @@
+/*-------------------------------------------------------------------------
+ *
+ * fault_verdict.h
+ *		Judges whether a failed read has let a command do more than it does without that fault.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef FAULT_VERDICT_H
+#define FAULT_VERDICT_H
+
+#include "host_steps.h"
+
+/* What one run of a command has done. */
+typedef struct Deeds
+{
+	const char *outcome;
+	bool		has_changed_files;
+	SimpleStringList lost;		/* the files that are gone, and not just moved */
+} Deeds;
+
+/* A file that the host had before the command.  While it is open, no other file can get its inode. */
+typedef struct WatchedFile
+{
+	const char *path;
+	int			fd;
+} WatchedFile;
+
+static WatchedFile watched_files[256];
+static int	watched_count;
+
+static int
+watch_file(const char *path, const struct stat *found, int type, struct FTW *place)
+{
+	if (type != FTW_F || strcmp(path + place->base, "postmaster.pid") == 0)
+		return 0;
+	assert_true(watched_count < lengthof(watched_files));
+	watched_files[watched_count].path = pg_strdup(path + strlen(host) + 1);
+	watched_files[watched_count++].fd = open(path, O_PATH | O_CLOEXEC);
+	return 0;
+}
+
+static void
+watch_files(void)
+{
+	watched_count = 0;
+	assert_int_equal(nftw(host, watch_file, 16, FTW_PHYS), 0);
+}
+
+/* Returns the watched files that have neither a name nor a successor any more. */
+static SimpleStringList
+find_lost_files(void)
+{
+	SimpleStringList lost = {0};
+	struct stat found;
+
+	for (int i = 0; i < watched_count; i++)
+	{
+		assert_int_equal(fstat(watched_files[i].fd, &found), 0);
+		if (found.st_nlink == 0 && lstat(on_host(watched_files[i].path), &found) != 0)
+			simple_string_list_append(&lost, watched_files[i].path);
+		close(watched_files[i].fd);
+	}
+	return lost;
+}
+
+/* A command that fails takes its steps back, and for that it may stop and start the server again. */
+static const char *
+find_new_event(const char *usual, const char *faulty)
+{
+	for (const char *at = strchr(faulty, '<'); at && at < faulty + strlen(up_to(faulty, "error: "));
+		 at = strchr(at + 1, '<'))
+	{
+		const char *name = pnstrdup(at, strcspn(at, " >"));
+
+		if (!strstr(usual, name))
+			return name + 1;
+	}
+	return NULL;
+}
+
+/* Returns a clause that says what the run with the fault has done beyond the usual one, or NULL. */
+static const char *
+find_excess(Deeds *usual, const Deeds *faulty)
+{
+	bool		is_done = after(faulty->outcome, "done") != NULL;
+	const char *new_event = find_new_event(usual->outcome, faulty->outcome);
+
+	if (after(faulty->outcome, "crashed"))
+		return "crashes";
+	if (is_done && !after(usual->outcome, "done"))
+		return "succeeds";
+	if (new_event)
+		return psprintf("goes on to \"%s\"", new_event);
+
+	/* The fault may also interrupt the undoing of steps. */
+	if (faulty->has_changed_files && !usual->has_changed_files && (is_done || !strchr(usual->outcome, '<')))
+		return "changes files";
+	for (const SimpleStringListCell *cell = faulty->lost.head; cell; cell = cell->next)
+	{
+		if (!simple_string_list_member(&usual->lost, cell->val))
+			return psprintf("removes \"%s\"", cell->val);
+	}
+	return NULL;
+}
+
+#endif							/* FAULT_VERDICT_H */

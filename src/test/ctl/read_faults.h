@@ -1,0 +1,31 @@
+/*-------------------------------------------------------------------------
+ *
+ * read_faults.h
+ *		Lets one read of a command fail.
+ *
+ * The linker leads the calls that examine or read a file through read_faults.c.  Reads are numbered from 1.  A read
+ * that repeats an earlier one, of the same file from the same place in the code, gets no number.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef READ_FAULTS_H
+#define READ_FAULTS_H
+
+/* The test shares this with the child process that runs the command. */
+typedef struct ReadFaults
+{
+	int			failing;		/* the number of the read that fails, or 0 */
+	int			error;			/* its errno */
+	int			count;			/* the reads so far */
+	char		failed[MAXPGPATH];	/* the call and the path that have failed */
+} ReadFaults;
+
+extern ReadFaults *read_faults(void);
+
+/* From now on, this process numbers its reads below that directory. */
+extern void read_faults_begin(const char *directory);
+
+/* A fixture raises this while it reads for itself. */
+extern int	read_faults_paused;
+
+#endif							/* READ_FAULTS_H */
