@@ -247,13 +247,15 @@ run_with_fault(CtlExit (*command) (Ctl *ctl), int number, int error)
 
 /*
  * Repeats a case with EIO and with EACCES at each of its reads.  The variable FAULT_STRIDE turns that on, and a value
- * above 1 takes only a sample of the faults.
+ * above 1 takes only a sample of the faults.  Code that has once ended the command with the error is not tried again.
  */
 static void
 check_failed_reads(CtlExit (*command) (Ctl *ctl), const char *const *base, const char *const *more, const Case *one)
 {
 	static const int errors[] = {EIO, EACCES};
 	int			stride = getenv("FAULT_STRIDE") ? (int) strtol(getenv("FAULT_STRIDE"), NULL, 10) : 0;
+	static SimpleOidList strict_callers[lengthof(errors)];
+	ReadFaults	reads;
 	Deeds		usual;
 	int			faults;
 
@@ -261,15 +263,22 @@ check_failed_reads(CtlExit (*command) (Ctl *ctl), const char *const *base, const
 		return;
 	begin_case(base, more, one);
 	usual = run_with_fault(command, 0, 0);
-	faults = read_faults()->count * lengthof(errors);
+	reads = *read_faults();
+	faults = reads.count * lengthof(errors);
 	for (int i = string_hash(one->title, MAXPGPATH) % stride; i < faults; i += stride)
 	{
 		int			error = errors[i % lengthof(errors)];
 		const char *excess;
+		SimpleOidList *strict = &strict_callers[i % lengthof(errors)];
+		uint32		callers = reads.callers[i / lengthof(errors)];
 		Deeds		faulty;
 
+		if (simple_oid_list_member(strict, callers))
+			continue;
 		begin_case(base, more, one);
 		faulty = run_with_fault(command, 1 + i / lengthof(errors), error);
+		if (strstr(behind(faulty.outcome, "error: "), strerror(error)))
+			simple_oid_list_append(strict, callers);
 		if ((excess = find_excess(&usual, &faulty)) == NULL)
 			continue;
 		fprintf(stderr, "%s: if %s fails (%s), the command %s\n%s\n", one->title, read_faults()->failed,

@@ -17,9 +17,9 @@
 #include "common/hashfn.h"
 #include "read_faults.h"
 
-/* How many frames of the stack make a place in the code.  The first few are those of wrappers. */
+/* How many frames of the stack make a place in the code, and the callers.  The first two are of this file. */
 #define PLACE_FRAMES	6
-#define MOST_READS		4096
+#define CALLER_FRAMES	4
 
 int			read_faults_paused;
 
@@ -62,6 +62,7 @@ fails(const char *call, const char *path)
 	}
 	if (faults->count == MOST_READS)
 		abort();
+	faults->callers[faults->count] = hash_bytes((const uint8 *) frames, CALLER_FRAMES * sizeof(void *));
 	numbered[faults->count++] = key;
 	if (faults->count != faults->failing)
 		return false;

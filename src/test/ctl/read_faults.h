@@ -11,6 +11,8 @@
 #ifndef READ_FAULTS_H
 #define READ_FAULTS_H
 
+#define MOST_READS		4096
+
 /* The test shares this with the child process that runs the command. */
 typedef struct ReadFaults
 {
@@ -18,6 +20,7 @@ typedef struct ReadFaults
 	int			error;			/* its errno */
 	int			count;			/* the reads so far */
 	char		failed[MAXPGPATH];	/* the call and the path that have failed */
+	uint32		callers[MOST_READS];	/* a hash of the two functions that make each read */
 } ReadFaults;
 
 extern ReadFaults *read_faults(void);
