@@ -9,6 +9,8 @@
 #include "postgres.h"
 #else
 #include "postgres_fe.h"
+
+#include "common/logging.h"
 #endif
 
 #include <dirent.h>
@@ -24,6 +26,23 @@
 /* How many links that lead to nothing yet are followed in a row. */
 #define MOST_DANGLING	8
 
+/*
+ * Called after a path could not be read.  pg_leaderctl then ends, as it would put secrets where it has seen no link.
+ * What is missing, or lastingly closed to the server's user, gives nothing away.  The server only reports what it sees.
+ */
+static void
+check_unread(const char *path)
+{
+#ifdef FRONTEND
+	int			error = errno;
+
+	if (error == ENOENT || error == ENOTDIR || error == ELOOP || error == EINVAL ||
+		(error == EACCES && access(path, R_OK) != 0 && errno == EACCES))
+		return;
+	pg_fatal("could not access \"%s\": %s", path, strerror(error));
+#endif
+}
+
 static char *
 resolve_at_most(const char *path, int links)
 {
@@ -33,11 +52,14 @@ resolve_at_most(const char *path, int links)
 
 	if (realpath(path, buffer) != NULL)
 		return pstrdup(buffer);
+	check_unread(path);
 	if (slash == NULL || slash == path)
 		return pstrdup(path);
 	parent = resolve_at_most(pnstrdup(path, slash - path), links);
 	memset(buffer, 0, sizeof(buffer));
-	if (links == 0 || readlink(path, buffer, sizeof(buffer) - 1) <= 0)
+	if (readlink(path, buffer, sizeof(buffer) - 1) < 0)
+		check_unread(path);
+	if (links == 0 || buffer[0] == '\0')
 		return psprintf("%s%s", parent, slash);
 	return resolve_at_most(is_absolute_path(buffer) ? buffer : psprintf("%s/%s", parent, buffer), links - 1);
 }
@@ -66,6 +88,9 @@ find_link(const char *directory, const char *target, int levels)
 	const struct dirent *entry;
 	char	   *found = NULL;
 
+	if (entries == NULL)
+		check_unread(directory);
+
 	/* cppcheck-suppress readdirCalled; there is one thread */
 	while (entries != NULL && found == NULL && (entry = readdir(entries)) != NULL)
 	{
@@ -75,7 +100,9 @@ find_link(const char *directory, const char *target, int levels)
 		if (entry->d_type == DT_REG || strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0)
 			continue;
 		path = psprintf("%s/%s", directory, entry->d_name);
-		if (lstat(path, &file) == 0 && S_ISLNK(file.st_mode) && is_within(resolve(path), target))
+		if (lstat(path, &file) != 0)
+			check_unread(path);
+		else if (S_ISLNK(file.st_mode) && is_within(resolve(path), target))
 			found = path;
 		else if (levels > 1)
 			found = find_link(path, target, levels - 1);

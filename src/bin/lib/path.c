@@ -8,6 +8,7 @@
 #include "postgres_fe.h"
 
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
@@ -49,7 +50,7 @@ ctl_path_resolve(const char *path)
 		return resolved;
 
 	/* A path that is closed to this user fails when it is used. */
-	if (errno != ENOENT && errno != ENOTDIR && errno != EACCES)
+	if (errno != ENOENT && errno != ENOTDIR && (errno != EACCES || access(absolute, F_OK) == 0))
 		pg_fatal("could not resolve path \"%s\": %m", absolute);
 	resolved = ctl_path_resolve(ctl_path_parent(absolute));
 	return ctl_path(resolved, last_dir_separator(absolute) + 1);

@@ -352,6 +352,10 @@ ctl_postmaster_keep_stopped(const CtlLocal *local)
 {
 	int			fd = start_lock_take(local->data_directory);
 
+	if (fd < 0 && (errno == EACCES || errno == EIO))
+		pg_fatal("could not keep a server from starting in \"%s\": %m", local->data_directory);
+
+	/* Some file systems have no such locks. */
 	if (fd < 0 && errno != ENOENT)
 		pg_log_warning("could not keep a server from starting in \"%s\": %m", local->data_directory);
 	ctl_postmaster_allow_start();

@@ -125,7 +125,9 @@ void
 ctl_postmaster_stop(const CtlLocal *local)
 {
 	ctl_file_remove(ctl_local_data_file(local, "postmaster.pid"));
+	read_faults_paused++;
 	event(start_lock_is_taken(local->data_directory) ? "hold" : "stop");
+	read_faults_paused--;
 }
 
 void
