@@ -258,7 +258,7 @@ sub reinit
 	my ($cluster, $id) = @_;
 
 	system_or_bail(qw(pg_leaderctl reinit -D), $cluster->node($id)->data_dir);
-	$cluster->_forget($id);
+	$cluster->_forget_session($id);
 	$cluster->_note_start($id);
 	return;
 }
