@@ -152,7 +152,12 @@ atomic_file_begin_at(AtomicFile *file, int directory_fd, const char *path, const
 	file->directory_fd = directory_fd;
 	file->flags = flags;
 	if ((flags & KEEP_FLAGS) == 0 || realpath(path, file->path) == NULL)
+	{
+		/* An unseen link would be replaced in place of its target. */
+		if ((flags & KEEP_FLAGS) != 0 && errno == EIO)
+			return "resolve";
 		strlcpy(file->path, path, sizeof(file->path));
+	}
 	if (strlen(file->path) + strlen(suffix) >= sizeof(file->temporary))
 	{
 		errno = ENAMETOOLONG;

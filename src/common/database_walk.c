@@ -207,16 +207,22 @@ walk_entries(const Walk *walk, const char *directory, DatabasePart parent, Datab
 	return finding;
 }
 
-/* Returns the path of this server's directory in a tablespace's location.  It need not exist. */
+/*
+ * Returns the path of this server's directory in a tablespace's location.  It need not exist.  Sets *finding if the
+ * location cannot be read.
+ */
 static char *
-find_own_space(const Walk *walk, const char *location)
+find_own_space(const Walk *walk, const char *location, char **finding)
 {
 	DIR		   *entries = opendir(location);
 	const struct dirent *entry;
 	char	   *path;
 
 	if (entries == NULL)
+	{
+		*finding = report_error_if_own(walk, location, location);
 		return join_path(location, walk->space);
+	}
 	while ((entry = next_entry(entries)) != NULL)
 	{
 		if (database_names_classify(PART_LOCATION, entry->d_name) == PART_DATABASES &&
@@ -241,15 +247,17 @@ walk_location(const Walk *walk, const char *link)
 		return NULL;
 
 	/* Users know the files by the location, so name them by that if possible. */
-	if (readlink(link, target, sizeof(target) - 1) > 0 && is_absolute_path(target))
+	if (readlink(link, target, sizeof(target) - 1) < 0 && (finding = report_error(walk, link)) != NULL)
+		return finding;
+	if (is_absolute_path(target))
 		location = target;
 
 	/*
 	 * A location without this server's files need not be writable.  Its
 	 * volume may be lost, and a clone then puts the tablespace elsewhere.
 	 */
-	files = find_own_space(walk, location);
-	if (!is_absent(files) && (finding = check_writable(walk, location)) == NULL)
+	files = find_own_space(walk, location, &finding);
+	if (finding == NULL && !is_absent(files) && (finding = check_writable(walk, location)) == NULL)
 		finding = check_writable(walk, files);
 	pfree(files);
 	return finding != NULL ? finding : walk_entries(walk, location, PART_LOCATION, ODD_BESIDE);

@@ -121,7 +121,7 @@ $(CORE_TESTS): %: %.o $(BUILD)/core.a
 $(SERVER_TESTS): %: %.o $(BUILD)/server.a $(BUILD)/core.a
 $(SERVER_TESTS): LIBRARIES := $(PG_LIBS)
 $(CTL_TESTS): %: %.o $(BUILD)/ctl.a
-$(CTL_TESTS): LDFLAGS += $(foreach name,access fopen lstat open opendir readlink realpath scandir stat, \
+$(CTL_TESTS): LDFLAGS += $(foreach name,access fopen lstat open opendir readlink realpath rmtree scandir stat, \
 	-Xlinker --wrap=$(name)) -u read_faults
 $(CTL_TESTS): LIBRARIES := -lpgfeutils $(PG_LIBS)
 

@@ -183,8 +183,8 @@ ctl_file_read_input_bytes(const char *path, size_t *length)
 void
 ctl_file_write_bytes(const char *path, const char *bytes, size_t length, mode_t mode)
 {
-	char	   *resolved = realpath(path, NULL);
-	char	   *temporary = psprintf("%s.new", resolved ? resolved : path);
+	char	   *resolved = ctl_path_resolve(path);
+	char	   *temporary = psprintf("%s.new", resolved);
 	AtomicFile	file;
 	const char *failed = atomic_file_begin(&file, path, temporary, ATOMIC_FILE_KEEP_MODE);
 

@@ -73,7 +73,7 @@ names_server(const char *path)
 {
 	const char *text;
 
-	if (access(path, R_OK) != 0)
+	if (access(path, R_OK) != 0 && (ctl_file_error_is_absence() || ctl_file_error_is_privacy(path)))
 		return true;
 	text = ctl_file_read(path, NULL);
 	return text && ctl_container_may_be_server((pid_t) labs(strtol(text, NULL, 10)));

@@ -107,7 +107,9 @@ is_foreign(const char *path)
 {
 	struct stat found;
 
-	return lstat(path, &found) == 0 && !S_ISLNK(found.st_mode) && found.st_uid != geteuid();
+	if (lstat(path, &found) != 0 && (ctl_file_error_is_privacy(path) || !ctl_file_lstat(path, &found)))
+		return false;
+	return !S_ISLNK(found.st_mode) && found.st_uid != geteuid();
 }
 
 /*

@@ -50,7 +50,7 @@ is_empty(const char *path)
 	struct stat found;
 	const char *text;
 
-	if (lstat(path, &found) != 0 || !S_ISREG(found.st_mode) || found.st_uid != geteuid())
+	if (!ctl_file_lstat(path, &found) || !S_ISREG(found.st_mode) || found.st_uid != geteuid())
 		return false;
 	text = ctl_file_read(path, NULL);
 	return text && text[0] == '\0';

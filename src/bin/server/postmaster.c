@@ -80,8 +80,8 @@ look_for_postmaster(const CtlLocal *local)
 		return 0;
 	if (stat(psprintf("/proc/%d/cwd", (int) pid), &of_process) != 0)
 		return ctl_container_may_be_server(pid) ? pid : 0;
-	if (stat(local->data_directory, &of_data) != 0)
-		return errno == ENOENT ? 0 : pid;
+	if (!ctl_file_stat(local->data_directory, &of_data))
+		return 0;
 	return of_data.st_dev == of_process.st_dev && of_data.st_ino == of_process.st_ino ? pid : 0;
 }
 

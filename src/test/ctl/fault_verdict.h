@@ -72,10 +72,17 @@ find_new_event(const char *usual, const char *faulty)
 	{
 		const char *name = pnstrdup(at, strcspn(at, " >"));
 
-		if (!strstr(usual, name))
+		/* A temporary file may be removed.  Others count as lost. */
+		if (!strstr(usual, name) && strcmp(name, "<remove") != 0)
 			return name + 1;
 	}
 	return NULL;
+}
+
+static const char *
+first_error(const Deeds *deeds)
+{
+	return up_to(behind(deeds->outcome, "error: "), "\n");
 }
 
 /* Returns a clause that says what the run with the fault has done beyond the usual one, or NULL. */
@@ -93,7 +100,8 @@ find_excess(Deeds *usual, const Deeds *faulty)
 		return psprintf("goes on to \"%s\"", new_event);
 
 	/* The fault may also interrupt the undoing of steps. */
-	if (faulty->has_changed_files && !usual->has_changed_files && (is_done || !strchr(usual->outcome, '<')))
+	if (faulty->has_changed_files && !usual->has_changed_files &&
+		(is_done || (!strchr(usual->outcome, '<') && strcmp(first_error(usual), first_error(faulty)) != 0)))
 		return "changes files";
 	for (const SimpleStringListCell *cell = faulty->lost.head; cell; cell = cell->next)
 	{

@@ -239,6 +239,10 @@ run_with_fault(CtlExit (*command) (Ctl *ctl), int number, int error)
 	take_step("faulty reads");
 	watch_files();
 	deeds.outcome = host_run(command);
+
+	/* The name of the scratch directory differs from run to run. */
+	for (char *name; (name = strstr(deeds.outcome, strrchr(host, '_'))) != NULL;)
+		memset(name, '-', strlen(strrchr(host, '_')));
 	deeds.has_changed_files = digest_of(".") != before;
 	deeds.lost = find_lost_files();
 	host_end();

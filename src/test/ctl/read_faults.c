@@ -83,14 +83,34 @@ fails(const char *call, const char *path)
 
 WRAP(int, stat, -1, (const char *path, struct stat *found), path, found);
 WRAP(int, lstat, -1, (const char *path, struct stat *found), path, found);
-WRAP(int, access, -1, (const char *path, int mode), path, mode);
 WRAP(ssize_t, readlink, -1, (const char *path, char *target, size_t size), path, target, size);
 WRAP(char *, realpath, NULL, (const char *path, char *resolved), path, resolved);
 WRAP(FILE *, fopen, NULL, (const char *path, const char *mode), path, mode);
 WRAP(DIR *, opendir, NULL, (const char *path), path);
 WRAP(int, scandir, -1, (const char *path, void *list, void *filter, void *order), path, list, filter, order);
 
+extern int	__real_access(const char *path, int mode);
 extern int	__real_open(const char *path, int flags,...);
+extern bool __real_rmtree(const char *path, bool rmtopdir);
+
+/* To the question whether a file can be written, an error is the answer. */
+int
+__wrap_access(const char *path, int mode)
+{
+	return (mode & W_OK) == 0 && fails("access", path) ? -1 : __real_access(path, mode);
+}
+
+/* A failure within a removal decides nothing, and only leaves files behind. */
+bool
+__wrap_rmtree(const char *path, bool rmtopdir)
+{
+	bool		is_removed;
+
+	read_faults_paused++;
+	is_removed = __real_rmtree(path, rmtopdir);
+	read_faults_paused--;
+	return is_removed;
+}
 
 /* To create a file is no read. */
 int

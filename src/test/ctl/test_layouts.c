@@ -131,10 +131,17 @@ test_join_has_to_move_a_tablespace(void **state)
 		skip();
 	(void) make_layout(&layouts[0]);
 	take_step("--replace-data");
-	assert_int_equal(chmod(on_host(IN_SPACE), S_IRUSR), 0);
+	assert_int_equal(chmod(on_host(IN_SPACE), S_IRUSR | S_IXUSR), 0);
 	outcome = host_run(ctl_commands_join);
 	assert_int_equal(chmod(on_host(IN_SPACE), S_IRWXU), 0);
 	host_check("read-only", outcome, "refused: *cannot write to directory");
+
+	(void) make_layout(&layouts[0]);
+	take_step("--replace-data");
+	assert_int_equal(chmod(on_host(IN_SPACE), S_IRUSR), 0);
+	outcome = host_run(ctl_commands_join);
+	assert_int_equal(chmod(on_host(IN_SPACE), S_IRWXU), 0);
+	host_check("closed", outcome, "refused: *cannot be read");
 }
 
 /* A failed clone is removed, and the old data is put back. */

@@ -349,7 +349,7 @@ control(Ctl *ctl)
 	if (holds("process"))
 		write_lock_file();
 	if (holds("served by run"))
-		assert_int_equal(flock(open(on_host("data.pg_leader/" RUN_LOCK_FILE), O_RDONLY), LOCK_SH), 0);
+		assert_int_equal(flock(openat(AT_FDCWD, on_host("data.pg_leader/" RUN_LOCK_FILE), O_RDONLY), LOCK_SH), 0);
 	while (calls)
 		call(local, strsep(&calls, " "));
 	ctl_steps_keep();

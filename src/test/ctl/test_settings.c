@@ -558,7 +558,7 @@ write_secret(Ctl *ctl)
 	ctl_setup_plan_secrets(&setup);
 	ctl_plan_apply(NULL);
 	ctl_steps_keep();
-	assert_int_equal(lstat(on_host("node/secret"), &found), 0);
+	assert_int_equal(fstatat(AT_FDCWD, on_host("node/secret"), &found, AT_SYMLINK_NOFOLLOW), 0);
 	printf("<%s>", S_ISLNK(found.st_mode) ? "link" : psprintf("%o", found.st_mode & 0777));
 	return CTL_YES;
 }

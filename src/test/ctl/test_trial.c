@@ -87,13 +87,15 @@ static void
 restore(void)
 {
 	(void) chmod(on_host("data"), S_IRWXU);
-	(void) ctl_file_try_remove(on_host("data/global"));
+	take_step("remove data/global");
 }
 
 static void
 write_control(void)
 {
+	read_faults_paused++;
 	write_bytes("data/" CTL_CONTROL_FILE, control, sizeof(control) - holds("short control file"), O_TRUNC);
+	read_faults_paused--;
 	assert_int_equal(chmod(on_host("data"), (mode_t) strtol(fact("mode", "700"), NULL, 8)), 0);
 	atexit(restore);
 }
