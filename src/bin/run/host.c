@@ -29,9 +29,6 @@
 
 #include <unistd.h>
 
-#include "bin/client/extension.h"
-#include "bin/cluster/roster.h"
-#include "bin/cluster/view.h"
 #include "bin/lib/address.h"
 #include "bin/lib/files.h"
 #include "bin/lib/steps.h"
@@ -47,9 +44,9 @@
 #include "bin/server/node_secrets.h"
 #include "bin/server/postmaster.h"
 #include "bin/setup/commands.h"
+#include "bin/setup/host_facts.h"
 #include "bin/setup/lost_node.h"
 #include "bin/setup/recovery.h"
-#include "common/connstr.h"
 
 /* How long the command waits for a primary or for the other hosts, and how long a dry run does. */
 #define LIMIT_US			(600 * US_PER_S)
@@ -60,103 +57,12 @@
 
 #define ANSWER_INTERVAL_US	10000
 
-/* This has no row until "init" has given the nodes' role its last privileges. */
-#define STATUS_QUERY \
-"SELECT leader_host, leader_port, " CTL_IS_PROMOTED " FROM pg_leader_status AS s" \
-" WHERE " CTL_MAY_CALL("pg_leader_get_configuration()")
-
-/* What the logins at the listed servers have shown. */
-typedef struct Sighting
-{
-	bool		has_primary;
-	bool		has_cluster;	/* a node has admitted this host */
-	bool		has_busy_server;	/* a login may succeed later */
-	const char *refusal;		/* a sentence on one that will not, or NULL */
-} Sighting;
-
 static Run	this_run = {.socket = -1,.is_on_host = true};
 
 /* The ID of this process while its exit would mean that the creation has failed, and otherwise 0. */
 static pid_t creator = 0;
 
-/* ----------
- * Looking for the cluster
- * ----------
- */
-
-/*
- * Does an answer show a primary?  The word of another node counts only for a leader that is not listed, and so was
- * not asked.  It may still name this very host, as it was before it was rebuilt.
- */
-static bool
-shows_primary(const Run *run, const CtlNode *server)
-{
-	int			port = server->state == CTL_ANSWERED ? ctl_sql_integer(server->result, "leader_port") : 0;
-
-	if (port == 0)
-		return false;
-	for (const RunNode *node = run->nodes; node < run->nodes + run->count; node++)
-	{
-		if (node->port == port && ctl_address_is_same(node->host, ctl_sql_text(server->result, "leader_host")))
-			return ctl_sql_is(server->result, "is_promoted");
-	}
-	return true;
-}
-
-/* A CtlSettled: has a server answered that it is the primary? */
-static bool
-is_primary_found(const CtlNode *servers, int count, const void *about)
-{
-	for (int i = 0; i < count; i++)
-	{
-		if (servers[i].state == CTL_ANSWERED && ctl_sql_is(servers[i].result, "is_promoted"))
-			return true;
-	}
-	return false;
-}
-
-/* May this host's server be a node?  One whose join was interrupted may even have been elected since. */
-static bool
-may_be_node(const CtlLocal *local)
-{
-	return ctl_run_is_set_up(local) ||
-		(ctl_identity_node_id(local) >= 0 && ctl_file_exists(ctl_local_node_file(local, JOINING_FILE)));
-}
-
-/*
- * Tries the nodes' login at the listed servers.  A host that has answered the last roll call is left out, since it
- * has no node, and its plain server would log each attempt.
- */
-static Sighting
-look_for_cluster(const Run *run, const CtlSetup *setup, const CtlWait *wait)
-{
-	const char *login = connstr_add(psprintf("%s user=" NODE_ROLE " dbname=postgres", ctl_setup_tls(setup)), "password",
-									setup->file->password);
-	Ctl		   *roster = ctl_roster_make(login, ctl_roster_default_limit_us());
-	Sighting	seen = {0};
-
-	for (const RunNode *node = run->nodes; node < run->nodes + run->count; node++)
-	{
-		if (node == run->self ? may_be_node(run->local) : node->answer == ANSWER_NONE)
-			(void) ctl_roster_node(roster, node->host, node->port);
-	}
-	if (roster->count > 0)
-		ctl_roster_ask(roster, STATUS_QUERY, wait, is_primary_found);
-	ctl_roster_end(roster);
-	for (const CtlNode *server = roster->nodes; server < roster->nodes + roster->count; server++)
-	{
-		LoginFailure failure = ctl_roster_failure(server);
-
-		seen.has_primary |= shows_primary(run, server);
-		seen.has_cluster |= server->state == CTL_ANSWERED;
-		if (failure >= LOGIN_FAILURE_REFUSED)
-			seen.refusal = psprintf("The server at %s:%s, which may be a plain one, refuses the nodes' login.",
-									server->server->host, server->server->port);
-		else if (!LOGIN_FAILURE_IS_ABSENCE(failure))
-			seen.has_busy_server = true;
-	}
-	return seen;
-}
+static void compare_secret(const Run *run, const CtlSetup *setup);
 
 /* ----------
  * The roll call
@@ -295,7 +201,7 @@ describe_wait(const Run *run, RunStep step)
  * STEP_CREATE.  A dry run may also return STEP_WAIT, after it has said what would happen.
  */
 static RunStep
-decide(Run *run, const CtlSetup *setup)
+decide(Run *run, CtlSetup *setup)
 {
 	bool		is_member = ctl_run_is_set_up(run->local);
 	bool		holds_port = ctl_identity_node_id(run->local) >= 0 && ctl_postmaster_is_running(run->local);
@@ -308,8 +214,9 @@ decide(Run *run, const CtlSetup *setup)
 		RunStep		step = STEP_WAIT;
 
 		/* If a cluster refuses the login, "join" explains that. */
-		seen = look_for_cluster(run, setup, &wait);
-		if (seen.has_primary || (run->is_addressed && seen.refusal && !seen.has_cluster && !seen.has_busy_server))
+		seen = ctl_sighting_look(run, setup, &wait);
+		setup->listed_primary = seen.primary;
+		if (seen.primary || (run->is_addressed && seen.refusal && !seen.has_cluster && !seen.has_busy_server))
 			return STEP_FOLLOW;
 		if (run->failed_creator)
 			ctl_fail(psprintf("%s could not create the cluster", run->failed_creator), NULL,
@@ -318,6 +225,8 @@ decide(Run *run, const CtlSetup *setup)
 		/* Once, before the first wait. */
 		if (!awaited)
 			ctl_setup_check_settings(setup, run->self->host, strcmp(run->self->role, "witness") == 0);
+		if (!is_member)
+			ctl_host_facts_check_port(setup, run->self->host, run->self->port);
 		if (run->socket < 0 && !is_member && !holds_port)
 			ctl_roll_call_open(run);
 		if (only_joins(run, &seen))
@@ -350,6 +259,7 @@ decide(Run *run, const CtlSetup *setup)
 		ctl_wait_announce(&wait, awaited);
 	} while (!ctl_wait_is_over(&wait));
 
+	compare_secret(run, setup);
 	if (run->is_dry)
 	{
 		ctl_say("nothing was changed; without --dry-run, the command would wait for %s", awaited);
@@ -394,6 +304,16 @@ report_difference(const char *option, const char *warning, const char *hint)
 	ctl_json_text(json, hint);
 	appendPQExpBufferChar(json, '}');
 	ctl_result_set_json("differences", psprintf("%s]", json->data));
+}
+
+static void
+compare_secret(const Run *run, const CtlSetup *setup)
+{
+	if (ctl_run_has_other_secret(run, setup->file))
+		report_difference("--secret-file", "this node keeps its secret, which is not that of option --secret-file",
+						  psprintf("With that file, a rebuilt host cannot join.  Name a copy of \"%s\" instead, or "
+								   "change the cluster's secret with \"pg_leaderctl secret\".",
+								   ctl_local_node_file(run->local, NODE_JOIN_FILE)));
 }
 
 /* Reports where the node that "join" has found or made is not as declared.  "role" is NULL if none was given. */
@@ -443,15 +363,9 @@ keep_identity(Run *run, CtlSetup *setup)
 	setup->options_if_removed = given;
 	run->options.address = run->options.role = NULL;
 	run->options.pg_port = 0;
-	if (ctl_run_has_other_secret(run, own))
-		report_difference("--secret-file", "this node keeps its secret, which is not that of option --secret-file",
-						  psprintf("With that file, a rebuilt host cannot join.  Name a copy of \"%s\" instead, or "
-								   "change the cluster's secret with \"pg_leaderctl secret\".",
-								   ctl_local_node_file(run->local, NODE_JOIN_FILE)));
 	if (!own->secret || !own->password)
 		return;
-	for (const RunNode *node = run->nodes; node < run->nodes + run->count; node++)
-		simple_string_list_append(&own->servers, node->name);
+	own->servers = run->file->servers;
 	setup->file = own;
 }
 
@@ -460,7 +374,10 @@ static RunStep
 choose_step(Run *run, CtlSetup *setup)
 {
 	CtlLocal   *local = run->local;
+	const HostFacts facts = ctl_host_facts_read(local, HOST_LOOK_AT_FILES);
 
+	/* A wait would keep the UDP port from the server when its data is back. */
+	ctl_host_facts_check_loss(setup, &facts);
 	if (ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")))
 		ctl_installation_find(local, local->version);
 	run->pledge = ctl_file_read(ctl_local_node_file(local, RUN_PLEDGE_FILE), NULL);
@@ -479,7 +396,7 @@ choose_step(Run *run, CtlSetup *setup)
 		/* An interrupted creator goes on.  It began only with all pledges. */
 		if (find_pledge(run) == PLEDGE_OWN)
 			return STEP_CREATE;
-		if (ctl_file_exists(ctl_local_node_file(local, CREATING_FILE)))
+		if (facts.is_creating)
 			ctl_fail("an earlier \"pg_leaderctl init\" is unfinished", NULL, "Run that command again.");
 		if (starts)
 			ctl_postmaster_start_member(local, run->is_dry);
@@ -509,6 +426,8 @@ ctl_commands_setup(Ctl *ctl)
 	ctl_result_set_json("differences", "[]");
 	atexit(report_failed_creation);
 	step = choose_step(run, setup);
+	if (step != STEP_WAIT)
+		compare_secret(run, setup);
 	if (run->socket >= 0)
 		close(run->socket);
 	if (step != STEP_WAIT)

@@ -16,19 +16,17 @@
 
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "bin/lib/address.h"
 #include "bin/lib/directory.h"
 #include "bin/lib/files.h"
 #include "bin/lib/hex.h"
-#include "bin/lib/path.h"
 #include "bin/output/say.h"
 #include "bin/run/run.h"
-#include "bin/setup/found_data.h"
-#include "bin/setup/new_data.h"
+#include "bin/server/postmaster.h"
+#include "bin/setup/host_facts.h"
 #include "bin/setup/udp_check.h"
-#include "common/logging.h"
-#include "common/mount_point.h"
 #include "pqexpbuffer.h"
 
 #define MAGIC			"pg_leaderctl-run-1"
@@ -36,12 +34,6 @@
 #define FAILURE			"failed"
 #define NOTHING			"-"
 #define DATAGRAM_BYTES	1024
-
-/*
- * How many levels below a mount point we look for a database.  Two cover paths
- * such as 15/main and data/pgdata.
- */
-#define VOLUME_DEPTH	2
 
 enum
 {
@@ -99,70 +91,14 @@ is_signed(const Run *run, const char *text, const char *signature)
 	return difference == 0;
 }
 
-/*
- * Is there a database in this directory, or up to "depth" levels below it?
- * Warns of one that is not a base backup that this program has made.
- */
-static bool
-holds_database(const CtlLocal *local, const char *directory, int depth)
-{
-	if (ctl_file_exists(ctl_path(directory, "PG_VERSION")))
-	{
-		if (!ctl_new_data_is_clone(local, directory))
-			pg_log_warning("there is a database in \"%s\", which is not PGDATA", directory);
-		return true;
-	}
-	for (char **name = ctl_directory_list(directory); depth > 0 && *name; name++)
-	{
-		if (holds_database(local, ctl_path(directory, *name), depth - 1))
-			return true;
-	}
-	return false;
-}
-
-/*
- * Is there a database in or near a directory above PGDATA?  If PGDATA or the
- * mount point was changed on all nodes at once, the volumes only look empty.
- * Any mount point above PGDATA may be the volume, so each is searched.
- */
-static bool
-has_data_elsewhere(const Run *run)
-{
-	for (const char *place = run->local->data_directory; strcmp(place, "/") != 0; place = ctl_path_parent(place))
-	{
-		if (holds_database(run->local, place, mount_point_is(place) ? VOLUME_DEPTH : 0))
-			return true;
-	}
-	return false;
-}
-
 /* Returns what this node's storage holds. */
 static RunAnswer
 examine_volume(const Run *run)
 {
-	const CtlLocal *local = run->local;
-	RunVolumeFacts facts = {
-		.has_draft = run->has_draft,
-		.has_files = !ctl_new_data_has_room(local),
-		.is_half_replaced = ctl_new_data_is_interrupted(local),
-		.has_join_file = ctl_file_exists(ctl_local_node_file(local, NODE_JOIN_FILE)),
-		.has_state = ctl_file_exists(ctl_local_node_file(local, NODE_STATE))
-	};
+	const HostFacts facts = ctl_host_facts_read(run->local,
+												run->is_on_host ? HOST_LOOK_INTO_DATABASE : HOST_LOOK_AROUND);
 
-	if (run->is_on_host)
-	{
-		/* An unfinished "init" has written a join file, but made no cluster. */
-		facts.has_join_file &= !ctl_file_exists(ctl_local_node_file(local, CREATING_FILE));
-		facts.is_plain = ctl_found_is_plain_primary(local);
-		facts.is_unused = facts.is_plain && ctl_found_is_unused(local);
-	}
-	else
-	{
-		/* The search warns of what it finds, so make it only if it matters. */
-		facts.has_data_elsewhere = !facts.has_draft && !facts.has_files && !facts.is_half_replaced &&
-			has_data_elsewhere(run);
-	}
-	return ctl_run_rules_volume(&facts);
+	return run->has_draft ? ANSWER_PLEDGED : ctl_run_rules_volume(&facts);
 }
 
 /*
@@ -174,6 +110,10 @@ ctl_roll_call_open(Run *run)
 {
 	run->volume = examine_volume(run);
 	run->pledge = ctl_file_read(ctl_local_node_file(run->local, RUN_PLEDGE_FILE), NULL);
+
+	/* Whatever has the node's TCP port may be the server that was meant. */
+	if (run->volume == ANSWER_EMPTY && !ctl_postmaster_is_running(run->local))
+		close(ctl_address_bind(run->self->host, run->self->port, false));
 	run->socket = ctl_address_bind(run->self->host, run->self->port + 1, true);
 }
 

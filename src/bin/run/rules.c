@@ -11,18 +11,13 @@
 #include "bin/run/rules.h"
 #include "bin/server/local.h"
 
-/*
- * A node without data is still bound to its cluster if its node directory, which holds its secrets and its state,
- * shows that.  That directory outlasts a data directory that is lost or not mounted.
- */
+/* A node without data is still bound to its cluster if anything else on its host shows that. */
 RunAnswer
-ctl_run_rules_volume(const RunVolumeFacts *facts)
+ctl_run_rules_volume(const HostFacts *facts)
 {
-	if (facts->has_draft)
-		return ANSWER_PLEDGED;
 	if ((facts->has_files && !facts->is_plain) || facts->is_half_replaced || facts->has_data_elsewhere)
 		return ANSWER_HAS_DATA;
-	if (facts->has_join_file || facts->has_state)
+	if (ctl_host_rules_was_member(facts) || facts->has_state)
 		return ANSWER_BOUND;
 	return facts->has_files && !facts->is_unused ? ANSWER_IN_USE : ANSWER_EMPTY;
 }

@@ -11,6 +11,8 @@
 #ifndef CTL_RUN_RULES_H
 #define CTL_RUN_RULES_H
 
+#include "bin/setup/host_rules.h"
+
 /* What a node answers in a roll call about its volume. */
 typedef enum RunAnswer
 {
@@ -25,21 +27,6 @@ typedef enum RunAnswer
 	ANSWER_PLEDGED				/* has agreed to the creation that was asked
 								 * about */
 } RunAnswer;
-
-typedef struct RunVolumeFacts
-{
-	bool		has_draft;		/* this run has made one */
-	bool		has_files;		/* in the data directory */
-	bool		is_half_replaced;
-	bool		has_data_elsewhere;
-	bool		has_join_file;	/* in the node directory */
-	bool		has_state;
-
-	/* Only "setup" finds these out. */
-	bool		is_plain;		/* the files are a database that is no
-								 * standby, and has not been a node's */
-	bool		is_unused;		/* it is as initdb has left it */
-} RunVolumeFacts;
 
 /* Whose creation a node has agreed to. */
 typedef enum RunPledge
@@ -62,7 +49,7 @@ typedef enum RunStep
 } RunStep;
 
 /* Returns what the volume holds, disregarding any pledge. */
-extern RunAnswer ctl_run_rules_volume(const RunVolumeFacts *facts);
+extern RunAnswer ctl_run_rules_volume(const HostFacts *facts);
 
 /*
  * Returns what a node with that volume answers when asked about "creation", the ID of an attempt to create a

@@ -181,19 +181,29 @@ has_same_bytes(FileContents one, FileContents other)
 	return one.length == other.length && memcmp(one.bytes, other.bytes, one.length) == 0;
 }
 
-bool
-ctl_plan_is_idle(void)
+SimpleStringList
+ctl_plan_list_changed(void)
 {
+	SimpleStringList paths = {0};
+
 	for (const FileChange *change = changes; change; change = change->next)
 	{
 		FileContents present = read_present(change->path);
 		FileContents planned = read_planned(change->path);
 
+		if (simple_string_list_member(&paths, change->path))
+			continue;
 		if (change->is_directory || change->link || change->former_link || !has_same_bytes(present, planned) ||
 			present.mode != planned.mode)
-			return false;
+			simple_string_list_append(&paths, change->path);
 	}
-	return true;
+	return paths;
+}
+
+bool
+ctl_plan_is_idle(void)
+{
+	return ctl_plan_list_changed().head == NULL;
 }
 
 /*

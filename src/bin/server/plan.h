@@ -13,6 +13,8 @@
 #ifndef PG_LEADER_PLAN_H
 #define PG_LEADER_PLAN_H
 
+#include "fe_utils/simple_list.h"
+
 /*
  * These are like ctl_file_read(), ctl_file_exists() and ctl_directory_list(), but take the planned changes into
  * account.  ctl_plan_list() lists only files, not directories.
@@ -26,6 +28,9 @@ extern mode_t ctl_plan_mode(const char *path);
 
 /* Returns whether a change of the file is planned. */
 extern bool ctl_plan_changes(const char *path);
+
+/* Returns the paths that the planned changes would not leave as they are. */
+extern SimpleStringList ctl_plan_list_changed(void);
 
 /* Returns whether the planned changes would leave all files as they are. */
 extern bool ctl_plan_is_idle(void);

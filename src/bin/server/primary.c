@@ -268,6 +268,19 @@ is_leader_named(const CtlNode *nodes, int count, const void *about)
 	return false;
 }
 
+/* Returns whether any server of the roster is there, even if it refuses the login. */
+static bool
+has_running_server(Ctl *roster, const CtlWait *wait)
+{
+	bool		is_found = false;
+
+	ctl_roster_ask(roster, STATUS_QUERY, wait, is_leader_named);
+	ctl_roster_end(roster);
+	for (const CtlNode *node = roster->nodes; node < roster->nodes + roster->count; node++)
+		is_found |= CTL_ROSTER_RUNS(ctl_roster_failure(node));
+	return is_found;
+}
+
 /* Asks the listed servers once for the leader, and returns that if it has been promoted, or else NULL. */
 static CtlPrimary *
 search_for_join(Search *search, Ctl *roster, const CtlWait *wait)
@@ -330,12 +343,9 @@ read_history(const Search *search, CtlPrimary *primary)
 	PQfinish(connection);
 }
 
-/*
- * Fails unless the cluster secret in the file from which this node joins is among the primary's secrets.  Only
- * checksums are compared, since the connection may not be encrypted.
- */
-static void
-check_secret(const CtlJoinFile *file, const CtlPrimary *primary)
+/* Only checksums are compared, since the connection may not be encrypted. */
+bool
+ctl_primary_has_secret(const CtlPrimary *primary, const CtlJoinFile *file)
 {
 	const char *checksum = ctl_join_file_checksum(file);
 
@@ -343,8 +353,16 @@ check_secret(const CtlJoinFile *file, const CtlPrimary *primary)
 	{
 		if (strcmp(PQgetvalue(primary->configuration, row, 0), "checksum") == 0 &&
 			strcmp(PQgetvalue(primary->configuration, row, 2), checksum) == 0)
-			return;
+			return true;
 	}
+	return false;
+}
+
+static void
+check_secret(const CtlJoinFile *file, const CtlPrimary *primary)
+{
+	if (ctl_primary_has_secret(primary, file))
+		return;
 	ctl_fail(psprintf("the secret in the join file is not that of server %s", primary->name),
 			 "It may have been rotated since the file was written.",
 			 "Run \"pg_leaderctl init\" on a node to renew its join file, and copy that.  "
@@ -600,14 +618,17 @@ ctl_primary_find_for_join(const Ctl *ctl, const CtlJoinFile *file, const char *t
 	CtlWait		wait = ctl_wait_begin(CTL_PRIMARY_LIMIT_US);
 	Ctl		   *roster;
 	int			port;
+	const char *login = connstr_add(psprintf("%s user=" NODE_ROLE " dbname=postgres", tls), "password", file->password);
 	const char *first_host = ctl_address_split(file->servers.head->val, &port);
 	CtlPrimary *primary;
 
 	if (options->hosts || options->ports)
 		add_given(&search, options->hosts ? options->hosts : first_host, options->ports, port);
-	add_from_file(&search, file);
-	roster = make_roster(&search, connstr_add(psprintf("%s user=" NODE_ROLE " dbname=postgres", tls), "password",
-											  file->password), ctl_roster_default_limit_us());
+
+	/* The servers of the file may be of another cluster than those of -h. */
+	if (!search.servers.head || !has_running_server(make_roster(&search, login, ctl_roster_default_limit_us()), &wait))
+		add_from_file(&search, file);
+	roster = make_roster(&search, login, ctl_roster_default_limit_us());
 	while ((primary = search_for_join(&search, roster, &wait)) == NULL)
 	{
 		bool		is_lasting = search.error && LOGIN_FAILURE_IS_LASTING(search.failure);

@@ -50,6 +50,9 @@ extern CtlPrimary *ctl_primary_find_for_join(const Ctl *ctl, const CtlJoinFile *
  */
 extern CtlPrimary *ctl_primary_open_standby(const char *host, int port, const CtlJoinFile *file, const char *tls);
 
+/* Returns whether the primary has the secret of the file. */
+extern bool ctl_primary_has_secret(const CtlPrimary *primary, const CtlJoinFile *file);
+
 /* Returns the value in the row of primary->configuration with the given kind and name, or NULL if there is none. */
 extern const char *ctl_primary_get(const CtlPrimary *primary, const char *kind, const char *name);
 

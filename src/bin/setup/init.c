@@ -33,6 +33,7 @@
 #include "bin/server/superuser.h"
 #include "bin/setup/commands.h"
 #include "bin/setup/force.h"
+#include "bin/setup/host_facts.h"
 #include "bin/setup/http_address.h"
 #include "bin/setup/name.h"
 #include "bin/setup/new_data.h"
@@ -54,39 +55,30 @@
  * ----------
  */
 
-static bool
-has_member_list(const char *directory)
-{
-	return ctl_file_exists(ctl_path(directory, STATE_MEMBERS_PREFIX "0")) ||
-		ctl_file_exists(ctl_path(directory, STATE_MEMBERS_PREFIX "1"));
-}
-
 /*
- * Fails if pg_leader's files on this host show that it has been a member of a cluster, unless "init --force"
- * is forming a new cluster from its data.  Missing data does not make a host new, since its volume may not be
- * mounted.  The stored member list may be on that volume too, so the join file, with the cluster's secrets,
- * also counts as a sign, unless an unfinished "init" has written it.
+ * Fails if this host shows that it has been a member of a cluster, unless "init --force" is forming a new cluster
+ * from its data.
  */
 static void
 check_host(const CtlSetup *setup, bool has_data)
 {
 	const CtlLocal *local = setup->local;
-	const char *configured = ctl_editor_get(ctl_local_editor(local), "pg_leader.state_directory", "");
+	const HostFacts facts = ctl_host_facts_read(local, HOST_LOOK_AT_FILES);
 
-	if (!has_member_list(ctl_local_node_file(local, NODE_STATE)) &&
-		!(is_absolute_path(configured) && has_member_list(configured)) &&
-		(!ctl_file_exists(ctl_local_node_file(local, NODE_JOIN_FILE)) ||
-		 ctl_file_exists(ctl_local_node_file(local, CREATING_FILE))))
+	if (!ctl_host_rules_was_member(&facts))
 		return;
 	if (has_data && setup->options->force)
 		ctl_force_check_alone(setup);
 	else
 		ctl_fail("this host has been part of a cluster",
-				 psprintf("Node directory \"%s\" belongs to a member, but \"%s\" %s.", local->node_directory,
+				 psprintf("%s \"%s\" belongs to a member, but \"%s\" %s.",
+						  facts.is_configured ? "The configuration in" : "Node directory",
+						  facts.is_configured ? local->config_directory : local->node_directory,
 						  local->data_directory, has_data ? "is not set up as one" : "holds no database"),
 				 has_data ? FORCE_HINT :
 				 "Mount the volume with its data, or use \"pg_leaderctl join\".  "
-				 "If that cluster is permanently lost, remove the node directory and the state directory.");
+				 "If that cluster is permanently lost, remove the node directory, the state directory and "
+				 "pg_leader's settings.");
 }
 
 /* Fails if any database of the running server has unlogged relations, unless --discard-unlogged was given. */
@@ -432,6 +424,21 @@ end_creation(const CtlLocal *local)
 }
 
 /*
+ * Takes the servers of the former cluster out of the join file of a node that has been forced.  If this node is a copy,
+ * they still run with the same secret, and the file would lead a new node to them.
+ */
+static void
+forget_former_servers(const CtlSetup *setup)
+{
+	setup->file->servers.head = setup->file->servers.tail = NULL;
+	ctl_setup_plan_secrets(setup);
+	if (!ctl_plan_is_idle())
+		ctl_result_mark_changed();
+	ctl_plan_apply(NULL);
+	ctl_steps_keep();
+}
+
+/*
  * Prepares the primary for nodes that join: stores the membership if it comes from pg_leader.cluster, and
  * creates or renews the database role with which the nodes log in.  Its password is set only if this run has
  * made a new one, if the role cannot log in, or if there is no other node that may be using it.  A dry run only
@@ -448,7 +455,11 @@ prepare_for_joins(const CtlSetup *setup, PGconn *connection, bool has_new_passwo
 
 	if (ctl_sql_integer(status, "membership_version") == 0 ||
 		!ctl_access_is_role_complete(connection, sets_password ? setup->file->password : NULL))
+	{
 		ctl_result_mark_changed();
+		if (setup->is_update)
+			ctl_setup_say_change(setup, "the login or the privileges of role \"" NODE_ROLE "\"");
+	}
 	if (setup->ctl->dry_run)
 		return;
 	if (ctl_sql_integer(status, "membership_version") == 0)
@@ -748,6 +759,8 @@ init(CtlSetup *setup, const CtlJoinFile *secrets)
 	end_creation(local);
 	if (creates || PQntuples(ctl_sql(connection, "SELECT FROM pg_leader_nodes", NULL)) == 1)
 		connection = ctl_setup_await(setup, false, "accept writes", ctl_setup_is_primary, NULL);
+	if (is_set_up && setup->options->force)
+		forget_former_servers(setup);
 	finish(setup, connection, has_new_password, setup->is_update);
 	return CTL_YES;
 }

@@ -30,6 +30,7 @@
 #include "bin/server/tls.h"
 #include "bin/setup/clone_plan.h"
 #include "bin/setup/commands.h"
+#include "bin/setup/host_facts.h"
 #include "bin/setup/http_address.h"
 #include "bin/setup/inherit.h"
 #include "bin/setup/join.h"
@@ -169,6 +170,26 @@ plan_adoption(const Join *join)
 }
 
 /*
+ * Fails if a member's data may only be out of sight, except in a container, which does not start without its volume.
+ * Also tells if the command takes back a removal or a change of the member, as a repeated one may.
+ */
+static void
+check_host(const Join *join, const PGresult *self)
+{
+	const CtlSetup *setup = join->setup;
+	HostFacts	facts = ctl_host_facts_read(setup->local, HOST_LOOK_AT_FILES);
+
+	facts.is_unused = join->data == DATA_UNUSED;
+	if (!join->new_data.is_unattended)
+		ctl_host_facts_check_loss(setup, &facts);
+	if (self && !ctl_join_is_entered(join))
+		ctl_setup_say_change(setup, psprintf("node %d, which is a %s at %s", setup->node_id,
+											 ctl_sql_text(self, "wanted_role"), ctl_sql_text(self, "address")));
+	if (setup->options_if_removed && PQntuples(join->node) == 0)
+		ctl_say("this server is not a member of that primary's cluster, so it joins as a new node");
+}
+
+/*
  * Plans and verifies all changes for a server that joins.  "self" is its row in the list of nodes if it is a
  * member already, or NULL.
  */
@@ -183,6 +204,7 @@ plan(Join *join, const PGresult *self)
 	ctl_join_choose_node(join, self);
 	ctl_http_choose_address(setup, join->primary);
 	ctl_join_check_data(join, self != NULL);
+	check_host(join, self);
 	ctl_join_check_state(join);
 	join->udp_socket = holds_port ? -1 : ctl_address_bind(setup->host, setup->udp_port, true);
 	if (!holds_port)
@@ -500,6 +522,20 @@ drop_former_slots(const Join *join, PGconn *connection)
  * ----------
  */
 
+/* Finds the primary by asking "server", or with NULL, all servers of the join file. */
+static CtlPrimary *
+ask_for_primary(const CtlSetup *setup, const char *server)
+{
+	CtlJoinFile file = *setup->file;
+
+	if (server)
+	{
+		file.servers.head = file.servers.tail = NULL;
+		simple_string_list_append(&file.servers, server);
+	}
+	return ctl_primary_find_for_join(setup->ctl, &file, ctl_setup_tls(setup));
+}
+
 /*
  * Finds the primary, and chooses the options for TLS.  If the primary uses other options than the file from
  * which this node joins, as when TLS was turned on since the file was written, it connects again with those,
@@ -514,24 +550,20 @@ find_primary(Join *join)
 
 	ctl_setup_choose_tls(setup, setup->file->tls);
 	tried = setup->file->tls;
-	join->primary = ctl_primary_find_for_join(setup->ctl, setup->file, ctl_setup_tls(setup));
+	join->primary = ask_for_primary(setup, setup->listed_primary);
 	of_primary = ctl_primary_get(join->primary, "setting", "primary_conninfo");
 	ctl_setup_choose_tls(setup, ctl_tls_merge(of_primary ? of_primary : "", tried));
 	if (strcmp(tried, setup->file->tls) != 0)
 	{
-		CtlJoinFile direct = *setup->file;
-
-		direct.servers.head = direct.servers.tail = NULL;
-		simple_string_list_append(&direct.servers, join->primary->name);
 		PQfinish(join->primary->connection);
-		join->primary = ctl_primary_find_for_join(setup->ctl, &direct, ctl_setup_tls(setup));
+		join->primary = ask_for_primary(setup, join->primary->name);
 	}
 	ctl_say("the primary is %s", join->primary->name);
 }
 
 /*
  * Makes a member keep the servers of its own join file.  Those of the given file depend on which node it is from, so
- * they would count as a change after a failover.  "setup" has read the member's own file in the first place.
+ * they would count as a change after a failover.  "setup" adds the hosts of its list.
  */
 static void
 keep_servers(const CtlSetup *setup)
@@ -539,8 +571,11 @@ keep_servers(const CtlSetup *setup)
 	char	   *text = ctl_file_read(ctl_local_node_file(setup->local, NODE_JOIN_FILE), NULL);
 	CtlJoinFile own = {0};
 
-	if (!setup->is_listed && text && ctl_join_file_parse(text, &own))
-		setup->file->servers = own.servers;
+	if (!text || !ctl_join_file_parse(text, &own))
+		return;
+	for (const SimpleStringListCell *cell = setup->file->servers.head; setup->is_listed && cell; cell = cell->next)
+		simple_string_list_append(&own.servers, cell->val);
+	setup->file->servers = own.servers;
 }
 
 /* Plans and verifies the changes for a server that is a member already: its options, and its secrets. */

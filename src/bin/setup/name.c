@@ -81,7 +81,10 @@ ctl_name_check(const CtlSetup *setup, PGconn *connection)
 	int			holder;
 
 	if (setup->ctl->dry_run && setup->is_update && is_new_name(setup, connection, choose(setup, connection, false)))
+	{
 		ctl_result_mark_changed();
+		ctl_setup_say_change(setup, "the name of this node");
+	}
 	if (!name)
 		return;
 	if (PQntuples(ctl_sql(connection, MAY_RENAME, NULL)) == 0)
@@ -113,6 +116,8 @@ store(const CtlSetup *setup, PGconn *primary, bool has_moved)
 		{
 			if (is_new)
 				ctl_result_mark_changed();
+			if (is_new && setup->is_update)
+				ctl_setup_say_change(setup, "the name of this node");
 			ctl_message_set_name(setup->node_id, name);
 			ctl_say("node %d is named \"%s\"", setup->node_id, name);
 			return NULL;

@@ -858,6 +858,8 @@ ctl_setup_verify(CtlSetup *setup, const char *control)
 	if (checks_tls && ctl_tls_demands(setup->file->tls, "require"))
 		ctl_trial_tls(local, setup->host, ctl_setup_tls(setup));
 	ctl_trial_end();
+	if (setup->is_update && setup->ctl->dry_run)
+		ctl_setup_say_update(setup);
 	if (!setup->is_update || !ctl_plan_is_idle() || ctl_unit_has_plan() || !ctl_postmaster_is_running(local))
 		ctl_result_mark_changed();
 }

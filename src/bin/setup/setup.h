@@ -40,6 +40,7 @@ typedef struct CtlSetup
 												 * or NULL */
 	bool		is_listed;		/* the command is "setup", whose hosts all
 								 * have the secret */
+	const char *listed_primary; /* the server that it has found, or NULL */
 
 	/* These are set for a node that is set up already. */
 	bool		is_update;
@@ -138,6 +139,13 @@ extern void ctl_setup_verify(CtlSetup *setup, const char *control);
 extern bool ctl_setup_raise_limits(CtlLocal *local, const CtlPrimary *primary, CtlEditor *editor, const char *path);
 
 /* setup/setup_start.c */
+
+/*
+ * A repeated command may take back what was done by other means, so it names whatever it changes, or would change.
+ * The second function does that for the planned files and settings.
+ */
+extern void ctl_setup_say_change(const CtlSetup *setup, const char *what);
+extern void ctl_setup_say_update(const CtlSetup *setup);
 
 /* Both apply the plan.  The first then reloads the server, and the second restarts it as a node. */
 extern void ctl_setup_apply_update(const CtlSetup *setup);

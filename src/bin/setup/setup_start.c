@@ -27,8 +27,25 @@
 #define FORGOTTEN			"forgotten"
 
 void
+ctl_setup_say_change(const CtlSetup *setup, const char *what)
+{
+	ctl_say("%s %s", setup->ctl->dry_run ? "would change" : "changing", what);
+}
+
+/* Values are left out, as they may be secret. */
+void
+ctl_setup_say_update(const CtlSetup *setup)
+{
+	for (const SimpleStringListCell *cell = setup->changed.head; cell; cell = cell->next)
+		ctl_setup_say_change(setup, psprintf("setting %s", cell->val));
+	for (const SimpleStringListCell *cell = ctl_plan_list_changed().head; cell; cell = cell->next)
+		ctl_setup_say_change(setup, psprintf("file \"%s\"", cell->val));
+}
+
+void
 ctl_setup_apply_update(const CtlSetup *setup)
 {
+	ctl_setup_say_update(setup);
 	ctl_postmaster_restore_on_failure(setup->local);
 	ctl_plan_apply(NULL);
 	ctl_unit_apply();

@@ -96,7 +96,8 @@ ctl_primary_show(const CtlPrimary *primary, const char *name)
 char *
 ctl_primary_read(const CtlPrimary *primary, const char *name, size_t *length)
 {
-	*length = CTL_CONTROL_SIZE - holds("short control file");
+	if (length)
+		*length = CTL_CONTROL_SIZE - holds("short control file");
 	return pg_malloc0(CTL_CONTROL_SIZE);
 }
 

@@ -201,7 +201,7 @@ deliver(World *world, bool is_repeated)
 static void
 start(World *world, Host *host)
 {
-	const RunVolumeFacts facts = {
+	const HostFacts facts = {
 		.has_files = host->data != NO_DATA,
 		.has_join_file = host->has_join_file,
 		.is_plain = !world->is_run,

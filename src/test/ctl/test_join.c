@@ -36,6 +36,14 @@ static void
 test_contents_of_the_directory(void **state)
 {
 	static const Case cases[] = {
+		CASE("a node whose whole volume is missing is not cloned into the mount point",
+			 "refused: *data is missing*Mount the volume", "remove data", "configuration directory=etc",
+			 "create etc/postgresql.conf with text pg_leader.node_id = 1\n"),
+		CASE("with --replace-data, it is",
+			 CLONE, "--replace-data", "remove data", "configuration directory=etc",
+			 "create etc/postgresql.conf with text pg_leader.node_id = 1\n"),
+		CASE("a node that has lost only its data is cloned, and told so",
+			 "done: *data is missing*with a clone", "remove data", "create node/state/members.0"),
 		CASE("a missing data directory gets a clone",
 			 CLONE, "remove data"),
 		CASE("lost+found and a signal file count as empty",

@@ -9,10 +9,13 @@
  */
 #include "postgres_fe.h"
 
+#include "bin/lib/conninfo.h"
+#include "bin/lib/hex.h"
 #include "bin/output/result.h"
 #include "bin/run/commands.h"
 #include "bin/run/run.h"
 #include "bin/server/node_secrets.h"
+#include "bin/setup/found_data.h"
 #include "cluster_fixture.h"
 
 #define SECRET		"0123456789abcdef0123456789abcdef"
@@ -39,7 +42,10 @@ ctl_roll_call_ask(const Run *run)
 		strcmp(word, "bound") == 0 ? ANSWER_BOUND : ANSWER_NONE;
 }
 
-/* A fact such as "login at h2" has the row of that server, or says why the login fails. */
+/*
+ * A fact such as "login at h2" has the row of that server, or says why the login fails.  For the password that a node
+ * has of its own, "own login at h2" overrides it.  A row may leave out the role and the cluster.
+ */
 void
 ctl_roster_ask(Ctl *roster, const char *query, const CtlWait *wait, CtlSettled settled)
 {
@@ -47,8 +53,10 @@ ctl_roster_ask(Ctl *roster, const char *query, const CtlWait *wait, CtlSettled s
 	{
 		const char *login = fact(psprintf("login at %s", server->server->host), "down");
 
+		if (strcmp(ctl_conninfo_get(roster->node_login, "password"), "word") == 0)
+			login = fact(psprintf("own login at %s", server->server->host), login);
 		server->state = strchr(login, '=') ? CTL_ANSWERED : CTL_UNREACHABLE;
-		server->result = strchr(login, '=') ? make_rows(login) : NULL;
+		server->result = strchr(login, '=') ? make_rows(psprintf("%s,node_role=voter,cluster_id=", login)) : NULL;
 		server->failure = strcmp(login, "refused") == 0 ? LOGIN_FAILURE_PASSWORD :
 			strcmp(login, "starting") == 0 ? LOGIN_FAILURE_NOT_READY : LOGIN_FAILURE_NOT_LISTENING;
 	}
@@ -62,7 +70,30 @@ ctl_roster_end(Ctl *roster)
 CtlJoinFile *
 ctl_node_secrets_read(const CtlLocal *local)
 {
-	return ctl_join_file_read(NULL);
+	CtlJoinFile *own = ctl_join_file_read(NULL);
+
+	simple_string_list_append(&own->servers, "former:5432");
+	if (holds("same password"))
+		own->password = ctl_hex_sign(SECRET, strlen(SECRET), "password");
+	return own;
+}
+
+CtlPrimary *
+ctl_primary_open_standby(const char *address, int port, const CtlJoinFile *file, const char *tls)
+{
+	return make_primary();
+}
+
+bool
+ctl_primary_has_secret(const CtlPrimary *primary, const CtlJoinFile *file)
+{
+	return holds("primary has the given secret");
+}
+
+FoundState
+ctl_found_state(const char *directory, const CtlPrimary *primary, int node_id)
+{
+	return holds("state of another cluster") ? FOUND_OTHER_STATE : FOUND_OWN_STATE;
 }
 
 static const char *
@@ -82,6 +113,8 @@ ctl_commands_init_with(CtlSetup *setup, const CtlJoinFile *secrets)
 void
 ctl_commands_join_with(CtlSetup *setup, CtlJoinFile *file)
 {
+	if (holds("trace servers"))
+		printf("<ask %s, record %s>", setup->listed_primary, file->servers.head->val);
 	event(psprintf("join with %s secret", whose(file)));
 	setup->node_id = 1;
 	setup->role = fact("role of the node", "voter");
@@ -340,6 +373,81 @@ test_member_stays_what_it_is(void **state)
 	RUN_CASES(ctl_commands_set_up, member, command, cases);
 }
 
+#define CONFIGURED \
+	"configuration directory=etc", "create etc/postgresql.conf with text pg_leader.node_id = 1\n"
+
+static void
+test_host_that_only_looks_empty(void **state)
+{
+	static const char *const empty[] = {"create data/", NULL};
+	static const Case cases[] = {
+		CASE("a node without its volume takes no part in a creation",
+			 "refused: *data is missing*The configuration in", CONFIGURED, "expect no output <roll call"),
+		CASE("a node without its data is not cloned into the mount point",
+			 "refused: *data is missing*Node directory*--replace-data", "create node/state/members.0",
+			 LEADS("h2", "t")),
+		CASE("--replace-data says that the data is lost",
+			 JOINS, CONFIGURED, LEADS("h2", "t"), "--replace-data"),
+		CASE("so does --replace with an ID",
+			 JOINS, CONFIGURED, LEADS("h2", "t"), "--replace=1"),
+		CASE("so does --replace with a name",
+			 JOINS, CONFIGURED, LEADS("h2", "t"), "--replace-name=lost"),
+		CASE("an interrupted clone goes on",
+			 JOINS, CONFIGURED, LEADS("h2", "t"), "create node/" JOINING_FILE),
+		CASE("a host with another server at its port gives no answer",
+			 "refused: *another server of this host runs at h1", "h1=refusing", "expect no output <roll call"),
+		CASE("a server that listens only at the loopback address counts",
+			 "refused: *another server of this host runs at 127", "127.0.0.1=running"),
+		CASE("it does not count if the node is to keep to another address",
+			 CREATES, "127.0.0.1=running", "--set=listen_addresses=10.0.0.1"),
+		CASE("a server that has only a socket counts",
+			 "refused: *another server of this host runs at /", "--set=unix_socket_directories=$HOST/sockets",
+			 "create sockets/.s.PGSQL.5432", "any server=running", "h1=down", "127.0.0.1=down"),
+		CASE("a server that starts during the wait counts",
+			 "refused: *another server", SECOND, "at roll call: h1=starting"),
+		CASE("the host's own server does not count",
+			 CREATES, UNUSED, RUNNING, "login fails", "h1=running")
+	};
+
+	RUN_CASES(ctl_commands_set_up, empty, command, cases);
+}
+
+#define OWN_SERVER(leader, rest)	"login at h1=leader_host=" leader ",leader_port=5432," rest
+#define KEEPS_SECRET	"done: *keeps its secret*<join with its own secret>"
+
+static void
+test_only_the_listed_cluster_counts(void **state)
+{
+	static const char *const member[] = {A_NODE, RUNNING, LEADS("h2", "t") ",cluster_id=8", "trace servers", NULL};
+	static const Case cases[] = {
+		CASE("neither the node's server nor its join file leads to its former cluster",
+			 "done: *<ask h2:5432, record h1:5432>", OWN_SERVER("former", "is_promoted=f")),
+		CASE("that also holds while the listed hosts are down",
+			 WAITS "a primary", OWN_SERVER("former", "is_promoted=f"), "no login at h2"),
+		CASE("a listed member may name a primary that is not listed",
+			 "done: *<ask h3:5432", LEADS("h3", "f")),
+		CASE("a listed node that was removed may not",
+			 WAITS "a primary", LEADS("h3", "f") ",node_role=removed"),
+		CASE("a list that leads to two clusters is refused",
+			 "refused: *different clusters", OWN_SERVER("h1", "is_promoted=t,cluster_id=7")),
+		CASE("it is also refused if they have different passwords",
+			 "refused: *different clusters", "own " OWN_SERVER("h1", "is_promoted=t,cluster_id=7"),
+			 "own login at h2=refused"),
+		CASE("two primaries of one cluster may be seen during a switchover",
+			 KEEPS_SECRET, OWN_SERVER("h1", "is_promoted=t,cluster_id=8")),
+		CASE("the given secret is used if only its password is accepted",
+			 JOINS, "own login at h2=refused", "expect no output keeps its secret"),
+		CASE("it is used if another cluster has it, with the node's password",
+			 JOINS, "same password", "primary has the given secret", "state of another cluster"),
+		CASE("it is not used if that cluster lacks it",
+			 KEEPS_SECRET, "same password", "state of another cluster"),
+		CASE("a rotation of the secret that has begun on this node is not taken back",
+			 KEEPS_SECRET, "same password", "primary has the given secret")
+	};
+
+	RUN_CASES(ctl_commands_set_up, member, command, cases);
+}
+
 #define DIFFERS(option, hint)	"done: *warning: *" hint "*\"differences\":[[]*{\"option\":\"" option "\"*" hint
 
 static void
@@ -384,6 +492,8 @@ main(void)
 		TEST(test_no_host_waits_in_vain),
 		TEST(test_new_host_joins_only_a_primary),
 		TEST(test_member_stays_what_it_is),
+		TEST(test_host_that_only_looks_empty),
+		TEST(test_only_the_listed_cluster_counts),
 		TEST(test_differences_are_reported),
 	};
 

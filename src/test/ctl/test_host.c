@@ -1,0 +1,138 @@
+/*-------------------------------------------------------------------------
+ *
+ * test_host.c
+ *		Unit tests of when a host counts as new.
+ *
+ * If this broke, an empty database could take the place of one that is only out of sight.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/run/rules.h"
+#include "bin/setup/host_facts.h"
+#include "host_fixture.h"
+
+#define EMPTY			"done: <empty>"
+#define UNSEEN			"done: *could not look for a database*<data>"
+#define CONFIGURED \
+	"configuration directory=etc", "create etc/postgresql.conf with text pg_leader.node_id = 1\n"
+
+/* The fact "closed" names a directory of another user, which cannot be entered.  Further facts describe it. */
+int
+stat(const char *path, struct stat *found)
+{
+	const char *rest = holds("closed") ? after(path, on_host(fact("closed", NULL))) : NULL;
+	int			result = fstatat(AT_FDCWD, path, found, 0);
+
+	if (rest && rest[0] == '/')
+	{
+		errno = holds("disk fails") ? EIO : EACCES;
+		return -1;
+	}
+	if (rest)
+	{
+		found->st_uid = holds("of root") ? 0 : geteuid() + !holds("of this user");
+		found->st_nlink = holds("uncounted") ? 1 : 2 + strtol(fact("subdirectories", "0"), NULL, 10);
+	}
+	return result;
+}
+
+/* The search for a database elsewhere must not leave the host. */
+char *
+ctl_path_parent(const char *path)
+{
+	char	   *parent = pg_strdup(strcmp(path, host) == 0 ? "/" : path);
+
+	get_parent_directory(parent);
+	return parent;
+}
+
+static CtlExit
+tell_answer(Ctl *ctl)
+{
+	const HostFacts facts = ctl_host_facts_read(ctl_local_find(ctl->local), HOST_LOOK_AROUND);
+	RunAnswer	volume = ctl_run_rules_volume(&facts);
+
+	puts(volume == ANSWER_EMPTY ? "<empty>" : volume == ANSWER_BOUND ? "<bound>" : "<data>");
+	return CTL_YES;
+}
+
+static void
+test_signs_of_a_missing_volume(void **state)
+{
+	static const char *const bare[] = {NULL};
+	static const Case cases[] = {
+		CASE("the configuration of a node binds its host",
+			 "done: <bound>", CONFIGURED),
+		CASE("that of a plain server does not",
+			 EMPTY, CONFIGURED, "create etc/postgresql.conf with text port = 5432\n"),
+		CASE("nor does one that was copied from another server of the host",
+			 EMPTY, CONFIGURED, "copied configuration"),
+		CASE("nor does one that an unfinished init has written",
+			 EMPTY, CONFIGURED, "create node/" CREATING_FILE),
+		CASE("a link that leads nowhere is not an empty directory",
+			 "done: *symbolic link*<data>", "link data to volume"),
+		CASE("a link to an empty directory is one",
+			 EMPTY, "create volume/", "link data to volume")
+	};
+
+	RUN_CASES(tell_answer, bare, NULL, cases);
+}
+
+static void
+test_closed_directories(void **state)
+{
+	static const char *const volume[] = {"mount .", "create data/", "create old/main/", "create lost+found/", NULL};
+	static const Case cases[] = {
+		CASE("a closed directory with the shape of a database may be one",
+			 UNSEEN, "closed=old/main", "subdirectories=16"),
+		CASE("one with fewer subdirectories is none",
+			 EMPTY, "closed=old/main", "subdirectories=15"),
+		CASE("at the top of the volume, any subdirectory may be a database",
+			 UNSEEN, "closed=old", "subdirectories=1"),
+		CASE("a directory with only files holds none",
+			 EMPTY, "closed=old"),
+		CASE("without a count of subdirectories, there may be one",
+			 UNSEEN, "closed=old/main", "uncounted"),
+		CASE("no server runs below a closed directory of root",
+			 EMPTY, "closed=old", "subdirectories=1", "of root"),
+		CASE("but root may have copied a database",
+			 UNSEEN, "closed=old", "subdirectories=17", "of root"),
+		CASE("lost+found is passed over, whoever owns it",
+			 EMPTY, "closed=lost+found", "uncounted"),
+		CASE("a closed directory of the server's user is not passed over",
+			 UNSEEN, "closed=old", "of this user"),
+		CASE("an error of the disk is no answer",
+			 UNSEEN, "closed=old", "disk fails"),
+		CASE("a loop of links holds nothing",
+			 EMPTY, "link loop to loop")
+	};
+
+	RUN_CASES(tell_answer, volume, NULL, cases);
+}
+
+static void
+test_unused_database_beneath_a_mount_point(void **state)
+{
+	const HostFacts beneath = {.has_files = true,.is_unused = true,.is_configured = true};
+	const HostFacts restored = {.has_files = true,.is_configured = true};
+	const HostFacts made_anew = {.has_files = true,.is_unused = true,.has_member_list = true};
+
+	assert_int_equal(ctl_host_rules_loss(&beneath), HOST_LACKS_VOLUME);
+	assert_int_equal(ctl_host_rules_loss(&restored), HOST_LACKS_NOTHING);
+	assert_int_equal(ctl_host_rules_loss(&made_anew), HOST_LACKS_NOTHING);
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(test_signs_of_a_missing_volume),
+		TEST(test_closed_directories),
+		TEST(test_unused_database_beneath_a_mount_point),
+	};
+
+	cmocka_set_message_output(CM_OUTPUT_TAP);
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
