@@ -9,6 +9,7 @@
 #define CTL_SQL_H
 
 #include "bin/client/answer.h"
+#include "bin/client/statement.h"
 #include "common/login_failure.h"
 
 #define CTL_SQL_KEEPALIVES	"keepalives_idle=5 keepalives_interval=2 tcp_user_timeout=20000"

@@ -7,7 +7,7 @@
  */
 #include "postgres_fe.h"
 
-#include "bin/client/extension.h"
+#include "bin/client/statement.h"
 #include "bin/cluster/members.h"
 #include "bin/cluster/view.h"
 #include "bin/lib/clock.h"
@@ -21,35 +21,12 @@
  */
 #define NAME_BY_ID		"id%d"
 
-#define SERVERS "SELECT node_id, host, udp_port, port, cluster_id, name FROM pg_leader_get_servers()"
-
-/*
- * The substitute for SERVERS before version 0.4, where a server knows only its
- * own PostgreSQL port and the leader's.
- */
-#define PEERS \
-"SELECT p.node_id, host, port, CASE WHEN is_self THEN current_setting('port')::integer" \
-" WHEN p.node_id = leader_id THEN leader_port END, NULL, NULL FROM pg_leader_get_peers() AS p, pg_leader_get_status()"
-
-#define NOBODY	"SELECT NULL::integer AS node_id, NULL, NULL, NULL, NULL, NULL"
-
 #define CLUSTER_NAME	"current_setting('pg_leader.cluster_name', true)"
 
 #define HAS_NODE_ID		"current_setting('pg_leader.node_id', true) = '%d' AND " CLUSTER_NAME " = '%s'"
 #define HAS_CLUSTER_ID	" AND (" CTL_CLUSTER_ID " = '%llu') IS NOT FALSE"
 
-/*
- * Returns one row for each member, or a single row whose member columns are
- * NULL.  The first columns (REPORTER_*) describe the server that answers.
- */
-const char *const ctl_members_query =
-"SELECT pg_leader_node_id(), pg_leader_leader_id(), current_setting('pg_leader.witness', true), " CLUSTER_NAME ","
-" member.* FROM (SELECT) AS one LEFT JOIN ("
-CTL_IF_MAY_CALL("pg_leader_get_servers()", SERVERS,
-				CTL_IF_MAY_CALL("pg_leader_get_peers()", CTL_IF_MAY_CALL("pg_leader_get_status()", PEERS, NOBODY),
-								NOBODY))
-") AS member ON true ORDER BY member.node_id";
-
+/* The columns of the query "members". */
 enum
 {
 	REPORTER_ID, REPORTER_LEADER_ID, REPORTER_IS_WITNESS, REPORTER_CLUSTER_NAME,
@@ -516,7 +493,7 @@ ctl_members_find(Ctl *ctl)
 
 		for (int i = 0; i < ctl->count; i++)
 			ctl->nodes[i].last_chance_us = ctl_wait_end_us(&wait);
-		ctl_query_ask(ctl->servers, ctl->nodes, ctl->count, ctl_members_query, ctl_clock_now_us() + limit_us,
+		ctl_query_ask(ctl->servers, ctl->nodes, ctl->count, CTL_SQL(members), ctl_clock_now_us() + limit_us,
 					  round == 0 && is_late ? has_reporter : is_settled, ctl);
 		reporter = find_reporter(ctl->nodes, ctl->count);
 		if (worth_of(reporter) == OF_NOBODY)

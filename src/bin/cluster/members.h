@@ -43,11 +43,7 @@ extern CtlServer *ctl_members_add_server(Ctl *ctl, const char *host, int port);
  */
 extern int	ctl_members_infer_port(int udp_port, int other_udp_port, int other_port);
 
-/*
- * For a caller with its own connection: the query for the members, and the
- * function that fills in ctl->members from its result.
- */
-extern const char *const ctl_members_query;
+/* For a caller with its own connection: fills in ctl->members from the result of the query "members". */
 extern void ctl_members_take(Ctl *ctl, const PGresult *rows);
 
 /* Returns the name of a node.  The result is never NULL: an unknown node is named after its ID. */

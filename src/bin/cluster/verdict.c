@@ -11,11 +11,6 @@
 #include "bin/client/sql.h"
 #include "bin/cluster/verdict.h"
 
-/* Returns each member's roles, and whether the queried server hears from it. */
-#define MEMBERS_QUERY \
-"SELECT node_id, n.role, wanted_role, n.is_self, n.is_self OR reachable, min_copies" \
-" FROM (SELECT min_copies FROM pg_leader_status) AS s, pg_leader_nodes AS n JOIN pg_leader_peers USING (node_id)"
-
 enum
 {
 	MEMBER_ID, MEMBER_ROLE, MEMBER_WANTED_ROLE, MEMBER_IS_SELF, MEMBER_RUNS
@@ -35,7 +30,7 @@ read_role(const char *name)
 Verdict
 ctl_verdict_ask(PGconn *connection, int node_id)
 {
-	const PGresult *rows = ctl_sql_try(connection, MEMBERS_QUERY, NULL);
+	const PGresult *rows = ctl_sql_try(connection, CTL_SQL(member_roles), NULL);
 	RaftMembership membership = {.count = RAFT_MAX_NODES};
 	ReadinessFacts facts[RAFT_MAX_NODES] = {{0}};
 	Verdict		untold = {.is_dispensable = true};

@@ -36,37 +36,8 @@
 #define CTL_VIEW_H
 
 #include "bin/client/extension.h"
+#include "bin/client/statement.h"
 #include "bin/ctl.h"
-
-/*
- * An SQL expression for the cluster's ID, which is NULL before version 0.4.
- * After "init --force", only this ID distinguishes the new cluster from the
- * old one: both have the same name, and use the same node IDs.
- */
-#define CTL_CLUSTER_ID \
-CTL_IF_MAY_CALL("pg_leader_get_servers()", "(SELECT cluster_id FROM pg_leader_get_servers() LIMIT 1)", "NULL::text")
-
-/*
- * The definition of the primary, from SQL expressions for the columns of
- * pg_leader_status that have these names.  takes_writes alone would not do: a
- * primary that has run out of disk space or transaction IDs takes no writes,
- * but the commands still have to find it.
- */
-#define CTL_PRIMARY_RULE(takes_writes, is_leader, server_state) \
-"(" takes_writes " OR " is_leader " AND " server_state " = 'primary')"
-
-/* The column "is_primary", for a query of pg_leader_status AS s. */
-#define CTL_IS_PRIMARY CTL_PRIMARY_RULE("s.takes_writes", "s.is_leader", "s.server_state") " AS is_primary"
-
-/*
- * The column "is_promoted", which is also true of a leader that has left
- * recovery, but is not the primary yet because too few standbys follow it.
- * Only a command that is about to give it such a standby may settle for that.
- *
- * The login of a standby may be unable to read the view, or to run SQL at all.
- * So "reinit" and "leave" have to look for a server that is not in recovery.
- */
-#define CTL_IS_PROMOTED "(s.is_leader AND NOT pg_is_in_recovery()) AS is_promoted"
 
 /*
  * A condition on a row of pg_settings: would a restart change this setting?

@@ -169,11 +169,8 @@ enter_nodes(const Run *run)
 	PGconn	   *connection = ctl_superuser_connect(run->local);
 
 	for (const RunNode *node = run->nodes + 1; node < run->nodes + run->count; node++)
-		ctl_sql(connection, "SELECT pg_leader_add_node($1::text, $2::text)",
-				ctl_address_join(node->host, node->port + 1), node->role, NULL);
-	ctl_sql(connection,
-			"SELECT pg_leader_alter_cluster(min_copies => 2) FROM pg_leader_nodes WHERE wanted_role = 'voter'"
-			" HAVING count(*) >= 3", NULL);
+		ctl_sql(connection, CTL_SQL(add_node), ctl_address_join(node->host, node->port + 1), node->role, NULL);
+	ctl_sql(connection, CTL_SQL(require_two_copies), NULL);
 	PQfinish(connection);
 }
 

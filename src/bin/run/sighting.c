@@ -10,9 +10,7 @@
  */
 #include "postgres_fe.h"
 
-#include "bin/client/extension.h"
 #include "bin/cluster/roster.h"
-#include "bin/cluster/view.h"
 #include "bin/lib/address.h"
 #include "bin/lib/files.h"
 #include "bin/lib/steps.h"
@@ -20,11 +18,6 @@
 #include "bin/server/identity.h"
 #include "bin/setup/found_data.h"
 #include "common/connstr.h"
-
-/* This has no row until "init" has given the nodes' role its last privileges. */
-#define STATUS_QUERY \
-"SELECT leader_host, leader_port, node_role, " CTL_IS_PROMOTED ", " CTL_CLUSTER_ID " AS cluster_id" \
-" FROM pg_leader_status AS s WHERE " CTL_MAY_CALL("pg_leader_get_configuration()")
 
 static char *
 name_of(const CtlNode *server)
@@ -116,7 +109,7 @@ try_login(const Run *run, const CtlSetup *setup, const CtlJoinFile *file, const 
 			(void) ctl_roster_node(roster, node->host, node->port);
 	}
 	if (roster->count > 0)
-		ctl_roster_ask(roster, STATUS_QUERY, wait, is_primary_found);
+		ctl_roster_ask(roster, CTL_SQL(status_for_setup), wait, is_primary_found);
 	ctl_roster_end(roster);
 	for (const CtlNode *server = roster->nodes; server < roster->nodes + roster->count; server++)
 	{

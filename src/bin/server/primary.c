@@ -19,7 +19,6 @@
 #include "postgres_fe.h"
 
 #include "bin/cluster/roster.h"
-#include "bin/cluster/view.h"
 #include "bin/lib/address.h"
 #include "bin/lib/conninfo.h"
 #include "bin/lib/files.h"
@@ -36,10 +35,6 @@
 /* The time limits of a standby's connections to other servers, unless its primary_conninfo sets its own. */
 #define CONNECT_TIMEOUT_S	5
 #define TIME_LIMITS			"connect_timeout=" CppAsString2(CONNECT_TIMEOUT_S) " " CTL_SQL_KEEPALIVES
-
-#define STATUS_QUERY		"SELECT s.*, " CTL_IS_PROMOTED " FROM pg_leader_status AS s"
-
-#define CONFIGURATION_QUERY	"SELECT kind, name, value FROM pg_leader_get_configuration()"
 
 typedef struct Search
 {
@@ -142,7 +137,7 @@ add_for_standby(Search *search, const CtlLocalOptions *options, PGconn *own)
 
 	if (options->ports && !options->hosts)
 		pg_fatal("option -p needs option -h");
-	rows = own ? ctl_sql_try(own, "SELECT leader_host, leader_port FROM pg_leader_status", NULL) : NULL;
+	rows = own ? ctl_sql_try(own, CTL_SQL(leader_address), NULL) : NULL;
 	if (rows)
 		add_server(search, ctl_sql_text(rows, "leader_host"), ctl_sql_integer(rows, "leader_port"));
 
@@ -162,11 +157,10 @@ add_for_standby(Search *search, const CtlLocalOptions *options, PGconn *own)
 	 * Since version 0.4, a node remembers the TCP ports of the other nodes,
 	 * even after they have left the cluster.
 	 */
-	rows = own ? ctl_sql_try(own, "SELECT host, port FROM pg_leader_get_servers()"
-							 " WHERE node_id <> pg_leader_node_id() AND port > 0", NULL) : NULL;
+	rows = own ? ctl_sql_try(own, CTL_SQL(other_servers), NULL) : NULL;
 	for (int row = 0; row < PQntuples(rows); row++)
 		add_server(search, PQgetvalue(rows, row, 0), (int) strtol(PQgetvalue(rows, row, 1), NULL, 10));
-	rows = own ? ctl_sql_try(own, "SELECT address FROM pg_leader_nodes WHERE NOT is_self", NULL) : NULL;
+	rows = own ? ctl_sql_try(own, CTL_SQL(other_addresses), NULL) : NULL;
 	for (int row = 0; row < PQntuples(rows); row++)
 		add_node(search, PQgetvalue(rows, row, 0), port);
 	while (!rows && setting)
@@ -206,7 +200,8 @@ make_roster(const Search *search, const char *login, int64 limit_us)
 static bool
 identify_system(PGconn *connection, CtlPrimary *candidate)
 {
-	PGresult   *system = PQstatus(connection) == CONNECTION_OK ? ctl_sql_command(connection, "IDENTIFY_SYSTEM") : NULL;
+	PGresult   *system = PQstatus(connection) == CONNECTION_OK ? ctl_sql_command(connection,
+																				 CTL_SQL(identify_system)) : NULL;
 
 	candidate->system_identifier = ctl_sql_text(system, "systemid");
 	candidate->timeline = (uint32) strtoul(ctl_sql_text(system, "timeline"), NULL, 10);
@@ -242,7 +237,7 @@ ask_for_join(Search *search, CtlPrimary *candidate, const CtlWait *wait)
 
 	candidate->connection = ctl_sql_connect(candidate->host, candidate->port, "postgres", NODE_ROLE,
 											search->file->password, ctl_conninfo_limit(search->tls, limit_us), &error);
-	if (candidate->connection && !(status = ctl_sql_try(candidate->connection, STATUS_QUERY, NULL)))
+	if (candidate->connection && !(status = ctl_sql_try(candidate->connection, CTL_SQL(status_for_join), NULL)))
 		error = ctl_answer_error(candidate->connection);
 	if (!status)
 		observe_failure(search, candidate->name,
@@ -274,7 +269,7 @@ has_running_server(Ctl *roster, const CtlWait *wait)
 {
 	bool		is_found = false;
 
-	ctl_roster_ask(roster, STATUS_QUERY, wait, is_leader_named);
+	ctl_roster_ask(roster, CTL_SQL(status_for_join), wait, is_leader_named);
 	ctl_roster_end(roster);
 	for (const CtlNode *node = roster->nodes; node < roster->nodes + roster->count; node++)
 		is_found |= CTL_ROSTER_RUNS(ctl_roster_failure(node));
@@ -288,7 +283,7 @@ search_for_join(Search *search, Ctl *roster, const CtlWait *wait)
 	SimpleStringList leaders = {0};
 
 	search->error = search->note = NULL;
-	ctl_roster_ask(roster, STATUS_QUERY, wait, is_leader_named);
+	ctl_roster_ask(roster, CTL_SQL(status_for_join), wait, is_leader_named);
 	ctl_roster_end(roster);
 	for (const SimpleStringListCell *cell = search->servers.head; cell; cell = cell->next)
 	{
@@ -333,7 +328,7 @@ read_history(const Search *search, CtlPrimary *primary)
 	primary->history = "";
 	if (primary->timeline != 1)
 	{
-		const char *command = psprintf("TIMELINE_HISTORY %u", primary->timeline);
+		const char *command = ctl_statement_fill(CTL_SQL(timeline_history), psprintf("%u", primary->timeline), NULL);
 		const PGresult *rows = ctl_sql_command(connection, command);
 
 		if (PQresultStatus(rows) != PGRES_TUPLES_OK)
@@ -392,9 +387,7 @@ ctl_primary_read(const CtlPrimary *primary, const char *name, size_t *length)
 	do
 	{
 		former = encoded;
-		encoded = ctl_sql_text(ctl_sql(primary->connection,
-									   "SELECT encode(pg_read_binary_file($1, 0, 1048576, true), 'hex') AS bytes",
-									   name, NULL), "bytes");
+		encoded = ctl_sql_text(ctl_sql(primary->connection, CTL_SQL(read_file), name, NULL), "bytes");
 	} while (strcmp(encoded, former) != 0);
 	return encoded[0] != '\0' ? ctl_hex_decode(encoded, length ? length : &ignored) : NULL;
 }
@@ -456,7 +449,7 @@ ctl_primary_connect(const CtlLocal *local, const CtlPrimary *primary)
 const char *
 ctl_primary_show(const CtlPrimary *primary, const char *name)
 {
-	PGresult   *rows = ctl_sql_command(primary->connection, psprintf("SHOW %s", name));
+	PGresult   *rows = ctl_sql_command(primary->connection, ctl_statement_fill(CTL_SQL(show), name, NULL));
 
 	return PQntuples(rows) == 1 ? PQgetvalue(rows, 0, 0) : "";
 }
@@ -590,8 +583,7 @@ search_for_standby(Search *search, const CtlWait *wait)
 static bool
 read_configuration(CtlPrimary *server)
 {
-	server->configuration = ctl_sql_try(server->connection,
-										CONFIGURATION_QUERY " UNION ALL SELECT * FROM pg_leader_get_layout()", NULL);
+	server->configuration = ctl_sql_try(server->connection, CTL_SQL(configuration_and_layout), NULL);
 	return server->configuration != NULL;
 }
 
@@ -648,7 +640,7 @@ ctl_primary_find_for_join(const Ctl *ctl, const CtlJoinFile *file, const char *t
 	read_history(&search, primary);
 
 	if (!read_configuration(primary))
-		primary->configuration = ctl_sql(primary->connection, CONFIGURATION_QUERY, NULL);
+		primary->configuration = ctl_sql(primary->connection, CTL_SQL(configuration), NULL);
 	primary->owner = ctl_primary_read(primary, OWNER_FILE, NULL);
 	if (!primary->owner)
 		ctl_fail(psprintf("server %s has not recorded the ID of its cluster", primary->name), NULL,

@@ -14,13 +14,6 @@
 #include "bin/setup/clone_plan.h"
 #include "common/clone_standby.h"
 
-/* An expression for the value of a setting: $2 unless that is empty, or else this server's value of setting $1. */
-#define CHOSEN_VALUE "coalesce(nullif($2::text, ''), current_setting($1, true))"
-
-#define RATE_QUERY \
-"SELECT CASE WHEN value ~ 'B' THEN pg_size_bytes(value) / 1024 ELSE value::numeric::bigint END AS rate" \
-" FROM " CHOSEN_VALUE " AS value"
-
 /* Returns the value that --set or this host's configuration files give a setting, or "" if they give none. */
 static const char *
 own_value(const CtlSetup *setup, const char *name)
@@ -34,8 +27,8 @@ bool
 ctl_clone_checks_room(const CtlSetup *setup, const CtlPrimary *primary)
 {
 	const char *name = "pg_leader.clone_check_room";
-	const PGresult *row = ctl_sql_try(primary->connection, "SELECT " CHOSEN_VALUE "::boolean IS FALSE AS is_off", name,
-									  own_value(setup, name), NULL);
+	const PGresult *row = ctl_sql_try(primary->connection, CTL_SQL(room_check_is_off), name, own_value(setup, name),
+									  NULL);
 
 	return !row || !ctl_sql_is(row, "is_off");
 }
@@ -45,7 +38,8 @@ ctl_clone_max_rate_kb(const CtlSetup *setup, const CtlPrimary *primary)
 {
 	const char *name = "pg_leader.clone_max_rate";
 
-	return ctl_sql_integer(ctl_sql(primary->connection, RATE_QUERY, name, own_value(setup, name), NULL), "rate");
+	return ctl_sql_integer(ctl_sql(primary->connection, CTL_SQL(clone_rate), name, own_value(setup, name),
+								   NULL), "rate");
 }
 
 /* Returns the primary's answer to CLONE_VOUCH_QUERY: 't', 'f', or '\0' if the node does not stream from it. */
@@ -89,7 +83,7 @@ ctl_clone_find_standby(const CtlSetup *setup, const CtlPrimary *primary)
 	if (!clone_standby_is_near(tags, tags))
 		return NULL;
 	position = ctl_sql_text(ctl_sql(primary->connection, "SELECT pg_current_wal_flush_lsn() AS lsn", NULL), "lsn");
-	ctl_members_take(&cluster, ctl_sql_try(primary->connection, ctl_members_query, NULL));
+	ctl_members_take(&cluster, ctl_sql_try(primary->connection, CTL_SQL(members), NULL));
 	for (CtlMember *member = cluster.members; member < cluster.members + cluster.member_count; member++)
 	{
 		if (member->node_id == setup->node_id || member->port == 0 ||

@@ -87,7 +87,7 @@ runs_unreached(const CtlSetup *setup, const char *server, LoginFailure ping, con
 	 */
 	if (connection == NULL)
 		return !is_among(reached, 1, host) && !(port == setup->pg_port && ctl_address_is_local(host));
-	status = ctl_sql_try(connection, "SELECT node_id FROM pg_leader_status WHERE node_id >= 0", NULL);
+	status = ctl_sql_try(connection, CTL_SQL(node_id), NULL);
 	PQfinish(connection);
 	return PQntuples(status) > 0 && !is_among(reached, 0, ctl_sql_text(status, "node_id"));
 }
@@ -131,10 +131,10 @@ check_all_are_reached(const CtlSetup *setup, SimpleStringList *servers, const PG
 static const CtlForceRefusal *
 ask_server(PGconn *connection)
 {
-	ctl_sql(connection, "SET client_min_messages = warning", NULL);
-	if (ctl_sql_try(connection, "SELECT pg_leader_init(NULL::text, true)", NULL))
+	ctl_sql(connection, CTL_SQL(hide_notices), NULL);
+	if (ctl_sql_try(connection, CTL_SQL(try_force), NULL))
 	{
-		ctl_sql(connection, "RESET client_min_messages", NULL);
+		ctl_sql(connection, CTL_SQL(show_notices), NULL);
 		return NULL;
 	}
 	if (strcmp(ctl_sql_error_field(PG_DIAG_CONSTRAINT_NAME), REFUSAL_HAS_LEADER) == 0)
@@ -157,22 +157,21 @@ ctl_force_check(const CtlSetup *setup, PGconn *connection)
 
 	if (refusal)
 		return refusal;
-	takes_along = PQntuples(ctl_sql_try(connection,
-										"SELECT FROM pg_leader_findings WHERE code = 'nodes_restored'", NULL)) > 0;
-	own = ctl_sql(connection, "SELECT node_id, timeline, lsn FROM pg_leader_status", NULL);
+	takes_along = PQntuples(ctl_sql_try(connection, CTL_SQL(nodes_are_restored), NULL)) > 0;
+	own = ctl_sql(connection, CTL_SQL(wal_position), NULL);
 	forced = ctl_sql_integer(own, "node_id") == setup->node_id ? "this node" :
 		psprintf("node %s", ctl_sql_text(own, "node_id"));
 	if (ctl_sql_text(own, "lsn")[0] != '\0')
 		ctl_say("the WAL of %s ends at %s on timeline %s", forced,
 				ctl_sql_text(own, "lsn"), ctl_sql_text(own, "timeline"));
-	peers = ctl_sql(connection, "SELECT node_id, host, reachable FROM pg_leader_peers WHERE NOT is_self", NULL);
+	peers = ctl_sql(connection, CTL_SQL(other_peers), NULL);
 
 	/*
 	 * Check again that the server does not lead.  Another command may have
 	 * formed a new cluster from it meanwhile, after which all other nodes
 	 * would appear to be silent.
 	 */
-	if (ctl_sql_is(ctl_sql(connection, "SELECT is_leader FROM pg_leader_status", NULL), "is_leader"))
+	if (ctl_sql_is(ctl_sql(connection, CTL_SQL(is_leader), NULL), "is_leader"))
 		return refuse(NULL, NULL, "the cluster has a leader");
 	for (int row = 0; row < PQntuples(peers); row++)
 	{
@@ -192,9 +191,7 @@ ctl_force_check(const CtlSetup *setup, PGconn *connection)
 	 * of its addresses.
 	 */
 	return check_all_are_reached(setup, &servers,
-								 ctl_sql(connection, "SELECT node_id, host FROM pg_leader_peers"
-										 " WHERE reachable AND NOT is_self"
-										 " UNION ALL SELECT node_id, '' FROM pg_leader_status", NULL));
+								 ctl_sql(connection, CTL_SQL(reached_nodes), NULL));
 }
 
 void
@@ -212,8 +209,7 @@ ctl_force_shared_settings(const CtlLocal *local)
 	PGconn	   *connection = ctl_postmaster_is_running(local) ?
 	ctl_superuser_try_connect(local, "postgres", &error) : NULL;
 	const PGresult *stored = !connection ? NULL :
-	ctl_sql_try(connection, "SELECT option_value AS settings FROM pg_user_mappings, pg_options_to_table(umoptions)"
-				" WHERE srvname = 'pg_leader' AND umuser = 0 AND option_name = 'settings'", NULL);
+	ctl_sql_try(connection, CTL_SQL(shared_settings), NULL);
 
 	PQfinish(connection);
 	return PQntuples(stored) > 0 ? ctl_sql_text(stored, "settings") :

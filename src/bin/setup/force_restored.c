@@ -13,9 +13,7 @@
  */
 #include "postgres_fe.h"
 
-#include "bin/client/extension.h"
 #include "bin/client/query.h"
-#include "bin/cluster/view.h"
 #include "bin/lib/address.h"
 #include "bin/lib/files.h"
 #include "bin/lib/steps.h"
@@ -29,27 +27,6 @@
 
 #define DEFAULT_LIMIT_US	(120 * US_PER_S)
 #define HEARING_LIMIT_US	(10 * US_PER_S)
-
-/*
- * Nodes are started together, so a node that is still silent this long after the local server's start is
- * missing.
- */
-#define START_INTERVAL		"30s"
-
-#define STATE_QUERY \
-"SELECT f.code IS NOT NULL AS needs_force, f.node_id AS newest, s.leader_id IS NOT NULL AS has_leader," \
-" EXISTS (SELECT FROM pg_leader_findings WHERE code = 'force_waiting') AS is_forcing," \
-" s.node_role IS NULL AS is_unadmitted, (SELECT min(cluster_id) FROM pg_leader_get_servers()) AS cluster_id," \
-" pg_postmaster_start_time() > now() - interval '" START_INTERVAL "' AS is_young," \
-" (SELECT string_agg('node ' || node_id, ', ') FROM pg_leader_peers WHERE NOT is_self AND NOT reachable) AS silent," \
-" EXISTS (SELECT FROM pg_leader_peers WHERE NOT is_self AND reachable) AS hears_others" \
-" FROM pg_leader_status s LEFT JOIN pg_leader_findings f ON f.code = 'nodes_restored'"
-
-#define PROGRESS_QUERY \
-"SELECT s.leader_id, s.leader_host, s.leader_port, s.note," \
-" (SELECT string_agg(finding, '; ') FROM pg_leader_findings" \
-"  WHERE code IN ('not_admitted', 'role_not_wanted')) AS pending" \
-" FROM pg_leader_status s"
 
 typedef struct Restore
 {
@@ -106,12 +83,12 @@ connect_as_node(const CtlSetup *setup, const char *host, int port, char **error)
 static void
 await_listening(Restore *restore)
 {
-	(void) ctl_sql_try(restore->connection, "SET client_min_messages = warning", NULL);
-	(void) ctl_sql_try(restore->connection, "SELECT pg_leader_init(NULL::text, true)", NULL);
+	(void) ctl_sql_try(restore->connection, CTL_SQL(hide_notices), NULL);
+	(void) ctl_sql_try(restore->connection, CTL_SQL(try_force), NULL);
 }
 
 /*
- * Returns whether, by a row of STATE_QUERY, another node has begun to form a new cluster ("init --force") that
+ * Returns whether, by a row of the query "restore_state", another node has begun to form a new cluster ("init --force") that
  * is yet to admit the local node.
  */
 static bool
@@ -129,7 +106,7 @@ await_other_force(Restore *restore)
 {
 	CtlWait		wait = begin_wait();
 
-	while (is_follower(ask_local(restore, STATE_QUERY)))
+	while (is_follower(ask_local(restore, CTL_SQL(restore_state))))
 	{
 		if (!ctl_wait_for(&wait, "another node to finish its force"))
 			return false;
@@ -139,7 +116,7 @@ await_other_force(Restore *restore)
 
 /*
  * After the nodes were restored from backups, waits until those that are running have found out which of them
- * has the newest data, or the time is up, and returns the row of STATE_QUERY.
+ * has the newest data, or the time is up, and returns the row of the query "restore_state".
  */
 static PGresult *
 await_comparison(Restore *restore)
@@ -148,7 +125,7 @@ await_comparison(Restore *restore)
 
 	for (;;)
 	{
-		PGresult   *state = ask_local(restore, STATE_QUERY);
+		PGresult   *state = ask_local(restore, CTL_SQL(restore_state));
 		const char *silent = ctl_sql_text(state, "silent");
 		const char *awaited = NULL;
 
@@ -171,9 +148,7 @@ static PGconn *
 connect_to_newest(Restore *restore, int id)
 {
 	const CtlSetup *setup = restore->setup;
-	const PGresult *server = ctl_sql(restore->connection,
-									 "SELECT * FROM pg_leader_get_servers() WHERE node_id = $1::integer",
-									 psprintf("%d", id), NULL);
+	const PGresult *server = ctl_sql(restore->connection, CTL_SQL(server_by_id), psprintf("%d", id), NULL);
 	const char *hint = psprintf("Run the command on node %d.", id);
 	char	   *error;
 	PGconn	   *connection = connect_as_node(setup, ctl_sql_text(server, "host"),
@@ -182,12 +157,8 @@ connect_to_newest(Restore *restore, int id)
 
 	if (!connection)
 		ctl_fail(psprintf("could not connect to node %d, which has the newest data", id), error, hint);
-	found = ctl_sql_try(connection, "SELECT " CTL_MAY_CALL("pg_leader_init(text, boolean)") " AS may_force"
-						" FROM pg_leader_status s JOIN pg_leader_get_servers() USING (node_id),"
-						" pg_leader_peers p, pg_leader_findings"
-						" WHERE s.node_id = $1::integer AND cluster_id = $2 AND p.node_id = $3::integer"
-						" AND p.reachable AND code = 'nodes_restored'",
-						psprintf("%d", id), ctl_sql_text(server, "cluster_id"), psprintf("%d", setup->node_id), NULL);
+	found = ctl_sql_try(connection, CTL_SQL(awaits_force), psprintf("%d", id), ctl_sql_text(server, "cluster_id"),
+						psprintf("%d", setup->node_id), NULL);
 	if (PQntuples(found) > 0 && !ctl_sql_is(found, "may_force"))
 		ctl_fail(psprintf("cannot force node %d, which has the newest data, from here", id),
 				 "Role \"" NODE_ROLE "\" may not call pg_leader_init(), as in an extension before version 0.5.", hint);
@@ -211,7 +182,7 @@ await_newest(Restore *restore, int id)
 	while (!(connection = connect_to_newest(restore, id)) &&
 		   ctl_wait_for(&wait, psprintf("node %d to hear from this node", id)))
 	{
-		if (!ctl_sql_is(ask_local(restore, STATE_QUERY), "needs_force"))
+		if (!ctl_sql_is(ask_local(restore, CTL_SQL(restore_state)), "needs_force"))
 			break;
 	}
 	return connection;
@@ -226,7 +197,7 @@ is_overtaken(Restore *restore)
 {
 	CtlWait		wait = ctl_wait_begin_optional(3 * US_PER_S);
 
-	while (ctl_sql_is(ask_local(restore, STATE_QUERY), "needs_force"))
+	while (ctl_sql_is(ask_local(restore, CTL_SQL(restore_state)), "needs_force"))
 	{
 		if (!ctl_wait_for(&wait, NULL))
 			return false;
@@ -243,9 +214,8 @@ static void
 force_newest(Restore *restore, int id)
 {
 	CtlSetup   *setup = restore->setup;
-	const char *address = ctl_sql_text(ctl_sql(restore->connection,
-											   "SELECT address FROM pg_leader_nodes WHERE node_id = $1::integer",
-											   psprintf("%d", id), NULL), "address");
+	const char *address = ctl_sql_text(ctl_sql(restore->connection, CTL_SQL(member_address), psprintf("%d", id),
+											   NULL), "address");
 	PGconn	   *connection = id == setup->node_id ? restore->connection : await_newest(restore, id);
 	const CtlForceRefusal stranger = {
 		psprintf("cannot force node %d, which has the newest data", id),
@@ -270,7 +240,7 @@ force_newest(Restore *restore, int id)
 
 	ctl_file_write(ctl_local_node_file(setup->local, RESTORING_FILE), "");
 	ctl_say("creating the cluster, with node %d at %s", id, address);
-	if (ctl_sql_try(connection, "SELECT pg_leader_init($1::text, true)", address, NULL))
+	if (ctl_sql_try(connection, CTL_SQL(create_cluster), address, "t", NULL))
 		return;
 	error = ctl_answer_error(connection);
 	if (!is_overtaken(restore))
@@ -294,7 +264,7 @@ is_primary(const CtlSetup *setup, const PGresult *progress)
 	PGconn	   *primary = port != 0 ?
 	connect_as_node(setup, ctl_sql_text(progress, "leader_host"), port, &error) : NULL;
 	bool		is_so = primary &&
-	ctl_sql_is(ctl_sql_try(primary, "SELECT " CTL_IS_PRIMARY " FROM pg_leader_status s", NULL), "is_primary");
+	ctl_sql_is(ctl_sql_try(primary, CTL_SQL(is_primary), NULL), "is_primary");
 
 	PQfinish(primary);
 	return is_so;
@@ -313,7 +283,7 @@ await_cluster(Restore *restore)
 
 	do
 	{
-		progress = ask_local(restore, PROGRESS_QUERY);
+		progress = ask_local(restore, CTL_SQL(restore_progress));
 		has_primary = has_primary || is_primary(restore->setup, progress);
 	} while ((!has_primary || ctl_sql_text(progress, "leader_id")[0] == '\0' ||
 			  ctl_sql_text(progress, "pending")[0] != '\0') &&
@@ -380,12 +350,12 @@ ctl_force_restored(CtlSetup *setup)
 		return false;
 	ctl_postmaster_start_member(setup->local, setup->ctl->dry_run);
 	restore.connection = ctl_superuser_connect(setup->local);
-	state = ctl_sql_try(restore.connection, "SELECT FROM pg_leader_findings", NULL);
+	state = ctl_sql_try(restore.connection, CTL_SQL(any_finding), NULL);
 	PQfinish(restore.connection);
 	if (!state)
 		return false;
 	restore.connection = ctl_setup_await_node(setup);
-	first = ask_local(&restore, STATE_QUERY);
+	first = ask_local(&restore, CTL_SQL(restore_state));
 	if (is_follower(first) && !await_other_force(&restore))
 	{
 		PQfinish(restore.connection);
@@ -394,7 +364,7 @@ ctl_force_restored(CtlSetup *setup)
 	if (!ctl_sql_is(first, "needs_force") && !ctl_sql_is(first, "has_leader"))
 		await_listening(&restore);
 	state = await_comparison(&restore);
-	self = ask_local(&restore, "SELECT host, port FROM pg_leader_peers WHERE is_self");
+	self = ask_local(&restore, CTL_SQL(own_peer));
 	setup->host = ctl_sql_text(self, "host");
 	setup->pg_port = ctl_postmaster_port(setup->local);
 

@@ -30,20 +30,13 @@
 
 #define REPLACE_HINT	"With --replace-data, the directory is renamed, and the node begins with new data."
 
-#define IS_NEW_OID		" >= " CppAsString2(FirstNormalObjectId)
-
-#define USER_OBJECTS_QUERY \
-"SELECT FROM pg_database WHERE oid" IS_NEW_OID " UNION SELECT FROM pg_authid WHERE oid" IS_NEW_OID \
-" UNION SELECT FROM pg_tablespace WHERE oid" IS_NEW_OID " UNION SELECT FROM pg_namespace WHERE oid" IS_NEW_OID \
-" UNION SELECT FROM pg_depend WHERE objid" IS_NEW_OID " UNION SELECT FROM pg_largeobject_metadata"
-
 /* Returns whether the running server certainly has no objects created by users, globally or in that database. */
 static bool
 has_no_objects(const CtlLocal *local, const char *database)
 {
 	char	   *error;
 	PGconn	   *connection = ctl_superuser_try_connect(local, database, &error);
-	const PGresult *rows = connection ? ctl_sql_try(connection, USER_OBJECTS_QUERY, NULL) : NULL;
+	const PGresult *rows = connection ? ctl_sql_try(connection, CTL_SQL(user_objects), NULL) : NULL;
 
 	PQfinish(connection);
 	return rows && PQntuples(rows) == 0;

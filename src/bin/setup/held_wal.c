@@ -24,8 +24,7 @@ void
 ctl_held_wal_follow(const CtlPrimary *primary)
 {
 	followed = primary;
-	segment_size = ctl_sql_integer(ctl_sql(primary->connection,
-										   "SELECT setting FROM pg_settings WHERE name = 'wal_segment_size'", NULL),
+	segment_size = ctl_sql_integer(ctl_sql(primary->connection, CTL_SQL(wal_segment_size), NULL),
 								   "setting");
 }
 

@@ -11,8 +11,6 @@
 
 #include <unistd.h>
 
-#include "bin/client/extension.h"
-#include "bin/cluster/view.h"
 #include "bin/lib/address.h"
 #include "bin/lib/directory.h"
 #include "bin/lib/files.h"
@@ -85,8 +83,7 @@ check_host(const CtlSetup *setup, bool has_data)
 static void
 check_unlogged(const CtlSetup *setup, PGconn *connection)
 {
-	PGresult   *databases = ctl_sql(connection,
-									"SELECT datname FROM pg_database WHERE datallowconn AND datconnlimit <> -2", NULL);
+	PGresult   *databases = ctl_sql(connection, CTL_SQL(databases), NULL);
 
 	for (int row = 0; row < PQntuples(databases) && !setup->options->discard_unlogged; row++)
 	{
@@ -98,9 +95,7 @@ check_unlogged(const CtlSetup *setup, PGconn *connection)
 		if (!database)
 			ctl_fail(psprintf("could not check database \"%s\" for unlogged tables", name), error,
 					 "With --discard-unlogged, the check is left out.");
-		first = ctl_sql_text(ctl_sql(database, "SELECT oid::regclass AS name FROM pg_class"
-									 " WHERE relpersistence = 'u' AND relkind IN ('r', 'S')"
-									 " ORDER BY relkind DESC LIMIT 1", NULL), "name");
+		first = ctl_sql_text(ctl_sql(database, CTL_SQL(unlogged_relation), NULL), "name");
 		if (first[0] != '\0')
 			ctl_fail(psprintf("database \"%s\" has unlogged relations, such as %s", name, first), UNLOGGED_DETAIL,
 					 UNLOGGED_HINT);
@@ -135,14 +130,7 @@ static void
 plan_slots(const CtlSetup *setup, PGconn *connection)
 {
 	const char *unused = ctl_patroni_find_slots(setup->local, connection);
-	const PGresult *slots = ctl_sql(connection,
-									"SELECT string_agg(slot_name, ', ') AS names,"
-									" bool_or(to_jsonb(s) ->> 'failover' = 'true') AS fail_over"
-									" FROM pg_replication_slots AS s"
-									" WHERE NOT temporary AND slot_name::text <> ALL (string_to_array($1, ','))"
-									" AND NOT (slot_type = 'physical' AND EXISTS (SELECT FROM pg_stat_replication AS r"
-									" WHERE r.pid = s.active_pid AND r.replay_lsn IS NOT NULL))",
-									unused ? unused : "", NULL);
+	const PGresult *slots = ctl_sql(connection, CTL_SQL(remaining_slots), unused ? unused : "", NULL);
 	CtlEditor  *editor = ctl_local_editor(setup->local);
 
 	if (unused)
@@ -166,13 +154,13 @@ static void
 examine_server(const CtlSetup *setup, PGconn *connection)
 {
 	ctl_start_options_check_config_file(setup->local,
-										ctl_sql_text(ctl_sql(connection, "SHOW config_file", NULL), "config_file"));
+										ctl_sql_text(ctl_sql(connection, CTL_SQL(config_file), NULL), "config_file"));
 	ctl_patroni_check_gone(setup->local, connection);
 	check_unlogged(setup, connection);
 	plan_slots(setup, connection);
-	if (PQntuples(ctl_sql(connection, "SELECT FROM pg_stat_replication WHERE sync_state <> 'async'", NULL)) > 0)
+	if (PQntuples(ctl_sql(connection, CTL_SQL(synchronous_standbys), NULL)) > 0)
 		pg_log_warning("commits do not wait for the standbys of this server until they have joined");
-	if (PQntuples(ctl_sql(connection, "SELECT FROM pg_stat_replication WHERE replay_lsn IS NOT NULL", NULL)) > 0)
+	if (PQntuples(ctl_sql(connection, CTL_SQL(replaying_standbys), NULL)) > 0)
 		ctl_say("until it has joined, a standby with a lower max_worker_processes pauses its replay");
 }
 
@@ -335,8 +323,8 @@ drop_extension(void *local)
 {
 	PGconn	   *connection = ctl_superuser_connect(local);
 
-	ctl_sql(connection, "SET synchronous_commit = local", NULL);
-	ctl_sql(connection, "DROP EXTENSION pg_leader", NULL);
+	ctl_sql(connection, CTL_SQL(commit_locally), NULL);
+	ctl_sql(connection, CTL_SQL(drop_extension), NULL);
 	PQfinish(connection);
 }
 
@@ -348,12 +336,12 @@ drop_extension(void *local)
 static void
 create_extension(const CtlSetup *setup, PGconn *connection)
 {
-	if (ctl_sql_is(ctl_sql(connection, "SELECT pg_is_in_recovery() AS is_standby", NULL), "is_standby"))
+	if (ctl_sql_is(ctl_sql(connection, CTL_SQL(is_standby), NULL), "is_standby"))
 		return;
-	ctl_sql(connection, "SET synchronous_commit = local", NULL);
-	if (PQntuples(ctl_sql(connection, "SELECT FROM pg_extension WHERE extname = 'pg_leader'", NULL)) > 0)
+	ctl_sql(connection, CTL_SQL(commit_locally), NULL);
+	if (PQntuples(ctl_sql(connection, CTL_SQL(has_extension), NULL)) > 0)
 	{
-		ctl_sql(connection, "ALTER EXTENSION pg_leader UPDATE", NULL);
+		ctl_sql(connection, CTL_SQL(update_extension), NULL);
 
 		/*
 		 * Drop the settings that an earlier cluster has stored in this
@@ -361,14 +349,14 @@ create_extension(const CtlSetup *setup, PGconn *connection)
 		 * leave" has copied them into the configuration files, which may have
 		 * been edited since.
 		 */
-		ctl_sql(connection, "SET client_min_messages = warning", NULL);
+		ctl_sql(connection, CTL_SQL(hide_notices), NULL);
 		if (!setup->options->force)
-			ctl_sql(connection, SHARED_CONFIG_DROP, NULL);
+			ctl_sql(connection, CTL_SQL(drop_shared_config), NULL);
 	}
 	else
 	{
-		ctl_sql(connection, "CREATE SCHEMA IF NOT EXISTS public", NULL);
-		ctl_sql(connection, "CREATE EXTENSION pg_leader SCHEMA public", NULL);
+		ctl_sql(connection, CTL_SQL(create_schema), NULL);
+		ctl_sql(connection, CTL_SQL(create_extension), NULL);
 		ctl_steps_on_failure(drop_extension, setup->local);
 	}
 }
@@ -409,7 +397,7 @@ create_cluster(const CtlSetup *setup, PGconn *connection, bool force)
 	const char *address = ctl_address_join(setup->host, setup->udp_port);
 
 	ctl_say("creating the cluster, with node %d at %s", setup->node_id, address);
-	if (!ctl_sql_try(connection, "SELECT pg_leader_init($1::text, $2::boolean)", address, force ? "t" : "f", NULL) &&
+	if (!ctl_sql_try(connection, CTL_SQL(create_cluster), address, force ? "t" : "f", NULL) &&
 		PQstatus(connection) == CONNECTION_OK)
 		pg_fatal("could not create the cluster: %s", ctl_answer_error(connection));
 	PQfinish(connection);
@@ -447,9 +435,7 @@ forget_former_servers(const CtlSetup *setup)
 static void
 prepare_for_joins(const CtlSetup *setup, PGconn *connection, bool has_new_password)
 {
-	const PGresult *status = ctl_sql(connection, "SELECT node_count, membership_version,"
-									 " NOT EXISTS (SELECT FROM pg_authid WHERE rolname = '" NODE_ROLE
-									 "' AND rolcanlogin) AS lacks_role FROM pg_leader_status", NULL);
+	const PGresult *status = ctl_sql(connection, CTL_SQL(needs_of_joins), NULL);
 	bool		sets_password = has_new_password || ctl_sql_is(status, "lacks_role") ||
 	ctl_sql_integer(status, "node_count") == 1;
 
@@ -465,7 +451,7 @@ prepare_for_joins(const CtlSetup *setup, PGconn *connection, bool has_new_passwo
 	if (ctl_sql_integer(status, "membership_version") == 0)
 	{
 		ctl_say("storing the membership, which replaces pg_leader.cluster");
-		ctl_sql(connection, "SELECT pg_leader_store_membership()", NULL);
+		ctl_sql(connection, CTL_SQL(store_membership), NULL);
 	}
 	for (const char **statement = ctl_access_role_statements(connection, sets_password ? setup->file->password : NULL);
 		 *statement; statement++)
@@ -481,7 +467,7 @@ finish(const CtlSetup *setup, PGconn *connection, bool has_new_password, bool ke
 {
 	const CtlLocal *local = setup->local;
 	const char *unused = ctl_local_node_file(local, UNUSED_SLOTS_FILE);
-	const PGresult *status = ctl_sql(connection, "SELECT " CTL_IS_PRIMARY " FROM pg_leader_status s", NULL);
+	const PGresult *status = ctl_sql(connection, CTL_SQL(is_primary), NULL);
 
 	if (ctl_sql_is(status, "is_primary"))
 		prepare_for_joins(setup, connection, has_new_password);
@@ -515,18 +501,11 @@ check_extension(const CtlLocal *local)
 {
 	PGconn	   *connection = ctl_superuser_connect(local);
 
-	if (!ctl_sql_is(ctl_sql(connection, "SELECT to_regclass(" CTL_NAMES("pg_leader_nodes") ") IS NOT NULL AS is_there",
-							NULL), "is_there"))
+	if (!ctl_sql_is(ctl_sql(connection, CTL_SQL(has_recent_extension), NULL), "is_there"))
 		ctl_fail(psprintf("database \"postgres\" lacks version %s of extension pg_leader", PG_LEADER_VERSION), NULL,
 				 "Use CREATE EXTENSION or ALTER EXTENSION pg_leader UPDATE on the primary.");
 	PQfinish(connection);
 }
-
-#define SELF_QUERY \
-"SELECT n.address, " CTL_IS_PRIMARY ", s.leader_host, s.leader_port," \
-" n.address IS NOT NULL AND s.node_role IS NULL AND s.leader_id IS NULL AS is_lost," \
-" n.address IS NOT NULL AND s.node_role IS NOT NULL AND s.node_count = 1 AND s.membership_version > 0 AS is_alone" \
-" FROM pg_leader_status s LEFT JOIN pg_leader_nodes n ON n.is_self"
 
 /*
  * If the options change how this standby logs in at the primary, fails unless the new login works.  The standby
@@ -569,7 +548,7 @@ plan_node(CtlSetup *setup, PGconn **connection)
 	ctl_postmaster_start_member(setup->local, setup->ctl->dry_run);
 	check_extension(setup->local);
 	*connection = ctl_setup_await_node(setup);
-	self = ctl_sql(*connection, SELF_QUERY, NULL);
+	self = ctl_sql(*connection, CTL_SQL(own_standing), NULL);
 	address = ctl_sql_text(self, "address");
 	if ((address[0] == '\0' || ctl_sql_is(self, "is_lost")) && !setup->options->force)
 		ctl_fail("this node has lost its state file, or was removed from its cluster", NULL, FORCE_HINT);
@@ -654,8 +633,8 @@ init_from_backup(CtlSetup *setup, bool has_new_password)
 	ctl_postmaster_keep_stopped(local);
 	make_node(setup, NULL, recovery->keeps_state);
 	connection = ctl_setup_await_node(setup);
-	if (!ctl_sql_is(ctl_sql(connection, SELF_QUERY, NULL), "is_alone"))
-		create_cluster(setup, connection, PQntuples(ctl_sql(connection, "SELECT FROM pg_leader_nodes", NULL)) > 0);
+	if (!ctl_sql_is(ctl_sql(connection, CTL_SQL(own_standing), NULL), "is_alone"))
+		create_cluster(setup, connection, PQntuples(ctl_sql(connection, CTL_SQL(any_member), NULL)) > 0);
 	connection = ctl_setup_await(setup, false, "accept writes", ctl_setup_is_primary, NULL);
 	end_creation(local);
 	finish(setup, connection, has_new_password, true);
@@ -750,14 +729,15 @@ init(CtlSetup *setup, const CtlJoinFile *secrets)
 		PQfinish(connection);
 		make_node(setup, new_data, is_configured);
 		connection = ctl_setup_await_node(setup);
-		creates = PQntuples(ctl_sql(connection, "SELECT FROM pg_leader_nodes", NULL)) == 0 ||
-			(setup->options->force && !(is_resumed && ctl_sql_is(ctl_sql(connection, SELF_QUERY, NULL), "is_alone")));
+		creates = PQntuples(ctl_sql(connection, CTL_SQL(any_member), NULL)) == 0 ||
+			(setup->options->force && !(is_resumed && ctl_sql_is(ctl_sql(connection, CTL_SQL(own_standing),
+																		 NULL), "is_alone")));
 	}
 	if (creates)
 		create_cluster(setup, connection, setup->options->force);
 	ctl_steps_keep();
 	end_creation(local);
-	if (creates || PQntuples(ctl_sql(connection, "SELECT FROM pg_leader_nodes", NULL)) == 1)
+	if (creates || PQntuples(ctl_sql(connection, CTL_SQL(any_member), NULL)) == 1)
 		connection = ctl_setup_await(setup, false, "accept writes", ctl_setup_is_primary, NULL);
 	if (is_set_up && setup->options->force)
 		forget_former_servers(setup);

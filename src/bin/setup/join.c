@@ -215,9 +215,7 @@ plan(Join *join, const PGresult *self)
 	 * leader assigns the real one later.
 	 */
 	if (setup->node_id < 0)
-		setup->node_id = ctl_sql_integer(ctl_sql(join->primary->connection,
-												 "SELECT least(max(node_id) + 1, 127) AS id FROM pg_leader_nodes",
-												 NULL), "id");
+		setup->node_id = ctl_sql_integer(ctl_sql(join->primary->connection, CTL_SQL(next_node_id), NULL), "id");
 
 	/*
 	 * A member that keeps its state file and its own configuration gets none
@@ -275,7 +273,7 @@ static PGresult *
 alter_node(const Join *join, const char *address, const char *role, bool may_fail)
 {
 	return (may_fail ? ctl_sql_try : ctl_sql) (join->primary->connection,
-											   "SELECT pg_leader_alter_node($1::integer, $2::text, $3::text)",
+											   CTL_SQL(alter_node),
 											   psprintf("%d", join->setup->node_id), address, role, NULL);
 }
 
@@ -290,8 +288,7 @@ leave_membership(void *argument)
 
 	if (PQntuples(join->node) > 0 ?
 		!alter_node(join, ctl_sql_text(join->node, "address"), ctl_sql_text(join->node, "wanted_role"), true) :
-		!ctl_sql_try(join->primary->connection, "SELECT pg_leader_remove_node($1::integer)",
-					 psprintf("%d", join->setup->node_id), NULL))
+		!ctl_sql_try(join->primary->connection, CTL_SQL(remove_node), psprintf("%d", join->setup->node_id), NULL))
 		fputs(describe_membership(join), stderr);
 	ctl_steps_set_unfinished(psprintf("Run \"pg_leaderctl %s\" again to finish.\n",
 									  ctl_setup_command(join->setup, "join")));
@@ -309,9 +306,8 @@ enter_membership(Join *join)
 	{
 		ctl_steps_set_unfinished("If \"pg_leaderctl nodes\" shows this node, the primary keeps WAL for it until it "
 								 "joins or is removed.\n");
-		setup->node_id = ctl_sql_integer(ctl_sql(join->primary->connection,
-												 "SELECT pg_leader_add_node($1::text, $2::text) AS node_id",
-												 address, join->role, NULL), "node_id");
+		setup->node_id = ctl_sql_integer(ctl_sql(join->primary->connection, CTL_SQL(add_node), address, join->role,
+												 NULL), "node_id");
 		ctl_editor_set(editor, "pg_leader.node_id", psprintf("%d", setup->node_id));
 		ctl_editor_save(editor);
 	}
@@ -458,16 +454,6 @@ apply(Join *join)
  */
 
 /*
- * Counts the nodes that count for majorities, and the other reachable nodes that are about to.  $1 is this
- * node's ID.
- */
-#define RISING_QUERY \
-"SELECT count(*) FILTER (WHERE role <> 'replica') AS counting," \
-" count(*) FILTER (WHERE role = 'replica' AND wanted_role <> 'replica' AND reachable" \
-" AND node_id <> $1::integer) AS rising" \
-" FROM (" NODES_QUERY ") AS nodes"
-
-/*
  * Returns whether, by its row of pg_leader_status, the joining node follows the leader and has the role that
  * it is to have, such as voter.  The third node of a cluster also waits until the second has its role, so that
  * the cluster can fail over when the command ends.  The second node stays a replica, without a vote, until
@@ -484,7 +470,7 @@ has_role(const PGresult *status, void *about)
 	if (ctl_sql_text(status, "leader_id")[0] == '\0' ||
 		(!join->setup->is_witness && strcmp(state, "streaming") != 0 && strcmp(state, "primary") != 0))
 		return false;
-	others = ctl_sql_try(join->primary->connection, RISING_QUERY, psprintf("%d", join->setup->node_id), NULL);
+	others = ctl_sql_try(join->primary->connection, CTL_SQL(rising_nodes), psprintf("%d", join->setup->node_id), NULL);
 	if (strcmp(role, join->role) == 0)
 		return !others || ctl_sql_integer(others, "counting") != 2 || ctl_sql_integer(others, "rising") == 0;
 	join->awaits_third = strcmp(role, "replica") == 0 && ctl_sql_integer(status, "min_copies") == 1 && others &&
@@ -507,9 +493,7 @@ drop_former_slots(const Join *join, PGconn *connection)
 	if (!name)
 		return;
 	ctl_patroni_drop_slots(connection, ctl_patroni_find_slots(local, connection));
-	dropped = ctl_sql_try(join->primary->connection,
-						  "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots"
-						  " WHERE slot_name = $1 AND slot_type = 'physical' AND NOT temporary", name, NULL);
+	dropped = ctl_sql_try(join->primary->connection, CTL_SQL(drop_former_slot), name, NULL);
 	if (dropped && PQntuples(dropped) > 0)
 		ctl_say("dropped replication slot \"%s\" on the primary", name);
 	else if (name[0] != '\0')

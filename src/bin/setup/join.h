@@ -11,9 +11,6 @@
 #include "bin/setup/found_data.h"
 #include "bin/setup/new_data.h"
 
-#define NODES_QUERY \
-"SELECT n.*, p.reachable FROM pg_leader_nodes n JOIN pg_leader_peers p USING (node_id)"
-
 typedef struct Join
 {
 	CtlSetup   *setup;
@@ -24,7 +21,7 @@ typedef struct Join
 	int			replaced_id;	/* the node to replace, or -1 */
 	FoundData	data;
 	CtlNewData	new_data;
-	const PGresult *node;		/* this node's row of NODES_QUERY; it has no
+	const PGresult *node;		/* this node's row of "member_by_id"; it has no
 								 * rows if the node is new */
 	bool		keeps_state;	/* the node keeps its state file, and so its
 								 * vote */
@@ -41,7 +38,7 @@ extern const char *ctl_join_state_directory(const CtlLocal *local);
 extern bool ctl_join_was_witness(const CtlLocal *local);
 
 /*
- * Returns the row of NODES_QUERY for the member that the local server is, or NULL if it is no member of this
+ * Returns the row of "member_by_id" for the member that the local server is, or NULL if it is no member of this
  * cluster.  Its configured ID and address have to match, and so do the cluster and node that its state file
  * names, and its database's system identifier.
  */

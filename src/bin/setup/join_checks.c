@@ -28,12 +28,11 @@
 static PGresult *
 find_node(const Join *join, int node_id)
 {
-	return ctl_sql(join->primary->connection, NODES_QUERY " WHERE node_id = $1::integer", psprintf("%d", node_id),
-				   NULL);
+	return ctl_sql(join->primary->connection, CTL_SQL(member_by_id), psprintf("%d", node_id), NULL);
 }
 
 /*
- * Returns whether the node in a row of NODES_QUERY is running now.  A node counts as reachable for some seconds
+ * Returns whether the node in a row of "member_by_id" is running now.  A node counts as reachable for some seconds
  * after its last message, so this waits until the primary either gets a further message from it, or no longer
  * counts it as reachable.
  */
@@ -47,9 +46,7 @@ is_running(const Join *join, const PGresult *node)
 	wait.interval_us = LISTEN_INTERVAL_US;
 	while (ctl_sql_is(peer, "reachable") && (first == NULL || ctl_wait_for(&wait, NULL)))
 	{
-		peer = ctl_sql(join->primary->connection,
-					   "SELECT reachable, is_self, messages_received FROM pg_leader_peers WHERE node_id = $1::integer",
-					   ctl_sql_text(node, "node_id"), NULL);
+		peer = ctl_sql(join->primary->connection, CTL_SQL(messages_of_member), ctl_sql_text(node, "node_id"), NULL);
 		if (first == NULL)
 			first = ctl_sql_text(peer, "messages_received");
 		if (ctl_sql_is(peer, "is_self") || strcmp(first, ctl_sql_text(peer, "messages_received")) != 0)
@@ -115,7 +112,7 @@ static const PGresult *
 find_node_at_address(const Join *join)
 {
 	const CtlSetup *setup = join->setup;
-	const PGresult *node = ctl_sql(join->primary->connection, NODES_QUERY " WHERE lower(n.address) = lower($1)",
+	const PGresult *node = ctl_sql(join->primary->connection, CTL_SQL(member_at_address),
 								   ctl_address_join(setup->host, setup->udp_port), NULL);
 
 	if (PQntuples(node) > 0 || !setup->is_listed)
@@ -176,7 +173,7 @@ ctl_join_check_local_server(Join *join, bool is_member)
 		join->superuser = ctl_superuser_try_connect(local, "postgres", &error);
 	ctl_patroni_check_gone(local, join->superuser);
 	status = join->superuser && !is_member ?
-		ctl_sql_try(join->superuser, "SELECT leader_id, node_count FROM pg_leader_status", NULL) : NULL;
+		ctl_sql_try(join->superuser, CTL_SQL(known_leader), NULL) : NULL;
 	if (status && ctl_sql_text(status, "leader_id")[0] != '\0')
 		ctl_fail("this server is a node of another cluster",
 				 psprintf("Node %s leads it.", ctl_sql_text(status, "leader_id")),
@@ -212,10 +209,7 @@ ctl_join_check_state(Join *join)
 void
 ctl_join_check_former_slot(const Join *join, const char *name)
 {
-	if (PQntuples(ctl_sql(join->primary->connection,
-						  "SELECT FROM regexp_split_to_table(current_setting('synchronized_standby_slots', true),"
-						  " '[ ,\"]+') AS name"
-						  " WHERE lower(name) = $1 AND name <> ''", name, NULL)) > 0)
+	if (PQntuples(ctl_sql(join->primary->connection, CTL_SQL(is_synchronized_slot), name, NULL)) > 0)
 		ctl_fail(psprintf("synchronized_standby_slots of the primary names replication slot \"%s\" of this standby",
 						  name), "A node uses no slot.  Logical decoding waits for a majority of the nodes instead.",
 				 "Take the slot out of that setting, and reload.");

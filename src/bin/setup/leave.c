@@ -256,7 +256,7 @@ remove_files(const Leave *leave)
 static void
 drop_extension(PGconn *own)
 {
-	if (ctl_sql_is(ctl_sql(own, "SELECT pg_is_in_recovery() AS is_standby", NULL), "is_standby"))
+	if (ctl_sql_is(ctl_sql(own, CTL_SQL(is_standby), NULL), "is_standby"))
 		ctl_fail("this server was to be the primary, but is a standby", NULL,
 				 "If no other server was made the primary, promote this one.");
 
@@ -266,11 +266,11 @@ drop_extension(PGconn *own)
 	 * of the extension, and the slot's consumer may be stopped by now.
 	 */
 	if (PQserverVersion(own) >= 170000 &&
-		PQntuples(ctl_sql(own, "SELECT FROM pg_replication_slots WHERE database = current_database()", NULL)) > 0)
+		PQntuples(ctl_sql(own, CTL_SQL(logical_slots), NULL)) > 0)
 		ctl_say("the extension stays in database \"postgres\", whose logical slots would have to consume its removal");
-	else if (!ctl_sql_try(own, "SET client_min_messages = warning", NULL) ||
-			 !ctl_sql_try(own, SHARED_CONFIG_DROP, NULL) ||
-			 !ctl_sql_try(own, "DROP EXTENSION IF EXISTS pg_leader", NULL))
+	else if (!ctl_sql_try(own, CTL_SQL(hide_notices), NULL) ||
+			 !ctl_sql_try(own, CTL_SQL(drop_shared_config), NULL) ||
+			 !ctl_sql_try(own, CTL_SQL(drop_extension), NULL))
 		pg_log_warning("could not drop the extension: %s", ctl_answer_error(own));
 }
 
@@ -285,8 +285,7 @@ await_stream(const Leave *leave, PGconn *own)
 
 	for (;;)
 	{
-		const PGresult *row = ctl_sql(own, "SELECT pg_last_wal_replay_lsn() AS replayed, (SELECT status = 'streaming'"
-									  " FROM pg_stat_wal_receiver) AS is_streaming", NULL);
+		const PGresult *row = ctl_sql(own, CTL_SQL(stream_progress), NULL);
 
 		if (ctl_sql_is(row, "is_streaming"))
 			return;

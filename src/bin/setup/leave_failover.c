@@ -11,7 +11,6 @@
  */
 #include "postgres_fe.h"
 
-#include "bin/client/extension.h"
 #include "bin/client/sql.h"
 #include "bin/ctl.h"
 #include "bin/lib/steps.h"
@@ -23,22 +22,13 @@
 #include "bin/setup/setup.h"
 
 /*
- * The nodes that have to become replicas.  Those that are down come first, because each change needs a majority
- * of the remaining nodes.
- */
-#define OTHERS_QUERY \
-"SELECT node_id, reachable, wanted_role FROM pg_leader_nodes AS n JOIN pg_leader_peers AS p USING (node_id)" \
-" WHERE NOT n.is_self AND wanted_role <> 'replica' ORDER BY reachable, n.role = 'voter', node_id"
-
-/*
  * Returns the ID of the only voter if all other nodes are to be replicas, as that server knows the
  * membership.  Returns -1 if there are more voters, or if the server does not answer.
  */
 static int
 find_only_voter(PGconn *connection)
 {
-	PGresult   *rows = ctl_sql_try(connection,
-								   "SELECT node_id FROM pg_leader_nodes WHERE wanted_role <> 'replica'", NULL);
+	PGresult   *rows = ctl_sql_try(connection, CTL_SQL(voters), NULL);
 
 	return PQntuples(rows) == 1 ? ctl_sql_integer(rows, "node_id") : -1;
 }
@@ -52,29 +42,21 @@ ctl_leave_has_only_one_voter(PGconn *connection)
 bool
 ctl_leave_is_primary_node(PGconn *connection)
 {
-	return connection && PQntuples(ctl_sql_try(connection, "SELECT WHERE NOT pg_is_in_recovery() AND"
-											   " current_setting('pg_leader.failover', true) = 'on'", NULL)) == 1;
+	return connection && PQntuples(ctl_sql_try(connection, CTL_SQL(is_primary_node), NULL)) == 1;
 }
 
 bool
 ctl_leave_may_end_failover(PGconn *leader)
 {
-	return PQntuples(ctl_sql_try(leader, "SELECT FROM pg_leader_status AS s, pg_leader_nodes, pg_leader_peers"
-								 " WHERE has_function_privilege(" CTL_NAMES("pg_leader_alter_node(integer, text, text)")
-								 ", 'EXECUTE')"
-								 " AND (s.membership_version > 0 OR has_function_privilege("
-								 CTL_NAMES("pg_leader_store_membership()") ", 'EXECUTE'))"
-								 " AND (min_copies = 1 OR has_function_privilege("
-								 CTL_NAMES("pg_leader_alter_cluster(boolean, integer)") ", 'EXECUTE'))",
-								 NULL)) > 0;
+	return PQntuples(ctl_sql_try(leader, CTL_SQL(may_end_failover), NULL)) > 0;
 }
 
 bool
 ctl_leave_plan_end_of_failover(Leave *leave, PGconn *leader)
 {
 	const Ctl  *ctl = leave->ctl;
-	const PGresult *status = ctl_sql_try(leader, "SELECT * FROM pg_leader_status", NULL);
-	const PGresult *others = status ? ctl_sql_try(leader, OTHERS_QUERY, NULL) : NULL;
+	const PGresult *status = ctl_sql_try(leader, CTL_SQL(status), NULL);
+	const PGresult *others = status ? ctl_sql_try(leader, CTL_SQL(other_voters), NULL) : NULL;
 
 	if (!others)
 		return false;
@@ -147,7 +129,7 @@ restore_failover(void *argument)
 {
 	const Leave *leave = argument;
 	PGconn	   *leader = leave->primary ? connect_to_current_primary(leave) : connect_to_own_primary(leave);
-	const char *statement = "SELECT pg_leader_alter_cluster(NULL::boolean, $1::integer)";
+	const char *statement = CTL_SQL(restore_min_copies);
 	const char *min_copies = ctl_sql_text(leave->cluster, "min_copies");
 	CtlWait		wait;
 
@@ -155,8 +137,8 @@ restore_failover(void *argument)
 		return;
 	ctl_say("giving the other nodes their roles back");
 	for (int row = PQntuples(leave->others) - 1; row >= 0; row--)
-		ctl_sql(leader, "SELECT pg_leader_alter_node($1::integer, NULL::text, $2::text)",
-				PQgetvalue(leave->others, row, 0), PQgetvalue(leave->others, row, 2), NULL);
+		ctl_sql(leader, CTL_SQL(restore_role), PQgetvalue(leave->others, row, 0), PQgetvalue(leave->others, row, 2),
+				NULL);
 	wait = ctl_wait_begin(CTL_PRIMARY_LIMIT_US);
 	while (ctl_sql_integer(leave->cluster, "min_copies") > 1 && !ctl_sql_try(leader, statement, min_copies, NULL))
 	{
@@ -200,12 +182,11 @@ demote_others(const Leave *leave, PGconn *leader)
 	bool		works = leader != NULL;
 
 	if (works && ctl_sql_integer(status, "membership_version") == 0)
-		works = ctl_sql_try(leader, "SELECT pg_leader_store_membership()", NULL) != NULL;
+		works = ctl_sql_try(leader, CTL_SQL(store_membership), NULL) != NULL;
 	if (works && ctl_sql_integer(status, "min_copies") > 1)
-		works = ctl_sql_try(leader, "SELECT pg_leader_alter_cluster(NULL::boolean, 1)", NULL) != NULL;
+		works = ctl_sql_try(leader, CTL_SQL(require_one_copy), NULL) != NULL;
 	for (int row = 0; works && row < PQntuples(leave->others); row++)
-		works = ctl_sql_try(leader, "SELECT pg_leader_alter_node($1::integer, NULL::text, 'replica'::text)",
-							PQgetvalue(leave->others, row, 0), NULL) != NULL;
+		works = ctl_sql_try(leader, CTL_SQL(make_replica), PQgetvalue(leave->others, row, 0), NULL) != NULL;
 	return works;
 }
 

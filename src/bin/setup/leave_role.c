@@ -23,13 +23,6 @@
 #include "common/server_files.h"
 #include "common/timeline_history.h"
 
-/*
- * The local server's state.  The position is limited to what has been replayed, since received WAL beyond that
- * may be an incomplete record, before which the primary's timeline forks.
- */
-#define STATUS_QUERY	"SELECT server_state, node_role, leader_id, timeline," \
-	" least(lsn, pg_last_wal_replay_lsn()) AS lsn, note FROM pg_leader_status"
-
 #define EXTENSION_HINT \
 "Run CREATE EXTENSION pg_leader, or ALTER EXTENSION pg_leader UPDATE, in database \"postgres\" of the primary."
 
@@ -48,7 +41,7 @@ prepare_witness(Leave *leave, PGconn *own, const PGresult *status)
 	while (leave->ctl->is_confirmed && ctl_sql_equals(status, "node_role", "witness") &&
 		   !ctl_sql_equals(status, "leader_id", "") &&
 		   ctl_wait_for(&wait, "\"pg_leaderctl leave\" on a node with data"))
-		status = ctl_sql(own, STATUS_QUERY, NULL);
+		status = ctl_sql(own, CTL_SQL(status_for_leave), NULL);
 	refusal = ctl_rules_leave_as_witness(ctl_sql_text(status, "node_role"), !ctl_sql_equals(status, "leader_id", ""),
 										 leave->ctl->is_confirmed);
 	if (refusal != LEAVE_ALLOWED)
@@ -72,8 +65,9 @@ check_stream(PGconn *replication, int timeline, const char *lsn)
 
 	(void) history_take_lsn(&lsn, &position);
 	position--;
-	result = ctl_sql_command(replication, psprintf("START_REPLICATION %X/%X TIMELINE %d",
-												   (uint32) (position >> 32), (uint32) position, timeline));
+	lsn = psprintf("%X/%X", (uint32) (position >> 32), (uint32) position);
+	result = ctl_sql_command(replication,
+							 ctl_statement_fill(CTL_SQL(start_replication), lsn, psprintf("%d", timeline), NULL));
 	if (PQresultStatus(result) == PGRES_COPY_BOTH)
 	{
 		int			length;
@@ -97,10 +91,9 @@ check_stream(PGconn *replication, int timeline, const char *lsn)
 static bool
 is_outside(PGconn *own, PGconn *leader)
 {
-	const PGresult *self = ctl_sql_try(own, "SELECT node_id, address FROM pg_leader_nodes WHERE is_self", NULL);
+	const PGresult *self = ctl_sql_try(own, CTL_SQL(own_member), NULL);
 	const PGresult *listed = PQntuples(self) == 0 ? NULL :
-	ctl_sql_try(leader, "SELECT FROM pg_leader_nodes WHERE node_id = $1::integer AND lower(address) = lower($2)",
-				ctl_sql_text(self, "node_id"), ctl_sql_text(self, "address"), NULL);
+	ctl_sql_try(leader, CTL_SQL(is_member), ctl_sql_text(self, "node_id"), ctl_sql_text(self, "address"), NULL);
 
 	return listed && PQntuples(listed) == 0;
 }
@@ -116,7 +109,7 @@ check_is_heard(const Leave *leave, PGconn *own, PGconn *leader)
 {
 	CtlWait		wait = ctl_wait_begin(CTL_PRIMARY_LIMIT_US);
 
-	while (!ctl_sql_equals(ctl_sql_try(own, STATUS_QUERY, NULL), "leader_id",
+	while (!ctl_sql_equals(ctl_sql_try(own, CTL_SQL(status_for_leave), NULL), "leader_id",
 						   psprintf("%d", leave->primary->node_id)) &&
 		   !ctl_leave_has_only_one_voter(leader))
 	{
@@ -209,7 +202,7 @@ prepare_standby(Leave *leave, PGconn *own, const PGresult *status, char **proble
 static bool
 try_to_prepare(Leave *leave, PGconn *own, const CtlWait *wait, char **problems)
 {
-	const PGresult *status = ctl_sql_try(own, STATUS_QUERY, NULL);
+	const PGresult *status = ctl_sql_try(own, CTL_SQL(status_for_leave), NULL);
 
 	leave->primary = NULL;
 	*problems = psprintf("Its state is \"%s\".  %s", ctl_sql_text(status, "server_state"),
@@ -223,7 +216,7 @@ try_to_prepare(Leave *leave, PGconn *own, const CtlWait *wait, char **problems)
 	}
 	if (ctl_sql_equals(status, "server_state", "primary"))
 	{
-		const PGresult *setting = ctl_sql_try(own, "SELECT current_setting('pg_leader.state_directory') AS path", NULL);
+		const PGresult *setting = ctl_sql_try(own, CTL_SQL(state_directory), NULL);
 
 		leave->role = AS_PRIMARY;
 		leave->state_directory = ctl_local_data_file(leave->local, ctl_sql_text(setting, "path"));

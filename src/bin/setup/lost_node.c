@@ -112,9 +112,8 @@ udp_port_of(PGconn *primary, const CtlMember *member)
 {
 	int			port;
 
-	(void) ctl_address_split(ctl_sql_text(ctl_sql(primary,
-												  "SELECT address FROM pg_leader_nodes WHERE node_id = $1::integer",
-												  psprintf("%d", member->node_id), NULL), "address"), &port);
+	(void) ctl_address_split(ctl_sql_text(ctl_sql(primary, CTL_SQL(member_address), psprintf("%d", member->node_id),
+												  NULL), "address"), &port);
 	return port;
 }
 
@@ -123,7 +122,7 @@ ctl_lost_node_find(const CtlSetup *setup, PGconn *primary, CtlNodeRuns runs, con
 {
 	Ctl			cluster = {0};
 
-	ctl_members_take(&cluster, ctl_sql(primary, ctl_members_query, NULL));
+	ctl_members_take(&cluster, ctl_sql(primary, CTL_SQL(members), NULL));
 	for (const CtlMember *member = cluster.members; member < cluster.members + cluster.member_count; member++)
 	{
 		if (udp_port_of(primary, member) == setup->udp_port && ctl_lost_node_has_address(setup, member->host) &&
@@ -139,7 +138,7 @@ ctl_lost_node_check(const CtlSetup *setup, PGconn *primary, CtlNodeRuns runs, co
 	Ctl			cluster = {0};
 	const char *given_name = setup->options->name;
 
-	ctl_members_take(&cluster, ctl_sql(primary, ctl_members_query, NULL));
+	ctl_members_take(&cluster, ctl_sql(primary, CTL_SQL(members), NULL));
 	for (const CtlMember *member = cluster.members; member < cluster.members + cluster.member_count; member++)
 	{
 		int			port = udp_port_of(primary, member);

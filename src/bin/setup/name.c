@@ -10,18 +10,12 @@
 #include <limits.h>
 #include <unistd.h>
 
-#include "bin/client/extension.h"
 #include "bin/cluster/members.h"
-#include "bin/cluster/view.h"
 #include "bin/lib/steps.h"
 #include "bin/output/message.h"
 #include "bin/output/result.h"
 #include "bin/output/say.h"
 #include "bin/setup/name.h"
-
-/* A query that returns a row if the session may rename nodes.  An older "init" has not granted that privilege. */
-#define MAY_RENAME \
-"SELECT WHERE " CTL_MAY_CALL("pg_leader_rename_node(integer, text)")
 
 /* How often to try to store a name.  Nodes of one host that join at the same time choose the same name at first. */
 #define ATTEMPTS	3
@@ -31,7 +25,7 @@ read_members(PGconn *connection)
 {
 	Ctl		   *cluster = pg_malloc0(sizeof(Ctl));
 
-	ctl_members_take(cluster, ctl_sql_try(connection, ctl_members_query, NULL));
+	ctl_members_take(cluster, ctl_sql_try(connection, CTL_SQL(members), NULL));
 	return cluster;
 }
 
@@ -53,11 +47,9 @@ choose(const CtlSetup *setup, PGconn *primary, bool has_moved)
 
 	if (setup->options->name)
 		return setup->options->name;
-	if (PQntuples(ctl_sql_try(primary, MAY_RENAME, NULL)) == 0 ||
+	if (PQntuples(ctl_sql_try(primary, CTL_SQL(may_rename), NULL)) == 0 ||
 		(!has_moved &&
-		 PQntuples(ctl_sql_try(primary,
-							   "SELECT FROM pg_leader_get_servers() WHERE node_id = $1::integer AND name IS NULL",
-							   psprintf("%d", setup->node_id), NULL)) == 0))
+		 PQntuples(ctl_sql_try(primary, CTL_SQL(is_unnamed), psprintf("%d", setup->node_id), NULL)) == 0))
 		return NULL;
 	(void) gethostname(host, HOST_NAME_MAX);
 	name = ctl_members_name_of_host(host);
@@ -69,9 +61,7 @@ static bool
 is_new_name(const CtlSetup *setup, PGconn *connection, const char *name)
 {
 	return name &&
-		PQntuples(ctl_sql_try(connection,
-							  "SELECT FROM pg_leader_get_servers() WHERE node_id = $1::integer AND name = $2",
-							  psprintf("%d", setup->node_id), name, NULL)) == 0;
+		PQntuples(ctl_sql_try(connection, CTL_SQL(has_name), psprintf("%d", setup->node_id), name, NULL)) == 0;
 }
 
 void
@@ -87,7 +77,7 @@ ctl_name_check(const CtlSetup *setup, PGconn *connection)
 	}
 	if (!name)
 		return;
-	if (PQntuples(ctl_sql(connection, MAY_RENAME, NULL)) == 0)
+	if (PQntuples(ctl_sql(connection, CTL_SQL(may_rename), NULL)) == 0)
 		ctl_fail("option --name needs version 0.4 of the extension", NULL,
 				 "On the primary, run ALTER EXTENSION pg_leader UPDATE, and then \"pg_leaderctl init\".");
 	holder = ctl_name_lookup(connection, name);
@@ -109,10 +99,9 @@ store(const CtlSetup *setup, PGconn *primary, bool has_moved)
 
 		if (!name)
 			return NULL;
-		if (!ctl_sql_is(ctl_sql_try(primary, "SELECT " CTL_IS_PRIMARY " FROM pg_leader_status s", NULL), "is_primary"))
+		if (!ctl_sql_is(ctl_sql_try(primary, CTL_SQL(is_primary), NULL), "is_primary"))
 			return "The primary accepts no writes.";
-		if (ctl_sql_try(primary, "SELECT pg_leader_rename_node($1::integer, $2::text)", psprintf("%d", setup->node_id),
-						name, NULL))
+		if (ctl_sql_try(primary, CTL_SQL(rename_node), psprintf("%d", setup->node_id), name, NULL))
 		{
 			if (is_new)
 				ctl_result_mark_changed();
@@ -133,14 +122,13 @@ is_to_leader(PGconn *connection, const PGresult *status)
 	return PQstatus(connection) == CONNECTION_OK &&
 		strcmp(PQhost(connection), ctl_sql_text(status, "leader_host")) == 0 &&
 		strcmp(PQport(connection), ctl_sql_text(status, "leader_port")) == 0 &&
-		ctl_sql_try(connection, "SELECT", NULL);
+		ctl_sql_try(connection, CTL_SQL(ping), NULL);
 }
 
 void
 ctl_name_store(const CtlSetup *setup, PGconn *connection, PGconn *other, bool has_moved)
 {
-	const PGresult *status = ctl_sql_try(connection, "SELECT is_leader, leader_host, leader_port FROM pg_leader_status",
-										 NULL);
+	const PGresult *status = ctl_sql_try(connection, CTL_SQL(leadership), NULL);
 	PGconn	   *primary = ctl_sql_is(status, "is_leader") ? connection : is_to_leader(other, status) ? other : NULL;
 	char	   *error = "There is no primary.";
 

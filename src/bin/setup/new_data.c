@@ -410,9 +410,7 @@ check_room(CtlNewData *data, const CtlPrimary *primary)
 const char *
 ctl_new_data_plan_clone(CtlNewData *data, const CtlLocalOptions *options, const CtlPrimary *primary)
 {
-	const PGresult *rows = ctl_sql(primary->connection,
-								   "SELECT oid, path FROM pg_tablespace, pg_tablespace_location(oid) AS path"
-								   " WHERE path LIKE '/%'", NULL);
+	const PGresult *rows = ctl_sql(primary->connection, CTL_SQL(outer_tablespaces), NULL);
 	const char **given = pg_malloc0(PQntuples(rows) * sizeof(char *));
 	size_t		length = 0;
 	const char *control = ctl_primary_read(primary, CTL_CONTROL_FILE, &length);
@@ -617,9 +615,7 @@ add_tablespaces(CloneRequest *request, const CtlClonePlaces *layout, const CtlPr
 {
 	for (const SimpleStringListCell *oid = layout->tablespaces.head; oid; oid = oid->next->next)
 	{
-		const char *path = ctl_sql_text(ctl_sql(source->connection,
-												"SELECT pg_tablespace_location(oid) AS path FROM pg_tablespace"
-												" WHERE oid = $1::oid", oid->val, NULL), "path");
+		const char *path = ctl_sql_text(ctl_sql(source->connection, CTL_SQL(tablespace_path), oid->val, NULL), "path");
 
 		if (path[0] != '\0')
 			clone_command_add_tablespace(request, atooid(oid->val), path, oid->next->val, oid->next->val);
@@ -687,7 +683,7 @@ copy_primary(const CtlNewData *data, const CtlPrimary *primary, const char *tls)
 
 	if (copy_server(data, primary, tls, &stall))
 		return;
-	if (data->is_unattended && !stall && ctl_sql_try(primary->connection, "SELECT", NULL))
+	if (data->is_unattended && !stall && ctl_sql_try(primary->connection, CTL_SQL(ping), NULL))
 	{
 		int64		failed_us = ctl_clock_now_us();
 		int			pause_s;

@@ -123,9 +123,7 @@ void
 ctl_patroni_check_gone(const CtlLocal *local, PGconn *connection)
 {
 	bool		runs = connection &&
-	PQntuples(ctl_sql(connection,
-					  "SELECT FROM pg_stat_activity WHERE application_name ~ '^Patroni( heartbeat| restapi)?$'",
-					  NULL)) > 0;
+	PQntuples(ctl_sql(connection, CTL_SQL(patroni_sessions), NULL)) > 0;
 
 	for (char **process = ctl_directory_list("/proc"); *process && !runs; process++)
 		runs = isdigit((unsigned char) **process) && is_patroni_of(local, *process);
@@ -149,8 +147,7 @@ ctl_patroni_find_slots(const CtlLocal *local, PGconn *connection)
 
 	if (!dynamic)
 		return NULL;
-	rows = ctl_sql(connection, "SELECT slot_name FROM pg_replication_slots"
-				   " WHERE slot_type = 'physical' AND NOT active AND NOT temporary", NULL);
+	rows = ctl_sql(connection, CTL_SQL(inactive_slots), NULL);
 	for (int row = 0; row < PQntuples(rows); row++)
 	{
 		const char *name = PQgetvalue(rows, row, 0);
@@ -169,7 +166,6 @@ ctl_patroni_drop_slots(PGconn *connection, const char *names)
 	if (!names)
 		return;
 	ctl_say("dropping Patroni's unused replication slots: %s", names);
-	if (!ctl_sql_try(connection, "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots"
-					 " WHERE slot_name::text = ANY (string_to_array($1, ',')) AND NOT active", names, NULL))
+	if (!ctl_sql_try(connection, CTL_SQL(drop_inactive_slots), names, NULL))
 		pg_log_warning("%s", ctl_answer_error(connection));
 }

@@ -301,7 +301,7 @@ ctl_recovery_replay(const CtlSetup *setup)
 	ctl_postmaster_start(&started);
 	await_replay(&started);
 	connection = ctl_superuser_connect(&started);
-	last = ctl_sql_text(ctl_sql(connection, "SELECT pg_last_xact_replay_timestamp() AS last", NULL), "last");
+	last = ctl_sql_text(ctl_sql(connection, CTL_SQL(last_replayed_commit), NULL), "last");
 	ctl_say("the recovery has ended%s%s", last[0] != '\0' ? ", with the transaction of " : "", last);
 	return connection;
 }
@@ -313,13 +313,10 @@ ctl_recovery_replay(const CtlSetup *setup)
 static void
 drop_names(PGconn *connection, int kept)
 {
-	const PGresult *drops = ctl_sql(connection, "SELECT string_agg('DROP ' || option_name, ', ') AS list"
-									" FROM pg_foreign_server, pg_options_to_table(srvoptions)"
-									" WHERE srvname = 'pg_leader' AND option_name ~ '^(node|former)_[0-9]+$'"
-									" AND option_name <> $1", psprintf("node_%d", kept), NULL);
+	const PGresult *drops = ctl_sql(connection, CTL_SQL(stale_names), psprintf("node_%d", kept), NULL);
 
 	if (ctl_sql_text(drops, "list")[0] != '\0')
-		ctl_sql(connection, psprintf("ALTER SERVER pg_leader OPTIONS (%s)", ctl_sql_text(drops, "list")), NULL);
+		ctl_sql(connection, ctl_statement_fill(CTL_SQL(drop_names), ctl_sql_text(drops, "list"), NULL), NULL);
 }
 
 /*
@@ -349,7 +346,7 @@ ctl_recovery_end(const CtlSetup *setup, CtlRecovery *recovery, PGconn *connectio
 	drop_names(connection, recovery->keeps_state ? setup->node_id : -1);
 	renew_shared_settings(setup, recovery);
 	recovery->servers.has_subscriptions =
-		PQntuples(ctl_sql(connection, "SELECT FROM pg_subscription WHERE subenabled", NULL)) > 0;
+		PQntuples(ctl_sql(connection, CTL_SQL(enabled_subscriptions), NULL)) > 0;
 	PQfinish(connection);
 	ctl_postmaster_keep_stopped(local);
 

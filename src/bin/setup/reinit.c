@@ -11,10 +11,8 @@
  */
 #include "postgres_fe.h"
 
-#include "bin/client/extension.h"
 #include "bin/cluster/members.h"
 #include "bin/cluster/verdict.h"
-#include "bin/cluster/view.h"
 #include "bin/lib/clock.h"
 #include "bin/lib/directory.h"
 #include "bin/lib/files.h"
@@ -46,34 +44,10 @@
  */
 #define QUEUE_PATIENCE_US	INT64CONST(300000000)
 
-#define LEADS_QUERY "SELECT " CTL_IS_PROMOTED " FROM pg_leader_status AS s"
-
-#define GRANT_QUERY "SELECT " CTL_IF_MAY_CALL("pg_leader_prepare_restart()", "pg_leader_prepare_restart()", "")
-
-/* A condition for the session by which a node that clones a standby keeps asking whether the primary is there. */
-#define IS_WATCH "application_name = 'pg_leader rejoin' AND query = 'SELECT pg_is_in_recovery()'"
-
-#define PROGRESS_QUERY \
-"SELECT concat(phase, ': ', pg_size_pretty(backup_streamed), ' of ' || pg_size_pretty(backup_total)) AS progress" \
-" FROM pg_stat_progress_basebackup JOIN pg_stat_activity USING (pid)" \
-" WHERE application_name ~ '^pg_leader rejoin' AND client_addr = inet_client_addr()"
-
-#define WATCH_QUERY "SELECT FROM pg_stat_activity WHERE " IS_WATCH " AND client_addr = inet_client_addr()"
-
-/*
- * A query for the primary, whose result keeps changing as long as another node restarts with the primary's
- * permission, or its clone advances.  If neither is the case, the result is empty.
- */
-#define OTHERS_QUERY \
-"SELECT concat((SELECT sum(backup_streamed) FROM pg_stat_progress_basebackup JOIN pg_stat_activity USING (pid)" \
-"  WHERE application_name ~ '^pg_leader rejoin'), (SELECT max(query_start) FROM pg_stat_activity WHERE " IS_WATCH ")" \
-CTL_IF_MAY_CALL("pg_leader_get_findings()", \
-				", (SELECT max(now()) FROM pg_leader_findings WHERE code = 'restart_in_progress')", "") ") AS progress"
-
 /* The state of the wait for another node, which the same command on another host has taken out of service. */
 typedef struct CloneQueue
 {
-	bool		has_others;		/* OTHERS_QUERY has had a result */
+	bool		has_others;		/* CTL_SQL(progress_of_others) has had a result */
 	CtlWait		patience;		/* renewed whenever that result changes */
 	CtlWait		whole;			/* ends at --timeout in any case */
 } CloneQueue;
@@ -99,7 +73,7 @@ refuse_primary(const CtlLocal *local)
 	if (!ctl_postmaster_is_running(local) || ctl_local_is_standby(local))
 		return;
 	own = connect_to_own(local);
-	status = own ? ctl_sql_try(own, LEADS_QUERY, NULL) : NULL;
+	status = own ? ctl_sql_try(own, CTL_SQL(is_promoted), NULL) : NULL;
 	if (!status)
 		ctl_fail("this server has been the primary, and does not tell whether it still is", NULL,
 				 psprintf("If \"pg_leaderctl list\" shows another primary, stop this server, and run the command "
@@ -127,7 +101,7 @@ is_deposed(const CtlLocal *local, const CtlPrimary *primary)
 		return false;
 	connection = ctl_primary_connect(local, primary);
 	leads = connection &&
-		ctl_sql_is(ctl_sql_try(connection, LEADS_QUERY, NULL), "is_promoted");
+		ctl_sql_is(ctl_sql_try(connection, CTL_SQL(is_promoted), NULL), "is_promoted");
 	PQfinish(connection);
 	return !leads;
 }
@@ -167,7 +141,7 @@ static bool
 await_others(const Ctl *ctl, const CtlLocal *local, const CtlPrimary *primary, CloneQueue *queue)
 {
 	PGconn	   *connection = ctl->dry_run ? NULL : ctl_primary_connect(local, primary);
-	PGresult   *rows = connection ? ctl_sql_try(connection, OTHERS_QUERY, NULL) : NULL;
+	PGresult   *rows = connection ? ctl_sql_try(connection, CTL_SQL(progress_of_others), NULL) : NULL;
 	const char *progress = rows ? ctl_sql_text(rows, "progress") : "";
 
 	if (progress[0] != '\0')
@@ -217,7 +191,7 @@ await_grant(const Ctl *ctl, const CtlLocal *local, const CtlPrimary *primary, Cl
 {
 	PGconn	   *own;
 
-	while ((own = connect_to_own(local)) != NULL && !ctl_sql_try(own, GRANT_QUERY, NULL))
+	while ((own = connect_to_own(local)) != NULL && !ctl_sql_try(own, CTL_SQL(permit_restart), NULL))
 	{
 		bool		is_refused = PQstatus(own) == CONNECTION_OK;
 
@@ -285,7 +259,7 @@ plan_request(const CtlLocal *local, const CtlPrimary *primary)
 	if (connection)
 		check_room(local, connection);
 	if (connection && primary->node_id >= 0)
-		ctl_members_take(&cluster, ctl_sql_try(connection, ctl_members_query, NULL));
+		ctl_members_take(&cluster, ctl_sql_try(connection, CTL_SQL(members), NULL));
 	for (int m = 0; m < cluster.member_count; m++)
 	{
 		if (cluster.members[m].node_id != primary->node_id && cluster.members[m].port != 0)
@@ -300,14 +274,14 @@ static void
 report_progress(PGconn *primary)
 {
 	static bool has_named_standby = false;
-	PGresult   *rows = ctl_sql_try(primary, PROGRESS_QUERY, NULL);
+	PGresult   *rows = ctl_sql_try(primary, CTL_SQL(own_clone_progress), NULL);
 
 	if (PQntuples(rows) > 0)
 		ctl_say("%s", ctl_sql_text(rows, "progress"));
 	else if (!has_named_standby)
 	{
 		PQclear(rows);
-		rows = ctl_sql_try(primary, WATCH_QUERY, NULL);
+		rows = ctl_sql_try(primary, CTL_SQL(own_clone_watch), NULL);
 		has_named_standby = PQntuples(rows) > 0;
 		if (has_named_standby)
 			ctl_say("a standby of this zone is copied instead; \"pg_leaderctl list\" shows the progress");
@@ -367,7 +341,7 @@ await_stream(const Ctl *ctl, CtlLocal *local, const CtlPrimary *primary)
 	own = ctl_superuser_connect(local);
 	if (primary && primary->node_id < 0)
 		ctl_say("the primary does not run pg_leader: run \"pg_leaderctl leave\" here to follow it");
-	else if (ctl_sql_try(own, "SELECT server_state FROM pg_leader_status", NULL))
+	else if (ctl_sql_try(own, CTL_SQL(server_state), NULL))
 		ctl_setup_await_peers(ctl_setup_await(&setup, false, "stream from the primary", is_streaming, NULL));
 	PQfinish(own);
 	ctl_say("this node is cloned");

@@ -26,13 +26,13 @@ ctl_room_measure(PGconn *source, CloneRequest *request)
 
 	if (!request->checks_room)
 		return;
-	PQclear(ctl_sql_command(source, psprintf("SET statement_timeout = %d", (int) limit_ms)));
+	PQclear(ctl_sql_command(source, ctl_statement_fill(CTL_SQL(set_time_limit), psprintf("%d", (int) limit_ms), NULL)));
 	ctl_answer_expect_work(true);
-	rows = ctl_sql_try(source, CLONE_SIZES_QUERY, NULL);
+	rows = ctl_sql_try(source, CTL_SQL(clone_sizes), NULL);
 	ctl_answer_expect_work(false);
 	if (rows == NULL)
 		pg_log_warning("could not check whether there is room for the clone: %s", ctl_answer_error(source));
-	PQclear(ctl_sql_command(source, "RESET statement_timeout"));
+	PQclear(ctl_sql_command(source, CTL_SQL(reset_time_limit)));
 	sizes = clone_room_read_sizes(rows);
 	PQclear(rows);
 	clone_room_assess(request, &sizes);

@@ -224,8 +224,7 @@ use_copies(const CtlLocal *local, SimpleStringList *originals, PGconn *connectio
 	ctl_postmaster_reload(local);
 	for (;;)
 	{
-		const PGresult *row = ctl_sql(connection, "SELECT current_setting('" SECRET_SETTING "') AS secret_file,"
-									  " current_setting('primary_conninfo') AS conninfo", NULL);
+		const PGresult *row = ctl_sql(connection, CTL_SQL(secrets_in_use), NULL);
 
 		if ((strcmp(ctl_sql_text(row, "secret_file"), secret_file) == 0 ||
 			 !names_original(local, originals, ctl_sql_text(row, "secret_file"))) &&
@@ -250,8 +249,7 @@ warn_of_exposure(const char *exposure, const char *hint)
 static bool
 can_reload_secret(PGconn *connection)
 {
-	return PQntuples(ctl_sql(connection, "SELECT FROM pg_settings WHERE name = '" SECRET_SETTING "'"
-							 " AND context = 'sighup' AND source <> 'command line'", NULL)) > 0;
+	return PQntuples(ctl_sql(connection, CTL_SQL(can_reload_secret), NULL)) > 0;
 }
 
 void

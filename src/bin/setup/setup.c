@@ -195,7 +195,7 @@ void
 ctl_setup_keep_command_line(const CtlLocal *local, CtlEditor *editor, PGconn *connection)
 {
 	const PGresult *rows = !connection ? NULL :
-	ctl_sql(connection, "SELECT name, current_setting(name) FROM pg_settings WHERE source = 'command line'", NULL);
+	ctl_sql(connection, CTL_SQL(command_line_settings), NULL);
 
 	for (const SimpleStringListCell *cell = local->former_options.head; cell; cell = cell->next)
 	{
@@ -637,9 +637,7 @@ ctl_setup_fill_gaps(const CtlSetup *setup, bool lacks_workers)
 void
 ctl_setup_check_networks(const CtlSetup *setup, PGconn *connection)
 {
-	const PGresult *others = ctl_sql(connection,
-									 "SELECT node_id, address FROM pg_leader_nodes WHERE wanted_role <> 'witness'",
-									 NULL);
+	const PGresult *others = ctl_sql(connection, CTL_SQL(members_with_data), NULL);
 	int			port;
 
 	for (int row = 0; row < PQntuples(others); row++)

@@ -30,14 +30,6 @@
 /* The service file of pg_basebackup's login, if it needs one. */
 #define WORK_SERVICE	WORK_SCRATCH "/service"
 
-#define TABLESPACES_QUERY \
-"SELECT oid, path FROM pg_tablespace, pg_tablespace_location(oid) AS path WHERE path <> ''"
-
-/* An older version of pg_leader lacks these settings, and then their defaults apply. */
-#define SETTINGS_QUERY \
-"SELECT EXISTS (SELECT FROM pg_settings WHERE name = 'pg_leader.clone_check_room' AND setting = 'off') AS is_off," \
-" coalesce((SELECT setting FROM pg_settings WHERE name = 'pg_leader.clone_max_rate'), '0') AS rate"
-
 /*
  * Adds a tablespace of the primary to the request, so that it is written into VOLUME_WORK at this node's location.
  * A tablespace that is new to this node gets a folder of the data directory.
@@ -60,8 +52,8 @@ static CloneRequest
 make_request(const Upgrade *upgrade, const UpgradeMember *primary)
 {
 	const CtlLocal *local = upgrade->local;
-	const PGresult *tablespaces = ctl_sql(primary->connection, TABLESPACES_QUERY, NULL);
-	const PGresult *settings = ctl_sql(upgrade->self->connection, SETTINGS_QUERY, NULL);
+	const PGresult *tablespaces = ctl_sql(primary->connection, CTL_SQL(tablespaces), NULL);
+	const PGresult *settings = ctl_sql(upgrade->self->connection, CTL_SQL(clone_settings), NULL);
 	CloneRequest request = {
 		.source.conninfo = ctl_upgrade_conninfo(upgrade, primary),
 		.source.service_file = ctl_upgrade_path(upgrade, WORK_SERVICE),

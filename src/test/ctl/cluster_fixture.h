@@ -24,7 +24,7 @@
 #include "common/relpath.h"
 #include "host_fixture.h"
 
-#define NODE(id, rest)	"?pg_leader_peers p*<" #id "> => " NODE_ROW(id) rest
+#define NODE(id, rest)	"answer member_by_id(" #id ") with " NODE_ROW(id) rest
 #define NODE_ROW(id)	"node_id=" #id ",address=h" #id ":5433,wanted_role=voter,"
 #define IS_DOWN			"is_leader=f,reachable=f"
 #define IS_UP			"is_leader=f,reachable=t"
@@ -38,8 +38,8 @@
 	"create data/base/1/1259 with text old", "create data/pg_tblspc/", \
 	"create data/pg_wal/00000003.history with text 1\t0/1000\n2\t0/2000\n", "write control file of database 42", \
 	STATE "shut down in recovery", "Latest checkpoint's TimeLineID=3", "Latest checkpoint location=0/2800", \
-	"Latest checkpoint's NextOID=20000", "?messages_received FROM => reachable=t,is_self=t,messages_received=1", \
-	"?pg_leader_add_node => node_id=5", "?name = 'wal_segment_size' => setting=4096"
+	"Latest checkpoint's NextOID=20000", "answer messages_of_member with reachable=t,is_self=t,messages_received=1", \
+	"answer add_node with node_id=5", "answer wal_segment_size with setting=4096"
 #define A_NODE \
 	A_STANDBY, "configure shared_preload_libraries = 'pg_leader'", "configure pg_leader.node_id = 1", \
 	"configure pg_leader.port = 5433", "configure pg_leader.failover = on", \

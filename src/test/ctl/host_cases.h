@@ -169,7 +169,8 @@ is_fulfilled(const char *step, const char *outcome)
 static void
 host_check(const char *name, const char *outcome, const char *expected)
 {
-	const char *wrong = fnmatch(psprintf("%s*", expected), outcome, 0) != 0 ? expected : NULL;
+	const char *wrong = after(outcome, "crashed") || fnmatch(psprintf("%s*", expected), outcome, 0) != 0 ?
+	expected : NULL;
 
 	for (int i = 0; i < step_count && !wrong; i++)
 	{
@@ -210,7 +211,7 @@ has_step(const char *step)
 static void
 check_dry_run(const char *name, CtlExit (*command) (Ctl *ctl))
 {
-	static const char *const harmful[] = {"<stop", "<hold", "<start", "<clone", "_node($", "DROP"};
+	static const char *const harmful[] = {"<stop", "<hold", "<start", "<clone", "<sent "};
 	uint64		before = digest_of(".");
 	const char *outcome;
 

@@ -19,6 +19,7 @@
 
 #include <cmocka.h>
 
+#include "bin/client/statement.h"
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
 #include "bin/server/installation.h"
@@ -207,6 +208,17 @@ create_on_host(const char *path, const char *text)
 		write_bytes(path, text, strlen(text), O_TRUNC);
 }
 
+static void
+check_statement_name(const char *name)
+{
+	for (int i = 0; i < CTL_STATEMENT_COUNT; i++)
+	{
+		if (strcmp(ctl_statements[i].name, name) == 0)
+			return;
+	}
+	fail_msg("statement_list.h has no statement \"%s\"", name);
+}
+
 /* Records a step, and carries it out if it changes the host. */
 static void
 take_step(const char *given)
@@ -243,7 +255,9 @@ take_step(const char *given)
 		damage_byte(up_to(rest, " at byte "), strtoul(behind(rest, " at byte "), NULL, 10));
 	else if ((rest = after(step, "wait ")) != NULL)
 		now_us += strtol(rest, NULL, 10) * INT64CONST(1000000);
-	else if (!isalnum((unsigned char) step[0]) && !after(step, "--") && !strchr("?&", step[0]))
+	else if ((rest = after(step, "answer ")) != NULL || (rest = after(step, "report ")) != NULL)
+		check_statement_name(pnstrdup(rest, strcspn(rest, "( ")));
+	else if (!isalnum((unsigned char) step[0]) && !after(step, "--"))
 		fail_msg("step \"%s\" begins with neither a word nor an option", step);
 	read_faults_paused--;
 }

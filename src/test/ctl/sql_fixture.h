@@ -3,10 +3,16 @@
  * sql_fixture.h
  *		Stand-ins for connections to servers, and for their answers.
  *
- * A connection is its name, which precedes each statement.  The parameters follow it.  These steps apply:
+ * A statement is known by its name in bin/client/statement_list.h, and its text is never looked at.  These steps apply:
  *
- *	?PATTERN => ROWS	answers the statements that match, with rows such as "a=1,b=2|a=3,b=4"
- *	&EVENT=PATTERN		reports the event before a statement that matches is answered
+ *	answer CALL with ROWS	where ROWS is "no rows", "a row", "an error", or has the form "a=1,b=2|a=3,b=4"
+ *	report CALL as EVENT	reports the event before the call is answered
+ *
+ * A CALL is NAME[(ARGUMENTS)][ on CONNECTION], as in "member_by_id(2) on primary".  ARGUMENTS is a pattern.  The
+ * connection is "primary", a host, "own" for the local server, or "own DATABASE" if the command names the database.
+ *
+ * A change is printed as <sent NAME(ARGUMENTS) on CONNECTION>, and succeeds unless a step says otherwise.  Any other
+ * statement needs an answer, from a step or from usual_answers.  One without an answer or a name fails the test.
  *
  *-------------------------------------------------------------------------
  */
@@ -100,29 +106,162 @@ make_rows(const char *text)
 	return rows;
 }
 
-/* A statement without an answer has no rows.  One whose answer is "error" fails. */
-static PGresult *
-answer(PGconn *connection, const char *statement, va_list parameters)
-{
-	const char *text = psprintf("%s: %s", (const char *) connection, statement);
+/* The answers that hold unless a step gives another. */
+static const char *const usual_answers[] = {
+	"any_finding with no rows",
+	"any_member with no rows",
+	"clone_rate with rate=0",
+	"clone_settings with is_off=f,rate=0",
+	"clone_sizes with no rows",
+	"command_line_settings with no rows",
+	"commit_locally with no rows",
+	"config_file with no rows",
+	"databases with no rows",
+	"enabled_subscriptions with no rows",
+	"has_extension with no rows",
+	"hide_notices with no rows",
+	"is_leader with is_leader=f",
+	"is_member with no rows",
+	"is_primary with is_primary=f",
+	"is_promoted with no rows",
+	"is_standby with is_standby=f",
+	"is_synchronized_slot with no rows",
+	"known_leader with leader_id=,node_count=0",
+	"last_replayed_commit with last=",
+	"leader_address with no rows",
+	"may_rename with no rows",
+	"member_at_address with no rows",
+	"member_by_id with no rows",
+	"members with no rows",
+	"members_with_data with no rows",
+	"needs_of_joins with no rows",
+	"next_node_id with id=5",
+	"nodes_are_restored with no rows",
+	"other_addresses with no rows",
+	"outer_tablespaces with no rows",
+	"own_member with no rows",
+	"own_peer with no rows",
+	"own_standing with no rows",
+	"patroni_sessions with no rows",
+	"permit_restart with a row",
+	"ping with a row",
+	"progress_of_others with progress=",
+	"read_file with bytes=",
+	"remaining_slots with names=,fail_over=",
+	"replaying_standbys with no rows",
+	"reset_time_limit with no rows",
+	"restore_state with no rows",
+	"room_check_is_off with is_off=f",
+	"server_state with no rows",
+	"set_time_limit with no rows",
+	"shared_settings with no rows",
+	"show_notices with no rows",
+	"stale_names with list=",
+	"start_replication with no rows",
+	"synchronous_standbys with no rows",
+	"try_force with a row",
+	"unlogged_relation with no rows",
+	"user_objects with no rows"
+};
 
-	for (const char *parameter; (parameter = va_arg(parameters, const char *)) != NULL;)
-		text = psprintf("%s <%s>", text, parameter);
-	if (strstr(statement, "_node(") || after(statement, "DROP"))
-		event(text);
+typedef struct SqlCall
+{
+	const CtlStatement *statement;
+	const char *arguments;		/* separated by ", " */
+	const char *connection;
+} SqlCall;
+
+/* The last result of ctl_statement_fill(), and what it stands for. */
+static char *filled_text;
+static SqlCall filled_call;
+
+/* Makes the outcome "crashed", which no case can expect. */
+static void
+reject_statement(const char *problem, const char *statement)
+{
+	printf("this statement has %s: %s\n", problem, statement);
+	fflush(stdout);
+	abort();
+}
+
+/* The address of the text identifies a statement. */
+static SqlCall
+identify_call(const char *text, va_list arguments)
+{
+	SqlCall		call = {.arguments = ""};
+	const char *separator = "";
+
+	if (text == filled_text)
+		return filled_call;
+	for (int i = 0; i < CTL_STATEMENT_COUNT; i++)
+	{
+		if (ctl_statements[i].text != text)
+			continue;
+		if (call.statement)
+			reject_statement("two names in statement_list.h", text);
+		call.statement = &ctl_statements[i];
+	}
+	if (!call.statement)
+		reject_statement("no name in statement_list.h", text);
+	for (const char *argument; (argument = va_arg(arguments, const char *)) != NULL; separator = ", ")
+		call.arguments = psprintf("%s%s%s", call.arguments, separator, argument);
+	return call;
+}
+
+char *
+ctl_statement_fill(const char *text,...)
+{
+	va_list		arguments;
+
+	va_start(arguments, text);
+	filled_call = identify_call(text, arguments);
+	va_end(arguments);
+	return filled_text = pg_strdup(text);
+}
+
+/* If "step", which may be NULL, has this call in front of "word", returns what follows that.  Otherwise NULL. */
+static const char *
+match_call(const SqlCall *call, const char *step, const char *word)
+{
+	const char *rest = step ? after(up_to(step, word), call->statement->name) : NULL;
+	const char *arguments = rest ? up_to(rest, " on ") : NULL;
+
+	if (!rest || (arguments[0] != '\0' && fnmatch(arguments, psprintf("(%s)", call->arguments), 0) != 0))
+		return NULL;
+	if (strstr(rest, " on ") && strcmp(behind(rest, " on "), call->connection) != 0)
+		return NULL;
+	return behind(step, word);
+}
+
+/* Returns the rows of a statement, or NULL for an error. */
+static PGresult *
+answer(PGconn *connection, const char *text, va_list arguments)
+{
+	SqlCall		call = identify_call(text, arguments);
+	const char *rows = NULL;
+	const char *description;
+
+	call.connection = connection ? (const char *) connection : "no connection";
+	description = psprintf("%s(%s) on %s", call.statement->name, call.arguments, call.connection);
+	if (call.statement->is_change)
+		event(psprintf("sent %s", description));
 	for (int i = 0; i < step_count; i++)
 	{
-		if (steps[i][0] == '&' && fnmatch(psprintf("*%s*", strchr(steps[i], '=') + 1), text, 0) == 0)
-			event(pnstrdup(steps[i] + 1, strcspn(steps[i] + 1, "=")));
-	}
-	for (int i = step_count - 1; i >= 0; i--)
-	{
-		const char *arrow = steps[i][0] == '?' ? strstr(steps[i], " =>") : NULL;
+		const char *name = match_call(&call, after(steps[i], "report "), " as ");
 
-		if (arrow && fnmatch(psprintf("*%s*", pnstrdup(steps[i] + 1, arrow - steps[i] - 1)), text, 0) == 0)
-			return strcmp(arrow, " => error") == 0 ? NULL : make_rows(arrow + 3 + (arrow[3] == ' '));
+		if (name)
+			event(name);
 	}
-	return make_rows("");
+	for (int i = step_count - 1; i >= 0 && !rows; i--)
+		rows = match_call(&call, after(steps[i], "answer "), " with ");
+	for (int i = 0; i < lengthof(usual_answers) && !rows; i++)
+		rows = match_call(&call, usual_answers[i], " with ");
+	if (!rows && !call.statement->is_change)
+		reject_statement("no answer", description);
+
+	if (!rows || strcmp(rows, "no rows") == 0)
+		return make_rows("");
+	return strcmp(rows, "an error") == 0 ? NULL : make_rows(strcmp(rows, "a row") == 0 ? "row=" : rows);
 }
 
 PGresult *
@@ -156,8 +295,11 @@ ctl_sql_command(PGconn *connection, const char *command)
 {
 	PGresult   *rows = ctl_sql_try(connection, command, NULL);
 
-	return !rows ? PQmakeEmptyPGresult(NULL, PGRES_FATAL_ERROR) :
-		after(command, "START_REPLICATION") ? PQmakeEmptyPGresult(NULL, PGRES_COPY_BOTH) : rows;
+	if (!rows)
+		return PQmakeEmptyPGresult(NULL, PGRES_FATAL_ERROR);
+	if (command == filled_text && filled_call.statement->text == CTL_SQL(start_replication))
+		return PQmakeEmptyPGresult(NULL, PGRES_COPY_BOTH);
+	return rows;
 }
 
 int64

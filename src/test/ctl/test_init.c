@@ -19,10 +19,10 @@
 
 /* The server is node 1.  It hears node 2, but not node 0. */
 #define BESIDE_OTHERS \
-	"configure port = 5432", "?node_id, timeline, lsn FROM => node_id=1,timeline=3,lsn=0/1", \
-	"?host, reachable FROM => node_id=0,host=h0,reachable=f|node_id=2,host=h2,reachable=t", \
-	"?WHERE reachable AND NOT is_self UNION ALL => node_id=2,host=h2|node_id=1,host=", \
-	"?h0: *node_id >= 0 => node_id=0", "?h2: *node_id >= 0 => node_id=2"
+	"configure port = 5432", "answer wal_position with node_id=1,timeline=3,lsn=0/1", \
+	"answer other_peers with node_id=0,host=h0,reachable=f|node_id=2,host=h2,reachable=t", \
+	"answer reached_nodes with node_id=2,host=h2|node_id=1,host=", \
+	"answer node_id on h0 with node_id=0", "answer node_id on h2 with node_id=2"
 
 static const char *const node[] = {A_NODE, RUNNING, BESIDE_OTHERS, NULL};
 
@@ -81,16 +81,16 @@ test_force_needs_all_running_servers_in_reach(void **state)
 		CASE("the check tells which nodes are silent, and which have to join again",
 			 "done: *node 0 at h0 is silent*node 2 at h2 runs*join again"),
 		CASE("restored nodes are said to follow by themselves",
-			 "done: *node 2 at h2 runs*will follow", "?code = 'nodes_restored' => row="),
+			 "done: *node 2 at h2 runs*will follow", "answer nodes_are_restored with a row"),
 		CASE("the server's own refusal of a force counts",
-			 "refused: *the server refuses", "?pg_leader_init(NULL => error"),
+			 "refused: *the server refuses", "answer try_force with an error"),
 		CASE("a cluster with a leader needs no force",
-			 "refused: *has a leader*needs no force", "?pg_leader_init(NULL => error",
+			 "refused: *has a leader*needs no force", "answer try_force with an error",
 			 "constraint=" REFUSAL_HAS_LEADER),
 		CASE("an extension that does not know the check is reported as older",
-			 "refused: *older version", "?pg_leader_init(NULL => error", "sqlstate=22023"),
+			 "refused: *older version", "answer try_force with an error", "sqlstate=22023"),
 		CASE("a leader that is elected during the check prevents the force",
-			 "refused: *has a leader", "&peers=host, reachable FROM", "at peers: ?SELECT is_leader => is_leader=t"),
+			 "refused: *has a leader", "report other_peers as peers", "at peers: answer is_leader with is_leader=t"),
 		CASE("a running node that this one does not hear prevents the force",
 			 UNREACHED("h0"), "h0=running"),
 		CASE("--yes does not override a running node that is not heard",
@@ -100,7 +100,7 @@ test_force_needs_all_running_servers_in_reach(void **state)
 		CASE("a server that refuses the login, and is not heard, prevents the force",
 			 UNREACHED("h0"), "h0=refusing"),
 		CASE("a running server that is no node does not prevent the force",
-			 "done: ", "h0=running", "?h0: *node_id >= 0 =>"),
+			 "done: ", "h0=running", "answer node_id on h0 with no rows"),
 		CASE("a node that is heard may be running",
 			 "done: ", "listed=h2:5432", "h2=running"),
 		CASE("a node that is heard may be starting",
@@ -113,7 +113,7 @@ test_force_needs_all_running_servers_in_reach(void **state)
 		CASE("a server of the join file that is down does not prevent the force",
 			 "done: ", "listed=h3:5432"),
 		CASE("a running node that only the join file names prevents the force",
-			 UNREACHED("h3"), "listed=h3:5432", "h3=running", "?h3: *node_id >= 0 => node_id=3"),
+			 UNREACHED("h3"), "listed=h3:5432", "h3=running", "answer node_id on h3 with node_id=3"),
 
 		/* A short --timeout never makes a server count as silent. */
 		CASE("a timeout below five seconds is too short to call a server silent",
@@ -134,7 +134,7 @@ test_force_needs_all_running_servers_in_reach(void **state)
 		CASE("this server's own entry is passed over",
 			 "done: ", "listed=h1:5432", "h1=starting"),
 		CASE("an entry that answers with this node's ID is this server",
-			 "done: ", "listed=h3:5432", "h3=running", "?h3: *node_id >= 0 => node_id=1"),
+			 "done: ", "listed=h3:5432", "h3=running", "answer node_id on h3 with node_id=1"),
 		CASE("a refused login at a local address and this port is this server's",
 			 "done: ", "listed=h1:5432", "h1=refusing", "own host=h3"),
 		CASE("a server at another port of this host is another server",
@@ -154,16 +154,17 @@ test_force_needs_all_running_servers_in_reach(void **state)
  */
 
 #define RESTORED(newest, rest) \
-	"?AS needs_force => needs_force=t,has_leader=f,is_forcing=f,is_unadmitted=f,cluster_id=7,newest=" newest "," rest
+	"answer restore_state with needs_force=t,has_leader=f,is_forcing=f,is_unadmitted=f,cluster_id=7,newest=" newest \
+	"," rest
 #define SETTLED(has_leader, is_forcing, is_unadmitted, cluster) \
-	"?AS needs_force => needs_force=f,newest=,has_leader=" has_leader ",is_forcing=" is_forcing \
+	"answer restore_state with needs_force=f,newest=,has_leader=" has_leader ",is_forcing=" is_forcing \
 	",is_unadmitted=" is_unadmitted ",cluster_id=" cluster "," ALL_HEARD
 #define ALL_HEARD		"is_young=f,silent=,hears_others=t"
 #define NEW_CLUSTER		SETTLED("t", "f", "f", "8")
 #define PROGRESS(leader, pending) \
-	"?AS pending => leader_id=" leader ",leader_host=h2,leader_port=5432,note=,pending=" pending
+	"answer restore_progress with leader_id=" leader ",leader_host=h2,leader_port=5432,note=,pending=" pending
 #define MARKER			"node/restoring"
-#define REFUSES			"?own: *init(NULL => error"
+#define REFUSES			"answer try_force on own with an error"
 #define NO_FORCE		"expect no output <force"
 #define ONLY_THIS_NODE	"done: only this node"
 
@@ -176,11 +177,11 @@ force_restored(Ctl *ctl)
 }
 
 static const char *const restored[] = {
-	"--yes", "h2=running", RESTORED("2", ALL_HEARD), PROGRESS("2", ""), "?h2: *AS is_primary FROM => is_primary=t",
-	"?host, port FROM => host=h1,port=5433", "?get_servers() WHERE*<2> => host=h2,port=5432,cluster_id=7",
-	"?SELECT address*<1> => address=h1:5433", "?SELECT address*<2> => address=h2:5433",
-	"?h2: *cluster_id = $2*p.reachable AND code = 'nodes_restored' <2> <7> <1> => may_force=t",
-	"&force here=own: *init($1*<h1:5433>", "&force there=h2: *init($1*<h2:5433>", "&force=init($1", NULL
+	"--yes", "h2=running", RESTORED("2", ALL_HEARD), PROGRESS("2", ""), "answer is_primary on h2 with is_primary=t",
+	"answer own_peer with host=h1,port=5433", "answer server_by_id(2) with host=h2,port=5432,cluster_id=7",
+	"answer member_address(1) with address=h1:5433", "answer member_address(2) with address=h2:5433",
+	"answer awaits_force(2, 7, 1) on h2 with may_force=t", "report create_cluster(h1:5433, t) on own as force here",
+	"report create_cluster(h2:5433, t) on h2 as force there", "report create_cluster as force", NULL
 };
 
 static void
@@ -198,15 +199,15 @@ test_node_with_the_newest_data_is_forced(void **state)
 		CASE("no other node is forced in place of the newest, if that is down",
 			 "refused: *could not connect to node 2", "h2=down"),
 		CASE("the newest node is not forced unless it hears this one",
-			 "refused: *cannot force node 2*does not hear", "?AS may_force =>"),
+			 "refused: *cannot force node 2*does not hear", "answer awaits_force with no rows"),
 		CASE("the newest node is not forced without the privilege for that",
-			 "refused: *cannot force node 2*from here", "?AS may_force => may_force=f"),
+			 "refused: *cannot force node 2*from here", "answer awaits_force with may_force=f"),
 		CASE("the newest node's own refusal counts",
-			 "refused: *the server refuses", "?h2: *init(NULL => error"),
+			 "refused: *the server refuses", "answer try_force on h2 with an error"),
 		CASE("a running node that is not heard prevents the force",
 			 UNREACHED("h0"), "h0=running"),
 		CASE("a failed force leaves its marker for the next run",
-			 "failed: *could not create the cluster", "?init($1 => error", "expect file " MARKER),
+			 "failed: *could not create the cluster", "answer create_cluster with an error", "expect file " MARKER),
 
 		/* The nodes have not compared their data yet. */
 		CASE("shortly after the start, a silent node is awaited",
@@ -220,14 +221,15 @@ test_node_with_the_newest_data_is_forced(void **state)
 		CASE("if the newest node never becomes known, the server's refusal is shown",
 			 "refused: *the server refuses", RESTORED("", ALL_HEARD), REFUSES),
 		CASE("nodes that turn out to be restored during the check are treated so",
-			 "done: *<force there>", SETTLED("f", "f", "f", "7"), "&listen=own: *init(NULL",
+			 "done: *<force there>", SETTLED("f", "f", "f", "7"), "report try_force on own as listen",
 			 "at listen: " RESTORED("2", ALL_HEARD)),
 
 		/* A command on another host is faster. */
 		CASE("a refusal does not matter if the new cluster appears after it",
-			 "done: *node 2 is the primary", "?h2: *init(NULL => error", "at pause: " NEW_CLUSTER, NO_FORCE),
+			 "done: *node 2 is the primary", "answer try_force on h2 with an error", "at pause: " NEW_CLUSTER,
+			 NO_FORCE),
 		CASE("a failed force does not matter if the new cluster exists by then",
-			 "done: *node 2 is the primary", "?init($1 => error", "at force: " NEW_CLUSTER),
+			 "done: *node 2 is the primary", "answer create_cluster with an error", "at force: " NEW_CLUSTER),
 
 		/* Each wait ends at --timeout. */
 		CASE("the wait for another node's force ends",
@@ -236,15 +238,17 @@ test_node_with_the_newest_data_is_forced(void **state)
 			 "refused: *waited 3.0 s for all nodes to replay their WAL", "--timeout=3", RESTORED("", ALL_HEARD),
 			 REFUSES),
 		CASE("the wait for the newest node to hear this one ends",
-			 "refused: *waited 3.0 s for node 2 to hear from this node", "--timeout=3", "?AS may_force =>"),
+			 "refused: *waited 3.0 s for node 2 to hear from this node", "--timeout=3",
+			 "answer awaits_force with no rows"),
 		CASE("the wait for writes ends with a failure",
-			 "failed: *waited 3.0 s for the new cluster to accept writes", "--timeout=3", "?AS is_primary FROM =>"),
+			 "failed: *waited 3.0 s for the new cluster to accept writes", "--timeout=3",
+			 "answer is_primary with no rows"),
 		CASE("the wait for the other nodes ends without a failure",
 			 "done: *waited 3.0 s for the other nodes to follow", "--timeout=3", PROGRESS("2", "node 0")),
 
 		/* The command succeeds only with a primary. */
 		CASE("a leader that is not promoted is a failure, and the marker stays",
-			 "failed: *accepts no writes yet", "?AS is_primary FROM => is_primary=f", "expect file " MARKER),
+			 "failed: *accepts no writes yet", "answer is_primary with is_primary=f", "expect file " MARKER),
 		CASE("a new cluster without a leader is a failure",
 			 "failed: *accepts no writes yet", PROGRESS("", "")),
 		CASE("a node that still lacks its role is only reported",
@@ -265,7 +269,7 @@ test_force_of_restored_nodes_has_to_apply(void **state)
 		CASE("a witness has the node with the newest data forced",
 			 "done: *<force there>", "configure pg_leader.failover = off", "configure pg_leader.witness = on"),
 		CASE("a node whose extension has no findings is forced alone",
-			 ONLY_THIS_NODE, "?own: SELECT FROM pg_leader_findings => error"),
+			 ONLY_THIS_NODE, "answer any_finding on own with an error"),
 		CASE("a node that hears no other is forced alone",
 			 ONLY_THIS_NODE, RESTORED("1", "is_young=f,silent=node 0,hears_others=f")),
 		CASE("an ordinary leader is not taken for the result of a force",
@@ -316,7 +320,7 @@ test_force_of_restored_nodes_has_to_apply(void **state)
 		CASE("a node that is admitted does not wait for another's force",
 			 ONLY_THIS_NODE, SETTLED("f", "t", "f", "7"), "expect no output waiting for another"),
 		CASE("a failed query is not taken to mean that nothing was restored",
-			 "refused: *could not ask the local server", "?AS needs_force => error")
+			 "refused: *could not ask the local server", "answer restore_state with an error")
 	};
 
 	RUN_CASES(force_restored, node, restored, cases);
@@ -328,9 +332,11 @@ test_force_of_restored_nodes_has_to_apply(void **state)
  */
 
 #define SELF(address, is_lost, is_alone) \
-	"?AS is_lost => address=" address ",is_primary=f,leader_host=,leader_port=,is_lost=" is_lost ",is_alone=" is_alone
+	"answer own_standing with address=" address ",is_primary=f,leader_host=,leader_port=,is_lost=" is_lost \
+	",is_alone=" is_alone
 #define NO_LEADER		",leader_host=,leader_port="
-#define ROLE(nodes, is_lacking) "?AS lacks_role => membership_version=1,node_count=" nodes ",lacks_role=" is_lacking
+#define ROLE(nodes, is_lacking) \
+	"answer needs_of_joins with membership_version=1,node_count=" nodes ",lacks_role=" is_lacking
 #define CONFIGURED		"configure shared_preload_libraries = 'pg_leader'", "configure pg_leader.node_id = 0"
 #define FIRST_NODE		"done: *as the first node"
 
@@ -350,7 +356,7 @@ test_server_has_to_be_new_to_clusters(void **state)
 {
 	static const char *const plain[] = {
 		A_STANDBY, "remove data/standby.signal", "--dry-run",
-		"?FROM pg_database WHERE datallowconn => datname=a|datname=b", NULL
+		"answer databases with datname=a|datname=b", NULL
 	};
 	static const Case cases[] = {
 		CASE("a plain primary becomes the first node",
@@ -394,9 +400,9 @@ test_server_has_to_be_new_to_clusters(void **state)
 		CASE("a host with a join file and no database creates no empty cluster",
 			 "refused: *this host has been part*holds no database", "create node/" NODE_JOIN_FILE, "remove data"),
 		CASE("a server that Patroni manages is refused despite --force",
-			 "refused: *Patroni still manages", RUNNING, "?'^Patroni => row=", "--force"),
+			 "refused: *Patroni still manages", RUNNING, "answer patroni_sessions with a row", "--force"),
 		CASE("a server that Patroni manages is refused",
-			 "refused: *Patroni still manages", RUNNING, "?'^Patroni => row="),
+			 "refused: *Patroni still manages", RUNNING, "answer patroni_sessions with a row"),
 
 		/* A cluster still sends to the host, or something else does. */
 		CASE("a host to which a node sends is told to join",
@@ -437,11 +443,11 @@ test_server_has_to_be_new_to_clusters(void **state)
 		CASE("a running server without unlogged tables is accepted",
 			 FIRST_NODE, RUNNING),
 		CASE("each database of a running server is asked for unlogged tables",
-			 "refused: *\"b\" has unlogged relations", RUNNING, "?own b: *relpersistence = 'u' => name=t"),
+			 "refused: *\"b\" has unlogged relations", RUNNING, "answer unlogged_relation on own b with name=t"),
 		CASE("--discard-unlogged accepts the unlogged tables of a running server",
-			 FIRST_NODE, RUNNING, "?own b: *relpersistence = 'u' => name=t", "--discard-unlogged"),
+			 FIRST_NODE, RUNNING, "answer unlogged_relation on own b with name=t", "--discard-unlogged"),
 		CASE("--force does not discard a running server's unlogged tables or sequences",
-			 "refused: *\"a\" has unlogged", RUNNING, "?own a: *'u' AND relkind IN ('r', 'S') => name=t", "--force"),
+			 "refused: *\"a\" has unlogged", RUNNING, "answer unlogged_relation on own a with name=t", "--force"),
 		CASE("a database that cannot be asked is not taken to have no unlogged tables",
 			 "refused: *could not check database", RUNNING, "login fails"),
 		CASE("a member list is found in the configured state directory",
@@ -482,7 +488,8 @@ static void
 test_first_node_begins_without_an_old_vote(void **state)
 {
 	static const char *const plain[] = {
-		A_STANDBY, "remove data/standby.signal", RUNNING, "&creation=init($1", "&drop=pg_drop_replication_slot", NULL
+		A_STANDBY, "remove data/standby.signal", RUNNING, "report create_cluster as creation",
+		"report drop_inactive_slots as drop", NULL
 	};
 	static const Case cases[] = {
 		CASE("the cluster is created after a restart",
@@ -498,34 +505,37 @@ test_first_node_begins_without_an_old_vote(void **state)
 		CASE("a server that would not start is not stopped",
 			 "refused: *would not start", "trial fails", "expect no output <stop"),
 		CASE("without --force, the server is not asked to force",
-			 "done: *<plain>", "&plain=pg_leader_init($1*<f>"),
+			 "done: *<plain>", "report create_cluster(*, f) as plain"),
 		CASE("an existing extension is prepared before the stop, and is not dropped",
-			 "done: *DROP*<stop", "?extname = 'pg_leader' => row=", "expect no output DROP EXTENSION"),
+			 "done: *<sent drop_shared_config*<stop", "answer has_extension with a row",
+			 "expect no output <sent drop_extension"),
 		CASE("a failed start keeps an extension that existed before",
-			 "refused: *could not start", "?extname = 'pg_leader' => row=", "start fails",
-			 "expect no output DROP EXTENSION"),
+			 "refused: *could not start", "answer has_extension with a row", "start fails",
+			 "expect no output <sent drop_extension"),
 		CASE("a failed start drops the new extension, and leaves the server running",
-			 "refused: *could not start*DROP EXTENSION", "start fails", "expect file data/postmaster.pid"),
+			 "refused: *could not start*<sent drop_extension", "start fails", "expect file data/postmaster.pid"),
 		CASE("a force drops nothing of an existing extension",
-			 "done: ", "?extname = 'pg_leader' => row=", "--force", "--yes", "expect no output DROP"),
+			 "done: ", "answer has_extension with a row", "--force", "--yes", "expect no output <sent drop_"),
 		CASE("no extension is created on a server in recovery",
-			 "done: ", "?AS is_standby => is_standby=t", "&extension=CREATE EXTENSION", "expect no output <extension"),
+			 "done: ", "answer is_standby with is_standby=t", "report create_extension as extension",
+			 "expect no output <extension"),
 		CASE("a stopped server is first started as a plain one",
 			 "done: <trial>*<start*as a plain server*<stop*<start*<creation", STOPPED),
 		CASE("a stopped server is asked for unlogged tables once it runs",
-			 "refused: *unlogged relations", STOPPED, "?datallowconn => datname=a", "?relpersistence => name=t"),
+			 "refused: *unlogged relations", STOPPED, "answer databases with datname=a",
+			 "answer unlogged_relation with name=t"),
 		CASE("a cluster that has members already is not created again",
-			 "done: ", "?SELECT FROM pg_leader_nodes => row=", "expect no output <creation"),
+			 "done: ", "answer any_member with a row", "expect no output <creation"),
 		CASE("a failed creation is undone, along with the server's signal file",
-			 "refused: *could not create the cluster", "?init($1 => error", "at start: create data/standby.signal"),
+			 "refused: *could not create the cluster", "answer create_cluster with an error",
+			 "at start: create data/standby.signal"),
 		CASE("Patroni's slots are dropped after the creation",
-			 "done: *<creation*<drop", "create data/patroni.dynamic.json",
-			 "?NOT active AND NOT temporary => slot_name=pg1"),
+			 "done: *<creation*<drop", "create data/patroni.dynamic.json", "answer inactive_slots with slot_name=pg1"),
 		CASE("Patroni's slots stay if the start fails",
 			 "refused: *could not start", "create data/patroni.dynamic.json",
-			 "?NOT active AND NOT temporary => slot_name=pg1", "start fails", "expect no output <drop"),
+			 "answer inactive_slots with slot_name=pg1", "start fails", "expect no output <drop"),
 		CASE("a connection that is lost during the creation is no failure",
-			 "done: *<creation", "?init($1 => error", "at creation: own is lost")
+			 "done: *<creation", "answer create_cluster with an error", "at creation: own is lost")
 	};
 
 	RUN_CASES(ctl_commands_init, plain, NULL, cases);
@@ -535,17 +545,18 @@ static void
 test_node_is_forced_only_after_the_checks(void **state)
 {
 	static const char *const set_up[] = {
-		"?AS is_there => is_there=t", SELF("h1:5433", "f", "f"), "&force=init($1*<t>", "&creation=init($1", NULL
+		"answer has_recent_extension with is_there=t", SELF("h1:5433", "f", "f"),
+		"report create_cluster(*, t) as force", "report create_cluster as creation", NULL
 	};
 	static const Case cases[] = {
 		CASE("a repeated init creates nothing, and keeps the state",
 			 "done: ", "expect no output <creation", "expect file node/state/state"),
 		CASE("a repeated init keeps the password that other nodes use",
-			 "done: *<role>", "?AS is_primary FROM => is_primary=t", ROLE("3", "f")),
+			 "done: *<role>", "answer is_primary with is_primary=t", ROLE("3", "f")),
 		CASE("a missing role is created with its password",
-			 "done: *<password>", "?AS is_primary FROM => is_primary=t", ROLE("3", "t")),
+			 "done: *<password>", "answer is_primary with is_primary=t", ROLE("3", "t")),
 		CASE("the only node sets the password again",
-			 "done: *<password>", "?AS is_primary FROM => is_primary=t", ROLE("1", "f")),
+			 "done: *<password>", "answer is_primary with is_primary=t", ROLE("1", "f")),
 		CASE("an interrupted major upgrade is refused",
 			 "refused: *major upgrade*upgrade --undo", UPGRADING, "remove data/global", STOPPED),
 		CASE("an interrupted major upgrade is refused despite --force",
@@ -558,7 +569,7 @@ test_node_is_forced_only_after_the_checks(void **state)
 		CASE("a node without failover is refused as a witness",
 			 "refused: *is a witness", "configure pg_leader.failover = off"),
 		CASE("a node with too old an extension is refused",
-			 "refused: *lacks version", "?AS is_there => is_there=f"),
+			 "refused: *lacks version", "answer has_recent_extension with is_there=f"),
 		CASE("a node that does not know its own address has lost its state",
 			 "refused: *has lost its state", SELF("", "f", "f")),
 		CASE("a node that reports the loss of its state is refused",
@@ -582,7 +593,8 @@ test_node_is_forced_only_after_the_checks(void **state)
 		CASE("the only node can do without its join file",
 			 "done: ", "no password", SELF("h1:5433", "f", "t")),
 		CASE("the primary can do without its join file",
-			 "done: ", "no password", "?AS is_lost => address=h1:5433,is_primary=t,is_lost=f,is_alone=f" NO_LEADER)
+			 "done: ", "no password",
+			 "answer own_standing with address=h1:5433,is_primary=t,is_lost=f,is_alone=f" NO_LEADER)
 	};
 
 	RUN_CASES(ctl_commands_init, node, set_up, cases);
@@ -603,7 +615,8 @@ static void
 test_backup_does_not_harm_its_cluster(void **state)
 {
 	static const char *const backup[] = {
-		A_NODE, "--force", "create data/recovery.signal", "create data/pg_logical/", "&creation=init($1", NULL
+		A_NODE, "--force", "create data/recovery.signal", "create data/pg_logical/",
+		"report create_cluster as creation", NULL
 	};
 	static const char *const copy[] = {
 		A_STANDBY, "--force", "--dry-run", "create data/" SERVER_LIST_FILE " with text h0 5433 5432\n",

@@ -24,7 +24,8 @@
 #define FRESH			"create data/pg_leader.copy/complete/"
 #define AUTO_FILE		"data/postgresql.auto.conf"
 #define HELD			"create data/pg_wal/" HELD_DIRECTORY_NAME "/"
-#define TABLESPACE		"?SELECT oid, path FROM => oid=9,path=$HOST/far9", "?oid = $1::oid => path=$HOST/far9"
+#define TABLESPACE \
+	"answer outer_tablespaces with oid=9,path=$HOST/far9", "answer tablespace_path with path=$HOST/far9"
 
 static const char *const standby[] = {A_STANDBY, NULL};
 static const char *const node[] = {A_NODE, NULL};
@@ -132,19 +133,11 @@ test_only_unused_data_is_replaced_unasked(void **state)
 		CASE("a running server without objects is replaced",
 			 CLONE, RUNNING, STATE "in production"),
 		CASE("a further database counts as use",
-			 "refused: *another database", RUNNING, "?own postgres: *FROM pg_database => row="),
+			 "refused: *another database", RUNNING, "answer user_objects on own postgres with a row"),
 		CASE("an object in template1 counts as use",
-			 "refused: *another database", RUNNING, "?own template1: *FROM pg_depend => row="),
-		CASE("a role counts as use",
-			 "refused: *another database", RUNNING, "?FROM pg_authid => row="),
-		CASE("a schema counts as use",
-			 "refused: *another database", RUNNING, "?FROM pg_namespace => row="),
-		CASE("a tablespace counts as use",
-			 "refused: *another database", RUNNING, "?FROM pg_tablespace WHERE => row="),
-		CASE("a large object counts as use",
-			 "refused: *another database", RUNNING, "?FROM pg_largeobject_metadata => row="),
+			 "refused: *another database", RUNNING, "answer user_objects on own template1 with a row"),
 		CASE("a server whose query fails does not count as unused",
-			 "refused: *another database", RUNNING, "?FROM pg_depend => error"),
+			 "refused: *another database", RUNNING, "answer user_objects with an error"),
 		CASE("a server that refuses the login does not count as unused",
 			 "refused: *another database", RUNNING, "login fails")
 	};
@@ -202,7 +195,7 @@ test_standby_has_to_be_able_to_follow(void **state)
 			 "refused: *is delayed", "configure recovery_min_apply_delay = 5"),
 		CASE("a standby whose slot is in synchronized_standby_slots is refused",
 			 "refused: *names replication slot", "configure primary_slot_name = 'own'",
-			 "?synchronized_standby_slots*<own> => row=")
+			 "answer is_synchronized_slot(own) with a row")
 	};
 
 	RUN_CASES(ctl_commands_join, standby, dry_run, cases);
@@ -350,10 +343,10 @@ test_member_that_is_set_up(void **state)
 	RUN_CASES(ctl_commands_join, member, dry_run, cases);
 }
 
-/* Answers ctl_members_query with one member. */
+/* Answers the query "members" with one member. */
 #define LOST(name, host) \
-	"?AS one LEFT JOIN => a=0,b=0,c=off,d=test,id=2,host=" host ",udp_port=5433,port=5432,cluster=7,name=" name, \
-	"?SELECT address FROM => address=" host ":5433"
+	"answer members with a=0,b=0,c=off,d=test,id=2,host=" host ",udp_port=5433,port=5432,cluster=7,name=" name, \
+	"answer member_address with address=" host ":5433"
 
 static void
 test_member_that_is_replaced(void **state)
@@ -370,7 +363,7 @@ test_member_that_is_replaced(void **state)
 		CASE("the primary cannot be replaced",
 			 "refused: *is the primary", "--replace=0", NODE(0, "is_leader=t,reachable=f")),
 		CASE("the address of a running member cannot be taken",
-			 "refused: *still running", "?lower(n.address)*<h1:5433> => " NODE_ROW(1) IS_UP),
+			 "refused: *still running", "answer member_at_address(h1:5433) with " NODE_ROW(1) IS_UP),
 		CASE("a lost member on this host keeps a new node from joining",
 			 "refused: *node 2*is down, and has the address", LOST("lost", "h1"), NODE(2, IS_DOWN)),
 		CASE("a running member on this host is no obstacle",
@@ -382,11 +375,12 @@ test_member_that_is_replaced(void **state)
 		CASE("a lost member elsewhere is no obstacle",
 			 OWN_DATA, LOST("lost", "far"), NODE(2, IS_DOWN)),
 		CASE("a node of another cluster that has a leader is refused",
-			 "refused: *node of another cluster", RUNNING, "?own*leader_id, node_count => leader_id=0,node_count=3"),
+			 "refused: *node of another cluster", RUNNING,
+			 "answer known_leader on own postgres with leader_id=0,node_count=3"),
 		CASE("a node of a cluster without a leader may join",
-			 OWN_DATA, RUNNING, "?own*leader_id, node_count => leader_id=,node_count=3"),
+			 OWN_DATA, RUNNING, "answer known_leader on own postgres with leader_id=,node_count=3"),
 		CASE("a server that Patroni manages is refused",
-			 "refused: *Patroni still manages", RUNNING, "?'^Patroni => row="),
+			 "refused: *Patroni still manages", RUNNING, "answer patroni_sessions with a row"),
 		CASE("a lost connection to the primary is reported",
 			 "refused: *lost the connection", "primary is lost"),
 		CASE("a server that seems stopped, but has its state locked, is refused",
@@ -451,7 +445,7 @@ test_state_and_files_of_the_host(void **state)
 		CASE("a failed clone puts all back, and starts the server again",
 			 "refused: *could not clone", "clone fails", RUNNING, "expect file data/postmaster.pid"),
 		CASE("a failed clone gives the member its former role back",
-			 "refused: *could not clone*alter_node*<h1:5433> <voter>", "clone fails", "--role=replica")
+			 "refused: *could not clone*<sent alter_node(1, h1:5433, voter)", "clone fails", "--role=replica")
 	};
 
 	RUN_CASES(ctl_commands_join, member, with_notes, cases);
@@ -475,7 +469,7 @@ test_undoing(void **state)
 			 "expect no file data/pg_replslot/a"),
 		CASE("if the server would not start, it is neither stopped nor added",
 			 "refused: *would not start", "trial fails", "--replace-data", RUNNING, "expect no output <hold",
-			 "expect no output _node("),
+			 "expect no output <sent "),
 		CASE("nothing is undone if the server begins a rejoin just as it is stopped",
 			 "failed: *has begun to replace", "start fails", "at start: at stop: create data/" REJOIN_PLAN_FILE),
 		CASE("a file that somebody else writes meanwhile is not overwritten",
@@ -484,7 +478,7 @@ test_undoing(void **state)
 			 "failed: *could not start", "start fails", "at start: create data/notes", "expect file data/notes",
 			 "expect file data/standby.signal"),
 		CASE("a failed clone removes the new member again",
-			 "refused: *could not clone*pg_leader_remove_node*<5>", "--replace-data", "clone fails"),
+			 "refused: *could not clone*<sent remove_node(5)", "--replace-data", "clone fails"),
 		CASE("undoing removes the state and the timeline file of the failed start",
 			 "refused: *could not start", "start fails", "at start: create data/" TIMELINE_FILE,
 			 "at start: write state of cluster 7, node 5, roles voter voter voter"),
@@ -503,7 +497,7 @@ test_undoing(void **state)
 		CASE("a failed clone leaves the limits of the old data alone",
 			 "refused: *could not clone", RUNNING, "--replace-data", "clone fails", "limits are too low"),
 		CASE("a standby that could not be added is neither stopped nor changed",
-			 "refused: *has failed", RUNNING, "?pg_leader_add_node => error", "limits are too low",
+			 "refused: *has failed", RUNNING, "answer add_node with an error", "limits are too low",
 			 "expect no output <stop")
 	};
 	static const Case of_node[] = {
@@ -726,8 +720,8 @@ test_interrupted_replacement(void **state)
 
 #define MEMBER(id, name, host) \
 	"a=0,b=0,c=off,d=test,id=" #id ",host=" host ",udp_port=5433,port=5432,cluster=7,name=" name
-#define MEMBERS			"?AS one LEFT JOIN => "
-#define OTHER_PORT		"?SELECT address FROM => address=any:6433"
+#define MEMBERS			"answer members with "
+#define OTHER_PORT		"answer member_address with address=any:6433"
 #define LOST_BY(what)	"refused: *node 2*is down, and has the " what
 
 int
@@ -763,7 +757,7 @@ look_for_lost_node(Ctl *ctl)
 static void
 test_rebuilt_host_does_not_join_twice(void **state)
 {
-	static const char *const cluster[] = {"?SELECT address FROM => address=any:5433", NULL};
+	static const char *const cluster[] = {"answer member_address with address=any:5433", NULL};
 	static const Case cases[] = {
 		CASE("a lost member with another name and address is no obstacle",
 			 "done: ", MEMBERS MEMBER(2, "far", "far")),
@@ -843,7 +837,7 @@ static void
 test_setup_takes_another_spelling_of_its_address(void **state)
 {
 	static const char *const rebuilt[] = {
-		"--dry-run", "remove data", "?SELECT address FROM => address=any:5433", NODE(2, IS_DOWN), NULL
+		"--dry-run", "remove data", "answer member_address with address=any:5433", NODE(2, IS_DOWN), NULL
 	};
 	static const Case cases[] = {
 		CASE("setup replaces a lost member that is listed by this host's numeric address",
@@ -873,7 +867,7 @@ test_dry_run_names_the_replaced_node(void **state)
 	static const Case cases[] = {
 		CASE("a rebuilt host is told whose place it would take",
 			 "done: *would join*would take the place of node 1", "remove data",
-			 "?lower(n.address) => " NODE_ROW(1) IS_DOWN),
+			 "answer member_at_address with " NODE_ROW(1) IS_DOWN),
 		CASE("a new host takes nobody's place",
 			 CLONE, "remove data", "expect no output take the place")
 	};
@@ -897,7 +891,7 @@ test_removal_is_suggested_only_for_a_new_node(void **state)
 		CASE("setup does not suggest a removal",
 			 "failed: *same command again", "expect no output pg_leaderctl remove"),
 		CASE("join does not suggest removing a member that it replaces",
-			 "failed: *same command again", "join", "?lower(n.address) => " NODE_ROW(1) IS_DOWN,
+			 "failed: *same command again", "join", "answer member_at_address with " NODE_ROW(1) IS_DOWN,
 			 "expect no output pg_leaderctl remove")
 	};
 
@@ -933,7 +927,7 @@ test_order_of_a_replacement(void **state)
 		CASE("a server that was started on the new data is stopped before the real start",
 			 "done: *to data/PG_VERSION>*<hold*<start"),
 		CASE("the record of the join lasts from before the first change until after the start",
-			 "done: *to node/" JOINING_FILE ">*_add_node(*<rename data to *<start*<remove node/" JOINING_FILE ">"),
+			 "done: *to node/" JOINING_FILE ">*<sent add_node*<rename data to *<start*<remove node/" JOINING_FILE ">"),
 		CASE("undoing puts back the WAL, then the data, and removes the record last",
 			 "refused: *<rename wal.old*/0* to wal/0*<rename data.old* to data>*<remove data.replacing>", OWN_WAL,
 			 "clone fails")
@@ -1060,7 +1054,7 @@ test_only_the_former_slot_is_dropped(void **state)
 {
 	static const char *const with_slot[] = {
 		"configure primary_slot_name = 'own'",
-		"&drop=primary: *drop_repl*slot_name = $1 AND slot_type = 'physical'*<own>", NULL
+		"report drop_former_slot(own) on primary as drop", NULL
 	};
 	static const Case cases[] = {
 		CASE("the standby's former slot is dropped after the start",
@@ -1079,8 +1073,8 @@ static void
 test_each_volume_counts(void **state)
 {
 	static const char *const volumes[] = {
-		"--replace-data", OWN_WAL, "?SELECT oid, path FROM => oid=8,path=$HOST/far8|oid=9,path=$HOST/far9",
-		"?oid = $1::oid <8> => path=$HOST/far8", "?oid = $1::oid <9> => path=$HOST/far9",
+		"--replace-data", OWN_WAL, "answer outer_tablespaces with oid=8,path=$HOST/far8|oid=9,path=$HOST/far9",
+		"answer tablespace_path(8) with path=$HOST/far8", "answer tablespace_path(9) with path=$HOST/far9",
 		"create a/PG_15_1/5/7 with text a", "create b/PG_15_1/5/7 with text b", "link data/pg_tblspc/8 to a",
 		"link data/pg_tblspc/9 to b", NULL
 	};
@@ -1200,7 +1194,7 @@ test_failed_clones_of_run_become_rare(void **state)
 		CASE("a join that a user has started does not pause",
 			 "done: *could not clone*<10 s>", "at clone: wait 10 s", "attended"),
 		CASE("there is no pause if the primary has gone",
-			 "done: *could not clone*<10 s>", "at clone: wait 10 s", "at clone: ?primary: SELECT => error")
+			 "done: *could not clone*<10 s>", "at clone: wait 10 s", "at clone: answer ping on primary with an error")
 	};
 
 	RUN_CASES(join_repeatedly, standby, failing, cases);

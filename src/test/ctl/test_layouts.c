@@ -22,7 +22,8 @@
 static const char *const server[] = {
 	A_NODE, NODE(1, IS_DOWN), "remove data/pg_wal", "create wal/000000010000000000000001 with text old",
 	"create wal/archive_status/", "link data/pg_wal to wal", "create " IN_SPACE "/5/2619 with text old",
-	"link data/pg_tblspc/9 to " SPACE, "Bytes per WAL segment=1", "?FROM pg_tablespace* => oid=9,path=$HOST/far9", NULL
+	"link data/pg_tblspc/9 to " SPACE, "Bytes per WAL segment=1", "answer tablespaces with oid=9,path=$HOST/far9",
+	"answer outer_tablespaces with oid=9,path=$HOST/far9", NULL
 };
 
 /* Returns where the host has a path of the table. */
@@ -65,11 +66,12 @@ make_layout(const Layout *layout)
 	{
 		take_step(psprintf("create %s/" TABLESPACE_VERSION_DIRECTORY "/5/7 with text old", path));
 		take_step(psprintf("link data/pg_tblspc/7 to %s", path));
-		take_step("?FROM pg_tablespace* => oid=9,path=$HOST/far9|oid=7,path=$HOST/far7");
+		take_step("answer tablespaces with oid=9,path=$HOST/far9|oid=7,path=$HOST/far7");
+		take_step("answer outer_tablespaces with oid=9,path=$HOST/far9|oid=7,path=$HOST/far7");
 	}
-	take_step("?oid = $1::oid <7> => path=$HOST/far7");
-	take_step("?oid = $1::oid <9> => path=$HOST/far9");
-	take_step("?pg_ls_dir => " SIZE(0, DATA_BYTES) "|" SIZE(9, SPACE_BYTES) "|" SIZE(7, SECOND_BYTES));
+	take_step("answer tablespace_path(7) with path=$HOST/far7");
+	take_step("answer tablespace_path(9) with path=$HOST/far9");
+	take_step("answer clone_sizes with " SIZE(0, DATA_BYTES) "|" SIZE(9, SPACE_BYTES) "|" SIZE(7, SECOND_BYTES));
 	take_step(psprintf("create %s with text foreign", kept));
 	return kept;
 }

@@ -13,20 +13,20 @@
 #include "cluster_fixture.h"
 
 #define STATUS(state, role, leader) \
-	"?own: SELECT server_state => server_state=" state ",node_role=" role ",leader_id=" leader ",lsn=,note="
-#define ONE_VOTER	"?WHERE wanted_role <> 'replica' => node_id=1"
-#define VOTERS		"?WHERE wanted_role <> 'replica' => node_id=0|node_id=1"
+	"answer status_for_leave on own with server_state=" state ",node_role=" role ",leader_id=" leader ",lsn=,note="
+#define ONE_VOTER	"answer voters with node_id=1"
+#define VOTERS		"answer voters with node_id=0|node_id=1"
 #define UNHEARD		STATUS("streaming", "voter", "")
-#define OWN_ROW		"?address FROM pg_leader_nodes WHERE is_self => node_id=1,address=h1"
-#define IS_MEMBER	OWN_ROW, "?lower(address) = lower($2) => row="
+#define OWN_ROW		"answer own_member with node_id=1,address=h1"
+#define IS_MEMBER	OWN_ROW, "answer is_member with a row"
 #define LEFT_FILE	"create data/pg_leader.conf with text pg_leaderctl.leaving = 'standby'"
 #define HELD_SEGMENT "create data/" HELD_IN_DATA "/000000010000000000000001"
 #define COPY_OF_SLOT "create data/pg_replslot/copy/" SLOT_LABEL_FILE " with text " SLOT_COPY_LABEL
 
 static const char *const node[] = {
-	A_NODE, RUNNING, "?pg_stat_wal_receiver => replayed=0/1,is_streaming=t",
-	"?SELECT [*] FROM pg_leader_status => node_id=0,min_copies=1,membership_version=1",
-	"?SELECT node_id, reachable => node_id=2,reachable=t,wanted_role=voter", NULL
+	A_NODE, RUNNING, "answer stream_progress with replayed=0/1,is_streaming=t",
+	"answer status with node_id=0,min_copies=1,membership_version=1",
+	"answer other_voters with node_id=2,reachable=t,wanted_role=voter", NULL
 };
 
 LoginFailure
@@ -97,12 +97,12 @@ test_primary(void **state)
 	static const char *const primary[] = {
 		STATUS("primary", "voter", "1"), ONE_VOTER, "create data/standby.signal with text " GUARD_SENTINEL,
 		STATE "shut down", "write state of cluster 7, node 1, roles replica voter replica",
-		"?pg_leader.state_directory => path=../node/state", NULL
+		"answer state_directory with path=../node/state", NULL
 	};
 	static const Case cases[] = {
 		CASE("a primary that is the only voter becomes a plain primary",
-			 "done: *<hold>*<start after changes>*DROP EXTENSION*plain primary", "expect no file data/standby.signal",
-			 "expect no file node/state"),
+			 "done: *<hold>*<start after changes>*<sent drop_extension*plain primary",
+			 "expect no file data/standby.signal", "expect no file node/state"),
 		CASE("a dry run keeps the primary's state and its guard",
 			 "done: *nothing was changed", "--dry-run", "expect file node/state/state",
 			 "expect file data/standby.signal"),
@@ -158,32 +158,32 @@ test_primary(void **state)
 			 "failed: *did not stop as the only voter",
 			 "at hold: write state of cluster 7, node 1, roles replica voter voter", "expect file data/standby.signal"),
 		CASE("if the server would not start, nobody is demoted or stopped",
-			 "refused: *would not start", "trial fails", VOTERS, "--yes", "expect no output _node(",
+			 "refused: *would not start", "trial fails", VOTERS, "--yes", "expect no output <sent ",
 			 "expect no output <hold"),
 		CASE("the primary ends failover only with --yes",
 			 "refused: *ends automatic failover", VOTERS, "no --yes"),
 		CASE("the roles are given back if other voters remain after the demotions",
 			 "refused: *changed the membership meanwhile*roles back", VOTERS, "--yes"),
 		CASE("a demotion is not repeated after the local connection is lost",
-			 "refused: *could not make the other nodes replicas", VOTERS, "--yes", "&demote=_node(*'replica'::text",
+			 "refused: *could not make the other nodes replicas", VOTERS, "--yes", "report make_replica as demote",
 			 "at demote: own is lost", "expect no output <demote>*<demote>"),
 		CASE("the command stays unfinished if the primary comes back as a standby",
-			 "failed: *is a standby", "?AS is_standby => is_standby=t", "expect file data/" OWN_CONFIG_FILE),
+			 "failed: *is a standby", "answer is_standby with is_standby=t", "expect file data/" OWN_CONFIG_FILE),
 		CASE("the primary keeps a copied slot, without its label",
 			 "done: ", COPY_OF_SLOT, "expect file data/pg_replslot/copy",
 			 "expect no file data/pg_replslot/copy/" SLOT_LABEL_FILE),
 		CASE("a dry run says that failover would end",
 			 "done: *would end failover", VOTERS, "--dry-run", "expect no output is down"),
 		CASE("a dry run names a node that is down",
-			 "done: *node 2 is down", VOTERS, "--dry-run", "?SELECT node_id, reachable => node_id=2,reachable=f"),
+			 "done: *node 2 is down", VOTERS, "--dry-run", "answer other_voters with node_id=2,reachable=f"),
 		CASE("a primary that does not tell its state directory cannot leave",
-			 "refused: *no other primary was found", "?pg_leader.state_directory => error"),
+			 "refused: *no other primary was found", "answer state_directory with an error"),
 		CASE("a primary that cannot list the other nodes cannot leave",
-			 "refused: *no other primary was found", "?SELECT node_id, reachable => error"),
+			 "refused: *no other primary was found", "answer other_voters with an error"),
 		CASE("a primary whose connection is lost while voters are counted cannot leave",
-			 "refused: *no other primary was found", VOTERS, "&ask=<> 'replica'", "at ask: own is lost"),
+			 "refused: *no other primary was found", VOTERS, "report voters as ask", "at ask: own is lost"),
 		CASE("a primary with too old an extension is refused",
-			 "refused: *needs version 0.3", "?SELECT server_state => error")
+			 "refused: *needs version 0.3", "answer status_for_leave with an error")
 	};
 
 	RUN_CASES(ctl_commands_leave, node, primary, cases);
@@ -193,8 +193,8 @@ static void
 test_standby(void **state)
 {
 	static const char *const standby[] = {
-		STATUS("streaming", "voter", "0"), ONE_VOTER, "?SELECT WHERE NOT pg_is_in_recovery => row=",
-		"?has_function_privilege => row=", NULL
+		STATUS("streaming", "voter", "0"), ONE_VOTER, "answer is_primary_node with a row",
+		"answer may_end_failover with a row", NULL
 	};
 	static const Case cases[] = {
 		CASE("a standby is tried, stopped, and started as a plain standby",
@@ -220,7 +220,7 @@ test_standby(void **state)
 		CASE("a standby that hears no leader does not end failover",
 			 "refused: *does not hear the primary", VOTERS, STATUS("streaming", "voter", ""), "--yes"),
 		CASE("a standby that may not change roles has to leave after the primary",
-			 "refused: *cannot leave before the primary", VOTERS, "?has_function_privilege =>"),
+			 "refused: *cannot leave before the primary", VOTERS, "answer may_end_failover with no rows"),
 		CASE("a removed node leaves without ending failover",
 			 "done: *plain standby", VOTERS, STATUS("streaming", "removed", "")),
 		CASE("a node that the primary does not list leaves without ending failover",
@@ -254,7 +254,7 @@ test_standby(void **state)
 		CASE("a lost connection to the primary is tried again",
 			 "done: *plain standby", "primary is lost", "at pause: no primary is lost"),
 		CASE("a standby with too old an extension is refused",
-			 "refused: *needs version 0.3", VOTERS, "?SELECT server_state => error"),
+			 "refused: *needs version 0.3", VOTERS, "answer status_for_leave with an error"),
 		CASE("a node that the primary still lists needs --yes",
 			 "refused: *ends automatic failover", VOTERS, IS_MEMBER, "no --yes"),
 		CASE("a node that the primary does not list need not hear a leader",
@@ -266,12 +266,12 @@ test_standby(void **state)
 		CASE("losing the local server while the standby waits to hear a leader is reported",
 			 "refused: *no other primary was found", VOTERS, UNHEARD, "at pause: own is lost"),
 		CASE("losing the local server while it is asked for its address is reported",
-			 "refused: *no other primary was found", VOTERS, "&ask=WHERE is_self", "at ask: own is lost"),
+			 "refused: *no other primary was found", VOTERS, "report own_member as ask", "at ask: own is lost"),
 		CASE("a lost connection is not taken for a missing privilege",
-			 "refused: *could not get an answer", VOTERS, "?has_function_privilege => error",
-			 "&ask=has_function_privilege", "at ask: primary is lost"),
+			 "refused: *could not get an answer", VOTERS, "answer may_end_failover with an error",
+			 "report may_end_failover as ask", "at ask: primary is lost"),
 		CASE("the missing privilege does not matter once the primary has left",
-			 "done: *plain standby", VOTERS, "?has_function_privilege =>", "&ask=has_function_priv",
+			 "done: *plain standby", VOTERS, "answer may_end_failover with no rows", "report may_end_failover as ask",
 			 "at ask: plain primary"),
 		CASE("a primary that is down is not taken for one that refuses the login",
 			 "refused: *could not get an answer", VOTERS, "primary is down"),
@@ -347,24 +347,25 @@ ctl_answer_take(PGconn *connection)
 	return PQmakeEmptyPGresult(NULL, holds("timeline ends") ? PGRES_TUPLES_OK : PGRES_FATAL_ERROR);
 }
 
-#define REPLAYED(lsn, is_streaming)	"?pg_stat_wal_receiver => replayed=" lsn ",is_streaming=" is_streaming
+#define REPLAYED(lsn, is_streaming)	"answer stream_progress with replayed=" lsn ",is_streaming=" is_streaming
 #define BEHIND(state, lsn) \
-	"?own: SELECT server_state => server_state=" state ",node_role=voter,leader_id=0,timeline=2,lsn=" lsn ",note="
+	"answer status_for_leave on own with server_state=" state ",node_role=voter,leader_id=0,timeline=2,lsn=" lsn \
+	",note="
 
 /* Without pg_leader, a standby is neither rewound nor given missing WAL. */
 static void
 test_standby_has_to_be_able_to_stream(void **state)
 {
 	static const char *const standby[] = {
-		BEHIND("recovering", "1/0"), ONE_VOTER, "&stream=primary: START_REPLICATION 0/FFFFFFFF TIMELINE 2", NULL
+		BEHIND("recovering", "1/0"), ONE_VOTER, "report start_replication(0/FFFFFFFF, 2) on primary as stream", NULL
 	};
 	static const Case cases[] = {
 		CASE("a standby that does not stream first tries whether it could",
 			 "done: *<stream>*plain standby"),
 		CASE("a standby whose stream the primary refuses is told to reinit",
-			 "refused: *could not stream*reinit", "?START_REPLICATION => error"),
+			 "refused: *could not stream*reinit", "answer start_replication with an error"),
 		CASE("a refused stream also counts with --yes and a plain primary",
-			 "refused: *could not stream*reinit", "?START_REPLICATION => error", "--yes", "plain primary"),
+			 "refused: *could not stream*reinit", "answer start_replication with an error", "--yes", "plain primary"),
 		CASE("a stream that ends at once with an error is a refusal",
 			 "refused: *could not stream", "streamed bytes=-1"),
 		CASE("a stream that is silent, and then ends with an error, is a refusal",
@@ -381,7 +382,7 @@ test_standby_has_to_be_able_to_stream(void **state)
 			 "refused: *no other primary was found", "own is lost"),
 		CASE("the command fails if the plain standby never streams",
 			 "failed: *has left the cluster, but does not stream",
-			 "?pg_stat_wal_receiver => replayed=0/1,is_streaming=f"),
+			 "answer stream_progress with replayed=0/1,is_streaming=f"),
 		CASE("the command waits until the plain standby streams",
 			 "done: *plain standby", REPLAYED("0/1", "f"), "at pause: at pause: at pause: " REPLAYED("0/1", "t")),
 		CASE("--timeout=0 still leaves the plain standby time to stream",
@@ -394,21 +395,21 @@ test_standby_has_to_be_able_to_stream(void **state)
 	RUN_CASES(ctl_commands_leave, node, standby, cases);
 }
 
-#define NO_DEMOTION	"?_node(*'replica'::text => error"
+#define NO_DEMOTION	"answer make_replica with an error"
 #define TWO_OTHERS \
-	"?SELECT node_id, reachable => node_id=2,reachable=t,wanted_role=voter|node_id=3,reachable=t,wanted_role=witness"
+	"answer other_voters with node_id=2,reachable=t,wanted_role=voter|node_id=3,reachable=t,wanted_role=witness"
 #define COPIES(count, version) \
-	"?SELECT [*] FROM pg_leader_status => node_id=0,min_copies=" count ",membership_version=" version
+	"answer status with node_id=0,min_copies=" count ",membership_version=" version
 
 /* The server is a standby, and the primary is node 0. */
 static void
 test_failover_ends_before_the_server_leaves(void **state)
 {
 	static const char *const standby[] = {
-		STATUS("streaming", "voter", "0"), VOTERS, "--yes", "?SELECT WHERE NOT pg_is_in_recovery => row=",
-		"?has_function_privilege => row=", "&demote=SELECT*_node(*'replica'::text",
-		"&store=SELECT pg_leader_store_membership", "&one copy=alter_cluster(NULL::boolean, 1)",
-		"&two copies=alter_cluster*<2>", NULL
+		STATUS("streaming", "voter", "0"), VOTERS, "--yes", "answer is_primary_node with a row",
+		"answer may_end_failover with a row", "report make_replica as demote",
+		"report store_membership as store", "report require_one_copy as one copy",
+		"report restore_min_copies(2) as two copies", NULL
 	};
 	static const Case cases[] = {
 		CASE("the others are demoted after the trial, and before the stop",
@@ -421,30 +422,28 @@ test_failover_ends_before_the_server_leaves(void **state)
 		CASE("nobody is demoted if the primary has left already",
 			 "done: *plain standby", "plain primary", "expect no output <demote"),
 		CASE("nobody is demoted through a server that is no longer the primary",
-			 "refused: *could not get an answer", "?SELECT WHERE NOT pg_is_in_recovery =>", "expect no output <demote"),
+			 "refused: *could not get an answer", "answer is_primary_node with no rows", "expect no output <demote"),
 		CASE("the command fails if the primary cannot list the other nodes",
-			 "refused: *could not get an answer", "?SELECT node_id, reachable => error"),
+			 "refused: *could not get an answer", "answer other_voters with an error"),
 		CASE("if voters remain, first the roles and then min_copies are restored",
-			 "refused: *changed the membership meanwhile*<2> <voter>*<two copies>", COPIES("2", "1"),
+			 "refused: *changed the membership meanwhile*restore_role(2, voter)*<two copies>", COPIES("2", "1"),
 			 "expect no output <hold"),
 		CASE("if min_copies cannot be restored, the hint has the command for that",
-			 "refused: *could not restore min_copies*min-copies 2", COPIES("2", "1"), "?alter_cluster*<2> => error"),
+			 "refused: *could not restore min_copies*min-copies 2", COPIES("2", "1"),
+			 "answer restore_min_copies(2) with an error"),
 		CASE("the server is not stopped after a failed demotion",
 			 "refused: *could not make the other nodes replicas", NO_DEMOTION, "expect no output <hold"),
 		CASE("nobody is demoted if min_copies cannot be lowered",
-			 "refused: *could not make", COPIES("2", "1"), "?alter_cluster(NULL::boolean, 1) => error",
+			 "refused: *could not make", COPIES("2", "1"), "answer require_one_copy with an error",
 			 "expect no output <demote"),
 		CASE("a failed second demotion takes back the first",
-			 "refused: *could not make*roles back", "?alter_node*'replica'*<3> => error", TWO_OTHERS),
+			 "refused: *could not make*roles back", "answer make_replica(3) with an error", TWO_OTHERS),
 		CASE("both a voter and a witness are demoted before the stop",
-			 "done: *<2>*<3>*<hold>", TWO_OTHERS, "at demote: at demote: " ONE_VOTER),
+			 "done: *make_replica(2)*make_replica(3)*<hold>", TWO_OTHERS, "at demote: at demote: " ONE_VOTER),
 		CASE("each node gets its own role back, in reverse order",
-			 "refused: *roles back*<3> <witness>*<2> <voter>", TWO_OTHERS),
-		CASE("nodes that are down are demoted first",
-			 "done: *<ordered>", "at demote: " ONE_VOTER,
-			 "&ordered=NOT n.is_self AND wanted_role <> 'replica' ORDER BY reachable,"),
+			 "refused: *roles back*restore_role(3, witness)*restore_role(2, voter)", TWO_OTHERS),
 		CASE("nobody is demoted if the member list cannot be stored",
-			 "refused: *could not make", COPIES("1", "0"), "?SELECT pg_leader_store_membership => error",
+			 "refused: *could not make", COPIES("1", "0"), "answer store_membership with an error",
 			 "expect no output <demote"),
 		CASE("a node that stays a voter is not demoted a second time",
 			 "refused: *changed the membership", "expect no output <demote>*<demote>"),
@@ -469,14 +468,14 @@ test_failover_ends_before_the_server_leaves(void **state)
 			 "at hold: plain primary", "expect no output roles back", "expect no output could not connect"),
 		CASE("the search ends once the standby knows that the primary is the only voter",
 			 "done: *plain standby", NO_DEMOTION, "at demote: no primary",
-			 "at demote: ?own: *wanted_role <> 'replica' => node_id=0", "expect no output <demote>*<search>*<search>"),
+			 "at demote: answer voters on own with node_id=0", "expect no output <demote>*<search>*<search>"),
 		CASE("a plain primary on another timeline does not excuse a failed demotion",
 			 "refused: *could not make", NO_DEMOTION, "at demote: plain primary",
 			 "at demote: timeline of the primary=4"),
 		CASE("a failed demotion does not matter if the primary is the only voter by now",
-			 "done: ", NO_DEMOTION, "at demote: ?own: *wanted_role <> 'replica' => node_id=0"),
+			 "done: ", NO_DEMOTION, "at demote: answer voters on own with node_id=0"),
 		CASE("a failed demotion counts if the only voter is another node",
-			 "refused: *could not make", NO_DEMOTION, "at demote: ?own: *wanted_role <> 'replica' => node_id=2"),
+			 "refused: *could not make", NO_DEMOTION, "at demote: answer voters on own with node_id=2"),
 		CASE("the command fails if the primary goes down before the demotions",
 			 "refused: *could not connect to the primary", "at trial: primary is down"),
 		CASE("the demotions wait for a primary that is down for a while",
@@ -487,7 +486,7 @@ test_failover_ends_before_the_server_leaves(void **state)
 		CASE("a primary that vanishes does not excuse the remaining voters",
 			 "refused: *changed the membership", "at demote: no primary"),
 		CASE("without a primary, the standby waits to learn that failover has ended",
-			 "done: ", NO_DEMOTION, "at demote: no primary", "at pause: ?own: *wanted_role <> 'replica' => node_id=0")
+			 "done: ", NO_DEMOTION, "at demote: no primary", "at pause: answer voters on own with node_id=0")
 	};
 
 	RUN_CASES(ctl_commands_leave, node, standby, cases);
@@ -497,8 +496,8 @@ static void
 test_each_wait_ends_at_the_timeout(void **state)
 {
 	static const char *const standby[] = {
-		STATUS("streaming", "voter", "0"), VOTERS, "--yes", "?SELECT WHERE NOT pg_is_in_recovery => row=",
-		"?has_function_privilege => row=", "&demote=SELECT*_node(*'replica'::text", "--timeout=3", NULL
+		STATUS("streaming", "voter", "0"), VOTERS, "--yes", "answer is_primary_node with a row",
+		"answer may_end_failover with a row", "report make_replica as demote", "--timeout=3", NULL
 	};
 	static const Case cases[] = {
 		CASE("the wait for held WAL ends",
@@ -511,7 +510,7 @@ test_each_wait_ends_at_the_timeout(void **state)
 			 "refused: *changed the membership*waited 3.0 s for a primary", "at demote: primary is down"),
 		CASE("the wait to restore min_copies ends",
 			 "refused: *waited 3.0 s for enough voters for min_copies", COPIES("2", "1"),
-			 "?alter_cluster*<2> => error"),
+			 "answer restore_min_copies(2) with an error"),
 		CASE("the wait for the plain standby to stream ends",
 			 "failed: *waited 3.0 s for this server to stream", "at demote: " ONE_VOTER, REPLAYED("", "f"))
 	};

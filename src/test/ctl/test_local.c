@@ -667,7 +667,8 @@ move_secrets(Ctl *ctl)
 }
 
 #define BESIDE		"data.pg_leader"
-#define IN_USE(secret_file, conninfo)	"?AS secret_file => secret_file=$HOST/" secret_file ",conninfo=" conninfo
+#define IN_USE(secret_file, conninfo) \
+	"answer secrets_in_use with secret_file=$HOST/" secret_file ",conninfo=" conninfo
 #define OLD_LOGIN	"passfile=$HOST/" INNER "/pgpass"
 #define MOVED		"done: *the secrets are now in"
 #define NOT_YET		"failed: *does not use the secrets"
@@ -679,7 +680,7 @@ test_secrets_are_removed_only_when_their_copies_are_in_use(void **state)
 	static const char *const exposed[] = {
 		"create " INNER "/secret with text hush", "create " INNER "/pgpass with text word",
 		"create " INNER "/" NODE_OWNER_FILE " with text $HOST/data",
-		"configure pg_leader.secret_file = '$HOST/" INNER "/secret'", "?context = 'sighup' => row=",
+		"configure pg_leader.secret_file = '$HOST/" INNER "/secret'", "answer can_reload_secret with a row",
 		IN_USE(BESIDE "/secret", ""), NULL
 	};
 	static const Case cases[] = {
@@ -703,13 +704,13 @@ test_secrets_are_removed_only_when_their_copies_are_in_use(void **state)
 		CASE("the old files stay while the server uses the old password file",
 			 NOT_YET, IN_USE(BESIDE "/secret", OLD_LOGIN), KEPT),
 		CASE("nothing moves if the server cannot reload the setting",
-			 "done: *Restart the server", "?context = 'sighup' =>", KEPT, "expect no file " BESIDE),
+			 "done: *Restart the server", "answer can_reload_secret with no rows", KEPT, "expect no file " BESIDE),
 		CASE("without a safe place, the exposure is only reported",
 			 "done: *is within the data directory", "mount data", "container", KEPT, "expect no output are now in")
 	};
 	static const char *const safe[] = {
 		"create node/secret with text hush", "configure pg_leader.secret_file = '$HOST/node/secret'",
-		IN_USE("node/secret", ""), "?context = 'sighup' => row=", NULL
+		IN_USE("node/secret", ""), "answer can_reload_secret with a row", NULL
 	};
 	static const Case of_safe[] = {
 		CASE("a safe secret stays",

@@ -136,7 +136,7 @@ check(Ctl *ctl)
 }
 
 #define ALLOWED		"done: *<trial>"
-#define OTHERS		"?wanted_role <> 'witness' => node_id=1,address=h3:5433|node_id=2,address=h2:5433"
+#define OTHERS		"answer members_with_data with node_id=1,address=h3:5433|node_id=2,address=h2:5433"
 
 static void
 test_addresses(void **state)
@@ -226,8 +226,8 @@ test_address_for_http(void **state)
 	RUN_CASES(check, node, NULL, cases);
 }
 
-#define MAY_NAME	"?pg_leader_rename_node => row="
-#define NAMED(id)	"?AS one LEFT JOIN => a=0,b=0,c=off,d=test,id=" #id ",host=h,udp_port=1,port=2,cluster=7,name=a"
+#define MAY_NAME	"answer may_rename with a row"
+#define NAMED(id)	"answer members with a=0,b=0,c=off,d=test,id=" #id ",host=h,udp_port=1,port=2,cluster=7,name=a"
 
 static void
 test_names(void **state)

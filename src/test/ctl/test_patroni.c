@@ -50,7 +50,7 @@ test_patroni_has_to_be_gone(void **state)
 		CASE("a server without a trace of Patroni is accepted",
 			 "done: "),
 		CASE("a session of Patroni counts",
-			 MANAGED, "?pg_stat_activity*'^Patroni( heartbeat| restapi) => row="),
+			 MANAGED, "answer patroni_sessions with a row"),
 		CASE("a Patroni whose file names this data directory counts",
 			 MANAGED, "command=patroni own.yml"),
 		CASE("Patroni counts although the server is stopped",
@@ -89,22 +89,24 @@ static void
 test_only_unused_slots_of_members_are_dropped(void **state)
 {
 	static const char *const slots[] = {
-		"?slot_type = 'physical' AND NOT active AND NOT temporary => slot_name=pg1|slot_name=backup",
-		"&drop=pg_drop_replication_slot*= ANY*AND NOT active <", NULL
+		"answer inactive_slots with slot_name=pg1|slot_name=backup",
+		"report drop_inactive_slots as drop", NULL
 	};
 	static const Case cases[] = {
 		CASE("a server that Patroni has never managed keeps its slots",
 			 "done: ", "expect no output drop"),
 		CASE("the unused slots of Patroni's server are dropped",
-			 "done: *slots: pg1,backup\n<drop>", DYNAMIC " with text {}"),
+			 "done: *slots: pg1,backup\n<sent drop_inactive_slots(pg1,backup)", DYNAMIC " with text {}"),
 		CASE("a permanent slot stays",
-			 "done: *slots: pg1\n<drop>", DYNAMIC " with text {\"slots\": {\"backup\": {}}}"),
+			 "done: *slots: pg1\n<sent drop_inactive_slots(pg1)", DYNAMIC " with text {\"slots\": {\"backup\": {}}}"),
 		CASE("a permanent slot does not protect one with a shorter name",
-			 "done: *slots: pg1,backup\n<drop>", DYNAMIC " with text {\"slots\": {\"backup2\": {}}}"),
+			 "done: *slots: pg1,backup\n<sent drop_inactive_slots(pg1,backup)",
+			 DYNAMIC " with text {\"slots\": {\"backup2\": {}}}"),
 		CASE("nothing is dropped if all slots are permanent",
 			 "done: ", DYNAMIC " with text {\"slots\": {\"backup\": {}, \"pg1\": {}}}", "expect no output drop"),
 		CASE("a slot that cannot be dropped only causes a warning",
-			 "done: *warning: The server has refused", DYNAMIC " with text {}", "?pg_drop => error")
+			 "done: *warning: The server has refused", DYNAMIC " with text {}",
+			 "answer drop_inactive_slots with an error")
 	};
 
 	RUN_CASES(drop_slots, server, slots, cases);

@@ -107,9 +107,9 @@ ctl_roster_error(const CtlNode *node)
  */
 
 #define STATUS(host, leader_port, is_promoted, cluster) \
-	"?" host ": *is_leader AND NOT pg_is_in_recovery()) AS is_promoted => note=Note.,leader_host=h0,leader_port=" \
+	"answer status_for_join on " host " with note=Note.,leader_host=h0,leader_port=" \
 	leader_port ",is_promoted=" is_promoted ",cluster_name=" cluster
-#define CONFIGURATION(rows)	"?pg_leader_get_configuration => " rows
+#define CONFIGURATION(rows)	"answer configuration with " rows, "answer configuration_and_layout with " rows
 
 char *
 ctl_join_file_checksum(const CtlJoinFile *file)
@@ -136,8 +136,9 @@ test_primary_of_the_join_file(void **state)
 {
 	static const char *const cluster[] = {
 		STATUS("h0", "5432", "t", "test"), STATUS("h2", "5432", "f", "test"),
-		"?h0: IDENTIFY_SYSTEM => systemid=42,timeline=3", "?h0: TIMELINE_HISTORY 3 => content=history",
-		"?h0: *pg_read_binary_file*<" OWNER_FILE "> => bytes=37", CONFIGURATION("kind=checksum,name=,value=77"), NULL
+		"answer identify_system on h0 with systemid=42,timeline=3",
+		"answer timeline_history(3) on h0 with content=history", "answer read_file(" OWNER_FILE ") on h0 with bytes=37",
+		CONFIGURATION("kind=checksum,name=,value=77"), NULL
 	};
 	static const Case cases[] = {
 		CASE("the primary is found, with its identifier, timeline, history and cluster ID",
@@ -147,7 +148,7 @@ test_primary_of_the_join_file(void **state)
 		CASE("the leader's address counts, and not that of the server that answers",
 			 FOUND("h0"), STATUS("h2", "5432", "t", "test")),
 		CASE("the first timeline has no history",
-			 FOUND("h0") "42 1 <>", "?IDENTIFY_SYSTEM => systemid=42,timeline=1"),
+			 FOUND("h0") "42 1 <>", "answer identify_system with systemid=42,timeline=1"),
 		CASE("a leader that is still in recovery is no primary",
 			 "refused: *could not find a primary", STATUS("h0", "5432", "f", "test")),
 		CASE("the promotion of the leader is awaited",
@@ -176,11 +177,11 @@ test_primary_of_the_join_file(void **state)
 		CASE("a primary that refuses replication is reported",
 			 "refused: *could not connect to server h0", "replication is refused"),
 		CASE("a primary that does not identify itself is refused",
-			 "refused: *IDENTIFY_SYSTEM", "?IDENTIFY_SYSTEM => error"),
+			 "refused: *IDENTIFY_SYSTEM", "answer identify_system with an error"),
 		CASE("a primary that does not send its history is refused",
-			 "refused: *TIMELINE_HISTORY", "?TIMELINE_HISTORY => error"),
+			 "refused: *TIMELINE_HISTORY", "answer timeline_history with an error"),
 		CASE("a primary that has not recorded its cluster's ID is refused",
-			 "refused: *has not recorded the ID", "?pg_read_binary_file => bytes="),
+			 "refused: *has not recorded the ID", "answer read_file with bytes="),
 		CASE("a primary with another secret is refused",
 			 "refused: *secret in the join file", CONFIGURATION("kind=checksum,name=,value=78")),
 		CASE("a setting is not taken for the checksum of the secret",
@@ -188,13 +189,13 @@ test_primary_of_the_join_file(void **state)
 		CASE("either of the primary's two secrets is accepted",
 			 FOUND("h0"), CONFIGURATION("kind=checksum,name=,value=78|kind=checksum,name=,value=77")),
 		CASE("a primary that cannot tell its layout is accepted",
-			 FOUND("h0"), "?pg_leader_get_layout => error"),
+			 FOUND("h0"), "answer configuration_and_layout with an error"),
 		CASE("an empty entry in --host is refused",
 			 "refused: *invalid host or port", "--host=h0,"),
 
 		/* The server writes the file while it is read. */
 		CASE("a file is read until two readings agree",
-			 "done: *<8>", "&read=pg_read_binary_file", "at read: at read: ?pg_read_binary_file => bytes=38"),
+			 "done: *<8>", "report read_file as read", "at read: at read: answer read_file with bytes=38"),
 		CASE("--host names the servers to ask",
 			 FOUND("h0"), "--host=h0"),
 		CASE("the servers of the file are not asked while one of --host runs",
@@ -204,7 +205,8 @@ test_primary_of_the_join_file(void **state)
 		CASE("an invalid --port is refused",
 			 "refused: *invalid host or port", "--host=h0", "--port=x"),
 		CASE("the history of the first timeline is not asked for",
-			 FOUND("h0") "42 1 <>", "?IDENTIFY_SYSTEM => systemid=42,timeline=1", "?TIMELINE_HISTORY => error")
+			 FOUND("h0") "42 1 <>", "answer identify_system with systemid=42,timeline=1",
+			 "answer timeline_history with an error")
 	};
 
 	RUN_CASES(find_for_join, cluster, NULL, cases);
@@ -215,12 +217,13 @@ test_primary_of_the_join_file(void **state)
  * ----------
  */
 
-#define SYSTEM(host, identifier, timeline)	"?" host ": IDENTIFY_SYSTEM => systemid=" identifier ",timeline=" timeline
-#define IS_PRIMARY(host)	"?" host ": SHOW in_hot_standby => value=off"
-#define IS_STANDBY(host)	"?" host ": SHOW in_hot_standby => value=on"
-#define HAS_ID(host, id)	"?" host ": SHOW pg_leader.node_id => value=" id
-#define IS_PLAIN(host)		"?" host ": SHOW pg_leader.failover => error"
-#define LEADER(host)		"?own: SELECT leader_host => leader_host=" host ",leader_port=5432"
+#define SYSTEM(host, identifier, timeline) \
+	"answer identify_system on " host " with systemid=" identifier ",timeline=" timeline
+#define IS_PRIMARY(host)	"answer show(in_hot_standby) on " host " with value=off"
+#define IS_STANDBY(host)	"answer show(in_hot_standby) on " host " with value=on"
+#define HAS_ID(host, id)	"answer show(pg_leader.node_id) on " host " with value=" id
+#define IS_PLAIN(host)		"answer show(pg_leader.failover) on " host " with an error"
+#define LEADER(host)		"answer leader_address on own with leader_host=" host ",leader_port=5432"
 #define TWO_PRIMARIES		"refused: *are both primaries"
 
 static CtlExit
@@ -242,8 +245,8 @@ test_primary_of_a_standby(void **state)
 {
 	static const char *const cluster[] = {
 		"create data/standby.signal", "configure pg_leader.node_id = 1", "configure port = 5432", RUNNING,
-		"Database system identifier=42", "?pg_leader_get_servers => host=h0,port=5432|host=h2,port=5432",
-		"?SHOW pg_leader.failover => value=on", SYSTEM("h0", "42", "3"), IS_PRIMARY("h0"), HAS_ID("h0", "0"),
+		"Database system identifier=42", "answer other_servers with host=h0,port=5432|host=h2,port=5432",
+		"answer show(pg_leader.failover) with value=on", SYSTEM("h0", "42", "3"), IS_PRIMARY("h0"), HAS_ID("h0", "0"),
 		SYSTEM("h2", "42", "2"), IS_STANDBY("h2"), HAS_ID("h2", "2"), NULL
 	};
 	static const Case cases[] = {
@@ -260,9 +263,10 @@ test_primary_of_a_standby(void **state)
 		CASE("a standby is not taken",
 			 "refused: h0:5432: it is a standby", IS_STANDBY("h0")),
 		CASE("a server that does not tell whether it is a standby is not taken",
-			 "refused: h0:5432: it is a standby", "?SHOW in_hot_standby => error"),
+			 "refused: h0:5432: it is a standby", "answer show(in_hot_standby) with an error"),
 		CASE("a lost connection is not taken for a server without pg_leader",
-			 "refused: *h0:5432: The server", "&show=SHOW pg_leader.failover", "at show: h0 is lost", IS_PLAIN("h0")),
+			 "refused: *h0:5432: The server", "report show(pg_leader.failover) as show", "at show: h0 is lost",
+			 IS_PLAIN("h0")),
 		CASE("a running standby cannot be the primary that has its ID",
 			 FOUND("h0") "is node 1", HAS_ID("h0", "1")),
 		CASE("a stopped server does not take a primary with its own ID",

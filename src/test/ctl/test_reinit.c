@@ -14,7 +14,7 @@
 #define REQUEST		"data/" REINIT_REQUEST_FILE
 #define CLONED		"done: *<hold>*<start after changes>*this node is cloned"
 #define IS_PRIMARY	"create data/standby.signal with text " GUARD_SENTINEL
-#define NO_GRANT	"?pg_leader_prepare_restart => error"
+#define NO_GRANT	"answer permit_restart with an error"
 
 static const char *const node[] = {A_NODE, RUNNING, "at start: remove " REQUEST, NULL};
 
@@ -54,9 +54,9 @@ test_refusals(void **state)
 		CASE("a possible primary that refuses the login is not stopped",
 			 "refused: *does not tell whether*kill its postmaster", IS_PRIMARY, "login fails", "--yes"),
 		CASE("a possible primary whose query fails is not stopped",
-			 "refused: *does not tell whether", IS_PRIMARY, "?AS is_promoted => error"),
+			 "refused: *does not tell whether", IS_PRIMARY, "answer is_promoted with an error"),
 		CASE("a server that is neither promoted nor a standby yet is not stopped",
-			 "refused: *has not become a standby", IS_PRIMARY, "?AS is_promoted => is_promoted=f", "--yes"),
+			 "refused: *has not become a standby", IS_PRIMARY, "answer is_promoted with is_promoted=f", "--yes"),
 		CASE("a stopped former primary is cloned",
 			 "done: *this node is cloned", IS_PRIMARY, STOPPED),
 		CASE("a server that is promoted during the trial is not stopped",
@@ -77,7 +77,7 @@ test_refusals(void **state)
 		CASE("a primary on an earlier timeline that cannot be asked is not trusted",
 			 "refused: *followed a later primary", "timeline of the primary=2", "primary is down"),
 		CASE("a primary on an earlier timeline is cloned if it confirms that it leads",
-			 CLONED, "timeline of the primary=2", "?AS is_promoted => is_promoted=t"),
+			 CLONED, "timeline of the primary=2", "answer is_promoted with is_promoted=t"),
 		CASE("a plain primary on an earlier timeline is cloned",
 			 CLONED, "timeline of the primary=2", "plain primary"),
 		CASE("a node that has recorded no timeline accepts any",
@@ -89,9 +89,9 @@ test_refusals(void **state)
 		CASE("a needed standby that is stopped already is cloned",
 			 CLONED, "needed", STOPPED),
 		CASE("a standby whose stop the leader does not grant is not stopped unasked",
-			 "refused: *needs this node*has refused", "?pg_leader_prepare_restart => error", "no --yes"),
+			 "refused: *needs this node*has refused", "answer permit_restart with an error", "no --yes"),
 		CASE("--yes does without the leader's grant",
-			 CLONED, "?pg_leader_prepare_restart => error", "--yes")
+			 CLONED, "answer permit_restart with an error", "--yes")
 	};
 
 	RUN_CASES(ctl_commands_reinit, node, NULL, cases);
@@ -148,23 +148,24 @@ static void
 test_node_waits_for_its_grant(void **state)
 {
 	static const char *const busy[] = {
-		"no --yes", "?sum(backup_streamed) => progress=1", "&look=sum(backup_streamed)", NULL
+		"no --yes", "answer progress_of_others with progress=1", "report progress_of_others as look", NULL
 	};
 	static const Case cases[] = {
 		CASE("the node waits until the cluster can do without it",
 			 "done: *waiting for another node*<hold>*is cloned", "needed", "at look: no needed"),
 		CASE("the node waits until the leader grants its stop",
-			 "done: *waiting for another node*<hold>*is cloned", NO_GRANT, "at look: ?pg_leader_prepare_restart =>"),
+			 "done: *waiting for another node*<hold>*is cloned", NO_GRANT,
+			 "at look: answer permit_restart with no rows"),
 		CASE("progress of the other clone prolongs the wait",
 			 "done: *waiting for another node*<hold>*is cloned", "needed", "at look: at look: wait 200 s",
-			 "at look: at look: ?sum(backup_streamed) => progress=2", "at look: at look: at look: wait 200 s",
+			 "at look: at look: answer progress_of_others with progress=2", "at look: at look: at look: wait 200 s",
 			 "at look: at look: at look: at look: no needed"),
 		CASE("the wait ends if the other clone makes no progress",
 			 "refused: *waiting for another node*needs this node", "needed", "at look: at look: wait 200 s",
 			 "at look: at look: at look: wait 200 s", "at look: at look: at look: at look: no needed"),
 		CASE("it is no progress that the other clone has vanished",
 			 "refused: *waiting for another node*needs this node", "needed", "at look: at look: wait 200 s",
-			 "at look: at look: ?sum(backup_streamed) => progress=", "at look: at look: at look: wait 200 s",
+			 "at look: at look: answer progress_of_others with progress=", "at look: at look: at look: wait 200 s",
 			 "at look: at look: at look: at look: no needed"),
 		CASE("the wait ends at --timeout",
 			 "refused: *waited 3.0 s for another node to return", "needed", "--timeout=3"),
@@ -176,14 +177,15 @@ test_node_waits_for_its_grant(void **state)
 			 "failed: *this server is the primary", "needed", "at look: no needed", "at look: " IS_PRIMARY,
 			 "expect no output <hold"),
 		CASE("a server that is promoted as it asks for the grant is not stopped",
-			 "failed: *this server is the primary", "&grant=prepare_restart", "at grant: " IS_PRIMARY,
+			 "failed: *this server is the primary", "report permit_restart as grant", "at grant: " IS_PRIMARY,
 			 "expect no output <hold"),
 		CASE("the wait also ends without --timeout",
 			 "refused: *needs this node", "needed"),
 		CASE("there is no wait if no other node is being cloned",
-			 "refused: *needs this node", "needed", "?sum(backup_streamed) => progress=", "expect no output waiting"),
+			 "refused: *needs this node", "needed", "answer progress_of_others with progress=",
+			 "expect no output waiting"),
 		CASE("a standby whose connection is lost needs no grant",
-			 CLONED, NO_GRANT, "?sum(backup_streamed) => progress=", "own postgres is lost")
+			 CLONED, NO_GRANT, "answer progress_of_others with progress=", "own postgres is lost")
 	};
 
 	RUN_CASES(ctl_commands_reinit, node, busy, cases);

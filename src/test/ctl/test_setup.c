@@ -49,6 +49,7 @@ ctl_roll_call_ask(const Run *run)
 void
 ctl_roster_ask(Ctl *roster, const char *query, const CtlWait *wait, CtlSettled settled)
 {
+	assert_ptr_equal(query, CTL_SQL(status_for_setup));
 	for (CtlNode *server = roster->nodes; server < roster->nodes + roster->count; server++)
 	{
 		const char *login = fact(psprintf("login at %s", server->server->host), "down");

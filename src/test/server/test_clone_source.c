@@ -15,6 +15,7 @@
 
 #include <cmocka.h>
 
+#include "bin/client/statement.c"
 #include "bin/lib/wait.c"
 #include "bin/setup/base_backup.c"
 #include "bin/setup/clone_plan.c"
@@ -39,8 +40,6 @@ static int	standby_port;
 static bool standby_answers;
 static bool is_standby_silent;
 static bool has_twin;
-
-const char *const ctl_members_query = "";
 
 /* The command never frees its strings. */
 extern const char *__asan_default_options(void);
@@ -81,10 +80,10 @@ ctl_sql_try(PGconn *connection, const char *statement,...)
 	va_list		parameters;
 
 	va_start(parameters, statement);
-	if (strstr(statement, CHOSEN_VALUE))
+	if (statement == CTL_SQL(room_check_is_off))
 		observe_setting(parameters);
 	va_end(parameters);
-	if (strstr(statement, "::boolean IS FALSE AS is_off"))
+	if (statement == CTL_SQL(room_check_is_off))
 		return result_of(chosen_value);
 	if (strcmp(statement, PROGRESS_QUERY) == 0)
 		return result_of(progress_value && progress_value[0] == '+' ? psprintf("%d", now_s) : progress_value);
@@ -103,7 +102,7 @@ ctl_sql(PGconn *connection, const char *statement,...)
 {
 	va_list		parameters;
 
-	if (strcmp(statement, RATE_QUERY) == 0)
+	if (statement == CTL_SQL(clone_rate))
 	{
 		va_start(parameters, statement);
 		observe_setting(parameters);
@@ -380,8 +379,6 @@ test_the_queries_have_their_conditions(void **state)
 		{CLONE_VOUCH_QUERY, "::pg_lsn <= ALL (ARRAY[flush_lsn, replay_lsn]))"},
 		{CLONE_VOUCH_QUERY, "WHERE application_name ~ '^pg_leader_%d(:|$)'"},
 		{CLONE_TAGS_QUERY, "WHERE pg_is_in_recovery() AND current_setting('pg_leader.node_id', true) = '%d'"},
-		{RATE_QUERY, "WHEN value ~ 'B' THEN pg_size_bytes(value) / 1024 ELSE value::numeric::bigint END AS rate"},
-		{CHOSEN_VALUE, "coalesce(nullif($2::text, ''), current_setting($1, true))"},
 		{PROGRESS_QUERY, "b.phase = 'streaming database files'"},
 		{PROGRESS_QUERY, "coalesce(sum(b.backup_streamed)::text, max(r.sent_lsn)::text)"},
 		{PROGRESS_QUERY, "= inet_client_addr() AND r.usename = session_user AND r.application_name !~ '^pg_leader'"}

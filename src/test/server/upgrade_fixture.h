@@ -56,6 +56,7 @@ static bool lacks_fallocate(void);
 #define openat(directory, path, flags, ...) \
 	(((flags) & O_CREAT) != 0 && is_full() ? -1 : openat(directory, path, flags, ##__VA_ARGS__))
 
+#include "bin/client/statement.c"
 #include "bin/lib/directory.c"
 #include "bin/lib/files.c"
 #include "bin/lib/path.c"

@@ -60,6 +60,11 @@ Likewise for a module that the server loads.
 Builds the program that replays algorithm logs, and returns its path.  C<$source> can name a
 changed copy of the directory F<src>.
 
+=item PgLeader::Build::named_statement(@names)
+
+Builds the program that runs the statements of pg_leaderctl, and returns its path.  C<@names> are
+the functions and views of the extension.
+
 =item PgLeader::Build::server_headers()
 
 The directory of the server's headers.
@@ -97,6 +102,27 @@ sub replay
 		"SOURCE=$source",                          "BUILD=$folder",
 		"$folder/replay");
 	return "$folder/replay";
+}
+
+sub named_statement
+{
+	my @names   = @_;
+	my $members = join ',', map { qq({"$_", 0, 1}) } @names;
+	my $product = "$sources/../../src";
+	my $libdir  = _directory('libdir');
+
+	return _compile(
+		'named_statement',
+		(map { "$product/bin/client/$_.c" } qw(extension statement)),
+		'-D_GNU_SOURCE',
+		"-DPG_LEADER_MEMBERS=$members",
+		"-I$product",
+		'-I' . server_headers(),
+		'-I' . _directory('pkgincludedir') . '/internal',
+		'-L' . _directory('pkglibdir'),
+		"-L$libdir",
+		"-Wl,-rpath,$libdir",
+		qw(-lpgcommon -lpgport -lpq -lm));
 }
 
 sub server_headers
