@@ -36,13 +36,14 @@ my %outsiders = (plain => $plain, fresh => $fresh->node(0));
 
 my $objects = $cluster->ask_primary(
 	q(SELECT proname FROM pg_proc WHERE proname ~ '^pg_(stat_)?leader'
-	  UNION SELECT viewname FROM pg_views WHERE viewname ~ '^pg_(stat_)?leader'));
+	  UNION SELECT viewname FROM pg_views WHERE viewname ~ '^pg_(stat_)?leader')
+);
 my $program = PgLeader::Build::named_statement(map { @$_ } @$objects);
 
-my @address    = map { $cluster->address($_) } $cluster->ids;
-my @port       = map { $cluster->node($_)->port } $cluster->ids;
-my $cluster_id = $cluster->value($primary,
-	'SELECT cluster_id FROM pg_leader_get_servers()');
+my @address = map { $cluster->address($_) } $cluster->ids;
+my @port    = map { $cluster->node($_)->port } $cluster->ids;
+my $cluster_id =
+  $cluster->value($primary, 'SELECT cluster_id FROM pg_leader_get_servers()');
 my $system = $cluster->value($primary,
 	'SELECT system_identifier FROM pg_control_system()');
 my $timeline   = $cluster->timeline($primary);
@@ -85,11 +86,15 @@ sub make_slots
 	$receiver = IPC::Run::start(
 		[
 			qw(pg_receivewal --no-loop --slot=busy -D),
-			PostgreSQL::Test::Utils::tempdir(), @connection
+			PostgreSQL::Test::Utils::tempdir(),
+			@connection
 		]);
 	$slot_holder = IPC::Run::start(
 		[
-			'psql', '-Xq', @connection, '-c',
+			'psql',
+			'-Xq',
+			@connection,
+			'-c',
 			"SELECT pg_create_physical_replication_slot('passing', false, true), pg_sleep(3600)"
 		]);
 	$plain->poll_query_until('postgres',
@@ -230,6 +235,7 @@ my @table = (
 
 	# --- A node that belongs to no cluster yet
 	sub { $fresh->start_all },
+	[ 'permit_restart', 'fresh', 'an error: *55000*', 'a refusal is an error' ],
 	[ 'any_member', 'fresh', 'no rows', 'no cluster' ],
 	[ 'own_member', 'fresh', 'no rows', 'no cluster' ],
 	[ 'known_leader', 'fresh', 'leader_id=,*', 'no cluster' ],
@@ -264,9 +270,9 @@ my @table = (
 	[ 'stream_progress', $primary, 'replayed=*,is_streaming=', 'the primary' ],
 	[ 'identify_system', "$primary replication=true", "systemid=$system,timeline=$timeline,*", 'the primary' ],
 	[ 'show(in_hot_standby)', "$standby replication=true", 'in_hot_standby=on', 'a standby' ],
-	[ 'known_leader', $standby, 'leader_id=0,node_count=*', 'a member' ],
+	[ 'known_leader', $standby, 'leader_id=0,node_count=4', 'a member' ],
 	[ 'node_id', $primary, 'node_id=0', 'the lowest ID' ],
-	[ 'needs_of_joins', $primary, qr/^node_count=[34],membership_version=[1-9]\d*,lacks_role=f$/, 'all is prepared' ],
+	[ 'needs_of_joins', $primary, qr/^node_count=4,membership_version=[1-9]\d*,lacks_role=f$/, 'all is prepared' ],
 	[ 'wal_segment_size', $primary, 'setting=1048576', 'another size' ],
 	[ 'config_file', $primary, 'config_file=' . $cluster->node($primary)->data_dir . '/postgresql.conf', 'a node' ],
 	[ 'state_directory', $primary, 'path=*/state', 'the one in the node directory' ],
@@ -339,9 +345,9 @@ my @table = (
 	[ 'permit_restart', $replica, 'pg_leader_prepare_restart=*', 'one node may stop' ],
 	sub { $cluster->stop('fast', $replica) },
 	[ 'other_voters', $primary, 'node_id=3,reachable=f,*|node_id=2,*|node_id=1,*', 'a stopped voter comes first' ],
-	[ 'permit_restart', $standby, 'an error: *55000*', 'a second one may not' ],
 
 	# --- Nodes that were restored from backups
+	sub { $cluster->commit_row },
 	\&restore_all,
 	sub { $cluster->start($primary) },
 	[ 'other_peers', $primary, 'node_id=1,*=f|node_id=2,*=f|node_id=3,*=f', 'all are down' ],
@@ -382,10 +388,11 @@ sub check
 {
 	my ($call, $where, $expected, $title) = @_;
 	my ($name, $arguments) = $call =~ /^(\w+)(?:\((.*)\))?$/;
-	my ($id, $options) = split / /, $where, 2;
+	my ($id,   $options)   = split / /, $where, 2;
 	my $server  = $outsiders{$id} // $cluster->node($id);
 	my @command = (
-		$program, $server->connstr('postgres') . ' ' . ($options // ''), $name);
+		$program, $server->connstr('postgres') . ' ' . ($options // ''), $name
+	);
 
 	push @command, "$arguments, " =~ /(.*?), /g if defined $arguments;
 	$answers{$name}{$expected} = 1;
@@ -398,7 +405,8 @@ sub check
 	{
 		my ($answer, $errors);
 
-		IPC::Run::run(\@command, '>', \$answer, '2>', \$errors) or die $errors;
+		IPC::Run::run(\@command, '>', \$answer, '2>', \$errors)
+		  or die $errors;
 		like($answer, $expected, "$name: $title");
 	};
 	return;
