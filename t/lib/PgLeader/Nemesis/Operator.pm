@@ -434,7 +434,7 @@ sub _give_command
 		'killed'             => 'kill',
 		'killed, then again' => 'kill',
 		'failing'            => 'failure',
-		'held up'            => 'run sleep 2');
+		'held up'            => 'run sleep 5');
 
 	my @dry_runs = $how eq 'after a dry run' ? $run->(is_dry => 1) : ();
 

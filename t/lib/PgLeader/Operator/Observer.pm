@@ -197,9 +197,12 @@ sub _find_rows
 		my @rows = uniq @stored,
 		  grep { !$self->{dropped}{$_} } _rows_in(glob "$place/pg_wal/0*");
 
-		# A primary will not replay what its files may still have.
+		# The files may still have rows of an abandoned timeline.  Whatever a streaming node has yet to
+		# replay is on its primary too.
 		@rows = grep { $is_listed{$_} } @rows
-		  if $place eq ($facts->{directory} // '') && !$facts->{is_standby};
+		  if $place eq ($facts->{directory} // '')
+		  && (!$facts->{is_standby}
+			|| ($facts->{state} // '') eq 'streaming');
 		push @{ $facts->{copies} }, @rows;
 		next if $place ne $data;
 		push @{ $facts->{in_sight} }, @rows;
@@ -294,6 +297,7 @@ sub look
 		  { %{ $hosts[$id] }, %{ $self->answer($id) } };
 
 		$self->_examine_host($id, $facts);
+		print "# rows on host $id: @{ $facts->{copies} }\n";
 
 		# The files belong to an epoch only if they were read within it.
 		delete $facts->{epoch}

@@ -38,6 +38,7 @@ my %settings = (
 	unix_socket_directories => HOME . '/sockets',
 	shared_buffers          => '2MB',
 	max_connections         => 30,
+	min_wal_size            => '32MB',
 	autovacuum              => 'off',
 	map { ("pg_leader.$_" => $PgLeader::Limits::election{$_}) }
 	  keys %PgLeader::Limits::election);
