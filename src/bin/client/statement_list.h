@@ -40,6 +40,16 @@ GUARD(is_primary, "SELECT " CTL_IS_PRIMARY " FROM pg_leader_status s")
 GUARD(is_promoted, "SELECT " CTL_IS_PROMOTED " FROM pg_leader_status AS s")
 GUARD(is_leader, "SELECT is_leader FROM pg_leader_status")
 
+/* How a standby holds WAL back, and the limits for whose sake PostgreSQL may have paused it. */
+GUARD(held_replay,
+	  "SELECT CASE WHEN pg_is_in_recovery() THEN pg_is_wal_replay_paused() END AS is_paused,"
+	  " current_setting('recovery_min_apply_delay') <> '0' AS is_delayed,"
+	  " EXISTS (SELECT FROM pg_settings"
+	  "  WHERE name ~ '^recovery_target(_lsn|_name|_time|_xid)?$' AND setting <> '') AS has_target,"
+	  " current_setting('max_connections') AS connections, current_setting('max_worker_processes') AS workers,"
+	  " current_setting('max_wal_senders') AS senders, current_setting('max_prepared_transactions') AS prepared,"
+	  " current_setting('max_locks_per_transaction') AS locks")
+
 /* ----------
  * The members
  * ----------

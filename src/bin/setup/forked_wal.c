@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * forked_wal.c
- *		Finds the WAL that a standby of this host has beyond a fork.
+ *		Finds the WAL that a standby of this host has beyond a fork, or has yet to replay.
  *
  * Pages and records are recognized by the positions in their headers, which the old contents of a recycled file
  * cannot have.  Checksums are not verified, since a damaged record is no end of WAL.
@@ -26,6 +26,7 @@ typedef struct WalCursor
 	int64		segment_bytes;
 	uint32		timeline;
 	uint64		position;
+	uint64		previous;		/* the preceding record begins no earlier */
 	union
 	{
 		XLogPageHeaderData header;
@@ -113,31 +114,68 @@ is_commit(const XLogRecord *record)
 		(operation == XLOG_XACT_COMMIT || operation == XLOG_XACT_PREPARE || operation == XLOG_XACT_COMMIT_PREPARED);
 }
 
+/*
+ * Advances by one record, and copies its header, and up to "size" of the bytes that follow.  Returns false, and stays
+ * where it is, if there is no whole record.
+ */
+static bool
+take_record(WalCursor *cursor, XLogRecord *record, char *body, uint64 size)
+{
+	uint64		begin = cursor->position;
+	bool		has_header = take_bytes(cursor, (char *) record, SizeOfXLogRecord) &&
+	record->xl_tot_len >= SizeOfXLogRecord && record->xl_prev >= cursor->previous && record->xl_prev < begin;
+	uint64		length = has_header ? MAXALIGN64(record->xl_tot_len) - SizeOfXLogRecord : 0;
+
+	size = Min(size, length);
+	if (!has_header || !take_bytes(cursor, body, size) || !take_bytes(cursor, NULL, length - size))
+	{
+		cursor->position = begin;
+		return false;
+	}
+	cursor->previous = begin;
+	if (record->xl_rmid == RM_XLOG_ID && (record->xl_info & ~XLR_INFO_MASK) == XLOG_SWITCH)
+		cursor->position = TYPEALIGN64(cursor->segment_bytes, cursor->position);
+	return true;
+}
+
 ForkedWal
 ctl_forked_wal_read(const char *directory, int64 segment_bytes, uint32 timeline, uint64 fork)
 {
-	WalCursor	cursor = {directory, segment_bytes, timeline, fork};
+	WalCursor	cursor = {directory, segment_bytes, timeline, fork, fork - Min(fork, segment_bytes)};
 	ForkedWal	wal = {0};
-	uint64		previous = fork - Min(fork, segment_bytes);
+	XLogRecord	record;
 
-	for (;;)
+	while (take_record(&cursor, &record, NULL, 0))
 	{
-		uint64		begin = cursor.position;
-		XLogRecord	record;
-
-		if (!take_bytes(&cursor, (char *) &record, SizeOfXLogRecord) ||
-			record.xl_tot_len < SizeOfXLogRecord || record.xl_prev < previous || record.xl_prev >= begin ||
-			!take_bytes(&cursor, NULL, MAXALIGN64(record.xl_tot_len) - SizeOfXLogRecord))
-			break;
 		wal.exists = true;
 		wal.commits += is_commit(&record);
-		previous = begin;
-		if (record.xl_rmid == RM_XLOG_ID && (record.xl_info & ~XLR_INFO_MASK) == XLOG_SWITCH)
-			cursor.position = TYPEALIGN64(segment_bytes, cursor.position);
 	}
 
 	/* The first record's header may be damaged, or its file lost. */
 	if (!wal.exists)
 		wal.exists = goes_on_at_next(&cursor, fork, XLOG_BLCKSZ) || goes_on_at_next(&cursor, fork, segment_bytes);
 	return wal;
+}
+
+bool
+ctl_forked_wal_has_target(const char *directory, const CtlControl *control, const char *name, uint32 xid)
+{
+	WalCursor	cursor = {directory, control->segment_bytes, control->checkpoint_timeline, control->checkpoint};
+	char		body[SizeOfXLogRecordDataHeaderShort + sizeof(xl_restore_point)] = {0};
+	const char *point = body + SizeOfXLogRecordDataHeaderShort + offsetof(xl_restore_point, rp_name);
+	XLogRecord	record;
+
+	while (cursor.timeline != 0)
+	{
+		if (!take_record(&cursor, &record, body, sizeof(body)))
+		{
+			cursor.timeline = ctl_forked_wal_next_timeline(directory, cursor.timeline);
+			cursor.loaded = 0;
+		}
+		else if (name[0] == '\0' ? record.xl_rmid == RM_XACT_ID && record.xl_xid == xid :
+				 record.xl_rmid == RM_XLOG_ID && (record.xl_info & ~XLR_INFO_MASK) == XLOG_RESTORE_POINT &&
+				 strncmp(point, name, MAXFNAMELEN) == 0)
+			return true;
+	}
+	return false;
 }

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * forked_wal.h
- *		Finds the WAL that a standby of this host has beyond a fork.
+ *		Finds the WAL that a standby of this host has beyond a fork, or has yet to replay.
  *
  * The control file lags behind replay, and replay behind what the standby has received and confirmed.  Only the
  * files in pg_wal show all of it, whether the server runs, was stopped or has crashed.
@@ -10,6 +10,8 @@
  */
 #ifndef CTL_FORKED_WAL_H
 #define CTL_FORKED_WAL_H
+
+#include "bin/server/control_file.h"
 
 typedef struct ForkedWal
 {
@@ -25,5 +27,11 @@ extern uint32 ctl_forked_wal_next_timeline(const char *directory, uint32 timelin
  * a primary that crashes leaves one on all its standbys.  Fails if a file exists, but cannot be read.
  */
 extern ForkedWal ctl_forked_wal_read(const char *directory, int64 segment_bytes, uint32 timeline, uint64 fork);
+
+/*
+ * Returns whether the WAL after the latest checkpoint has the restore point "name", or if that is empty, the end of
+ * transaction "xid".
+ */
+extern bool ctl_forked_wal_has_target(const char *directory, const CtlControl *control, const char *name, uint32 xid);
 
 #endif							/* CTL_FORKED_WAL_H */

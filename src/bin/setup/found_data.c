@@ -21,6 +21,7 @@
 #include "bin/server/trial.h"
 #include "bin/setup/forked_wal.h"
 #include "bin/setup/found_data.h"
+#include "bin/setup/held_replay.h"
 #include "bin/setup/new_data.h"
 
 /* ----------
@@ -141,8 +142,7 @@ check_standby(const CtlLocal *local, const CtlPrimary *primary)
 		.min_recovery_point = control.min_recovery_point,
 		.own = read_history(local, timeline),
 		.of_primary = {primary->timeline, primary->history},
-		.has_forked_wal = forked.exists,
-		.is_delayed = ctl_editor_get_integer(ctl_local_editor(local), "recovery_min_apply_delay", 0) != 0
+		.has_forked_wal = forked.exists
 	};
 	JoinRefusal refusal = ctl_join_rules_standby(&facts);
 
@@ -155,9 +155,6 @@ check_standby(const CtlLocal *local, const CtlPrimary *primary)
 				 psprintf("It has at least " UINT64_FORMAT " commit%s that the primary lacks.",
 						  forked.commits, forked.commits == 1 ? "" : "s"),
 				 REPLACE_HINT);
-	if (refusal == JOIN_DELAYED)
-		ctl_fail("this standby is delayed", "A node replays all WAL at once.",
-				 "Remove recovery_min_apply_delay first.");
 }
 
 /* ----------
@@ -312,5 +309,9 @@ ctl_found_data(const CtlSetup *setup, const CtlPrimary *primary, bool is_member)
 		check_former_node(setup, primary, is_member);
 	if (data == DATA_STANDBY)
 		check_standby(local, primary);
+
+	/* A member already replays all its WAL. */
+	if (data == DATA_STANDBY || (data == DATA_NODE && !(is_member && facts.has_node_id)))
+		ctl_held_replay_check_join(local);
 	return data;
 }

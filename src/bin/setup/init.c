@@ -32,6 +32,7 @@
 #include "bin/setup/commands.h"
 #include "bin/setup/force.h"
 #include "bin/setup/host_facts.h"
+#include "bin/setup/held_replay.h"
 #include "bin/setup/http_address.h"
 #include "bin/setup/name.h"
 #include "bin/setup/new_data.h"
@@ -596,20 +597,22 @@ plan_node(CtlSetup *setup, PGconn **connection)
 }
 
 /*
- * Does the work of "init --force" for a backup that was restored for an archive recovery: recovers it, and
- * makes it the first node of a new cluster (recovery.h).
+ * Does the work of "init --force" for a backup that was restored for an archive recovery, or for a standby with
+ * a recovery target: recovers it, and makes it the first node of a new cluster (recovery.h).
  */
 static void
-init_from_backup(CtlSetup *setup, bool has_new_password)
+init_from_backup(CtlSetup *setup, bool is_of_standby, bool has_new_password)
 {
 	CtlLocal   *local = setup->local;
-	CtlRecovery *recovery = ctl_recovery_begin(setup);
+	CtlRecovery *recovery = ctl_recovery_begin(setup, is_of_standby);
 	PGconn	   *connection;
 
 	if (!ctl_postmaster_is_running(local))
 		close(ctl_address_bind(setup->host, setup->udp_port, true));
 	ctl_postmaster_check_stop(local);
 	ctl_patroni_check_gone(local, NULL);
+	if (is_of_standby)
+		ctl_force_confirm(setup);
 	ctl_recovery_plan_settings(setup, recovery);
 	plan_files(setup, ctl_local_editor(local), recovery->keeps_state);
 	ctl_recovery_check(setup, recovery);
@@ -626,7 +629,7 @@ init_from_backup(CtlSetup *setup, bool has_new_password)
 	ctl_steps_keep();
 	if (recovery->stage == RECOVERY_REPLAYING)
 	{
-		connection = ctl_recovery_replay(setup);
+		connection = ctl_recovery_replay(setup, recovery);
 		create_extension(setup, connection);
 		ctl_recovery_end(setup, recovery, connection);
 	}
@@ -654,6 +657,7 @@ init(CtlSetup *setup, const CtlJoinFile *secrets)
 	bool		is_plain = !new_data && !is_configured && !ctl_new_data_is_fresh(local);
 	PGconn	   *connection;
 	bool		has_new_password;
+	bool		has_target;
 	bool		is_set_up;
 	bool		creates = true;
 
@@ -675,10 +679,11 @@ init(CtlSetup *setup, const CtlJoinFile *secrets)
 	ctl_setup_choose_tls(setup, NULL);
 	ctl_result_set_node_id("node_id", setup->node_id);
 	ctl_result_set_text("join_file", ctl_local_node_file(local, NODE_JOIN_FILE));
-	if (!new_data && (stage == RECOVERY_REPLAYING || stage == RECOVERY_REPLAYED))
+	has_target = setup->options->force && !new_data && stage != RECOVERY_REPLAYED && ctl_held_replay_check_force(local);
+	if (has_target || (!new_data && (stage == RECOVERY_REPLAYING || stage == RECOVERY_REPLAYED)))
 	{
 		ctl_setup_check_cluster_name(setup, NULL);
-		init_from_backup(setup, has_new_password);
+		init_from_backup(setup, has_target, has_new_password);
 		return CTL_YES;
 	}
 

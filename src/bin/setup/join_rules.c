@@ -100,7 +100,7 @@ ctl_join_rules_standby(const JoinStandbyFacts *facts)
 		return JOIN_NO_STANDBY;
 	if (facts->has_forked_wal || end > ctl_join_rules_fork(&facts->own, &facts->of_primary))
 		return JOIN_DIVERGED;
-	return facts->is_delayed ? JOIN_DELAYED : JOIN_ALLOWED;
+	return JOIN_ALLOWED;
 }
 
 /*

@@ -32,7 +32,6 @@ typedef enum JoinRefusal
 	JOIN_ALLOWED,
 	JOIN_NO_STANDBY,
 	JOIN_DIVERGED,
-	JOIN_DELAYED,
 	JOIN_OTHER_FORCE,			/* the data is of a cluster that the primary's
 								 * has not replaced */
 	JOIN_FORMER_CLUSTER,		/* it has gone on in one that was replaced */
@@ -86,7 +85,6 @@ typedef struct JoinStandbyFacts
 	JoinHistory own;			/* of the latest timeline in the control file */
 	JoinHistory of_primary;
 	bool		has_forked_wal; /* pg_wal has records that the primary lacks */
-	bool		is_delayed;
 } JoinStandbyFacts;
 
 /* Decides whether data that is DATA_STANDBY may be kept. */

@@ -22,6 +22,7 @@
 #include "bin/server/superuser.h"
 #include "bin/setup/force.h"
 #include "bin/setup/found_data.h"
+#include "bin/setup/held_replay.h"
 #include "bin/setup/http_address.h"
 #include "bin/setup/recovery.h"
 #include "common/shared_config.h"
@@ -77,7 +78,7 @@ was_member(const CtlSetup *setup, const FoundMembers *members)
 }
 
 CtlRecovery *
-ctl_recovery_begin(CtlSetup *setup)
+ctl_recovery_begin(CtlSetup *setup, bool is_of_standby)
 {
 	const CtlLocal *local = setup->local;
 	CtlRecovery *recovery = pg_malloc0(sizeof(CtlRecovery));
@@ -85,7 +86,9 @@ ctl_recovery_begin(CtlSetup *setup)
 	CtlJoinFile *file = setup->file;
 	const char *address = ctl_file_read(ctl_local_node_file(local, CREATING_FILE), NULL);
 
-	recovery->stage = ctl_recovery_stage(local);
+	recovery->stage = is_of_standby ? RECOVERY_REPLAYING : ctl_recovery_stage(local);
+	recovery->is_of_standby = is_of_standby;
+	recovery->has_archive = ctl_editor_get(ctl_local_editor(local), "restore_command", "")[0] != '\0';
 	recovery->keeps_state = was_member(setup, &members);
 	if (recovery->keeps_state)
 	{
@@ -180,7 +183,7 @@ ctl_recovery_check(const CtlSetup *setup, const CtlRecovery *recovery)
  * settings are options, so that none outlasts this start.  A systemd unit takes no options, and is not used.
  */
 static CtlLocal
-describe_private_start(const CtlSetup *setup)
+describe_private_start(const CtlSetup *setup, const CtlRecovery *recovery)
 {
 	static const char *const fixed[] = {
 		"--pg_leader.node_id=-1", "--recovery_target_action=promote", "--recovery_min_apply_delay=0", "--ssl=off",
@@ -208,6 +211,10 @@ describe_private_start(const CtlSetup *setup)
 	simple_string_list_append(&options, psprintf("--max_prepared_transactions=%ld",
 												 Max(prepared,
 													 ctl_editor_get_integer(planned, "max_prepared_transactions", 0))));
+
+	/* PostgreSQL demands this command, even if all WAL is in pg_wal. */
+	if (recovery->is_of_standby && !recovery->has_archive)
+		simple_string_list_append(&options, "--restore_command=false");
 	for (const SimpleStringListCell *cell = setup->options->settings.head; cell; cell = cell->next)
 		simple_string_list_append(&options, psprintf("--%s", cell->val));
 	for (size_t i = 0; i < lengthof(fixed); i++)
@@ -276,17 +283,22 @@ await_replay(const CtlLocal *local)
 }
 
 PGconn *
-ctl_recovery_replay(const CtlSetup *setup)
+ctl_recovery_replay(const CtlSetup *setup, const CtlRecovery *recovery)
 {
 	const CtlLocal *local = setup->local;
 	const char *signal_file = ctl_local_data_file(local, "recovery.signal");
-	CtlLocal	started = describe_private_start(setup);
+	CtlLocal	started = describe_private_start(setup, recovery);
 	PGconn	   *connection;
 	const char *state;
 	const char *last;
 
-	ctl_steps_set_unfinished("The recovery has archived nothing, and the former cluster can still be started.\n"
+	ctl_steps_set_unfinished(recovery->is_of_standby ?
+							 "The server is no longer a standby.  Run the command again to go on, if need be with\n"
+							 "another target, which cannot lie before what has been replayed.\n" :
+							 "The recovery has archived nothing, and the former cluster can still be started.\n"
 							 "Run the command again to go on.  For another target, first restore the backup again.\n");
+	if (recovery->is_of_standby)
+		ctl_held_replay_request_recovery(local);
 	ctl_file_write(ctl_local_data_file(local, RECOVERY_FILE), "");
 	ctl_postmaster_keep_stopped(local);
 	state = ctl_control_read(local).state;
@@ -297,7 +309,7 @@ ctl_recovery_replay(const CtlSetup *setup)
 	ctl_file_remove(ctl_local_data_file(local, "standby.signal"));
 	ctl_local_remove_guard(local);
 
-	ctl_say("recovering the database from the archive");
+	ctl_say("recovering the %s", recovery->is_of_standby ? "standby to its target" : "database from the archive");
 	ctl_postmaster_start(&started);
 	await_replay(&started);
 	connection = ctl_superuser_connect(&started);

@@ -8,6 +8,8 @@
  * recovery that fails leaves no trace, and the former cluster can be started again.  Then the command
  * makes the server a node, and creates the cluster, as for any other data.
  *
+ * A standby with a recovery target is recovered in the same way, from the WAL that it has (held_replay.h).
+ *
  * A host that was a member keeps its node ID, its secret and its state file, and is forced like a
  * survivor.  Its terms thus go on, and it tells the former nodes that they were given up if they return
  * (pipeline/former_cluster.h).  Any other host gets a new secret, and creates a cluster without force,
@@ -32,6 +34,8 @@ typedef struct CtlRecovery
 	bool		keeps_state;	/* the host remains the node that it was */
 	bool		is_of_other_node;	/* the configuration came with a backup of
 									 * another node */
+	bool		is_of_standby;	/* the data is a standby with a target */
+	bool		has_archive;	/* restore_command is set */
 	CtlFormerServers servers;
 } CtlRecovery;
 
@@ -41,7 +45,7 @@ extern CtlRecoveryStage ctl_recovery_stage(const CtlLocal *local);
 extern void ctl_recovery_refuse(const CtlLocal *local);
 
 /* Chooses the node's ID, addresses and secret, and finds the servers of the former cluster. */
-extern CtlRecovery *ctl_recovery_begin(CtlSetup *setup);
+extern CtlRecovery *ctl_recovery_begin(CtlSetup *setup, bool is_of_standby);
 
 /* Plans to remove the settings that serve only the recovery, and those that describe another node. */
 extern void ctl_recovery_plan_settings(const CtlSetup *setup, const CtlRecovery *recovery);
@@ -57,7 +61,7 @@ extern void ctl_recovery_check(const CtlSetup *setup, const CtlRecovery *recover
  * ctl_recovery_end() closes that connection, stops the server, repeats ctl_recovery_check(), and leaves the data
  * ready for a new cluster.
  */
-extern PGconn *ctl_recovery_replay(const CtlSetup *setup);
+extern PGconn *ctl_recovery_replay(const CtlSetup *setup, const CtlRecovery *recovery);
 extern void ctl_recovery_end(const CtlSetup *setup, CtlRecovery *recovery, PGconn *connection);
 
 #endif							/* CTL_RECOVERY_H */

@@ -71,6 +71,32 @@ ctl_rules_lacks_signal(bool has_signal, const char *state)
 	return !has_signal && strstr(state, "recovery") && !strstr(state, "crash");
 }
 
+HeldReplay
+ctl_rules_join_replay(const HeldReplayFacts *facts)
+{
+	if (facts->has_target || facts->has_loaded_target)
+		return REPLAY_HAS_TARGET;
+	if (facts->is_delayed)
+		return REPLAY_DELAYED;
+	return facts->is_paused ? REPLAY_PAUSED : REPLAY_ALL;
+}
+
+/*
+ * A running node and a former primary have applied all their WAL, so a target comes too late for them.  A timeline is
+ * obeyed too, but it stops before no mistake, and so is no substitute for a delay or a pause.
+ */
+HeldReplay
+ctl_rules_force_replay(const HeldReplayFacts *facts)
+{
+	HeldReplay	verdict = ctl_rules_join_replay(facts);
+
+	if (facts->runs_as_node || facts->was_primary)
+		return verdict;
+	if (facts->has_target_option || (facts->has_loaded_target && !facts->has_target))
+		return REPLAY_TARGET_NOT_IN_FILES;
+	return facts->has_target || (facts->has_timeline && verdict == REPLAY_ALL) ? REPLAY_TO_TARGET : verdict;
+}
+
 const char *
 ctl_rules_recovery_harm(const RecoveryHarmFacts *facts)
 {

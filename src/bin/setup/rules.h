@@ -90,6 +90,35 @@ extern CtlRecoveryStage ctl_rules_recovery_stage(const char *record, bool has_si
 /* Returns whether recovery.signal has to be written again.  "state" is in the words of pg_controldata. */
 extern bool ctl_rules_lacks_signal(bool has_signal, const char *state);
 
+/* How a standby holds WAL back (held_replay.h). */
+typedef struct HeldReplayFacts
+{
+	bool		has_target;		/* in the configuration files */
+	bool		has_timeline;	/* they name a timeline to follow */
+	bool		has_loaded_target;
+	bool		has_target_option;	/* on the server's command line */
+	bool		is_delayed;
+	bool		is_paused;
+	bool		runs_as_node;
+	bool		was_primary;	/* when it last ran */
+} HeldReplayFacts;
+
+typedef enum HeldReplay
+{
+	REPLAY_ALL,
+	REPLAY_TO_TARGET,
+
+	/* The others are refusals. */
+	REPLAY_DELAYED,
+	REPLAY_PAUSED,
+	REPLAY_HAS_TARGET,
+	REPLAY_TARGET_NOT_IN_FILES
+} HeldReplay;
+
+/* Decide how far "join" and "init --force" may replay the WAL of a standby. */
+extern HeldReplay ctl_rules_join_replay(const HeldReplayFacts *facts);
+extern HeldReplay ctl_rules_force_replay(const HeldReplayFacts *facts);
+
 /* What a cluster that is made from a backup would take over from the cluster of that backup. */
 typedef struct RecoveryHarmFacts
 {

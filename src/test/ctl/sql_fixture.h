@@ -119,6 +119,7 @@ static const char *const usual_answers[] = {
 	"databases with no rows",
 	"enabled_subscriptions with no rows",
 	"has_extension with no rows",
+	"held_replay with is_paused=f,is_delayed=f,has_target=f",
 	"hide_notices with no rows",
 	"is_leader with is_leader=f",
 	"is_member with no rows",

@@ -1,0 +1,29 @@
+/*-------------------------------------------------------------------------
+ *
+ * held_replay.h
+ *		Keeps a command from replaying WAL that a standby of this host is meant to hold back.
+ *
+ * A node replays all the WAL that it has.  A standby with a delay, a pause or a recovery target may be the last
+ * copy of what that WAL destroys, so no command makes it a node as it is.  Both the configuration files and the
+ * running server count, since either may be ahead of the other.  PostgreSQL forgets a pause when the server stops.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef CTL_HELD_REPLAY_H
+#define CTL_HELD_REPLAY_H
+
+#include "bin/server/local.h"
+
+/* Fails if the server is a standby that holds WAL back in any way. */
+extern void ctl_held_replay_check_join(const CtlLocal *local);
+
+/*
+ * Returns whether "init --force" has to recover a standby to its target (recovery.h).  Fails if it could not do so,
+ * or if the standby holds WAL back without a target.  Call this before any change of the settings is planned.
+ */
+extern bool ctl_held_replay_check_force(const CtlLocal *local);
+
+/* Turns such a standby into a server that recovers, as soon as its standby.signal is removed. */
+extern void ctl_held_replay_request_recovery(const CtlLocal *local);
+
+#endif							/* CTL_HELD_REPLAY_H */

@@ -1,0 +1,151 @@
+/*-------------------------------------------------------------------------
+ *
+ * test_held_replay.c
+ *		Unit tests of what "join" and "init --force" do with a standby that holds WAL back.
+ *
+ * If this broke, a command would replay the mistake that a standby was kept for.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/setup/held_replay.h"
+#include "cluster_fixture.h"
+
+/* Of two columns with one name, the first counts. */
+#define SERVER_SAYS(column) \
+	RUNNING, "answer held_replay with " column ",is_paused=f,is_delayed=f,has_target=f," \
+	"connections=0,workers=0,senders=0,prepared=0,locks=0"
+
+#define PAUSED					SERVER_SAYS("is_paused=t")
+#define DELAYED					"configure recovery_min_apply_delay = '0.5h'"
+#define TARGET					"configure recovery_target_time = '2026-01-01'"
+#define TIMELINE				"configure recovery_target_timeline = 2"
+
+static const char *const standby[] = {
+	A_STANDBY, "create data/pg_wal/", "Database cluster state=shut down in recovery", "Bytes per WAL segment=1048576",
+	NULL
+};
+
+static CtlExit
+force(Ctl *ctl)
+{
+	CtlLocal   *local = ctl_local_find(ctl->local);
+
+	if (holds("server option"))
+		simple_string_list_append(&local->former_options, fact("server option", NULL));
+	puts(ctl_held_replay_check_force(local) ? "to the target" : "as usual");
+	return CTL_YES;
+}
+
+static void
+test_force_needs_a_target(void **state)
+{
+	static const Case cases[] = {
+		CASE("a standby that holds nothing back is forced", "done: as usual", SERVER_SAYS("is_paused=f")),
+		CASE("a delay in the files is refused", "refused: *is delayed", DELAYED),
+		CASE("a loaded delay is refused", "refused: *is delayed", SERVER_SAYS("is_delayed=t")),
+		CASE("a delay of zero is none", "done: as usual", "configure recovery_min_apply_delay = '0s'"),
+		CASE("a primary's delay has no effect", "done: as usual", DELAYED, "remove data/standby.signal"),
+		CASE("a backup's delay has no effect", "done: as usual", DELAYED, "create data/recovery.signal"),
+		CASE("a pause is refused", "refused: *is paused", PAUSED),
+		CASE("a server that accepts no connections is not asked", "done: as usual", PAUSED, "starting"),
+		CASE("a timeline is no substitute for a delay", "refused: *is delayed", DELAYED, TIMELINE),
+		CASE("an empty target is none", "refused: *is delayed", DELAYED, "configure recovery_target = ''")
+	};
+
+	RUN_CASES(force, standby, NULL, cases);
+}
+
+static void
+test_force_obeys_a_target(void **state)
+{
+	static const Case cases[] = {
+		CASE("a time outranks a delay and a pause", "done: to the target", TARGET, DELAYED, PAUSED),
+		CASE("a loaded target is obeyed", "done: to the target", TARGET, SERVER_SAYS("has_target=t")),
+		CASE("a position is a target", "done: to the target", "configure recovery_target_lsn = '0/100'"),
+		CASE("consistency is a target", "done: to the target", "configure recovery_target = immediate"),
+		CASE("a timeline is obeyed", "done: to the target", TIMELINE),
+		CASE("a node ignores a timeline", "done: as usual", A_NODE, TIMELINE),
+		CASE("a missing restore point is refused", "refused: *not in the WAL", "configure recovery_target_name = a"),
+		CASE("a missing transaction is refused", "refused: *not in the WAL", "configure recovery_target_xid = 9"),
+		CASE("the archive may have the target",
+			 "done: *not in the WAL*to the target", "configure recovery_target_xid = 9",
+			 "configure restore_command = fetch"),
+		CASE("a target that is only loaded is refused", "refused: *not from its", SERVER_SAYS("has_target=t")),
+		CASE("a target on the command line is refused",
+			 "refused: *not from its", TARGET, "server option=--recovery_target_time=2025-01-01"),
+		CASE("an action on the command line is no target",
+			 "done: to the target", TARGET, "server option=--recovery_target_action=pause"),
+		CASE("a running node has passed its target",
+			 "refused: *has a recovery target", A_NODE, TARGET, SERVER_SAYS("is_paused=f")),
+		CASE("a former primary has passed its target",
+			 "refused: *has a recovery target", TARGET, "Database cluster state=shut down"),
+		CASE("a primary's backup has not passed its target",
+			 "done: to the target", TARGET, "Database cluster state=in production", "create data/backup_label")
+	};
+
+	RUN_CASES(force, standby, NULL, cases);
+}
+
+static CtlExit
+force_again(Ctl *ctl)
+{
+	ctl_held_replay_request_recovery(ctl_local_find(ctl->local));
+	take_step("remove data/standby.signal");
+	event("repetition");
+	return force(ctl);
+}
+
+static void
+test_repeated_force_needs_the_target_too(void **state)
+{
+	static const Case cases[] = {
+		CASE("the recovery goes on", "done: *to the target", TARGET),
+		CASE("it does not if the target was removed",
+			 "failed: *no longer has a target", TARGET, "at repetition: configure recovery_target_time = ''")
+	};
+
+	RUN_CASES(force_again, standby, NULL, cases);
+}
+
+static CtlExit
+join(Ctl *ctl)
+{
+	ctl_held_replay_check_join(ctl_local_find(ctl->local));
+	return CTL_YES;
+}
+
+static void
+test_join_drops_nothing(void **state)
+{
+	static const Case cases[] = {
+		CASE("a standby that holds nothing back joins", "done: ", SERVER_SAYS("is_paused=f")),
+		CASE("a delay is refused", "refused: *is delayed", DELAYED),
+		CASE("a former primary's delay has no effect", "done: ", DELAYED, "remove data/standby.signal"),
+		CASE("a target in the files is refused", "refused: *has a recovery target", TARGET),
+		CASE("a loaded target is refused", "refused: *has a recovery target", SERVER_SAYS("has_target=t")),
+		CASE("a user's pause is refused", "refused: *is paused", PAUSED),
+		CASE("a pause for more connections ends", "done: ", PAUSED, "max_connections setting=1"),
+		CASE("a pause for more workers ends", "done: ", PAUSED, "max_worker_processes setting=1"),
+		CASE("a pause for more senders ends", "done: ", PAUSED, "max_wal_senders setting=1"),
+		CASE("a pause for more prepared transactions ends", "done: ", PAUSED, "max_prepared_xacts setting=1"),
+		CASE("a pause for more locks ends", "done: ", PAUSED, "max_locks_per_xact setting=1")
+	};
+
+	RUN_CASES(join, standby, NULL, cases);
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(test_force_needs_a_target),
+		TEST(test_force_obeys_a_target),
+		TEST(test_repeated_force_needs_the_target_too),
+		TEST(test_join_drops_nothing),
+	};
+
+	cmocka_set_message_output(CM_OUTPUT_TAP);
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,99 @@
+# "pg_leaderctl init --force" on a standby that holds a mistake back.
+#
+# If this broke, the command would replay the mistake on the last server that has the data.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use PgLeader::Hosts;
+use PgLeader::Runbook;
+use Test::More;
+
+my $site = PgLeader::Runbook->new('plain', hosts => 2);
+
+sub force
+{
+	my ($status, $output) =
+	  $site->finish($site->start(1, "pg_leaderctl init --force --yes @_"));
+
+	note $output;
+	return ($status >> 8) . " $output";
+}
+
+sub await_pause
+{
+	$site->wait_for_value(1, 'SELECT pg_get_wal_replay_pause_state()',
+		'paused');
+	return;
+}
+
+$site->create_database;
+$site->run([0], <<'END');
+echo 'host replication postgres samenet trust' >> "$CONF/pg_hba.conf"
+server stop
+server start
+psql -c 'CREATE TABLE orders AS SELECT 42'
+END
+$site->run([1], <<'END');
+pg_basebackup --no-sync --checkpoint=fast -h db0 -R -D "$PGDATA"
+server start
+psql -c 'SELECT pg_wal_replay_pause()'
+END
+await_pause();
+$site->value(0, $_)
+  foreach 'SELECT pg_switch_wal()', 'INSERT INTO orders VALUES (43)',
+  q{SELECT pg_create_restore_point('good')};
+my $xid = $site->value(0, 'SELECT pg_current_xact_id()');
+$site->value(0, 'DROP TABLE orders');
+my $end = $site->value(0, 'SELECT pg_current_wal_flush_lsn()');
+$site->wait_for_value(1, "SELECT pg_last_wal_receive_lsn() >= '$end'", 't');
+$site->run([0], 'server stop');
+
+# --- Without a target
+
+like(force(), qr/^1 .*replay is paused/, 'a paused standby is refused');
+$site->run([1], "configure recovery_min_apply_delay 1h\nserver stop");
+like(force(), qr/^1 .*is delayed/, 'so is a delayed one that is stopped');
+$site->run([1], "server start\nconfigure recovery_min_apply_delay");
+like(force(), qr/^1 .*is delayed/, '... or has the delay only in memory');
+
+# --- With one that the server has not loaded
+
+foreach my $row ([ xid => $xid, $xid + 1_000_000 ], [qw(name good goo)])
+{
+	my ($kind, $right, $wrong) = @$row;
+
+	$site->run([1], "configure recovery_target_$kind $wrong");
+	like(force(), qr/^1 .*is not in the WAL/, "a wrong $kind is refused");
+	$site->run([1], "configure recovery_target_$kind $right");
+	like(
+		force('--dry-run'),
+		qr/^0 .*would recover/s,
+		"the right $kind is found");
+	$site->run([1], "configure recovery_target_$kind");
+}
+
+# --- With one that it has reached
+
+$site->run([1], <<'END');
+server stop
+configure recovery_target_name good
+server start
+configure recovery_target_name
+END
+await_pause();
+like(
+	force(),
+	qr/^1 .*not from its configuration files/,
+	'a target that a restart would lose is refused');
+$site->run([1], 'configure recovery_target_name good');
+like(force(), qr/^0 .*is the primary/s, 'the standby is forced');
+is($site->value(1, 'SELECT count(*) FROM orders'), 2, '... at its target');
+like(
+	force('--json'),
+	qr/^0 .*"changed": *false/s,
+	'a repetition changes nothing');
+
+done_testing();
