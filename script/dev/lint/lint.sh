@@ -281,12 +281,13 @@ check_cppcheck()
 	# Declarations stand at the start of a function or block.  In quorum.c, it
 	# does not see that a value is kept before it is compared.  pg_leaderctl has
 	# one thread, and in POSIX the NULL that ends its lists of arguments is a pointer.
-	# The lists of findings and actions have a meaning only where they are included.
+	# The lists of findings, actions and statements have a meaning only where they are included.
 	cppcheck --quiet -j "$(nproc)" --std=c99 --inline-suppr \
 		--library=posix --library=script/dev/lint/cppcheck.cfg \
 		--enable=warning,performance,portability,style \
 		--suppress=variableScope --suppress=uninitvar:src/raft/quorum.c \
 		--suppress=unknownMacro:src/common/finding_list.h --suppress=unknownMacro:src/common/action_list.h \
+		--suppress=unknownMacro:src/bin/client/statement_list.h \
 		--suppress={varFuncNullUB,getpwnamCalled,getpwuidCalled,fgetpwentCalled}:'src/bin/*' \
 		--template='{file}:{line}: {id}: {message}' -Isrc "${product_files[@]}"
 }
