@@ -121,8 +121,8 @@ $(CORE_TESTS): %: %.o $(BUILD)/core.a
 $(SERVER_TESTS): %: %.o $(BUILD)/server.a $(BUILD)/core.a
 $(SERVER_TESTS): LIBRARIES := $(PG_LIBS)
 $(CTL_TESTS): %: %.o $(BUILD)/ctl.a
-$(CTL_TESTS): LDFLAGS += $(foreach name,access fopen lstat open opendir readlink realpath rmtree scandir stat, \
-	-Xlinker --wrap=$(name)) -u read_faults
+$(CTL_TESTS): LDFLAGS += $(foreach name,access fopen lstat open opendir readlink realpath scandir stat \
+	fsync_fname fsync_parent_path pg_mkdir_p rmtree,-Xlinker --wrap=$(name)) -u read_faults
 $(CTL_TESTS): LIBRARIES := -lpgfeutils $(PG_LIBS)
 
 # script/dev/test/guards.pl sets SWITCH to a further object.

@@ -48,6 +48,8 @@ $(call part,lasting-faults,18,code,RETRIES=50 make check PROVE_TESTS=t/378_lasti
 $(call part,clients,4,manual,script/dev/install_packages.sh lint drivers && script/dev/lint/lint.sh drivers && \
 	DRIVERS=all NO_SKIP=1 make check PROVE_TESTS=t/814_runbooks_clients.pl)
 $(call part,leaks,4,code,script/dev/install_packages.sh check && script/dev/test/check.sh leaks)
+$(call part,failed-reads,10,code,script/dev/install_packages.sh check && \
+	FAULT_STRIDE=1 script/dev/test/check_core.sh server)
 $(call part,memory/asan,3,code,make check-memory TOOL=asan)
 $(call part,memory/commands,4,code,script/dev/install_packages.sh check && script/dev/test/check_core.sh commands)
 $(call part,memory/valgrind,12,code,make check-memory TOOL=valgrind)

@@ -89,27 +89,32 @@ WRAP(FILE *, fopen, NULL, (const char *path, const char *mode), path, mode);
 WRAP(DIR *, opendir, NULL, (const char *path), path);
 WRAP(int, scandir, -1, (const char *path, void *list, void *filter, void *order), path, list, filter, order);
 
+/* Defines the wrapper of a function of PostgreSQL's that reads only in order to write, and decides nothing. */
+#define SPARE(type, name, parameters, ...) \
+	extern type __real_##name parameters; \
+	type __wrap_##name parameters \
+	{ \
+		type		result; \
+		read_faults_paused++; \
+		result = __real_##name(__VA_ARGS__); \
+		read_faults_paused--; \
+		return result; \
+	} \
+	extern type __wrap_##name parameters
+
+SPARE(bool, rmtree, (const char *path, bool with_top), path, with_top);
+SPARE(int, pg_mkdir_p, (char *path, int mode), path, mode);
+SPARE(int, fsync_fname, (const char *path, bool is_directory), path, is_directory);
+SPARE(int, fsync_parent_path, (const char *path), path);
+
 extern int	__real_access(const char *path, int mode);
 extern int	__real_open(const char *path, int flags,...);
-extern bool __real_rmtree(const char *path, bool rmtopdir);
 
 /* To the question whether a file can be written, an error is the answer. */
 int
 __wrap_access(const char *path, int mode)
 {
 	return (mode & W_OK) == 0 && fails("access", path) ? -1 : __real_access(path, mode);
-}
-
-/* A failure within a removal decides nothing, and only leaves files behind. */
-bool
-__wrap_rmtree(const char *path, bool rmtopdir)
-{
-	bool		is_removed;
-
-	read_faults_paused++;
-	is_removed = __real_rmtree(path, rmtopdir);
-	read_faults_paused--;
-	return is_removed;
 }
 
 /* To create a file is no read. */
