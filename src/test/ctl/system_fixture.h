@@ -21,6 +21,10 @@
 /* A command that waits for longer than this, by the clock of the stand-ins, would wait forever. */
 #define WAIT_LIMIT_US	INT64CONST(7200000000)
 
+/* The fact "datagrams" lists those that wait at the node's port.  Each has a size, and its first bytes. */
+#define DATAGRAM(size, start)	CppAsString2(size) start
+#define NODE_MESSAGE			DATAGRAM(UDP_MESSAGE_2_SIZE, UDP_MESSAGE_2_START)
+
 static int	late_sender = -1;	/* sends to the socket of the fact "datagrams" */
 
 /* Returns a path without the part that leads to the host. */
@@ -135,10 +139,6 @@ ctl_address_bind(const char *host, int port, bool is_udp)
 	if (!waiting)
 		return open("/dev/null", O_RDWR);
 
-	/*
-	 * The fact has the size and the first bytes of each, as in
-	 * "9abc,288PGLD".
-	 */
 	assert_int_equal(socketpair(AF_UNIX, SOCK_DGRAM, 0, ends), 0);
 	late_sender = ends[1];
 	for (char *rest = pg_strdup(waiting); rest;)

@@ -215,10 +215,10 @@ test_creation(void **state)
 			 WAITS "a primary", "create " PLEDGE " with text h2:5432/1", "--replace-data",
 			 "expect no output agreed to that"),
 		CASE("a host to which a node sends stops calling the roll",
-			 WAITS "a primary", "datagrams=288PGLD\2", "expect no output <roll call>*<roll call>",
+			 WAITS "a primary", "datagrams=" NODE_MESSAGE, "expect no output <roll call>*<roll call>",
 			 "expect no output agree on a new cluster"),
 		CASE("other datagrams do not prevent the creation",
-			 CREATES, "datagrams=288noise"),
+			 CREATES, "datagrams=" DATAGRAM(288, "noise")),
 
 		/* A host that is to replace a node never creates a cluster. */
 		CASE("a host that replaces a node by ID calls no roll",
@@ -277,7 +277,7 @@ test_no_host_waits_in_vain(void **state)
 }
 
 #define LEADS(leader, is_promoted)	"login at h2=leader_host=" leader ",leader_port=5432,is_promoted=" is_promoted
-#define THIRD_REFUSES	"--nodes=h1:5432,h2:5432,h3:5432", "login at h3=refused", "datagrams=288PGLD\2"
+#define THIRD_REFUSES	"--nodes=h1:5432,h2:5432,h3:5432", "login at h3=refused", "datagrams=" NODE_MESSAGE
 
 static void
 test_new_host_joins_only_a_primary(void **state)
@@ -310,9 +310,9 @@ test_new_host_joins_only_a_primary(void **state)
 		CASE("a host with --replace-data does not create a cluster",
 			 WAITS "a primary", "login at h2=refused", "no answer", "--replace-data"),
 		CASE("the join is tried if the login is refused, and a node sends to this host",
-			 JOINS, "login at h2=refused", "datagrams=288PGLD\2"),
+			 JOINS, "login at h2=refused", "datagrams=" NODE_MESSAGE),
 		CASE("a server that is starting is awaited",
-			 WAITS "a primary", "login at h2=starting", "datagrams=288PGLD\2"),
+			 WAITS "a primary", "login at h2=starting", "datagrams=" NODE_MESSAGE),
 
 		/* A refusal is not final while another server may yet lead. */
 		CASE("the join is tried if one server refuses, and the other is down",
