@@ -33,8 +33,8 @@ for part; do
 			;;
 		server) make -s -j"$(nproc)" -f script/dev/mk/core_tests.mk run-server ;;
 		commands)
-			# A command leaves its memory to the end of its process.
-			ASAN_OPTIONS=detect_leaks=0 make -s -j"$(nproc)" -f script/dev/mk/core_tests.mk \
+			# A command leaves its memory to the end of its process, and a test may replace a table.
+			ASAN_OPTIONS=detect_leaks=0:detect_odr_violation=1 make -s -j"$(nproc)" -f script/dev/mk/core_tests.mk \
 				BUILD=build/commands SANITIZE_CTL=1 run-ctl
 			;;
 		rest)
