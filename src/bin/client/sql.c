@@ -29,6 +29,11 @@
 
 #define SESSION_OPTIONS CTL_SESSION_OPTIONS " -c search_path=" CTL_SEARCH_PATH " -c statement_timeout=2min"
 
+/* SQLSTATEs.  The extension's functions raise the last one on a server that is no node. */
+#define UNDEFINED_TABLE		"42P01"
+#define UNDEFINED_COLUMN	"42703"
+#define NOT_A_NODE			"55000"
+
 static PGresult *last_error;
 static LoginFailure last_login_failure;
 
@@ -324,6 +329,15 @@ ctl_sql_error_field(int field)
 	const char *text = PQresultErrorField(last_error, field);
 
 	return text ? text : "";
+}
+
+bool
+ctl_sql_lacks_extension(void)
+{
+	const char *sqlstate = ctl_sql_error_field(PG_DIAG_SQLSTATE);
+
+	return strcmp(sqlstate, UNDEFINED_TABLE) == 0 || strcmp(sqlstate, UNDEFINED_COLUMN) == 0 ||
+		strcmp(sqlstate, NOT_A_NODE) == 0;
 }
 
 const char *

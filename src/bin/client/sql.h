@@ -61,6 +61,12 @@ extern PGresult *ctl_sql_command(PGconn *connection, const char *command);
 extern const char *ctl_sql_error_field(int field);
 
 /*
+ * Does the last error of ctl_sql_try(), in a query of the extension's views, show that the server lacks them?  Then
+ * the extension is missing or too old, or pg_leader does not run.  No other error says anything about the server.
+ */
+extern bool ctl_sql_lacks_extension(void);
+
+/*
  * These read the named column of the first row.  Its text is empty if the
  * value is NULL, or if there is no row.
  */

@@ -10,6 +10,7 @@
 
 #include "bin/client/sql.h"
 #include "bin/cluster/verdict.h"
+#include "bin/lib/steps.h"
 
 enum
 {
@@ -35,8 +36,11 @@ ctl_verdict_ask(PGconn *connection, int node_id)
 	ReadinessFacts facts[RAFT_MAX_NODES] = {{0}};
 	Verdict		untold = {.is_dispensable = true};
 
-	if (!rows)
+	if (!rows && ctl_sql_lacks_extension())
 		return untold;
+	if (!rows)
+		ctl_fail("could not find out whether the cluster can do without this node", ctl_answer_error(connection),
+				 "Run the command again.  If this node's server is damaged, stop it first.");
 	membership.min_copies = ctl_sql_integer(rows, "min_copies");
 	for (int row = 0; row < PQntuples(rows); row++)
 	{

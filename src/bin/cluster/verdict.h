@@ -17,8 +17,8 @@
 
 /*
  * Queries the server, and returns the verdict on node_id; RAFT_NO_NODE stands
- * for that server's own node.  If the query fails, the node counts as
- * dispensable.
+ * for that server's own node.  If the server lacks the views, the node counts
+ * as dispensable.  Any other error ends the program.
  */
 extern Verdict ctl_verdict_ask(PGconn *connection, int node_id);
 

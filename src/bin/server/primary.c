@@ -446,12 +446,31 @@ ctl_primary_connect(const CtlLocal *local, const CtlPrimary *primary)
 	return NULL;
 }
 
+/* The SQLSTATE for a setting that the server does not have. */
+#define UNDEFINED_OBJECT	"42704"
+
+/* Returns the value of a setting, "" if the server does not have it, or NULL after any other error. */
+static const char *
+try_to_show(PGconn *connection, const char *name)
+{
+	PGresult   *rows = ctl_sql_command(connection, ctl_statement_fill(CTL_SQL(show), name, NULL));
+	const char *sqlstate = PQresultErrorField(rows, PG_DIAG_SQLSTATE);
+
+	if (PQntuples(rows) == 1)
+		return PQgetvalue(rows, 0, 0);
+	return sqlstate && strcmp(sqlstate, UNDEFINED_OBJECT) == 0 ? "" : NULL;
+}
+
 const char *
 ctl_primary_show(const CtlPrimary *primary, const char *name)
 {
-	PGresult   *rows = ctl_sql_command(primary->connection, ctl_statement_fill(CTL_SQL(show), name, NULL));
+	const char *value = try_to_show(primary->connection, name);
 
-	return PQntuples(rows) == 1 ? PQgetvalue(rows, 0, 0) : "";
+	/* The callers notice a lost connection, after which "leave" starts over. */
+	if (!value && PQstatus(primary->connection) == CONNECTION_OK)
+		pg_fatal("could not read setting \"%s\" of server %s: %s", name, primary->name,
+				 ctl_answer_error(primary->connection));
+	return value ? value : "";
 }
 
 /*
@@ -462,28 +481,22 @@ static const char *
 find_problem(const Search *search, CtlPrimary *candidate)
 {
 	PGconn	   *connection = candidate->connection = connect_with(search->local, candidate, "replication=true");
-	bool		is_primary;
-	bool		has_failover;
+	const char *in_hot_standby;
+	const char *failover;
 	const char *node_id;
 
 	if (!identify_system(connection, candidate))
 		return ctl_answer_error(connection);
 	if (strcmp(candidate->system_identifier, search->system_identifier) != 0)
 		return "it has another database";
-	is_primary = strcmp(ctl_primary_show(candidate, "in_hot_standby"), "off") == 0;
-	node_id = is_primary ? ctl_primary_show(candidate, "pg_leader.node_id") : "";
-	has_failover = is_primary && strcmp(ctl_primary_show(candidate, "pg_leader.failover"), "on") == 0;
-
-	/*
-	 * Check the connection before using the values.  A lost connection makes
-	 * them empty, and the server must not then pass for one without
-	 * pg_leader.
-	 */
-	if (PQstatus(connection) != CONNECTION_OK)
+	if (!(in_hot_standby = try_to_show(connection, "in_hot_standby")))
 		return ctl_answer_error(connection);
-	if (!is_primary)
+	if (strcmp(in_hot_standby, "off") != 0)
 		return "it is a standby";
-	candidate->node_id = has_failover ? (int) strtol(node_id, NULL, 10) : -1;
+	if (!(node_id = try_to_show(connection, "pg_leader.node_id")) ||
+		!(failover = try_to_show(connection, "pg_leader.failover")))
+		return ctl_answer_error(connection);
+	candidate->node_id = strcmp(failover, "on") == 0 ? (int) strtol(node_id, NULL, 10) : -1;
 
 	/*
 	 * A primary with this node's ID is the local server itself.  But if the

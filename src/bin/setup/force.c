@@ -73,6 +73,7 @@ runs_unreached(const CtlSetup *setup, const char *server, LoginFailure ping, con
 	char	   *error;
 	PGconn	   *connection;
 	PGresult   *status;
+	bool		has_told;
 
 	if (!CTL_ROSTER_RUNS(ping))
 		return false;
@@ -81,14 +82,16 @@ runs_unreached(const CtlSetup *setup, const char *server, LoginFailure ping, con
 	connection = ctl_sql_connect(host, port, "postgres", NODE_ROLE, setup->file->password,
 								 ctl_setup_tls(setup), &error);
 
-	/*
-	 * A server that refuses the login counts as running too.  It may be a
-	 * primary that has no free connection, or a newer password.
-	 */
-	if (connection == NULL)
-		return !is_among(reached, 1, host) && !(port == setup->pg_port && ctl_address_is_local(host));
-	status = ctl_sql_try(connection, CTL_SQL(node_id), NULL);
+	status = connection ? ctl_sql_try(connection, CTL_SQL(node_id), NULL) : NULL;
+	has_told = connection && (status || ctl_sql_lacks_extension());
 	PQfinish(connection);
+
+	/*
+	 * A server that refuses the login or the query counts as running too.  It
+	 * may be a primary that has no free connection, or a newer password.
+	 */
+	if (!has_told)
+		return !is_among(reached, 1, host) && !(port == setup->pg_port && ctl_address_is_local(host));
 	return PQntuples(status) > 0 && !is_among(reached, 0, ctl_sql_text(status, "node_id"));
 }
 

@@ -88,8 +88,8 @@ await_listening(Restore *restore)
 }
 
 /*
- * Returns whether, by a row of the query "restore_state", another node has begun to form a new cluster ("init --force") that
- * is yet to admit the local node.
+ * Returns whether, by a row of the query "restore_state", another node has begun to form a new cluster
+ * ("init --force") that is yet to admit the local node.
  */
 static bool
 is_follower(const PGresult *state)
@@ -352,7 +352,7 @@ ctl_force_restored(CtlSetup *setup)
 	restore.connection = ctl_superuser_connect(setup->local);
 	state = ctl_sql_try(restore.connection, CTL_SQL(any_finding), NULL);
 	PQfinish(restore.connection);
-	if (!state)
+	if (!state && ctl_sql_lacks_extension())
 		return false;
 	restore.connection = ctl_setup_await_node(setup);
 	first = ask_local(&restore, CTL_SQL(restore_state));

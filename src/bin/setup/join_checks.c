@@ -172,9 +172,13 @@ ctl_join_check_local_server(Join *join, bool is_member)
 	if (ctl_postmaster_is_running(local))
 		join->superuser = ctl_superuser_try_connect(local, "postgres", &error);
 	ctl_patroni_check_gone(local, join->superuser);
-	status = join->superuser && !is_member ?
-		ctl_sql_try(join->superuser, CTL_SQL(known_leader), NULL) : NULL;
-	if (status && ctl_sql_text(status, "leader_id")[0] != '\0')
+	if (!join->superuser || is_member)
+		return;
+	status = ctl_sql_try(join->superuser, CTL_SQL(known_leader), NULL);
+	if (!status && !ctl_sql_lacks_extension())
+		ctl_fail("could not find out whether this server is a node of another cluster",
+				 ctl_answer_error(join->superuser), "Run the command again.  If the server is damaged, stop it first.");
+	if (ctl_sql_text(status, "leader_id")[0] != '\0')
 		ctl_fail("this server is a node of another cluster",
 				 psprintf("Node %s leads it.", ctl_sql_text(status, "leader_id")),
 				 ctl_sql_integer(status, "node_count") == 1 ?

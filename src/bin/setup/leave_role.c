@@ -86,15 +86,16 @@ check_stream(PGconn *replication, int timeline, const char *lsn)
 
 /*
  * Returns whether the leader's membership lacks the local node's ID at its address.  Only the leader can tell,
- * since a node is not informed when another host takes its place.
+ * since a node is not informed when another host takes its place.  Sets *has_failed if either query fails.
  */
 static bool
-is_outside(PGconn *own, PGconn *leader)
+is_outside(PGconn *own, PGconn *leader, bool *has_failed)
 {
 	const PGresult *self = ctl_sql_try(own, CTL_SQL(own_member), NULL);
 	const PGresult *listed = PQntuples(self) == 0 ? NULL :
 	ctl_sql_try(leader, CTL_SQL(is_member), ctl_sql_text(self, "node_id"), ctl_sql_text(self, "address"), NULL);
 
+	*has_failed |= !self || (PQntuples(self) > 0 && !listed);
 	return listed && PQntuples(listed) == 0;
 }
 
@@ -133,9 +134,12 @@ consult_primary(Leave *leave, PGconn *own, PGconn *leader)
 {
 	if (leader)
 	{
-		if (!ctl_leave_is_primary_node(leader) || (!is_outside(own, leader) && !check_is_heard(leave, own, leader)))
+		bool		has_failed = false;
+
+		if (!ctl_leave_is_primary_node(leader) ||
+			(!is_outside(own, leader, &has_failed) && !check_is_heard(leave, own, leader)))
 			return false;
-		if (is_outside(own, leader))
+		if (is_outside(own, leader, &has_failed))
 		{
 			ctl_say("this server is no longer a member, so the cluster goes on");
 			return true;
@@ -143,7 +147,7 @@ consult_primary(Leave *leave, PGconn *own, PGconn *leader)
 		if (PQstatus(own) != CONNECTION_OK)
 			return false;
 		if (ctl_leave_may_end_failover(leader))
-			return ctl_leave_plan_end_of_failover(leave, leader);
+			return !has_failed && ctl_leave_plan_end_of_failover(leave, leader);
 		if (PQstatus(leader) != CONNECTION_OK)
 			return false;
 	}
@@ -209,6 +213,11 @@ try_to_prepare(Leave *leave, PGconn *own, const CtlWait *wait, char **problems)
 						 ctl_sql_text(status, "note"));
 	if (PQstatus(own) != CONNECTION_OK)
 		return false;
+	if (!status && !ctl_sql_lacks_extension())
+	{
+		*problems = ctl_answer_error(own);
+		return false;
+	}
 	if (ctl_editor_get_boolean(ctl_local_editor(leave->local), "pg_leader.witness", false))
 	{
 		prepare_witness(leave, own, status);

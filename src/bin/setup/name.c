@@ -32,7 +32,10 @@ read_members(PGconn *connection)
 int
 ctl_name_lookup(PGconn *connection, const char *name)
 {
-	return ctl_members_lookup(read_members(connection), name);
+	Ctl			cluster = {0};
+
+	ctl_members_take(&cluster, ctl_sql(connection, CTL_SQL(members), NULL));
+	return ctl_members_lookup(&cluster, name);
 }
 
 /*

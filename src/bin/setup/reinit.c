@@ -190,6 +190,7 @@ static void
 await_grant(const Ctl *ctl, const CtlLocal *local, const CtlPrimary *primary, CloneQueue *queue)
 {
 	PGconn	   *own;
+	bool		was_lost = false;
 
 	while ((own = connect_to_own(local)) != NULL && !ctl_sql_try(own, CTL_SQL(permit_restart), NULL))
 	{
@@ -197,10 +198,12 @@ await_grant(const Ctl *ctl, const CtlLocal *local, const CtlPrimary *primary, Cl
 
 		if (!await_others(ctl, local, primary, queue))
 		{
-			if (is_refused)
-				ctl_fail("the primary needs this node", ctl_answer_error(own),
-						 "Run the command again when the other nodes are ready, or add --yes.");
-			break;
+			if (is_refused || was_lost)
+				ctl_fail(is_refused ? "the primary needs this node" : "could not ask for permission to stop this node",
+						 ctl_answer_error(own), "Run the command again when the other nodes are ready, or add --yes.");
+
+			/* The next login shows whether the server is gone. */
+			was_lost = true;
 		}
 		PQfinish(own);
 	}

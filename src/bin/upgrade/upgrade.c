@@ -454,16 +454,28 @@ await_election(Upgrade *upgrade)
 	}
 }
 
+#define INSUFFICIENT_PRIVILEGE	"42501"
+
 /* Fails if the new version's primary is from another run of pg_upgrade than this node's database. */
 static void
-verify_same_database(const Upgrade *upgrade)
+verify_same_database(Upgrade *upgrade)
 {
 	const char *query = "SELECT system_identifier AS id FROM pg_control_system()";
-	const PGresult *own = ctl_sql_try(upgrade->self->connection, query, NULL);
-	const PGresult *other = ctl_sql_try(ctl_upgrade_primary(upgrade, NEW_VERSION)->connection, query, NULL);
+	CtlWait		wait = ctl_upgrade_begin_wait();
+	const PGresult *own;
+	const PGresult *other;
 
-	/* An administrator may have revoked the right to call that function. */
-	if (own && other && !ctl_sql_equals(other, "id", ctl_sql_text(own, "id")))
+	while (!(own = ctl_sql_try(upgrade->self->connection, query, NULL)) ||
+		   !(other = ctl_sql_try(ctl_upgrade_primary(upgrade, NEW_VERSION)->connection, query, NULL)))
+	{
+		/* An administrator may have revoked the right to call that function. */
+		if (strcmp(ctl_sql_error_field(PG_DIAG_SQLSTATE), INSUFFICIENT_PRIVILEGE) == 0)
+			return;
+		ctl_upgrade_wait(upgrade, &wait, "the system identifiers of this server and the primary",
+						 "See the logs of both, and run the command again.");
+		await_election(upgrade);
+	}
+	if (!ctl_sql_equals(other, "id", ctl_sql_text(own, "id")))
 		ctl_fail("this node has the result of an upgrade that the other nodes have undone", NULL,
 				 "Stop its server, run \"pg_leaderctl upgrade --undo\", and then \"pg_leaderctl upgrade\".");
 }

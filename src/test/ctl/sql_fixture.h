@@ -31,6 +31,9 @@
 #define TO_OWN			((PGconn *) "own")
 #define TO_PRIMARY		((PGconn *) "primary")
 
+/* The fact that makes an error say that a view is undefined. */
+#define NO_SUCH_VIEW	"sqlstate=42P01"
+
 PGconn *
 ctl_superuser_try_connect(const CtlLocal *local, const char *database, char **error)
 {
@@ -48,6 +51,13 @@ char *
 ctl_answer_error(const PGconn *connection)
 {
 	return pg_strdup(fact("error", "The server has refused."));
+}
+
+/* The facts "sqlstate" and "constraint" are fields of each error. */
+char *
+PQresultErrorField(const PGresult *res, int fieldcode)
+{
+	return pg_strdup(fact(fieldcode == PG_DIAG_SQLSTATE ? "sqlstate" : "constraint", ""));
 }
 
 void
@@ -340,6 +350,7 @@ ctl_roster_ping(const SimpleStringList *servers, int64 limit_us)
 	return outcomes;
 }
 
+#ifndef REAL_VERDICT
 Verdict
 ctl_verdict_ask(PGconn *connection, int node_id)
 {
@@ -349,5 +360,6 @@ ctl_verdict_ask(PGconn *connection, int node_id)
 		verdict.lack = READINESS_LACKS_MAJORITY;
 	return verdict;
 }
+#endif
 
 #endif							/* SQL_FIXTURE_H */

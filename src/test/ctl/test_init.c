@@ -34,12 +34,6 @@ ctl_sql_connect(const char *host, int port, const char *database, const char *us
 	return strcmp(fact(host, ""), "running") == 0 ? (PGconn *) pg_strdup(host) : NULL;
 }
 
-const char *
-ctl_sql_error_field(int field)
-{
-	return fact(field == PG_DIAG_SQLSTATE ? "sqlstate" : "constraint", "");
-}
-
 CtlJoinFile *
 ctl_node_secrets_read(const CtlLocal *local)
 {
@@ -99,6 +93,10 @@ test_force_needs_all_running_servers_in_reach(void **state)
 			 UNREACHED("h0"), "h0=starting"),
 		CASE("a server that refuses the login, and is not heard, prevents the force",
 			 UNREACHED("h0"), "h0=refusing"),
+		CASE("a running server whose query fails prevents the force",
+			 UNREACHED("h0"), "h0=running", "answer node_id on h0 with an error"),
+		CASE("a running server without the extension does not prevent the force",
+			 "done: ", "h0=running", "answer node_id on h0 with an error", NO_SUCH_VIEW),
 		CASE("a running server that is no node does not prevent the force",
 			 "done: ", "h0=running", "answer node_id on h0 with no rows"),
 		CASE("a node that is heard may be running",
@@ -268,8 +266,10 @@ test_force_of_restored_nodes_has_to_apply(void **state)
 			 ONLY_THIS_NODE, "configure pg_leader.failover = off"),
 		CASE("a witness has the node with the newest data forced",
 			 "done: *<force there>", "configure pg_leader.failover = off", "configure pg_leader.witness = on"),
+		CASE("a failed query does not make a restored node force itself alone",
+			 "done: *<force there>", "answer any_finding on own with an error"),
 		CASE("a node whose extension has no findings is forced alone",
-			 ONLY_THIS_NODE, "answer any_finding on own with an error"),
+			 ONLY_THIS_NODE, "answer any_finding on own with an error", NO_SUCH_VIEW),
 		CASE("a node that hears no other is forced alone",
 			 ONLY_THIS_NODE, RESTORED("1", "is_young=f,silent=node 0,hears_others=f")),
 		CASE("an ordinary leader is not taken for the result of a force",

@@ -183,7 +183,7 @@ test_primary(void **state)
 		CASE("a primary whose connection is lost while voters are counted cannot leave",
 			 "refused: *no other primary was found", VOTERS, "report voters as ask", "at ask: own is lost"),
 		CASE("a primary with too old an extension is refused",
-			 "refused: *needs version 0.3", "answer status_for_leave with an error")
+			 "refused: *needs version 0.3", "answer status_for_leave with an error", NO_SUCH_VIEW)
 	};
 
 	RUN_CASES(ctl_commands_leave, node, primary, cases);
@@ -223,6 +223,12 @@ test_standby(void **state)
 			 "refused: *cannot leave before the primary", VOTERS, "answer may_end_failover with no rows"),
 		CASE("a removed node leaves without ending failover",
 			 "done: *plain standby", VOTERS, STATUS("streaming", "removed", "")),
+		CASE("failover is not ended if the primary fails to tell whether the node is a member",
+			 "refused: *could not get an answer", VOTERS, OWN_ROW, "answer is_member with an error"),
+		CASE("failover is not ended if the node fails to tell its address",
+			 "refused: *could not get an answer", VOTERS, "answer own_member with an error"),
+		CASE("a standby does not leave if it fails to tell its state",
+			 "refused: *The server has refused", "answer status_for_leave with an error"),
 		CASE("a node that the primary does not list leaves without ending failover",
 			 "done: *no longer a member", VOTERS, OWN_ROW),
 		CASE("a failed start puts all files back",
@@ -254,7 +260,7 @@ test_standby(void **state)
 		CASE("a lost connection to the primary is tried again",
 			 "done: *plain standby", "primary is lost", "at pause: no primary is lost"),
 		CASE("a standby with too old an extension is refused",
-			 "refused: *needs version 0.3", VOTERS, "answer status_for_leave with an error"),
+			 "refused: *needs version 0.3", VOTERS, "answer status_for_leave with an error", NO_SUCH_VIEW),
 		CASE("a node that the primary still lists needs --yes",
 			 "refused: *ends automatic failover", VOTERS, IS_MEMBER, "no --yes"),
 		CASE("a node that the primary does not list need not hear a leader",
@@ -314,6 +320,8 @@ test_witness(void **state)
 			 "done: *witness is stopped", STATUS("", "replica", "0"), "expect no file data/postmaster.pid"),
 		CASE("a witness that has been removed is stopped",
 			 "done: *witness is stopped", STATUS("", "removed", "0")),
+		CASE("a witness does not take a failed query for the lack of a leader",
+			 "refused: *The server has refused", "answer status_for_leave with an error", "--yes"),
 		CASE("a witness that votes under a leader does not leave",
 			 "refused: *may still need this witness*on a node with data", STATUS("", "witness", "0")),
 		CASE("a witness that votes under a leader does not leave with --yes either",

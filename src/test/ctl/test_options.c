@@ -245,6 +245,8 @@ test_names(void **state)
 			 ALLOWED, "--name=a", MAY_NAME),
 		CASE("a node's name needs an extension that stores names",
 			 "refused: *needs version 0.4", "--name=a"),
+		CASE("a name does not count as free if the members cannot be read",
+			 "refused: *the statement has failed", "--name=a", MAY_NAME, "answer members with an error"),
 		CASE("another node's name is refused",
 			 "refused: *node 2 is named \"a\" already", "--name=a", MAY_NAME, NAMED(2)),
 		CASE("a force may take another node's name",

@@ -222,7 +222,7 @@ test_primary_of_the_join_file(void **state)
 #define IS_PRIMARY(host)	"answer show(in_hot_standby) on " host " with value=off"
 #define IS_STANDBY(host)	"answer show(in_hot_standby) on " host " with value=on"
 #define HAS_ID(host, id)	"answer show(pg_leader.node_id) on " host " with value=" id
-#define IS_PLAIN(host)		"answer show(pg_leader.failover) on " host " with an error"
+#define IS_PLAIN(host)		"answer show(pg_leader.failover) on " host " with an error", "sqlstate=42704"
 #define LEADER(host)		"answer leader_address on own with leader_host=" host ",leader_port=5432"
 #define TWO_PRIMARIES		"refused: *are both primaries"
 
@@ -263,10 +263,14 @@ test_primary_of_a_standby(void **state)
 		CASE("a standby is not taken",
 			 "refused: h0:5432: it is a standby", IS_STANDBY("h0")),
 		CASE("a server that does not tell whether it is a standby is not taken",
-			 "refused: h0:5432: it is a standby", "answer show(in_hot_standby) with an error"),
+			 "refused: h0:5432: The server has refused", "answer show(in_hot_standby) with an error"),
+		CASE("a failed query is not taken for a server without pg_leader",
+			 "refused: h0:5432: The server has refused", "answer show(pg_leader.failover) with an error"),
+		CASE("a failed query is not taken for node 0",
+			 "refused: h0:5432: The server has refused", "answer show(pg_leader.node_id) with an error"),
 		CASE("a lost connection is not taken for a server without pg_leader",
 			 "refused: *h0:5432: The server", "report show(pg_leader.failover) as show", "at show: h0 is lost",
-			 IS_PLAIN("h0")),
+			 "answer show(pg_leader.failover) with an error"),
 		CASE("a running standby cannot be the primary that has its ID",
 			 FOUND("h0") "is node 1", HAS_ID("h0", "1")),
 		CASE("a stopped server does not take a primary with its own ID",
@@ -308,10 +312,38 @@ test_primary_of_a_standby(void **state)
 	RUN_CASES(find_for_standby, cluster, NULL, cases);
 }
 
+static CtlExit
+print_setting(Ctl *ctl)
+{
+	const CtlPrimary primary = {.name = "h0:5432",.connection = TO_PRIMARY};
+
+	printf("<%s>", ctl_primary_show(&primary, "ssl"));
+	return CTL_YES;
+}
+
+static void
+test_an_error_is_no_value_of_a_setting(void **state)
+{
+	static const char *const failing[] = {"answer show(ssl) with an error", NULL};
+	static const Case cases[] = {
+		CASE("a setting is read",
+			 "done: <on>", "answer show(ssl) with value=on"),
+		CASE("a setting that the server does not have is empty",
+			 "done: <>", "sqlstate=42704"),
+		CASE("any other error ends the command",
+			 "refused: *could not read setting"),
+		CASE("a lost connection is left to the caller",
+			 "done: <>", "primary is lost")
+	};
+
+	RUN_CASES(print_setting, failing, NULL, cases);
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
+		TEST(test_an_error_is_no_value_of_a_setting),
 		TEST(test_primary_of_the_join_file),
 		TEST(test_primary_of_a_standby),
 	};

@@ -184,8 +184,12 @@ test_node_waits_for_its_grant(void **state)
 		CASE("there is no wait if no other node is being cloned",
 			 "refused: *needs this node", "needed", "answer progress_of_others with progress=",
 			 "expect no output waiting"),
-		CASE("a standby whose connection is lost needs no grant",
-			 CLONED, NO_GRANT, "answer progress_of_others with progress=", "own postgres is lost")
+		CASE("a lost connection is not taken for a grant",
+			 "refused: *could not ask for permission", NO_GRANT, "answer progress_of_others with progress=",
+			 "own postgres is lost"),
+		CASE("a standby that goes down during the request needs no grant",
+			 CLONED, NO_GRANT, "answer progress_of_others with progress=", "own postgres is lost",
+			 "at look: login fails")
 	};
 
 	RUN_CASES(ctl_commands_reinit, node, busy, cases);

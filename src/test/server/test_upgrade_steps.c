@@ -1249,8 +1249,11 @@ test_the_identifier_may_be_unknown(void **state)
 	{
 		begin_switched(STANDBY);
 		elect();
-		world->sqlstate = "42501";
 		set_answer(server, "pg_control_system", NULL);
+
+		/* Only the lack of the privilege excuses the comparison. */
+		expect("", 1, "waiting for the system identifiers");
+		world->sqlstate = "42501";
 		expect("", 0, "runs PostgreSQL 18");
 	}
 }
@@ -1362,6 +1365,11 @@ test_each_wait_ends_at_the_timeout(void **state)
 
 	begin_switched(PRIMARY);
 	expect_wait("", "waited 40 s for the new version to elect a primary");
+
+	begin_switched(STANDBY);
+	elect();
+	set_answer(PRIMARY, "pg_control_system", NULL);
+	expect_wait("", "waited 40 s for the system identifiers");
 	set_answer(PRIMARY, "SELECT server_state", "server_state is_primary|following f");
 	expect_wait("--undo", "waited 40 s for the old version to elect a primary");
 

@@ -98,6 +98,7 @@ finish                          server/test_upgrade_steps  this node to stream f
 prepare                         server/test_upgrade_steps  node 1 to stream
 resume_old_version              server/test_upgrade_steps  the old version to elect a primary
 verify_archive                  server/test_upgrade_steps  the WAL to be archived
+verify_same_database            server/test_upgrade_steps  the system identifiers
 END
 
 sub _read
