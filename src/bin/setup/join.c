@@ -89,7 +89,7 @@ plan_new_data(Join *join)
 		data->former = ctl_former_data_plan(local, join->keeps_state ?
 											ctl_local_data_file(local, setup->state_directory) : NULL);
 		ctl_say_detail("rename \"%s\" to \"%s\"", local->data_directory, ctl_former_data_path(data->former));
-		if (!data->keeps_files && ctl_path_below(local->data_directory, local->log_file))
+		if (!data->keeps_files && ctl_path_within(local->data_directory, local->log_file))
 			setup->local->log_file = ctl_local_node_file(local, NODE_LOG_FILE);
 		ctl_new_data_plan_host_files(data, ctl_setup_tls(setup));
 	}

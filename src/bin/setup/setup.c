@@ -584,7 +584,7 @@ ctl_setup_update(CtlSetup *setup)
 		refuse_change("TCP port");
 	if (setup->udp_port != ctl_identity_udp_port(local))
 		refuse_change("UDP port");
-	if (local->configured_node_directory && strcmp(local->configured_node_directory, local->node_directory) != 0)
+	if (local->configured_node_directory && !ctl_path_is_same(local->configured_node_directory, local->node_directory))
 		refuse_change("node directory");
 	setup->is_update = true;
 	local->start_options = local->former_options;
