@@ -231,6 +231,22 @@ my @table = (
 	[ 'node_id', 'plain', 'an error: *55000*', 'pg_leader is disabled' ],
 	[ 'state_directory', 'plain', 'path=pg_leader', 'the default' ],
 	[ 'secrets_in_use', 'plain', 'secret_file=,conninfo=', 'none' ],
+
+	# --- A plain standby that holds WAL back
+	[ 'held_replay', 'plain', 'is_paused=,is_delayed=f,has_target=f,*', 'a primary' ],
+	sub {
+		$plain->stop;
+		$plain->set_standby_mode;
+		$plain->append_conf('postgresql.conf', $_) foreach "recovery_target_name = 'later'",
+		  'recovery_min_apply_delay = 1h', 'max_connections = 101', 'max_worker_processes = 22',
+		  'max_wal_senders = 23', 'max_prepared_transactions = 24', 'max_locks_per_transaction = 205';
+		$plain->start;
+	},
+	[ 'held_replay', 'plain',
+		'is_paused=f,is_delayed=t,has_target=t,connections=101,workers=22,senders=23,prepared=24,locks=205',
+		'a delay and a target' ],
+	on_plain('SELECT pg_wal_replay_pause()'),
+	[ 'held_replay', 'plain', 'is_paused=t,*', 'a pause' ],
 	sub { $plain->stop },
 
 	# --- A node that belongs to no cluster yet
