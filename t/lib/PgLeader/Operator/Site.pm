@@ -356,10 +356,10 @@ sub _exchange_volume
 	my ($self, $id) = @_;
 	my $volume = $self->{layout}{volume};
 
+	$volume =~ s/data/moved/ if -d $self->disk($id) . '/srv/moved';
 	$self->_shell($id,
-		"mkdir -p -m 700 ../hidden; test -L $volume || mkdir -p -m 700 $volume;"
-		  . " mv $volume ../spare; mv ../hidden $volume; mv ../spare ../hidden"
-	);
+			"mkdir -p -m 700 ../hidden $volume; mv $volume ../spare;"
+		  . " mv ../hidden $volume; mv ../spare ../hidden");
 	return;
 }
 
@@ -375,12 +375,15 @@ sub _restore_permissions
 sub unmount
 {
 	my ($self, $id) = @_;
-	my $is_first = !-e $self->hidden($id);
+	my $has_image_beneath =
+		 $self->{layout}{is_packaged}
+	  && !-e $self->hidden($id)
+	  && !-e $self->disk($id) . '/srv/moved';
 
 	return if $self->{is_unmounted}{$id}++;
 	$self->_restore_permissions($id);
 	$self->_exchange_volume($id);
-	$self->_unpack_image($id) if $is_first && $self->{layout}{is_packaged};
+	$self->_unpack_image($id) if $has_image_beneath;
 	return;
 }
 
@@ -404,7 +407,7 @@ sub repair
 
 =item $site->move($id, $leaves_link)
 
-Moves the data directory of a host that is off, unless it was moved before.
+Moves the data directory of a host that is off, unless it is missing, or was moved before.
 
 =item $site->copy($from, $to, $is_whole)
 
@@ -422,7 +425,10 @@ sub move
 	my ($self, $id, $leaves_link) = @_;
 	my $disk = $self->disk($id);
 
-	return if -e "$disk/srv/moved" || !-e "$disk/srv/data/PG_VERSION";
+	return
+		 if $self->{is_unmounted}{$id}
+	  || -e "$disk/srv/moved"
+	  || !-e "$disk/srv/data/PG_VERSION";
 	$self->_restore_permissions($id);
 	$self->_shell($id, 'mv srv/data srv/moved');
 	if ($leaves_link)
