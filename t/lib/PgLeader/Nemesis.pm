@@ -28,8 +28,8 @@ Other rounds consist of one fault of L<PgLeader::Nemesis::Outages>.  Whether cli
 whenever they should is for script/dev/test/check_liveness.pl to judge.
 
 The nemesis takes back its own faults, and starts the servers that it has stopped.  It
-replaces data that it has deleted, and removes foreign timelines from the archive.  Any
-other help is a finding, after which the run goes on.
+replaces data that it has deleted or made foreign, and removes foreign timelines from the
+archive.  Any other help is a finding, after which the run goes on.
 
 The same seed chooses the same faults.  They hit the primary and its standbys,
 whichever nodes these are by then.
@@ -465,7 +465,10 @@ sub is_archived
 sub refusals
 {
 	my ($self) = @_;
-	return $self->_count_in_logs(qr/node \d+ refuses to discard/);
+
+	# A node that keeps foreign data without cause stays out of step, which is a finding.
+	return $self->_count_in_logs(
+		qr/node \d+ refuses to discard (?!data that the cluster has not)/);
 }
 
 sub unmet
