@@ -25,6 +25,7 @@ $cluster->ask_primary('CREATE ROLE visitor LOGIN IN ROLE pg_monitor');
 my $plain = PostgreSQL::Test::Cluster->new('plain');
 $plain->init(allows_streaming => 'logical', extra => ['--wal-segsize=2']);
 $plain->append_conf('postgresql.conf', 'max_logical_replication_workers = 0');
+$plain->append_conf('postgresql.conf', 'allow_in_place_tablespaces = on');
 $plain->start;
 
 my $fresh = PgLeader::Cluster->new(
@@ -173,7 +174,7 @@ my @table = (
 
 	# --- Tablespaces, and the room for a clone
 	[ 'tablespaces', 'plain', 'no rows', 'the built-in ones do not count' ],
-	on_plain("SET allow_in_place_tablespaces = on; CREATE TABLESPACE inside LOCATION ''"),
+	on_plain("CREATE TABLESPACE inside LOCATION ''"),
 	[ 'tablespaces', 'plain', 'oid=*,path=pg_tblspc/*', 'one within the data directory' ],
 	[ 'outer_tablespaces', 'plain', 'no rows', 'one within the data directory' ],
 	[ 'clone_sizes', 'plain', qr/^space=0,sum=\d{8},\w+=2097152$/, 'only the data directory' ],
