@@ -49,9 +49,10 @@ $(call part,clients,4,manual,script/dev/install_packages.sh lint drivers && scri
 	DRIVERS=all NO_SKIP=1 make check PROVE_TESTS=t/814_runbooks_clients.pl)
 $(call part,leaks,4,code,script/dev/install_packages.sh check && script/dev/test/check.sh leaks)
 $(call part,failed-reads,10,code,script/dev/install_packages.sh check && \
-	FAULT_STRIDE=1 script/dev/test/check_core.sh server)
+	script/dev/test/as_test_user.sh env FAULT_STRIDE=1 script/dev/test/check_core.sh server)
 $(call part,memory/asan,3,code,make check-memory TOOL=asan)
-$(call part,memory/commands,4,code,script/dev/install_packages.sh check && script/dev/test/check_core.sh commands)
+$(call part,memory/commands,4,code,script/dev/install_packages.sh check && \
+	script/dev/test/as_test_user.sh script/dev/test/check_core.sh commands)
 $(call part,memory/valgrind,12,code,make check-memory TOOL=valgrind)
 $(foreach version,15 16 17 18, \
 	$(call part,versions/$(version),6,manual,make check-versions VERSIONS=$(version)))
