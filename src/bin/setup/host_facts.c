@@ -50,9 +50,9 @@ may_hide_database(const char *directory, int depth)
 	if (error == EACCES && stat(directory, &found) == 0 && found.st_uid != geteuid())
 	{
 		const ClosedDirectoryFacts facts = {
-			.is_of_root = found.st_uid == 0,
+			.is_temporary = ctl_word_list_contains(ctl_path_parent(directory), of_all_users),
 			.subdirectories = Max((int) found.st_nlink - 2, -1),
-			.is_searched_below = depth > 0 && !ctl_word_list_contains(ctl_path_parent(directory), of_all_users)
+			.is_searched_below = depth > 0
 		};
 
 		if (!ctl_host_rules_may_hide_database(&facts))

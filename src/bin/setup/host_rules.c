@@ -33,13 +33,13 @@ ctl_host_rules_loss(const HostFacts *facts)
 	return facts->is_configured ? HOST_LACKS_VOLUME : HOST_LACKS_NOTHING;
 }
 
-/* No server runs as root, so a directory of root counts only if it has the shape of a copied database. */
+/* All users keep closed directories in /tmp, so one of these counts only if it has the shape of a database. */
 bool
 ctl_host_rules_may_hide_database(const ClosedDirectoryFacts *facts)
 {
 	if (facts->subdirectories >= DATABASE_SUBDIRECTORIES)
 		return true;
-	if (facts->is_of_root)
+	if (facts->is_temporary)
 		return false;
 	return facts->subdirectories < 0 || (facts->subdirectories > 0 && facts->is_searched_below);
 }

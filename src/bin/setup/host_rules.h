@@ -48,7 +48,7 @@ extern HostLoss ctl_host_rules_loss(const HostFacts *facts);
 /* What can be seen from outside of a directory that another user keeps closed. */
 typedef struct ClosedDirectoryFacts
 {
-	bool		is_of_root;
+	bool		is_temporary;	/* it lies in a place such as /tmp */
 	int			subdirectories; /* -1 if the file system does not count them */
 	bool		is_searched_below;	/* a database in a subdirectory counts too */
 } ClosedDirectoryFacts;

@@ -95,10 +95,8 @@ test_closed_directories(void **state)
 			 EMPTY, "closed=old"),
 		CASE("without a count of subdirectories, there may be one",
 			 UNSEEN, "closed=old/main", "uncounted"),
-		CASE("no server runs below a closed directory of root",
-			 EMPTY, "closed=old", "subdirectories=1", "of root"),
-		CASE("but root may have copied a database",
-			 UNSEEN, "closed=old", "subdirectories=17", "of root"),
+		CASE("root may have put a database aside",
+			 UNSEEN, "closed=old", "subdirectories=1", "of root"),
 		CASE("lost+found is passed over, whoever owns it",
 			 EMPTY, "closed=lost+found", "uncounted"),
 		CASE("a closed directory of the server's user is not passed over",
@@ -110,6 +108,16 @@ test_closed_directories(void **state)
 	};
 
 	RUN_CASES(tell_answer, volume, NULL, cases);
+}
+
+static void
+test_closed_temporary_directories(void **state)
+{
+	const ClosedDirectoryFacts scratch = {.is_temporary = true,.subdirectories = 1,.is_searched_below = true};
+	const ClosedDirectoryFacts database = {.is_temporary = true,.subdirectories = 17};
+
+	assert_false(ctl_host_rules_may_hide_database(&scratch));
+	assert_true(ctl_host_rules_may_hide_database(&database));
 }
 
 static void
@@ -130,6 +138,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(test_signs_of_a_missing_volume),
 		TEST(test_closed_directories),
+		TEST(test_closed_temporary_directories),
 		TEST(test_unused_database_beneath_a_mount_point),
 	};
 
