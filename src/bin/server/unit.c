@@ -96,6 +96,7 @@ typedef enum UnitRequest
 	UNIT_RESTORE_TURN,			/* as it was before either of these two */
 	UNIT_GROUP_IS_STALE,		/* answer whether the drop-in of GROUP_UNIT
 								 * should and can be changed */
+	UNIT_WANT_NO_GROUP,
 	UNIT_UPDATE_GROUP,
 	UNIT_RESTORE_GROUP,
 	UNIT_TAKE_DROP_INS,			/* those beside "former_drop_in" */
@@ -117,6 +118,7 @@ static const char *cleanup;		/* the line that removes empty lock files */
 static const char *previous;	/* in the child, the drop-in's text before any
 								 * change, or NULL */
 static const char *previous_of_group;	/* likewise for that of GROUP_UNIT */
+static bool wants_group = true; /* in the child; false for "leave" */
 static int	child_fd = -1;
 static UnitRequest planned = UNIT_NOTHING;
 static UnitRequest planned_turn = UNIT_NOTHING;
@@ -344,20 +346,19 @@ group_drop_in(const char *unit)
 }
 
 /*
- * Returns the text of that drop-in, or NULL if there is to be none: the unit is not Debian's, or pg_leader has added
- * nothing else to it.  The line for the turn unit works even if GROUP_UNIT is not active, and so runs no script.  The
- * time limit is that of the server's unit.
+ * Returns the text of that drop-in, or NULL if there is to be none: the unit is not Debian's, or the node is leaving.
+ * The line for the turn unit works even if GROUP_UNIT is not active, and so runs no script.  The time limit is that of
+ * the server's unit.
  */
 static char *
 make_group_drop_in(void)
 {
 	PQExpBuffer text = createPQExpBuffer();
-	bool		has_turn = ctl_file_exists(turn_file(name));
 
-	if (strncmp(name, DEBIAN_UNIT, strlen(DEBIAN_UNIT)) != 0 || (!has_turn && !ctl_file_exists(drop_in)))
+	if (strncmp(name, DEBIAN_UNIT, strlen(DEBIAN_UNIT)) != 0 || !wants_group)
 		return NULL;
 	appendPQExpBufferStr(text, FILE_HEAD);
-	if (has_turn)
+	if (ctl_file_exists(turn_file(name)))
 		appendPQExpBuffer(text, "[Unit]\nBefore=%s\n\n", turn_name(name));
 	appendPQExpBufferStr(text, "[Service]\nTimeoutStopSec=1h\nExecStop=-/bin/sh -c '" GROUP_STOP_SCRIPT "' ");
 	append_word(text, name);
@@ -391,9 +392,9 @@ take_drop_ins(char **output)
 		ctl_file_rename(ctl_path(from, *file), ctl_path(ctl_path_parent(drop_in), *file));
 	}
 	(void) rmdir(from);
-	write_drop_in(group_drop_in(former_name), NULL);
-	if (group_is_stale())
+	if (ctl_file_exists(group_drop_in(former_name)))
 		write_drop_in(group_drop_in(name), make_group_drop_in());
+	write_drop_in(group_drop_in(former_name), NULL);
 	text = ctl_file_read(drop_in, NULL);
 	return set_drop_in(drop_in, text ? add_cleanup(text) : NULL, output);
 }
@@ -463,6 +464,9 @@ carry_out(UnitRequest request, char **output)
 			return set_turn(previous_turn_s, output);
 		case UNIT_GROUP_IS_STALE:
 			return group_is_stale();
+		case UNIT_WANT_NO_GROUP:
+			wants_group = false;
+			return true;
 		case UNIT_UPDATE_GROUP:
 			previous_of_group = ctl_file_read(group_drop_in(name), NULL);
 			return set_drop_in(group_drop_in(name), make_group_drop_in(), output);
@@ -646,6 +650,13 @@ ctl_unit_plan_turn(bool is_wanted)
 				   turn_file(name));
 }
 
+void
+ctl_unit_plan_leave(void)
+{
+	if (ctl_unit_is_controlled())
+		(void) ask(UNIT_WANT_NO_GROUP);
+}
+
 /* Returns the word that append_word() has written.  "text" begins after its opening quote. */
 static char *
 read_word(const char *text)
@@ -750,7 +761,7 @@ ctl_unit_apply(void)
 	ctl_steps_on_failure(undo_group, NULL);
 	require(UNIT_UPDATE_GROUP);
 
-	/* This is the only change after version 0.6, or an interrupted run. */
+	/* Mention it only if no other change of the units has been reported. */
 	if (planned_turn == UNIT_NOTHING && planned == UNIT_NOTHING)
 		ctl_say("changed \"%s\", by which \"systemctl stop postgresql\" waits for the server", group_drop_in(name));
 }

@@ -13,8 +13,8 @@
  * after the one that stops the server, and since the unit's time limit may be shorter than the wait.
  *
  * Debian's postgresql.service stops before the units of the clusters, and systemctl waits only for the unit that it
- * was given.  So while a cluster's unit has pg_leader's drop-in or a turn unit, postgresql.service has a drop-in too,
- * by which its own stop lasts until that server has stopped.
+ * was given.  So for each node, postgresql.service has a drop-in by which its own stop lasts until that server has
+ * stopped.
  *
  *-------------------------------------------------------------------------
  */
@@ -58,6 +58,9 @@ extern void ctl_unit_plan_restart(bool is_wanted);
 
 /* Plans to write the turn unit, as ctl_unit_want_turn() has asked, or to remove it.  Fails if that is impossible. */
 extern void ctl_unit_plan_turn(bool is_wanted);
+
+/* Plans to remove the drop-in of postgresql.service, which ctl_unit_apply() otherwise brings up to date. */
+extern void ctl_unit_plan_leave(void);
 
 /*
  * Returns the configuration directories of the servers that have a turn unit.  The list is empty if this one has it

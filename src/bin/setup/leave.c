@@ -161,6 +161,7 @@ plan_files(const Leave *leave, bool is_node)
 	ctl_plan_check_writable(ctl_path(leave->local->config_directory, "postgresql.conf"));
 	ctl_unit_plan_restart(false);
 	ctl_unit_plan_turn(false);
+	ctl_unit_plan_leave();
 }
 
 /* Fails unless the server has shut down cleanly as the primary, and was still the only voter. */

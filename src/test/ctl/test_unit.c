@@ -104,6 +104,8 @@ change(Ctl *ctl)
 		take_step(psprintf("create " DROP_IN " with text %s", make_cleanup("/etc/postgresql/15/main")));
 	begin();
 	ctl_unit_plan_restart(!holds("unwanted"));
+	if (holds("unwanted") && !holds("stays a node"))
+		ctl_unit_plan_leave();
 	ctl_unit_apply();
 	if (holds("fails"))
 		pg_fatal("a later step has failed");
@@ -177,6 +179,8 @@ change_turn(Ctl *ctl)
 	ctl_unit_want_turn(seconds);
 	begin();
 	ctl_unit_plan_turn(seconds > 0);
+	if (seconds == 0 && !holds("stays a node"))
+		ctl_unit_plan_leave();
 	printf(ctl_unit_has_plan() ? "<changed>" : "<same>");
 	ctl_unit_apply();
 	if (holds("fails"))
@@ -323,7 +327,9 @@ test_stop_of_all_clusters_waits_for_the_server(void **state)
 			 "done: *waits for the server*ExecStop=", RESTARTS, "up to date", "written by 0.6"),
 		CASE("read-only unit files are no reason to fail",
 			 "done: <none>", RESTARTS, "up to date", "written by 0.6", "read-only"),
-		CASE("it is removed along with the server's drop-in",
+		CASE("a node with --auto-restart=off gets it too",
+			 "done: *waits for the server*ExecStop=", "unwanted", "stays a node", "expect no file " DROP_IN),
+		CASE("leave removes it",
 			 "done: *<none>", "up to date", "unwanted", "expect no file units/postgresql.service.d"),
 		CASE("a unit that is not Debian's gets none",
 			 "done: *<none>", "unit=own", "expect no file units/postgresql.service.d")
@@ -333,10 +339,10 @@ test_stop_of_all_clusters_waits_for_the_server(void **state)
 			 "done: *Before=pg_leader-turn-postgresql-15-main.service\n*ExecStop="),
 		CASE("a turn unit of version 0.6 is completed",
 			 "done: *<changed>*Before=pg_leader-turn-", "has turn", "create " WANTS, "written by 0.6"),
-		CASE("the drop-in outlasts the turn unit if the server's does",
-			 "done: *ExecStop=", "has turn", "create " WANTS, "create " DROP_IN, "seconds=0",
+		CASE("the drop-in outlasts the turn unit",
+			 "done: *ExecStop=", "has turn", "create " WANTS, "stays a node", "seconds=0",
 			 "expect no output Before="),
-		CASE("otherwise it is removed with the turn unit",
+		CASE("leave removes it with the turn unit",
 			 "done: *<none>", "has turn", "create " WANTS, "seconds=0")
 	};
 	static const Case of_upgrade[] = {
