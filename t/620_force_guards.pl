@@ -114,6 +114,10 @@ is_now(
 # --- The survivors give up the former cluster
 
 like(force($replica), qr/^0 /, 'the replica is forced');
+is_deeply(
+	[ slurp_file($database->join_file($replica)) =~ /^server=.*:(\d+)$/mg ],
+	[ $database->node($replica)->port ],
+	'... and its join file no longer leads to the former cluster');
 $database->node($replica)
   ->safe_psql('postgres', 'INSERT INTO written VALUES (3)');
 noted($_, 'given up when node 3 (%) forced a new one')

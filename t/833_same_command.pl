@@ -107,6 +107,11 @@ like(
 ) foreach attempt([ 0, 1 ], "$setup --nodes=$list --timeout=3");
 is(steps_of([ 0, 1 ], '--timeout=1'), 'wait wait', '... as a dry run tells');
 
+like(
+	(attempt([1], "$setup --nodes=$list -D ~/other --timeout=1"))[0],
+	qr/^1 .*another server of this host runs at .*name it with -D/s,
+	'a host is not empty while another server has its port');
+
 # The locale is one that no host has, as when ssh brings it along.
 foreach my $case (
 	[ 0, 'wrok_mem=1MB', 'unrecognized configuration parameter "wrok_mem"' ],
@@ -174,6 +179,13 @@ my $starts = starts();
 changes_are('false', '--dry-run', 'a second dry run announces no change');
 changes_are('false', '',          'a second run changes nothing');
 changes_are('true',  '--set=work_mem=5MB', '... unless it has a new option');
+$site->run([0], q{psql -c "ALTER SYSTEM SET work_mem = '6MB'"});
+like(
+	$site->run([0], "$_->[0] --set=work_mem=5MB"),
+	qr/$_->[1] setting work_mem\n.*$_->[1] file "\S+auto.conf"/s,
+	"a run that takes a change back says \"$_->[1]\"")
+  foreach [ 'pg_leaderctl init --dry-run', 'would change' ],
+  [ "$setup --nodes=$list", 'changing' ];
 is(steps_of([0], ''), 'join', 'a node repeats its join');
 is_deeply(starts(), $starts, 'no server was restarted');
 
@@ -313,5 +325,21 @@ like(
 	join(' ', $site->finish($first)),
 	qr/^0 .*creating a database.*at 10.9.0.13:5433 is the primary/s,
 	'... the cluster that the first has created');
+
+# --- Two clusters have one secret
+
+like(
+	(attempt([3], "$setup --nodes=db3,db2"))[0],
+	qr/^1 .*belong to different clusters/s,
+	'a list that mixes two clusters is refused');
+
+$site->run([$removed],         'server stop');
+$site->run([ $site->primary ], "pg_leaderctl remove db$removed");
+like(
+	$site->run([$removed], "$setup --nodes=db3,db4,db$removed --replace-data"),
+	qr/the primary is 10.9.0.13:5432.*joins as a new node/s,
+	'a removed node joins the cluster that is listed');
+unlike($site->run([$removed], 'cat "$PGDATA.pg_leader/cluster.join"'),
+	qr/server=db2/, '... and its join file does not lead to the former one');
 
 done_testing();
