@@ -442,7 +442,7 @@ check_replay(void)
 			 errmsg("WAL of node %d is damaged", guc_node_id),
 			 errdetail("%s", damage),
 			 errhint("Check the storage of this node.")));
-	return origin_observe_damage(replayed) ? DATA_INCOMPLETE : DATA_FOREIGN;
+	return origin_observe_damage(replayed, replayed > first_position.lsn) ? DATA_INCOMPLETE : DATA_FOREIGN;
 }
 
 /*

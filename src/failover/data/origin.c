@@ -59,15 +59,6 @@ read_record(OriginRecord *record)
 	return marker.is_copy;
 }
 
-OriginRecord
-origin_read(void)
-{
-	OriginRecord record;
-
-	(void) read_record(&record);
-	return record;
-}
-
 /*
  * Durably writes pg_leader's record of who has written the data directory.  The file is overwritten in
  * place if possible, so that a server with a full disk can still restart.  A copied file, or one with
@@ -171,7 +162,7 @@ examine(const ControlFileData *control, OriginPhase phase, OriginRecord *record)
 	 */
 	if (phase == PHASE_STOPPED && record->phase == PHASE_RUNNING)
 		record->phase = PHASE_STOPPING;
-	origin_rules_set_verdict(record, origin_rules_judge(record, &found));
+	origin_rules_set_verdict(record, origin_rules_judge(record, &found), found.timeline);
 	if (origin_rules_is_adopted(record, &found))
 		record->adopted_end = ORIGIN_ALL_WAL;
 
@@ -272,6 +263,17 @@ publish_start_of_clone(void)
 	LIFECYCLE_SET(cloned_at, start);
 }
 
+OriginRecord
+origin_read(void)
+{
+	OriginRecord record;
+
+	(void) read_record(&record);
+	if (record.joined != 0)
+		examine(read_control(), PHASE_STARTING, &record);
+	return record;
+}
+
 bool
 origin_begin(void)
 {
@@ -314,7 +316,7 @@ origin_enter_single_user_mode(void)
 	(void) read_record(&record);
 	if (record.joined == 0 || origin_rules_is_foreign(record.origin))
 		return;
-	origin_rules_set_verdict(&record, ORIGIN_UNMANAGED);
+	origin_rules_set_verdict(&record, ORIGIN_UNMANAGED, record.joined);
 	write_record(&record);
 }
 
@@ -371,7 +373,7 @@ origin_observe_shutdown(void)
 }
 
 bool
-origin_observe_damage(XLogRecPtr position)
+origin_observe_damage(XLogRecPtr position, bool follows_leader)
 {
 	OriginRecord record;
 
@@ -379,6 +381,7 @@ origin_observe_damage(XLogRecPtr position)
 	if (record.damaged_at == position)
 		return false;
 	record.damaged_at = position;
+	record.own_checkpoint = follows_leader ? position : InvalidXLogRecPtr;
 	write_record(&record);
 	return true;
 }

@@ -27,7 +27,10 @@ extern bool origin_begin(void);
  */
 extern void origin_enter_single_user_mode(void);
 
-/* Returns the record.  Its "joined" is 0 if pg_leader has never accepted the data. */
+/*
+ * Returns the record as origin_begin() would write it now.  Its "joined" is 0 if pg_leader has never accepted the
+ * data.  For a rejoin, which precedes that function, and may have been planned before another server ran.
+ */
 extern OriginRecord origin_read(void);
 
 /* The remaining functions are for the failover worker.  What they record is durable when they return. */
@@ -58,8 +61,8 @@ extern void origin_observe_shutdown(void);
 
 /*
  * Records that replay has met a damaged record at the given position.  Returns false if the same position was
- * recorded before.
+ * recorded before.  "follows_leader" says that replay has got there through WAL from the leader.
  */
-extern bool origin_observe_damage(XLogRecPtr position);
+extern bool origin_observe_damage(XLogRecPtr position, bool follows_leader);
 
 #endif							/* PG_LEADER_ORIGIN_H */

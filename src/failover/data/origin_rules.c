@@ -206,10 +206,12 @@ origin_rules_judge(const OriginRecord *record, const OriginEvidence *found)
 }
 
 void
-origin_rules_set_verdict(OriginRecord *record, Origin origin)
+origin_rules_set_verdict(OriginRecord *record, Origin origin, uint32_t timeline)
 {
 	if (origin_rules_is_foreign(origin) && !origin_rules_is_foreign(record->origin))
 		record->own_checkpoint = record->checkpoint;
+	else if (origin_rules_is_foreign(origin) && timeline > record->joined)
+		record->own_checkpoint = ORIGIN_UNTRACEABLE;
 	record->origin = origin;
 }
 
@@ -228,7 +230,8 @@ origin_rules_accept(OriginRecord *record, uint32_t timeline, uint64_t end)
 	record->joined = MAX(record->joined, timeline);
 	record->phase = PHASE_RUNNING;
 	record->origin = ORIGIN_OWN;
-	record->own_checkpoint = 0;
+	if (record->own_checkpoint != end)
+		record->own_checkpoint = 0;
 }
 
 const char *

@@ -104,14 +104,17 @@ typedef struct OriginRecord
 	uint64_t	adopted_end;
 
 	/*
-	 * With a foreign verdict, the last checkpoint that was recorded before
-	 * it, and so precedes all foreign WAL; 0: unknown.
+	 * A position that precedes all foreign WAL: the last checkpoint that was
+	 * recorded before a foreign verdict, or damage in WAL from the leader.
+	 * 0: unknown; ORIGIN_UNTRACEABLE: foreign WAL is on several timelines.
 	 */
 	uint64_t	own_checkpoint;
 } OriginRecord;
 
 /* As "adopted_end": recovery has yet to find the end of that WAL. */
 #define ORIGIN_ALL_WAL		UINT64_MAX
+
+#define ORIGIN_UNTRACEABLE	UINT64_MAX
 
 /* What a scan of the joined timeline's WAL has found, from shortly before "own_end" to its end. */
 typedef struct OriginWal
@@ -167,8 +170,8 @@ origin_rules_is_foreign(Origin origin)
 	return origin > ORIGIN_UNCLAIMED;
 }
 
-/* Stores a verdict in the record, along with what is known of where foreign WAL begins. */
-extern void origin_rules_set_verdict(OriginRecord *record, Origin origin);
+/* Stores the verdict on data of that timeline, along with what is known of where foreign WAL begins. */
+extern void origin_rules_set_verdict(OriginRecord *record, Origin origin, uint32_t timeline);
 
 /* Returns whether "pg_leaderctl join" brings data whose WAL may have come from a server outside the cluster. */
 extern bool origin_rules_is_adopted(const OriginRecord *record, const OriginEvidence *found);

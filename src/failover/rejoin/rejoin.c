@@ -242,8 +242,8 @@ is_still_there(const RejoinSource *source)
 
 /*
  * Returns whether the old data has to be kept because the loss includes something that the cluster has not
- * written.  If so, this logs a warning, and plan->obstacle says why.  Data that a rewind has set aside has passed
- * this check, and has taken its record along.
+ * written.  If so, plan->obstacle says why, except after a failed read, which is retried like any failure.  Data that
+ * a rewind has set aside has passed this check, and has taken its record along.
  */
 static bool
 keeps_outside_data(RejoinPlan *plan, const RejoinLoss *loss)
@@ -257,7 +257,7 @@ keeps_outside_data(RejoinPlan *plan, const RejoinLoss *loss)
 	outside = rejoin_loss_assess_outside(loss, &record);
 	plan->obstacle = rejoin_rules_outside_obstacle(&outside);
 	if (plan->obstacle == OBSTACLE_NONE)
-		return false;
+		return has_failed(plan, outside.has_failed ? "WAL that may have commits cannot be read" : NULL);
 	plan->acknowledged = outside.commits;
 	(void) has_failed(plan, psprintf(KEPT_DATA_SENTINEL "%s", rejoin_plan_describe_outside(plan)));
 	ereport(WARNING,

@@ -120,7 +120,8 @@ scan_outside(List *history, XLogRecPtr from, XLogRecPtr to, OutsideLoss *outside
 	WalScan		scan = wal_scan_records(history, from, to);
 	XLogRecPtr	known_end = to != ORIGIN_ALL_WAL ? to : Max(control->checkPoint + 1, control->minRecoveryPoint);
 
-	outside->is_uncertain |= scan.has_failed || scan.end < known_end;
+	outside->has_failed |= scan.has_failed;
+	outside->is_uncertain |= !scan.has_failed && scan.end < known_end;
 	return scan;
 }
 
@@ -131,33 +132,29 @@ count_foreign_commits(const RejoinLoss *loss, const OriginRecord *record, Outsid
 	XLogRecPtr	begin = ((const TimeLineHistoryEntry *) linitial(loss->history))->begin;
 	XLogRecPtr	from;
 
-	switch (record->origin)
+	/* The WAL is gone, or nothing shows which of it is foreign. */
+	if (record->origin == ORIGIN_RESET || record->origin == ORIGIN_PREDATES ||
+		record->own_checkpoint == ORIGIN_UNTRACEABLE ||
+		(record->origin == ORIGIN_MISMATCH && record->own_checkpoint == InvalidXLogRecPtr))
 	{
-		case ORIGIN_PROMOTED:
-		case ORIGIN_TIMELINE:
-
-			/*
-			 * The cluster may have begun a timeline with the same number at
-			 * the same position, and the histories then hide the fork.
-			 */
-			from = Min(loss->fork, begin);
-			break;
-		case ORIGIN_UNMANAGED:
-
-			/*
-			 * Without a new timeline, a server accepts writes only after a
-			 * shutdown checkpoint, after which no leader writes anything.
-			 */
-			from = Max(record->own_checkpoint, begin);
-			from = scan_outside(loss->history, from, ORIGIN_ALL_WAL, outside).shutdown_end;
-			if (from == InvalidXLogRecPtr)
-				return 0;
-			break;
-		default:
-			/* The WAL is gone, or nothing shows which of it is foreign. */
-			outside->is_uncertain = true;
-			return 0;
+		outside->is_uncertain = true;
+		return 0;
 	}
+
+	/*
+	 * The cluster may have begun a timeline with the same number at the same
+	 * position, and the histories then hide the fork.
+	 */
+	if (record->origin == ORIGIN_PROMOTED || record->origin == ORIGIN_TIMELINE)
+		return scan_outside(loss->history, Min(loss->fork, begin), ORIGIN_ALL_WAL, outside).commits;
+
+	/*
+	 * Without a new timeline, a server accepts writes only after a shutdown
+	 * checkpoint, after which no leader writes anything.
+	 */
+	from = scan_outside(loss->history, Max(record->own_checkpoint, begin), ORIGIN_ALL_WAL, outside).shutdown_end;
+	if (from == InvalidXLogRecPtr)
+		return 0;
 	return scan_outside(loss->history, from, ORIGIN_ALL_WAL, outside).commits;
 }
 

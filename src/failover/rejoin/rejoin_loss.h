@@ -61,6 +61,7 @@ typedef struct OutsideLoss
 	bool		is_unclaimed;	/* the whole database */
 	uint64		commits;		/* as far as the WAL can be read */
 	bool		is_uncertain;	/* the WAL does not show all that was written */
+	bool		has_failed;		/* a read has failed, and may succeed later */
 } OutsideLoss;
 
 /* Returns that part of a loss, for data with the given record. */

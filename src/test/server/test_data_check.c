@@ -175,7 +175,7 @@ origin_reject(Origin origin)
 }
 
 bool
-origin_observe_damage(XLogRecPtr position)
+origin_observe_damage(XLogRecPtr position, bool follows_leader)
 {
 	return is_damage_new;
 }

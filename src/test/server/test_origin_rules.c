@@ -360,10 +360,19 @@ test_own_checkpoint_outlasts_later_starts(void **state)
 {
 	OriginRecord data = {.joined = 1,.checkpoint = 0x100};
 
-	origin_rules_set_verdict(&data, ORIGIN_UNMANAGED);
+	origin_rules_set_verdict(&data, ORIGIN_UNMANAGED, 1);
 	data.checkpoint = 0x200;
-	origin_rules_set_verdict(&data, ORIGIN_UNMANAGED);
+	origin_rules_set_verdict(&data, ORIGIN_UNMANAGED, 1);
 	assert_int_equal(data.own_checkpoint, 0x100);
+	origin_rules_set_verdict(&data, ORIGIN_UNMANAGED, 2);
+	assert_int_equal(data.own_checkpoint, ORIGIN_UNTRACEABLE);
+
+	/* The position of damage stays only while replay is stuck there. */
+	data.own_checkpoint = 0x300;
+	origin_rules_accept(&data, 2, 0x300);
+	assert_int_equal(data.own_checkpoint, 0x300);
+	origin_rules_accept(&data, 2, 0x400);
+	assert_int_equal(data.own_checkpoint, 0);
 }
 
 static void

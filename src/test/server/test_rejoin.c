@@ -624,6 +624,16 @@ test_outside_data_is_kept_until_reinit(void **state)
 }
 
 static void
+test_failed_read_of_outside_wal_is_retried(void **state)
+{
+	outside_loss.has_failed = true;
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "");
+	assert_string_equal(rejoin(REJOIN_FOREIGN), "");
+	pass_time(60);
+	assert_true(rejoin_plan_may_begin(TERM));
+}
+
+static void
 test_outside_data_is_not_asked_for_twice(void **state)
 {
 	outside_loss.commits = 1;
@@ -1178,6 +1188,7 @@ main(void)
 		TEST(test_foreign_data_is_cloned),
 		TEST(test_acknowledged_commits_are_kept),
 		TEST(test_outside_data_is_kept_until_reinit),
+		TEST(test_failed_read_of_outside_wal_is_retried),
 		TEST(test_outside_data_is_not_asked_for_twice),
 		TEST(test_operator_allows_one_fork),
 		TEST(test_source_changes_after_the_first_check),

@@ -251,11 +251,13 @@ test_what_the_cluster_has_not_written(void **state)
 		{"promoted where the leader was", {.commits = 1}, {3,.origin = ORIGIN_TIMELINE}},
 		{"promoted, and idle", {0}, {3,.origin = ORIGIN_TIMELINE},.lacks_commit = true},
 		{"promoted, WAL removed", {.is_uncertain = true}, {3,.origin = ORIGIN_TIMELINE},.removed_to = 0x700},
-		{"a failed read", {.is_uncertain = true}, {3,.origin = ORIGIN_UNMANAGED},.has_failing_file = true},
+		{"a failed read", {.has_failed = true}, {3,.origin = ORIGIN_UNMANAGED},.has_failing_file = true},
 		{"run alone", {.commits = 1}, {3,.origin = ORIGIN_UNMANAGED},.shutdown_end = 0x500},
 		{"run alone, and idle", {0}, {3,.origin = ORIGIN_UNMANAGED},.shutdown_end = 0x700},
 		{"only own WAL removed", {0}, {3,.origin = ORIGIN_UNMANAGED,.own_checkpoint = 0x400},.removed_to = 0x400},
 		{"any WAL removed", {.is_uncertain = true}, {3,.origin = ORIGIN_UNMANAGED},.removed_to = 0x400},
+		{"promoted later", {.is_uncertain = true}, {3,.origin = ORIGIN_UNMANAGED,.own_checkpoint = ORIGIN_UNTRACEABLE}},
+		{"damage in the leader's WAL", {0}, {3,.origin = ORIGIN_MISMATCH,.own_checkpoint = 0x900}},
 		{"pg_resetwal", {.is_uncertain = true}, {3,.origin = ORIGIN_RESET}},
 		{"an unknown writer", {.is_uncertain = true}, {3,.origin = ORIGIN_MISMATCH}}
 	};
@@ -273,7 +275,7 @@ test_what_the_cluster_has_not_written(void **state)
 		has_failing_file = rows[i].has_failing_file;
 		found = rejoin_loss_assess_outside(&loss, &rows[i].record);
 		if (found.is_unclaimed != rows[i].expected.is_unclaimed || found.commits != rows[i].expected.commits ||
-			found.is_uncertain != rows[i].expected.is_uncertain)
+			found.is_uncertain != rows[i].expected.is_uncertain || found.has_failed != rows[i].expected.has_failed)
 			fail_msg("%s", rows[i].title);
 	}
 }
