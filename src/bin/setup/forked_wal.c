@@ -33,6 +33,7 @@ typedef struct WalCursor
 		char		bytes[XLOG_BLCKSZ];
 	}			page;
 	uint64		loaded;			/* the address of that page; 0: none */
+	uint64		begin;			/* of the record that is being read */
 } WalCursor;
 
 uint32
@@ -87,6 +88,13 @@ take_bytes(WalCursor *cursor, char *bytes, uint64 count)
 
 		if (!load_page(cursor, address))
 			return false;
+
+		/* A crash has torn this record, and another begins on this page. */
+		if (address > cursor->begin && (cursor->page.header.xlp_info & XLP_FIRST_IS_OVERWRITE_CONTRECORD))
+		{
+			cursor->begin = address;
+			return false;
+		}
 		offset = Max(cursor->position - address, XLogPageHeaderSize(&cursor->page.header));
 		length = Min(count - done, XLOG_BLCKSZ - offset);
 		if (bytes)
@@ -121,16 +129,16 @@ is_commit(const XLogRecord *record)
 static bool
 take_record(WalCursor *cursor, XLogRecord *record, char *body, uint64 size)
 {
-	uint64		begin = cursor->position;
+	uint64		begin = cursor->begin = cursor->position;
 	bool		has_header = take_bytes(cursor, (char *) record, SizeOfXLogRecord) &&
 	record->xl_tot_len >= SizeOfXLogRecord && record->xl_prev >= cursor->previous && record->xl_prev < begin;
 	uint64		length = has_header ? MAXALIGN64(record->xl_tot_len) - SizeOfXLogRecord : 0;
+	uint64		copied = Min(size, length);
 
-	size = Min(size, length);
-	if (!has_header || !take_bytes(cursor, body, size) || !take_bytes(cursor, NULL, length - size))
+	if (!has_header || !take_bytes(cursor, body, copied) || !take_bytes(cursor, NULL, length - copied))
 	{
-		cursor->position = begin;
-		return false;
+		cursor->position = cursor->begin;
+		return cursor->begin > begin && take_record(cursor, record, body, size);
 	}
 	cursor->previous = begin;
 	if (record->xl_rmid == RM_XLOG_ID && (record->xl_info & ~XLR_INFO_MASK) == XLOG_SWITCH)

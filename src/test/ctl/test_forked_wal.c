@@ -30,6 +30,7 @@ test_only_whole_records_count(void **state)
 		ForkedWal	expected;
 		XLogRecord	at_fork;
 		XLogPageHeaderData next_page;
+		XLogRecord	on_next_page;
 	}			rows[] = {
 		ROW("zeroes are the end of WAL", {false}),
 		ROW("a commit is counted", {true, 1}, {40,.xl_prev = FORK - 40,.xl_rmid = RM_XACT_ID}),
@@ -42,6 +43,9 @@ test_only_whole_records_count(void **state)
 			{.xlp_pageaddr = XLOG_BLCKSZ,.xlp_rem_len = 0x100}),
 		ROW("a torn record does not count", {false}, {2 * XLOG_BLCKSZ,.xl_prev = FORK - 40},
 			{.xlp_pageaddr = BEGIN + XLOG_BLCKSZ,.xlp_rem_len = XLOG_BLCKSZ + 0x100}),
+		ROW("WAL goes on after an overwritten record", {true, 1}, {2 * XLOG_BLCKSZ,.xl_prev = FORK - 40},
+			{.xlp_info = XLP_FIRST_IS_OVERWRITE_CONTRECORD,.xlp_pageaddr = BEGIN + XLOG_BLCKSZ},
+			{40,.xl_prev = FORK - 40,.xl_rmid = RM_XACT_ID}),
 		ROW("damage before a later page is no end", {true}, {0}, {.xlp_pageaddr = BEGIN + XLOG_BLCKSZ})
 	};
 	static char bytes[SEGMENT_BYTES];
@@ -56,6 +60,7 @@ test_only_whole_records_count(void **state)
 		memcpy(bytes, &first_page, sizeof(first_page));
 		memcpy(bytes + (FORK - BEGIN), &rows[i].at_fork, sizeof(XLogRecord));
 		memcpy(bytes + XLOG_BLCKSZ, &rows[i].next_page, sizeof(XLogPageHeaderData));
+		memcpy(bytes + XLOG_BLCKSZ + SizeOfXLogShortPHD, &rows[i].on_next_page, sizeof(XLogRecord));
 		ctl_file_write_bytes(psprintf("%s/000000010000000000000003", directory), bytes, sizeof(bytes), 0);
 		wal = ctl_forked_wal_read(directory, SEGMENT_BYTES, 1, FORK);
 		assert_int_equal(wal.exists, rows[i].expected.exists);
