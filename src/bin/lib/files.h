@@ -3,39 +3,12 @@
  * files.h
  *		Reads and changes files.  Changes are durable, and any error ends the program.
  *
- * A file is absent only if the system says so.  One that cannot be examined may be the only copy of a database, so no
- * function takes an error for an answer.
- *
  *-------------------------------------------------------------------------
  */
 #ifndef CTL_FILES_H
 #define CTL_FILES_H
 
-#include <sys/stat.h>
-
-/* These return whether the file exists.  Only the last does not follow a symbolic link. */
-extern bool ctl_file_exists(const char *path);
-extern bool ctl_file_stat(const char *path, struct stat *found);
-extern bool ctl_file_lstat(const char *path, struct stat *found);
-
-typedef enum CtlPresence
-{
-	CTL_ABSENT,
-	CTL_PRESENT,
-	CTL_UNSEEN					/* errno says why */
-} CtlPresence;
-
-/* Like ctl_file_exists(), but leaves an error to the caller. */
-extern CtlPresence ctl_file_look(const char *path);
-
-/* Returns whether errno says that a file does not exist. */
-extern bool ctl_file_error_is_absence(void);
-
-/* Returns whether errno says that another user keeps that path, or a directory above it, closed to this one. */
-extern bool ctl_file_error_is_privacy(const char *path);
-
-/* Like ctl_file_exists(), but returns false for such a path.  This is for files that matter only if they are ours. */
-extern bool ctl_file_is_in_reach(const char *path);
+#include "bin/lib/presence.h"
 
 /* Opens a file with these flags of open().  Returns -1 if it does not exist. */
 extern int	ctl_file_open(const char *path, int flags);

@@ -10,8 +10,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "bin/lib/files.h"
 #include "bin/lib/path.h"
+#include "bin/lib/presence.h"
 #include "common/logging.h"
 
 char *
@@ -50,21 +50,10 @@ ctl_path_resolve(const char *path)
 		return resolved;
 
 	/* A path that is closed to this user fails when it is used. */
-	if (errno != ENOENT && errno != ENOTDIR && (errno != EACCES || access(absolute, F_OK) == 0))
+	if (!ctl_file_error_is_absence() && (errno != EACCES || access(absolute, F_OK) == 0))
 		pg_fatal("could not resolve path \"%s\": %m", absolute);
 	resolved = ctl_path_resolve(ctl_path_parent(absolute));
 	return ctl_path(resolved, last_dir_separator(absolute) + 1);
-}
-
-/* Returns whether the file exists, or fails if that cannot be told. */
-static bool
-read_identity(const char *path, struct stat *found)
-{
-	if (stat(path, found) == 0)
-		return true;
-	if (errno != ENOENT && errno != ENOTDIR)
-		pg_fatal("could not access \"%s\": %m", path);
-	return false;
 }
 
 bool
@@ -75,7 +64,7 @@ ctl_path_is_same(const char *one, const char *other)
 
 	if (strcmp(one, other) == 0)
 		return true;
-	if (read_identity(one, &of_one) && read_identity(other, &of_other))
+	if (ctl_file_stat(one, &of_one) && ctl_file_stat(other, &of_other))
 		return of_one.st_dev == of_other.st_dev && of_one.st_ino == of_other.st_ino;
 	return strcmp(ctl_path_resolve(one), ctl_path_resolve(other)) == 0;
 }

@@ -117,7 +117,8 @@ follow_renaming(CtlLocalOptions *options)
 	char	   *path = given ? ctl_path("/", given) : NULL;
 	const char *successor;
 
-	if (!path || (options->cluster && options->directory) || (!options->cluster && ctl_file_is_in_reach(make_absolute_path(given))))
+	if (!path || (options->cluster && options->directory) ||
+		(!options->cluster && ctl_file_is_in_reach(make_absolute_path(given))))
 		return;
 	if (options->cluster && path[1 + strspn(path + 1, "0123456789")] == '-')
 		*strchr(path, '-') = '/';

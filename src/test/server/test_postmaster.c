@@ -9,6 +9,7 @@
  *-------------------------------------------------------------------------
  */
 #define FRONTEND
+#include "bin/lib/presence.c"
 #include "bin/lib/wait.c"
 #include "bin/server/postmaster.c"
 

@@ -60,6 +60,7 @@ static bool lacks_fallocate(void);
 #include "bin/lib/directory.c"
 #include "bin/lib/files.c"
 #include "bin/lib/path.c"
+#include "bin/lib/presence.c"
 #include "bin/lib/steps.c"
 #include "bin/lib/wait.c"
 #include "bin/server/control_file.c"
