@@ -333,7 +333,11 @@ like(
 	qr/^1 .*belong to different clusters/s,
 	'a list that mixes two clusters is refused');
 
-$site->run([$removed],         'server stop');
+# The other cluster has larger segments of WAL.
+$site->run([$removed], <<'END');
+server stop
+sed -i /_wal_size/d "$CONF"/*.conf
+END
 $site->run([ $site->primary ], "pg_leaderctl remove db$removed");
 like(
 	$site->run([$removed], "$setup --nodes=db3,db4,db$removed --replace-data"),
