@@ -8,6 +8,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Process;
 use PostgreSQL::Test::Utils;
@@ -101,7 +102,7 @@ $database->wait_for_note($id, qr/keeps its data/);
 $database->reinit($id);
 $database->wait_for_log($id, qr/by a base backup took/, $from);
 $log = $database->log_of($id, $from);
-like(
+like_now(
 	$log,
 	qr/saved WAL: 3\..*fork is not known.*saved only 3 of/s,
 	'... the newest ones are saved');

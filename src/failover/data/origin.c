@@ -263,15 +263,15 @@ publish_start_of_clone(void)
 	LIFECYCLE_SET(cloned_at, start);
 }
 
-OriginRecord
-origin_read(void)
+OutsideLoss
+origin_assess_loss(const RejoinLoss *loss)
 {
 	OriginRecord record;
 
 	(void) read_record(&record);
 	if (record.joined != 0)
 		examine(read_control(), PHASE_STARTING, &record);
-	return record;
+	return outside_loss_assess(loss, &record);
 }
 
 bool

@@ -13,6 +13,7 @@
 
 #include "access/xlogdefs.h"
 #include "failover/data/origin_rules.h"
+#include "failover/data/outside_loss.h"
 
 /*
  * Judges who has written the data, and records the verdict, because recovery will destroy the evidence.  Also
@@ -28,10 +29,10 @@ extern bool origin_begin(void);
 extern void origin_enter_single_user_mode(void);
 
 /*
- * Returns the record as origin_begin() would write it now.  Its "joined" is 0 if pg_leader has never accepted the
- * data.  For a rejoin, which precedes that function, and may have been planned before another server ran.
+ * Returns the part of a rejoin's loss that the cluster has not written.  The data is judged afresh, because a rejoin
+ * precedes origin_begin(), and may have been planned before another server ran.
  */
-extern OriginRecord origin_read(void);
+extern OutsideLoss origin_assess_loss(const RejoinLoss *loss);
 
 /* The remaining functions are for the failover worker.  What they record is durable when they return. */
 

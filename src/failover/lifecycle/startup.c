@@ -232,7 +232,7 @@ restart_if_needed(void)
 		await_valid_configuration();
 	}
 	reinit_request_take();
-	if (rejoin_carry_out(member_reader()))
+	if (rejoin_carry_out(member_reader(), origin_assess_loss))
 	{
 		reinit_request_answer();
 		await_valid_configuration();

@@ -15,7 +15,6 @@
 #include "common/server_files.h"
 #include "datatype/timestamp.h"
 #include "failover/archive/archive_held.h"
-#include "failover/data/origin.h"
 #include "failover/fetch/archive_restore.h"
 #include "failover/rejoin/reinit_request.h"
 #include "failover/rejoin/rejoin.h"
@@ -63,6 +62,8 @@
 
 /* The members of the cluster, among which the source is sought. */
 static const MemberList *nodes;
+
+static OutsideAssessor assess_outside;
 
 /* The time since which no primary has answered; 0 if one answered at the last attempt. */
 static uint64 no_primary_since_ns;
@@ -248,13 +249,11 @@ is_still_there(const RejoinSource *source)
 static bool
 keeps_outside_data(RejoinPlan *plan, const RejoinLoss *loss)
 {
-	OriginRecord record;
 	OutsideLoss outside;
 
 	if (plan->is_lost || reinit_request_is_pending())
 		return false;
-	record = origin_read();
-	outside = rejoin_loss_assess_outside(loss, &record);
+	outside = assess_outside(loss);
 	plan->obstacle = rejoin_rules_outside_obstacle(&outside);
 	if (plan->obstacle == OBSTACLE_NONE)
 		return has_failed(plan, outside.has_failed ? "WAL that may have commits cannot be read" : NULL);
@@ -683,7 +682,7 @@ carry_out_step(RejoinPlan *plan)
 }
 
 bool
-rejoin_carry_out(const MemberList *members)
+rejoin_carry_out(const MemberList *members, OutsideAssessor assessor)
 {
 	RejoinPlan	plan;
 
@@ -695,6 +694,7 @@ rejoin_carry_out(const MemberList *members)
 	}
 	restart_suspend_service();
 	nodes = members;
+	assess_outside = assessor;
 	no_primary_since_ns = 0;
 	paused_s = 0;
 	ereport(LOG,

@@ -70,6 +70,7 @@
 
 #include "members/member_list.h"
 
+#include "failover/rejoin/rejoin_loss.h"
 #include "failover/rejoin/rejoin_plan.h"
 
 /*
@@ -77,6 +78,6 @@
  * was one.  The server then has to restart, as the data is no longer that with which the postmaster began.
  * For the postmaster, before recovery.
  */
-extern bool rejoin_carry_out(const MemberList *members);
+extern bool rejoin_carry_out(const MemberList *members, OutsideAssessor assessor);
 
 #endif							/* PG_LEADER_REJOIN_H */

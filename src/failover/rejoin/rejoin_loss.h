@@ -8,7 +8,7 @@
  * the position that this node knows a quorum to have had (progress.h).
  *
  * Those rules say nothing of commits that were made outside the cluster, so each of these
- * counts as acknowledged.  The record of origin_rules.h tells where they can be.
+ * counts as acknowledged.  data/outside_loss.h finds them.
  *
  * Postmaster only, before recovery.
  *
@@ -17,7 +17,6 @@
 #ifndef PG_LEADER_REJOIN_LOSS_H
 #define PG_LEADER_REJOIN_LOSS_H
 
-#include "failover/data/origin_rules.h"
 #include "failover/wal/wal_history.h"
 
 /* The result of rejoin_loss_assess(). */
@@ -64,7 +63,7 @@ typedef struct OutsideLoss
 	bool		has_failed;		/* a read has failed, and may succeed later */
 } OutsideLoss;
 
-/* Returns that part of a loss, for data with the given record. */
-extern OutsideLoss rejoin_loss_assess_outside(const RejoinLoss *loss, const OriginRecord *record);
+/* Returns that part of a loss. */
+typedef OutsideLoss (*OutsideAssessor) (const RejoinLoss *loss);
 
 #endif							/* PG_LEADER_REJOIN_LOSS_H */

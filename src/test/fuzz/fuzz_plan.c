@@ -98,10 +98,10 @@ carry_out_plan(void)
 {
 	(void) rejoin_plan_may_begin(8);
 	(void) rejoin_plan_obstacle(8);
-	if (rejoin_carry_out(members_current()))
-		FUZZ_CHECK(!rejoin_carry_out(members_current()));
+	if (rejoin_carry_out(members_current(), assess_outside))
+		FUZZ_CHECK(!rejoin_carry_out(members_current(), assess_outside));
 	rejoin_plan_make(REJOIN_DIVERGED, 1, 8);
-	FUZZ_CHECK(rejoin_carry_out(members_current()));
+	FUZZ_CHECK(rejoin_carry_out(members_current(), assess_outside));
 }
 
 /* Only what begins with the number of a timeline may go, and of one not joined. */

@@ -212,16 +212,8 @@ rejoin_loss_assess(TimeLineID own_timeline, bool is_foreign, List *other,
 /* What the old data has that the cluster has not written. */
 static OutsideLoss outside_loss;
 
-OriginRecord
-origin_read(void)
-{
-	OriginRecord record = {0};
-
-	return record;
-}
-
-OutsideLoss
-rejoin_loss_assess_outside(const RejoinLoss *loss, const OriginRecord *record)
+static OutsideLoss
+assess_outside(const RejoinLoss *loss)
 {
 	return outside_loss;
 }

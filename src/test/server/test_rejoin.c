@@ -174,8 +174,8 @@ rejoin(RejoinNeed need)
 	trace[0] = '\0';
 	shared_fixture_refresh();
 	rejoin_plan_make(need, LEADER, TERM);
-	assert_true(rejoin_carry_out(members_current()));
-	assert_false(rejoin_carry_out(members_current()));
+	assert_true(rejoin_carry_out(members_current(), assess_outside));
+	assert_false(rejoin_carry_out(members_current(), assess_outside));
 	return trace;
 }
 
@@ -232,7 +232,7 @@ test_only_a_finished_plan_is_removed(void **state)
 static void
 test_rewinding_comes_first(void **state)
 {
-	assert_false(rejoin_carry_out(members_current()));
+	assert_false(rejoin_carry_out(members_current(), assess_outside));
 	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?RF");
 	assert_true(checked_fork == FORK && recovered_to.timeline == 7 && recovered_to.lsn == FORK);
 	rejoin_plan_finish();
@@ -617,7 +617,7 @@ test_outside_data_is_kept_until_reinit(void **state)
 
 		files_write(REINIT_REQUEST_FILE, "1 8 5432\n");
 		reinit_request_take();
-		assert_true(rejoin_carry_out(members_current()));
+		assert_true(rejoin_carry_out(members_current(), assess_outside));
 		reinit_request_answer();
 		assert_string_equal(trace, "bwXC");
 	}
@@ -735,7 +735,7 @@ test_only_other_nodes_with_data_are_sources(void **state)
 	assert_true(rejoin_plan_read(&plan));
 	plan.ports[2] = REJOIN_NO_SOURCE;
 	rejoin_plan_write(&plan);
-	assert_true(rejoin_carry_out(members_current()));
+	assert_true(rejoin_carry_out(members_current(), assess_outside));
 	assert_string_equal(trace, "");
 
 	shared_state->published.peers[2].last_heard_ns = now_ns;
@@ -748,7 +748,7 @@ test_only_other_nodes_with_data_are_sources(void **state)
 	trace[0] = '\0';
 	rejoin_plan_make(REJOIN_TOO_OLD, LEADER, TERM);
 	members.membership.members[2].role = RAFT_NODE_NONE;
-	assert_true(rejoin_carry_out(&members));
+	assert_true(rejoin_carry_out(&members, assess_outside));
 	assert_string_equal(trace, "");
 }
 
@@ -808,7 +808,7 @@ clone_lost_data(void)
 	assert_true(rejoin_plan_read(&plan));
 	plan.is_lost = true;
 	rejoin_plan_write(&plan);
-	assert_true(rejoin_carry_out(members_current()));
+	assert_true(rejoin_carry_out(members_current(), assess_outside));
 	return trace;
 }
 
@@ -843,7 +843,7 @@ test_lost_data_without_members_does_not_start(void **state)
 	static const MemberList nobody;
 
 	rejoin_plan_write(&plan);
-	ASSERT_ERROR((void) rejoin_carry_out(&nobody), "knows no node to take it from");
+	ASSERT_ERROR((void) rejoin_carry_out(&nobody, assess_outside), "knows no node to take it from");
 }
 
 /* Replay has reached the leader's timeline, but the pages are still of any age. */
@@ -892,7 +892,7 @@ test_plan_is_read_as_it_was_written(void **state)
 		assert_memory_equal(&plan, &written, sizeof(plan));
 	}
 	marker_file_write("pg_leader.rejoin", 2, " 4 0 1 8 1 1700000000 6000 6001 6002");
-	ASSERT_ERROR((void) rejoin_carry_out(members_current()), "another version");
+	ASSERT_ERROR((void) rejoin_carry_out(members_current(), assess_outside), "another version");
 }
 
 static void
@@ -974,7 +974,7 @@ static void
 test_plan_of_an_older_version(void **state)
 {
 	marker_file_write("pg_leader.rejoin", 1, " 1 0 1 8 1 1700000000 6000 6001 6002");
-	assert_true(rejoin_carry_out(members_current()));
+	assert_true(rejoin_carry_out(members_current(), assess_outside));
 	assert_string_equal(trace, "?wASw?RF");
 
 	/* Time alone ends a failure, but no refusal. */
@@ -982,7 +982,7 @@ test_plan_of_an_older_version(void **state)
 	assert_true(rejoin_plan_may_begin(TERM));
 	marker_file_write("pg_leader.rejoin", 1, " 1 0 1 8 1 1700000000 6000 6001 6002");
 	failures[CHECK_COMMITS] = 1000;
-	assert_true(rejoin_carry_out(members_current()));
+	assert_true(rejoin_carry_out(members_current(), assess_outside));
 	assert_false(rejoin_plan_may_begin(TERM));
 }
 
@@ -990,7 +990,7 @@ test_plan_of_an_older_version(void **state)
 static void
 start_server(void)
 {
-	(void) rejoin_carry_out(members_current());
+	(void) rejoin_carry_out(members_current(), assess_outside);
 }
 
 static void
@@ -1032,7 +1032,7 @@ test_copied_plan_does_not_count(void **state)
 
 	rejoin_plan_make(REJOIN_DIVERGED, LEADER, TERM);
 	copy_plan();
-	assert_false(rejoin_carry_out(members_current()));
+	assert_false(rejoin_carry_out(members_current(), assess_outside));
 
 	rejoin_plan_write(&refused);
 	assert_false(rejoin_plan_may_begin(TERM));
@@ -1054,10 +1054,10 @@ test_damaged_plan(void **state)
 	*step = '0';
 	files_write("pg_leader.rejoin", plan);
 	ASSERT_ERROR((void) rejoin_plan_may_begin(TERM), "is damaged");
-	ASSERT_ERROR((void) rejoin_carry_out(members_current()), "is damaged");
+	ASSERT_ERROR((void) rejoin_carry_out(members_current(), assess_outside), "is damaged");
 	*step = '0' + STEP_FAILED + 1;
 	files_write("pg_leader.rejoin", plan);
-	ASSERT_ERROR((void) rejoin_carry_out(members_current()), "is damaged");
+	ASSERT_ERROR((void) rejoin_carry_out(members_current(), assess_outside), "is damaged");
 }
 
 /* The history of term 9 forks where that of the refused leader did. */
@@ -1121,7 +1121,7 @@ test_usable_data_without_members_starts(void **state)
 	RejoinPlan	plan = {STEP_COPY};
 
 	rejoin_plan_write(&plan);
-	assert_true(rejoin_carry_out(&nobody));
+	assert_true(rejoin_carry_out(&nobody, assess_outside));
 	assert_true(rejoin_plan_read(&plan));
 	assert_int_equal(plan.step, STEP_FAILED);
 }

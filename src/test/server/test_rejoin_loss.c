@@ -17,6 +17,7 @@
 #include <cmocka.h>
 
 #include "error_fixture.h"
+#include "failover/data/outside_loss.h"
 #include "failover/wal/progress.h"
 #include "failover/rejoin/rejoin_loss.h"
 #include "failover/wal/wal_files.h"
@@ -273,7 +274,7 @@ test_what_the_cluster_has_not_written(void **state)
 		readable_from = rows[i].removed_to;
 		commit_end = rows[i].lacks_commit ? InvalidXLogRecPtr : 0x600;
 		has_failing_file = rows[i].has_failing_file;
-		found = rejoin_loss_assess_outside(&loss, &rows[i].record);
+		found = outside_loss_assess(&loss, &rows[i].record);
 		if (found.is_unclaimed != rows[i].expected.is_unclaimed || found.commits != rows[i].expected.commits ||
 			found.is_uncertain != rows[i].expected.is_uncertain || found.has_failed != rows[i].expected.has_failed)
 			fail_msg("%s", rows[i].title);
