@@ -106,19 +106,21 @@ exchange_offer_is_due(const RaftNode *node, int32_t peer_id)
 	const RaftPeer *peer = &node->peers[peer_id];
 	uint64_t	pause_ns = RAFT_PROBE_INTERVAL_NS / 2;
 	bool		is_last = membership_is_given_up(&node->wanted.membership);
-	uint64_t	silence_ns = is_last ? RAFT_PROBE_INTERVAL_NS / 2 : 2 * RAFT_PROBE_INTERVAL_NS;
+	uint64_t	silence_ns = is_last && !is_unattached(node) ? RAFT_PROBE_INTERVAL_NS / 2 : 2 * RAFT_PROBE_INTERVAL_NS;
+	bool		is_silent = peer->last_heard_ns == 0 || node->now_ns - peer->last_heard_ns >= silence_ns;
 
 	if (!membership_is_stored(&node->wanted.membership))
 		return false;
 
 	/*
 	 * Nodes that count in no cluster make no offers, or they would pull each
-	 * other from cluster to cluster forever.  A last membership pulls no
-	 * node into its cluster (wire/offers.h).
+	 * other from cluster to cluster forever.  But they too have to learn
+	 * whether a silent peer has left for a new cluster, and a last membership
+	 * pulls no node into its own (wire/offers.h).
 	 */
-	if (is_unattached(node) && !is_last)
+	if (is_unattached(node) && !(is_last && is_silent))
 		return false;
-	if (peer->last_heard_ns != 0 && node->now_ns - peer->last_heard_ns < silence_ns)
+	if (!is_silent)
 	{
 		if (!lacks_membership(node, peer))
 			return false;
