@@ -45,6 +45,7 @@ await_pause();
 $site->value(0, $_)
   foreach 'SELECT pg_switch_wal()', 'INSERT INTO orders VALUES (43)',
   q{SELECT pg_create_restore_point('good')};
+my $lsn = $site->value(0, 'SELECT pg_current_wal_lsn()');
 my $xid = $site->value(0, 'SELECT pg_current_xact_id()');
 $site->value(0, 'DROP TABLE orders');
 my $end = $site->value(0, 'SELECT pg_current_wal_flush_lsn()');
@@ -61,7 +62,10 @@ like(force(), qr/^1 .*is delayed/, '... or has the delay only in memory');
 
 # --- With one that the server has not loaded
 
-foreach my $row ([ xid => $xid, $xid + 1_000_000 ], [qw(name good goo)])
+foreach my $row (
+	[ xid => $xid, $xid + 1_000_000 ],
+	[ lsn => $lsn, '1/0' ],
+	[qw(name good goo)])
 {
 	my ($kind, $right, $wrong) = @$row;
 
@@ -88,6 +92,17 @@ like(
 	force(),
 	qr/^1 .*not from its configuration files/,
 	'a target that a restart would lose is refused');
+
+$site->run([1], 'configure recovery_target_time 2000-01-01');
+like(
+	force(),
+	qr/^1 .*before consistent recovery point/s,
+	'a time that has passed fails');
+$site->run([1], 'configure recovery_target_time');
+like(
+	force(),
+	qr/^1 .*no longer has a target/,
+	'... and the next attempt needs a target too');
 $site->run([1], 'configure recovery_target_name good');
 like(force(), qr/^0 .*is the primary/s, 'the standby is forced');
 is($site->value(1, 'SELECT count(*) FROM orders'), 2, '... at its target');

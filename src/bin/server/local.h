@@ -52,6 +52,7 @@ typedef struct CtlLocal
 								 * default */
 	SimpleStringList former_options;	/* the options that the server was
 										 * found running with */
+	SimpleStringList last_options;	/* the same, even if it has stopped */
 	SimpleStringList start_options; /* the options to start it with, unless
 									 * systemd starts it */
 	bool		is_private;

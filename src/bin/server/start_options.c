@@ -113,6 +113,7 @@ ctl_start_options_read(CtlLocal *local)
 				continue;
 			word = psprintf("--%s=%s", name, value);
 		}
+		simple_string_list_append(&local->last_options, word);
 		if (is_running)
 			simple_string_list_append(&local->former_options, word);
 	}

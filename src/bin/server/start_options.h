@@ -14,8 +14,8 @@
 extern void ctl_start_options_check_config_file(const CtlLocal *local, const char *used);
 
 /*
- * Fails if the server was last started with other configuration files than this command would edit.  If the
- * server is running, collects its other options in local->former_options.
+ * Fails if the server was last started with other configuration files than this command would edit.  Collects
+ * its other options in local->last_options, and if the server is running, in local->former_options too.
  */
 extern void ctl_start_options_read(CtlLocal *local);
 

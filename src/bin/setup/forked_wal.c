@@ -166,7 +166,7 @@ ctl_forked_wal_read(const char *directory, int64 segment_bytes, uint32 timeline,
 }
 
 bool
-ctl_forked_wal_has_target(const char *directory, const CtlControl *control, const char *name, uint32 xid)
+ctl_forked_wal_has_target(const char *directory, const CtlControl *control, const char *name, uint32 xid, uint64 lsn)
 {
 	WalCursor	cursor = {directory, control->segment_bytes, control->checkpoint_timeline, control->checkpoint};
 	char		body[SizeOfXLogRecordDataHeaderShort + sizeof(xl_restore_point)] = {0};
@@ -180,10 +180,11 @@ ctl_forked_wal_has_target(const char *directory, const CtlControl *control, cons
 			cursor.timeline = ctl_forked_wal_next_timeline(directory, cursor.timeline);
 			cursor.loaded = 0;
 		}
-		else if (name[0] == '\0' ? record.xl_rmid == RM_XACT_ID && record.xl_xid == xid :
+		else if (lsn != 0 ? cursor.previous >= lsn :
+				 name[0] == '\0' ? record.xl_rmid == RM_XACT_ID && record.xl_xid == xid :
 				 record.xl_rmid == RM_XLOG_ID && (record.xl_info & ~XLR_INFO_MASK) == XLOG_RESTORE_POINT &&
 				 strncmp(point, name, MAXFNAMELEN) == 0)
-			return true;
+			return cursor.position >= control->min_recovery_point;
 	}
 	return false;
 }

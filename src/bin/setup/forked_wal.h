@@ -29,9 +29,10 @@ extern uint32 ctl_forked_wal_next_timeline(const char *directory, uint32 timelin
 extern ForkedWal ctl_forked_wal_read(const char *directory, int64 segment_bytes, uint32 timeline, uint64 fork);
 
 /*
- * Returns whether the WAL after the latest checkpoint has the restore point "name", or if that is empty, the end of
- * transaction "xid".
+ * Returns whether a recovery could still stop at the restore point "name", at the end of transaction "xid", or at the
+ * position "lsn".  Two of these are empty or zero.
  */
-extern bool ctl_forked_wal_has_target(const char *directory, const CtlControl *control, const char *name, uint32 xid);
+extern bool ctl_forked_wal_has_target(const char *directory, const CtlControl *control, const char *name, uint32 xid,
+									  uint64 lsn);
 
 #endif							/* CTL_FORKED_WAL_H */

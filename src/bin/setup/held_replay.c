@@ -10,6 +10,7 @@
 #include "bin/client/sql.h"
 #include "bin/lib/files.h"
 #include "bin/lib/steps.h"
+#include "bin/lib/word_list.h"
 #include "bin/server/control_file.h"
 #include "bin/server/identity.h"
 #include "bin/server/postmaster.h"
@@ -24,22 +25,10 @@
 #define NODE_DETAIL		"A node replays all WAL at once."
 #define TARGET_HINT		"To stop before a mistake, set a recovery target, such as recovery_target_time.  "
 
-/* Returns whether the configuration files name a point at which a recovery ends. */
-static bool
-has_target(const CtlLocal *local)
-{
-	static const char *const targets[] = {
-		"recovery_target", "recovery_target_lsn", "recovery_target_name", "recovery_target_time", "recovery_target_xid"
-	};
-	const CtlEditor *editor = ctl_local_editor(local);
-
-	for (size_t i = 0; i < lengthof(targets); i++)
-	{
-		if (ctl_editor_get(editor, targets[i], "")[0] != '\0')
-			return true;
-	}
-	return false;
-}
+static const char *const targets[] = {
+	"recovery_target", "recovery_target_lsn", "recovery_target_name", "recovery_target_time", "recovery_target_xid",
+	NULL
+};
 
 /*
  * Returns whether the server has lower limits than its WAL needs.  PostgreSQL then pauses replay by itself, as it does
@@ -66,28 +55,50 @@ ask_server(const CtlLocal *local, HeldReplayFacts *facts)
 
 	PQfinish(connection);
 	facts->is_delayed |= ctl_sql_is(server, "is_delayed");
-	facts->has_loaded_target = ctl_sql_is(server, "has_target");
+	facts->has_loaded_target |= ctl_sql_is(server, "has_target");
 	facts->is_paused = ctl_sql_is(server, "is_paused") && !lacks_resources(local, server);
+}
+
+/* Adds the options of the last start, which the next one may well have again. */
+static void
+read_options(const CtlLocal *local, bool is_running, HeldReplayFacts *facts)
+{
+	for (const SimpleStringListCell *cell = local->last_options.head; cell; cell = cell->next)
+	{
+		char	   *value = pg_strdup(cell->val + strspn(cell->val, "-"));
+		const char *name = strsep(&value, "=");
+
+		if (value && strcmp(name, "recovery_min_apply_delay") == 0)
+			facts->is_delayed |= strtod(value, NULL) != 0;
+		if (value && value[0] != '\0' && ctl_word_list_contains(name, targets))
+			facts->has_loaded_target = true;
+	}
+	facts->has_target_option = is_running && facts->has_loaded_target;
+}
+
+static HeldReplayFacts
+read_files(const CtlLocal *local)
+{
+	const CtlEditor *editor = ctl_local_editor(local);
+	const char *timeline = ctl_editor_get(editor, "recovery_target_timeline", "latest");
+	HeldReplayFacts facts = {
+		.has_timeline = ctl_identity_node_id(local) < 0 && strcmp(timeline, "latest") != 0,
+		.is_delayed = strtod(ctl_editor_get(editor, "recovery_min_apply_delay", "0"), NULL) != 0
+	};
+
+	for (const char *const *name = targets; *name; name++)
+		facts.has_target |= ctl_editor_get(editor, *name, "")[0] != '\0';
+	return facts;
 }
 
 static HeldReplayFacts
 collect_facts(const CtlLocal *local)
 {
-	const CtlEditor *editor = ctl_local_editor(local);
+	HeldReplayFacts facts = read_files(local);
 	bool		is_running = ctl_postmaster_is_running(local);
-	bool		is_node = ctl_identity_node_id(local) >= 0;
-	HeldReplayFacts facts = {
-		.has_target = has_target(local),
-		.has_timeline = !is_node && strcmp(ctl_editor_get(editor, "recovery_target_timeline", "latest"), "latest") != 0,
-		.is_delayed = strtod(ctl_editor_get(editor, "recovery_min_apply_delay", "0"), NULL) != 0,
-		.runs_as_node = is_running && is_node
-	};
 
-	for (const SimpleStringListCell *cell = local->former_options.head; cell; cell = cell->next)
-	{
-		facts.has_target_option |= strstr(cell->val, "--recovery_target") == cell->val &&
-			strstr(cell->val, "--recovery_target_action") != cell->val;
-	}
+	facts.runs_as_node = is_running && ctl_identity_node_id(local) >= 0;
+	read_options(local, is_running, &facts);
 	if (facts.has_target && !ctl_file_exists(ctl_local_data_file(local, "backup_label")))
 		facts.was_primary = !strstr(ctl_control_read(local).state, "recovery");
 
@@ -103,7 +114,7 @@ refuse(HeldReplay verdict, const char *advice)
 {
 	if (verdict == REPLAY_DELAYED)
 		ctl_fail("this standby is delayed", NODE_DETAIL,
-				 psprintf("%sTo replay everything, remove recovery_min_apply_delay first, and reload.", advice));
+				 psprintf("%sTo replay everything, remove recovery_min_apply_delay first, and restart.", advice));
 	if (verdict == REPLAY_PAUSED)
 		ctl_fail("replay is paused on this standby", NODE_DETAIL,
 				 psprintf("%sTo replay everything, call pg_wal_replay_resume() first.", advice));
@@ -111,7 +122,7 @@ refuse(HeldReplay verdict, const char *advice)
 		ctl_fail("this standby has a recovery target", NODE_DETAIL,
 				 "To replay everything, remove the target first, and restart the server if it has loaded it.");
 	if (verdict == REPLAY_TARGET_NOT_IN_FILES)
-		ctl_fail("this standby runs with a recovery target that is not from its configuration files",
+		ctl_fail("this standby was started with a recovery target that is not from its configuration files",
 				 "The command restarts the server, which would then pass that target.",
 				 "Put the target into the files, and stop the server.");
 }
@@ -128,8 +139,8 @@ ctl_held_replay_check_join(const CtlLocal *local)
 }
 
 /*
- * Fails if the target is a restore point or a transaction that does not lie ahead.  PostgreSQL would report that only
- * when it has replayed all WAL, and unlike a backup, a standby cannot be restored for another attempt.
+ * Fails if the target is a restore point, a transaction or a position that does not lie ahead.  PostgreSQL may report
+ * that only when it has replayed all WAL, and unlike a backup, a standby cannot be restored for another attempt.
  */
 static void
 check_target_is_ahead(const CtlLocal *local)
@@ -137,42 +148,46 @@ check_target_is_ahead(const CtlLocal *local)
 	const CtlEditor *editor = ctl_local_editor(local);
 	const char *name = ctl_editor_get(editor, "recovery_target_name", "");
 	const char *xid = ctl_editor_get(editor, "recovery_target_xid", "");
-	const char *message = psprintf("recovery target \"%s%s\" is not in the WAL that this standby has yet to replay",
-								   name, xid);
+	const char *lsn = ctl_editor_get(editor, "recovery_target_lsn", "");
+	const char *message = psprintf("recovery target \"%s%s%s\" is not in the WAL that this standby has yet to replay",
+								   name, xid, lsn);
+	char	   *low;
+	uint64		high = strtou64(lsn, &low, 16);
 	CtlControl	control;
 
-	if (name[0] == '\0' && xid[0] == '\0')
+	if (name[0] == '\0' && xid[0] == '\0' && lsn[0] == '\0')
 		return;
 	control = ctl_control_read(local);
 	if (ctl_forked_wal_has_target(ctl_local_data_file(local, "pg_wal"), &control, name,
-								  (uint32) strtou64(xid, NULL, 0)))
+								  (uint32) strtou64(xid, NULL, 0),
+								  *low == '/' ? high << 32 | strtou64(low + 1, NULL, 16) : 0))
 		return;
 	if (ctl_editor_get(editor, "restore_command", "")[0] == '\0')
-		ctl_fail(message, "The recovery would replay everything, and then fail.",
-				 "Correct the target, or use recovery_target_time or recovery_target_lsn.");
+		ctl_fail(message, "The recovery would fail, and might replay everything first.",
+				 "Correct the target, or use recovery_target_time.");
 	pg_log_warning("%s", message);
-	pg_log_warning_detail("Unless it is in the archive, the recovery replays everything, and then fails.");
+	pg_log_warning_detail("Unless it is in the archive, the recovery fails, and may replay everything first.");
 }
 
 bool
 ctl_held_replay_check_force(const CtlLocal *local)
 {
 	const char *signal_text = ctl_file_read(ctl_local_data_file(local, "recovery.signal"), NULL);
+	HeldReplayFacts facts;
+	HeldReplay	verdict;
 
 	if (signal_text ? strcmp(signal_text, STANDBY_MARK) != 0 : !ctl_local_is_standby(local))
 		return false;
-	if (!signal_text)
-	{
-		HeldReplayFacts facts = collect_facts(local);
-		HeldReplay	verdict = ctl_rules_force_replay(&facts);
 
-		refuse(verdict, facts.runs_as_node ? "" : TARGET_HINT);
-		if (verdict == REPLAY_ALL)
-			return false;
-	}
-	else if (!has_target(local))
+	/* Once the recovery has begun, the server is this command's own. */
+	facts = signal_text ? read_files(local) : collect_facts(local);
+	verdict = ctl_rules_force_replay(&facts);
+	if (signal_text && verdict != REPLAY_TO_TARGET)
 		ctl_fail("the recovery of this standby no longer has a target", NULL,
 				 TARGET_HINT "To replay everything, empty the file recovery.signal, and set restore_command.");
+	refuse(verdict, facts.runs_as_node ? "" : TARGET_HINT);
+	if (verdict == REPLAY_ALL)
+		return false;
 	check_target_is_ahead(local);
 	return true;
 }
@@ -180,5 +195,5 @@ ctl_held_replay_check_force(const CtlLocal *local)
 void
 ctl_held_replay_request_recovery(const CtlLocal *local)
 {
-	ctl_file_write(ctl_local_data_file(local, "recovery.signal"), has_target(local) ? STANDBY_MARK : "");
+	ctl_file_write(ctl_local_data_file(local, "recovery.signal"), STANDBY_MARK);
 }

@@ -596,6 +596,37 @@ plan_node(CtlSetup *setup, PGconn **connection)
 	return creates;
 }
 
+/* Does for a standby that is to be recovered what plan_server() does for one that is forced as it is. */
+static void
+plan_standby(const CtlSetup *setup)
+{
+	CtlLocal   *local = setup->local;
+	bool		is_untouched = ctl_recovery_stage(local) == RECOVERY_NONE;
+	CtlEditor  *editor = ctl_local_editor(local);
+	PGconn	   *connection = NULL;
+
+	if (ctl_identity_node_id(local) < 0 && !ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)))
+	{
+		int			udp_socket = ctl_address_bind(setup->host, setup->udp_port, true);
+		CtlWait		listening = ctl_udp_check_begin_listening();
+
+		ctl_udp_check_unaddressed(setup, udp_socket, &listening);
+		close(udp_socket);
+	}
+	ctl_force_confirm(setup);
+	if (is_untouched && ctl_postmaster_is_running(local) && !ctl_postmaster_is_starting(local))
+	{
+		connection = ctl_superuser_connect(local);
+		ctl_setup_keep_command_line(local, editor, connection);
+	}
+	ctl_patroni_configure(local, editor);
+	ctl_editor_save(editor);
+	if (connection)
+		examine_server(setup, connection);
+	PQfinish(connection);
+	ctl_patroni_start_at_boot(local);
+}
+
 /*
  * Does the work of "init --force" for a backup that was restored for an archive recovery, or for a standby with
  * a recovery target: recovers it, and makes it the first node of a new cluster (recovery.h).
@@ -612,7 +643,7 @@ init_from_backup(CtlSetup *setup, bool is_of_standby, bool has_new_password)
 	ctl_postmaster_check_stop(local);
 	ctl_patroni_check_gone(local, NULL);
 	if (is_of_standby)
-		ctl_force_confirm(setup);
+		plan_standby(setup);
 	ctl_recovery_plan_settings(setup, recovery);
 	plan_files(setup, ctl_local_editor(local), recovery->keeps_state);
 	ctl_recovery_check(setup, recovery);

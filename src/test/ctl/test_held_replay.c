@@ -20,6 +20,7 @@
 #define PAUSED					SERVER_SAYS("is_paused=t")
 #define DELAYED					"configure recovery_min_apply_delay = '0.5h'"
 #define TARGET					"configure recovery_target_time = '2026-01-01'"
+#define AS_NODE					"configure shared_preload_libraries = pg_leader", "configure pg_leader.node_id = 1"
 #define TIMELINE				"configure recovery_target_timeline = 2"
 
 static const char *const standby[] = {
@@ -33,7 +34,7 @@ force(Ctl *ctl)
 	CtlLocal   *local = ctl_local_find(ctl->local);
 
 	if (holds("server option"))
-		simple_string_list_append(&local->former_options, fact("server option", NULL));
+		simple_string_list_append(&local->last_options, fact("server option", NULL));
 	puts(ctl_held_replay_check_force(local) ? "to the target" : "as usual");
 	return CTL_YES;
 }
@@ -45,6 +46,8 @@ test_force_needs_a_target(void **state)
 		CASE("a standby that holds nothing back is forced", "done: as usual", SERVER_SAYS("is_paused=f")),
 		CASE("a delay in the files is refused", "refused: *is delayed", DELAYED),
 		CASE("a loaded delay is refused", "refused: *is delayed", SERVER_SAYS("is_delayed=t")),
+		CASE("a delay of the last start is refused",
+			 "refused: *is delayed", "server option=--recovery_min_apply_delay=1h"),
 		CASE("a delay of zero is none", "done: as usual", "configure recovery_min_apply_delay = '0s'"),
 		CASE("a primary's delay has no effect", "done: as usual", DELAYED, "remove data/standby.signal"),
 		CASE("a backup's delay has no effect", "done: as usual", DELAYED, "create data/recovery.signal"),
@@ -63,10 +66,10 @@ test_force_obeys_a_target(void **state)
 	static const Case cases[] = {
 		CASE("a time outranks a delay and a pause", "done: to the target", TARGET, DELAYED, PAUSED),
 		CASE("a loaded target is obeyed", "done: to the target", TARGET, SERVER_SAYS("has_target=t")),
-		CASE("a position is a target", "done: to the target", "configure recovery_target_lsn = '0/100'"),
+		CASE("a missing position is refused", "refused: *not in the WAL", "configure recovery_target_lsn = '0/100'"),
 		CASE("consistency is a target", "done: to the target", "configure recovery_target = immediate"),
 		CASE("a timeline is obeyed", "done: to the target", TIMELINE),
-		CASE("a node ignores a timeline", "done: as usual", A_NODE, TIMELINE),
+		CASE("a node ignores a timeline", "done: as usual", AS_NODE, TIMELINE),
 		CASE("a missing restore point is refused", "refused: *not in the WAL", "configure recovery_target_name = a"),
 		CASE("a missing transaction is refused", "refused: *not in the WAL", "configure recovery_target_xid = 9"),
 		CASE("the archive may have the target",
@@ -74,11 +77,14 @@ test_force_obeys_a_target(void **state)
 			 "configure restore_command = fetch"),
 		CASE("a target that is only loaded is refused", "refused: *not from its", SERVER_SAYS("has_target=t")),
 		CASE("a target on the command line is refused",
-			 "refused: *not from its", TARGET, "server option=--recovery_target_time=2025-01-01"),
+			 "refused: *not from its", RUNNING, TARGET, "server option=--recovery_target_time=2025-01-01"),
+		CASE("so is that of a stopped server", "refused: *not from its", "server option=--recovery_target_xid=9"),
+		CASE("the files outrank a stopped server's options",
+			 "done: to the target", TARGET, "server option=--recovery_target_xid=9"),
 		CASE("an action on the command line is no target",
-			 "done: to the target", TARGET, "server option=--recovery_target_action=pause"),
+			 "done: to the target", RUNNING, TARGET, "server option=--recovery_target_action=pause"),
 		CASE("a running node has passed its target",
-			 "refused: *has a recovery target", A_NODE, TARGET, SERVER_SAYS("is_paused=f")),
+			 "refused: *has a recovery target", AS_NODE, TARGET, SERVER_SAYS("is_paused=f")),
 		CASE("a former primary has passed its target",
 			 "refused: *has a recovery target", TARGET, "Database cluster state=shut down"),
 		CASE("a primary's backup has not passed its target",
