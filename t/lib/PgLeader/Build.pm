@@ -62,7 +62,7 @@ changed copy of the directory F<src>.
 
 =item PgLeader::Build::named_statement(@names)
 
-Builds the program that runs the statements of pg_leaderctl, and returns its path.  C<@names> are
+Builds F<named_statement.c>, which runs the statements of pg_leaderctl, and returns its path.  C<@names> are
 the functions and views of the extension.
 
 =item PgLeader::Build::server_headers()
