@@ -100,19 +100,28 @@ is_deeply(
 	'with nothing missing, the switch changes nothing');
 
 # The pg_config of a temporary installation has no PGXS.
-my ($pg_config) = grep { -x && -e qx{'$_' --pgxs} =~ s/\n//r } $ENV{PG_CONFIG} // (),
+my ($pg_config) =
+  grep { -x && -e qx{'$_' --pgxs} =~ s/\n//r } $ENV{PG_CONFIG} // (),
   map { "$_/pg_config" } split /:/, $ENV{PATH};
 
 # PGXS has a variable of the same name, with which it installs nothing.
-foreach my $make ('NO_INSTALL=1 make', 'make NO_INSTALL=1', 'make NO_INSTALL=0')
+foreach
+  my $make ('NO_INSTALL=1 make', 'make NO_INSTALL=1', 'make NO_INSTALL=0')
 {
 	foreach my $target (qw(install uninstall))
 	{
-		my $plan = qx{cd '$top' && $make -n $target PG_CONFIG='$pg_config' DESTDIR=/stage 2>&1};
+		my $plan =
+		  qx{cd '$top' && $make -n $target PG_CONFIG='$pg_config' DESTDIR=/stage 2>&1};
 
-		like($plan, qr{^(?=.*/stage).*\b\Q$_\E\b}m, "\"$make $target\" covers $_")
-		  foreach 'pg_leader.so', 'pg_leader.control';
-		like($plan, qr{^(?=.*/stage\S*/bin\b).*\bpg_leaderctl\b}m, '... and the program');
+		like(
+			$plan,
+			qr{^(?=.*/stage).*\b\Q$_\E\b}m,
+			"\"$make $target\" covers $_"
+		) foreach 'pg_leader.so', 'pg_leader.control';
+		like(
+			$plan,
+			qr{^(?=.*/stage\S*/bin\b).*\bpg_leaderctl\b}m,
+			'... and the program');
 	}
 }
 like(

@@ -69,8 +69,8 @@ sub rows_at
 # Returns the files of pg_leader's that a node has, except for those that "leave" keeps by common/own_files.c.
 sub unkept_files
 {
-	my ($id) = @_;
-	my $kept = qr/^(pg_leader\.saved|(pg_leader|pgsql_tmp)\.unarchived)$/;
+	my ($id)  = @_;
+	my $kept  = qr/^(pg_leader\.saved|(pg_leader|pgsql_tmp)\.unarchived)$/;
 	my @found = grep { !/^(\.\.?|data_directory|pgpass|server\.log)$/ }
 	  slurp_dir(data($id) . '.pg_leader');
 
@@ -188,7 +188,7 @@ $database->let_diverge($former);
 $database->rejoin($former);
 $database->wait_for_log($former, qr/Rewinding its data took/, $from);
 
-$former = $database->wait_until_healthy;
+$former  = $database->wait_until_healthy;
 $primary = $database->let_diverge($former);
 ($standby) = grep { $_ != $primary && $_ != $former } $database->ids;
 $database->wait_for_standbys($primary);

@@ -113,7 +113,7 @@ ok(-s '/tmp/test/served', '... after a unit that has to stop before it');
 
 # Version 0.6 has written nothing for that unit.
 as_root(qw(systemctl start postgresql), $unit);
-as_root(@init, @cluster, '--stop-in-turn=1');
+as_root(@init,     @cluster, '--stop-in-turn=1');
 as_root(qw(rm -r), $of_all);
 as_root(qw(systemctl daemon-reload));
 like(as_root(@init, @cluster), qr/waits for the server/, 'init adds that');
@@ -135,9 +135,10 @@ as_root('sh', '-c',
 	"mv $usual $usual.moved && ln -s $usual.moved $usual && mount --bind $usual.moved /mnt"
 );
 as_root('systemctl', 'start', $unit);
-like(as_root(@init, qw(--json -D), $_),
-	qr/"changed":false/, "a moved node is recognized as $_")
-  foreach $usual, '/mnt';
+like(
+	as_root(@init, qw(--json -D), $_),
+	qr/"changed":false/,
+	"a moved node is recognized as $_") foreach $usual, '/mnt';
 
 # --- Changes of the drop-in
 

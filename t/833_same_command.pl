@@ -340,7 +340,8 @@ sed -i /_wal_size/d "$CONF"/*.conf
 END
 $site->run([ $site->primary ], "pg_leaderctl remove db$removed");
 like(
-	$site->run([$removed], "$setup --nodes=db3,db4,db$removed --replace-data"),
+	$site->run(
+		[$removed], "$setup --nodes=db3,db4,db$removed --replace-data"),
 	qr/the primary is 10.9.0.13:5432.*joins as a new node/s,
 	'a removed node joins the cluster that is listed');
 unlike($site->run([$removed], 'cat "$PGDATA.pg_leader/cluster.join"'),

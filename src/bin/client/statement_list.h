@@ -64,8 +64,8 @@ GUARD(members,
 	  " current_setting('pg_leader.cluster_name', true),"
 	  " member.* FROM (SELECT) AS one LEFT JOIN ("
 	  CTL_IF_MAY_CALL("pg_leader_get_servers()", SERVERS,
-	  CTL_IF_MAY_CALL("pg_leader_get_peers()",
-	  CTL_IF_MAY_CALL("pg_leader_get_status()", PEERS, NOBODY), NOBODY))
+					  CTL_IF_MAY_CALL("pg_leader_get_peers()",
+									  CTL_IF_MAY_CALL("pg_leader_get_status()", PEERS, NOBODY), NOBODY))
 	  ") AS member ON true ORDER BY member.node_id")
 
 GUARD(any_member, "SELECT FROM pg_leader_nodes")
@@ -322,7 +322,7 @@ QUERY(progress_of_others,
 	  "  WHERE application_name ~ '^pg_leader rejoin'), (SELECT max(query_start) FROM pg_stat_activity"
 	  " WHERE " IS_WATCH ")"
 	  CTL_IF_MAY_CALL("pg_leader_get_findings()",
-	  ", (SELECT max(now()) FROM pg_leader_findings WHERE code = 'restart_in_progress')", "")
+					  ", (SELECT max(now()) FROM pg_leader_findings WHERE code = 'restart_in_progress')", "")
 	  ") AS progress")
 
 QUERY(own_clone_progress,

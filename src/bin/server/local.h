@@ -40,7 +40,8 @@ typedef struct CtlLocal
 {
 	char	   *data_directory;
 	char	   *config_directory;
-	char	   *named_directory;	/* that, with its links not resolved; or NULL */
+	char	   *named_directory;	/* that, with its links not resolved; or
+									 * NULL */
 	char	   *node_directory; /* holds the node's secrets and state */
 	char	   *configured_node_directory;	/* the node directory that the
 											 * configuration uses; NULL if

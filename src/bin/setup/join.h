@@ -21,8 +21,8 @@ typedef struct Join
 	int			replaced_id;	/* the node to replace, or -1 */
 	FoundData	data;
 	CtlNewData	new_data;
-	const PGresult *node;		/* this node's row of "member_by_id"; it has no
-								 * rows if the node is new */
+	const PGresult *node;		/* this node's row of "member_by_id"; it has
+								 * no rows if the node is new */
 	bool		keeps_state;	/* the node keeps its state file, and so its
 								 * vote */
 	int			udp_socket;		/* holds the node's UDP port; -1 while the

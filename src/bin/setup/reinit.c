@@ -47,7 +47,8 @@
 /* The state of the wait for another node, which the same command on another host has taken out of service. */
 typedef struct CloneQueue
 {
-	bool		has_others;		/* CTL_SQL(progress_of_others) has had a result */
+	bool		has_others;		/* CTL_SQL(progress_of_others) has had a
+								 * result */
 	CtlWait		patience;		/* renewed whenever that result changes */
 	CtlWait		whole;			/* ends at --timeout in any case */
 } CloneQueue;

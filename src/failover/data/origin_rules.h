@@ -105,8 +105,8 @@ typedef struct OriginRecord
 
 	/*
 	 * A position that precedes all foreign WAL: the last checkpoint that was
-	 * recorded before a foreign verdict, or damage in WAL from the leader.
-	 * 0: unknown; ORIGIN_UNTRACEABLE: foreign WAL is on several timelines.
+	 * recorded before a foreign verdict, or damage in WAL from the leader. 0:
+	 * unknown; ORIGIN_UNTRACEABLE: foreign WAL is on several timelines.
 	 */
 	uint64_t	own_checkpoint;
 } OriginRecord;

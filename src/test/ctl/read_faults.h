@@ -20,7 +20,8 @@ typedef struct ReadFaults
 	int			error;			/* its errno */
 	int			count;			/* the reads so far */
 	char		failed[MAXPGPATH];	/* the call and the path that have failed */
-	uint32		callers[MOST_READS];	/* a hash of the two functions that make each read */
+	uint32		callers[MOST_READS];	/* a hash of the two functions that
+										 * make each read */
 } ReadFaults;
 
 extern ReadFaults *read_faults(void);

@@ -196,7 +196,7 @@ command itself would start a server that the nemesis does not control.
 sub refusing_nodes
 {
 	my ($self) = @_;
-	my $from = $self->{may_refuse_from} //= {};
+	my $from   = $self->{may_refuse_from} //= {};
 	my @ids;
 
 	foreach my $id (sort keys %$from)
