@@ -1363,13 +1363,13 @@ test_each_wait_ends_at_the_timeout(void **state)
 		expect_wait("", rows[i].words);
 	}
 
-	begin_switched(PRIMARY);
-	expect_wait("", "waited 40 s for the new version to elect a primary");
-
 	begin_switched(STANDBY);
 	elect();
 	set_answer(PRIMARY, "pg_control_system", NULL);
 	expect_wait("", "waited 40 s for the system identifiers");
+
+	begin_switched(PRIMARY);
+	expect_wait("", "waited 40 s for the new version to elect a primary");
 	set_answer(PRIMARY, "SELECT server_state", "server_state is_primary|following f");
 	expect_wait("--undo", "waited 40 s for the old version to elect a primary");
 
