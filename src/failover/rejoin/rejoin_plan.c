@@ -323,7 +323,8 @@ rejoin_plan_make(RejoinNeed need, int32 leader_id, uint64 leader_term)
 	RejoinPlan	former;
 	bool		has_former = rejoin_plan_read(&former);
 	RejoinPlan	plan = {
-		.is_lost = has_former && is_rewind_unfinished(&former),
+		/* Rewound data that has become foreign may have new commits. */
+		.is_lost = need != REJOIN_FOREIGN && has_former && is_rewind_unfinished(&former),
 		.leader_id = leader_id,
 		.leader_term = leader_term,
 		.round = 1,

@@ -31,6 +31,7 @@
 #include "internals/compat.h"
 #include "miscadmin.h"
 #include "port/clock.h"
+#include "process/marker_file.h"
 #include "process/program.h"
 #include "utils/guc.h"
 
@@ -472,6 +473,7 @@ rejoin_tools_copy(RejoinCopy *copy)
 {
 	Program		basebackup;
 	ControlFileData *control;
+	Marker		joined;
 	bool		is_sound;
 	char	   *error;
 
@@ -496,5 +498,12 @@ rejoin_tools_copy(RejoinCopy *copy)
 									 Max(control->checkPointCopy.ThisTimeLineID, control->minRecoveryPointTLI));
 	if (copy->history == NIL)
 		return pstrdup("the history file of the base backup cannot be read");
+
+	/*
+	 * The control file is copied last.  With a later timeline than the one on
+	 * record, the data would count as foreign, and be kept.
+	 */
+	if (marker_file_read(REJOIN_COPY "/" TIMELINE_FILE, &joined) && control->minRecoveryPointTLI > joined.number)
+		return pstrdup("the standby has followed a new primary during the base backup");
 	return NULL;
 }

@@ -32,21 +32,21 @@ test_only_whole_records_count(void **state)
 		XLogPageHeaderData next_page;
 		XLogRecord	on_next_page;
 	}			rows[] = {
-		ROW("zeroes are the end of WAL", {false}),
-		ROW("a commit is counted", {true, 1}, {40,.xl_prev = FORK - 40,.xl_rmid = RM_XACT_ID}),
-		ROW("another record is no commit", {true}, {40,.xl_prev = FORK - 40,.xl_rmid = RM_HEAP_ID}),
-		ROW("a recycled file's record is old", {false}, {40,.xl_prev = FORK - 40 - SEGMENT_BYTES}),
-		ROW("a record cannot follow itself", {false}, {40,.xl_prev = FORK}),
-		ROW("a commit can span pages", {true, 1}, {XLOG_BLCKSZ,.xl_prev = FORK - 40,.xl_rmid = RM_XACT_ID},
-			{.xlp_pageaddr = BEGIN + XLOG_BLCKSZ,.xlp_rem_len = 0x100}),
-		ROW("a recycled page continues nothing", {false}, {XLOG_BLCKSZ,.xl_prev = FORK - 40},
-			{.xlp_pageaddr = XLOG_BLCKSZ,.xlp_rem_len = 0x100}),
-		ROW("a torn record does not count", {false}, {2 * XLOG_BLCKSZ,.xl_prev = FORK - 40},
-			{.xlp_pageaddr = BEGIN + XLOG_BLCKSZ,.xlp_rem_len = XLOG_BLCKSZ + 0x100}),
-		ROW("WAL goes on after an overwritten record", {true, 1}, {2 * XLOG_BLCKSZ,.xl_prev = FORK - 40},
-			{.xlp_info = XLP_FIRST_IS_OVERWRITE_CONTRECORD,.xlp_pageaddr = BEGIN + XLOG_BLCKSZ},
-			{40,.xl_prev = FORK - 40,.xl_rmid = RM_XACT_ID}),
-		ROW("damage before a later page is no end", {true}, {0}, {.xlp_pageaddr = BEGIN + XLOG_BLCKSZ})
+		{"zeroes are the end of WAL", {false}},
+		{"a commit is counted", {true, 1}, {40,.xl_prev = FORK - 40,.xl_rmid = RM_XACT_ID}},
+		{"another record is no commit", {true}, {40,.xl_prev = FORK - 40,.xl_rmid = RM_HEAP_ID}},
+		{"a recycled file's record is old", {false}, {40,.xl_prev = FORK - 40 - SEGMENT_BYTES}},
+		{"a record cannot follow itself", {false}, {40,.xl_prev = FORK}},
+		{"a commit can span pages", {true, 1}, {XLOG_BLCKSZ,.xl_prev = FORK - 40,.xl_rmid = RM_XACT_ID},
+		{.xlp_pageaddr = BEGIN + XLOG_BLCKSZ,.xlp_rem_len = 0x100}},
+		{"a recycled page continues nothing", {false}, {XLOG_BLCKSZ,.xl_prev = FORK - 40},
+		{.xlp_pageaddr = XLOG_BLCKSZ,.xlp_rem_len = 0x100}},
+		{"a torn record does not count", {false}, {2 * XLOG_BLCKSZ,.xl_prev = FORK - 40},
+		{.xlp_pageaddr = BEGIN + XLOG_BLCKSZ,.xlp_rem_len = XLOG_BLCKSZ + 0x100}},
+		{"WAL goes on after an overwritten record", {true, 1}, {2 * XLOG_BLCKSZ,.xl_prev = FORK - 40},
+		{.xlp_info = XLP_FIRST_IS_OVERWRITE_CONTRECORD,.xlp_pageaddr = BEGIN + XLOG_BLCKSZ},
+		{40,.xl_prev = FORK - 40,.xl_rmid = RM_XACT_ID}},
+		{"damage before a later page is no end", {true}, {0}, {.xlp_pageaddr = BEGIN + XLOG_BLCKSZ}}
 	};
 	static char bytes[SEGMENT_BYTES];
 	const XLogPageHeaderData first_page = {.xlp_info = XLP_LONG_HEADER,.xlp_pageaddr = BEGIN};

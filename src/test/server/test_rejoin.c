@@ -621,6 +621,13 @@ test_outside_data_is_kept_until_reinit(void **state)
 		reinit_request_answer();
 		assert_string_equal(trace, "bwXC");
 	}
+
+	/* Commits can also be made between a rewind and the end of its replay. */
+	outside_loss.commits = 0;
+	assert_string_not_equal(rejoin(REJOIN_DIVERGED), "");
+	replayed_timeline = 0;
+	outside_loss.commits = 1;
+	assert_string_equal(rejoin(REJOIN_FOREIGN), "");
 }
 
 static void

@@ -428,6 +428,12 @@ test_outcome_of_a_copy(void **state)
 	assert_null(rejoin_tools_copy(&copy));
 	assert_int_equal(wal_history_timeline(copy.history), 2);
 
+	/* The copy has to have recorded that timeline. */
+	files_write(REJOIN_COPY "/" TIMELINE_FILE, "1\n");
+	assert_non_null(rejoin_tools_copy(&copy));
+	files_write(REJOIN_COPY "/" TIMELINE_FILE, "2\n");
+	assert_null(rejoin_tools_copy(&copy));
+
 	damage_control(".");
 	assert_non_null(rejoin_tools_copy(&copy));
 	files_write_control(1, 0);
