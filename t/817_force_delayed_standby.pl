@@ -45,10 +45,12 @@ await_pause();
 $site->value(0, $_)
   foreach 'SELECT pg_switch_wal()', 'INSERT INTO orders VALUES (43)',
   q{SELECT pg_create_restore_point('good')};
-my $lsn = $site->value(0, 'SELECT pg_current_wal_lsn()');
-my $xid = $site->value(0, 'SELECT pg_current_xact_id()');
+my $lsn  = $site->value(0, 'SELECT pg_current_wal_lsn()');
+my $time = $site->value(0, q{SELECT to_json(now()) #>> '{}'});
+my $xid  = $site->value(0, 'SELECT pg_current_xact_id()');
 $site->value(0, 'DROP TABLE orders');
-my $end = $site->value(0, 'SELECT pg_current_wal_flush_lsn()');
+my $late = $site->value(0, q{SELECT to_json(now() + '1 hour') #>> '{}'});
+my $end  = $site->value(0, 'SELECT pg_current_wal_flush_lsn()');
 $site->wait_for_value(1, "SELECT pg_last_wal_receive_lsn() >= '$end'", 't');
 $site->run([0], 'server stop');
 
@@ -63,8 +65,9 @@ like(force(), qr/^1 .*is delayed/, '... or has the delay only in memory');
 # --- With one that the server has not loaded
 
 foreach my $row (
-	[ xid => $xid, $xid + 1_000_000 ],
-	[ lsn => $lsn, '1/0' ],
+	[ xid  => $xid,  $xid + 1_000_000 ],
+	[ lsn  => $lsn,  '1/0' ],
+	[ time => $time, $late ],
 	[qw(name good goo)])
 {
 	my ($kind, $right, $wrong) = @$row;

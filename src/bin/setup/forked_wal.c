@@ -165,6 +165,18 @@ ctl_forked_wal_read(const char *directory, int64 segment_bytes, uint32 timeline,
 	return wal;
 }
 
+/* Like take_record(), but goes on with the next timeline at the end of one. */
+static bool
+take_any_record(WalCursor *cursor, XLogRecord *record, char *body, uint64 size)
+{
+	while (cursor->timeline != 0 && !take_record(cursor, record, body, size))
+	{
+		cursor->timeline = ctl_forked_wal_next_timeline(cursor->directory, cursor->timeline);
+		cursor->loaded = 0;
+	}
+	return cursor->timeline != 0;
+}
+
 bool
 ctl_forked_wal_has_target(const char *directory, const CtlControl *control, const char *name, uint32 xid, uint64 lsn)
 {
@@ -173,18 +185,48 @@ ctl_forked_wal_has_target(const char *directory, const CtlControl *control, cons
 	const char *point = body + SizeOfXLogRecordDataHeaderShort + offsetof(xl_restore_point, rp_name);
 	XLogRecord	record;
 
-	while (cursor.timeline != 0)
+	while (take_any_record(&cursor, &record, body, sizeof(body)))
 	{
-		if (!take_record(&cursor, &record, body, sizeof(body)))
-		{
-			cursor.timeline = ctl_forked_wal_next_timeline(directory, cursor.timeline);
-			cursor.loaded = 0;
-		}
-		else if (lsn != 0 ? cursor.previous >= lsn :
-				 name[0] == '\0' ? record.xl_rmid == RM_XACT_ID && record.xl_xid == xid :
-				 record.xl_rmid == RM_XLOG_ID && (record.xl_info & ~XLR_INFO_MASK) == XLOG_RESTORE_POINT &&
-				 strncmp(point, name, MAXFNAMELEN) == 0)
+		if (lsn != 0 ? cursor.previous >= lsn :
+			name[0] == '\0' ? record.xl_rmid == RM_XACT_ID && record.xl_xid == xid :
+			record.xl_rmid == RM_XLOG_ID && (record.xl_info & ~XLR_INFO_MASK) == XLOG_RESTORE_POINT &&
+			strncmp(point, name, MAXFNAMELEN) == 0)
 			return cursor.position >= control->min_recovery_point;
 	}
 	return false;
+}
+
+/* Returns the time of a commit or an abort, which is the first field after the record's headers. */
+static TimestampTz
+time_of_end(const uint8 *body)
+{
+	TimestampTz ended;
+
+	if (*body == XLR_BLOCK_ID_ORIGIN)
+		body += 1 + sizeof(uint16);
+	if (*body == XLR_BLOCK_ID_TOPLEVEL_XID)
+		body += 1 + sizeof(TransactionId);
+	body += *body == XLR_BLOCK_ID_DATA_SHORT ? SizeOfXLogRecordDataHeaderShort : SizeOfXLogRecordDataHeaderLong;
+	memcpy(&ended, body, sizeof(ended));
+	return ended;
+}
+
+int64
+ctl_forked_wal_last_transaction_us(const char *directory, const CtlControl *control)
+{
+	WalCursor	cursor = {directory, control->segment_bytes, control->checkpoint_timeline, control->checkpoint};
+	uint8		body[32] = {0};
+	TimestampTz last = 0;
+	XLogRecord	record;
+
+	while (take_any_record(&cursor, &record, (char *) body, sizeof(body)))
+	{
+		uint8		operation = record.xl_info & XLOG_XACT_OPMASK;
+
+		if (record.xl_rmid == RM_XACT_ID &&
+			(operation == XLOG_XACT_COMMIT || operation == XLOG_XACT_COMMIT_PREPARED ||
+			 operation == XLOG_XACT_ABORT || operation == XLOG_XACT_ABORT_PREPARED))
+			last = Max(last, time_of_end(body));
+	}
+	return last == 0 ? 0 : last + (POSTGRES_EPOCH_JDATE - UNIX_EPOCH_JDATE) * USECS_PER_DAY;
 }

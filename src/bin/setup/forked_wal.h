@@ -35,4 +35,7 @@ extern ForkedWal ctl_forked_wal_read(const char *directory, int64 segment_bytes,
 extern bool ctl_forked_wal_has_target(const char *directory, const CtlControl *control, const char *name, uint32 xid,
 									  uint64 lsn);
 
+/* Returns when the last transaction since the checkpoint has ended, in microseconds since 1970, or 0 if none has. */
+extern int64 ctl_forked_wal_last_transaction_us(const char *directory, const CtlControl *control);
+
 #endif							/* CTL_FORKED_WAL_H */

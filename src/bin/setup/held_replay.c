@@ -9,6 +9,7 @@
 
 #include "bin/client/sql.h"
 #include "bin/lib/files.h"
+#include "bin/lib/iso_time.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/word_list.h"
 #include "bin/server/control_file.h"
@@ -138,9 +139,25 @@ ctl_held_replay_check_join(const CtlLocal *local)
 	refuse(ctl_rules_join_replay(&facts), "");
 }
 
+/* Returns whether a recovery to that time would replay all transactions in pg_wal, and there are some. */
+static bool
+is_after_all_transactions(const CtlLocal *local, const CtlControl *control, const char *stamp)
+{
+	int64		last_us = ctl_forked_wal_last_transaction_us(ctl_local_data_file(local, "pg_wal"), control);
+	int64		target_us = 0;
+
+	if (!ctl_iso_time_parse(stamp, ctl_editor_get(ctl_local_editor(local), "timezone", "GMT"), &target_us))
+	{
+		pg_log_warning("could not check that recovery target \"%s\" precedes the end of the WAL", stamp);
+		pg_log_warning_hint("Write it with an offset from UTC, as in \"2027-01-31 12:00:00+01\".");
+		return false;
+	}
+	return last_us != 0 && target_us > last_us;
+}
+
 /*
- * Fails if the target is a restore point, a transaction or a position that does not lie ahead.  PostgreSQL may report
- * that only when it has replayed all WAL, and unlike a backup, a standby cannot be restored for another attempt.
+ * Fails if the recovery would not meet its target.  PostgreSQL may report that only when it has replayed all WAL, and
+ * unlike a backup, a standby cannot be restored for another attempt.
  */
 static void
 check_target_is_ahead(const CtlLocal *local)
@@ -149,21 +166,24 @@ check_target_is_ahead(const CtlLocal *local)
 	const char *name = ctl_editor_get(editor, "recovery_target_name", "");
 	const char *xid = ctl_editor_get(editor, "recovery_target_xid", "");
 	const char *lsn = ctl_editor_get(editor, "recovery_target_lsn", "");
-	const char *message = psprintf("recovery target \"%s%s%s\" is not in the WAL that this standby has yet to replay",
-								   name, xid, lsn);
+	const char *stamp = ctl_editor_get(editor, "recovery_target_time", "");
+	const char *message = psprintf("recovery target \"%s%s%s%s\" is not in the WAL that this standby has yet to replay",
+								   name, xid, lsn, stamp);
 	char	   *low;
 	uint64		high = strtou64(lsn, &low, 16);
 	CtlControl	control;
 
-	if (name[0] == '\0' && xid[0] == '\0' && lsn[0] == '\0')
+	if (name[0] == '\0' && xid[0] == '\0' && lsn[0] == '\0' && stamp[0] == '\0')
 		return;
 	control = ctl_control_read(local);
-	if (ctl_forked_wal_has_target(ctl_local_data_file(local, "pg_wal"), &control, name,
+	if (stamp[0] != '\0' ? !is_after_all_transactions(local, &control, stamp) :
+		ctl_forked_wal_has_target(ctl_local_data_file(local, "pg_wal"), &control, name,
 								  (uint32) strtou64(xid, NULL, 0),
 								  *low == '/' ? high << 32 | strtou64(low + 1, NULL, 16) : 0))
 		return;
 	if (ctl_editor_get(editor, "restore_command", "")[0] == '\0')
 		ctl_fail(message, "The recovery would fail, and might replay everything first.",
+				 stamp[0] != '\0' ? "Correct the time, and give it an offset from UTC." :
 				 "Correct the target, or use recovery_target_time.");
 	pg_log_warning("%s", message);
 	pg_log_warning_detail("Unless it is in the archive, the recovery fails, and may replay everything first.");

@@ -9,6 +9,7 @@
  */
 #include "postgres_fe.h"
 
+#include "bin/lib/iso_time.h"
 #include "bin/setup/held_replay.h"
 #include "cluster_fixture.h"
 
@@ -67,6 +68,8 @@ test_force_obeys_a_target(void **state)
 		CASE("a time outranks a delay and a pause", "done: to the target", TARGET, DELAYED, PAUSED),
 		CASE("a loaded target is obeyed", "done: to the target", TARGET, SERVER_SAYS("has_target=t")),
 		CASE("a missing position is refused", "refused: *not in the WAL", "configure recovery_target_lsn = '0/100'"),
+		CASE("a time that cannot be checked is obeyed with a warning",
+			 "done: *could not check*to the target", "configure recovery_target_time = 'Jan 1 2026'"),
 		CASE("consistency is a target", "done: to the target", "configure recovery_target = immediate"),
 		CASE("a timeline is obeyed", "done: to the target", TIMELINE),
 		CASE("a node ignores a timeline", "done: as usual", AS_NODE, TIMELINE),
@@ -142,6 +145,32 @@ test_join_drops_nothing(void **state)
 	RUN_CASES(join, standby, NULL, cases);
 }
 
+static void
+test_forms_of_a_time(void **state)
+{
+	static const struct
+	{
+		const char *title;
+		const char *text;
+		int64		ms;			/* since 1970; 0 if it is not understood */
+	}			rows[] = {
+		ROW("a date means midnight in the server's zone", "1970-01-02", 79200000),
+		ROW("seconds may be left out", "1970-01-02 02:00", 86400000),
+		ROW("an offset outranks that zone", "1970-01-02 01:00:01.25+01", 86401250),
+		ROW("an offset may have minutes", "1970-01-01T23:30:00-00:30", 86400000),
+		ROW("UTC is known by name", "1970-01-02 00:00:00 UTC", 86400000),
+		ROW("another name is not guessed", "1970-01-02 00:00:00 CET", 0),
+		ROW("nor is the order of a short date", "01-02-03", 0)
+	};
+
+	for (int i = 0; BEGIN_ROW(rows, i); i++)
+	{
+		int64		time_us;
+
+		assert_int_equal(ctl_iso_time_parse(rows[i].text, "EET-2", &time_us) ? time_us / 1000 : 0, rows[i].ms);
+	}
+}
+
 int
 main(void)
 {
@@ -150,6 +179,7 @@ main(void)
 		TEST(test_force_obeys_a_target),
 		TEST(test_repeated_force_needs_the_target_too),
 		TEST(test_join_drops_nothing),
+		TEST(test_forms_of_a_time),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);
