@@ -111,7 +111,8 @@ ctl_changes_prepare(CtlLocal *local, bool dry_run)
 	if (ctl_node_directory_is_foreign(owner, local->data_directory))
 		pg_fatal("node directory \"%s\" belongs to the server in \"%s\"", local->node_directory, owner);
 	if (!ctl_directory_is_writable(local->node_directory))
-		pg_fatal("cannot use node directory \"%s\": %m", local->node_directory);
+		ctl_fail(psprintf("cannot use node directory \"%s\": %m", local->node_directory), NULL,
+				 "If a volume belongs there, mount it.  Otherwise let the server's user write there.");
 	if (!ctl_directory_is_writable(local->data_directory))
 		pg_fatal("cannot use data directory \"%s\": %m", local->data_directory);
 	if (!local->cluster)

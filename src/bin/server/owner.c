@@ -50,7 +50,8 @@ ctl_owner_become(const char *data_directory, const char *config_directory, const
 	}
 	if (found.st_uid == 0)
 		ctl_fail(psprintf("a server cannot run as root in directory \"%s\"", directory), NULL,
-				 "Create the directory, and give it to the user that is to run the server.");
+				 "If a volume belongs there, mount it.  "
+				 "Otherwise create the directory, and give it to the user that is to run the server.");
 	if (geteuid() == 0)
 	{
 		SimpleStringList paths = ctl_editor_paths(ctl_editor_open(config_directory, config_directory));
