@@ -268,10 +268,17 @@ $exists{$_} = 1 foreach @variables;
 my @texts =
   map { s{^\Q$top\E/}{}r } "$top/README.md", "$top/CHANGELOG.md",
   sort glob "$top/docs/*/*.md";
+my %is_file = map { $_ => 1 }
+  map { slurp_file($_) =~ /^#define \w+\s+"(pg_leader\.\w+)"/mg }
+  glob "$top/src/common/*.h";
 foreach my $document (@texts)
 {
 	my @unknown;
 	my $text = slurp_file("$top/$document");
+
+	# This page also names files, which the source has to know.
+	$text =~ s/`(pg_leader\.\w+)`/$is_file{$1} ? '' : $&/ge
+	  if $document eq 'docs/reference/files.md';
 
 	# A setting has the prefix and a dot; what follows a slash is a path.
 	foreach my $name ($text =~
