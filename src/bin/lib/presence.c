@@ -76,6 +76,9 @@ ctl_file_is_in_reach(const char *path)
 {
 	CtlPresence presence = ctl_file_look(path);
 
+	/* Only a refusal that lasts shows a closed directory. */
+	if (presence == CTL_UNSEEN && errno == EACCES)
+		presence = ctl_file_look(path);
 	if (presence == CTL_UNSEEN && !ctl_file_error_is_privacy(path))
 		pg_fatal("could not access \"%s\": %m", path);
 	return presence == CTL_PRESENT;

@@ -107,7 +107,8 @@ is_foreign(const char *path)
 {
 	struct stat found;
 
-	if (lstat(path, &found) != 0 && (ctl_file_error_is_privacy(path) || !ctl_file_lstat(path, &found)))
+	/* What lies in another user's closed directory shares the fate of that. */
+	if (!ctl_file_is_in_reach(psprintf("%s/.", ctl_path_parent(path))) || !ctl_file_lstat(path, &found))
 		return false;
 	return !S_ISLNK(found.st_mode) && found.st_uid != geteuid();
 }

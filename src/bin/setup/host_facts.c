@@ -206,7 +206,7 @@ ctl_host_facts_check_port(const CtlSetup *setup, const char *host, int port)
 		simple_string_list_append(&places, ctl_address_join(LOOPBACK, port));
 	for (const SimpleStringListCell *cell = ctl_lock_files_sockets(local, sockets, port).head; cell; cell = cell->next)
 	{
-		if (ctl_file_look(cell->val) == CTL_PRESENT)
+		if (ctl_file_is_in_reach(cell->val))
 			simple_string_list_append(&places, ctl_address_join(ctl_path_parent(cell->val), port));
 	}
 	ping = ctl_roster_ping(&places, PING_LIMIT_US);

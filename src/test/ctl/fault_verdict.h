@@ -72,6 +72,10 @@ find_new_event(const char *usual, const char *faulty)
 	{
 		const char *name = pnstrdup(at, strcspn(at, " >"));
 
+		/* These answers of a host only keep a cluster from being created. */
+		if (after(at, "<data>") || strstr(up_to(at, ">"), "has files in its volume"))
+			continue;
+
 		/* A temporary file may be removed.  Others count as lost. */
 		if (!strstr(usual, name) && strcmp(name, "<remove") != 0)
 			return name + 1;

@@ -232,12 +232,13 @@ check_dry_run(const char *name, CtlExit (*command) (Ctl *ctl))
 static Deeds
 run_with_fault(CtlExit (*command) (Ctl *ctl), int number, int error)
 {
-	uint64		before = digest_of(".");
+	uint64		before;
 	Deeds		deeds;
 
 	read_faults()->failing = number;
 	read_faults()->error = error;
 	take_step("faulty reads");
+	before = digest_of(".");
 	watch_files();
 	deeds.outcome = host_run(command);
 
@@ -268,6 +269,10 @@ check_failed_reads(CtlExit (*command) (Ctl *ctl), const char *const *base, const
 		return;
 	begin_case(base, more, one);
 	usual = run_with_fault(command, 0, 0);
+
+	/* A second fault could take the place of the one that the case is about. */
+	if (has_step("no further faults"))
+		return;
 	reads = *read_faults();
 	faults = reads.count * lengthof(errors);
 	for (int i = string_hash(one->title, MAXPGPATH) % stride; i < faults; i += stride)

@@ -268,7 +268,8 @@ static int
 add_to_digest(const char *path, const struct stat *found, int type, struct FTW *place)
 {
 	size_t		length = 0;
-	const char *bytes = type == FTW_F ? ctl_file_read(path, &length) : type == FTW_SL ? ctl_file_read_link(path) : "";
+	const char *bytes = S_ISREG(found->st_mode) ? ctl_file_read(path, &length) :
+	type == FTW_SL ? ctl_file_read_link(path) : "";
 	uint64		sum = 0;
 
 	if (strcmp(path + place->base, "postmaster.pid") == 0)
@@ -277,7 +278,7 @@ add_to_digest(const char *path, const struct stat *found, int type, struct FTW *
 		sum = sum * 1000003 + *letter;
 	for (size_t i = 0; i < (type == FTW_SL ? strlen(bytes) : length); i++)
 		sum = sum * 1000003 + bytes[i] + 1;
-	digest += sum;
+	digest += sum + (holds("faulty reads") && (found->st_mode & FOREIGN_MODE));
 	return 0;
 }
 

@@ -110,11 +110,11 @@ SPARE(int, fsync_parent_path, (const char *path), path);
 extern int	__real_access(const char *path, int mode);
 extern int	__real_open(const char *path, int flags,...);
 
-/* To the question whether a file can be written, an error is the answer. */
+/* To the question whether a file can be written or run, an error is the answer. */
 int
 __wrap_access(const char *path, int mode)
 {
-	return (mode & W_OK) == 0 && fails("access", path) ? -1 : __real_access(path, mode);
+	return (mode & (W_OK | X_OK)) == 0 && fails("access", path) ? -1 : __real_access(path, mode);
 }
 
 /* To create a file is no read. */

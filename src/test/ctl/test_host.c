@@ -102,7 +102,8 @@ test_closed_directories(void **state)
 		CASE("a closed directory of the server's user is not passed over",
 			 UNSEEN, "closed=old", "of this user"),
 		CASE("an error of the disk is no answer",
-			 UNSEEN, "closed=old", "disk fails"),
+			 UNSEEN, "closed=old", "disk fails",
+			 "no further faults"),
 		CASE("a loop of links holds nothing",
 			 EMPTY, "link loop to loop")
 	};

@@ -663,6 +663,7 @@ static CtlExit
 join_for_run(Ctl *ctl)
 {
 	ctl_commands_join_without_start(ctl, ctl_join_file_read(NULL), observe_login, NULL);
+	read_faults_paused++;
 	return start_lock_is_taken(on_host("data")) ? CTL_NO : CTL_YES;
 }
 

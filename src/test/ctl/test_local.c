@@ -248,7 +248,9 @@ write_lock_file(void)
 static void
 start_server(void)
 {
+	read_faults_paused++;
 	event(start_lock_is_taken(on_host("data")) ? "locked start" : "start");
+	read_faults_paused--;
 	if (holds("slow"))
 	{
 		pg_usleep(10000000);
@@ -270,7 +272,9 @@ ctl_program_run(const char *const *arguments, int flags, char **output)
 		start_server();
 		return holds("start fails");
 	}
+	read_faults_paused++;
 	event(start_lock_is_taken(on_host("data")) ? "hold" : "stop");
+	read_faults_paused--;
 	if (!holds("server goes on"))
 		take_step(STOPPED);
 	return true;
