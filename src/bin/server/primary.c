@@ -14,6 +14,9 @@
  * be down or damaged, and the primary may have left the cluster.  So every server that some file or
  * view names is a candidate, and all of them are asked whether they are the primary.
  *
+ * Those files may be out of date.  A host that they name may since have moved to a cluster that was made
+ * from a copy of this one, and so has the same database and login.  Only the cluster's ID shows that.
+ *
  *-------------------------------------------------------------------------
  */
 #include "postgres_fe.h"
@@ -26,9 +29,11 @@
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
 #include "bin/server/control_file.h"
+#include "bin/server/identity.h"
 #include "bin/server/login_error.h"
 #include "bin/server/postmaster.h"
 #include "bin/server/primary.h"
+#include "bin/server/stored_state.h"
 #include "bin/server/tls.h"
 #include "pqexpbuffer.h"
 
@@ -55,6 +60,8 @@ typedef struct Search
 	/* Fields for a standby. */
 	const CtlLocal *local;
 	const char *system_identifier;
+	const char *leader;			/* the one that the local server knows */
+	bool		is_given;		/* the other servers are from option -h */
 	PQExpBuffer problems;		/* a line for each server that was rejected */
 } Search;
 
@@ -140,6 +147,8 @@ add_for_standby(Search *search, const CtlLocalOptions *options, PGconn *own)
 	rows = own ? ctl_sql_try(own, CTL_SQL(leader_address), NULL) : NULL;
 	if (rows)
 		add_server(search, ctl_sql_text(rows, "leader_host"), ctl_sql_integer(rows, "leader_port"));
+	search->leader = search->servers.head ? search->servers.head->val : "";
+	search->is_given = options->hosts != NULL;
 
 	/*
 	 * The known leader stays a candidate beside the servers of option -h, so
@@ -251,16 +260,48 @@ ask_for_join(Search *search, CtlPrimary *candidate, const CtlWait *wait)
 	return true;
 }
 
-/* A CtlSettled: has some node named a leader? */
+static bool
+names_leader(const CtlNode *node)
+{
+	return node->state == CTL_ANSWERED && ctl_sql_integer(node->result, "leader_port") != 0;
+}
+
+/* Returns the cluster's ID from an answer, or 0 if the server does not tell it. */
+static uint64
+cluster_of(const PGresult *status)
+{
+	return strtou64(ctl_sql_text(status, "cluster_id"), NULL, 10);
+}
+
+/* A CtlSettled: have most nodes named a leader? */
 static bool
 is_leader_named(const CtlNode *nodes, int count, const void *about)
 {
+	int			named = 0;
+
 	for (int i = 0; i < count; i++)
+		named += names_leader(&nodes[i]);
+	return named > count / 2;
+}
+
+/* Fails if the servers have named the leaders of different clusters. */
+static void
+refuse_several_clusters(const Search *search, Ctl *roster)
+{
+	const char *first = NULL;
+
+	for (const SimpleStringListCell *cell = search->servers.head; cell; cell = cell->next)
 	{
-		if (nodes[i].state == CTL_ANSWERED && ctl_sql_integer(nodes[i].result, "leader_port") != 0)
-			return true;
+		const CtlNode *node = node_of(roster, cell->val);
+
+		if (!names_leader(node) || cluster_of(node->result) == 0)
+			continue;
+		if (!first)
+			first = cell->val;
+		if (cluster_of(node->result) != cluster_of(node_of(roster, first)->result))
+			ctl_fail(psprintf("servers %s and %s belong to different clusters", first, cell->val), NULL,
+					 "Name only servers of the intended cluster with -h and -p.");
 	}
-	return false;
 }
 
 /* Returns whether any server of the roster is there, even if it refuses the login. */
@@ -285,6 +326,7 @@ search_for_join(Search *search, Ctl *roster, const CtlWait *wait)
 	search->error = search->note = NULL;
 	ctl_roster_ask(roster, CTL_SQL(status_for_join), wait, is_leader_named);
 	ctl_roster_end(roster);
+	refuse_several_clusters(search, roster);
 	for (const SimpleStringListCell *cell = search->servers.head; cell; cell = cell->next)
 	{
 		const CtlNode *node = node_of(roster, cell->val);
@@ -473,6 +515,41 @@ ctl_primary_show(const CtlPrimary *primary, const char *name)
 	return value ? value : "";
 }
 
+/* Returns the ID of the local node's cluster, or 0 if it stores no membership, or the cluster was given up. */
+static uint64
+own_cluster(const CtlLocal *local)
+{
+	const CtlStoredState *state = ctl_stored_state_read(ctl_identity_state_directory(local));
+	const MemberList *list = state ? ctl_stored_state_members(state) : NULL;
+
+	return list && !membership_is_given_up(&list->membership) ? list->membership.cluster_id : 0;
+}
+
+/*
+ * Sets candidate->is_foreign.  Returns NULL, or a phrase that says why the server may be of another cluster.  A
+ * cluster that was set up by hand may lack the extension, or a login for SQL, and then there is no ID to compare.
+ */
+static const char *
+compare_cluster(const Search *search, CtlPrimary *candidate)
+{
+	uint64		own_id = own_cluster(search->local);
+	PGconn	   *connection;
+	const PGresult *status;
+	const char *problem = NULL;
+
+	if (own_id == 0)
+		return NULL;
+	connection = connect_with(search->local, candidate, "dbname=postgres");
+	if (PQstatus(connection) != CONNECTION_OK)
+		problem = LOGIN_FAILURE_IS_LASTING(ctl_sql_login_failure()) ? NULL : ctl_answer_error(connection);
+	else if ((status = ctl_sql_try(connection, CTL_SQL(cluster_id), NULL)) == NULL)
+		problem = ctl_answer_error(connection);
+	else
+		candidate->is_foreign = cluster_of(status) != 0 && cluster_of(status) != own_id;
+	PQfinish(connection);
+	return candidate->is_foreign ? "it is of another cluster; to enter that, use \"pg_leaderctl join\"" : problem;
+}
+
 /*
  * Connects to the candidate, and returns NULL if it is the primary for this standby, or else a phrase that says
  * why not.
@@ -484,6 +561,7 @@ find_problem(const Search *search, CtlPrimary *candidate)
 	const char *in_hot_standby;
 	const char *failover;
 	const char *node_id;
+	const char *problem;
 
 	if (!identify_system(connection, candidate))
 		return ctl_answer_error(connection);
@@ -506,7 +584,10 @@ find_problem(const Search *search, CtlPrimary *candidate)
 	if (candidate->node_id == ctl_editor_get_integer(ctl_local_editor(search->local), "pg_leader.node_id", -1) &&
 		(!ctl_local_is_standby(search->local) || !ctl_postmaster_is_running(search->local)))
 		return "it has the ID of this node";
-	return NULL;
+	if (candidate->node_id < 0 || strcmp(candidate->name, search->leader) == 0)
+		return NULL;
+	problem = compare_cluster(search, candidate);
+	return search->is_given ? NULL : problem;
 }
 
 /*
@@ -526,15 +607,15 @@ ask_for_standby(Search *search, const CtlNode *node, CtlPrimary *candidate)
 
 /*
  * Returns, of two servers that both claim to be the primary, the one with the later timeline, and disconnects
- * from the other.  That is safe if pg_leader manages both, as the former primary is about to become a standby.
- * Otherwise it fails, unless the two are the same server.
+ * from the other.  That is safe if both are nodes of one cluster, as the former primary is about to become a
+ * standby.  Otherwise it fails, unless the two are the same server.
  */
 static CtlPrimary *
 choose(CtlPrimary *one, CtlPrimary *other)
 {
 	CtlPrimary *later = other->timeline > one->timeline ? other : one;
 
-	if ((one->node_id < 0 || other->node_id < 0) &&
+	if ((one->node_id < 0 || other->node_id < 0 || one->is_foreign != other->is_foreign) &&
 		(one->port != other->port || strcmp(PQhostaddr(one->connection), PQhostaddr(other->connection)) != 0))
 		ctl_fail(psprintf("servers %s and %s are both primaries of this database", one->name, other->name), NULL,
 				 "Stop all but one.  If both names mean one server, give one of them with -h and -p.");

@@ -33,9 +33,10 @@ typedef struct CtlPrimary
 								 * and pg_leader_get_layout() */
 	const char *owner;			/* the contents of the primary's OWNER_FILE */
 
-	/* This is set only by ctl_primary_find_for_standby(). */
+	/* These are set only by ctl_primary_find_for_standby(). */
 	int			node_id;		/* -1 if pg_leader does not manage its
 								 * failover */
+	bool		is_foreign;		/* it is a node of another cluster */
 } CtlPrimary;
 
 /*
@@ -72,6 +73,7 @@ extern const char *ctl_primary_show(const CtlPrimary *primary, const char *name)
  * Looks once for another server that has the local server's database and is not in recovery.  "own" is a
  * connection to the local server, or NULL.  If there is no such server, returns NULL, and *problems says why.
  * Fails if there are several, unless pg_leader manages them all; then the one with the latest timeline counts.
+ * A node of another cluster counts only if option -h names it, or if this node's cluster was given up.
  * "wait" is the wait for which the caller looks.
  */
 extern CtlPrimary *ctl_primary_find_for_standby(const Ctl *ctl, const CtlLocal *local, PGconn *own,

@@ -19,7 +19,9 @@
 PGconn *
 ctl_sql_open(const char *conninfo)
 {
-	return (PGconn *) ctl_conninfo_get(conninfo, "host");
+	bool		is_refused = holds("SQL is refused") && strstr(conninfo, "dbname=");
+
+	return (PGconn *) (is_refused ? "login" : ctl_conninfo_get(conninfo, "host"));
 }
 
 PGconn *
@@ -106,9 +108,10 @@ ctl_roster_error(const CtlNode *node)
  * ----------
  */
 
-#define STATUS(host, leader_port, is_promoted, cluster) \
+#define STATUS_IN(id, host, leader_port, is_promoted, cluster) \
 	"answer status_for_join on " host " with note=Note.,leader_host=h0,leader_port=" \
-	leader_port ",is_promoted=" is_promoted ",cluster_name=" cluster
+	leader_port ",is_promoted=" is_promoted ",cluster_name=" cluster ",cluster_id=" id
+#define STATUS(...)			STATUS_IN("", __VA_ARGS__)
 #define CONFIGURATION(rows)	"answer configuration with " rows, "answer configuration_and_layout with " rows
 
 char *
@@ -174,6 +177,19 @@ test_primary_of_the_join_file(void **state)
 			 "expect no output waited"),
 		CASE("the primary of another cluster is refused",
 			 "refused: *belongs to cluster \"other\"", STATUS("h0", "5432", "t", "other")),
+		CASE("servers of two clusters with one name are refused",
+			 "refused: *h2:5432 and h0:5432 belong to different clusters",
+			 STATUS_IN("7", "h0", "5432", "t", "test"), STATUS_IN("8", "h2", "5432", "t", "test")),
+		CASE("--host chooses one of them",
+			 FOUND("h0"), "--host=h0",
+			 STATUS_IN("7", "h0", "5432", "t", "test"), STATUS_IN("8", "h2", "5432", "t", "test")),
+		CASE("servers with one cluster ID are accepted",
+			 FOUND("h0"), STATUS_IN("7", "h0", "5432", "t", "test"),
+			 STATUS_IN("7", "h2", "5432", "f", "test")),
+		CASE("a server that does not tell its cluster's ID is no obstacle",
+			 FOUND("h0"), STATUS_IN("7", "h0", "5432", "t", "test")),
+		CASE("nor is what remains of a cluster without a leader",
+			 FOUND("h0"), STATUS_IN("7", "h0", "5432", "t", "test"), STATUS_IN("8", "h2", "", "f", "test")),
 		CASE("a primary that refuses replication is reported",
 			 "refused: *could not connect to server h0", "replication is refused"),
 		CASE("a primary that does not identify itself is refused",
@@ -224,6 +240,7 @@ test_primary_of_the_join_file(void **state)
 #define HAS_ID(host, id)	"answer show(pg_leader.node_id) on " host " with value=" id
 #define IS_PLAIN(host)		"answer show(pg_leader.failover) on " host " with an error", "sqlstate=42704"
 #define LEADER(host)		"answer leader_address on own with leader_host=" host ",leader_port=5432"
+#define OF_CLUSTER(host, id)	"answer cluster_id on " host " with cluster_id=" id
 #define TWO_PRIMARIES		"refused: *are both primaries"
 
 static CtlExit
@@ -308,8 +325,37 @@ test_primary_of_a_standby(void **state)
 		CASE("an empty entry in --host is passed over",
 			 FOUND("h0"), "--host=h0,")
 	};
+	static const char *const member[] = {
+		"link data/pg_leader to node/state", "write state of cluster 7, node 1, roles voter voter voter",
+		OF_CLUSTER("h0", "7"), OF_CLUSTER("h2", "8"), "login is lost", NULL
+	};
+	static const Case of_member[] = {
+		CASE("the primary of this node's cluster is taken",
+			 FOUND("h0")),
+		CASE("that of a copy of the cluster is not",
+			 "refused: h0:5432: it is of another cluster", OF_CLUSTER("h0", "8")),
+		CASE("unless --host names it",
+			 FOUND("h0"), OF_CLUSTER("h0", "8"), "--host=h0"),
+		CASE("a copy is not preferred for its later timeline",
+			 FOUND("h0"), IS_PRIMARY("h2"), SYSTEM("h2", "42", "4")),
+		CASE("a copy that --host names is refused while this node has a leader",
+			 TWO_PRIMARIES, IS_PRIMARY("h2"), SYSTEM("h2", "42", "4"), LEADER("h0"), "--host=h2"),
+		CASE("a failed query does not pass for this cluster's ID",
+			 "refused: h0:5432: The server has refused", "answer cluster_id with an error"),
+		CASE("nor does a login that fails for the moment",
+			 "refused: h0:5432: The server", "SQL is refused"),
+		CASE("a login that is only for replication is enough",
+			 FOUND("h0"), "SQL is refused", "wrong password"),
+		CASE("so is a primary without the extension",
+			 FOUND("h0"), OF_CLUSTER("h0", "")),
+		CASE("the leader that this node hears is not asked",
+			 FOUND("h0"), LEADER("h0"), "answer cluster_id with an error"),
+		CASE("nor is a primary that has left the cluster",
+			 FOUND("h0"), IS_PLAIN("h0"), "answer cluster_id with an error")
+	};
 
 	RUN_CASES(find_for_standby, cluster, NULL, cases);
+	RUN_CASES(find_for_standby, cluster, member, of_member);
 }
 
 static CtlExit
