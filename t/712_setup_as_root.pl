@@ -87,7 +87,17 @@ starts_with_empty_files(
 
 # --- Debian's unit for all clusters
 
-# This application needs the server while it stops.  It is slow: it goes on only when that unit waits, or has stopped.
+# This application needs the server while it stops.  Its proxy has to stop before it, and is slow: it goes on only when
+# that unit waits, or has stopped.
+PgLeader::Systemd::write_units('proxy.service' => <<"END");
+[Unit]
+After=application.service
+PartOf=application.service
+[Service]
+Type=oneshot
+RemainAfterExit=yes
+ExecStop=/bin/sh -c 'until systemctl status postgresql | grep -qE "[0-9] sleep |inactive"; do sleep 0.1; done'
+END
 PgLeader::Systemd::write_units('application.service' => <<"END");
 [Unit]
 After=$unit.service
@@ -96,7 +106,6 @@ PartOf=$unit.service
 User=postgres
 Type=oneshot
 RemainAfterExit=yes
-ExecStop=+/bin/sh -c 'until systemctl status postgresql | grep -qE "[0-9] sleep |inactive"; do sleep 0.1; done'
 ExecStop=/usr/bin/psql -X -p 6000 -c SELECT -o /tmp/test/served
 END
 
@@ -106,10 +115,13 @@ sub stop_all_clusters
 		"systemctl stop postgresql && systemctl show -P ActiveState $unit");
 }
 
-as_root(qw(systemctl start postgresql application));
+as_root(qw(systemctl start postgresql application proxy));
 is(stop_all_clusters(), "inactive\n",
 	'"systemctl stop postgresql" returns when the server has stopped');
 ok(-s '/tmp/test/served', '... after a unit that has to stop before it');
+
+as_root(qw(systemctl start), $unit);
+is(stop_all_clusters(), "inactive\n", '... also if it was started alone');
 
 # Version 0.6 has written nothing for that unit.
 as_root(qw(systemctl start postgresql), $unit);

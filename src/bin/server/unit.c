@@ -61,15 +61,26 @@
 /*
  * The script that a stop of GROUP_UNIT runs, with the server's unit as $0.  systemd has queued that unit's stop behind
  * this one, so the script lets it go ahead, and waits for it.  A restart needs no such help.  Other units that have to
- * stop before the server keep their place: the script waits for those that are stopping, and gives up if any still
- * has a job, which may be waiting for this one.  It thus also gives up in a shutdown, for the job of shutdown.target.
+ * stop before the server keep their place: the script waits for them as long as any unit is stopping.  It gives up if
+ * one still has a job, which must be waiting for this one.  It thus gives up in a shutdown, for shutdown.target.
  */
 #define GROUP_STOP_SCRIPT \
 "queued() { systemctl list-jobs --full --no-legend -- \"$$@\" | grep -vF \" " GROUP_UNIT " \"; }; \\\n" \
 "  stops() { queued \"$$0\" | grep -q \" stop \"; }; \\\n" \
 "  others=$$(systemctl show --property=Before --value \"$$0\"); \\\n" \
-"  while stops && queued $$others | grep -q \" stop  *running\"; do sleep 0.2; done; \\\n" \
+"  while stops && queued $$others | grep -q \" stop \" && queued | grep -q \" stop  *running\"; \\\n" \
+"  do sleep 0.2; done; \\\n" \
 "  queued $$others || ! stops || systemctl stop --job-mode=ignore-dependencies \"$$0\""
+
+/*
+ * systemd runs that script only if GROUP_UNIT is active, which it need not be if the server was started alone.  This
+ * command activates it, without starting other servers, or replacing a job that it has.
+ */
+#define GROUP_START_SCRIPT \
+"systemctl list-jobs --no-legend " GROUP_UNIT " | grep -q . || " \
+"systemctl start --no-block --job-mode=ignore-dependencies " GROUP_UNIT
+
+#define GROUP_START_DROP_IN	DROP_IN_HEAD "ExecStartPost=-+/bin/sh -c '" GROUP_START_SCRIPT "'\n"
 
 typedef enum UnitRequest
 {
@@ -347,8 +358,7 @@ group_drop_in(const char *unit)
 
 /*
  * Returns the text of that drop-in, or NULL if there is to be none: the unit is not Debian's, or the node is leaving.
- * The line for the turn unit works even if GROUP_UNIT is not active, and so runs no script.  The time limit is that of
- * the server's unit.
+ * The time limit is that of the server's unit.
  */
 static char *
 make_group_drop_in(void)
@@ -366,14 +376,39 @@ make_group_drop_in(void)
 	return text->data;
 }
 
+/* Returns the path of the drop-in by which the server's unit activates GROUP_UNIT. */
+static char *
+group_start_drop_in(void)
+{
+	return psprintf(UNIT_DIRECTORY "/%s.d/pg_leader_group.conf", name);
+}
+
+/* Writes both drop-ins that concern GROUP_UNIT, or removes them if "text" is NULL.  Returns whether that succeeded. */
+static bool
+set_group(const char *text, char **output)
+{
+	const char *const start[] = {"sh", "-c", GROUP_START_SCRIPT, NULL};
+
+	write_drop_in(group_start_drop_in(), text ? GROUP_START_DROP_IN : NULL);
+	if (!set_drop_in(group_drop_in(name), text, output))
+		return false;
+
+	/* This fails if the unit is masked, and then it stops nothing. */
+	if (text)
+		(void) ctl_program_run(start, 0, output);
+	return true;
+}
+
 static bool
 group_is_stale(void)
 {
 	const char *present = ctl_file_read(group_drop_in(name), NULL);
 	const char *wanted = make_group_drop_in();
 
-	return strcmp(present ? present : "", wanted ? wanted : "") != 0 &&
-		ctl_directory_is_writable(ctl_path_parent(group_drop_in(name)));
+	return (strcmp(present ? present : "", wanted ? wanted : "") != 0 ||
+			ctl_file_exists(group_start_drop_in()) != (wanted != NULL)) &&
+		ctl_directory_is_writable(ctl_path_parent(group_drop_in(name))) &&
+		ctl_directory_is_writable(ctl_path_parent(drop_in));
 }
 
 /* Moves all drop-ins and the turn unit of the former unit to the present one, and makes systemd reload. */
@@ -469,9 +504,9 @@ carry_out(UnitRequest request, char **output)
 			return true;
 		case UNIT_UPDATE_GROUP:
 			previous_of_group = ctl_file_read(group_drop_in(name), NULL);
-			return set_drop_in(group_drop_in(name), make_group_drop_in(), output);
+			return set_group(make_group_drop_in(), output);
 		case UNIT_RESTORE_GROUP:
-			return set_drop_in(group_drop_in(name), previous_of_group, output);
+			return set_group(previous_of_group, output);
 		case UNIT_TAKE_DROP_INS:
 			return former_drop_in && take_drop_ins(output);
 		case UNIT_USE_VERSION:

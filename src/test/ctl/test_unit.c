@@ -48,7 +48,10 @@ begin(void)
 	if (!holds("not root"))
 		ctl_unit_begin(fact("unit", "postgresql@15-main"), "/etc/postgresql/15/main");
 	if ((holds("up to date") || holds("has turn")) && !holds("written by 0.6"))
+	{
 		write_drop_in(group_drop_in(name), make_group_drop_in());
+		write_drop_in(group_start_drop_in(), GROUP_START_DROP_IN);
+	}
 }
 
 static CtlExit
