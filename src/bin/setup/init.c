@@ -439,9 +439,10 @@ prepare_for_joins(const CtlSetup *setup, PGconn *connection, bool has_new_passwo
 	const PGresult *status = ctl_sql(connection, CTL_SQL(needs_of_joins), NULL);
 	bool		sets_password = has_new_password || ctl_sql_is(status, "lacks_role") ||
 	ctl_sql_integer(status, "node_count") == 1;
+	const char *password = sets_password ? setup->file->password : NULL;
+	bool		is_complete = ctl_access_is_role_complete(connection, password);
 
-	if (ctl_sql_integer(status, "membership_version") == 0 ||
-		!ctl_access_is_role_complete(connection, sets_password ? setup->file->password : NULL))
+	if (ctl_sql_integer(status, "membership_version") == 0 || !is_complete)
 	{
 		ctl_result_mark_changed();
 		if (setup->is_update)
@@ -454,7 +455,7 @@ prepare_for_joins(const CtlSetup *setup, PGconn *connection, bool has_new_passwo
 		ctl_say("storing the membership, which replaces pg_leader.cluster");
 		ctl_sql(connection, CTL_SQL(store_membership), NULL);
 	}
-	for (const char **statement = ctl_access_role_statements(connection, sets_password ? setup->file->password : NULL);
+	for (const char **statement = ctl_access_role_statements(connection, is_complete ? NULL : password);
 		 *statement; statement++)
 		ctl_sql(connection, *statement, NULL);
 }

@@ -212,8 +212,12 @@ describe_private_start(const CtlSetup *setup, const CtlRecovery *recovery)
 												 Max(prepared,
 													 ctl_editor_get_integer(planned, "max_prepared_transactions", 0))));
 
-	/* PostgreSQL demands this command, even if all WAL is in pg_wal. */
-	if (recovery->is_of_standby && !recovery->has_archive)
+	/*
+	 * PostgreSQL demands this command, even if all WAL is in pg_wal.  A
+	 * standby is no longer known as such once its signal file is gone.
+	 */
+	if (!recovery->has_archive &&
+		(recovery->is_of_standby || !ctl_file_exists(ctl_local_data_file(&local, "recovery.signal"))))
 		simple_string_list_append(&options, "--restore_command=false");
 	for (const SimpleStringListCell *cell = setup->options->settings.head; cell; cell = cell->next)
 		simple_string_list_append(&options, psprintf("--%s", cell->val));

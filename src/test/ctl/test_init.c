@@ -485,7 +485,7 @@ ctl_access_role_statements(PGconn *connection, const char *password)
 bool
 ctl_access_is_role_complete(PGconn *connection, const char *password)
 {
-	return true;
+	return !password || holds("password works");
 }
 
 static void
@@ -561,6 +561,8 @@ test_node_is_forced_only_after_the_checks(void **state)
 			 "done: *<password>", "answer is_primary with is_primary=t", ROLE("3", "t")),
 		CASE("the only node sets the password again",
 			 "done: *<password>", "answer is_primary with is_primary=t", ROLE("1", "f")),
+		CASE("a password that works is left as it is",
+			 "done: *<role>", "answer is_primary with is_primary=t", ROLE("1", "f"), "password works"),
 		CASE("an interrupted major upgrade is refused",
 			 "refused: *major upgrade*upgrade --undo", UPGRADING, "remove data/global", STOPPED),
 		CASE("an interrupted major upgrade is refused despite --force",
@@ -636,6 +638,14 @@ test_backup_does_not_harm_its_cluster(void **state)
 		CASE("a standby is not recovered without --yes",
 			 "refused: *not confirmed", "remove data/recovery.signal", "configure recovery_target = immediate",
 			 "no --yes"),
+		CASE("a running standby keeps the settings of its command line",
+			 "done: *<command line*standby to its target", "remove data/recovery.signal", RUNNING, "--yes",
+			 "configure recovery_target = immediate", "report command_line_settings as command line",
+			 "configure pg_leader.node_id = -1"),
+		CASE("the command line of an interrupted recovery is not kept",
+			 "done: *standby to its target", "remove data/recovery.signal", RUNNING, "--yes",
+			 "configure recovery_target = immediate", "report command_line_settings as command line",
+			 "configure pg_leader.node_id = -1", "create data/" RECOVERY_FILE, "expect no output <command line"),
 		CASE("a delayed standby without a target is not forced",
 			 "refused: *is delayed", "remove data/recovery.signal", "configure recovery_min_apply_delay = 5"),
 		CASE("a dry run does not begin the recovery",
