@@ -75,14 +75,52 @@ resolve(const char *path)
 }
 
 static bool
-is_within(const char *directory, const char *path)
+examine(const char *path, struct stat *found)
 {
-	return strcmp(directory, "/") == 0 || path_is_prefix_of_path(directory, path);
+	if (stat(path, found) == 0)
+		return true;
+	check_unread(path);
+	return false;
 }
 
-/* Returns a symbolic link in the directory, at most "levels" deep, by which "target" can be reached; or NULL. */
+/* Is "directory" the same as "path", or as a directory above it?  A bind mount may give it a second name. */
+static bool
+is_within(const char *directory, const char *path)
+{
+	struct stat wanted;
+	struct stat found;
+
+	if (strcmp(directory, "/") == 0 || path_is_prefix_of_path(directory, path))
+		return true;
+	if (!examine(directory, &wanted))
+		return false;
+	for (char *above = pstrdup(path); strlen(above) > 1; get_parent_directory(above))
+	{
+		if (examine(above, &found) && found.st_dev == wanted.st_dev && found.st_ino == wanted.st_ino)
+			return true;
+	}
+	return false;
+}
+
+/* Returns the next entry of a directory, or NULL. */
+static const struct dirent *
+next_entry(DIR *entries, const char *directory)
+{
+	const struct dirent *entry;
+
+	errno = 0;
+	/* cppcheck-suppress readdirCalled; there is one thread */
+	if ((entry = readdir(entries)) == NULL && errno != 0)
+		check_unread(directory);
+	return entry;
+}
+
+/*
+ * Looks in the directory, at most "levels" deep, for a link or a bind mount by which "target" can be reached.  Returns
+ * a phrase that names it, or NULL.  "inode" is that of the target, and spares examining all other plain files.
+ */
 static char *
-find_link(const char *directory, const char *target, int levels)
+find_way(const char *directory, const char *target, ino_t inode, int levels)
 {
 	DIR		   *entries = opendir(directory);
 	const struct dirent *entry;
@@ -90,22 +128,22 @@ find_link(const char *directory, const char *target, int levels)
 
 	if (entries == NULL)
 		check_unread(directory);
-
-	/* cppcheck-suppress readdirCalled; there is one thread */
-	while (entries != NULL && found == NULL && (entry = readdir(entries)) != NULL)
+	while (entries != NULL && found == NULL && (entry = next_entry(entries, directory)) != NULL)
 	{
 		char	   *path;
 		struct stat file;
 
-		if (entry->d_type == DT_REG || strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0)
+		if ((entry->d_type == DT_REG && entry->d_ino != inode) ||
+			strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0)
 			continue;
 		path = psprintf("%s/%s", directory, entry->d_name);
 		if (lstat(path, &file) != 0)
 			check_unread(path);
-		else if (S_ISLNK(file.st_mode) && is_within(resolve(path), target))
-			found = path;
+		else if (is_within(S_ISLNK(file.st_mode) ? resolve(path) : path, target))
+			found = psprintf("can be reached through %s\"%s\"",
+							 S_ISLNK(file.st_mode) ? "the symbolic link " : "", path);
 		else if (levels > 1)
-			found = find_link(path, target, levels - 1);
+			found = find_way(path, target, inode, levels - 1);
 	}
 	if (entries != NULL)
 		closedir(entries);
@@ -116,19 +154,21 @@ const char *
 exposure_of(const char *path, const char *data_directory, const char *log_directory)
 {
 	const char *real = resolve(path);
-	const char *link;
+	struct stat file;
+	ino_t		inode = examine(real, &file) ? file.st_ino : 0;
+	const char *way;
 
 	if (is_within(data_directory, path) || is_within(resolve(data_directory), real))
 		return "is within the data directory";
-	link = find_link(data_directory, real, LINK_LEVELS);
+	way = find_way(data_directory, real, inode, LINK_LEVELS);
 
 	/* PostgreSQL gives no access to a relative one beyond the data directory. */
 	if (is_absolute_path(log_directory))
 	{
 		if (is_within(log_directory, path) || is_within(resolve(log_directory), real))
 			return "is within log_directory";
-		if (link == NULL)
-			link = find_link(log_directory, real, 1);
+		if (way == NULL)
+			way = find_way(log_directory, real, inode, 1);
 	}
-	return link != NULL ? psprintf("can be reached through the symbolic link \"%s\"", link) : NULL;
+	return way;
 }

@@ -21,6 +21,9 @@
 /* Patroni's copy of the cluster's configuration, in the data directory. */
 #define DYNAMIC_FILE	"patroni.dynamic.json"
 
+/* What surrounds a value in its configuration file. */
+#define SEPARATORS		" \t\r\n\"'"
+
 void
 ctl_patroni_configure(const CtlLocal *local, CtlEditor *editor)
 {
@@ -60,33 +63,47 @@ ctl_patroni_start_at_boot(const CtlLocal *local)
 }
 
 /*
- * Returns the first 64 kB of a file, followed by two zero bytes.  A file that cannot be read counts as empty,
- * since it belongs to a process that may have exited, or may be another user's.
+ * Returns the first 64 kB of a file, followed by two zero bytes.  A file that cannot be read counts as empty, since
+ * it belongs to a process that may have exited, or may be another user's.  With "is_strict", only those reasons count.
  */
 static char *
-read_start_of(const char *path)
+read_start_of(const char *path, bool is_strict)
 {
 	const size_t limit = 65536;
 	char	   *text = pg_malloc0(limit + 2);
 	FILE	   *stream = fopen(path, "r");
 
 	if (stream)
-	{
 		text[fread(text, 1, limit, stream)] = '\0';
+	if (is_strict && (!stream || ferror(stream)) &&
+		(errno == EIO || (errno == EACCES && !ctl_file_error_is_privacy(path))))
+		pg_fatal("could not read file \"%s\" of Patroni: %m", path);
+	if (stream)
 		fclose(stream);
-	}
 	return text;
 }
 
-/* Returns whether the text contains the directory's path, and not just as the beginning of a longer one. */
+/*
+ * Returns whether the text contains the directory's path, and not just as the beginning of a longer one, or has
+ * another path to it as its data_dir.
+ */
 static bool
 names_directory(const char *text, const char *directory)
 {
+	const char *key = "data_dir:";
+
 	for (const char *place = strstr(text, directory); place; place = strstr(place + 1, directory))
 	{
 		const char *after = place + strlen(directory);
 
-		if (strchr(" \t\r\n\"'", after[*after == '/']))
+		if (strchr(SEPARATORS, after[*after == '/']))
+			return true;
+	}
+	for (const char *place = strstr(text, key); place; place = strstr(place + 1, key))
+	{
+		const char *value = place + strlen(key) + strspn(place + strlen(key), SEPARATORS);
+
+		if (is_absolute_path(value) && ctl_path_leads_to(pnstrdup(value, strcspn(value, SEPARATORS)), directory))
 			return true;
 	}
 	return false;
@@ -100,14 +117,14 @@ static bool
 is_patroni_of(const CtlLocal *local, const char *process)
 {
 	static const char *const names[] = {"patroni", "patroni.py", NULL};
-	char	   *words = read_start_of(psprintf("/proc/%s/cmdline", process));
+	char	   *words = read_start_of(psprintf("/proc/%s/cmdline", process), false);
 	bool		is_patroni = false;
 	bool		is_found = false;
 
 	for (const char *word = words; *word != '\0' && !is_found; word += strlen(word) + 1)
 	{
 		if (is_patroni)
-			is_found = names_directory(read_start_of(ctl_path(psprintf("/proc/%s/cwd", process), word)),
+			is_found = names_directory(read_start_of(ctl_path(psprintf("/proc/%s/cwd", process), word), true),
 									   local->data_directory);
 		is_patroni |= ctl_word_list_contains(strrchr(word, '/') ? strrchr(word, '/') + 1 : word, names);
 	}

@@ -129,6 +129,21 @@ test_new_node_directory_is_out_of_reach(void **state)
 	RUN_CASES(tell_node_directory, server, NULL, cases);
 }
 
+/*
+ * With the fact "bind mount=A of B", A has the identity of B.  The fact "hidden" keeps this process from seeing the
+ * working directory of any process, as in a container.
+ */
+int
+stat(const char *path, struct stat *found)
+{
+	const char *mount = fact("bind mount", NULL);
+
+	if (mount && strcmp(path, on_host(up_to(mount, " of "))) == 0)
+		path = on_host(behind(mount, " of "));
+	errno = EACCES;
+	return holds("hidden") && fnmatch("/proc/*/cwd", path, 0) == 0 ? -1 : fstatat(AT_FDCWD, path, found, 0);
+}
+
 static CtlExit
 tell_exposure(Ctl *ctl)
 {
@@ -153,6 +168,18 @@ test_exposure(void **state)
 			 "done: is within the data", "create data/inner/", "link link to data/inner", "path=link/secret"),
 		CASE("a link to a file in the data directory is exposed",
 			 "done: is within the data", "create data/secret", "link link to data/secret", "path=link"),
+		CASE("a second mount of the data directory is exposed",
+			 "done: is within the data", "bind mount=node of data"),
+		CASE("a second mount of a directory within it is exposed",
+			 "done: can be reached through \"*data/inner", "create data/inner/", "bind mount=node of data/inner"),
+		CASE("a volume that is also mounted in the data directory is exposed",
+			 "done: can be reached through \"*data/pg_wal", "create data/pg_wal/", "bind mount=data/pg_wal of node"),
+		CASE("the mount of another volume exposes nothing",
+			 "done: safe", "create data/pg_wal/", "create wal/", "bind mount=data/pg_wal of wal"),
+		CASE("a second mount of a file in the data directory is exposed",
+			 "done: can be reached through \"*data/key", "create data/key", "bind mount=node/secret of data/key"),
+		CASE("a second mount of log_directory is exposed",
+			 "done: is within log_directory", "log=log", "bind mount=log of node"),
 		CASE("a secret in log_directory is exposed",
 			 "done: is within log_directory", "log=node"),
 		CASE("a secret in a linked log_directory is exposed",
@@ -226,14 +253,6 @@ test_only_a_new_node_is_refused_an_exposed_place(void **state)
 	};
 
 	RUN_CASES(plan_secrets, server, NULL, cases);
-}
-
-/* The fact "hidden" keeps this process from seeing the working directory of any process, as in a container. */
-int
-stat(const char *path, struct stat *found)
-{
-	errno = EACCES;
-	return holds("hidden") && fnmatch("/proc/*/cwd", path, 0) == 0 ? -1 : fstatat(AT_FDCWD, path, found, 0);
 }
 
 /* The command itself plays the postmaster, if it works in the data directory. */
