@@ -7,6 +7,9 @@
  */
 #include "postgres_fe.h"
 
+#include <linux/magic.h>
+#include <pwd.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include "bin/cluster/roster.h"
@@ -24,7 +27,6 @@
 #include "bin/setup/host_facts.h"
 #include "bin/setup/new_data.h"
 #include "common/mount_point.h"
-#include "common/string.h"
 
 /* How many levels below a mount point we look for a database.  Two cover paths such as 15/main and data/pgdata. */
 #define VOLUME_DEPTH	2
@@ -37,21 +39,41 @@
  * ----------
  */
 
+/* Btrfs counts no subdirectories, but the size of a directory is twice the length of the names in it. */
+static int64
+measure_names(const char *directory, const struct stat *found)
+{
+	struct statfs volume;
+
+	return statfs(directory, &volume) == 0 && (uint32) volume.f_type == BTRFS_SUPER_MAGIC ? found->st_size / 2 : -1;
+}
+
+static bool
+is_unrelated(uid_t user)
+{
+	const struct passwd *account = getpwuid(user);
+
+	return user != 0 && account && strcmp(account->pw_name, "postgres") != 0;
+}
+
 /* Returns whether a directory that could not be examined, as errno tells, may hold a database.  Warns if so. */
 static bool
 may_hide_database(const char *directory, int depth)
 {
 	static const char *const of_all_users[] = {"/tmp", "/var/tmp", "/dev/shm", NULL};
+	static const char *const of_file_system[] = {"lost+found", ".snapshot", ".snapshots", NULL};
 	int			error = errno;
 	struct stat found;
 
-	if (error == ELOOP || (error == EACCES && pg_str_endswith(directory, "/lost+found")))
+	if (error == ELOOP || (error == EACCES && ctl_word_list_contains(strrchr(directory, '/') + 1, of_file_system)))
 		return false;
 	if (error == EACCES && stat(directory, &found) == 0 && found.st_uid != geteuid())
 	{
 		const ClosedDirectoryFacts facts = {
 			.is_temporary = ctl_word_list_contains(ctl_path_parent(directory), of_all_users),
 			.subdirectories = Max((int) found.st_nlink - 2, -1),
+			.name_bytes = measure_names(directory, &found),
+			.is_unrelated = is_unrelated(found.st_uid),
 			.is_searched_below = depth > 0
 		};
 

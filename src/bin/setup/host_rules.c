@@ -12,6 +12,9 @@
 /* initdb makes 17 subdirectories, of which pg_wal may be a link. */
 #define DATABASE_SUBDIRECTORIES	16
 
+/* Their names and that of PG_VERSION have this length together. */
+#define DATABASE_NAME_BYTES		168
+
 /* An unfinished "init" has written a join file and settings, but has made no cluster. */
 bool
 ctl_host_rules_was_member(const HostFacts *facts)
@@ -33,7 +36,10 @@ ctl_host_rules_loss(const HostFacts *facts)
 	return facts->is_configured ? HOST_LACKS_VOLUME : HOST_LACKS_NOTHING;
 }
 
-/* All users keep closed directories in /tmp, so one of these counts only if it has the shape of a database. */
+/*
+ * All users keep closed directories in /tmp, so one of these counts only if it has the shape of a database.  Where the
+ * file system does not show the shape, the owner decides.  A user ID without an account may be a former container's.
+ */
 bool
 ctl_host_rules_may_hide_database(const ClosedDirectoryFacts *facts)
 {
@@ -41,5 +47,9 @@ ctl_host_rules_may_hide_database(const ClosedDirectoryFacts *facts)
 		return true;
 	if (facts->is_temporary)
 		return false;
-	return facts->subdirectories < 0 || (facts->subdirectories > 0 && facts->is_searched_below);
+	if (facts->subdirectories >= 0)
+		return facts->subdirectories > 0 && facts->is_searched_below;
+	if (facts->name_bytes >= DATABASE_NAME_BYTES)
+		return true;
+	return !facts->is_unrelated && (facts->name_bytes < 0 || (facts->name_bytes > 0 && facts->is_searched_below));
 }

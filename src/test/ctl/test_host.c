@@ -9,12 +9,16 @@
  */
 #include "postgres_fe.h"
 
+#include <linux/magic.h>
+#include <pwd.h>
+#include <sys/vfs.h>
+
 #include "bin/run/rules.h"
 #include "bin/setup/host_facts.h"
 #include "host_fixture.h"
 
-#define EMPTY			"done: <empty>"
-#define UNSEEN			"done: *could not look for a database*<data>"
+#define EMPTY			"done: "
+#define UNSEEN			"refused: *could not look for a database*the host has data"
 #define CONFIGURED \
 	"configuration directory=etc", "create etc/postgresql.conf with text pg_leader.node_id = 1\n"
 
@@ -34,8 +38,25 @@ stat(const char *path, struct stat *found)
 	{
 		found->st_uid = holds("of root") ? 0 : geteuid() + !holds("of this user");
 		found->st_nlink = holds("uncounted") ? 1 : 2 + strtol(fact("subdirectories", "0"), NULL, 10);
+		found->st_size = 2 * strtol(fact("bytes of names", "0"), NULL, 10);
 	}
 	return result;
+}
+
+int
+statfs(const char *path, struct statfs *found)
+{
+	found->f_type = holds("bytes of names") ? BTRFS_SUPER_MAGIC : NFS_SUPER_MAGIC;
+	return 0;
+}
+
+struct passwd *
+getpwuid(uid_t user)
+{
+	static struct passwd account;
+
+	account.pw_name = pg_strdup(fact("owner", ""));
+	return holds("owner") ? &account : NULL;
 }
 
 /* The search for a database elsewhere must not leave the host. */
@@ -48,13 +69,15 @@ ctl_path_parent(const char *path)
 	return parent;
 }
 
+/* Succeeds only if the host counts as empty. */
 static CtlExit
 tell_answer(Ctl *ctl)
 {
 	const HostFacts facts = ctl_host_facts_read(ctl_local_find(ctl->local), HOST_LOOK_AROUND);
 	RunAnswer	volume = ctl_run_rules_volume(&facts);
 
-	puts(volume == ANSWER_EMPTY ? "<empty>" : volume == ANSWER_BOUND ? "<bound>" : "<data>");
+	if (volume != ANSWER_EMPTY)
+		pg_fatal("the host %s", volume == ANSWER_BOUND ? "is bound" : "has data");
 	return CTL_YES;
 }
 
@@ -64,7 +87,7 @@ test_signs_of_a_missing_volume(void **state)
 	static const char *const bare[] = {NULL};
 	static const Case cases[] = {
 		CASE("the configuration of a node binds its host",
-			 "done: <bound>", CONFIGURED),
+			 "refused: *the host is bound", CONFIGURED),
 		CASE("that of a plain server does not",
 			 EMPTY, CONFIGURED, "create etc/postgresql.conf with text port = 5432\n"),
 		CASE("nor does one that was copied from another server of the host",
@@ -72,7 +95,7 @@ test_signs_of_a_missing_volume(void **state)
 		CASE("nor does one that an unfinished init has written",
 			 EMPTY, CONFIGURED, "create node/" CREATING_FILE),
 		CASE("a link that leads nowhere is not an empty directory",
-			 "done: *symbolic link*<data>", "link data to volume"),
+			 "refused: *symbolic link*the host has data", "link data to volume"),
 		CASE("a link to an empty directory is one",
 			 EMPTY, "create volume/", "link data to volume")
 	};
@@ -95,6 +118,24 @@ test_closed_directories(void **state)
 			 EMPTY, "closed=old"),
 		CASE("without a count of subdirectories, there may be one",
 			 UNSEEN, "closed=old/main", "uncounted"),
+		CASE("there is none of ours if the directory belongs to an unrelated account",
+			 EMPTY, "closed=old", "uncounted", "owner=backup"),
+		CASE("the account postgres is not unrelated",
+			 UNSEEN, "closed=old", "uncounted", "owner=postgres"),
+		CASE("nor is root",
+			 UNSEEN, "closed=old", "uncounted", "owner=root", "of root"),
+		CASE("on Btrfs, a directory with room for the names of a database may be one",
+			 UNSEEN, "closed=old/main", "uncounted", "bytes of names=168", "owner=backup"),
+		CASE("one with less room is none",
+			 EMPTY, "closed=old/main", "uncounted", "bytes of names=167"),
+		CASE("at the top of a Btrfs, any entry may be a database",
+			 UNSEEN, "closed=old", "uncounted", "bytes of names=4"),
+		CASE("that of an unrelated account is none of ours",
+			 EMPTY, "closed=old", "uncounted", "bytes of names=4", "owner=backup"),
+		CASE("an empty directory of a Btrfs holds none",
+			 EMPTY, "closed=old", "uncounted", "bytes of names=0"),
+		CASE("the snapshots of the file system are passed over",
+			 EMPTY, "create .snapshots/", "closed=.snapshots", "uncounted", "of root"),
 		CASE("root may have put a database aside",
 			 UNSEEN, "closed=old", "subdirectories=1", "of root"),
 		CASE("lost+found is passed over, whoever owns it",
