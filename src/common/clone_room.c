@@ -9,6 +9,8 @@
 #include "postgres.h"
 #else
 #include "postgres_fe.h"
+
+#include "common/logging.h"
 #endif
 
 #include <dirent.h>
@@ -73,6 +75,17 @@ after_compression(uint64 bytes, const char *directory, dev_t device, uint64 used
 	return taken < size ? (uint64) ((double) bytes * taken / size) : bytes;
 }
 
+/* Called if a volume could not be measured.  A command then ends, whereas the server has to try its clone. */
+static ClonePlace
+leave_unmeasured(ClonePlace place)
+{
+#ifdef FRONTEND
+	if (errno == EIO || errno == EACCES)
+		pg_fatal("could not determine the free space of \"%s\": %m", place.directory);
+#endif
+	return place;
+}
+
 ClonePlace
 clone_room_measure(const char *directory, uint64 bytes)
 {
@@ -85,11 +98,11 @@ clone_room_measure(const char *directory, uint64 bytes)
 	while (stat(path, &status) != 0)
 	{
 		if (errno != ENOENT || strrchr(path, '/') == NULL || strcmp(path, "/") == 0)
-			return place;
+			return leave_unmeasured(place);
 		get_parent_directory(path);
 	}
 	if (statvfs(path, &space) != 0)
-		return place;
+		return leave_unmeasured(place);
 	place.device = status.st_dev;
 	place.total_bytes = (uint64) space.f_blocks * space.f_frsize;
 	place.free_bytes = (uint64) space.f_bavail * space.f_frsize;

@@ -229,6 +229,8 @@ find_own_space(const Walk *walk, const char *location, char **finding)
 			is_own_space(walk, entry->d_name))
 			break;
 	}
+	if (entry == NULL)
+		*finding = report_error(walk, location);
 	path = join_path(location, entry != NULL ? entry->d_name : walk->space);
 	closedir(entries);
 	return path;

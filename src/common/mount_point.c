@@ -26,11 +26,12 @@ mount_point_is(const char *path)
 #ifdef STATX_ATTR_MOUNT_ROOT
 	struct statx found;
 
-	if (statx(AT_FDCWD, path, 0, 0, &found) == 0 && (found.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0)
+	if (statx(AT_FDCWD, path, 0, 0, &found) == 0 ? (found.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0 : errno == EIO)
 		return true;
 #endif
 	strlcpy(parent, path, sizeof(parent));
 	get_parent_directory(parent);
-	return stat(path, &own) == 0 && stat(parent[0] != '\0' ? parent : ".", &of_parent) == 0 &&
-		own.st_dev != of_parent.st_dev;
+	if (stat(path, &own) != 0 || stat(parent[0] != '\0' ? parent : ".", &of_parent) != 0)
+		return errno == EIO || errno == EACCES;
+	return own.st_dev != of_parent.st_dev;
 }

@@ -83,3 +83,13 @@ ctl_file_is_in_reach(const char *path)
 		pg_fatal("could not access \"%s\": %m", path);
 	return presence == CTL_PRESENT;
 }
+
+bool
+ctl_file_is_readable(const char *path)
+{
+	if (access(path, R_OK) == 0)
+		return true;
+	if (!ctl_file_error_is_absence() && !ctl_file_error_is_privacy(path))
+		pg_fatal("could not access \"%s\": %m", path);
+	return false;
+}

@@ -37,4 +37,7 @@ extern bool ctl_file_error_is_privacy(const char *path);
 /* Like ctl_file_exists(), but returns false for such a path.  This is for files that matter only if they are ours. */
 extern bool ctl_file_is_in_reach(const char *path);
 
+/* Like ctl_file_is_in_reach(), but also returns false for a file that another user keeps unreadable. */
+extern bool ctl_file_is_readable(const char *path);
+
 #endif							/* CTL_PRESENCE_H */

@@ -149,7 +149,8 @@ check_replaceable(const char *directory)
 
 	if (!needs_replacing(directory))
 		return;
-	(void) nftw(directory, check_access, OPEN_DIRECTORIES, FTW_PHYS);
+	if (nftw(directory, check_access, OPEN_DIRECTORIES, FTW_PHYS) != 0 && !ctl_file_error_is_absence())
+		pg_fatal("could not read directory \"%s\": %m", directory);
 	if (mount_point_is(directory) || access(parent, W_OK) != 0 || stat(parent, &of_parent) != 0 ||
 		((of_parent.st_mode & S_ISVTX) != 0 && is_foreign(parent)))
 		ctl_fail(psprintf("directory \"%s\" belongs to another user, and cannot be replaced", directory), NULL,

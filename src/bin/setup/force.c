@@ -208,12 +208,14 @@ ctl_force_check_alone(const CtlSetup *setup)
 const char *
 ctl_force_shared_settings(const CtlLocal *local)
 {
-	char	   *error;
-	PGconn	   *connection = ctl_postmaster_is_running(local) ?
-	ctl_superuser_try_connect(local, "postgres", &error) : NULL;
-	const PGresult *stored = !connection ? NULL :
-	ctl_sql_try(connection, CTL_SQL(shared_settings), NULL);
+	char	   *error = NULL;
+	bool		is_running = ctl_postmaster_is_running(local);
+	PGconn	   *connection = is_running ? ctl_superuser_try_connect(local, "postgres", &error) : NULL;
+	const PGresult *stored = connection ? ctl_sql(connection, CTL_SQL(shared_settings), NULL) : NULL;
 
+	/* A server that is still recovering accepts no connections. */
+	if (is_running && !connection)
+		pg_log_warning("the shared configuration is read from its file, which may be out of date: %s", error);
 	PQfinish(connection);
 	return PQntuples(stored) > 0 ? ctl_sql_text(stored, "settings") :
 		ctl_file_read(ctl_local_data_file(local, SHARED_CONFIG_FILE), NULL);

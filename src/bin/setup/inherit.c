@@ -8,11 +8,11 @@
 #include "postgres_fe.h"
 
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "bin/lib/conninfo.h"
 #include "bin/lib/hex.h"
 #include "bin/lib/path.h"
+#include "bin/lib/presence.h"
 #include "bin/lib/word_list.h"
 #include "bin/output/say.h"
 #include "bin/server/plan.h"
@@ -308,7 +308,7 @@ check_directories(Joiner *joiner)
 	{
 		const char *value = ctl_primary_get(joiner->primary, "setting", *name);
 
-		if (value && is_absolute_path(value) && access(pnstrdup(value, strcspn(value, ",")), R_OK) != 0)
+		if (value && is_absolute_path(value) && !ctl_file_is_readable(pnstrdup(value, strcspn(value, ","))))
 			decline_with_warning(joiner, *name);
 	}
 }
@@ -336,7 +336,7 @@ choose_tls_file(Joiner *joiner, const char *name, bool uses_tls)
 		(!own || !ctl_plan_exists(own) ||
 		 (strstr(own, "snakeoil") && ctl_primary_get(joiner->primary, "setting", name))))
 	{
-		if (below ? ctl_plan_exists(path) : access(path, R_OK) == 0)
+		if (below ? ctl_plan_exists(path) : ctl_file_is_readable(path))
 			return true;
 		if (below && uses_tls && (bytes = ctl_primary_read(joiner->primary, below, &length)) != NULL)
 		{
@@ -384,7 +384,7 @@ copy_directive(const Joiner *joiner, const char *name, const char *value)
 	const char *path = moved ? moved : ctl_path(ctl_path_parent(joiner->path), value);
 
 	if (!ctl_path_below(joiner->local->config_directory, path))
-		return access(path, R_OK) == 0 ? value : NULL;
+		return ctl_file_is_readable(path) ? value : NULL;
 	if (pg_strcasecmp(name, "include_dir") == 0)
 		ctl_plan_directory(path);
 	else if (pg_strcasecmp(name, "include") == 0 && !ctl_plan_exists(path))

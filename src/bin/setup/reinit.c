@@ -345,7 +345,7 @@ await_stream(const Ctl *ctl, CtlLocal *local, const CtlPrimary *primary)
 	own = ctl_superuser_connect(local);
 	if (primary && primary->node_id < 0)
 		ctl_say("the primary does not run pg_leader: run \"pg_leaderctl leave\" here to follow it");
-	else if (ctl_sql_try(own, CTL_SQL(server_state), NULL))
+	else if (ctl_sql_try(own, CTL_SQL(server_state), NULL) || !ctl_sql_lacks_extension())
 		ctl_setup_await_peers(ctl_setup_await(&setup, false, "stream from the primary", is_streaming, NULL));
 	PQfinish(own);
 	ctl_say("this node is cloned");

@@ -40,6 +40,7 @@
 
 #define READ_ONLY			"25006"
 #define LOCK_NOT_AVAILABLE	"55P03"
+#define UNDEFINED_FUNCTION	"42883"
 
 /* The standbys are counted because a primary accepts writes even if their commits would wait. */
 #define STATUS_QUERY \
@@ -127,19 +128,26 @@ try_from_standby(Repair *repair, const PGresult *status, const CtlWait *wait)
 	return false;
 }
 
+/* Does the last error only show that the extension is missing, or too old for the query? */
+static bool
+lacks_extension(void)
+{
+	return ctl_sql_lacks_extension() || strcmp(ctl_sql_error_field(PG_DIAG_SQLSTATE), UNDEFINED_FUNCTION) == 0;
+}
+
 /* Repairs the role.  Returns false if that has to be tried again, and fails if it cannot be done. */
 static bool
 repair_role(Repair *repair, const PGresult *status)
 {
-	const PGresult *former;
+	const PGresult *former = ctl_sql_try(repair->connection, VERIFIER_QUERY, NULL);
 	const char *sqlstate;
 
 	if (!repair->is_witness && ctl_sql_is(status, "is_old") && !ctl_sql_is(status, "can_commit"))
 		ctl_fail("the server runs a version of pg_leader that cannot make the repair without a quorum", NULL,
 				 "Restart the server, so that it loads the installed version.");
-	if (!repair->former && (former = ctl_sql_try(repair->connection, VERIFIER_QUERY, NULL)) && PQntuples(former) > 0)
+	if (!repair->former && PQntuples(former) > 0)
 		repair->former = ctl_sql_text(former, "verifier");
-	if (ctl_access_repair_role(repair->connection, repair->password))
+	if (former && ctl_access_repair_role(repair->connection, repair->password))
 	{
 		ctl_say("role \"" NODE_ROLE "\" can log in here with the password of this node");
 		return true;
@@ -190,6 +198,9 @@ verify_standbys(const Repair *repair)
 	const char *reason = NULL;
 	int			refused = 0;
 
+	if (!standbys && !lacks_extension())
+		ctl_fail("the repair is committed, but the logins of the standbys could not be tested",
+				 ctl_answer_error(repair->connection), "Run the command again.");
 	for (int i = 0; i < PQntuples(standbys); i++)
 		simple_string_list_append(&servers, ctl_address_join(PQgetvalue(standbys, i, 1),
 															 (int) strtol(PQgetvalue(standbys, i, 2), NULL, 10)));
@@ -248,6 +259,11 @@ advance(Repair *repair, const CtlWait *wait)
 
 	if (!server || PQstatus(repair->connection) != CONNECTION_OK)
 		return false;
+	if (!status && !lacks_extension())
+	{
+		repair->obstacle = ctl_answer_error(repair->connection);
+		return false;
+	}
 	if (ctl_sql_is(server, "is_standby") && !status)
 		ctl_fail("this node is not the primary", NULL, "Run the command on the host of the leader.");
 	if (ctl_sql_is(server, "is_standby"))

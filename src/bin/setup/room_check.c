@@ -13,6 +13,21 @@
 #include "common/clone_room.h"
 #include "common/logging.h"
 
+#define INSUFFICIENT_PRIVILEGE	"42501"
+#define QUERY_CANCELED			"57014"
+
+/* Ends the command after an error of the query, unless the source lacks the time or the role a privilege for it. */
+static void
+report_unmeasured(PGconn *source)
+{
+	const char *sqlstate = ctl_sql_error_field(PG_DIAG_SQLSTATE);
+
+	if (strcmp(sqlstate, INSUFFICIENT_PRIVILEGE) != 0 && strcmp(sqlstate, QUERY_CANCELED) != 0)
+		ctl_fail("could not check whether there is room for the clone", ctl_answer_error(source),
+				 "Run the command again.  To clone without that check, turn pg_leader.clone_check_room off.");
+	pg_log_warning("could not check whether there is room for the clone: %s", ctl_answer_error(source));
+}
+
 /*
  * With very many files the query may take longer than this program waits for an answer, so the server is told to
  * cancel it before that.
@@ -31,7 +46,7 @@ ctl_room_measure(PGconn *source, CloneRequest *request)
 	rows = ctl_sql_try(source, CTL_SQL(clone_sizes), NULL);
 	ctl_answer_expect_work(false);
 	if (rows == NULL)
-		pg_log_warning("could not check whether there is room for the clone: %s", ctl_answer_error(source));
+		report_unmeasured(source);
 	PQclear(ctl_sql_command(source, CTL_SQL(reset_time_limit)));
 	sizes = clone_room_read_sizes(rows);
 	PQclear(rows);

@@ -22,12 +22,21 @@
 " FROM pg_collation WHERE oid IN (SELECT unnest(indcollation) FROM pg_index WHERE indexrelid >= 16384)" \
 " OFFSET 0) AS used WHERE version IS NOT NULL"
 
-/* Returns the rows of COLLATIONS_QUERY, or NULL after an error, and closes the connection, which may be NULL. */
+/*
+ * Returns the rows of COLLATIONS_QUERY, and closes the connection.  A changed version only causes a warning, and so
+ * does an error, such as that of a missing locale.  The result is then NULL.
+ */
 static PGresult *
-read_collations(PGconn *connection)
+read_collations(PGconn *connection, const char *database)
 {
-	PGresult   *rows = connection ? ctl_sql_try(connection, COLLATIONS_QUERY, NULL) : NULL;
+	PGresult   *rows = ctl_sql_try(connection, COLLATIONS_QUERY, NULL);
 
+	if (!rows)
+	{
+		pg_log_warning("could not compare the collations of database \"%s\": %s", database,
+					   ctl_answer_error(connection));
+		pg_log_warning_hint("If their versions change, rebuild the indexes that use them after the upgrade.");
+	}
 	PQfinish(connection);
 	return rows;
 }
@@ -36,9 +45,18 @@ static void
 compare_database(const Upgrade *upgrade, const char *database)
 {
 	char	   *error;
-	PGresult   *before = read_collations(ctl_superuser_try_connect(upgrade->local, database, &error));
-	PGresult   *after = PQntuples(before) > 0 ? read_collations(ctl_upgrade_private_connect(upgrade, database)) : NULL;
+	PGconn	   *connection = ctl_superuser_try_connect(upgrade->local, database, &error);
+	PGresult   *before;
+	PGresult   *after;
 
+	/* The database may have been dropped during the rehearsal. */
+	if (!connection)
+	{
+		pg_log_warning("could not compare the collations of database \"%s\": %s", database, error);
+		return;
+	}
+	before = read_collations(connection, database);
+	after = PQntuples(before) > 0 ? read_collations(ctl_upgrade_private_connect(upgrade, database), database) : NULL;
 	for (int i = 0; i < PQntuples(before); i++)
 	{
 		for (int n = 0; n < PQntuples(after); n++)

@@ -58,7 +58,11 @@ ctl_upgrade_lead_obstacle(const Upgrade *upgrade)
 		if (member->version == 0)
 			continue;
 		member->is_ready = member == upgrade->self || ctl_upgrade_is_greeted_by(upgrade, member);
-		member->has_checksums = affirms(member, "SELECT current_setting('data_checksums')::bool AS is_so");
+		row = ctl_sql_try(member->connection, "SELECT current_setting('data_checksums')::bool AS is_so", NULL);
+		if (!row)
+			return psprintf("node %d to tell its setting of data_checksums", member->id);
+		member->has_checksums = ctl_sql_is(row, "is_so");
+		PQclear(row);
 		member->is_lagging = member != upgrade->self && member->is_voter && !affirms(member, REPLAY_QUERY);
 	}
 	return ctl_upgrade_rules_obstacle(upgrade, min_copies);

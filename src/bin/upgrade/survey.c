@@ -262,15 +262,16 @@ ctl_upgrade_later_version(Upgrade *upgrade)
 	char	   *error;
 	PGconn	   *own = ctl_superuser_try_connect(upgrade->local, "postgres", &error);
 	PGresult   *rows;
-	int			latest = 0;
+	int			latest;
 
 	if (!own)
 		return 0;
-	rows = ctl_sql_try(own, GREETED_VERSION_QUERY, NULL);
-	if (rows)
-		latest = ctl_sql_integer(rows, "version");
+	rows = ctl_sql(own, GREETED_VERSION_QUERY, NULL);
+	latest = ctl_sql_integer(rows, "version");
 	PQclear(rows);
 	rows = ctl_sql_try(own, MEMBERS_QUERY, NULL);
+	if (!rows && strncmp(ctl_sql_error_field(PG_DIAG_SQLSTATE), "42", 2) != 0)
+		ctl_fail("could not read the members of the cluster", ctl_answer_error(own), NULL);
 	read_members(upgrade, rows);
 	PQclear(rows);
 	PQfinish(own);

@@ -487,7 +487,10 @@ report_statistics(const Upgrade *upgrade)
 	PGresult   *off = ctl_sql_try(upgrade->self->connection, "SELECT name FROM pg_settings WHERE setting = 'off'"
 								  " AND name IN ('autovacuum', 'track_counts', 'pg_leader.renew_statistics')", NULL);
 
-	if (PQntuples(off) == 0)
+	if (!off)
+		pg_log_warning("could not find out whether the databases are analyzed: %s",
+					   ctl_answer_error(upgrade->self->connection));
+	else if (PQntuples(off) == 0)
 		ctl_say("the primary analyzes the databases in the background");
 	else
 	{

@@ -22,7 +22,7 @@
 
 #ifdef STATX_ATTR_MOUNT_ROOT
 
-/* What the kernel says of each path, or -1 if it does not know the call. */
+/* What the kernel says of each path, or its error as a negative number. */
 static int64 attributes = 0;
 
 int
@@ -30,6 +30,7 @@ statx(int directory, const char *path, int flags, unsigned int mask, struct stat
 {
 	memset(found, 0, sizeof(*found));
 	found->stx_attributes = (uint64) attributes;
+	errno = (int) -attributes;
 	return attributes < 0 ? -1 : 0;
 }
 
@@ -41,7 +42,9 @@ test_bind_mount(void **state)
 	assert_true(mount_point_is("/proc/self"));
 	attributes = ~STATX_ATTR_MOUNT_ROOT & PG_INT32_MAX;
 	assert_false(mount_point_is("/proc/self"));
-	attributes = -1;
+	attributes = -EIO;
+	assert_true(mount_point_is("/proc/self"));
+	attributes = -ENOSYS;
 	assert_false(mount_point_is("/proc/self"));
 }
 
