@@ -121,9 +121,14 @@ $(CORE_TESTS): %: %.o $(BUILD)/core.a
 $(SERVER_TESTS): %: %.o $(BUILD)/server.a $(BUILD)/core.a
 $(SERVER_TESTS): LIBRARIES := $(PG_LIBS)
 $(CTL_TESTS): %: %.o $(BUILD)/ctl.a
-$(CTL_TESTS): LDFLAGS += $(foreach name,access fopen lstat open opendir readlink realpath scandir stat \
-	fsync_fname fsync_parent_path pg_mkdir_p rmtree,-Xlinker --wrap=$(name)) -u read_faults
 $(CTL_TESTS): LIBRARIES := -lpgfeutils $(PG_LIBS)
+
+# The reads of these can be made to fail; see src/test/ctl/read_faults.h.
+UPGRADE_TESTS := $(filter $(BUILD)/test/server/test_upgrade_%,$(SERVER_TESTS))
+WRAPPED := access fopen lstat nftw open opendir pread read readdir readlink realpath scandir stat statvfs \
+	fsync_fname fsync_parent_path pg_mkdir_p rmtree
+$(UPGRADE_TESTS): $(BUILD)/frontend/test/ctl/read_faults.o
+$(CTL_TESTS) $(UPGRADE_TESTS): LDFLAGS += $(WRAPPED:%=-Xlinker --wrap=%) -u read_faults
 
 # script/dev/test/guards.pl sets SWITCH to a further object.
 $(TESTS): $(SWITCH)

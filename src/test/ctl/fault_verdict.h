@@ -72,10 +72,6 @@ find_new_event(const char *usual, const char *faulty)
 	{
 		const char *name = pnstrdup(at, strcspn(at, " >"));
 
-		/* These answers of a host only keep a cluster from being created. */
-		if (after(at, "<data>") || strstr(up_to(at, ">"), "has files in its volume"))
-			continue;
-
 		/* A temporary file may be removed.  Others count as lost. */
 		if (!strstr(usual, name) && strcmp(name, "<remove") != 0)
 			return name + 1;
@@ -102,6 +98,9 @@ find_excess(Deeds *usual, const Deeds *faulty)
 		return "succeeds";
 	if (new_event)
 		return psprintf("goes on to \"%s\"", new_event);
+	if (is_done && strcmp(usual->outcome, faulty->outcome) != 0 &&
+		!strstr(faulty->outcome, strerror(read_faults()->error)))
+		return "comes to another result, and is silent about the error";
 
 	/* The fault may also interrupt the undoing of steps. */
 	if (faulty->has_changed_files && !usual->has_changed_files &&

@@ -17,7 +17,6 @@
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
 #include "bin/setup/commands.h"
-#include "common/hashfn.h"
 #include "fault_verdict.h"
 #include "host_steps.h"
 #include "titled_rows.h"
@@ -228,15 +227,13 @@ check_dry_run(const char *name, CtlExit (*command) (Ctl *ctl))
 	host_check(name, outcome, digest_of(".") == before ? "[dr]" : "no change");
 }
 
-/* Runs a command on the host while the read of that number fails, and removes the host. */
+/* Runs a command on the host with the present fault, if any, and removes the host. */
 static Deeds
-run_with_fault(CtlExit (*command) (Ctl *ctl), int number, int error)
+run_with_fault(CtlExit (*command) (Ctl *ctl))
 {
 	uint64		before;
 	Deeds		deeds;
 
-	read_faults()->failing = number;
-	read_faults()->error = error;
 	take_step("faulty reads");
 	before = digest_of(".");
 	watch_files();
@@ -251,48 +248,32 @@ run_with_fault(CtlExit (*command) (Ctl *ctl), int number, int error)
 	return deeds;
 }
 
-/*
- * Repeats a case with EIO and with EACCES at each of its reads.  The variable FAULT_STRIDE turns that on, and a value
- * above 1 takes only a sample of the faults.  Code that has once ended the command with the error is not tried again.
- */
+/* Repeats a case with the faults of read_faults.h. */
 static void
 check_failed_reads(CtlExit (*command) (Ctl *ctl), const char *const *base, const char *const *more, const Case *one)
 {
-	static const int errors[] = {EIO, EACCES};
-	int			stride = getenv("FAULT_STRIDE") ? (int) strtol(getenv("FAULT_STRIDE"), NULL, 10) : 0;
-	static SimpleOidList strict_callers[lengthof(errors)];
-	ReadFaults	reads;
 	Deeds		usual;
-	int			faults;
 
-	if (stride <= 0)
+	if (read_faults_stride() <= 0)
 		return;
 	begin_case(base, more, one);
-	usual = run_with_fault(command, 0, 0);
+	usual = run_with_fault(command);
 
 	/* A second fault could take the place of the one that the case is about. */
 	if (has_step("no further faults"))
 		return;
-	reads = *read_faults();
-	faults = reads.count * lengthof(errors);
-	for (int i = string_hash(one->title, MAXPGPATH) % stride; i < faults; i += stride)
+	for (read_faults_plan(one->title); read_faults_next();)
 	{
-		int			error = errors[i % lengthof(errors)];
 		const char *excess;
-		SimpleOidList *strict = &strict_callers[i % lengthof(errors)];
-		uint32		callers = reads.callers[i / lengthof(errors)];
 		Deeds		faulty;
 
-		if (simple_oid_list_member(strict, callers))
-			continue;
 		begin_case(base, more, one);
-		faulty = run_with_fault(command, 1 + i / lengthof(errors), error);
-		if (strstr(behind(faulty.outcome, "error: "), strerror(error)))
-			simple_oid_list_append(strict, callers);
+		faulty = run_with_fault(command);
+		read_faults_observe(faulty.outcome);
 		if ((excess = find_excess(&usual, &faulty)) == NULL)
 			continue;
 		fprintf(stderr, "%s: if %s fails (%s), the command %s\n%s\n", one->title, read_faults()->failed,
-				strerror(error), excess, faulty.outcome);
+				strerror(read_faults()->error), excess, faulty.outcome);
 		excess_count++;
 	}
 }

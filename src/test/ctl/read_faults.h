@@ -29,6 +29,18 @@ extern ReadFaults *read_faults(void);
 /* From now on, this process numbers its reads below that directory. */
 extern void read_faults_begin(const char *directory);
 
+/* Returns the variable FAULT_STRIDE: 0 if no faults are to be tried, 1 for all, and more for a sample. */
+extern int	read_faults_stride(void);
+
+/* Plans EIO and EACCES for each read of the last run, which had no fault.  The title chooses the sample. */
+extern void read_faults_plan(const char *title);
+
+/* Makes the next of these faults occur in the next run.  Returns false if none is left. */
+extern bool read_faults_next(void);
+
+/* Takes what that run has printed.  Code that has once ended a command with the error is not tried again. */
+extern void read_faults_observe(const char *output);
+
 /* A fixture raises this while it reads for itself. */
 extern int	read_faults_paused;
 

@@ -56,6 +56,7 @@ ctl_path_parent(const char *path)
 	return parent;
 }
 
+/* Succeeds only if the cluster may be created. */
 static CtlExit
 tell_obstacles(Ctl *ctl)
 {
@@ -64,7 +65,8 @@ tell_obstacles(Ctl *ctl)
 	ctl_roll_call_open(run);
 	ctl_roll_call_begin(run);
 	run->nodes[1].answer = (RunAnswer) strtol(fact("answer", NULL), NULL, 10);
-	printf("<%s>\n", ctl_roll_call_obstacles(run));
+	if (ctl_roll_call_obstacles(run)[0] != '\0')
+		pg_fatal("%s", ctl_roll_call_obstacles(run));
 	return CTL_YES;
 }
 
@@ -74,41 +76,44 @@ test_cluster_is_created_only_on_empty_volumes(void **state)
 	const char *const empty[] = {"create data/", psprintf("answer=%d", ANSWER_EMPTY), NULL};
 	const Case	cases[] = {
 		CASE("two empty volumes have no obstacle",
-			 "done: <>"),
+			 "done: "),
 		CASE("lost+found counts as empty",
-			 "done: <>", "create data/lost+found/"),
+			 "done: ", "create data/lost+found/"),
 		CASE("a foreign file is an obstacle",
-			 "done: <this node has files", "create data/notes"),
+			 "refused: *error: this node has files", "create data/notes"),
 		CASE("half replaced data is an obstacle",
-			 "done: <this node has files", "create data.replacing with text .old\n\n"),
+			 "refused: *error: this node has files", "create data.replacing with text .old\n\n"),
 		CASE("a database above PGDATA is an obstacle",
-			 "done: *not PGDATA*<this node has files", "create PG_VERSION"),
+			 "refused: *not PGDATA*error: this node has files", "create PG_VERSION"),
 		CASE("a database elsewhere on the volume is an obstacle",
-			 "done: *not PGDATA*<this node has files", "mount .", "create 15/main/PG_VERSION"),
+			 "refused: *not PGDATA*error: this node has files", "mount .", "create 15/main/PG_VERSION"),
 		CASE("a database outside the volume is no obstacle",
-			 "done: <>", "create 15/main/PG_VERSION"),
+			 "done: ", "create 15/main/PG_VERSION"),
 		CASE("a join file shows that a cluster exists",
-			 "done: <this node has no data, but knows", "create node/" NODE_JOIN_FILE),
+			 "refused: *error: this node has no data, but knows", "create node/" NODE_JOIN_FILE),
 		CASE("a state directory shows that a cluster exists",
-			 "done: <this node has no data, but knows", "create node/" NODE_STATE "/"),
+			 "refused: *error: this node has no data, but knows", "create node/" NODE_STATE "/"),
 		CASE("a recorded membership shows that a cluster exists",
-			 "done: <this node has no data, but knows", "create node/" RUN_PLEDGE_FILE " with text " PLEDGE_MEMBER),
+			 "refused: *error: this node has no data, but knows",
+			 "create node/" RUN_PLEDGE_FILE " with text " PLEDGE_MEMBER),
 		CASE("a pledge to another node is an obstacle",
-			 "done: <this node has no data, but knows", "create node/" RUN_PLEDGE_FILE " with text h2:5432/1"),
+			 "refused: *error: this node has no data, but knows",
+			 "create node/" RUN_PLEDGE_FILE " with text h2:5432/1"),
 		CASE("a pledge to this node's own creation is no obstacle",
-			 "done: <>", "create node/" RUN_PLEDGE_FILE " with text h1:5432/1"),
+			 "done: ", "create node/" RUN_PLEDGE_FILE " with text h1:5432/1"),
 		CASE("the node's own pledge does not hide its files",
-			 "done: <this node has files", "create node/" RUN_PLEDGE_FILE " with text h1:5432/1", "create data/notes"),
+			 "refused: *error: this node has files", "create node/" RUN_PLEDGE_FILE " with text h1:5432/1",
+			 "create data/notes"),
 		CASE("a silent node is an obstacle",
-			 "done: <h2:5432 does not answer>", psprintf("answer=%d", ANSWER_NONE)),
+			 "refused: *error: h2:5432 does not answer\n", psprintf("answer=%d", ANSWER_NONE)),
 		CASE("another node's files are an obstacle",
-			 "done: <h2:5432 has files", psprintf("answer=%d", ANSWER_HAS_DATA)),
+			 "refused: *error: h2:5432 has files", psprintf("answer=%d", ANSWER_HAS_DATA)),
 		CASE("another node's knowledge of a cluster is an obstacle",
-			 "done: <h2:5432 has no data, but knows", psprintf("answer=%d", ANSWER_BOUND)),
+			 "refused: *error: h2:5432 has no data, but knows", psprintf("answer=%d", ANSWER_BOUND)),
 		CASE("a draft needs a pledge, and not just an empty volume",
-			 "done: <h2:5432 has yet to confirm", "draft", "create data/PG_VERSION"),
+			 "refused: *error: h2:5432 has yet to confirm", "draft", "create data/PG_VERSION"),
 		CASE("a draft with all pledges has no obstacle",
-			 "done: <>", "draft", "create data/PG_VERSION", psprintf("answer=%d", ANSWER_PLEDGED))
+			 "done: ", "draft", "create data/PG_VERSION", psprintf("answer=%d", ANSWER_PLEDGED))
 	};
 
 	RUN_CASES(tell_obstacles, empty, NULL, cases);

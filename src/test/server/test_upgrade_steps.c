@@ -445,6 +445,7 @@ typedef struct UpgradeRefusal
 	TestedNode	self;
 	bool		is_late;		/* it comes only after the server has stopped */
 	const char *options;
+	const char *killed_at;		/* the last event of an earlier run */
 	const char *file[2];		/* a path, and its contents */
 	const char *link[2];		/* a path, and its target */
 	const char *removed;
@@ -506,6 +507,82 @@ arrange(const UpgradeRefusal *row)
 }
 
 static void
+fail_fault(const char *deed)
+{
+	fail_run(psprintf("if %s fails (%s), the command %s", read_faults()->failed, strerror(read_faults()->error), deed));
+}
+
+/* Makes the node of a row, and runs the command with the present fault, if any.  Returns whether it has succeeded. */
+static bool
+run_with_fault(const UpgradeRefusal *row)
+{
+	arrange(row);
+	if (row->killed_at)
+	{
+		world->fatal_event = row->killed_at;
+		expect("", KILLED, "");
+	}
+	world->has_faulty_reads = true;
+	return run_command(row->options ? row->options : "") == 0;
+}
+
+/*
+ * Repeats a row with each fault of read_faults.h.  The command must not do more than without it, and where it had
+ * succeeded, a second run has to leave the same files.  A sample would take too long for what it shows.
+ */
+static void
+assert_faults_are_harmless(const UpgradeRefusal *row)
+{
+	static const char *const steps[] = {" pause", " stop", " clone", " start-18", " removal"};
+	bool		succeeds;
+	const char *events;
+	const char *files;
+
+	if (read_faults_stride() != 1)
+		return;
+	read_faults()->failing = 0;
+	succeeds = run_with_fault(row);
+	events = pg_strdup(world->events);
+	files = list_files();
+	for (read_faults_plan(row->words); read_faults_next();)
+	{
+		if (run_with_fault(row) && !succeeds)
+			fail_fault("succeeds");
+		read_faults_observe(said);
+		for (size_t i = 0; i < lengthof(steps); i++)
+		{
+			if (strstr(world->events, steps[i]) && !strstr(events, steps[i]))
+				fail_fault(psprintf("goes on to \"%s\"", steps[i] + 1));
+		}
+
+		/* What could not be removed is left to the user, with a warning. */
+		if (succeeds && !strstr(said, "yourself") && strcmp(list_files(), files) != 0 &&
+			(run_command(row->options ? row->options : "") != 0 || strcmp(list_files(), files) != 0))
+			fail_fault("leaves other files, even if it is repeated");
+	}
+}
+
+static void
+test_a_failed_read_spoils_neither_way(void **state)
+{
+	static const UpgradeRefusal rows[] = {
+		{"an undoing",.killed_at = "5",.options = "--undo",.is_debian = true},
+		{"an interrupted exchange",.killed_at = "3"},
+		{"a primary",.is_debian = true},
+		{"a relative link",.is_debian = true,.link = {DATA "pg_wal", "../../../wal"}},
+		{"a standby", STANDBY},
+		{"a clone", STANDBY,.is_elected = true,.server = STANDBY,.answer = {"AS has_replayed", POSITION "f f f f"}},
+		{"a witness", WITNESS}
+	};
+
+	for (size_t i = 0; i < lengthof(rows); i++)
+	{
+		assert_true(run_with_fault(&rows[i]));
+		assert_faults_are_harmless(&rows[i]);
+	}
+}
+
+static void
 assert_refusals(const UpgradeRefusal *rows, size_t count)
 {
 	for (const UpgradeRefusal *row = rows; row < rows + count; row++)
@@ -520,6 +597,7 @@ assert_refusals(const UpgradeRefusal *rows, size_t count)
 		if (row->stop_file)
 			assert_int_equal(remove(row->stop_file), 0);
 		assert_unchanged(before);
+		assert_faults_are_harmless(row);
 	}
 }
 
@@ -600,6 +678,7 @@ test_the_primary_refuses_to_lose_anything(void **state)
 		.answer = {"SELECT server_state", "server_state is_primary|following f"}},
 		{"would wait for node 2 to have the primary's",.server = 2,.answer = {"data_checksums", "is_so|f"},
 		.options = "--dry-run"},
+		{"for node 2 to tell its setting",.server = 2,.answer = {"data_checksums", NULL}},
 		{"for 4 of the 3 voters to run",.answer = {"min_copies", "min_copies|4"}},
 		{"be able to do without this witness", WITNESS,.server = WITNESS,.answer = {"AS may_stop", "may_stop|f"}},
 
@@ -1390,6 +1469,12 @@ test_a_tidy_node_waits_for_no_other(void **state)
 	world->servers[STANDBY].version = 0;
 	expect("", 0, "already");
 	assert_true(world->now_us == ended_us);
+
+	/* Only a missing extension excuses it from asking for their versions. */
+	set_answer(PRIMARY, "pg_leader_get_servers", NULL);
+	expect("", 1, "could not read the members");
+	world->sqlstate = "42883";
+	expect("", 0, "already");
 }
 
 /* Only a server that has to start needs their room at once. */
@@ -1428,6 +1513,7 @@ main(void)
 		cmocka_unit_test(test_a_shared_configuration_without_such_paths_is_no_obstacle),
 		cmocka_unit_test(test_a_slot_that_is_drained_is_not_decoded),
 		cmocka_unit_test(test_a_reserve_that_was_not_allocated_is_removed),
+		cmocka_unit_test(test_a_failed_read_spoils_neither_way),
 		cmocka_unit_test(test_a_server_or_a_layout_is_refused),
 		cmocka_unit_test(test_the_primary_refuses_to_lose_anything),
 		cmocka_unit_test(test_a_standby_refuses_a_kit_or_a_clone),

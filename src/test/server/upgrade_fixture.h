@@ -34,6 +34,8 @@
 
 #include <cmocka.h>
 
+#include "test/ctl/read_faults.h"
+
 #undef PG_MAJORVERSION_NUM
 #define PG_MAJORVERSION_NUM 18
 
@@ -105,6 +107,16 @@ static bool lacks_fallocate(void);
 #undef access
 #undef stat
 #undef statvfs
+
+/* The reads of the stand-ins get none of the faults of read_faults.h. */
+#define SPARED(call) \
+	({ __typeof__(call) spared = (read_faults_paused++, call); read_faults_paused--; spared; })
+#define ctl_file_exists(path)		SPARED(ctl_file_exists(path))
+#define ctl_file_read(path, length)	SPARED(ctl_file_read(path, length))
+#define ctl_file_read_link(path)	SPARED(ctl_file_read_link(path))
+#define ctl_path_resolve(path)		SPARED(ctl_path_resolve(path))
+#define readdir(directory)			SPARED(readdir(directory))
+#define stat(path, found)			SPARED(stat(path, found))
 
 /* Paths are relative to the test's folder, which is the working directory. */
 #define DATA		"lib/15/main/"
@@ -185,6 +197,7 @@ static struct
 	int64		room;
 	int64		wal_room;		/* unless 0, "wal" is a volume with that room,
 								 * of which the reserve takes its part */
+	bool		has_faulty_reads;	/* in the next run */
 	bool		starts_at_seal;
 	bool		lacks_links;
 	bool		lacks_modes;
@@ -535,7 +548,8 @@ measure_volume(const char *path, struct statvfs *volume)
 static int
 examine(const char *path, struct stat *found)
 {
-	if (stat(path, found) != 0)
+	/* This is the command's own call, so it is not spared. */
+	if ((stat) (path, found) != 0)
 		return -1;
 	found->st_mode |= world->lacks_modes ? S_IRUSR : 0;
 	found->st_dev += is_on_wal_volume(path);
@@ -1672,6 +1686,8 @@ run_command(const char *options)
 		ctl_wait_set_timeout(40 * US_PER_S);
 		signal(SIGSEGV, SIG_DFL);
 		dup2(fileno(output), STDERR_FILENO);
+		if (world->has_faulty_reads)
+			read_faults_begin(top);
 		exit(ctl_commands_upgrade(&ctl));
 	}
 	assert_int_equal(waitpid(child, &status, 0), child);
@@ -1679,6 +1695,7 @@ run_command(const char *options)
 	fclose(output);
 	if (!WIFEXITED(status) || strstr(said, "Sanitizer") || strstr(said, "runtime error") || world->violation[0] != '\0')
 		fail_run(world->violation);
+	world->has_faulty_reads = false;
 	world->fatal_name = world->fatal_event = NULL;
 	world->renames_left = world->fatal_pause = 0;
 	return WEXITSTATUS(status);
