@@ -35,19 +35,41 @@ is($database->value($other, 'SELECT count(*) FROM written'),
 	1, 'no commit is lost');
 $database->rejoin($primary);
 
-# --- The new primary has no connection for pg_rewind
+# --- The new primary is too slow for a rewind, and then has no connection for it
 
 my $former = $database->wait_until_healthy;
 $primary = $database->let_diverge($former);
-$database->ask($primary, 'ALTER DATABASE postgres CONNECTION LIMIT 0');
+my $locker = $database->open_session($primary, 'BEGIN');
+$locker->query('LOCK TABLE pg_tablespace') // die $locker->error;
+$database->node($former)
+  ->append_conf('postgresql.conf', 'wal_receiver_timeout = 1s');
 my $from = $database->log_size($former);
-$database->start($former);
+$database->start_without_waiting($former);
 $database->note_ok(
 	$former,
-	qr/rejoin has failed, and will be retried.*too many connections/,
-	'a rewind waits for a connection');
-$database->ask($primary, 'ALTER DATABASE postgres CONNECTION LIMIT -1');
-$database->wait_until_healthy;
+	qr/rewind waits for a slow, busy or full primary: .*has not answered/,
+	'a rewind waits for a slow primary');
+$database->stop('immediate', $former);
+$database->node($former)
+  ->append_conf('postgresql.conf', 'wal_receiver_timeout = 1min');
+$locker->close;
+$database->wait_for_sql($primary,
+	q{SELECT count(*) = 0 FROM pg_stat_activity WHERE application_name = 'pg_leader rejoin'}
+);
+
+# Superusers take the reserved connections too.
+my @sessions;
+while (my $session = eval { $database->open_session($primary) })
+{
+	push @sessions, $session;
+}
+like($@, qr/too many clients/, 'the primary is full');
+$database->start_without_waiting($former);
+$database->log_ok(
+	$former,
+	qr/Rewinding its data took/,
+	'a rewind needs none of its connections', $from);
+$_->close foreach @sessions;
 unlike_now(
 	$database->log_of($former, $from),
 	qr/takes a base backup/,

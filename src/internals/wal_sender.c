@@ -7,6 +7,7 @@
  */
 #include "postgres.h"
 
+#include "access/xact.h"
 #include "internals/wal_sender.h"
 #include "replication/walsender.h"
 #include "replication/walsender_private.h"
@@ -100,6 +101,21 @@ XLogRecPtr
 wal_sender_own_applied(void)
 {
 	return MyWalSnd->apply;
+}
+
+/* The first commit of a process follows the checks of its login, and precedes InitWalSender(). */
+static void
+cease_to_be_walsender(XactEvent event, void *argument)
+{
+	if (event == XACT_EVENT_COMMIT)
+		am_walsender = am_db_walsender = false;
+}
+
+void
+wal_sender_become_session(void)
+{
+	if (am_db_walsender)
+		RegisterXactCallback(cease_to_be_walsender, NULL);
 }
 
 void

@@ -54,6 +54,12 @@ extern WalSenderPhase wal_sender_own_phase(void);
 extern XLogRecPtr wal_sender_own_flushed(void);
 extern XLogRecPtr wal_sender_own_applied(void);
 
+/*
+ * If the client has asked for replication=database, makes this process an ordinary session once its login has passed
+ * all checks.  It still counts against max_wal_senders, and not against max_connections.  For a callback of the login.
+ */
+extern void wal_sender_become_session(void);
+
 /* Wakes the physical walsenders; on PostgreSQL 15, the logical ones too. */
 extern void wal_sender_wake_all(void);
 

@@ -32,6 +32,7 @@ await_socket(Client *client, short events)
 		if (clock_now_ns() >= client->deadline_ns)
 		{
 			client->error = pstrdup(client->timeout_error);
+			client->has_timed_out = true;
 			return false;
 		}
 	}

@@ -27,6 +27,7 @@ typedef struct Client
 	char	   *error;			/* the first error, or NULL; once it is set,
 								 * further queries do nothing */
 	LoginFailure failure;		/* why client_log_in() has failed */
+	bool		has_timed_out;	/* "error" is that the deadline has passed */
 } Client;
 
 /*

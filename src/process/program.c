@@ -151,7 +151,8 @@ read_output(Program *program, int fd, pid_t supervisor)
 		if ((ready == 0 || length == 0) && program->goes_on != NULL && !program->goes_on(program))
 			(void) shutdown(fd, SHUT_WR);
 		idle_s = ready > 0 || is_working(pid) ? 0 : idle_s + 1;
-		if (idle_s > 0 && idle_s == program->timeout_s)
+		if (idle_s > 0 && program->timeout_s > 0 && idle_s % program->timeout_s == 0 &&
+			(program->extends_timeout == NULL || !program->extends_timeout(program, idle_s)))
 		{
 			program->has_timed_out = true;
 			(void) shutdown(fd, SHUT_WR);

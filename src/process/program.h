@@ -27,6 +27,13 @@ typedef struct Program
 	int			timeout_s;
 	bool		has_timed_out;
 
+	/*
+	 * If not NULL, this is called each time that timeout_s has passed, with
+	 * the seconds so far.  If it returns true, the program gets as long
+	 * again.
+	 */
+	bool		(*extends_timeout) (struct Program *program, int idle_s);
+
 	/* Called with each line of the program's output that is not empty. */
 	void		(*take_line) (struct Program *program, const char *line);
 

@@ -33,6 +33,7 @@
 #include "failover/lifecycle/promote.h"
 #include "failover/lifecycle/startup.h"
 #include "failover/peer/rejoin_logins.h"
+#include "failover/peer/rewind_session.h"
 #include "failover/rejoin/reinit_request.h"
 #include "failover/rejoin/rejoin.h"
 #include "failover/server/dismissal.h"
@@ -284,6 +285,7 @@ startup_install(MemberReader read_members)
 	write_gate_install();
 	file_obstacles_install();
 	rejoin_logins_install();
+	rewind_session_install();
 	slots_install();
 	two_phase_install();
 	shmem_hook_on_request(request_memory);

@@ -159,11 +159,12 @@ peer_probe_run(const PeerProbe *probe, const PublishedState *published, PeerProb
  * Tries the login of pg_rewind.  The connection is given the numeric address, so that libpq does not look up
  * the host name, which could not be interrupted.
  */
-void
-peer_probe_rewind(const PeerProbe *probe, PeerRewindResult *result)
+static void
+attempt_rewind(const PeerProbe *probe, const char *replication, uint64 deadline_ns, PeerRewindResult *result)
 {
-	uint64		deadline_ns = clock_now_ns() + probe->timeout_ms * CLOCK_NS_PER_MS;
-	const ConnstrItem items[] = {{"hostaddr", probe->address}, {"application_name", "pg_leader check"}, {NULL}};
+	const ConnstrItem items[] = {
+		{"hostaddr", probe->address}, {"application_name", "pg_leader check"}, {"replication", replication}, {NULL}
+	};
 	const char *conninfo = conninfo_for_rejoin(PrimaryConnInfo, members_address(probe->node_id)->host,
 											   probe->port, false);
 	Client		client = {
@@ -190,4 +191,15 @@ peer_probe_rewind(const PeerProbe *probe, PeerRewindResult *result)
 		(void) client_close(&client);
 	}
 	PG_END_TRY();
+}
+
+/* On a full server, pg_rewind takes the place of a walsender; see rewind_session.h. */
+void
+peer_probe_rewind(const PeerProbe *probe, PeerRewindResult *result)
+{
+	uint64		deadline_ns = clock_now_ns() + probe->timeout_ms * CLOCK_NS_PER_MS;
+
+	attempt_rewind(probe, NULL, deadline_ns, result);
+	if (result->failure == LOGIN_FAILURE_FULL)
+		attempt_rewind(probe, "database", deadline_ns, result);
 }

@@ -47,6 +47,9 @@ typedef struct RejoinLogins
 	 */
 	pg_atomic_uint64 last_login_ns[UNNAMED + 1];
 	pg_atomic_uint64 last_end_ns[UNNAMED + 1];
+
+	/* By node ID, whether that login was one of a rewind that waits. */
+	pg_atomic_uint32 is_waiting[UNNAMED + 1];
 } RejoinLogins;
 
 static RejoinLogins *logins = NULL;
@@ -72,6 +75,7 @@ prepare_memory(void)
 	{
 		pg_atomic_init_u64(&logins->last_login_ns[id], 0);
 		pg_atomic_init_u64(&logins->last_end_ns[id], 0);
+		pg_atomic_init_u32(&logins->is_waiting[id], false);
 	}
 }
 
@@ -105,13 +109,16 @@ static void
 observe_login(void)
 {
 	const char *name = client_port_application_name();
+	bool		is_waiting = name != NULL && clone_rules_is_named(name, WAITING_APPLICATION_NAME);
+	const char *kind = is_waiting ? WAITING_APPLICATION_NAME : REJOIN_APPLICATION_NAME;
 	int			node_id;
 
-	if (name == NULL || !clone_rules_is_named(name, REJOIN_APPLICATION_NAME))
+	if (name == NULL || !clone_rules_is_named(name, kind))
 		return;
-	node_id = clone_rules_named_node(name, REJOIN_APPLICATION_NAME);
+	node_id = clone_rules_named_node(name, kind);
 	if (node_id < 0 || node_id >= RAFT_MAX_NODES)
 		node_id = UNNAMED;
+	pg_atomic_write_u32(&logins->is_waiting[node_id], is_waiting);
 	pg_atomic_write_u64(&logins->last_login_ns[node_id], clock_now_ns());
 	for (int i = 0; i < MOST_LOGINS; i++)
 	{
@@ -174,8 +181,13 @@ rejoin_logins_describe(Findings *findings, int node_id, uint64 heard_ns, uint64 
 	if (logins == NULL || pg_atomic_read_u64(&logins->last_login_ns[node_id]) <= heard_ns)
 		return;
 	if (clock_elapsed_ns(last_sign_ns(node_id, now_ns), now_ns) < STALE_NS)
+	{
 		findings_add(findings, FINDING_NODE_REJOINING, node_id,
 					 psprintf("node %d has begun a rewind or clone from this node", node_id));
+		if (pg_atomic_read_u32(&logins->is_waiting[node_id]))
+			findings_add(findings, FINDING_REJOIN_FAILED, node_id,
+						 psprintf("the rewind of node %d waits for this node, which is slow, busy or full", node_id));
+	}
 	else
 		findings_add(findings, FINDING_REJOIN_UNKNOWN, node_id,
 					 psprintf("it is not known whether node %d is still rewound or cloned, as it is no longer "

@@ -36,15 +36,6 @@
 #include "process/program.h"
 
 /*
- * A transient error of the source, such as a lack of connections, is no reason to clone a whole database
- * instead of rewinding.  A server that can still start with its old data does so and retries later, for up to
- * BUSY_ROUNDS rounds of its plan.  Any other server retries each second, up to BUSY_ATTEMPTS times.  Either
- * takes about ten minutes.
- */
-#define BUSY_ROUNDS			15
-#define BUSY_ATTEMPTS		600
-
-/*
  * How long a node waits for a primary before it does without one.  The wait is longer once a rewind has begun,
  * because giving up then turns the rewind into a clone.
  */
@@ -67,6 +58,9 @@ static OutsideAssessor assess_outside;
 
 /* The time since which no primary has answered; 0 if one answered at the last attempt. */
 static uint64 no_primary_since_ns;
+
+/* When this postmaster has begun its present step. */
+static uint64 step_began_ns;
 
 /* The total of all pauses of this rejoin, in seconds. */
 static int	paused_s;
@@ -132,6 +126,7 @@ address_source(RejoinPlan *plan, int node_id, RejoinSource *source)
 	memset(source, 0, sizeof(*source));
 	source->node_id = node_id;
 	source->timeouts = &plan->timeouts;
+	source->round = plan->round;
 	source->name = nodes->addresses[node_id];
 	source->port = plan->ports[plan->ports[node_id] != 0 ? node_id : first_node(plan)];
 	if (source->port == 0)
@@ -143,10 +138,11 @@ address_source(RejoinPlan *plan, int node_id, RejoinSource *source)
 /*
  * Looks for a server to rewind from or to clone.  It asks the other nodes, the leader first, and sets
  * *best to a primary, or else to the standby that has the most WAL.  A primary counts even if it
- * cannot commit without this node.  Returns false if no node answers.
+ * cannot commit without this node.  Returns false if no node answers.  Sets *is_leader_full if the leader
+ * has no walsender left.
  */
 static bool
-find_source(RejoinPlan *plan, bool is_logged, RejoinSource *best)
+find_source(RejoinPlan *plan, bool is_logged, RejoinSource *best, bool *is_leader_full)
 {
 	int			count = nodes->membership.count;
 	bool		is_found = false;
@@ -161,7 +157,10 @@ find_source(RejoinPlan *plan, bool is_logged, RejoinSource *best)
 		if ((error = rejoin_source_identify(&source)) != NULL)
 		{
 			if (i == 0)
+			{
 				(void) has_failed(plan, error);
+				*is_leader_full = source.is_busy;
+			}
 			if (is_logged)
 				ereport(LOG,
 						(errmsg("could not ask node %d for its timeline history", source.node_id),
@@ -187,6 +186,7 @@ static bool
 await_source(RejoinPlan *plan, uint64 patience_ns, RejoinSource *source)
 {
 	uint64		logged_ns = 0;
+	RejoinSource earlier = {0};
 
 	if (plan->is_lost && nodes->membership.count == 0)
 		ereport(FATAL,
@@ -198,7 +198,8 @@ await_source(RejoinPlan *plan, uint64 patience_ns, RejoinSource *source)
 	{
 		uint64		now_ns = clock_now_ns();
 		bool		is_logged = logged_ns == 0 || now_ns - logged_ns >= REPORT_INTERVAL_NS;
-		bool		is_found = find_source(plan, is_logged, source);
+		bool		is_leader_full = false;
+		bool		is_found = find_source(plan, is_logged, source, &is_leader_full);
 
 		if (is_found && rejoin_rules_is_primary(plan, source))
 		{
@@ -207,11 +208,17 @@ await_source(RejoinPlan *plan, uint64 patience_ns, RejoinSource *source)
 		}
 		if (no_primary_since_ns == 0)
 			no_primary_since_ns = now_ns;
+		if (rejoin_rules_expects_primary(plan, is_leader_full, &earlier, is_found ? source : NULL))
+			no_primary_since_ns = clock_now_ns();
+		if (is_found)
+			earlier = *source;
 		if (clock_now_ns() - no_primary_since_ns >= patience_ns)
 		{
 			RaftPosition committed = progress_read_committed();
 			RejoinSearch search = rejoin_rules_without_primary(plan, is_found ? source : NULL, &committed);
 
+			if (is_leader_full && plan->step == STEP_REWIND)
+				plan->obstacle = OBSTACLE_BUSY_SOURCE;
 			if (search != SEARCH_GOES_ON)
 				return search == SEARCH_TAKES_STANDBY;
 		}
@@ -338,14 +345,55 @@ is_rewind_ruled_out(RejoinPlan *plan, const char *error)
 	return has_failed(plan, error);
 }
 
+/* Returns how many voters answer on the primary's timeline, including the primary. */
+static int
+count_copies(RejoinPlan *plan, const RejoinSource *primary)
+{
+	int			copies = 1;
+
+	for (int id = 0; id < nodes->membership.count; id++)
+	{
+		RejoinSource standby;
+
+		copies += id != primary->node_id && membership_role(&nodes->membership, id) == RAFT_NODE_VOTER &&
+			address_source(plan, id, &standby) && rejoin_source_identify(&standby) == NULL &&
+			standby.position.timeline == primary->position.timeline;
+	}
+	return copies;
+}
+
+/*
+ * Logs an error that the source of a rewind may have caused, and stores it in the plan.  Returns whether to wait for
+ * that source, instead of counting the error towards a clone.
+ */
+static bool
+waits_for(RejoinPlan *plan, const RejoinSource *source, const char *error)
+{
+	int64		waited_s = (int64) ((clock_now_ns() - step_began_ns) / CLOCK_NS_PER_S);
+
+	if (!source->is_busy || (rejoin_rules_has_waited_long(plan, waited_s) &&
+							 count_copies(plan, source) < membership_copies(&nodes->membership).needed))
+	{
+		(void) is_rewind_ruled_out(plan, error);
+		return false;
+	}
+	(void) has_failed(plan, error);
+	ereport(LOG,
+			(errmsg("the rewind of node %d waits for node %d", guc_node_id, source->node_id),
+			 errdetail_internal("%s", error)));
+	return true;
+}
+
 /*
  * Checks all that can be checked for a rewind while the server could still start with its old data, and saves
  * the WAL that the rewind will discard.  Returns the next step: the rewind, a clone instead, or failure, which
- * keeps the old data.
+ * keeps the old data.  The server also waits for a busy source in that way, so that it can vote meanwhile.
  */
 static RejoinStep
 prepare_rewind(RejoinPlan *plan)
 {
+	int			waits = 0;
+
 	if (is_rewind_ruled_out(plan, program_check("pg_rewind")) ||
 		is_rewind_ruled_out(plan, rejoin_files_check_replace()) ||
 		is_rewind_ruled_out(plan, rejoin_files_check_rewind()) ||
@@ -354,10 +402,13 @@ prepare_rewind(RejoinPlan *plan)
 	for (int failures = 0; failures < REJOIN_ATTEMPTS;)
 	{
 		RejoinSource source;
+		const char *error;
 
 		if (!await_source(plan, PATIENCE_NS, &source) || !may_replace(plan, source.history, false))
 			return STEP_FAILED;
-		if (!is_rewind_ruled_out(plan, rejoin_source_check_rewind(&source, plan->fork)))
+		source.is_awaited = waits > 0;
+		error = rejoin_source_check_rewind(&source, plan->fork);
+		if (error == NULL)
 		{
 			/*
 			 * The source may have taken minutes to get ready, and pg_rewind
@@ -376,9 +427,13 @@ prepare_rewind(RejoinPlan *plan)
 			plan->wasted_s = 0;
 			return STEP_REWINDING;
 		}
-		failures += is_still_there(&source);
-		if (failures == REJOIN_ATTEMPTS && source.is_busy && plan->round <= BUSY_ROUNDS)
+		if (!waits_for(plan, &source, error))
+			failures += is_still_there(&source);
+		else if (is_still_there(&source) && ++waits == REJOIN_ATTEMPTS)
+		{
+			plan->obstacle = OBSTACLE_BUSY_SOURCE;
 			return STEP_FAILED;
+		}
 		pause_for(1);
 	}
 	return STEP_COPY;
@@ -416,7 +471,7 @@ finish_rewind(RejoinPlan *plan, const RejoinSource *source)
 static RejoinStep
 rewind_data(RejoinPlan *plan)
 {
-	int			busy_attempts = 0;
+	bool		is_awaited = false;
 
 	rejoin_files_set_aside();
 	if (is_rewind_ruled_out(plan, rejoin_tools_recover(REJOIN_FORMER, plan->timeline, plan->fork)))
@@ -425,17 +480,19 @@ rewind_data(RejoinPlan *plan)
 	{
 		RejoinSource source;
 		bool		is_untouched;
+		const char *error;
 
 		if (!await_source(plan, REWIND_PATIENCE_NS, &source) || !rejoin_rules_is_primary(plan, &source) ||
 			!may_replace(plan, source.history, true))
 			break;
+		source.is_awaited = is_awaited;
+		error = rejoin_source_check_rewind(&source, plan->fork);
 
 		/*
 		 * Ask the source again after the check, because the check can wait
 		 * for long, and the source's history can change meanwhile.
 		 */
-		if (!is_rewind_ruled_out(plan, rejoin_source_check_rewind(&source, plan->fork)) &&
-			is_still_there(&source))
+		if (error == NULL && is_still_there(&source))
 		{
 			/*
 			 * A foreign file may have appeared during these waits, or while
@@ -446,15 +503,16 @@ rewind_data(RejoinPlan *plan)
 			rejoin_files_add_tablespaces(source.places);
 			plan->is_overwritten = true;
 			go_on_with(plan, STEP_COPY);
-			if (!has_failed(plan, rejoin_tools_rewind(REJOIN_FORMER, &source, &is_untouched)))
+			error = rejoin_tools_rewind(REJOIN_FORMER, &source, &is_untouched);
+			if (!has_failed(plan, error))
 				return finish_rewind(plan, &source);
 			if (!is_untouched)
 				break;
 			plan->is_overwritten = false;
 			go_on_with(plan, STEP_REWINDING);
 		}
-		if (!source.is_busy || ++busy_attempts > BUSY_ATTEMPTS)
-			failures += is_still_there(&source);
+		is_awaited = error != NULL && waits_for(plan, &source, error);
+		failures += error != NULL && !is_awaited && is_still_there(&source);
 		pause_for(1);
 	}
 	return STEP_COPY;
@@ -645,6 +703,7 @@ carry_out_step(RejoinPlan *plan)
 {
 	bool		is_rewind = plan->step < STEP_COPY || plan->step == STEP_RETURN_FORMER;
 
+	step_began_ns = clock_now_ns();
 	restart_tell_state(is_rewind ? SERVER_REWINDING : SERVER_CLONING);
 	if (plan->step <= STEP_COPY)
 		(void) transition_make(SET_OF(plan->step == STEP_COPY ? ON_CLONE : ON_REWIND));

@@ -24,7 +24,7 @@
  *
  * 3. Whether the rewind really takes place: the postmaster, in prepare_rewind() of
  * 	  rejoin.c.  It goes on to pg_rewind, falls back to a clone if the files or the source
- * 	  rule that out, or keeps the old data.
+ * 	  rule that out, or keeps the old data.  A source that is slow, busy or full is waited for.
  *
  * What the postmaster does
  *

@@ -261,6 +261,12 @@ rejoin_plan_obstacle(uint64 leader_term)
 		note.text = "It needs a clone, which begins when you free space or enlarge a volume";
 		note.detail = psprintf("%s.", plan.failure);
 	}
+	else if (plan.obstacle == OBSTACLE_BUSY_SOURCE)
+	{
+		note.code = FINDING_REJOIN_FAILED;
+		note.text = "Its rewind waits for a slow, busy or full primary";
+		note.detail = pstrdup(plan.failure);
+	}
 	else if (rejoin_rules_awaits_reinit(&plan))
 	{
 		note.code = FINDING_REJOIN_REFUSED;

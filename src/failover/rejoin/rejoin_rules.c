@@ -19,6 +19,10 @@
  */
 #define NO_ROOM_PAUSES		10
 
+/* A long wait for a busy source, and the number of rounds whose pauses add up to about as much. */
+#define LONG_WAIT_S			600
+#define LONG_WAIT_ROUNDS	15
+
 /* ----------
  * The plan
  * ----------
@@ -128,6 +132,21 @@ rejoin_rules_is_unchanged(const RejoinSource *before, const RejoinSource *now)
 	return now->is_primary == before->is_primary && now->position.timeline == before->position.timeline;
 }
 
+/*
+ * Only in this step would the lack of a primary turn the rewind into a clone.  As long as a standby gets new WAL, the
+ * other nodes have a primary, and do not need this node's vote.
+ */
+bool
+rejoin_rules_expects_primary(const RejoinPlan *plan, bool is_leader_full, const RejoinSource *earlier,
+							 const RejoinSource *best)
+{
+	if (plan->step != STEP_REWINDING)
+		return false;
+	return is_leader_full || (best != NULL && best->node_id == earlier->node_id &&
+							  best->position.timeline == earlier->position.timeline &&
+							  best->position.lsn > earlier->position.lsn);
+}
+
 /* The other nodes may be unable to elect a primary without this node's vote. */
 RejoinSearch
 rejoin_rules_without_primary(const RejoinPlan *plan, const RejoinSource *best, const RaftPosition *committed)
@@ -181,6 +200,12 @@ rejoin_rules_awaits_reinit(const RejoinPlan *plan)
  * A rewind
  * ----------
  */
+
+bool
+rejoin_rules_has_waited_long(const RejoinPlan *plan, int64 waited_s)
+{
+	return plan->round > LONG_WAIT_ROUNDS || waited_s >= LONG_WAIT_S;
+}
 
 bool
 rejoin_rules_is_shut_down(const ControlFileData *control)

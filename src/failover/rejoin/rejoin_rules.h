@@ -94,6 +94,13 @@ extern bool rejoin_rules_is_better(const RejoinPlan *plan, const RejoinSource *s
 /* Returns whether a source that was asked again has kept its role and its timeline. */
 extern bool rejoin_rules_is_unchanged(const RejoinSource *before, const RejoinSource *now);
 
+/*
+ * Returns whether a rewind has a primary to wait for, although none answers.  "best" is the standby with the most WAL,
+ * or NULL.  "earlier" is that of an earlier search, or all zero.
+ */
+extern bool rejoin_rules_expects_primary(const RejoinPlan *plan, bool is_leader_full, const RejoinSource *earlier,
+										 const RejoinSource *best);
+
 typedef enum RejoinSearch
 {
 	SEARCH_GOES_ON,
@@ -130,6 +137,13 @@ extern bool rejoin_rules_awaits_reinit(const RejoinPlan *plan);
  * A rewind
  * ----------
  */
+
+/*
+ * Returns whether a rewind has waited for about ten minutes, of which "waited_s" in its present step.  It waits longer
+ * only for a primary that can commit without this node.  On any other, the commits that wait for this node may hold a
+ * lock that the rewind needs, so that only a clone can end the wait.
+ */
+extern bool rejoin_rules_has_waited_long(const RejoinPlan *plan, int64 waited_s);
 
 /* Returns whether pg_rewind accepts a database as it is. */
 extern bool rejoin_rules_is_shut_down(const ControlFileData *control);

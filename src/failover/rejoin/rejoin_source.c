@@ -31,8 +31,13 @@
 /* The time limit for a simple command, such as a replication command, which reads at most one small file. */
 #define COMMAND_TIMEOUT_S	10
 
-/* How long a rewind waits for the source's first checkpoint after its promotion. */
+/* The time limit for a login grows by the first with each round, up to the second, unless the user has set one. */
+#define LOGIN_TIMEOUT_S		5
+#define LOGIN_TIMEOUT_MAX_S	30
+
+/* How long an attempt at a rewind waits for the source's first checkpoint, and after how long that is worth a note. */
 #define CHECKPOINT_WAIT_S	600
+#define CHECKPOINT_USUAL_S	10
 
 /* The first time limit for a silent source if wal_receiver_timeout is disabled. */
 #define DEFAULT_TIMEOUT_S	60
@@ -42,13 +47,15 @@
 /*
  * A query that fails if pg_rewind would fail to read the source's files.  It lists the files as pg_rewind
  * does, and opens all that pg_rewind copies, except those of relations.  It needs the same privileges as
- * pg_rewind.
+ * pg_rewind.  It leaves out the directories of the databases, which can have millions of files.  The source checks
+ * those faster by itself (files/file_obstacles.h).
  */
 #define FILES_QUERY \
 	"WITH RECURSIVE files (path, isdir) AS (" \
 	" SELECT '.'::text, true UNION ALL" \
 	" SELECT path || '/' || name, file.isdir FROM files," \
-	"  pg_ls_dir(CASE WHEN files.isdir THEN path END, true, false) AS name," \
+	"  pg_ls_dir(CASE WHEN files.isdir AND path !~ '^[.]/(base|pg_tblspc/[0-9]+/PG_[0-9_]+)/[0-9]+$'" \
+	"   THEN path END, true, false) AS name," \
 	"  pg_stat_file(path || '/' || name, true) AS file)" \
 	" SELECT count(pg_read_binary_file(path, 0, 0, true)), pg_read_binary_file('PG_VERSION')" \
 	" FROM files WHERE NOT isdir AND path !~ '/[0-9._fsmv]+$|/pgsql_tmp|" \
@@ -65,6 +72,9 @@
 #define OBSTACLE_QUERY \
 	"SELECT pg_read_binary_file('PG_VERSION', 0, 0, true)"
 #define OBSTACLE_SQLSTATE	"58030"
+
+#define IS_WALSENDER_QUERY \
+	"SELECT pg_backend_pid() IN (SELECT pid FROM pg_stat_get_wal_senders())"
 
 #define CONTROL_QUERY \
 	"SELECT encode(pg_read_binary_file('" XLOG_CONTROL_FILE "'), 'hex')"
@@ -110,7 +120,11 @@ ask(Client *session, const char *query, int timeout_s)
 static char *
 make_conninfo(const RejoinSource *source, bool is_replication)
 {
-	return conninfo_for_rejoin(PrimaryConnInfo, source->name.host, source->port, is_replication);
+	int			timeout_s = LOGIN_TIMEOUT_S * Min(Max(source->round, 1), LOGIN_TIMEOUT_MAX_S / LOGIN_TIMEOUT_S);
+	const ConnstrItem items[] = {{"connect_timeout", psprintf("%d", timeout_s),.is_default = true}, {NULL}};
+
+	return conninfo_for_rejoin(connstr_change(PrimaryConnInfo, items, NULL), source->name.host, source->port,
+							   is_replication);
 }
 
 /*
@@ -118,13 +132,44 @@ make_conninfo(const RejoinSource *source, bool is_replication)
  * later queries fail.
  */
 static Client
-open_session(const RejoinSource *source, bool is_replication)
+connect_to(const char *conninfo)
 {
 	Client		session = {0};
 
-	(void) client_connect(&session, make_conninfo(source, is_replication));
+	(void) client_connect(&session, conninfo);
 	(void) PQsetNoticeProcessor(session.connection, ignore_notice, NULL);
 	return session;
+}
+
+static Client
+open_session(const RejoinSource *source, bool is_replication)
+{
+	return connect_to(make_conninfo(source, is_replication));
+}
+
+/*
+ * Opens a session in the way in which pg_rewind can, and leaves that way in source->conninfo.  A full server lends it
+ * the place of a walsender (peer/rewind_session.h).  An earlier version starts a real walsender instead, which is of no
+ * use to pg_rewind.
+ */
+static Client
+open_rewind_session(RejoinSource *source)
+{
+	char	   *conninfo = psprintf("%s replication=database", source->conninfo);
+	Client		session = open_session(source, false);
+	Client		lent;
+
+	if (session.failure != LOGIN_FAILURE_FULL)
+		return session;
+	lent = connect_to(conninfo);
+	if (!ask(&lent, IS_WALSENDER_QUERY, COMMAND_TIMEOUT_S) || client_value(&lent, 0)[0] != 'f')
+	{
+		(void) client_close(&lent);
+		return session;
+	}
+	(void) client_close(&session);
+	source->conninfo = conninfo;
+	return lent;
 }
 
 /*
@@ -161,6 +206,7 @@ rejoin_source_identify(RejoinSource *source)
 	char	   *rest;
 
 	pfree(control);
+	source->is_busy = session.failure == LOGIN_FAILURE_FULL;
 	source->is_primary = in_hot_standby != NULL && strcmp(in_hot_standby, "off") == 0;
 	if (ask(&session, "IDENTIFY_SYSTEM", COMMAND_TIMEOUT_S) &&
 		strtou64(client_value(&session, 0), NULL, 10) != identifier)
@@ -180,13 +226,40 @@ rejoin_source_identify(RejoinSource *source)
 	return client_close(&session);
 }
 
+static char *
+add_own_name(const char *conninfo, const char *name)
+{
+	return psprintf("%s application_name='%s" CLONE_NAME_SUFFIX "%d'", conninfo, name, guc_node_id);
+}
+
+/*
+ * Tells the source which node is about to be rewound (peer/rejoin_logins.h), and returns why that login has failed, if
+ * it has.  The sessions of the rewind itself cannot, as the source recognizes them by the plain name.
+ */
+static LoginFailure
+announce(const RejoinSource *source, const char *name)
+{
+	Client		session = connect_to(add_own_name(make_conninfo(source, true), name));
+
+	(void) client_close(&session);
+	return session.failure;
+}
+
+bool
+rejoin_source_tell_wait(const RejoinSource *source)
+{
+	LoginFailure failure = announce(source, WAITING_APPLICATION_NAME);
+
+	return failure == LOGIN_FAILURE_NONE || failure == LOGIN_FAILURE_FULL;
+}
+
 /*
  * Waits until the source of a rewind has completed a checkpoint on its present timeline, and sets the
  * session's error if that takes too long.  pg_rewind of PostgreSQL 15 takes the source's timeline from
  * its last checkpoint.
  */
 static void
-await_checkpoint(Client *session, const RejoinSource *source)
+await_checkpoint(Client *session, RejoinSource *source)
 {
 	for (int waited_s = 0; waited_s < CHECKPOINT_WAIT_S; waited_s++)
 	{
@@ -197,8 +270,11 @@ await_checkpoint(Client *session, const RejoinSource *source)
 			ereport(LOG,
 					(errmsg("waiting for the first checkpoint of node %d, which pg_rewind needs",
 							source->node_id)));
+		if (waited_s == CHECKPOINT_USUAL_S)
+			(void) rejoin_source_tell_wait(source);
 		pg_usleep(USECS_PER_SEC);
 	}
+	source->is_busy = true;
 	session->error = psprintf("its first checkpoint has not ended in %d s", CHECKPOINT_WAIT_S);
 }
 
@@ -232,11 +308,11 @@ compare_data_format(Client *session, const RejoinSource *source)
  * or NIL if the query fails.
  */
 static List *
-ask_places(Client *session)
+ask_places(Client *session, const RejoinSource *source)
 {
 	List	   *places = NIL;
 
-	if (!ask(session, PLACES_QUERY, COMMAND_TIMEOUT_S))
+	if (!ask(session, PLACES_QUERY, rejoin_source_timeout_s(source)))
 		return NIL;
 	for (int row = 0; row < PQntuples(session->result); row++)
 	{
@@ -252,12 +328,12 @@ ask_places(Client *session)
 
 /*
  * Returns whether an SQLSTATE is that of a transient error: a broken connection, a conflict, a lock that is
- * not available, a lack of resources, or a cancellation.
+ * not available, a lack of resources, or a cancellation.  A limit such as temp_file_limit (53400) does not pass.
  */
 static bool
 is_transient_sqlstate(const char *sqlstate)
 {
-	static const char *const prefixes[] = {"08", "40", "55P03", "53", "57"};
+	static const char *const prefixes[] = {"08", "40", "55P03", "530", "531", "532", "533", "57"};
 
 	for (int i = 0; i < lengthof(prefixes); i++)
 	{
@@ -278,33 +354,15 @@ has_transient_error(const Client *session)
 	return !LOGIN_FAILURE_IS_LASTING(session->failure);
 }
 
-static char *
-add_own_name(const char *conninfo)
-{
-	return psprintf("%s application_name='" REJOIN_APPLICATION_NAME CLONE_NAME_SUFFIX "%d'", conninfo, guc_node_id);
-}
-
-/*
- * Tells the source which node is about to be rewound (peer/rejoin_logins.h), if the login works.  The sessions of
- * the rewind itself cannot, as the source recognizes them by the plain name.
- */
-static void
-announce(const RejoinSource *source)
-{
-	Client		session = {0};
-
-	(void) client_connect(&session, add_own_name(make_conninfo(source, true)));
-	(void) client_close(&session);
-}
-
 char *
 rejoin_source_check_rewind(RejoinSource *source, XLogRecPtr fork)
 {
 	char	   *segment = wal_files_name(source->history, fork / wal_segment_size);
 	Client		session;
 
-	announce(source);
-	session = open_session(source, false);
+	(void) announce(source, source->is_awaited ? WAITING_APPLICATION_NAME : REJOIN_APPLICATION_NAME);
+	source->is_busy = false;
+	session = open_rewind_session(source);
 	compare_data_format(&session, source);
 	(void) ask(&session, FILES_QUERY, rejoin_source_timeout_s(source));
 	await_checkpoint(&session, source);
@@ -319,8 +377,10 @@ rejoin_source_check_rewind(RejoinSource *source, XLogRecPtr fork)
 		ask(&session, psprintf("SELECT size FROM pg_stat_file('" XLOGDIR "/%s', true)", segment),
 			rejoin_source_timeout_s(source)) && client_value(&session, 0)[0] == '\0')
 		session.error = psprintf("it has removed WAL segment %s, which follows the fork", segment);
-	source->places = ask_places(&session);
-	source->is_busy = session.error != NULL && has_transient_error(&session);
+	source->places = ask_places(&session, source);
+	if (session.has_timed_out)
+		rejoin_source_observe_timeout(source);
+	source->is_busy |= session.has_timed_out || (session.error != NULL && has_transient_error(&session));
 	return client_close(&session);
 }
 
@@ -356,14 +416,14 @@ rejoin_source_inspect(RejoinSource *source)
 {
 	Client		session = open_session(source, false);
 
-	source->places = ask_places(&session);
+	source->places = ask_places(&session, source);
 
 	/*
 	 * Keep the plain name for a source of an older version, which would not
 	 * recognize the longer one as that of a rejoin.
 	 */
 	if (ask(&session, KNOWS_NAME_QUERY, COMMAND_TIMEOUT_S) && PQntuples(session.result) > 0)
-		source->conninfo = add_own_name(source->conninfo);
+		source->conninfo = add_own_name(source->conninfo, REJOIN_APPLICATION_NAME);
 	if (guc_clone_check_room)
 		source->sizes = ask_sizes(&session, source);
 	source->obstacle = ask_obstacle(&session, source);

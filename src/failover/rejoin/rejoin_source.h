@@ -26,6 +26,8 @@ typedef struct RejoinSource
 	int			port;
 	int		   *timeouts;		/* the count of timeouts, which is in the plan
 								 * so that it outlasts a restart */
+	int			round;			/* that of the plan */
+	bool		is_awaited;		/* it was too busy for the last attempt */
 
 	/* Set by rejoin_source_identify(). */
 	bool		is_primary;
@@ -37,8 +39,9 @@ typedef struct RejoinSource
 	List	   *places;			/* a TablespacePlace for each of its
 								 * tablespaces that has a location */
 
-	/* Set by rejoin_source_check_rewind(). */
-	bool		is_busy;		/* the last error is transient */
+	/* Set by rejoin_source_identify() and by rejoin_source_check_rewind(). */
+	bool		is_busy;		/* the last error is transient; for the first,
+								 * only a lack of walsenders counts */
 
 	/* Set by rejoin_source_inspect(). */
 	CloneSizes	sizes;
@@ -62,6 +65,9 @@ extern char *rejoin_source_identify(RejoinSource *source);
  * leave unreadable data.  Waits for the checkpoint that follows a promotion.
  */
 extern char *rejoin_source_check_rewind(RejoinSource *source, XLogRecPtr fork);
+
+/* Tells the source that a rewind waits for it, so that its note says so.  Returns whether its server answers. */
+extern bool rejoin_source_tell_wait(const RejoinSource *source);
 
 /*
  * Prepares for a clone: asks the source for its tablespaces and their sizes, and gives source->conninfo the

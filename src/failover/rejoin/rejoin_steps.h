@@ -40,8 +40,9 @@ typedef enum RejoinObstacle
 	OBSTACLE_NOT_SAVED,			/* the WAL to be discarded could not be saved */
 	OBSTACLE_NO_ROOM,			/* a volume is too full for a clone */
 	OBSTACLE_UNCLAIMED,			/* the old data has never been the cluster's */
-	OBSTACLE_OUTSIDE			/* the source lacks commits that were made
+	OBSTACLE_OUTSIDE,			/* the source lacks commits that were made
 								 * outside the cluster */
+	OBSTACLE_BUSY_SOURCE		/* a rewind waits for its source */
 } RejoinObstacle;
 
 #define REJOIN_FAILURE_SIZE		190

@@ -48,10 +48,17 @@
 #define REWIND_BEGINS			"pg_rewind: need to copy"
 
 /*
- * The beginning of pg_rewind's message about a failed connection.  These words are in English, because the
+ * The beginnings of pg_rewind's messages about a failed connection or query.  These words are in English, because the
  * program runs in the C locale.  What follows them may be in the server's language.
  */
 #define REWIND_LOGIN_FAILS		"pg_rewind: error: connection to server"
+static const char *const errors_of_source[] = {
+	REWIND_LOGIN_FAILS, "pg_rewind: error: error running query", "pg_rewind: error: could not fetch ",
+	"pg_rewind: error: could not clear search_path", "pg_rewind: error: could not prepare statement"
+};
+
+/* Once pg_rewind has begun to change files, it waits this long for data from a source that still accepts logins. */
+#define BEGUN_REWIND_WAIT_S		3600
 
 /* The service file of a program's login, in the data directory.  Base backups skip such a name. */
 #define SERVICE_FILE			SCRATCH_PREFIX "_service"
@@ -74,6 +81,7 @@ typedef struct Output
 	char	   *error;			/* the first error message, or NULL */
 	uint64		progress_logged_ns; /* when progress was last logged; 0: never */
 	bool		has_rewind_begun;
+	const RejoinSource *rewind_source;
 	uint64		copied_kb;		/* the greatest progress that was reported */
 	uint64		copied_ns;		/* when that was; 0: never */
 	Client		watch;			/* the session at the watched primary */
@@ -331,13 +339,46 @@ await_last_record_only(const char *directory)
 	update_controlfile(directory, control, true);
 }
 
+/*
+ * Returns whether pg_rewind is to go on waiting for a silent source.  Until it changes a file, it can simply be run
+ * again.  After that, its end would make a clone necessary.
+ */
+static bool
+awaits_source(Program *program, int idle_s)
+{
+	const Output *output = program->context;
+
+	if (!output->has_rewind_begun || idle_s >= BEGUN_REWIND_WAIT_S || !rejoin_source_tell_wait(output->rewind_source))
+		return false;
+	ereport(LOG,
+			(errmsg("the rewind of node %d waits for node %d", guc_node_id, output->rewind_source->node_id),
+			 errdetail("pg_rewind has made no progress for %d s.", idle_s)));
+	return true;
+}
+
+/*
+ * Returns whether an error of pg_rewind is transient.  A failed login or query counts as such, since the like has just
+ * worked in the check before the rewind.  If the failure persists, the next check of the source will show that.  But
+ * only pg_rewind lists enough files to exceed temp_file_limit.
+ */
+static bool
+is_transient(const char *error)
+{
+	for (int i = 0; i < lengthof(errors_of_source); i++)
+	{
+		if (strncmp(error, errors_of_source[i], strlen(errors_of_source[i])) == 0)
+			return strstr(error, "temp_file_limit") == NULL;
+	}
+	return false;
+}
+
 char *
 rejoin_tools_rewind(const char *directory, RejoinSource *source, bool *is_untouched)
 {
 	const CloneSource described = describe_source(source);
 	const CloneLogin login = clone_command_login(&described);
 	Program		rewind;
-	Output		output = {0};
+	Output		output = {.rewind_source = source};
 	char	   *error;
 
 	program_begin(&rewind, "pg_rewind");
@@ -347,15 +388,10 @@ rejoin_tools_rewind(const char *directory, RejoinSource *source, bool *is_untouc
 	program_add(&rewind, "--source-server");
 	program_add(&rewind, login.conninfo);
 	program_add(&rewind, "--no-ensure-shutdown");
+	rewind.extends_timeout = awaits_source;
 	error = run_client(&rewind, &login, source, &output);
 	*is_untouched = error != NULL && !output.has_rewind_begun;
-
-	/*
-	 * A failure to connect counts as transient, since the same login has just
-	 * worked in the check before the rewind.  If the failure persists, the
-	 * next check of the source will show that.
-	 */
-	source->is_busy = error != NULL && strncmp(error, REWIND_LOGIN_FAILS, strlen(REWIND_LOGIN_FAILS)) == 0;
+	source->is_busy = error != NULL && (rewind.has_timed_out || is_transient(error));
 
 	/*
 	 * pg_rewind leaves no backup label if it finds nothing to do, as with a

@@ -16,6 +16,9 @@
  */
 #define REJOIN_APPLICATION_NAME		"pg_leader rejoin"
 
+/* With CLONE_NAME_SUFFIX, the name of a login by which a rewind tells its source that it waits for it. */
+#define WAITING_APPLICATION_NAME	"pg_leader waiting rewind"
+
 /*
  * The settings of the sessions that pg_leader itself opens in a database.  They override the settings by
  * which the owner of the database could refuse or end such a session, or change what its queries mean.  A

@@ -69,6 +69,7 @@ static TimeLineID replayed_timeline;
 static char *holding_error;
 static HeldOccasion held_occasion;
 static bool is_source_busy;
+static bool was_source_awaited;
 static char *source_obstacle;
 static int	near_id = -1;		/* the standby for which the primary vouches */
 static bool is_primary_watched;
@@ -169,6 +170,7 @@ rejoin_source_check_rewind(RejoinSource *source, XLogRecPtr fork)
 {
 	checked_fork = fork;
 	source->is_busy = is_source_busy;
+	was_source_awaited = source->is_awaited;
 	return error_of(CHECK_SOURCE);
 }
 

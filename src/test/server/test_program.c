@@ -83,6 +83,15 @@ test_output_and_status(void **state)
 	assert_false(program.has_timed_out);
 }
 
+static int	longest_idle_s;
+
+static bool
+extend_once(Program *program, int idle_s)
+{
+	longest_idle_s = Max(longest_idle_s, idle_s);
+	return idle_s == program->timeout_s;
+}
+
 /* Its child would keep the pipe open. */
 static void
 test_program_that_hangs_is_ended(void **state)
@@ -96,6 +105,9 @@ test_program_that_hangs_is_ended(void **state)
 	program.timeout_s = 1;
 	assert_false(program_run(&program));
 	assert_true(program.has_timed_out);
+	program.extends_timeout = extend_once;
+	assert_false(program_run(&program));
+	assert_true(longest_idle_s > program.timeout_s);
 }
 
 static void

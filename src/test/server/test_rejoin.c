@@ -54,6 +54,9 @@ static int	checks_to_new_timeline;
 
 static RaftPosition standby_position;
 static int	advanced_id;		/* this standby has one more byte */
+static bool is_standby_down;
+static bool is_standby_streaming;
+static bool is_absent_primary_full;
 static bool was_foreign;
 static int	pauses;
 
@@ -101,7 +104,9 @@ answers(RejoinSource *source)
 	source->is_primary = source->node_id == primary_id;
 	source->position = source->is_primary ? primary_position : standby_position;
 	source->position.lsn += source->node_id == advanced_id;
-	return !source->is_primary || absent_for_s <= 0;
+	source->is_busy = source->is_primary && is_absent_primary_full;
+	standby_position.lsn += is_standby_streaming;
+	return source->is_primary ? absent_for_s <= 0 : !is_standby_down;
 }
 
 static void
@@ -142,6 +147,7 @@ set_up(void **state)
 	guc_rejoin = true;
 	is_source_busy = former_takes_room = is_copy_losing = false;
 	has_archive = is_inconsistent = has_copy_files = false;
+	is_standby_down = is_standby_streaming = is_absent_primary_full = false;
 	guc_clone_check_room = true;
 	near_id = advanced_id = -1;
 	copy_s = 0;
@@ -260,15 +266,20 @@ test_copy_where_rewinding_cannot_work(void **state)
 }
 
 static void
-test_busy_source_is_awaited_for_a_while(void **state)
+test_busy_source_that_needs_this_node_is_cloned_in_the_end(void **state)
 {
 	int			rounds = 0;
 
 	/* The data is set aside already. */
-	is_source_busy = true;
+	is_source_busy = is_standby_down = true;
 	successes[CHECK_SOURCE] = 1;
 	failures[CHECK_SOURCE] = 4;
 	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?w?w?w?w?RF");
+	replayed_timeline = TERM;
+	successes[CHECK_SOURCE] = 1;
+	failures[CHECK_SOURCE] = 700;
+	assert_non_null(strstr(rejoin(REJOIN_DIVERGED), "w?bwXC"));
+	assert_in_range(pauses, 600, 610);
 
 	/* The server can start in between. */
 	replayed_timeline = TERM;
@@ -1168,6 +1179,56 @@ test_cost_of_copies_for_lost_data_outlasts_a_restart(void **state)
 #define TEST(function) \
 	cmocka_unit_test_setup_teardown(function, set_up, tear_down)
 
+static void
+test_busy_source_is_awaited(void **state)
+{
+	is_source_busy = true;
+	failures[CHECK_SOURCE] = 1000;
+	for (int round = 0; round < 20; round++)
+		assert_string_equal(rejoin(REJOIN_DIVERGED), "??");
+	assert_non_null(strstr(rejoin_plan_obstacle(TERM).text, "Its rewind waits"));
+	assert_non_null(strstr(rejoin_plan_obstacle(TERM).detail, "error of ?"));
+
+	/* The data is set aside already. */
+	successes[CHECK_SOURCE] = 1;
+	failures[CHECK_SOURCE] = 700;
+	assert_non_null(strstr(rejoin(REJOIN_DIVERGED), "w?RF"));
+	assert_true(was_source_awaited);
+	replayed_timeline = TERM;
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?RF");
+	assert_false(was_source_awaited);
+
+	/* It is pg_rewind that finds the source busy. */
+	failures[START_REWIND] = 3;
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?w?w?w?RF");
+}
+
+static void
+test_primary_that_admits_nobody_is_awaited(void **state)
+{
+	replayed_timeline = TERM;
+	lose_primary(RECOVER, 100);
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASswXC");
+	absent_for_s = 0;
+	is_standby_streaming = true;
+	lose_primary(RECOVER, 100);
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?RF");
+	is_standby_streaming = false;
+	is_absent_primary_full = true;
+	lose_primary(RECOVER, 100);
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?RF");
+
+	/* A server that still has its data waits with that. */
+	absent_for_s = 100;
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "");
+	assert_non_null(strstr(rejoin_plan_obstacle(TERM).text, "Its rewind waits"));
+	assert_string_equal(rejoin(REJOIN_TOO_OLD), "");
+	assert_null(strstr(rejoin_plan_obstacle(TERM).text, "Its rewind waits"));
+	is_absent_primary_full = false;
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "");
+	assert_null(strstr(rejoin_plan_obstacle(TERM).text, "Its rewind waits"));
+}
+
 int
 main(void)
 {
@@ -1175,7 +1236,7 @@ main(void)
 		TEST(test_only_a_finished_plan_is_removed),
 		TEST(test_rewinding_comes_first),
 		TEST(test_copy_where_rewinding_cannot_work),
-		TEST(test_busy_source_is_awaited_for_a_while),
+		TEST(test_busy_source_that_needs_this_node_is_cloned_in_the_end),
 		TEST(test_rewind_that_did_not_help_is_not_repeated),
 		TEST(test_data_stays_if_unarchived_wal_cannot_be_held),
 		TEST(test_next_leader_is_asked_before_a_copy),
@@ -1227,6 +1288,8 @@ main(void)
 		TEST(test_obstacle_at_the_source_prevents_a_copy),
 		TEST(test_room_is_measured_again_without_the_spoiled_data),
 		TEST(test_cost_of_copies_for_lost_data_outlasts_a_restart),
+		TEST(test_busy_source_is_awaited),
+		TEST(test_primary_that_admits_nobody_is_awaited),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

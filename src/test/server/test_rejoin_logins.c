@@ -175,13 +175,24 @@ test_probes_and_clones_of_others_do_not_count(void **state)
 	assert_int_equal(after(0), FINDING_NODE_REJOINING);
 }
 
+static void
+test_a_wait_shows_until_the_next_login_of_that_node(void **state)
+{
+	connect_for(WAITING_APPLICATION_NAME CLONE_NAME_SUFFIX "2", 0);
+	connect_for(REJOIN_APPLICATION_NAME, 100);
+	assert_int_equal(after(0), FINDING_REJOIN_FAILED);
+	connect_for(OF_NODE(2), 0);
+	assert_int_equal(after(0), FINDING_NODE_REJOINING);
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(test_a_rejoin_without_connections_becomes_unknown, set_up),
 		cmocka_unit_test_setup(test_a_copy_counts_until_after_its_end, set_up),
-		cmocka_unit_test_setup(test_probes_and_clones_of_others_do_not_count, set_up)
+		cmocka_unit_test_setup(test_probes_and_clones_of_others_do_not_count, set_up),
+		cmocka_unit_test_setup(test_a_wait_shows_until_the_next_login_of_that_node, set_up),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

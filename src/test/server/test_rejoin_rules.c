@@ -390,6 +390,21 @@ test_entries_that_stay(void **state)
 	assert_false(rejoin_rules_may_move(LEFT_PREFIX "1", ""));
 }
 
+static void
+test_only_new_wal_of_one_standby_shows_a_primary(void **state)
+{
+	static const RejoinPlan plan = {STEP_REWINDING};
+	static const RejoinSource earlier = {.node_id = 1,.position = {3, 100}};
+	static const RejoinSource later[] = {
+		{.node_id = 1,.position = {3, 101}}, {.node_id = 1,.position = {3, 100}},
+		{.node_id = 2,.position = {3, 101}}, {.node_id = 1,.position = {4, 101}}
+	};
+
+	for (int i = 0; i < lengthof(later); i++)
+		assert_int_equal(rejoin_rules_expects_primary(&plan, false, &earlier, &later[i]), i == 0);
+	assert_false(rejoin_rules_expects_primary(&plan, false, &earlier, NULL));
+}
+
 int
 main(void)
 {
@@ -413,6 +428,7 @@ main(void)
 		cmocka_unit_test(test_clash_of_names),
 		cmocka_unit_test(test_part_with_foreign_files),
 		cmocka_unit_test(test_entries_that_stay),
+		cmocka_unit_test(test_only_new_wal_of_one_standby_shows_a_primary),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

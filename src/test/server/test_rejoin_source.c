@@ -35,6 +35,9 @@ static const char *failing;
 static ControlFileData its_control;
 static const char *sqlstate;	/* that of the failure */
 static bool is_control_short;
+static bool is_silent;			/* the failure is a timeout */
+static bool is_full;			/* only walsenders can log in */
+static bool has_told_wait;
 
 /* Further answers, as pairs of a statement's words and its value. */
 static const char *answers[2][2];
@@ -69,7 +72,7 @@ set_up(void **state)
 	checkpoint_timeline = "2";
 	size_of_segment = "1";
 	failing = sqlstate = NULL;
-	has_archive = is_control_short = false;
+	has_archive = is_control_short = is_silent = is_full = has_told_wait = false;
 	memset(answers, 0, sizeof(answers));
 	return 0;
 }
@@ -84,7 +87,13 @@ tear_down(void **state)
 bool
 client_connect(Client *client, const char *conninfo)
 {
-	return true;
+	has_told_wait |= strstr(conninfo, WAITING_APPLICATION_NAME) != NULL;
+	if (is_full && strstr(conninfo, "replication=") == NULL)
+	{
+		client->failure = LOGIN_FAILURE_FULL;
+		client->error = pstrdup("full");
+	}
+	return client->error == NULL;
 }
 
 bool
@@ -94,7 +103,10 @@ client_ask(Client *client, const char *query)
 
 	memset(hexadecimal, '0', sizeof(hexadecimal) - 1);
 	if (client->error == NULL && failing != NULL && strstr(query, failing) != NULL)
+	{
 		client->error = pstrdup("failed");
+		client->has_timed_out = is_silent;
+	}
 	values[0] = strcmp(query, "IDENTIFY_SYSTEM") == 0 ? identifier : strcmp(query, CONTROL_QUERY) == 0 ? hexadecimal :
 		strstr(query, "pg_control_checkpoint") != NULL ? checkpoint_timeline :
 		strstr(query, "/000000020000000000000001") != NULL ? size_of_segment : "";
@@ -145,13 +157,13 @@ PQresultErrorField(const PGresult *result, int field)
 ConnStatusType
 PQstatus(const PGconn *connection)
 {
-	return CONNECTION_OK;
+	return is_full ? CONNECTION_BAD : CONNECTION_OK;
 }
 
 char *
 conninfo_for_rejoin(const char *conninfo, const char *host, int port, bool is_replication)
 {
-	return "";
+	return psprintf("%s%s", conninfo, is_replication ? " replication=true" : "");
 }
 
 bool
@@ -342,7 +354,7 @@ test_transient_errors_are_awaited(void **state)
 {
 	static const char *const cases[][2] = {
 		{"08006", "busy"}, {"40001", "busy"}, {"55P03", "busy"}, {"53300", "busy"}, {"57014", "busy"},
-		{"42501"}, {"55000"}, {"58P01"}, {NULL}
+		{"53100", "busy"}, {"53400"}, {"42501"}, {"55000"}, {"58P01"}, {NULL}
 	};
 
 	failing = FILES_QUERY;
@@ -420,6 +432,45 @@ test_sizes_are_asked_unless_the_check_is_off(void **state)
 	}
 }
 
+static void
+test_slow_source_is_busy_and_gets_more_time(void **state)
+{
+	int			count = 0;
+	RejoinSource source = {.timeouts = &count,.round = 2};
+
+	assert_null(rejoin_source_identify(&source));
+	assert_string_equal(connstr_value(source.conninfo, "connect_timeout"), "10");
+	failing = FILES_QUERY;
+	is_silent = true;
+	assert_non_null(rejoin_source_check_rewind(&source, 0x100028));
+	assert_true(source.is_busy && count == 1 && !has_told_wait);
+	failing = NULL;
+	checkpoint_timeline = "1";
+	assert_non_null(rejoin_source_check_rewind(&source, 0x100028));
+	assert_true(source.is_busy && count == 1 && has_told_wait);
+}
+
+static void
+test_full_source_lends_the_place_of_a_walsender(void **state)
+{
+	RejoinSource source = {.timeouts = &timeouts};
+
+	assert_null(rejoin_source_identify(&source));
+	answers[0][0] = IS_WALSENDER_QUERY;
+	answers[0][1] = "f";
+	assert_null(rejoin_source_check_rewind(&source, 0x100028));
+	assert_null(connstr_value(source.conninfo, "replication"));
+
+	/* An earlier version does not. */
+	is_full = true;
+	answers[0][1] = "t";
+	assert_string_equal(rejoin_source_check_rewind(&source, 0x100028), "full");
+	assert_true(source.is_busy);
+	answers[0][1] = "f";
+	assert_null(rejoin_source_check_rewind(&source, 0x100028));
+	assert_string_equal(connstr_value(source.conninfo, "replication"), "database");
+}
+
 int
 main(void)
 {
@@ -437,6 +488,8 @@ main(void)
 		TEST(test_primary_vouches_for_a_standby_of_the_zone),
 		TEST(test_watched_server_has_to_stay_the_primary),
 		TEST(test_sizes_are_asked_unless_the_check_is_off),
+		TEST(test_slow_source_is_busy_and_gets_more_time),
+		TEST(test_full_source_lends_the_place_of_a_walsender),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

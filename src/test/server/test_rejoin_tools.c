@@ -174,6 +174,9 @@ static const char *const *program_lines;
 /* The mode that the file "service" had while the last program ran, or 0. */
 static mode_t service_mode;
 
+/* After its lines, the next program is idle for this long, if that exceeds its time limit. */
+static int	program_idle_s;
+
 static bool is_primary_alive;
 static bool is_copy_synced;
 static bool can_adjust_modes = true;
@@ -208,7 +211,14 @@ program_run(Program *program)
 		return false;
 	for (const char *const *line = program_lines; *line != NULL; line++)
 		program->take_line(program, last = *line);
-	return strstr(last, ": error: ") == NULL;
+	program->has_timed_out = program_idle_s > 0 && !program->extends_timeout(program, program_idle_s);
+	return !program->has_timed_out && strstr(last, ": error: ") == NULL;
+}
+
+bool
+rejoin_source_tell_wait(const RejoinSource *source)
+{
+	return is_primary_alive;
 }
 
 int
@@ -358,8 +368,16 @@ test_outcome_of_a_rewind(void **state)
 		bool		has_failed;
 		bool		is_untouched;
 		bool		is_busy;
+		int			idle_s;
+		bool		is_source_lost;
 	}			cases[] = {
 		{{REWIND_BEGINS},.has_label = true},
+		{{REWIND_BEGINS},.has_label = true,.idle_s = 60},
+		{{REWIND_BEGINS},.has_label = true,.has_failed = true,.is_busy = true,.idle_s = 3600},
+		{{REWIND_BEGINS},.has_label = true,.has_failed = true,.is_busy = true,.idle_s = 60,.is_source_lost = true},
+		{{"pg_rewind: reading source file list"},.has_failed = true,.is_untouched = true,.is_busy = true,.idle_s = 60},
+		{{"pg_rewind: error: could not fetch file list"},.has_failed = true,.is_untouched = true,.is_busy = true},
+		{{"pg_rewind: error: could not fetch file list: temp_file_limit"},.has_failed = true,.is_untouched = true},
 		{{"pg_rewind: no rewind required"},.has_failed = true},
 		{{REWIND_BEGINS, "pg_rewind: error: of a file"},.has_label = true,.has_failed = true},
 		{{"pg_rewind: servers diverged", "pg_rewind: error: of a file"},.has_failed = true,.is_untouched = true},
@@ -376,10 +394,13 @@ test_outcome_of_a_rewind(void **state)
 	write_control("old", &control);
 	for (int i = 0; i < lengthof(cases); i++)
 	{
-		RejoinSource source = {.conninfo = ""};
+		int			timeouts = 0;
+		RejoinSource source = {.conninfo = "",.timeouts = &timeouts};
 		bool		is_untouched;
 
 		program_lines = cases[i].lines;
+		program_idle_s = cases[i].idle_s;
+		is_primary_alive = !cases[i].is_source_lost;
 		(void) unlink("old/" BACKUP_LABEL_FILE);
 		if (cases[i].has_label)
 			files_write("old/" BACKUP_LABEL_FILE, "");
