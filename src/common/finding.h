@@ -79,6 +79,7 @@ typedef enum NoteTopic
 								 * configuration */
 	NOTE_PROPOSAL,				/* an unconfirmed change of that configuration */
 	NOTE_SERVICE,				/* why this server cannot serve */
+	NOTE_STANDSTILL,			/* why nothing commits */
 	NOTE_SLOW_SERVICE,			/* why its commits or sessions are slow */
 	NOTE_SLOW_VOLUMES,			/* which of its volumes are slow */
 	NOTE_LOGIN,					/* why this node cannot log in at another */

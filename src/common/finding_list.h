@@ -262,6 +262,11 @@ FINDING(FINDING_CANNOT_SERVE, "cannot_serve", "note", SEVERITY_WARNING,
 		"See the server log, and repair the fault on this host or on any standby.",
 		.depth = DEPTH_FAULT,
 		.topics = TOPIC(NOTE_SERVICE))
+FINDING(FINDING_COMMITS_STALLED, "commits_stalled", "note", SEVERITY_WARNING,
+		"See the wait events in pg_stat_activity.  If no load explains them, check the disks of all nodes.",
+		.depth = DEPTH_CLUSTER,
+		.traits = TRAIT_OF_TRANSITION,
+		.topics = TOPIC(NOTE_STANDSTILL))
 FINDING(FINDING_COMMITS_SLOW, "commits_slow", "note", SEVERITY_WARNING,
 		"Check the disk or the network that the finding names.  Reduce the load, or make a switchover.",
 		.topics = TOPIC(NOTE_SLOW_SERVICE))

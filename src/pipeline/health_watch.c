@@ -34,7 +34,7 @@
 /* A successor would commit soon if a failover is expected to wait for replay for no more seconds than this. */
 #define SHORT_LAG				2.0
 
-/* With pg_leader.stall_timeout off, a trouble is still reported after this time. */
+/* With pg_leader.stall_timeout off or longer, a trouble is reported as if it had this value. */
 #define REPORT_LIMIT_NS			(10 * CLOCK_NS_PER_S)
 
 /*
@@ -217,6 +217,20 @@ watch_for_leader(uint64 now_ns, uint64 limit_ns)
  */
 
 /*
+ * Returns when the last measurement began that has shown this leader's trouble.  A round of test writes
+ * can fall into the middle of DROP TABLESPACE, and on a busy disk its result stands for long.
+ */
+static uint64
+last_measured_ns(uint64 now_ns)
+{
+	const DiskRound *round = &probes.disk->round;
+
+	if (fault.trouble == TROUBLE_DISK && fault.severity < HEALTH_SEVERITY_TABLESPACE_HANGS && round->error == ENOENT)
+		return round->began_ns;
+	return fault.trouble == TROUBLE_TARGET ? probes.session.target_tried_ns : now_ns;
+}
+
+/*
  * Fills in the facts about this leader's own health, for give_way_decide(), which decides whether
  * it should resign.
  */
@@ -236,7 +250,7 @@ collect_own_facts(uint64 now_ns, uint64 limit_ns)
 	facts.trouble = fault.trouble;
 	facts.nascent = nascent.trouble;
 	facts.write_hangs = fault.hung_write != HEALTH_NO_WRITE;
-	facts.measured_ns = facts.trouble == TROUBLE_TARGET ? probes.session.target_tried_ns : now_ns;
+	facts.measured_ns = last_measured_ns(now_ns);
 	facts.still_commits = health_still_commits(health, limit_ns);
 	facts.can_switch_over =
 		clock_elapsed_ns(pg_atomic_read_u64(&shared_state->failover.turned_ns), now_ns) < WORKER_HANGS_NS;
@@ -264,14 +278,20 @@ collect_cluster_facts(const Drive *drive, const PublishedState *published, uint6
 {
 	const RaftPosition nothing = {0, 0};
 	RaftPosition needed = database_needed_position(&drive->view);
+	RaftPosition old = needed;
 	RaftPeerView peer;
+
+	if (!guc_commit_quorum)
+		old.lsn = give_way_old_commits(&memory, needed.lsn, now_ns);
+	facts.is_replaceable = facts.trouble != TROUBLE_NONE && raft_is_replaceable(drive->node, &nothing);
 
 	/*
 	 * In a smart shutdown the successor need not have any particular WAL yet,
 	 * because the shutdown ends in a switchover that gives it all.
 	 */
-	facts.is_replaceable = facts.trouble != TROUBLE_NONE &&
-		raft_is_replaceable(drive->node, health_is_in_smart_shutdown(&probes.health) ? &nothing : &needed);
+	facts.lacks_commits = facts.is_replaceable && !raft_is_replaceable(drive->node, &needed) &&
+		!(facts.trouble == TROUBLE_STOPPING && health_is_in_smart_shutdown(&probes.health));
+	facts.lacks_old_commits = facts.lacks_commits && !raft_is_replaceable(drive->node, &old);
 	facts.is_paused = drive->view.is_paused;
 	facts.successor = drive->view.successor;
 	facts.is_successor_ready = facts.is_replaceable && !facts.can_switch_over && is_successor_ready(published);
@@ -365,7 +385,7 @@ watch_as_leader(Drive *drive, DatabaseCarryOut carry_out, const PublishedState *
 	collect_cluster_facts(drive, published, now_ns, limit_ns);
 	verdict = give_way_decide(&memory, &facts);
 
-	shown = verdict != STAY_WELL ? fault : health_fault(&probes.health, limit_ns / NOTE_DIVISOR);
+	shown = verdict != STAY_WELL ? fault : health_fault(&probes.health, Min(limit_ns, REPORT_LIMIT_NS) / NOTE_DIVISOR);
 	post_note(shown);
 	slow_watch(drive, &probes, shown.trouble != TROUBLE_NONE, limit_ns);
 	if (verdict != GIVE_WAY_AT_ONCE)

@@ -38,7 +38,7 @@ slow_watch_learn(const RaftMessage *message)
 	if (message->type != RAFT_MESSAGE_HEARTBEAT_ACK)
 		return;
 	links[message->from].answered++;
-	has_slow_syncs[message->from] = message->storage_ns >= SLOWNESS_MS * CLOCK_NS_PER_MS;
+	has_slow_syncs[message->from] = message->storage_ns >= SLOWNESS_NS;
 }
 
 /* Notes in the sample whether each commit has to wait for a standby whose link, or whose disk, is slow. */
@@ -84,13 +84,14 @@ log_appearance(const char *sentence, bool *was_shown, LogLimit *limit, uint64 no
 void
 slow_watch(const Drive *drive, const HealthProbes *probes, bool has_trouble, uint64 limit_ns)
 {
-	static bool was_shown[2];
-	static LogLimit limits[2];
+	static bool was_shown[3];
+	static LogLimit limits[3];
 	const SlowVolumes *volumes = &probes->disk->slow;
 	uint64		now_ns = probes->health.last.now_ns;
 	SlownessSample sample = {now_ns, probes->committing, probes->health.last.commits};
 	PostedNote	service = {FINDING_COMMITS_SLOW};
 	const char *slow_volumes = has_trouble ? "" : health_words_volumes(volumes, now_ns);
+	const char *standstill = health_words_standstill(health_standstill(&probes->health));
 	SlowCause	cause;
 
 	judge_standbys(drive, &sample, slowness.last.now_ns == 0 ? 0 : now_ns - slowness.last.now_ns);
@@ -104,8 +105,10 @@ slow_watch(const Drive *drive, const HealthProbes *probes, bool has_trouble, uin
 	service.text = has_trouble ? "" : health_words_slowness(&slowness, cause, volumes);
 	failover_note_post(NOTE_SLOW_SERVICE, service);
 	failover_note_set(NOTE_SLOW_VOLUMES, slow_volumes);
+	failover_note_set(NOTE_STANDSTILL, standstill);
 	log_appearance(service.text, &was_shown[0], &limits[0], now_ns);
 	log_appearance(slow_volumes, &was_shown[1], &limits[1], now_ns);
+	log_appearance(standstill, &was_shown[2], &limits[2], now_ns);
 }
 
 void
@@ -115,4 +118,5 @@ slow_watch_reset(void)
 	memset(links, 0, sizeof(links));
 	failover_note_set(NOTE_SLOW_SERVICE, "");
 	failover_note_set(NOTE_SLOW_VOLUMES, "");
+	failover_note_set(NOTE_STANDSTILL, "");
 }

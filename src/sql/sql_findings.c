@@ -168,6 +168,21 @@ add_posted(Findings *findings, NoteTopic topic)
 	findings_append(findings, finding);
 }
 
+/* Adds the finding that nothing commits, unless one in the list already says so, and knows more of the cause. */
+static void
+add_standstill(Findings *findings)
+{
+	for (int i = 0; i < findings->count; i++)
+	{
+		FindingCode code = findings->items[i].code;
+
+		if (code == FINDING_COMMITS_WAITING || code == FINDING_TOO_FEW_VOTERS || code == FINDING_NO_LEASE ||
+			code == FINDING_NO_PRIMARY_YET)
+			return;
+	}
+	add_posted(findings, NOTE_STANDSTILL);
+}
+
 /*
  * Returns a phrase for why the Raft state in shared memory, which the ticker process publishes
  * there, is not current.
@@ -357,7 +372,9 @@ gather(const PublishedState *state, bool live, uint64 now_ns)
 		 * Skip the finding about why this server, as a standby, did not
 		 * follow the leader, once it is the primary.
 		 */
-		if (topic != NOTE_STANDBY || state->raft.data.state != RAFT_DATA_PRIMARY)
+		if (topic == NOTE_STANDBY && state->raft.data.state == RAFT_DATA_PRIMARY)
+			continue;
+		if (topic != NOTE_STANDSTILL)
 			add_posted(&findings, topic);
 	}
 	if (guc_failover && consumer_gate_is_holding())
@@ -371,6 +388,7 @@ gather(const PublishedState *state, bool live, uint64 now_ns)
 		AvailabilityFacts availability = availability_facts_gather(state, &membership, now_ns);
 
 		availability_describe(&findings, &availability);
+		add_standstill(&findings);
 		replay_lag_describe(&findings, state, now_ns);
 		compare_describe(&findings);
 		assessment_describe(&findings);

@@ -218,15 +218,34 @@ write_file(ProbeFile *file, uint64 *took_ns)
 }
 
 /*
- * Returns whether an errno of a test write shows a fault of the disk.  A lack of space does not: free
- * space is measured separately (failover/room), because it matters what has used it up.  Nor does a
- * lack of memory, which sessions can cause, or a missing directory, since a tablespace may have been
- * dropped.
+ * Returns whether clients need a directory that is missing.  DROP TABLESPACE removes the link right after
+ * the directory, whereas a volume that vanishes leaves the link behind.  The server reaches its data
+ * directory without a path, and reports a missing state directory when it has something to store.
  */
 static bool
-is_fault(int error)
+is_still_needed(const ProbeFile *file)
 {
-	return error != 0 && error != ENOSPC && error != EDQUOT && error != ENOMEM && error != ENOENT;
+	char		link[MAXPGPATH];
+	struct stat status;
+
+	if (!is_tablespace(file))
+		return strcmp(file->directory, XLOGDIR) == 0;
+	strlcpy(link, file->directory, sizeof(link));
+	get_parent_directory(link);
+	return lstat(link, &status) == 0 || errno != ENOENT;
+}
+
+/*
+ * Returns whether an errno of a test write shows a fault of the disk.  A lack of space does not: free
+ * space is measured separately (failover/room), because it matters what has used it up.  Nor does a
+ * lack of memory, which sessions can cause.
+ */
+static bool
+is_fault(const ProbeFile *file, int error)
+{
+	if (error == ENOENT)
+		return is_still_needed(file);
+	return error != 0 && error != ENOSPC && error != EDQUOT && error != ENOMEM;
 }
 
 /* Returns whether another child is waiting for that directory, or for its volume if that is known. */
@@ -283,6 +302,7 @@ probe_disks(int socket, const ProbeRequest *request)
 	ListCell   *cell;
 
 	memset(&report, 0, sizeof(report));
+	round->began_ns = clock_now_ns();
 	want_directory(XLOGDIR);
 	want_directory(DataDir);
 	want_directory(guc_state_directory);
@@ -301,7 +321,7 @@ probe_disks(int socket, const ProbeRequest *request)
 		}
 		file->is_wanted = false;
 		error = probe_directory(socket, request, file);
-		if (!is_fault(error))
+		if (!is_fault(file, error))
 			continue;
 
 		/*
@@ -359,6 +379,7 @@ end_child(int index)
 	job_end(&jobs[index], child->is_under_way ? child->stepped_ns : clock_now_ns());
 	child->is_under_way = false;
 	probe.round.error = 0;
+	probe.is_wal_quick = false;
 }
 
 static void
@@ -414,6 +435,8 @@ take_report(DiskProgress *child, const ProbeReport *report, uint64 now_ns)
 	child->write = *write;
 	if (write->device != 0 && strcmp(write->directory, XLOGDIR) == 0)
 		probe.wal_device = write->device;
+	if (report->took_ns != 0 && strcmp(write->directory, XLOGDIR) == 0)
+		probe.is_wal_quick = report->took_ns < SLOWNESS_NS;
 	if (report->tells_shutdown)
 		probe.is_stopping = report->is_stopping;
 	if (report->took_ns != 0)
@@ -438,6 +461,9 @@ watch_child(int index, uint64 now_ns)
 			end_child(index);
 		}
 	}
+	if (child->is_under_way && now_ns - child->stepped_ns >= SLOWNESS_NS &&
+		(child->write.device == 0 || child->write.device == probe.wal_device))
+		probe.is_wal_quick = false;
 	if (child->is_under_way && now_ns - child->stepped_ns >= LONG_WAIT_NS)
 		slowness_observe_write(&probe.slow, child->write.directory, child->write.device, now_ns - child->stepped_ns,
 							   now_ns);

@@ -32,6 +32,7 @@ typedef struct DiskWrite
 /* The result of a round of test writes. */
 typedef struct DiskRound
 {
+	uint64		began_ns;
 	int			error;			/* the first errno that shows a fault, or 0 */
 	char		failed_directory[MAXPGPATH];
 	int			failed_tablespaces; /* number of tablespaces whose write
@@ -54,6 +55,8 @@ typedef struct DiskProbe
 	uint64		rounds;			/* number of completed rounds */
 	DiskRound	round;			/* the last of these */
 	uint64		wal_device;		/* st_dev of pg_wal; 0: not known yet */
+	bool		is_wal_quick;	/* the last test write there was not slow, and
+								 * none is waiting for that volume */
 	bool		is_stopping;	/* the postmaster has begun a shutdown */
 	SlowVolumes slow;
 } DiskProbe;

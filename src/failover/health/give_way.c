@@ -9,6 +9,7 @@
 #include "postgres.h"
 
 #include "failover/health/give_way.h"
+#include "port/clock.h"
 
 /*
  * If the former primary's trouble appears on the new primary within this many times
@@ -19,7 +20,8 @@
 
 /*
  * A trouble that has followed a failover is blamed on the workload, until it has been absent for this
- * many times pg_leader.stall_timeout.
+ * many times pg_leader.stall_timeout, or has lasted for as long without a break.  Two hosts can also
+ * fail alike, and one more failover costs little after such an outage.
  */
 #define FORGOTTEN_LIMITS	30
 
@@ -28,7 +30,20 @@ give_way_begin(GiveWayMemory *memory, HealthTrouble inherited, uint64 now_ns)
 {
 	memset(memory, 0, sizeof(*memory));
 	memory->inherited = inherited;
-	memory->inherited_ns = memory->decided_ns = now_ns;
+	memory->inherited_ns = memory->decided_ns = memory->well_ns = now_ns;
+}
+
+uint64
+give_way_old_commits(GiveWayMemory *memory, uint64 end, uint64 now_ns)
+{
+	if (end != memory->ends[0] && now_ns - memory->ends_ns >= CLOCK_NS_PER_S)
+	{
+		for (int i = GIVE_WAY_LOST_S - 1; i > 0; i--)
+			memory->ends[i] = memory->ends[0] == 0 ? end : memory->ends[i - 1];
+		memory->ends[0] = end;
+		memory->ends_ns = now_ns;
+	}
+	return memory->ends[GIVE_WAY_LOST_S - 1];
 }
 
 /* Returns whether "trouble" is the one for which the former primary has resigned, and is still remembered. */
@@ -53,7 +68,8 @@ watch_inheritance(GiveWayMemory *memory, const GiveWayFacts *facts)
 	 */
 	if (facts->is_opening)
 		memory->inherited_ns = facts->now_ns;
-	if (facts->now_ns - memory->inherited_ns > limits * facts->limit_ns)
+	if (facts->now_ns - memory->inherited_ns > limits * facts->limit_ns ||
+		facts->now_ns - memory->well_ns > FORGOTTEN_LIMITS * facts->limit_ns)
 		memory->inherited = TROUBLE_NONE;
 
 	/*
@@ -97,18 +113,31 @@ is_better(const GiveWayFacts *facts, int32 id)
 }
 
 /*
+ * Returns the verdict for a primary that cannot hand over its WAL by a switchover.  The standbys get one
+ * more pg_leader.stall_timeout to receive all commits.  They may never do so, if commits go on or the
+ * walsenders hang too.  The last ones are then given up, as they would be in a crash.
+ */
+static GiveWayVerdict
+resign_unless_ahead(const GiveWayMemory *memory, const GiveWayFacts *facts)
+{
+	if (facts->lacks_commits && (facts->lacks_old_commits || facts->now_ns - memory->well_ns <= facts->limit_ns))
+		return STAY_AHEAD;
+	return GIVE_WAY_AT_ONCE;
+}
+
+/*
  * Returns how a primary gives way to a successor that is better.  One that still commits has something
  * to lose by a successor that lags, so it makes a switchover.  But the failover worker may itself hang
  * on the faulty volume.  The primary then resigns, but only when a switchover would not wait either.
  */
 static GiveWayVerdict
-choose_way(const GiveWayFacts *facts)
+choose_way(const GiveWayMemory *memory, const GiveWayFacts *facts)
 {
 	if (!facts->still_commits)
-		return GIVE_WAY_AT_ONCE;
+		return resign_unless_ahead(memory, facts);
 	if (facts->can_switch_over)
 		return GIVE_WAY_BY_SWITCHOVER;
-	return facts->is_successor_ready ? GIVE_WAY_AT_ONCE : STAY_UNREADY;
+	return facts->is_successor_ready ? resign_unless_ahead(memory, facts) : STAY_UNREADY;
 }
 
 /*
@@ -126,7 +155,7 @@ compare(const GiveWayMemory *memory, const GiveWayFacts *facts)
 	 * first.
 	 */
 	if (since_ns != 0)
-		return facts->measured_ns > since_ns ? choose_way(facts) : STAY_UNREADY;
+		return facts->measured_ns > since_ns ? choose_way(memory, facts) : STAY_UNREADY;
 
 	/*
 	 * Wait for a node that has yet to answer.  Wait also if another node than
@@ -145,6 +174,8 @@ compare(const GiveWayMemory *memory, const GiveWayFacts *facts)
 GiveWayVerdict
 give_way_decide(GiveWayMemory *memory, const GiveWayFacts *facts)
 {
+	if (facts->trouble == TROUBLE_NONE)
+		memory->well_ns = facts->now_ns;
 	watch_inheritance(memory, facts);
 	for (int32 id = 0; id < facts->node_count; id++)
 	{
@@ -170,7 +201,7 @@ give_way_decide(GiveWayMemory *memory, const GiveWayFacts *facts)
 	 * successor's health is.
 	 */
 	if (facts->trouble == TROUBLE_STOPPING)
-		return GIVE_WAY_AT_ONCE;
+		return resign_unless_ahead(memory, facts);
 
 	/*
 	 * No workload makes a volume hang.  One may make writes fail, but that

@@ -59,6 +59,10 @@ typedef struct GiveWayFacts
 
 	/* The cluster */
 	bool		is_replaceable; /* the other nodes could elect a successor */
+	bool		lacks_commits;	/* that node might lack commits which have not
+								 * waited for a quorum */
+	bool		lacks_old_commits;	/* even some that may not be given up; see
+									 * give_way_old_commits() */
 	int32		successor;		/* the node that would be asked first to take
 								 * over; or RAFT_NO_NODE */
 	bool		is_successor_ready; /* without can_switch_over: that node
@@ -66,6 +70,9 @@ typedef struct GiveWayFacts
 	int			node_count;
 	NodeHealth	nodes[RAFT_MAX_NODES];	/* by node ID, including the primary */
 } GiveWayFacts;
+
+/* Without pg_leader.commit_quorum, a resignation may lose the WAL of at most so many seconds. */
+#define GIVE_WAY_LOST_S		3
 
 /* What the rule remembers from call to call, during one leadership. */
 typedef struct GiveWayMemory
@@ -78,6 +85,11 @@ typedef struct GiveWayMemory
 	uint64		served_ns;		/* total time for which this primary has
 								 * served well */
 	uint64		decided_ns;		/* the time of the last call */
+	uint64		well_ns;		/* that of the last call without a trouble */
+
+	/* Where the WAL ended in the last seconds in which it grew; newest first. */
+	uint64		ends[GIVE_WAY_LOST_S];
+	uint64		ends_ns;
 
 	/*
 	 * For each node, since when it has looked like a better primary than this
@@ -98,6 +110,7 @@ typedef enum GiveWayVerdict
 	STAY_NO_BETTER,
 	STAY_UNREADY,				/* the successor is not yet known to be better
 								 * and ready */
+	STAY_AHEAD,					/* a resignation would lose commits */
 	GIVE_WAY_BY_SWITCHOVER,
 	GIVE_WAY_AT_ONCE
 } GiveWayVerdict;
@@ -107,6 +120,12 @@ typedef enum GiveWayVerdict
  * the former primary has resigned, or TROUBLE_NONE.
  */
 extern void give_way_begin(GiveWayMemory *memory, HealthTrouble inherited, uint64 now_ns);
+
+/*
+ * Records where the WAL of a primary without pg_leader.commit_quorum ends, and returns the position that a
+ * successor must have in any case.  Time in which no WAL is written does not move that position.
+ */
+extern uint64 give_way_old_commits(GiveWayMemory *memory, uint64 end, uint64 now_ns);
 
 /* Returns how the primary should give way now, or else the reason why it stays.  Updates *memory. */
 extern GiveWayVerdict give_way_decide(GiveWayMemory *memory, const GiveWayFacts *facts);

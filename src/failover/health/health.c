@@ -26,8 +26,20 @@
  * A write that waits while its device writes this many bytes a second is only waiting for its turn.  The
  * figure is far below what the slowest volume manages under load, and above what an idle server
  * writes by itself, which must not hide a single write that is stuck.
+ *
+ * The figure doubles with each pg_leader.stall_timeout for which the write has been excused.  A long wait
+ * takes a long queue, and a device that writes little more likely has none, and has lost the request.
  */
 #define WORKING_DEVICE_RATE	(100 * 1024)
+
+/*
+ * No excuse lasts for more than this many times pg_leader.stall_timeout.  The trouble then counts after
+ * one more, which by default makes the two minutes after which Linux reports a task as hung.
+ */
+#define EXCUSE_LIMITS		11
+
+/* Commits that stand still are reported after this time. */
+#define STANDSTILL_NS		(3 * CLOCK_NS_PER_S)
 
 /* All troubles, in the order of their precedence. */
 static const HealthTrouble troubles[] = {
@@ -95,7 +107,7 @@ starts_no_sessions(const Health *health, const HealthSample *sample)
  * samples show.  Writes that hang are timed apart, by watch_write().
  */
 static bool
-persists(const Health *health, const HealthSample *sample, HealthTrouble trouble)
+persists(const Health *health, const HealthSample *sample, HealthTrouble trouble, uint64 limit_ns)
 {
 	const HealthSample *last = &health->last;
 
@@ -123,35 +135,57 @@ persists(const Health *health, const HealthSample *sample, HealthTrouble trouble
 		case TROUBLE_STOPPING:
 
 			/*
-			 * A shutdown is no trouble while it writes its checkpoint.  That
-			 * may take long, and ends in a switchover.
+			 * A shutdown is excused while a checkpoint is written.  That may
+			 * take long, and ends in a switchover.
 			 */
 			return last->is_stopping && sample->ends_sessions == last->ends_sessions &&
-				(!sample->ends_sessions || sample->checkpointer_is_idle);
+				(!sample->ends_sessions || sample->checkpointer_is_idle ||
+				 health->stopping_ns > EXCUSE_LIMITS * limit_ns);
 		case TROUBLE_EXHAUSTED:
 			return sample->canary == HEALTH_CANARY_EXHAUSTED;
 	}
 	return false;
 }
 
-/*
- * Updates for how long one write has been stalled.  Only its own volume can end that time: by completing
- * another write of the server, or working_bytes for anybody.
- */
+/* Returns whether the volume of a waiting write has done enough other work to explain the wait so far. */
+static bool
+awaits_its_turn(const HealthStall *stall, const HealthWrite *last, const HealthWrite *write, uint64 limit_ns)
+{
+	uint64		limits = stall->excused_ns / limit_ns;
+	uint64		working_bytes = WORKING_DEVICE_RATE * (limit_ns / CLOCK_NS_PER_MS) / 1000;
+
+	if (write->is_overtaken || limits >= EXCUSE_LIMITS)
+		return false;
+	return write->flushed != last->flushed || write->device_bytes - stall->device_bytes >= working_bytes << limits;
+}
+
+/* Updates for how long one write has waited, with and without an excuse. */
 static void
-watch_write(HealthStall *stall, const HealthWrite *last, const HealthWrite *write, uint64 step_ns,
-			uint64 working_bytes)
+watch_write(HealthStall *stall, const HealthWrite *last, const HealthWrite *write, uint64 step_ns, uint64 limit_ns)
 {
 	if (stall->device_bytes == 0 || write->device_bytes < stall->device_bytes)
 		stall->device_bytes = write->device_bytes;
-	if (write->is_waiting && last->is_waiting && write->steps == last->steps &&
-		write->device_bytes - stall->device_bytes < working_bytes)
-		stall->lasted_ns += step_ns;
+	stall->lasted_ns += step_ns;
+	if (!write->is_waiting || !last->is_waiting || write->steps != last->steps)
+		stall->excused_ns = 0;
+	else if (awaits_its_turn(stall, last, write, limit_ns))
+		stall->excused_ns += Min(stall->lasted_ns, limit_ns);
 	else
-	{
-		stall->lasted_ns = 0;
-		stall->device_bytes = write->device_bytes;
-	}
+		return;
+	stall->lasted_ns = 0;
+	stall->device_bytes = write->device_bytes;
+}
+
+/*
+ * Returns whether sessions wait in vain for standbys or an LWLock.  While WAL is being written, a wait for
+ * an LWLock may be that of a bulk load, which has nothing to commit yet.
+ */
+static bool
+commits_stand_still(const HealthSample *last, const HealthSample *sample)
+{
+	bool		writes_wal = sample->writes[HEALTH_WAL_WRITE].steps != last->writes[HEALTH_WAL_WRITE].steps;
+
+	return sample->commits == last->commits && (sample->awaits_standbys || (sample->awaits_lwlock && !writes_wal));
 }
 
 void
@@ -159,24 +193,37 @@ health_observe(Health *health, const HealthSample *sample, uint64 limit_ns)
 {
 	const HealthSample *last = &health->last;
 	uint64		step_ns = last->now_ns == 0 ? 0 : Min(sample->now_ns - last->now_ns, LONGEST_STEP_NS);
-	uint64		working_bytes = WORKING_DEVICE_RATE * (limit_ns / CLOCK_NS_PER_MS) / 1000;
 
 	health->takes_no_connections = takes_no_connections(health, sample) && takes_no_connections(health, last);
 	if (!canary_waits(last, sample, HEALTH_CANARY_LOGGING))
 		health->logging_ns = sample->now_ns;
+	health->stopping_ns = sample->ends_sessions ? health->stopping_ns + step_ns : 0;
+	health->standstill_ns = commits_stand_still(last, sample) ? health->standstill_ns + step_ns : 0;
 	for (int i = 0; i < lengthof(troubles); i++)
 	{
 		uint64	   *lasted_ns = &health->lasted_ns[troubles[i]];
 
-		*lasted_ns = persists(health, sample, troubles[i]) ? *lasted_ns + step_ns : 0;
+		*lasted_ns = persists(health, sample, troubles[i], limit_ns) ? *lasted_ns + step_ns : 0;
 	}
 	for (int i = 0; i < HEALTH_WRITES; i++)
-		watch_write(&health->stalls[i], &last->writes[i], &sample->writes[i], step_ns, working_bytes);
+		watch_write(&health->stalls[i], &last->writes[i], &sample->writes[i], step_ns, limit_ns);
 	if (last->now_ns != 0 && sample->commits != last->commits)
 		health->committed_ns = sample->now_ns;
 	if (sample->connection == HEALTH_CONNECTION_ACCEPTED || sample->connection == HEALTH_CONNECTION_IGNORED)
 		health->has_connected = true;
 	health->last = *sample;
+}
+
+HealthStandstill
+health_standstill(const Health *health)
+{
+	const HealthStall *wal = &health->stalls[HEALTH_WAL_WRITE];
+
+	if (wal->excused_ns + wal->lasted_ns >= STANDSTILL_NS)
+		return STANDSTILL_WAL;
+	if (health->standstill_ns < STANDSTILL_NS)
+		return STANDSTILL_NONE;
+	return health->last.awaits_standbys ? STANDSTILL_STANDBYS : STANDSTILL_LWLOCK;
 }
 
 bool

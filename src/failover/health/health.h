@@ -8,7 +8,8 @@
  * and writes to the server's volumes.  A step that makes no progress at all is a *trouble*.
  *
  * Slowness is no trouble, because load can cause any amount of it; slowness.h only reports it.  In
- * turn, load excuses no trouble: a step counts as making progress only by what it completes itself.
+ * turn, a step counts as making progress only by what it completes itself.  Other work that it may be
+ * waiting for is an *excuse*, and each excuse has an end.
  *
  * This file says which trouble a server has, and for how long.  give_way.h decides what follows from
  * it.
@@ -94,8 +95,11 @@ typedef struct HealthWrite
 {
 	bool		is_waiting;
 	bool		is_in_tablespace;
-	uint64		steps;			/* changes whenever a write of the server to
-								 * that volume is seen to end */
+	bool		is_overtaken;	/* test writes to that volume end at once, so
+								 * it has no queue */
+	uint64		steps;			/* changes whenever this write is seen to end */
+	uint64		flushed;		/* the end of the flushed WAL, if that is on
+								 * the same volume */
 	uint64		device_bytes;	/* written by the volume's device, for
 								 * anybody; 0: not known */
 } HealthWrite;
@@ -131,6 +135,9 @@ typedef struct HealthSample
 									 * if another directory has failed too */
 	HealthWrite writes[HEALTH_WRITES];
 	uint32		commits;		/* number of finished commits; wraps around */
+	bool		awaits_standbys;	/* a client's commit waits for them */
+	bool		awaits_lwlock;	/* a client's session has waited for an LWLock
+								 * ever since the last sample */
 } HealthSample;
 
 /* For how long a write has waited while its volume has completed next to nothing. */
@@ -138,7 +145,17 @@ typedef struct HealthStall
 {
 	uint64		lasted_ns;
 	uint64		device_bytes;	/* when that time began */
+	uint64		excused_ns;		/* its earlier wait, while the volume worked */
 } HealthStall;
+
+/* What sessions wait for while nothing commits. */
+typedef enum HealthStandstill
+{
+	STANDSTILL_NONE = 0,
+	STANDSTILL_WAL,
+	STANDSTILL_STANDBYS,
+	STANDSTILL_LWLOCK
+} HealthStandstill;
 
 /* What is remembered of a server's health from sample to sample.  Initialize it to zero. */
 typedef struct Health
@@ -155,6 +172,9 @@ typedef struct Health
 	uint64		committed_ns;	/* when a commit was last seen; 0: never */
 	uint64		logging_ns;		/* when the present canary was first seen
 								 * writing to the log */
+	uint64		stopping_ns;	/* for how long a shutdown has ended sessions */
+	uint64		standstill_ns;	/* for how long sessions have waited for
+								 * standbys or LWLocks without any commit */
 
 	/*
 	 * By trouble.  For TROUBLE_DISK, this is the time for which writes have
@@ -182,6 +202,12 @@ extern void health_observe(Health *health, const HealthSample *sample, uint64 li
 
 /* Returns the most severe trouble that has lasted for at least lasted_ns, which may be TROUBLE_NONE. */
 extern HealthFault health_fault(const Health *health, uint64 lasted_ns);
+
+/*
+ * Returns what has kept all commits waiting for a few seconds, whatever the excuse or pg_leader.stall_timeout
+ * is.  Load can cause this, so it is only reported.
+ */
+extern HealthStandstill health_standstill(const Health *health);
 
 /* Returns whether a commit has finished within that time before the last sample. */
 extern bool health_has_committed(const Health *health, uint64 within_ns);

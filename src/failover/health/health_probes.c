@@ -44,9 +44,7 @@ static uint64 rounds_before;	/* the disk probe's count of rounds at
 
 /*
  * Returns whether the session in that process slot has used no processor time since the last sample.
- * The caller passes "is_of_interest" for a session that has no wait event, and the result is true only
- * if the caller has passed it for both samples.  Such a session is blocked on something that
- * PostgreSQL does not track, such as a write to the log.
+ * The result is true only if the caller has passed "is_of_interest" for both samples.
  */
 static bool
 stands_still(SessionSlot *slot, bool is_of_interest)
@@ -83,14 +81,15 @@ observe_processes(HealthProbes *probes, HealthSample *sample)
 		ServerProcess process = process_table_read(i);
 		uint32		event = process.wait_event;
 		pid_t		pid = process.pid;
-		bool		awaits_wal = event == WAIT_EVENT_WAL_WRITE || event == WAIT_EVENT_WAL_SYNC ||
-		wal_locks_is_write_wait(event);
+		bool		writes_wal = event == WAIT_EVENT_WAL_WRITE || event == WAIT_EVENT_WAL_SYNC;
+		bool		makes_segment = event == WAIT_EVENT_WAL_INIT_WRITE || event == WAIT_EVENT_WAL_INIT_SYNC;
+		bool		awaits_wal = writes_wal || wal_locks_is_write_wait(event) || (makes_segment && i < MaxConnections);
+		bool		awaits_lwlock = wait_event_class(event) == PG_WAIT_LWLOCK && !awaits_wal;
 
 		if (pid == 0)
 			continue;
 		wal->is_waiting |= awaits_wal;
-		if (event == WAIT_EVENT_WAL_WRITE || event == WAIT_EVENT_WAL_SYNC ||
-			event == WAIT_EVENT_WAL_INIT_WRITE || event == WAIT_EVENT_WAL_INIT_SYNC)
+		if (writes_wal || makes_segment)
 			wal->steps += (uint64) event * (i + 1);
 		if (event == WAIT_EVENT_CHECKPOINTER_MAIN)
 			sample->checkpointer_is_idle = true;
@@ -100,7 +99,12 @@ observe_processes(HealthProbes *probes, HealthSample *sample)
 		sample->has_new_session |= slots[i].pid != pid;
 		probes->committing += awaits_wal || event == WAIT_EVENT_SYNC_REP;
 		slots[i].pid = pid;
-		one_stands_still |= stands_still(&slots[i], has_logged && event == 0);
+		sample->awaits_standbys |= event == WAIT_EVENT_SYNC_REP;
+		if (stands_still(&slots[i], awaits_lwlock || (has_logged && event == 0)))
+		{
+			sample->awaits_lwlock |= awaits_lwlock;
+			one_stands_still |= !awaits_lwlock;
+		}
 	}
 	return one_stands_still;
 }
@@ -119,6 +123,7 @@ observe_disks(HealthProbes *probes, HealthSample *sample, bool begin)
 
 	wal->is_waiting &= is_primary;
 	wal->steps += flushed;
+	wal->is_overtaken = disk->is_wal_quick;
 	wal->device_bytes = wal->is_waiting ? kernel_counters_written(disk->wal_device) : 0;
 	for (int i = 0; i < HEALTH_TEST_WRITES; i++)
 	{
@@ -131,7 +136,7 @@ observe_disks(HealthProbes *probes, HealthSample *sample, bool begin)
 		write->is_in_tablespace = child->write.is_in_tablespace;
 		write->steps = child->steps;
 		if (child->write.device != 0 && child->write.device == disk->wal_device)
-			write->steps += flushed;
+			write->flushed = flushed;
 		write->device_bytes = kernel_counters_written(child->write.device);
 	}
 	sample->lacks_room = peer_status_room(&shared_state->failover.status_table, guc_node_id) == RAFT_ROOM_NONE;

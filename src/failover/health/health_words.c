@@ -106,6 +106,8 @@ health_words_verdict(HealthTrouble trouble, GiveWayVerdict verdict)
 			return "It stays the leader because its successors have such a fault too.";
 		case STAY_UNREADY:
 			return "It stays the leader until a successor has checked its own server, and is ready.";
+		case STAY_AHEAD:
+			return "It stays the leader until a standby has what it has committed with pg_leader.commit_quorum off.";
 		case GIVE_WAY_BY_SWITCHOVER:
 			return "It still commits, and so leaves only by a switchover.";
 	}
@@ -116,6 +118,23 @@ FindingCode
 health_words_finding(HealthTrouble trouble)
 {
 	return trouble == TROUBLE_EXHAUSTED ? FINDING_RESOURCE_EXHAUSTED : FINDING_CANNOT_SERVE;
+}
+
+const char *
+health_words_standstill(HealthStandstill standstill)
+{
+	switch (standstill)
+	{
+		case STANDSTILL_NONE:
+			break;
+		case STANDSTILL_WAL:
+			return "Nothing can commit, because a write of WAL has been waiting for several seconds.";
+		case STANDSTILL_STANDBYS:
+			return "Nothing has committed for several seconds, while sessions wait for the standbys.";
+		case STANDSTILL_LWLOCK:
+			return "Nothing has committed for several seconds, while sessions wait for a lightweight lock.";
+	}
+	return "";
 }
 
 const char *

@@ -25,6 +25,9 @@ extern const char *health_words_verdict(HealthTrouble trouble, GiveWayVerdict ve
 /* Returns the code of the finding under which a trouble is reported. */
 extern FindingCode health_words_finding(HealthTrouble trouble);
 
+/* Returns a sentence on why nothing commits, or an empty string for STANDSTILL_NONE. */
+extern const char *health_words_standstill(HealthStandstill standstill);
+
 /* Describe why commits or sessions are slow, and which volumes are. */
 extern const char *health_words_slowness(const Slowness *slowness, SlowCause cause, const SlowVolumes *volumes);
 extern const char *health_words_volumes(const SlowVolumes *volumes, uint64 now_ns);

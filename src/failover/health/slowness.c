@@ -10,8 +10,6 @@
 #include "failover/health/slowness.h"
 #include "port/clock.h"
 
-#define SLOWNESS_NS			(SLOWNESS_MS * CLOCK_NS_PER_MS)
-
 /* A directory is steadily slow after so many slow writes in a row, or when fewer have taken this long. */
 #define STEADY_WRITES		3
 #define STEADY_NS			(5 * CLOCK_NS_PER_S)

@@ -14,11 +14,14 @@
 #ifndef PG_LEADER_SLOWNESS_H
 #define PG_LEADER_SLOWNESS_H
 
+#include "port/clock.h"
+
 /*
  * A sync counts as slow from this duration on, as does a round trip that exceeds its usual time by
  * this much.  No healthy disk needs as long.
  */
 #define SLOWNESS_MS			50
+#define SLOWNESS_NS			(SLOWNESS_MS * CLOCK_NS_PER_MS)
 
 /* ----------
  * Volumes

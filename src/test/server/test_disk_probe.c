@@ -52,6 +52,9 @@ static int	syncs;
 static const char *failing_place;
 static int	failing_errno;
 
+/* The next sync removes this link. */
+static const char *dropped_link;
+
 /* The server frees with a memory context what was allocated in it. */
 extern const char *__asan_default_options(void);
 
@@ -69,6 +72,9 @@ fdatasync(int fd)
 
 	assert_true(readlink(psprintf("/proc/self/fd/%d", fd), path, sizeof(path) - 1) > 0);
 	syncs++;
+	if (dropped_link != NULL)
+		assert_int_equal(unlink(dropped_link), 0);
+	dropped_link = NULL;
 	errno = failing_errno;
 	return failing_errno != 0 && strstr(path, failing_place) != NULL ? -1 : 0;
 }
@@ -281,12 +287,26 @@ test_waiting_child_hides_no_other_volume(void **state)
 }
 
 static void
+test_vanished_volume_is_a_fault(void **state)
+{
+	assert_int_equal(rename(XLOGDIR, "away"), 0);
+	assert_int_equal(probe_with("/", 0), ENOENT);
+	assert_int_equal(rename("away", XLOGDIR), 0);
+
+	/* The mount point may stay, or go too. */
+	assert_int_equal(rmdir("space1/" TABLESPACE_VERSION_DIRECTORY), 0);
+	assert_int_equal(probe_with("/", 0), ENOENT);
+	assert_int_equal(rmdir("space1"), 0);
+	assert_int_equal(probe_with("/", 0), ENOENT);
+	assert_int_equal(probe->round.failed_tablespaces, 1);
+}
+
+static void
 test_dropped_tablespace_is_no_fault(void **state)
 {
-	assert_int_equal(rmdir("space1/" TABLESPACE_VERSION_DIRECTORY), 0);
-	assert_int_equal(rmdir("space1"), 0);
+	/* The link goes after the round has listed it. */
+	dropped_link = "pg_tblspc/1";
 	assert_int_equal(probe_with("/space1/", EIO), 0);
-	assert_int_equal(unlink("pg_tblspc/1"), 0);
 	assert_int_equal(probe_with("/space1/", EIO), 0);
 }
 
@@ -300,6 +320,7 @@ main(void)
 		cmocka_unit_test(test_tablespaces_count_only_if_nothing_else_fails),
 		cmocka_unit_test(test_only_the_servers_own_directory_is_written),
 		cmocka_unit_test(test_waiting_child_hides_no_other_volume),
+		cmocka_unit_test(test_vanished_volume_is_a_fault),
 		cmocka_unit_test(test_dropped_tablespace_is_no_fault),
 	};
 

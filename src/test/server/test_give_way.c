@@ -185,7 +185,7 @@ test_trouble_that_follows_stays(void **state)
 	give_way_begin(&memory, TROUBLE_SESSIONS, facts.now_ns);
 	assert_int_equal(pass(3 * LIMIT_S - 1), STAY_WELL);
 	suffer(TROUBLE_SESSIONS);
-	assert_int_equal(pass(10000), STAY_WORKLOAD);
+	assert_int_equal(pass(30 * LIMIT_S), STAY_WORKLOAD);
 
 	/* Also if it comes and goes. */
 	suffer(TROUBLE_NONE);
@@ -197,6 +197,55 @@ test_trouble_that_follows_stays(void **state)
 	(void) pass(30 * LIMIT_S);
 	suffer(TROUBLE_SESSIONS);
 	assert_int_equal(pass(2), GIVE_WAY_AT_ONCE);
+}
+
+static void
+test_workload_is_not_blamed_for_ever(void **state)
+{
+	give_way_begin(&memory, TROUBLE_SESSIONS, facts.now_ns);
+	suffer(TROUBLE_SESSIONS);
+	assert_int_equal(pass(30 * LIMIT_S), STAY_WORKLOAD);
+	assert_int_equal(pass(1), GIVE_WAY_AT_ONCE);
+}
+
+static void
+test_switchover_hands_over_what_the_standbys_lack(void **state)
+{
+	suffer(TROUBLE_DISK);
+	facts.still_commits = facts.lacks_commits = facts.lacks_old_commits = true;
+	assert_int_equal(pass(2), GIVE_WAY_BY_SWITCHOVER);
+}
+
+static void
+test_resignation_gives_up_only_the_last_commits(void **state)
+{
+	for (int i = 0; i < 3; i++)
+	{
+		(void) set_up(state);
+		(void) pass(100);
+		suffer(i == 0 ? TROUBLE_STOPPING : TROUBLE_DISK);
+		facts.still_commits = i == 1;
+		facts.can_switch_over = !facts.still_commits;
+		facts.lacks_commits = facts.is_successor_ready = true;
+		assert_int_equal(pass(LIMIT_S), STAY_AHEAD);
+		assert_int_equal(pass(1), GIVE_WAY_AT_ONCE);
+		facts.lacks_old_commits = true;
+		assert_int_equal(pass(10000), STAY_AHEAD);
+	}
+}
+
+/* The WAL grows by one byte in each tenth of a second, and then stands still. */
+static void
+test_commits_age_only_while_wal_is_written(void **state)
+{
+	assert_int_equal(give_way_old_commits(&memory, 100, facts.now_ns), 100);
+	for (uint64 tenths = 101; tenths < 1000; tenths++)
+	{
+		uint64		end = Min(tenths, 201);
+
+		facts.now_ns += CLOCK_NS_PER_S / 10;
+		assert_in_range(give_way_old_commits(&memory, end, facts.now_ns), Max(end - 30, 100), Max(end - 10, 100));
+	}
 }
 
 static void
@@ -278,6 +327,10 @@ main(void)
 		cmocka_unit_test_setup(test_switchover_lasts_while_its_successor_is_better, set_up),
 		cmocka_unit_test_setup(test_exhausted_server_stays, set_up),
 		cmocka_unit_test_setup(test_trouble_that_follows_stays, set_up),
+		cmocka_unit_test_setup(test_workload_is_not_blamed_for_ever, set_up),
+		cmocka_unit_test_setup(test_switchover_hands_over_what_the_standbys_lack, set_up),
+		cmocka_unit_test_setup(test_resignation_gives_up_only_the_last_commits, set_up),
+		cmocka_unit_test_setup(test_commits_age_only_while_wal_is_written, set_up),
 		cmocka_unit_test_setup(test_dead_volume_is_left_again, set_up),
 		cmocka_unit_test_setup(test_later_or_other_trouble_has_not_followed, set_up),
 		cmocka_unit_test_setup(test_good_service_ends_the_suspicion, set_up),

@@ -122,13 +122,84 @@ pass_with_device(int seconds, HealthWrite *write, int kilobytes)
 static void
 test_write_may_wait_in_a_queue(void **state)
 {
-	assert_int_equal(pass_with_device(1000, wal, 100), TROUBLE_NONE);
-	wal->is_waiting = false;
-	assert_int_equal(pass_with_device(1000, test_write, 100), TROUBLE_NONE);
+	static const struct
+	{
+		int			kilobytes;
+		int			seconds;
+	}			queues[] = {{100, 20}, {250, 30}, {8192, 80}, {131072, 120}, {1000000, 120}};
+
+	for (int i = 0; i < 2 * lengthof(queues); i++)
+	{
+		HealthWrite *write = i % 2 ? wal : test_write;
+
+		assert_int_equal(pass_with_device(queues[i / 2].seconds, write, queues[i / 2].kilobytes), TROUBLE_NONE);
+		assert_int_equal(pass_with_device(LIMIT_S, write, queues[i / 2].kilobytes), TROUBLE_DISK);
+		write->is_waiting = false;
+	}
 
 	/* Earlier load buys no time. */
 	assert_int_equal(pass_with_device(10, test_write, 1000000), TROUBLE_NONE);
 	assert_comes_in_time(TROUBLE_DISK, NULL);
+}
+
+static void
+test_overtaken_write_is_in_no_queue(void **state)
+{
+	wal->is_overtaken = true;
+	assert_int_equal(pass_with_device(LIMIT_S, wal, 100000), TROUBLE_NONE);
+	wal->is_overtaken = false;
+	assert_int_equal(pass_with_device(1, wal, 100000), TROUBLE_NONE);
+	wal->is_overtaken = true;
+	assert_int_equal(pass_with_device(LIMIT_S, wal, 100000), TROUBLE_DISK);
+}
+
+static void
+test_flushed_wal_excuses_a_write_for_a_time(void **state)
+{
+	test_write->is_waiting = true;
+	assert_int_equal(pass(11 * LIMIT_S, &test_write->flushed), TROUBLE_NONE);
+	assert_comes_in_time(TROUBLE_DISK, &test_write->flushed);
+}
+
+static void
+test_excused_wal_is_reported(void **state)
+{
+	(void) pass_with_device(3, wal, 100000);
+	assert_int_equal(health_standstill(&health), STANDSTILL_NONE);
+	for (int i = 0; i < 5 * LIMIT_S; i++, sample.commits++)
+	{
+		assert_int_equal(pass_with_device(1, wal, 100000), TROUBLE_NONE);
+		assert_int_equal(health_standstill(&health), STANDSTILL_WAL);
+	}
+	(void) pass(1, &wal->steps);
+	assert_int_equal(health_standstill(&health), STANDSTILL_NONE);
+}
+
+static void
+test_other_standstills_are_only_reported(void **state)
+{
+	(void) pass(100, NULL);
+	assert_int_equal(health_standstill(&health), STANDSTILL_NONE);
+	sample.awaits_lwlock = true;
+	(void) pass(100, &wal->steps);
+	assert_int_equal(health_standstill(&health), STANDSTILL_NONE);
+	assert_int_equal(pass(1000, NULL), TROUBLE_NONE);
+	assert_int_equal(health_standstill(&health), STANDSTILL_LWLOCK);
+
+	sample.awaits_standbys = true;
+	sample.commits++;
+	(void) pass(3, NULL);
+	assert_int_equal(health_standstill(&health), STANDSTILL_NONE);
+	assert_int_equal(pass(1000, &wal->steps), TROUBLE_NONE);
+	assert_int_equal(health_standstill(&health), STANDSTILL_STANDBYS);
+}
+
+static void
+test_checkpoint_excuses_a_shutdown_for_a_time(void **state)
+{
+	sample.is_stopping = sample.ends_sessions = true;
+	assert_int_equal(pass(11 * LIMIT_S, NULL), TROUBLE_NONE);
+	assert_comes_in_time(TROUBLE_STOPPING, NULL);
 }
 
 static void
@@ -327,6 +398,11 @@ main(void)
 		cmocka_unit_test_setup(test_idle_server_is_healthy, set_up),
 		cmocka_unit_test_setup(test_write_hangs_only_if_nothing_ends, set_up),
 		cmocka_unit_test_setup(test_write_may_wait_in_a_queue, set_up),
+		cmocka_unit_test_setup(test_overtaken_write_is_in_no_queue, set_up),
+		cmocka_unit_test_setup(test_flushed_wal_excuses_a_write_for_a_time, set_up),
+		cmocka_unit_test_setup(test_excused_wal_is_reported, set_up),
+		cmocka_unit_test_setup(test_other_standstills_are_only_reported, set_up),
+		cmocka_unit_test_setup(test_checkpoint_excuses_a_shutdown_for_a_time, set_up),
 		cmocka_unit_test_setup(test_trickle_hides_no_stuck_write, set_up),
 		cmocka_unit_test_setup(test_each_volume_is_judged_by_itself, set_up),
 		cmocka_unit_test_setup(test_disk_error_has_to_last, set_up),
