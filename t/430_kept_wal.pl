@@ -266,4 +266,35 @@ ok(has_segment($primary, $needed),
 	'WAL is kept for a standby that the next commit needs');
 kill 'CONT', @stopped;
 
+# The primary is lost while a standby lags by more than its successor's limit.
+$database->rejoin($away);
+$primary = $database->wait_until_healthy;
+(my $successor, $slow) = standbys();
+$database->reload_with($successor, 'max_slot_wal_keep_size = 2MB');
+$from{$slow} = $database->log_size($slow);
+$needed      = $database->current_segment;
+@stopped = $database->value($slow, 'SELECT pid FROM pg_stat_wal_receiver');
+PgLeader::Process::suspend(@stopped);
+$database->ask($primary, $_)
+  foreach ('INSERT INTO written VALUES (6)', 'SELECT pg_switch_wal()') x 5;
+remove_unkept_wal_of_primary();
+$database->ask($primary, 'INSERT INTO written VALUES (7)');
+$database->wait_for(
+	sub {
+		$database->value($successor,
+			'SELECT pg_last_wal_replay_lsn() = pg_last_wal_receive_lsn()') eq
+		  't';
+	},
+	'the checkpoint to be replayed');
+$database->ask($successor, 'CHECKPOINT');
+ok(has_segment($successor, $needed),
+	'a restartpoint keeps the WAL that another standby has yet to receive');
+$size = $database->log_size($successor);
+$database->stop('immediate', $primary);
+$database->wait_for_log($successor, qr/checkpoint complete/, $size);
+ok(has_segment($successor, $needed), '... and so does the promotion');
+kill 'CONT', @stopped;
+$database->wait_for_primary;
+check_not_cloned($slow, '... so that writes resume without a clone');
+
 done_testing();

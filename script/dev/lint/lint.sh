@@ -212,7 +212,8 @@ check_core_symbols()
 
 # These rules of failover are pure too, and so compile without the server's headers.
 pure_rules=(src/failover/consumers/whole_records.c src/failover/data/origin_rules.c
-	src/failover/replay/replay_plan.c src/process/schedule.c src/shared/lifecycle_rules.c)
+	src/failover/replay/replay_plan.c src/failover/retention/retention_rules.c
+	src/process/schedule.c src/shared/lifecycle_rules.c)
 
 check_pure_rules()
 {

@@ -17,9 +17,11 @@
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
 #include "access/xlogrecovery.h"
+#include "failover/retention/retention_rules.h"
 #include "failover/retention/wal_retention.h"
 #include "failover/server/walsenders.h"
 #include "failover/slots/slot_table.h"
+#include "failover/wal/position.h"
 #include "failover/wal/progress.h"
 #include "failover/wal/wal_files.h"
 #include "guc_values.h"
@@ -30,6 +32,7 @@
 #include "internals/signal_hook.h"
 #include "miscadmin.h"
 #include "port/clock.h"
+#include "report/diagnosis.h"
 #include "shared/lifecycle_state.h"
 #include "shared/members.h"
 #include "shared/shared_state.h"
@@ -47,11 +50,13 @@
  */
 #define PATIENCE_NS			(10 * CLOCK_NS_PER_S)
 
+/* A member that lacks WAL, and has received none for this long, is no longer taken to be catching up. */
+#define STUCK_NS			(60 * CLOCK_NS_PER_S)
+
 /* PostgreSQL has no use for this signal, and neither blocks it nor resets its handler. */
 #define KEEP_SIGNAL			SIGVTALRM
 
 #define BYTES_PER_MB		((uint64) 1024 * 1024)
-#define NO_SEGMENT			PG_UINT64_MAX
 
 /* A checkpoint or restartpoint of this server. */
 typedef struct Checkpoint
@@ -67,6 +72,8 @@ typedef struct Member
 								 * member; 0 if it needs none */
 	XLogSegNo	oldest;			/* the oldest segment in pg_wal at that time */
 	RaftPosition position;		/* the member's last known position */
+	uint64		advanced_ns;	/* when that last rose, or was not behind this
+								 * server's */
 	XLogRecPtr	redo;			/* redo point of a checkpoint that the member
 								 * has received; or invalid */
 	Checkpoint	next;			/* a later checkpoint, which the member has
@@ -242,26 +249,37 @@ common_position(const Member *member, const Wal *wal)
 static void
 update_member(Member *member, const RaftPeerView *peer, const Wal *wal)
 {
+	XLogRecPtr	former = common_position(member, wal);
+
 	if (raft_is_known(&peer->position) && !peer->is_other_database)
 		member->position = peer->position;
+	if (common_position(member, wal) > former || former >= wal->checkpoint.seen_at)
+		member->advanced_ns = clock_now_ns();
 	if (common_position(member, wal) < member->next.seen_at)
 		return;
 	member->redo = member->next.redo;
 	member->next = wal->checkpoint;
 }
 
-/*
- * Updates what is known about each other member that has data.  Returns whether there is any such member.
- * "is_read" says that *published could be read.
- */
 static bool
-update_members(const Wal *wal, const PublishedState *published, bool is_read)
+is_meant_to_vote(int32 node_id)
 {
-	bool		any = false;
+	return node_id >= 0 && node_id < members_count() &&
+		members_current()->membership.members[node_id].wanted == RAFT_NODE_VOTER;
+}
 
+/*
+ * Updates what is known about each other member that has data, and adds it to *facts.  "is_read" says that
+ * *published could be read.
+ */
+static void
+collect_members(RetentionFacts *facts, const Wal *wal, const PublishedState *published, bool is_read)
+{
 	for (int32 id = 0; id < RAFT_MAX_NODES; id++)
 	{
 		Member	   *member = &members[id];
+		const RaftPeerView *peer = &published->peers[id];
+		RetentionMember *fact = &facts->members[facts->member_count];
 
 		if (!members_other_has_data(published, id))
 		{
@@ -274,124 +292,69 @@ update_members(const Wal *wal, const PublishedState *published, bool is_read)
 			member->oldest = wal->oldest;
 		}
 		if (is_read)
-			update_member(member, &published->peers[id], wal);
-		any = true;
+			update_member(member, peer, wal);
+		if (!is_read || diagnosis_reachable(&published->raft, peer, clock_now_ns()))
+		{
+			fact->is_standby = is_read && peer->data_state == RAFT_DATA_STANDBY;
+			fact->advances = clock_elapsed_ns(member->advanced_ns, clock_now_ns()) < STUCK_NS;
+		}
+		fact->is_voter = members_role(id) == RAFT_NODE_VOTER;
+		fact->is_meant_to_vote = is_meant_to_vote(id);
+		fact->redo = segment_of(member->redo);
+		fact->received = segment_of(common_position(member, wal));
+		fact->streamed = segment_of(walsenders_flushed_by(id));
+		facts->member_count++;
 	}
-	return any;
 }
 
-/*
- * Returns the oldest segment that any member needs, but none that is older than pg_leader.member_wal_keep_size
- * allows.
- */
-static XLogSegNo
-first_for_members(const Wal *wal)
+/* A standby that hears no leader, but still confirms WAL to one, is no candidate, since its WAL goes on growing. */
+static RetentionRole
+find_role(bool is_primary, int32 leader_id)
 {
-	XLogSegNo	first = NO_SEGMENT;
-
-	for (int32 id = 0; id < RAFT_MAX_NODES; id++)
-	{
-		if (members[id].since_ns != 0)
-			first = Min(first, segment_of(members[id].redo));
-	}
-	return Max(first, wal->by_member_limit);
+	if (is_primary)
+		return lifecycle_has(GATE_OPEN) ? RETENTION_PRIMARY : RETENTION_CANDIDATE;
+	if (leader_id == guc_node_id ||
+		(leader_id == RAFT_NO_NODE && failover_state_ack_target(&shared_state->failover).term == 0))
+		return RETENTION_CANDIDATE;
+	return RETENTION_STANDBY;
 }
 
-/*
- * On a primary, returns the oldest segment that is not yet flushed by some voting standby that is
- * streaming, or NO_SEGMENT.  This WAL is kept even beyond pg_leader.member_wal_keep_size.  Otherwise
- * a bulk load could outrun a standby, which would then have to be cloned.
- */
-static XLogSegNo
-first_for_streams(void)
+/* Returns all that the rules of retention depend on. */
+static RetentionFacts *
+collect_facts(const Wal *wal, bool is_primary)
 {
-	XLogSegNo	first = NO_SEGMENT;
-
-	for (int32 id = 0; id < members_count(); id++)
-	{
-		XLogRecPtr	flushed = walsenders_flushed_by(id);
-
-		/*
-		 * Only nodes that are meant to be voters count, since no commit waits
-		 * for a replica or a witness.
-		 */
-		if (!XLogRecPtrIsInvalid(flushed) && members_current()->membership.members[id].wanted == RAFT_NODE_VOTER)
-			first = Min(first, segment_of(flushed));
-	}
-	return first;
-}
-
-/*
- * On a primary, returns how far the slowest of the streaming voters that a commit needs has flushed, or
- * PG_UINT64_MAX.  That is behind the committed position if the standby that has confirmed it is gone.
- */
-static XLogRecPtr
-flushed_by_needed_stream(const Wal *wal)
-{
-	XLogRecPtr	flushed[RAFT_MAX_NODES] = {0};
-	int			count = 0;
-
-	for (int32 id = 0; id < members_count(); id++)
-	{
-		flushed[count] = walsenders_flushed_by(id);
-		if (!XLogRecPtrIsInvalid(flushed[count]) && segment_of(flushed[count]) >= wal->oldest &&
-			members_role(id) == RAFT_NODE_VOTER)
-			count++;
-	}
-	qsort(flushed, count, sizeof(XLogRecPtr), compare_newest_first);
-	count = Min(count, members_confirmations_needed());
-	return count > 0 ? flushed[count - 1] : PG_UINT64_MAX;
-}
-
-/*
- * Returns the oldest segment that the standbys may have to receive from this server before anything can
- * be committed again, or NO_SEGMENT.  It is kept even on a disk that is short of space.  A full disk
- * is cured by more space, but without this WAL no node could commit until a standby has been cloned.
- *
- * A standby that neither hears another leader nor confirms WAL to one may be a former primary that is about
- * to be elected again, so it keeps such WAL too.  Its WAL does not grow meanwhile.
- */
-static XLogSegNo
-first_for_quorum(const Wal *wal, bool is_primary, int32 leader_id)
-{
+	RetentionFacts *facts = palloc0(sizeof(*facts));
+	PublishedState *published = palloc0(sizeof(*published));
+	bool		is_read = shared_state_read(published);
 	RaftPosition committed = {wal->timeline, walsenders_committed()};
 
-	if (is_primary ? !lifecycle_has(GATE_OPEN) :
-		(leader_id == RAFT_NO_NODE || leader_id == guc_node_id) &&
-		failover_state_ack_target(&shared_state->failover).term == 0)
+	facts->role = find_role(is_primary, is_read ? published->raft.leader_id : RAFT_NO_NODE);
+	facts->is_meant_to_vote = is_meant_to_vote(guc_node_id);
+	facts->knows_members = members_count() > 0;
+	facts->keeps_for_members = guc_member_wal_keep_mb > 0;
+	facts->commit_quorum = guc_commit_quorum;
+	facts->confirmations = members_confirmations_needed();
+	facts->oldest = wal->oldest;
+	facts->last = facts->end = wal->last;
+	if (!is_primary)
+	{
+		XLogRecPtr	replayed;
+		TimeLineID	timeline;
+
+		facts->end = segment_of(position_received(&replayed, &timeline));
+	}
+	if (facts->role == RETENTION_CANDIDATE)
 		committed = progress_read_committed();
-	if (XLogRecPtrIsInvalid(committed.lsn) || !tliInHistory((TimeLineID) committed.timeline, wal->history))
-		return NO_SEGMENT;
-
-	/* If a part of that WAL is gone already, the rest helps nobody. */
-	if (segment_of(committed.lsn) < wal->oldest)
-		return NO_SEGMENT;
-	if (is_primary)
-		committed.lsn = Min(committed.lsn, flushed_by_needed_stream(wal));
-
-	/*
-	 * A standby that has stopped within a record asks for it again from its
-	 * beginning, which may be in the previous segment.
-	 */
-	return segment_of(committed.lsn - Min(committed.lsn, (uint64) wal_segment_size));
-}
-
-/*
- * Returns how many megabytes of WAL checkpoints have to keep by other means than the slot, so that the segment
- * "for_quorum" stays, or 0.  That is needed if there is no slot, or if PostgreSQL would soon cut the slot short
- * at max_slot_wal_keep_size.  The size allows for the WAL to double before the next look.
- */
-static int
-size_for_quorum(const Wal *wal, XLogSegNo for_quorum, bool has_slot)
-{
-	uint64		megabytes;
-
-	if (for_quorum == NO_SEGMENT || for_quorum + 1 >= wal->last || (has_slot && max_slot_wal_keep_size_mb < 0))
-		return 0;
-	megabytes = 2 * (wal->last - for_quorum) * (wal_segment_size / BYTES_PER_MB);
-	if (has_slot && megabytes <= (uint64) max_slot_wal_keep_size_mb)
-		return 0;
-	return (int) Min(megabytes, PG_INT32_MAX);
+	if (tliInHistory((TimeLineID) committed.timeline, wal->history))
+		facts->committed = segment_of(committed.lsn);
+	facts->unarchived = XLogArchivingActive() ? unarchived : 0;
+	facts->slot_limit = max_slot_wal_keep_size_mb < 0 ? NO_SEGMENT :
+		segment_of(max_slot_wal_keep_size_mb * BYTES_PER_MB);
+	facts->by_space = wal->by_space;
+	facts->by_slot_limit = wal->by_slot_limit;
+	facts->by_member_limit = wal->by_member_limit;
+	collect_members(facts, wal, published, is_read);
+	return facts;
 }
 
 /* ----------
@@ -592,56 +555,24 @@ static void
 keep_wal(bool is_primary)
 {
 	Wal			wal = read_wal(is_primary);
-	PublishedState *published = palloc(sizeof(*published));
-	bool		is_read = shared_state_read(published);
-	bool		has_members = update_members(&wal, published, is_read);
-	bool		is_for_members = has_members && guc_member_wal_keep_mb > 0;
-	bool		has_slot = false;
-	XLogSegNo	for_quorum = NO_SEGMENT;
-	XLogSegNo	first = XLogArchivingActive() && unarchived != 0 ? unarchived : NO_SEGMENT;
+	const RetentionFacts *facts = collect_facts(&wal, is_primary);
+	Retention	kept = retention_rules_decide(facts);
+	uint64		segments = kept.size_without_slot;
 	const char *note = "";
 
-	if (has_members)
-		for_quorum = first_for_quorum(&wal, is_primary, is_read ? published->raft.leader_id : RAFT_NO_NODE);
-	if (is_for_members)
-	{
-		XLogSegNo	for_members = first_for_members(&wal);
-		XLogSegNo	for_streams = is_primary ? first_for_streams() : NO_SEGMENT;
-
-		first = Min(first, Min(for_members, for_streams));
-	}
-
-	/*
-	 * A node that has not learned the cluster's members yet keeps as much WAL
-	 * as pg_leader.member_wal_keep_size allows, since any of its WAL may be
-	 * needed.
-	 */
-	if (members_count() == 0 && guc_member_wal_keep_mb > 0)
-		first = Min(first, wal.by_member_limit);
 	first_allowed = Max(wal.by_space, wal.by_slot_limit);
-
-	/*
-	 * Without a quorum for commits, the primary goes on by itself, and its
-	 * disk comes first.
-	 */
-	if (!guc_commit_quorum)
-		for_quorum = NO_SEGMENT;
-	first = Min(first, for_quorum);
-	if (first == NO_SEGMENT)
+	if (kept.slot == NO_SEGMENT)
 		(void) set_slot(InvalidXLogRecPtr);
+	else if (!set_slot(kept.slot * wal_segment_size))
+		note = "It keeps no WAL for other nodes beyond wal_keep_size, because it has no replication slot: "
+			"the server log says why.";
 	else
 	{
-		XLogSegNo	limit = Max(Min(wal.by_space, for_quorum), wal.by_slot_limit);
-
-		first = Max(Min(first, wal.last), Max(limit, wal.oldest));
-		has_slot = set_slot(first * wal_segment_size);
-		if (!has_slot)
-			note = "It keeps no WAL for other nodes beyond wal_keep_size, because it has no replication slot: "
-				"the server log says why.";
-		else if (is_for_members && is_primary)
-			note = report_members(&wal, Min(first, for_quorum));
+		segments = kept.size_with_slot;
+		if (facts->keeps_for_members && is_primary)
+			note = report_members(&wal, Min(kept.slot, kept.for_commits));
 	}
-	raise_wal_keep_size(size_for_quorum(&wal, for_quorum, has_slot));
+	raise_wal_keep_size((int) Min(segments * (wal_segment_size / BYTES_PER_MB), PG_INT32_MAX));
 	failover_note_set(NOTE_KEPT_WAL, note);
 }
 
@@ -649,6 +580,8 @@ long
 wal_retention_watch(void)
 {
 	static uint64 due_ns = 0;
+	static bool was_between = false;
+	bool		is_between;
 	uint64		now_ns = clock_now_ns();
 	bool		is_primary = !RecoveryInProgress();
 	bool		is_stranded = pg_atomic_read_u32(&shared_state->failover.stranding) != STRANDED_NOT;
@@ -661,15 +594,17 @@ wal_retention_watch(void)
 		return HURRY_INTERVAL_MS;
 
 	/*
-	 * Do nothing while the server is being promoted or is otherwise between
-	 * two roles, so that the choice of WAL to keep never delays a promotion.
-	 * The replication slot that keeps it stays where it is.
+	 * Look at once when a promotion begins, which is before this worker asks
+	 * PostgreSQL for it, and so before its first checkpoint.  Then do nothing
+	 * while the server is between two roles, so as not to delay it.
 	 */
-	if (is_primary ? !lifecycle_has(GATE_OPEN) && !is_stranded :
-		lifecycle_has(GATE_POSITION) && !lifecycle_has(GATE_RECEIVE))
+	is_between = is_primary ? !lifecycle_has(GATE_OPEN) && !is_stranded :
+		lifecycle_has(GATE_POSITION) && !lifecycle_has(GATE_RECEIVE);
+	if (is_between && was_between)
 		return LOOK_INTERVAL_MS;
-	if (now_ns >= due_ns)
+	if (now_ns >= due_ns || is_between != was_between)
 	{
+		was_between = is_between;
 		keep_wal(is_primary);
 		due_ns = clock_next_multiple_ns(now_ns, LOOK_INTERVAL_MS * CLOCK_NS_PER_MS);
 	}

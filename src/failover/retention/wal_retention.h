@@ -3,15 +3,7 @@
  * wal_retention.h
  *		Decides which WAL this server keeps, for the members and for the archive.
  *
- * Any node can be the next primary, so every node keeps WAL for all others:
- *
- *	- from the REDO point of the last checkpoint that a member has received, because
- *	  pg_rewind goes back that far; up to pg_leader.member_wal_keep_size;
- *	- on a primary, beyond that limit, what a streaming member has yet to receive;
- *	- on a standby, what the primary has not archived.
- *
- * Free disk space and max_slot_wal_keep_size limit all of these.  No limit applies to the WAL
- * that no majority has yet, since nothing can be committed until the standbys have received it.
+ * retention_rules.h has the rules.  This module collects their facts, and carries out the result.
  *
  * Failover worker only, except for wal_retention_install().
  *
