@@ -94,4 +94,38 @@ foreach my $protocol (qw(udp tcp))
 	pass('... and follows when they are back');
 }
 
+#
+# Only large packets are lost, and the first elections of the standbys fail.
+#
+{
+	my $former = $database->wait_until_healthy;
+	my ($one, $other) = grep { $_ != $former } $database->ids;
+	my $from = $database->log_size($former);
+
+	$database->reload($former, stall_timeout => '2s');
+	$hosts->cut($one, $other, 'udp');
+	$hosts->drop($former, 'tcp meta length gt 1400');
+	$database->ask($former,
+		q{SELECT pg_logical_emit_message(false, '', repeat('x', 20000)), pg_switch_wal()}
+	);
+	$database->wait_for_log($former, qr/restarts the server in place/, $from);
+	$database->note_ok(
+		$former,
+		qr/should take over because this node's replication has stalled/,
+		'a node that has resigned for a stall does not campaign');
+
+	# It forgets the stall when it is stopped.
+	$database->stop('fast', $former);
+	$from = $database->log_size($former);
+	$database->start($former);
+	$database->log_ok(
+		$former,
+		qr/selected new timeline.*resigns because its standbys receive no WAL/s,
+		'if it is elected again, it detects the stall again',
+		$from);
+	$hosts->mend;
+	ok( insert($database->wait_for_primary(not => $former)),
+		'another server takes over as soon as it can');
+}
+
 done_testing();

@@ -348,7 +348,8 @@ static const EventField promotion_fields[] = {
 	NAMED("data_bound", LogInit, durable.data_mark.bound, FIELD_POSITION, NULL),
 	NAMED("waits_for_standbys", LogInit, config.waits_for_standbys, FIELD_BOOL, NULL),
 	NAMED("limits_promotions", LogInit, config.limits_promotions, FIELD_BOOL, NULL),
-	NAMED("cold_start_wait", LogInit, config.cold_start_wait_ns, FIELD_UINT64, NULL)
+	NAMED("cold_start_wait", LogInit, config.cold_start_wait_ns, FIELD_UINT64, NULL),
+	NAMED("yields_until", LogInit, config.yields_until_ns, FIELD_UINT64, NULL)
 };
 
 static const EventField mark_fields[] = {

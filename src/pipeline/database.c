@@ -137,7 +137,6 @@ database_end_stall(Drive *drive, DatabaseCarryOut carry_out)
 	FailoverState *failover = &shared_state->failover;
 	RaftPosition needed = database_needed_position(&drive->view);
 	uint64		timeout_ns = database_stall_timeout_ns(&drive->view);
-	RaftInput	input = {RAFT_INPUT_STEP_DOWN};
 
 	if (drive->view.data.state != RAFT_DATA_PRIMARY)
 		return;
@@ -149,9 +148,16 @@ database_end_stall(Drive *drive, DatabaseCarryOut carry_out)
 		pg_atomic_write_u64(&failover->without_quorum, data.position.lsn);
 		return;
 	}
-	if (guc_stall_timeout_ms == 0 || !raft_is_stalled(drive->node, timeout_ns, &needed))
-		return;
-	input.of.reason = RAFT_REASON_STALLED;
+	if (guc_stall_timeout_ms != 0 && raft_is_stalled(drive->node, timeout_ns, &needed))
+		database_resign_for_stall(drive, carry_out);
+}
+
+void
+database_resign_for_stall(Drive *drive, DatabaseCarryOut carry_out)
+{
+	RaftInput	input = {.type = RAFT_INPUT_STEP_DOWN,.of.reason = RAFT_REASON_STALLED};
+
+	LIFECYCLE_SET(stalled_ns, clock_now_ns());
 	if (drive_feed(drive, &input) == RAFT_OK)
 		ereport(LOG,
 				(errmsg("node %d resigns because its standbys receive no WAL", guc_node_id),

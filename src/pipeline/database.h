@@ -76,6 +76,9 @@ extern RaftPosition database_needed_position(const RaftView *view);
  */
 extern void database_end_stall(Drive *drive, DatabaseCarryOut carry_out);
 
+/* Resigns because the standbys receive no WAL, and records that for the next start. */
+extern void database_resign_for_stall(Drive *drive, DatabaseCarryOut carry_out);
+
 /*
  * Has the data directory of this member been replaced by a copy, so that it
  * has to be marked?  Such data may lack WAL that the node has confirmed with

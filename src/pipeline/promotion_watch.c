@@ -55,12 +55,14 @@ typedef struct Promotion
 	uint64		term;
 	uint64		looked_ns;
 	uint64		progress_ns;	/* latest Lifecycle.progress_ns seen */
+	uint64		advanced_ns;	/* when has_progressed() was last true */
 	uint64		refusing_ns;	/* since when the standbys cannot log in here,
 								 * or 0 */
 	XLogRecPtr	goal;			/* WAL position that standbys must reach; 0:
 								 * not promoted yet */
 	XLogRecPtr	sent[RAFT_MAX_NODES];
 	XLogRecPtr	reported[RAFT_MAX_NODES];
+	uint64		replayed_ns[RAFT_MAX_NODES];
 } Promotion;
 
 static Promotion promotion;
@@ -104,7 +106,7 @@ advances(uint64 *furthest, uint64 position)
  * WAL just after its promotion, since the last call?  The WAL sent to it counts as well as the
  * position that it reports, since a standby whose data is marked as possibly incomplete reports a
  * fixed position.  WAL beyond the goal does not count, as checkpoints or vacuum can add to it
- * forever.
+ * forever.  Replay counts too, as a standby has to finish that before it asks for the new timeline.
  */
 static bool
 standbys_advance(const Drive *drive)
@@ -125,6 +127,8 @@ standbys_advance(const Drive *drive)
 		if (advances(&promotion.sent[id], Min(walsenders_sent_to(id), promotion.goal)))
 			any = true;
 		if (advances(&promotion.reported[id], Min(peer.position.lsn, promotion.goal)))
+			any = true;
+		if (peer.position.lsn < promotion.goal && advances(&promotion.replayed_ns[id], peer.replayed_ns))
 			any = true;
 	}
 	return any;
@@ -201,12 +205,40 @@ must_give_way(const Drive *drive, uint64 now_ns)
 		raft_is_worth_another_promotion(drive->node);
 }
 
+/*
+ * Should this promoted leader resign, because the WAL that it sends does not arrive?  A standby that has
+ * not asked for more WAL may be busy with its change of timeline, so it counts only if it can log in
+ * elsewhere but not here.
+ */
+static bool
+sends_in_vain(const Drive *drive, uint64 now_ns)
+{
+	const uint8 refused = CONDITION_NO_STREAM | CONDITION_LOGS_IN;
+	uint64		timeout_ns = database_stall_timeout_ns(&drive->view);
+	QuorumSet	excused = {{0}};
+	bool		has_sent = false;
+
+	if (guc_stall_timeout_ms == 0 || !guc_commit_quorum || now_ns - promotion.advanced_ns < timeout_ns)
+		return false;
+	for (int32 id = 0; id < members_count(); id++)
+	{
+		RaftPeerView peer;
+
+		if (raft_peer_view(drive->node, id, &peer) && peer.position.lsn < promotion.sent[id])
+			has_sent = true;
+		else if ((peer_status_read(&shared_state->failover.status_table, id).conditions & refused) != refused)
+			quorum_set_add(&excused, id);
+	}
+	return has_sent && raft_is_promotion_stalled(drive->node, timeout_ns, &excused);
+}
+
 /* Resigns because the standbys cannot log in. */
 static void
 give_way(Drive *drive, DatabaseCarryOut carry_out)
 {
 	RaftInput	input = {.type = RAFT_INPUT_STEP_DOWN,.of.reason = RAFT_REASON_UNHEALTHY};
 
+	LIFECYCLE_SET(stalled_ns, clock_now_ns());
 	if (drive_feed(drive, &input) == RAFT_OK)
 		ereport(LOG,
 				(errmsg("node %d resigns because its standbys cannot log in", guc_node_id),
@@ -341,7 +373,10 @@ promotion_watch(Drive *drive, DatabaseCarryOut carry_out)
 		give_way(drive, carry_out);
 	else if (has_progressed(drive))
 	{
+		promotion.advanced_ns = now_ns;
 		(void) drive_feed(drive, &input);
 		carry_out();
 	}
+	else if (sends_in_vain(drive, now_ns))
+		database_resign_for_stall(drive, carry_out);
 }

@@ -7,8 +7,9 @@
  * But replay, or a standby's rejoin, takes as long as the database is large,
  * and another leader would only start it again.
  *
- * A promoted leader at which the standbys cannot log in certainly makes no
- * progress, and resigns after pg_leader.stall_timeout.
+ * A promoted leader at which the standbys cannot log in, or whose WAL does not
+ * reach them, certainly makes no progress, and resigns after
+ * pg_leader.stall_timeout.
  *
  *-------------------------------------------------------------------------
  */

@@ -23,6 +23,7 @@
 #include "auth/auth.h"
 #include "common/pg_prng.h"
 #include "failover/lifecycle/primary_changes.h"
+#include "failover/lifecycle/startup.h"
 #include "failover/peer/member_name.h"
 #include "failover/replay/replay_lag.h"
 #include "failover/restart/contact.h"
@@ -707,6 +708,13 @@ start_node(uint64 session)
 		config.database = GetSystemIdentifier();
 		config.waits_for_standbys = config.limits_promotions = true;
 		config.cold_start_wait_ns = COLD_START_WAIT_NS;
+
+		/*
+		 * After a stall, the others get as long for an election as a leader
+		 * gets for its promotion.
+		 */
+		if (startup_stalled_ns() != 0)
+			config.yields_until_ns = Min(startup_stalled_ns(), clock_now_ns()) + config.promotion_timeout_ns;
 	}
 
 	now_ns = clock_now_ns();

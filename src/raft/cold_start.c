@@ -60,7 +60,7 @@ cold_start_awaited(const RaftNode *node)
 /*
  * Returns true, and postpones the election timer, if this node should wait for
  * a peer that may have newer data.  The first such call starts the limited
- * wait.
+ * wait.  The wait after a resignation for a stall is made here too.
  */
 bool
 cold_start_defers(RaftNode *node)
@@ -73,7 +73,8 @@ cold_start_defers(RaftNode *node)
 	{
 		if (begins)
 			node->cold_until_ns = 0;
-		return false;
+		if (stall_yields_to(node) == RAFT_NO_NODE)
+			return false;
 	}
 
 	/*

@@ -220,6 +220,7 @@ primary_observe_leader(RaftNode *node, const RaftMessage *heartbeat)
 	node->term_leader = heartbeat->from;
 	if (heartbeat->data_state == RAFT_DATA_PRIMARY)
 		node->was_in_transfer = false;
+	node->has_heard_successor = true;
 	watch_promotion(node, heartbeat);
 	cold_start_end(node);
 	if (!mark->is_set || node->is_data_leaving ||

@@ -436,6 +436,14 @@ typedef struct RaftConfig
 
 	uint64_t	cold_start_wait_ns; /* how long a node that has just started
 									 * waits for one with newer data */
+
+	/*
+	 * If the node resigned for a stall before this start, the time until
+	 * which it does not campaign while the others could elect a leader
+	 * without it; otherwise 0.
+	 */
+	uint64_t	yields_until_ns;
+
 	bool		is_witness;		/* the node has no data, and the core never
 								 * asks for its position */
 
@@ -730,8 +738,9 @@ typedef struct RaftView
 	int32_t		hand_over_to;
 
 	/*
-	 * After a cold start, the node that may have newer data and for which
-	 * this one delays its campaign; otherwise RAFT_NO_NODE.
+	 * The node for which this one delays its campaign, or RAFT_NO_NODE.
+	 * After a cold start, it is one that may have newer data.  After a
+	 * resignation for a stall, it is a standby without newer data.
 	 */
 	int32_t		defers_to;
 
@@ -789,6 +798,8 @@ typedef struct RaftPeerView
 	uint32_t	replay_backlog; /* from the peer's last ACK */
 	uint64_t	still_since_ns; /* primaries: when the peer last received WAL,
 								 * or had all of it */
+	uint64_t	replayed_ns;	/* primaries: when the peer last replayed WAL
+								 * while it received none; 0: never */
 	bool		differs;		/* the peer was heard, and its
 								 * RaftConfig.failover differs */
 	bool		is_other_database;	/* the peer was heard, and its
@@ -1123,11 +1134,19 @@ extern bool raft_peer_view(const RaftNode *node, int32_t peer_id,
 /*
  * Is this a primary that can commit nothing, while the other nodes could?
  * That is so if a majority of all nodes answers its heartbeats but has
- * received none of its WAL for timeout_ns.  Only standbys that have reached
- * "needed" count.  The caller then feeds STEP_DOWN with RAFT_REASON_STALLED.
+ * neither received nor replayed any WAL for timeout_ns.  Only standbys that
+ * have reached "needed" count.  The caller then feeds STEP_DOWN with
+ * RAFT_REASON_STALLED, and sets RaftConfig.yields_until_ns for the next start.
  */
 extern bool raft_is_stalled(const RaftNode *node, uint64_t timeout_ns,
 							const RaftPosition *needed);
+
+/*
+ * Likewise for a promoted leader that accepts no writes yet, if another one
+ * might fare better.  "excused" has the standbys that do not count, because
+ * their change of timeline may be what takes the time.
+ */
+extern bool raft_is_promotion_stalled(const RaftNode *node, uint64_t timeout_ns, const QuorumSet *excused);
 
 /*
  * Could the other nodes elect a leader without this leader's vote?  Only a

@@ -148,6 +148,8 @@ typedef struct RaftPeer
 	 */
 	RaftPosition still_at;
 	uint64_t	still_since_ns;
+	uint32_t	least_backlog;	/* the least replay_backlog during that wait */
+	uint64_t	replayed_ns;	/* when that last fell */
 	uint64_t	followed_ns;	/* when the peer was last seen to follow this
 								 * primary */
 	uint64_t	followed_session;	/* the peer's session at that time */
@@ -334,6 +336,8 @@ struct RaftNode
 	bool		is_data_leaving;	/* MARK_DATA was fed since raft_init() */
 	int32_t		term_leader;	/* leader heard in this term, even if silent
 								 * by now; or RAFT_NO_NODE */
+	bool		has_heard_successor;	/* another node has led since the
+										 * start */
 	bool		is_cold;		/* see cold_start.c */
 	uint64_t	cold_until_ns;	/* end of the wait after a cold start; 0: none
 								 * has begun */
@@ -571,6 +575,9 @@ extern void cold_start_end(RaftNode *node);
 
 /* Records which standbys have received WAL or need none.  A leader calls this before each round. */
 extern void stall_watch(RaftNode *node);
+
+/* Returns the peer to which this node leaves the election, as it has resigned for a stall, or RAFT_NO_NODE. */
+extern int32_t stall_yields_to(const RaftNode *node);
 
 /* succession.c */
 

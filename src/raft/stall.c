@@ -11,7 +11,11 @@
  * Resigning costs a restart, and helps only if the others can do without the
  * primary.  So it takes a majority of all nodes, made of witnesses and of
  * standbys that could follow but receive nothing.  Slow standbys do not count,
- * nor do those that are rejoining.
+ * nor do those that are rejoining or busy with replay.
+ *
+ * The node that has resigned has the most WAL, so it would win any election
+ * that it enters.  It therefore yields to the others for a while after its
+ * restart.  If it is promoted again all the same, the stall is detected again.
  *
  *-------------------------------------------------------------------------
  */
@@ -27,13 +31,27 @@
 #define SEGMENT_WRITES		2
 
 /*
+ * A replay backlog of 4 GB or more cannot be seen to shrink, as messages cap
+ * it.  It is assumed to do so for this long.
+ */
+#define UNSEEN_REPLAY_NS	(600000 * RAFT_NS_PER_MS)
+
+/* Does this leader write the timeline of its term, whether or not it accepts writes yet? */
+static bool
+is_promoted(const RaftNode *node)
+{
+	return node->data.state == RAFT_DATA_PRIMARY ||
+		(node->data.state == RAFT_DATA_PROMOTING && node->data.position.timeline == node->wanted.term);
+}
+
+/*
  * Is the peer a standby that acknowledges this primary's heartbeats?  A whole
  * election timeout is allowed, so that a few lost datagrams change nothing.
  */
 static bool
 follows(const RaftNode *node, const RaftPeer *peer)
 {
-	return node->data.state == RAFT_DATA_PRIMARY && peer->acknowledged_ns != 0 &&
+	return is_promoted(node) && peer->acknowledged_ns != 0 &&
 		node->now_ns - peer->acknowledged_ns < node->config.timings.election_timeout_min_ns &&
 		peer->data_state == RAFT_DATA_STANDBY;
 }
@@ -73,6 +91,25 @@ observe_return(const RaftNode *node, RaftPeer *peer)
 	peer->back_ns = node->now_ns;
 }
 
+/*
+ * Records whether a standby that receives nothing has replayed more.  PostgreSQL connects again only
+ * when replay has caught up, and until then the standby could neither be promoted nor confirm
+ * anything to another primary.  Only a backlog below all earlier ones counts, so this has an end.
+ *
+ * Only acknowledgements have the backlog, so it can still rise shortly after the position has.
+ */
+static void
+watch_replay(const RaftNode *node, RaftPeer *peer)
+{
+	uint64_t	still_ns = node->now_ns - peer->still_since_ns;
+	bool		shrinks = peer->replay_backlog < peer->least_backlog;
+
+	if (still_ns > 0 && (shrinks || (peer->replay_backlog == UINT32_MAX && still_ns < UNSEEN_REPLAY_NS)))
+		peer->replayed_ns = node->now_ns;
+	if (shrinks || still_ns < node->config.timings.election_timeout_min_ns)
+		peer->least_backlog = peer->replay_backlog;
+}
+
 void
 stall_watch(RaftNode *node)
 {
@@ -91,14 +128,16 @@ stall_watch(RaftNode *node)
 			observe_return(node, peer);
 		if (!stands_still(node, i))
 			peer->still_since_ns = node->now_ns;
+		watch_replay(node, peer);
 		peer->still_at = peer->position;
 		peer->followed_ns = node->now_ns;
 		peer->followed_session = peer->session;
 	}
 }
 
-bool
-raft_is_stalled(const RaftNode *node, uint64_t timeout_ns, const RaftPosition *needed)
+/* Do witnesses and stalled standbys make a majority?  The standbys in "excused" do not count. */
+static bool
+has_stalled_majority(const RaftNode *node, uint64_t timeout_ns, const RaftPosition *needed, const QuorumSet *excused)
 {
 	QuorumSet	against = {{0}};
 	bool		is_stalled = false;
@@ -113,10 +152,11 @@ raft_is_stalled(const RaftNode *node, uint64_t timeout_ns, const RaftPosition *n
 
 		if (exchange_role(node, i) == RAFT_NODE_WITNESS && succession_is_fresh(node, peer))
 			quorum_set_add(&against, i);
-		if (exchange_role(node, i) != RAFT_NODE_VOTER)
+		if (exchange_role(node, i) != RAFT_NODE_VOTER || quorum_set_has(excused, i))
 			continue;
 		if (follows(node, peer) && !peer->is_away && stands_still(node, i) &&
 			node->now_ns - peer->still_since_ns >= timeout_ns &&
+			node->now_ns - peer->replayed_ns >= timeout_ns &&
 			node->now_ns - peer->back_ns >= timeout_ns / RECONNECT_DIVISOR &&
 			raft_compare_positions(&peer->position, needed) >= 0)
 		{
@@ -126,4 +166,69 @@ raft_is_stalled(const RaftNode *node, uint64_t timeout_ns, const RaftPosition *n
 	}
 	return is_stalled && exchange_is_majority(node, &against) &&
 		succession_first(node) != RAFT_NO_NODE;
+}
+
+bool
+raft_is_stalled(const RaftNode *node, uint64_t timeout_ns, const RaftPosition *needed)
+{
+	static const QuorumSet nobody = {{0}};
+
+	return node->data.state == RAFT_DATA_PRIMARY && has_stalled_majority(node, timeout_ns, needed, &nobody);
+}
+
+bool
+raft_is_promotion_stalled(const RaftNode *node, uint64_t timeout_ns, const QuorumSet *excused)
+{
+	static const RaftPosition nothing = {0, 0};
+
+	return node->data.state == RAFT_DATA_PROMOTING && has_stalled_majority(node, timeout_ns, &nothing, excused) &&
+		raft_is_worth_another_promotion(node);
+}
+
+/* Could the peer take part in an election, as far as this follower knows? */
+static bool
+is_present(const RaftNode *node, const RaftPeer *peer)
+{
+	return probe_is_in_touch(node, peer) && peer->standing == RAFT_MEMBER &&
+		exchange_has_own_stamp(node, &peer->stamp);
+}
+
+/* Would the peers elect a candidate that has this position, without this node's vote? */
+static bool
+could_win(const RaftNode *node, const RaftPosition *position)
+{
+	QuorumSet	voters = {{0}};
+
+	for (int32_t i = 0; i < node->config.node_count; i++)
+	{
+		const RaftPeer *peer = &node->peers[i];
+
+		if (is_present(node, peer) &&
+			(exchange_role(node, i) == RAFT_NODE_WITNESS ||
+			 (raft_is_known(&peer->position) && raft_compare_positions(&peer->position, position) <= 0)))
+			quorum_set_add(&voters, i);
+	}
+	return exchange_is_majority(node, &voters);
+}
+
+/*
+ * A node does not yield to one with more WAL.  That may have resigned for a stall since, and the two
+ * would wait for each other.
+ */
+int32_t
+stall_yields_to(const RaftNode *node)
+{
+	if (node->role != RAFT_FOLLOWER || node->has_heard_successor ||
+		node->now_ns >= node->config.yields_until_ns || node->wanted.membership.is_paused)
+		return RAFT_NO_NODE;
+	for (int32_t i = 0; i < node->config.node_count; i++)
+	{
+		const RaftPeer *peer = &node->peers[i];
+
+		if (is_present(node, peer) && peer->priority > 0 && peer->data_state == RAFT_DATA_STANDBY &&
+			exchange_role(node, i) == RAFT_NODE_VOTER && peer->database == node->config.database &&
+			raft_compare_positions(&peer->position, &node->data.position) <= 0 && could_win(node, &peer->position))
+			return i;
+	}
+	return RAFT_NO_NODE;
 }

@@ -81,6 +81,8 @@ raft_view(const RaftNode *node, RaftView *view)
 	view->defers_to = cold_start_awaited(node);
 	if (view->defers_to != RAFT_NO_NODE)
 		view->defers_until_ns = node->cold_until_ns;
+	else if ((view->defers_to = stall_yields_to(node)) != RAFT_NO_NODE)
+		view->defers_until_ns = node->config.yields_until_ns;
 }
 
 bool
@@ -113,6 +115,7 @@ raft_peer_view(const RaftNode *node, int32_t peer_id, RaftPeerView *view)
 		view->acknowledged_ns = peer->acknowledged_ns;
 		view->expiry_ns = node->expiry_ns[peer_id];
 		view->still_since_ns = peer->still_since_ns;
+		view->replayed_ns = peer->replayed_ns;
 	}
 	view->refusal = peer->refusal;
 	view->granted = quorum_set_has(&node->granted_by, peer_id);

@@ -11,6 +11,7 @@
  */
 #include "postgres.h"
 
+#include "common/size_text.h"
 #include "port/clock.h"
 #include "report/availability.h"
 #include "report/diagnosis.h"
@@ -119,14 +120,18 @@ stream_problem(const AvailabilityFacts *facts, int id)
 {
 	const RaftPeerView *peer = &facts->peers[id];
 	uint64		still_since_ns = Max(peer->still_since_ns, facts->life.since_ns);
+	const char *replay = "";
 
+	if (peer->replay_backlog > 0 && peer->replayed_ns != 0 && !is_long_ago(facts, peer->replayed_ns))
+		replay = psprintf(", and is busy replaying %s%s of WAL",
+						  peer->replay_backlog == PG_UINT32_MAX ? "at least " : "", size_text(peer->replay_backlog));
 	if (facts->followers[id] == FOLLOWER_ABSENT)
-		return "does not stream from this node";
+		return psprintf("does not stream from this node%s", replay);
 	if (facts->admits_slow_streams)
 		return NULL;
 	if (facts->view->data.state == RAFT_DATA_PRIMARY &&
 		peer->position.lsn < facts->view->data.position.lsn && is_long_ago(facts, still_since_ns))
-		return psprintf("has reported no new WAL for %s", diagnosis_duration(still_since_ns, facts->now_ns));
+		return psprintf("has reported no new WAL for %s%s", diagnosis_duration(still_since_ns, facts->now_ns), replay);
 	if (facts->followers[id] == FOLLOWER_CATCHING_UP)
 		return "is catching up";
 	return NULL;

@@ -376,8 +376,9 @@ diagnosis_self(Findings *findings, const RaftView *view, const RaftPeerView *pee
 		findings_add(findings, FINDING_AWAITING_LEADER, node_id,
 					 psprintf("this node is waiting for node %d, which %s, and will campaign in %s at the latest",
 							  view->defers_to,
-							  peers[view->defers_to].data_state == RAFT_DATA_STANDBY ?
-							  "has newer data" : "is still recovering",
+							  peers[view->defers_to].data_state != RAFT_DATA_STANDBY ? "is still recovering" :
+							  raft_compare_positions(&peers[view->defers_to].position, &view->data.position) > 0 ?
+							  "has newer data" : "should take over because this node's replication has stalled",
 							  diagnosis_duration(now_ns, view->defers_until_ns)));
 	if (view->leader_id == RAFT_NO_NODE && view->timings.priority == 0)
 		findings_add(findings, FINDING_CANNOT_LEAD, node_id,

@@ -195,6 +195,8 @@ typedef struct Lifecycle
 								 * 0: never */
 	uint64		cancel_asked_ns;	/* when a leader last asked to cancel
 									 * queries; 0: never */
+	uint64		stalled_ns;		/* when this node resigned because its WAL
+								 * reached no standbys; 0: it has not */
 
 	/*
 	 * On a primary that is shutting down, 1 plus the ID of a node that has

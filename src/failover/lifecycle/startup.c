@@ -57,6 +57,9 @@
 
 #define RETRY_INTERVAL_S	5
 
+/* This environment variable carries Lifecycle.stalled_ns across a restart in place. */
+#define STALLED_VARIABLE	"PG_LEADER_STALLED"
+
 static MemberReader member_reader;
 
 /* True if this postmaster has created shared memory before. */
@@ -76,6 +79,22 @@ stay_standby(int code, Datum argument)
 	 */
 	if (MyProcPid == PostmasterPid && code == 0 && shared_state->lifecycle.has_successor)
 		standby_signal_set();
+}
+
+/* Saves the time of a resignation for a stall when the postmaster gives up its shared memory.  It takes no lock. */
+static void
+remember_stall(int code, Datum argument)
+{
+	if (MyProcPid == PostmasterPid && shared_state->lifecycle.stalled_ns != 0)
+		(void) setenv(STALLED_VARIABLE, psprintf(UINT64_FORMAT, shared_state->lifecycle.stalled_ns), 1);
+}
+
+uint64
+startup_stalled_ns(void)
+{
+	const char *text = getenv(STALLED_VARIABLE);
+
+	return text != NULL ? strtou64(text, NULL, 10) : 0;
 }
 
 static void
@@ -260,6 +279,7 @@ prepare_start(void)
 	 * the other nodes wait, is sent first.
 	 */
 	on_shmem_exit(stay_standby, (Datum) 0);
+	on_shmem_exit(remember_stall, (Datum) 0);
 	config_start_watch_crashes();
 	shutdown_notice_prepare();
 	standby_limits_prepare();

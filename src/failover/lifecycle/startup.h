@@ -31,4 +31,7 @@ extern void startup_begin(void);
  */
 extern void startup_install(MemberReader read_members);
 
+/* Returns when this node last resigned for a stall, if it has only been restarted in place since, or else 0. */
+extern uint64 startup_stalled_ns(void);
+
 #endif							/* PG_LEADER_STARTUP_H */

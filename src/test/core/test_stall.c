@@ -251,6 +251,202 @@ test_promotion_does_not_count(void **state)
 	core_free(&core);
 }
 
+/* Both standbys receive nothing for so long, and report that backlog. */
+static void
+hear_backlog(Core *core, uint64_t length_ns, uint32_t backlog)
+{
+	for (uint64_t until_ns = core->now_ns + length_ns; core->now_ns < until_ns;)
+	{
+		uint64_t	round;
+
+		core_run_until(core, core->now_ns + HEARTBEAT_NS);
+		round = core_sent(core, RAFT_MESSAGE_HEARTBEAT, 1)->round;
+		for (int32_t from = 1; from <= 2; from++)
+		{
+			RaftMessage message = core_ack_message(core, from, round, PROMISE_NS);
+
+			message.position = behind.position;
+			message.replay_backlog = backlog;
+			core_receive(core, &message);
+		}
+	}
+}
+
+/* Replay either ends, or gets stuck. */
+static void
+test_time_of_replay_does_not_count(void **state)
+{
+	for (uint32_t rest = 0; rest <= 1; rest++)
+	{
+		Core		core;
+
+		start_primary(&core, 3);
+		hear_backlog(&core, 2 * HEARTBEAT_NS, 0);
+		for (uint32_t left = 5; left-- > 0;)
+		{
+			hear_backlog(&core, LIMIT_NS - SECONDS(1), left + rest);
+			assert_false(is_stalled(&core));
+		}
+		hear_backlog(&core, SECONDS(2), rest);
+		assert_true(is_stalled(&core));
+		core_free(&core);
+	}
+}
+
+static void
+test_repeated_replay_is_no_excuse(void **state)
+{
+	Core		core;
+
+	start_primary(&core, 3);
+	for (uint32_t i = 0; i < 7; i++)
+		hear_backlog(&core, SECONDS(2), 100 + i % 2);
+	assert_true(is_stalled(&core));
+	core_free(&core);
+}
+
+static void
+test_capped_backlog_excuses_for_a_time(void **state)
+{
+	Core		core;
+
+	start_primary(&core, 3);
+	hear_backlog(&core, SECONDS(600), UINT32_MAX);
+	assert_false(is_stalled(&core));
+	hear_backlog(&core, LIMIT_NS + SECONDS(1), UINT32_MAX);
+	assert_true(is_stalled(&core));
+	core_free(&core);
+}
+
+static void
+test_first_record_stalls(void **state)
+{
+	const RaftData data = {.state = RAFT_DATA_STANDBY,.position = {3, 50}};
+	QuorumSet	excused = {{0}};
+	Core		core;
+
+	core_start_standby(&core, 3, TERM - 1, 3, 100);
+	core_lead(&core);
+	assert_int_equal(core_promote(&core), RAFT_OK);
+	assert_int_equal(core_tell_data(&core, RAFT_DATA_PROMOTING, 3, 100), RAFT_OK);
+	core_hear_standbys(&core, LIMIT_NS + SECONDS(1), 2, &data);
+	assert_int_equal(core_tell_data(&core, RAFT_DATA_PROMOTING, TERM, 101), RAFT_OK);
+	core_hear_standbys(&core, LIMIT_NS - SECONDS(1), 2, &data);
+	assert_false(raft_is_promotion_stalled(core.raft, LIMIT_NS, &excused));
+	core_hear_standbys(&core, SECONDS(2), 2, &data);
+	assert_true(raft_is_promotion_stalled(core.raft, LIMIT_NS, &excused));
+	assert_false(is_stalled(&core));
+	quorum_set_add(&excused, 2);
+	assert_false(raft_is_promotion_stalled(core.raft, LIMIT_NS, &excused));
+	core_free(&core);
+}
+
+/* What a peer answers to probes.  One without a state is down. */
+struct Answer
+{
+	RaftDataState state;
+	uint64_t	lsn;
+	int32_t		priority;
+};
+
+static const struct Answer both_behind[] = {{RAFT_DATA_STANDBY, 1, 100}, {RAFT_DATA_STANDBY, 2, 100}};
+
+static void
+restart_after_stall(Core *core)
+{
+	core_init(core, 0, 3, core_record(RAFT_MEMBER, TERM, PROMISE_NS));
+	core->config.failover = true;
+	core->config.promotion_timeout_ns = SECONDS(30);
+	core->config.yields_until_ns = core->now_ns + SECONDS(60);
+	core_boot(core, true);
+	assert_int_equal(core_tell_data(core, RAFT_DATA_STANDBY, TERM, END), RAFT_OK);
+}
+
+static bool
+campaigns_within(Core *core, uint64_t length_ns, const struct Answer *answers)
+{
+	uint64_t	until_ns = core->now_ns + length_ns;
+
+	while (core_view(core).role == RAFT_FOLLOWER && core->now_ns < until_ns)
+	{
+		RaftMessage replies[2];
+		int			count = 0;
+
+		core_tick(core, core->now_ns + HEARTBEAT_NS);
+		for (int32_t i = 0; i < 2; i++)
+		{
+			const RaftMessage *probe = core_sent(core, RAFT_MESSAGE_PROBE, i + 1);
+
+			if (probe == NULL || answers[i].state == RAFT_DATA_NONE)
+				continue;
+			replies[count] = core_message(core, RAFT_MESSAGE_PROBE_REPLY, i + 1, TERM);
+			replies[count].nonce = probe->nonce;
+			replies[count].data_state = answers[i].state;
+			replies[count].position.timeline = answers[i].lsn == 0 ? 0 : TERM;
+			replies[count].position.lsn = answers[i].lsn;
+			replies[count++].priority = answers[i].priority;
+		}
+		while (count > 0)
+			core_receive(core, &replies[--count]);
+	}
+	return core_view(core).role != RAFT_FOLLOWER;
+}
+
+static void
+test_stalled_node_yields_for_a_time(void **state)
+{
+	Core		core;
+
+	restart_after_stall(&core);
+	assert_false(campaigns_within(&core, SECONDS(59), both_behind));
+	assert_int_equal(core_view(&core).defers_to, 2);
+	assert_int_equal(core_view(&core).defers_until_ns, core.config.yields_until_ns);
+	assert_true(campaigns_within(&core, SECONDS(2), both_behind));
+	core_free(&core);
+}
+
+static void
+test_stalled_node_campaigns_if_needed(void **state)
+{
+	static const struct
+	{
+		struct Answer second;
+		bool		campaigns;
+	}			rows[] = {
+		{{RAFT_DATA_NONE, 0, 0}, true},
+		{{RAFT_DATA_STANDBY, END, 100}, false},
+		{{RAFT_DATA_STANDBY, END + 1, 100}, true},
+		{{RAFT_DATA_STANDBY, 1, 0}, false},
+		{{RAFT_DATA_STANDBY, 2, 0}, true},
+		{{RAFT_DATA_UNKNOWN, 0, 100}, true},
+		{{RAFT_DATA_UNKNOWN, 1, 100}, false},
+		{{RAFT_DATA_UNKNOWN, 2, 100}, true}
+	};
+
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
+	{
+		const struct Answer answers[] = {both_behind[0], rows[i].second};
+		Core		core;
+
+		restart_after_stall(&core);
+		assert_false(campaigns_within(&core, SECONDS(5), both_behind));
+		assert_int_equal(campaigns_within(&core, SECONDS(4), answers), rows[i].campaigns);
+		core_free(&core);
+	}
+}
+
+static void
+test_yielding_ends_with_a_successor(void **state)
+{
+	Core		core;
+
+	restart_after_stall(&core);
+	assert_false(campaigns_within(&core, SECONDS(5), both_behind));
+	core_heartbeat(&core, 2, TERM + 1, 1);
+	assert_true(campaigns_within(&core, SECONDS(4), both_behind));
+	core_free(&core);
+}
+
 /* "count" standbys answer, with that data. */
 static bool
 is_replaceable(int32_t node_count, int32_t count, const RaftData *data, uint64_t needed_lsn)
@@ -320,6 +516,13 @@ main(void)
 		cmocka_unit_test(test_others_must_be_a_majority),
 		cmocka_unit_test(test_another_one_must_be_meant_to_lead),
 		cmocka_unit_test(test_promotion_does_not_count),
+		cmocka_unit_test(test_time_of_replay_does_not_count),
+		cmocka_unit_test(test_repeated_replay_is_no_excuse),
+		cmocka_unit_test(test_capped_backlog_excuses_for_a_time),
+		cmocka_unit_test(test_first_record_stalls),
+		cmocka_unit_test(test_stalled_node_yields_for_a_time),
+		cmocka_unit_test(test_stalled_node_campaigns_if_needed),
+		cmocka_unit_test(test_yielding_ends_with_a_successor),
 		cmocka_unit_test(test_who_can_replace_a_primary),
 		cmocka_unit_test(test_marked_node_must_be_able_to_vote),
 	};

@@ -49,6 +49,7 @@ typedef enum Fault
 	NO_STREAM,
 	CATCHING_UP,
 	STUCK,
+	REPLAYING,
 	OLD_TIMELINE,
 	PRIORITY_0,
 	FIRST_NO_STREAM,
@@ -109,6 +110,10 @@ static const Case cases[] = {
 	{3, ON_PRIMARY, {NO_STREAM}, AT_RISK(1) "; node 2 does not stream from this node"},
 	{3, ON_PRIMARY, {CATCHING_UP}, AT_RISK(1) "; node 2 is catching up"},
 	{3, ON_PRIMARY, {STUCK}, AT_RISK(1) "; node 2 has reported no new WAL for 10.0 s"},
+	{3, ON_PRIMARY, {NO_STREAM, REPLAYING},
+	AT_RISK(1) "; node 2 does not stream from this node, and is busy replaying 20 MB of WAL"},
+	{3, ON_PRIMARY, {STUCK, REPLAYING},
+	AT_RISK(1) "; node 2 has reported no new WAL for 10.0 s, and is busy replaying 20 MB of WAL"},
 	{3, ON_STANDBY, {OLD_TIMELINE}, AT_RISK(1) "; node 2 has no WAL of the leader's timeline"},
 	{3, ON_STANDBY, {SELF_WITHOUT_WORKER}, AT_RISK(1)},
 	{3, ON_STANDBY, {SELF_DIVERGED},
@@ -299,6 +304,10 @@ inflict(Fault fault)
 		case STUCK:
 			last->position.lsn--;
 			last->still_since_ns = AGO(10);
+			break;
+		case REPLAYING:
+			last->replay_backlog = 20 * 1024 * 1024;
+			last->replayed_ns = AGO(1);
 			break;
 		case OLD_TIMELINE:
 			last->position.timeline--;

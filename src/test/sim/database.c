@@ -388,7 +388,8 @@ database_observe_view(World *world, Host *host, const RaftView *former)
 	const RaftDataMark *mark = &view->data_mark;
 
 	if (view->defers_until_ns > former->defers_until_ns)
-		world_cover(world, COVER_DATA_COLD_START);
+		world_cover(world, view->defers_until_ns == host->config.yields_until_ns ?
+					COVER_DATA_YIELDED : COVER_DATA_COLD_START);
 	if (!world->options.failover || former->generation == view->generation)
 		return;
 	if (former->data_mark.is_set && !mark->is_set)
@@ -648,11 +649,19 @@ static void
 end_stall(World *world, Host *host)
 {
 	const RaftPosition nothing = {0, 0};
+	const QuorumSet nobody = {{0}};
+	uint64_t	timeout_ns = world_timeout_ns(world);
+	bool		is_open = host->view.data.state == RAFT_DATA_PRIMARY;
 
-	if (ticker_is_free(world, host) &&
-		raft_is_stalled(host->drive.node, SIM_STALL_TIMEOUTS * world_timeout_ns(world), &nothing) &&
-		host_step_down(world, host, RAFT_REASON_STALLED) == RAFT_OK)
-		world_cover(world, COVER_DATA_STALLED);
+	if (!ticker_is_free(world, host) ||
+		!(raft_is_stalled(host->drive.node, SIM_STALL_TIMEOUTS * timeout_ns, &nothing) ||
+		  raft_is_promotion_stalled(host->drive.node, SIM_STALL_TIMEOUTS * timeout_ns, &nobody)))
+		return;
+	if (host->database.replay_end_ns > world->now_ns)
+		invariants_fail(world, 13, host, "it resigns for standbys that are replaying");
+	host->config.yields_until_ns = clock_local_ns(&host->clock, world->now_ns) + SIM_YIELD_TIMEOUTS * timeout_ns;
+	if (host_step_down(world, host, RAFT_REASON_STALLED) == RAFT_OK)
+		world_cover(world, is_open ? COVER_DATA_STALLED : COVER_DATA_PROMOTION_STALLED);
 }
 
 static void

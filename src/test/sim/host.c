@@ -36,6 +36,7 @@ host_boot(World *world, Host *host)
 		world_cover(world, COVER_CLOCK_HIGH);
 	}
 	host->boot++;
+	host->config.yields_until_ns = 0;
 	clock_start(&host->clock, world->now_ns, local_ns, ppm);
 	cell_init(host);
 	host->published = false;

@@ -27,7 +27,8 @@
  *	4.	if all are healed: every node a member, an amnesiac by asking alone,
  *		if it is the only one, within its minute;
  *	5.	if then the primary loses its streams permanently, but no datagram, and the
- *		others can do without it: one of them accepts writes.
+ *		others can do without it: one of them accepts writes.  But it stays
+ *		while they are busy with replay.
  *
  *-------------------------------------------------------------------------
  */
@@ -578,8 +579,6 @@ wall_primary_off(World *world, uint64_t bound_ns, Outsider *kinds)
 	Host	   *primary = NULL;
 	int32_t		standbys = 0;
 	bool		may_lead = false;
-	bool		was_elected_again = false;
-	uint64_t	term;
 	int32_t		i;
 
 	for (i = 0; i < world->count; i++)
@@ -602,7 +601,12 @@ wall_primary_off(World *world, uint64_t bound_ns, Outsider *kinds)
 
 	trace_event(world, primary, "loses its streams permanently");
 	primary->database.is_walled_off = true;
-	term = primary->view.term;
+	if (primary->id % 3 == 1)
+	{
+		primary->database.replay_end_ns = world->now_ns + 2 * SIM_STALL_TIMEOUTS * timeout_ns;
+		bound_ns += primary->database.replay_end_ns - world->now_ns;
+		world_cover(world, COVER_DATA_REPLAYING);
+	}
 
 	/*
 	 * A datagram that a fault has held back tells an old position, after
@@ -611,15 +615,6 @@ wall_primary_off(World *world, uint64_t bound_ns, Outsider *kinds)
 	end_ns = last_arrival_ns(world, primary) + 2 * SIM_STALL_TIMEOUTS * timeout_ns + bound_ns;
 	while (!world->failed && (cell_is_valid(world, primary) || !core_is_served(world)))
 	{
-		/*
-		 * If the others have spent a term on a split vote, it may win the
-		 * next one.  It then resigns when its promotion times out.
-		 */
-		if (!was_elected_again && primary->oracle.lead_term > term + 1)
-		{
-			was_elected_again = true;
-			end_ns += primary->config.promotion_timeout_ns + bound_ns;
-		}
 		if (world->now_ns > end_ns)
 			fail(world, primary, "nobody has replaced a primary without streams");
 		run_for(world, timeout_ns, kinds, false);

@@ -548,6 +548,9 @@ typedef enum Coverage
 	COVER_DATA_PROGRESS,
 	COVER_DATA_COLD_START,
 	COVER_DATA_STALLED,
+	COVER_DATA_PROMOTION_STALLED,
+	COVER_DATA_YIELDED,
+	COVER_DATA_REPLAYING,
 	COVER_DATA_RECOVERED_PART,
 	COVER_DATA_FORKED_BEFORE_PART,
 	COVER_DATA_PAUSED_PART,
@@ -828,6 +831,9 @@ typedef enum DatabaseState
 /* pg_leader.stall_timeout, in election timeouts: as by default. */
 #define SIM_STALL_TIMEOUTS	10
 
+/* Likewise, how long a node yields after it has resigned for a stall. */
+#define SIM_YIELD_TIMEOUTS	60
+
 /* Likewise, RaftConfig.cold_start_wait_ns. */
 #define SIM_COLD_START_TIMEOUTS	5
 
@@ -887,6 +893,8 @@ typedef struct Database
 	uint64_t	arrival_ns;		/* of its latest report: they keep their order */
 	uint64_t	stalled_ns;		/* real: until then it receives nothing */
 	bool		is_walled_off;	/* no stream or copy to it, or from it */
+	uint64_t	replay_end_ns;	/* real: until then its standbys report a
+								 * shrinking backlog */
 	uint32_t	told;			/* oracle: the last record that it has
 								 * reported */
 

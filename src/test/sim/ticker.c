@@ -384,6 +384,8 @@ take_message(void *context, RaftMessage *message)
 		host->inbox_count--;
 		if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK)
 			message->confirmed_lsn = streams_confirmed_lsn(host, message);
+		if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK && host->database.replay_end_ns > world->now_ns)
+			message->replay_backlog = (uint32_t) ((host->database.replay_end_ns - world->now_ns) / SIM_US);
 
 		/* A node without a term to compare with would believe what is forged. */
 		if (message->term < SIM_FAR_TERM ||

@@ -239,7 +239,8 @@ sub ip
 =item $hosts->drop($id, $protocol)
 
 Loses whatever of that protocol, C<udp> or C<tcp>, node $id gets from other hosts,
-or sends; without one, nothing any more.
+or sends; without one, nothing any more.  The protocol may be followed by further
+conditions of C<nft>.
 
 =cut
 
