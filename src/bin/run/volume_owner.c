@@ -48,17 +48,30 @@
  * ----------
  */
 
-/* Is the directory missing, or an empty one of root's?  An entry "lost+found" does not count. */
+/*
+ * Is the directory missing, or an empty one of root's?  An entry "lost+found" does not count.  An error only causes a
+ * warning, since NFS may deny to root what it allows to the server's user.
+ */
 static bool
 is_unused(const char *directory)
 {
-	char	  **names = ctl_directory_try_list(directory);
+	char	  **names = NULL;
 	struct stat found;
 
-	if (lstat(directory, &found) != 0)
-		return errno == ENOENT;
-	return S_ISDIR(found.st_mode) && found.st_uid == 0 && names &&
-		(!names[0] || (strcmp(names[0], "lost+found") == 0 && !names[1]));
+	if (lstat(directory, &found) == 0)
+	{
+		if (!S_ISDIR(found.st_mode) || found.st_uid != 0)
+			return false;
+		names = ctl_directory_try_list(directory);
+	}
+	else if (errno == ENOENT)
+		return true;
+	if (!names)
+	{
+		pg_log_warning("could not read directory \"%s\", which keeps its owner: %m", directory);
+		return false;
+	}
+	return !names[0] || (strcmp(names[0], "lost+found") == 0 && !names[1]);
 }
 
 /* Creates the directory if necessary, and gives it to the user "postgres". */
