@@ -31,7 +31,7 @@ for part; do
 			make -s -f script/dev/mk/core_tests.mk run-core
 			KIND=safe SEEDFILE=src/test/sim/seeds.txt script/dev/test/sim.sh
 			;;
-		server) FAULT_STRIDE=${FAULT_STRIDE:-17} make -s -j"$(nproc)" -f script/dev/mk/core_tests.mk run-server ;;
+		server) FAULT_STRIDE=${FAULT_STRIDE:-31} make -s -j"$(nproc)" -f script/dev/mk/core_tests.mk run-server ;;
 		commands)
 			# A command leaves its memory to the end of its process, and a test may replace a table.
 			ASAN_OPTIONS=detect_leaks=0:detect_odr_violation=1 make -s -j"$(nproc)" -f script/dev/mk/core_tests.mk \

@@ -8,6 +8,8 @@
 #ifndef FAULT_VERDICT_H
 #define FAULT_VERDICT_H
 
+#include <regex.h>
+
 #include "host_steps.h"
 
 /* What one run of a command has done. */
@@ -61,6 +63,21 @@ find_lost_files(void)
 		close(watched_files[i].fd);
 	}
 	return lost;
+}
+
+/* Blanks out what differs from run to run: the times in the names of files, and what mkdtemp() has chosen. */
+static const char *
+without_varying_names(const char *outcome)
+{
+	char	   *copy = pg_strdup(outcome);
+	regex_t		varying;
+	regmatch_t	found;
+
+	assert_int_equal(regcomp(&varying, "[0-9]{8}.?[0-9]{6}|/pg_leader(_host_|ctl[.]).{6}", REG_EXTENDED), 0);
+	for (char *rest = copy; regexec(&varying, rest, 1, &found, 0) == 0; rest += found.rm_eo)
+		memset(rest + found.rm_so, '-', found.rm_eo - found.rm_so);
+	regfree(&varying);
+	return copy;
 }
 
 /* A command that fails takes its steps back, and for that it may stop and start the server again. */

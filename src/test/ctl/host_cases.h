@@ -237,11 +237,7 @@ run_with_fault(CtlExit (*command) (Ctl *ctl))
 	take_step("faulty reads");
 	before = digest_of(".");
 	watch_files();
-	deeds.outcome = host_run(command);
-
-	/* The name of the scratch directory differs from run to run. */
-	for (char *name; (name = strstr(deeds.outcome, strrchr(host, '_'))) != NULL;)
-		memset(name, '-', strlen(strrchr(host, '_')));
+	deeds.outcome = without_varying_names(host_run(command));
 	deeds.has_changed_files = digest_of(".") != before;
 	deeds.lost = find_lost_files();
 	host_end();
@@ -262,7 +258,7 @@ check_failed_reads(CtlExit (*command) (Ctl *ctl), const char *const *base, const
 	/* A second fault could take the place of the one that the case is about. */
 	if (has_step("no further faults"))
 		return;
-	for (read_faults_plan(one->title); read_faults_next();)
+	for (read_faults_plan(one->title, true); read_faults_next();)
 	{
 		const char *excess;
 		Deeds		faulty;

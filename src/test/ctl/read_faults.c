@@ -56,6 +56,7 @@ read_faults_begin(const char *directory)
 static const int errors[] = {EIO, EACCES};
 static SimpleOidList strict_callers[lengthof(errors)];
 static ReadFaults planned;
+static bool repeats_callers;
 
 /* The present fault, as an index into all pairs of a planned read and an error. */
 static int	present;
@@ -67,10 +68,22 @@ read_faults_stride(void)
 }
 
 void
-read_faults_plan(const char *title)
+read_faults_plan(const char *title, bool takes_each_file)
 {
+	repeats_callers = takes_each_file;
 	planned = *read_faults();
 	present = (int) (string_hash(title, MAXPGPATH) % read_faults_stride()) - read_faults_stride();
+}
+
+static bool
+is_worth_trying(int index, SimpleOidList *strict)
+{
+	for (int earlier = 0; earlier < index && !repeats_callers; earlier++)
+	{
+		if (planned.callers[earlier] == planned.callers[index])
+			return false;
+	}
+	return !simple_oid_list_member(strict, planned.callers[index]);
 }
 
 bool
@@ -80,8 +93,7 @@ read_faults_next(void)
 	{
 		read_faults()->failing = 1 + present / lengthof(errors);
 		read_faults()->error = errors[present % lengthof(errors)];
-		if (!simple_oid_list_member(&strict_callers[present % lengthof(errors)],
-									planned.callers[present / lengthof(errors)]))
+		if (is_worth_trying(present / lengthof(errors), &strict_callers[present % lengthof(errors)]))
 			return true;
 	}
 	read_faults()->failing = 0;

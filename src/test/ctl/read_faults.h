@@ -32,8 +32,11 @@ extern void read_faults_begin(const char *directory);
 /* Returns the variable FAULT_STRIDE: 0 if no faults are to be tried, 1 for all, and more for a sample. */
 extern int	read_faults_stride(void);
 
-/* Plans EIO and EACCES for each read of the last run, which had no fault.  The title chooses the sample. */
-extern void read_faults_plan(const char *title);
+/*
+ * Plans EIO and EACCES for each read of the last run, which had no fault.  Without "takes_each_file", only the first
+ * read of each piece of code counts.  The title chooses the sample.
+ */
+extern void read_faults_plan(const char *title, bool takes_each_file);
 
 /* Makes the next of these faults occur in the next run.  Returns false if none is left. */
 extern bool read_faults_next(void);

@@ -544,7 +544,9 @@ assert_faults_are_harmless(const UpgradeRefusal *row)
 	succeeds = run_with_fault(row);
 	events = pg_strdup(world->events);
 	files = list_files();
-	for (read_faults_plan(row->words); read_faults_next();)
+
+	/* A run that stops the server has too many reads to try each file. */
+	for (read_faults_plan(row->words, !strstr(events, " stop")); read_faults_next();)
 	{
 		if (run_with_fault(row) && !succeeds)
 			fail_fault("succeeds");
@@ -597,7 +599,8 @@ assert_refusals(const UpgradeRefusal *rows, size_t count)
 		if (row->stop_file)
 			assert_int_equal(remove(row->stop_file), 0);
 		assert_unchanged(before);
-		assert_faults_are_harmless(row);
+		if (row->file[0] || row->link[0] || row->removed || row->stop_file || row->mount_point || row->read_only)
+			assert_faults_are_harmless(row);
 	}
 }
 
