@@ -161,7 +161,10 @@ ask_twice(Ctl *ctl)
 		if (holds("late"))
 			ctl_roll_call_begin(first);
 		ctl_roll_call_receive(first);
-		printf("<%s>", ctl_roll_call_obstacles(first));
+		if (ctl_roll_call_obstacles(first)[0] == '\0')
+			printf("<unopposed>");
+		else
+			printf("(%s)", ctl_roll_call_obstacles(first));
 	}
 	if (holds("reports"))
 	{
@@ -179,20 +182,21 @@ test_pledges(void **state)
 	static const char *const empty[] = {"create data/", NULL};
 	static const Case cases[] = {
 		CASE("a node does not pledge unasked",
-			 "done: <><>", "expect no file node/" RUN_PLEDGE_FILE),
+			 "done: <unopposed><unopposed>", "expect no file node/" RUN_PLEDGE_FILE),
 		CASE("a node stores its pledge only when it is asked with its present token",
-			 "done: <*yet to confirm*>agreed*<>", "draft", "expect file node/" RUN_PLEDGE_FILE " with text h1:5432/1"),
+			 "done: (*yet to confirm*)agreed*<unopposed>", "draft",
+			 "expect file node/" RUN_PLEDGE_FILE " with text h1:5432/1"),
 		CASE("a node with files does not pledge",
-			 "done: <*has files*><*has files", "draft", "create data/notes", "expect no file node/" RUN_PLEDGE_FILE),
+			 "done: (*has files*)(*has files", "draft", "create data/notes", "expect no file node/" RUN_PLEDGE_FILE),
 		CASE("a node does not pledge twice",
-			 "done: <*knows*><*knows", "draft", "create node/" RUN_PLEDGE_FILE " with text other",
+			 "done: (*knows*)(*knows", "draft", "create node/" RUN_PLEDGE_FILE " with text other",
 			 "expect file node/" RUN_PLEDGE_FILE " with text other"),
 		CASE("a node with another secret neither answers nor pledges",
-			 "done: <*not answer*><*not answer", "draft", "key=other", "expect no file node/" RUN_PLEDGE_FILE),
+			 "done: (*not answer*)(*not answer", "draft", "key=other", "expect no file node/" RUN_PLEDGE_FILE),
 		CASE("an answer to an earlier roll call does not count",
-			 "done: <*not answer*><*not answer*none has failed", "late"),
+			 "done: (*not answer*)(*not answer*none has failed", "late"),
 		CASE("the creator's report of its failure arrives",
-			 "done: <><>h1:5432 has failed", "reports"),
+			 "done: <unopposed><unopposed>h1:5432 has failed", "reports"),
 		CASE("a report of failure with an outdated token does not count",
 			 "done: *none has failed", "reports", "late")
 	};
