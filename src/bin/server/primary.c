@@ -526,7 +526,7 @@ own_cluster(const CtlLocal *local)
 }
 
 /*
- * Sets candidate->is_foreign.  Returns NULL, or a phrase that says why the server may be of another cluster.  A
+ * Sets candidate->may_be_foreign.  Returns NULL, or a phrase that says why the server is passed over.  A
  * cluster that was set up by hand may lack the extension, or a login for SQL, and then there is no ID to compare.
  */
 static const char *
@@ -534,7 +534,7 @@ compare_cluster(const Search *search, CtlPrimary *candidate)
 {
 	uint64		own_id = own_cluster(search->local);
 	PGconn	   *connection;
-	const PGresult *status;
+	const PGresult *status = NULL;
 	const char *problem = NULL;
 
 	if (own_id == 0)
@@ -544,10 +544,11 @@ compare_cluster(const Search *search, CtlPrimary *candidate)
 		problem = LOGIN_FAILURE_IS_LASTING(ctl_sql_login_failure()) ? NULL : ctl_answer_error(connection);
 	else if ((status = ctl_sql_try(connection, CTL_SQL(cluster_id), NULL)) == NULL)
 		problem = ctl_answer_error(connection);
-	else
-		candidate->is_foreign = cluster_of(status) != 0 && cluster_of(status) != own_id;
+	else if (cluster_of(status) != 0 && cluster_of(status) != own_id)
+		problem = "it is of another cluster; to enter that, use \"pg_leaderctl join\"";
+	candidate->may_be_foreign = !status || cluster_of(status) != own_id;
 	PQfinish(connection);
-	return candidate->is_foreign ? "it is of another cluster; to enter that, use \"pg_leaderctl join\"" : problem;
+	return problem;
 }
 
 /*
@@ -584,7 +585,8 @@ find_problem(const Search *search, CtlPrimary *candidate)
 	if (candidate->node_id == ctl_editor_get_integer(ctl_local_editor(search->local), "pg_leader.node_id", -1) &&
 		(!ctl_local_is_standby(search->local) || !ctl_postmaster_is_running(search->local)))
 		return "it has the ID of this node";
-	if (candidate->node_id < 0 || strcmp(candidate->name, search->leader) == 0)
+	if (candidate->node_id < 0 || strcmp(candidate->name, search->leader) == 0 ||
+		(search->is_given && !search->servers.head->next))
 		return NULL;
 	problem = compare_cluster(search, candidate);
 	return search->is_given ? NULL : problem;
@@ -615,7 +617,7 @@ choose(CtlPrimary *one, CtlPrimary *other)
 {
 	CtlPrimary *later = other->timeline > one->timeline ? other : one;
 
-	if ((one->node_id < 0 || other->node_id < 0 || one->is_foreign != other->is_foreign) &&
+	if ((one->node_id < 0 || other->node_id < 0 || one->may_be_foreign != other->may_be_foreign) &&
 		(one->port != other->port || strcmp(PQhostaddr(one->connection), PQhostaddr(other->connection)) != 0))
 		ctl_fail(psprintf("servers %s and %s are both primaries of this database", one->name, other->name), NULL,
 				 "Stop all but one.  If both names mean one server, give one of them with -h and -p.");
