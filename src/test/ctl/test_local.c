@@ -376,6 +376,7 @@ control(Ctl *ctl)
 	while (calls)
 		call(local, strsep(&calls, " "));
 	ctl_steps_keep();
+	read_faults_paused++;
 	puts(start_lock_is_taken(local->data_directory) ? "locked" : "free");
 	return CTL_YES;
 }

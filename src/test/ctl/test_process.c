@@ -88,7 +88,7 @@ static void
 begin(Ctl *ctl)
 {
 	run.local = ctl_local_find(ctl->local);
-	run.lock = open(on_host("node"), O_RDONLY | O_CLOEXEC);
+	run.lock = openat(AT_FDCWD, on_host("node"), O_RDONLY | O_CLOEXEC);
 	ctl_run_process_begin(&run);
 }
 
