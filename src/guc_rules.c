@@ -14,6 +14,7 @@
 #include "guc_values.h"
 #include "internals/shmem_hook.h"
 #include "shared/members.h"
+#include "state/state_preload.h"
 #include "utils/guc.h"
 #include "wire/wire.h"
 
@@ -251,6 +252,32 @@ check_membership(void)
 	pfree(members);
 }
 
+/*
+ * Sets guc_start_timings.  If the timings conflict, a member takes the nearest ones that do not, and keeps the
+ * election timeout if it can.  The ticker then reports the conflict, as after a reload.  Otherwise this raises FATAL.
+ */
+static void
+choose_start_timings(void)
+{
+	RaftTimings *timings = &guc_start_timings;
+	char	   *detail;
+	char	   *hint;
+
+	if (guc_read_timings(timings, &detail, &hint))
+		return;
+	timings->election_timeout_min_ns = Min(timings->election_timeout_min_ns, RAFT_MAX_PROMISE_NS);
+	timings->heartbeat_interval_ns = Min(timings->heartbeat_interval_ns,
+										 timings->election_timeout_min_ns / RAFT_MIN_HEARTBEATS_PER_TIMEOUT);
+	if (timings->election_timeout_max_ns <= timings->election_timeout_min_ns)
+		timings->election_timeout_max_ns = 2 * timings->election_timeout_min_ns;
+	if (!state_preload_is_member() || raft_check_timings(timings) != NULL)
+		ereport(FATAL,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("conflicting pg_leader settings"),
+				 errdetail_internal("%s", detail),
+				 errhint("%s", hint)));
+}
+
 void
 guc_rules_check_later(void)
 {
@@ -261,7 +288,6 @@ void
 guc_rules_check_at_start(void)
 {
 	char	   *detail;
-	char	   *hint;
 
 	if (!guc_enabled())
 		return;
@@ -270,11 +296,6 @@ guc_rules_check_at_start(void)
 		(void) peers_parse_listener(guc_http_address, &guc_http_name, &detail);
 	check_witness();
 	check_address_families();
-	if (!guc_read_timings(&guc_start_timings, &detail, &hint))
-		ereport(FATAL,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("conflicting pg_leader settings"),
-				 errdetail_internal("%s", detail),
-				 errhint("%s", hint)));
+	choose_start_timings();
 	check_authentication();
 }

@@ -12,9 +12,9 @@
  */
 #include "postgres.h"
 
-#include "common/server_files.h"
 #include "common/start_lock.h"
 #include "failover/commit/node_role.h"
+#include "failover/commit/server_needs.h"
 #include "failover/commit/witness.h"
 #include "failover/data/origin.h"
 #include "failover/files/tablespace_place.h"
@@ -25,7 +25,6 @@
 #include "failover/health/session_probe.h"
 #include "failover/lifecycle/startup.h"
 #include "failover/shared_config/config_check.h"
-#include "failover/shared_config/config_start.h"
 #include "failover/shared_config/login_log.h"
 #include "fmgr.h"
 #include "guc_definitions.h"
@@ -38,7 +37,6 @@
 #include "internals/shmem_hook.h"
 #include "miscadmin.h"
 #include "process/worker.h"
-#include "replication/logicallauncher.h"
 #include "report/node_names.h"
 #include "shared/shared_state.h"
 #include "sql/sql_config_store.h"
@@ -58,30 +56,21 @@ PG_FUNCTION_INFO_V1(pg_leader_version);
 extern PGDLLEXPORT void _PG_init(void);
 
 /*
- * Warns at the start if max_worker_processes can never provide a slot for each background worker of
- * pg_leader.  That is normally not fatal, because the server still serves without elections, and
- * pg_leader keeps trying to start its workers.  But if pg_leaderctl has started the server only to
- * test its configuration, it is fatal if more than one slot is missing.  So no node is set up that
- * lacks more than the worker that runs pg_leader.on_leader_change.
+ * On a server that only takes part in elections, warns if max_worker_processes can never provide a slot for each
+ * background worker of pg_leader.  Such a server still serves without them, and its settings are left alone.
  */
 static void
 warn_of_missing_slots(void)
 {
-	int			taken = (max_logical_replication_workers > 0) ? 1 : 0;
-	int			needed = worker_count() + taken;
+	int			needed = worker_count_least_slots();
 
-	/*
-	 * Skip the warning if the server was started only to test a change of the
-	 * cluster-wide configuration.  That test makes its own count, which
-	 * includes the workers of other libraries.
-	 */
-	if (max_worker_processes < needed && getenv(SHARED_TRIAL_VARIABLE) == NULL)
-		ereport(getenv(TRIAL_VARIABLE) != NULL && max_worker_processes < needed - 1 ? FATAL : WARNING,
+	if (max_worker_processes < needed)
+		ereport(WARNING,
 				(errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
 				 errmsg("max_worker_processes is too low for pg_leader"),
 				 errdetail("It is %d; pg_leader needs %d background workers, and logical replication's "
 						   "launcher takes %d.",
-						   max_worker_processes, worker_count(), taken),
+						   max_worker_processes, worker_count(), needed - worker_count()),
 				 errhint("Set max_worker_processes to at least %d, and more if other extensions or parallel "
 						 "queries use background workers.",
 						 needed)));
@@ -147,7 +136,10 @@ _PG_init(void)
 	if (!guc_enabled())
 		return;
 
-	warn_of_missing_slots();
+	if (guc_failover || guc_witness)
+		server_needs_install(&state_preload_read()->membership, state_preload_is_member());
+	else
+		warn_of_missing_slots();
 	shared_state_install_hooks();
 	state_preload_install_hook();
 	guc_rules_check_later();
@@ -175,8 +167,7 @@ _PG_init(void)
 	 * shared memory is set up.
 	 */
 	shmem_hook_before_startup(server_layout_check);
-	if (!worker_register_static())
-		config_start_without_workers();
+	worker_register_static();
 }
 
 /*

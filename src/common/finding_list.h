@@ -39,6 +39,11 @@ FINDING(FINDING_CONFIGURATION_LOST, "configuration_lost", "note", SEVERITY_CRITI
 		"Restore the settings that a member must keep, and run \"SELECT pg_reload_conf()\".",
 		.twin = FINDING_PARAMETER_LOST,
 		.topics = TOPIC(NOTE_CONFIGURATION))
+FINDING(FINDING_SETTING_CORRECTED, "setting_corrected", "note", SEVERITY_WARNING,
+		"Correct or remove that value, and reload.  pg_file_settings shows where it is set.",
+		.topics = TOPIC(NOTE_NEEDED_SETTINGS))
+FINDING(FINDING_START_PREVENTED, "start_prevented", "note", SEVERITY_CRITICAL,
+		"Set wal_level to replica or logical in the configuration files, and run \"SELECT pg_reload_conf()\".")
 FINDING(FINDING_LIMITS_DIFFER, "limits_differ", "note", SEVERITY_WARNING,
 		"Give all nodes the same value, and restart them.",
 		.coverage = COVERED_BY_COMPARISON,

@@ -126,9 +126,8 @@ compat_create_wait_event_set(int event_count)
 
 #define COMPAT_MAJOR_VERSION	(PG_VERSION_NUM / 10000)
 
-/* Does the server have the setting transaction_timeout, or sync_replication_slots? */
+/* Does the server have the setting transaction_timeout? */
 #define COMPAT_HAS_TRANSACTION_TIMEOUT	(PG_VERSION_NUM >= 170000)
-#define COMPAT_HAS_SLOT_SYNC			(PG_VERSION_NUM >= 170000)
 
 /* The option of VACUUM, with a leading comma, that saves a scan of pg_class after each command. */
 #if PG_VERSION_NUM >= 160000

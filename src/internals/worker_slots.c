@@ -7,13 +7,16 @@
  */
 #include "postgres.h"
 
+#include <sys/wait.h>
+#include <unistd.h>
+
 #include "internals/log_hook.h"
 #include "internals/worker_slots.h"
 #include "miscadmin.h"
 #include "utils/guc.h"
 
-/* No server preloads more workers than this. */
-#define MOST_COUNTED_SLOTS	1024
+/* No server preloads more workers than this, which is the greatest exit status. */
+#define MOST_COUNTED_SLOTS	255
 
 /* Set by observe_refusal(). */
 static bool is_refused;
@@ -53,17 +56,34 @@ worker_slots_register(BackgroundWorker *worker)
  * until no more fit.  These belong to the library "postgres", the only one that the server accepts once the
  * libraries are loaded.
  */
-int
-worker_slots_count_taken(const BackgroundWorker *model)
+static int
+fill_slots(const BackgroundWorker *model)
 {
 	BackgroundWorker filler = *model;
-	int			configured = max_worker_processes;
 	int			taken = MOST_COUNTED_SLOTS;
 
 	strlcpy(filler.bgw_library_name, "postgres", sizeof(filler.bgw_library_name));
 	max_worker_processes = MOST_COUNTED_SLOTS;
 	while (taken > 0 && worker_slots_register(&filler))
 		taken--;
-	max_worker_processes = configured;
 	return taken;
+}
+
+/* A registration cannot be undone, so a child does the counting. */
+int
+worker_slots_count_taken(const BackgroundWorker *model)
+{
+	pid_t		child = fork();
+	pid_t		ended = -1;
+	int			status = 0;
+
+	if (child == 0)
+		_exit(fill_slots(model));
+	while (child > 0 && (ended = waitpid(child, &status, 0)) < 0 && errno == EINTR)
+		;
+	if (ended > 0 && WIFEXITED(status))
+		return WEXITSTATUS(status);
+	ereport(LOG,
+			(errmsg("could not count the background workers of other libraries")));
+	return -1;
 }

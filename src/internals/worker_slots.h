@@ -16,8 +16,8 @@
 extern bool worker_slots_register(BackgroundWorker *worker);
 
 /*
- * Returns how many static workers all libraries have registered.  This uses up all slots with copies of "model", so it
- * is only for a process that is about to exit.
+ * Returns how many static workers all libraries have tried to register, or -1 if that cannot be found out.  "model" is
+ * any valid worker.
  */
 extern int	worker_slots_count_taken(const BackgroundWorker *model);
 

@@ -42,6 +42,7 @@
 
 #include <signal.h>
 
+#include "failover/commit/server_needs.h"
 #include "failover/guard/standby_signal.h"
 #include "failover/guard/preload_keeper.h"
 #include "failover/peer/clear_password.h"
@@ -546,11 +547,12 @@ wait_for_something(uint64 now_ns)
 	if (guc_failover || guc_witness)
 	{
 		long		files_ms = preload_keeper_watch();
+		long		needs_ms = server_needs_watch();
 		long		signal_ms = standby_signal_watch();
 		long		names_ms = guc_witness ? name_watch() : files_ms;
 
 		clear_password_watch();
-		files_ms = Min(Min(files_ms, signal_ms), names_ms);
+		files_ms = Min(Min(files_ms, signal_ms), Min(names_ms, needs_ms));
 		timeout_ms = timeout_ms < 0 ? files_ms : Min(timeout_ms, files_ms);
 	}
 	if (timeout_ms >= 0)

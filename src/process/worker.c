@@ -25,6 +25,7 @@
 #include "postmaster/interrupt.h"
 #include "process/log_relay.h"
 #include "process/worker.h"
+#include "replication/logicallauncher.h"
 #include "storage/ipc.h"
 #include "storage/latch.h"
 #include "utils/guc.h"
@@ -231,11 +232,8 @@ worker_describe(WorkerKind kind, BackgroundWorker *worker)
 			sizeof(worker->bgw_function_name));
 }
 
-/*
- * Registers a worker that the postmaster starts and restarts.  Warns and returns false if no slot is
- * free.
- */
-static bool
+/* Registers a worker that the postmaster starts and restarts.  Warns if no slot is free. */
+static void
 register_static(WorkerKind kind)
 {
 	BackgroundWorker worker;
@@ -243,42 +241,46 @@ register_static(WorkerKind kind)
 	worker_describe(kind, &worker);
 	worker.bgw_restart_time = STATIC_RESTART_S;
 	if (worker_slots_register(&worker))
-		return true;
+		return;
 	ereport(WARNING,
 			(errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
 			 errmsg("too many background workers, so pg_leader runs without its %s", worker_names[kind]),
 			 errhint("Increase max_worker_processes.")));
-	return false;
 }
 
 /*
  * Registers the launcher, which starts the other workers, and if they are configured, the failover
- * worker and the HTTP worker.  They are static workers, which the postmaster starts.  Returns
- * whether the first two have got their background worker slots.
+ * worker and the HTTP worker.  They are static workers, which the postmaster starts.
  *
  * A static worker keeps its slot while it restarts, unless it exits with status 0.  The failover
  * worker is static because it must never lack a slot: its node could win an election, and then not
  * be promoted.  A node that lacks another worker is simply not elected.
  */
-bool
+void
 worker_register_static(void)
 {
-	bool		have_slots = register_static(WORKER_LAUNCHER);
-
+	register_static(WORKER_LAUNCHER);
 	if (guc_failover)
-		have_slots &= register_static(WORKER_FAILOVER);
+		register_static(WORKER_FAILOVER);
 	if (guc_http_name.port != 0)
-		(void) register_static(WORKER_HTTP);
-	return have_slots;
+		register_static(WORKER_HTTP);
+}
+
+int
+worker_count_least_slots(void)
+{
+	return worker_count() + (max_logical_replication_workers > 0);
 }
 
 int
 worker_count_needed_slots(void)
 {
 	BackgroundWorker model;
+	int			taken;
 
 	worker_describe(WORKER_LAUNCHER, &model);
-	return worker_slots_count_taken(&model) + (PIPELINE_END - PIPELINE_FIRST) + 1;
+	taken = worker_slots_count_taken(&model);
+	return taken < 0 ? worker_count_least_slots() : taken + (PIPELINE_END - PIPELINE_FIRST) + 1;
 }
 
 bool

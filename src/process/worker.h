@@ -50,14 +50,17 @@ extern void worker_describe(WorkerKind kind, BackgroundWorker *worker);
 
 /*
  * Registers the workers that the postmaster starts, rather than the launcher.  To be called from
- * _PG_init().  Returns false if the launcher or the failover worker got no slot.
+ * _PG_init().
  */
-extern bool worker_register_static(void);
+extern void worker_register_static(void);
+
+/* Returns how many worker slots pg_leader and PostgreSQL's launcher of logical replication need. */
+extern int	worker_count_least_slots(void);
 
 /*
  * Returns how many worker slots are needed by the static workers of all libraries and by the workers
- * that the launcher starts.  Counting uses up all free slots, so this is only for a postmaster that
- * was started to test the settings, and is about to exit.
+ * that the launcher starts.  For the postmaster, after it has loaded the libraries, and before it
+ * creates shared memory.
  */
 extern int	worker_count_needed_slots(void);
 

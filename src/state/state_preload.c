@@ -7,6 +7,9 @@
  */
 #include "postgres.h"
 
+#include <unistd.h>
+
+#include "common/server_files.h"
 #include "guc_values.h"
 #include "internals/shmem_hook.h"
 #include "shared/members.h"
@@ -25,6 +28,13 @@ state_preload_read(void)
 	if (!state_file_peek(guc_state_directory, guc_node_id, &list))
 		member_list_from_setting(&list, &guc_peers, guc_fingerprint);
 	return &list;
+}
+
+bool
+state_preload_is_member(void)
+{
+	return getenv(TRIAL_VARIABLE) == NULL &&
+		(access(psprintf("%s/" STATE_FILE_NAME, guc_state_directory), F_OK) == 0 || errno != ENOENT);
 }
 
 static void

@@ -20,6 +20,12 @@
 extern const MemberList *state_preload_read(void);
 
 /*
+ * Returns whether this is a real start of a node that has run before, which possibly nobody attends.  It is false in
+ * a trial start, and if there is certainly no state file.
+ */
+extern bool state_preload_is_member(void);
+
+/*
  * Installs a hook that publishes the membership when shared memory is created.  To be called in
  * _PG_init(), after shared_state_install_hooks(), and before any hook is installed that reads the
  * membership (members.h).

@@ -59,6 +59,14 @@
 #define IS_ONE_OF(names)	"name ~ '^(" names ")$'"
 
 /*
+ * Whether the server has chosen the value itself, and not the administrator.  So it is with an override, and with the
+ * default of recovery_init_sync_method on a host or in a version where pg_leader does not change it.
+ */
+#define IS_OWN_CHOICE \
+"name IN (SELECT name FROM pg_settings WHERE source = 'override' AND context IN ('postmaster', 'sighup')" \
+" OR (name, source, setting) = ('recovery_init_sync_method', 'default', 'fsync'))"
+
+/*
  * The query for the settings as this session sees them.  Values that the
  * client or its role has set are left out, as they are not the server's.  The
  * tcp_* settings are read from reset_val, since their current values describe
@@ -70,7 +78,7 @@
 "SELECT false, name, CASE WHEN " IS_ONE_OF(IMPORTANT) " THEN 'cluster' ELSE 'tuning' END, true, is_public," \
 " CASE WHEN is_public THEN replace(value, ', ', ',') END," \
 " CASE WHEN is_public THEN replace(value, ', ', ',')" \
-" ELSE sha256(convert_to(value, getdatabaseencoding()))::text END" \
+" ELSE sha256(convert_to(value, getdatabaseencoding()))::text END, " IS_OWN_CHOICE \
 " FROM pg_settings," \
 " LATERAL (SELECT vartype <> 'string' OR " IS_ONE_OF(PUBLIC_STRINGS) " AS is_public," \
 "  coalesce(CASE WHEN name = 'pg_leader.http_address' THEN CASE reset_val WHEN '' THEN 'off' ELSE 'on' END" \
@@ -94,7 +102,8 @@
 #define SETTINGS_QUERY \
 SESSION_QUERY \
 CTL_IF_MAY_CALL("pg_leader_get_settings(integer)", \
-				" AND NOT " HAS_FAILOVER " UNION ALL SELECT true, name, kind, is_default, is_public, value, comparand" \
+				" AND NOT " HAS_FAILOVER " UNION ALL SELECT true, name, kind, is_default, is_public, value," \
+				" comparand, " IS_OWN_CHOICE \
 				" FROM pg_leader_get_settings(%d) WHERE " HAS_FAILOVER " AND kind <> 'host' ORDER BY 2", "")
 
 typedef enum SettingColumn
@@ -106,7 +115,8 @@ typedef enum SettingColumn
 	SETTING_IS_DEFAULT,
 	SETTING_IS_PUBLIC,
 	SETTING_VALUE,
-	SETTING_COMPARAND
+	SETTING_COMPARAND,
+	SETTING_IS_OWN_CHOICE
 } SettingColumn;
 
 /* The setting that is being compared. */
@@ -150,6 +160,10 @@ begins_with(const char *text, const char *prefix)
 static bool
 has_to_agree(const CtlCheck *check, int server, const char *name)
 {
+	int			row = find_row(check, server, name);
+
+	if (row != CTL_NONE && field(check, server, row, SETTING_IS_OWN_CHOICE)[0] == 't')
+		return false;
 	if (count_rows(check, server) == 0 || (check->is_stored && strcmp(name, "pg_leader.cluster") == 0))
 		return false;
 	if (check->servers[server].is_witness)

@@ -51,6 +51,7 @@
 #include "bin/setup/rules.h"
 #include "bin/setup/setup.h"
 #include "common/hba_sharing.h"
+#include "common/needed_settings.h"
 #include "common/server_files.h"
 #include "common/shared_config.h"
 
@@ -80,9 +81,6 @@ is_role(const Leave *leave, const char *role)
 static void
 plan_settings(const Leave *leave)
 {
-	static const char *const unwanted[] = {
-		"synchronous_standby_names", "primary_slot_name", "recovery_target*", "recovery_min_apply_delay"
-	};
 	CtlEditor  *editor = leave->editor;
 
 	if (is_role(leave, AS_WITNESS))
@@ -90,8 +88,11 @@ plan_settings(const Leave *leave)
 		ctl_editor_set(editor, "default_transaction_read_only", "on");
 		return;
 	}
-	for (size_t i = 0; i < lengthof(unwanted); i++)
-		ctl_editor_unset(editor, unwanted[i]);
+	for (const NeededSetting *setting = needed_settings; setting->name; setting++)
+	{
+		if (setting->is_removed)
+			ctl_editor_unset(editor, setting->name);
+	}
 	if (!ctl_editor_get(editor, "wal_keep_size", NULL))
 		ctl_editor_set(editor, "wal_keep_size", "1GB");
 	if (leave->primary)

@@ -35,6 +35,7 @@
 #include "bin/setup/secret_move.h"
 #include "bin/setup/setup.h"
 #include "common/cluster_name.h"
+#include "common/needed_settings.h"
 #include "pqexpbuffer.h"
 
 /*
@@ -43,11 +44,6 @@
  */
 #define OWN_WORKERS			6
 #define OTHER_WORKERS		1
-
-/* PostgreSQL's defaults for max_worker_processes, max_wal_senders and max_replication_slots. */
-#define DEFAULT_WORKERS		8
-#define DEFAULT_SENDERS		10
-#define DEFAULT_SLOTS		10
 
 /*
  * Fails if the server is running as a node although its postgresql.conf no longer includes pg_leader.conf.
@@ -336,37 +332,41 @@ configure_slots(const CtlSetup *setup, CtlEditor *editor)
 }
 
 /*
- * Changes the settings with which a server under pg_leader.failover would refuse to start, or could not
- * replicate.
+ * Gives a setting a value that suits a node, and warns if that overrules a choice of the administrator.  It does not
+ * count on data checksums, which can be turned off.
  */
+static void
+correct_setting(const CtlSetup *setup, CtlEditor *editor, const NeededSetting *setting)
+{
+	const NeedFacts facts = {0};
+	const char *value = ctl_editor_get(editor, setting->name, NULL);
+	const char *of_default = needed_settings_judge(setting, NULL, &facts).correction;
+	const char *correction = of_default ? of_default : needed_settings_judge(setting, value, &facts).correction;
+
+	if (!correction)
+		return;
+	if (!of_default && !ctl_setup_given(setup, setting->name))
+	{
+		pg_log_warning("%s changes from \"%s\" to \"%s\"", setting->name, value, correction);
+		pg_log_warning_detail("%s", setting->reason);
+	}
+	ctl_editor_set(editor, setting->name, correction);
+}
+
+/* Applies the table of needed settings.  The limits leave room for nodes and replication slots that come later. */
 static void
 configure_replication(const CtlSetup *setup, CtlEditor *editor)
 {
-	static const char *const needed[] = {"fsync", "full_page_writes", "hot_standby"};
-
-	/*
-	 * Settings to remove.  pg_leader overrides synchronous_standby_names
-	 * anyway, but the old value would hold up commits if the server ever ran
-	 * without pg_leader.
-	 */
-	static const char *const unwanted[] = {
-		"primary_slot_name", "recovery_target*", "recovery_min_apply_delay", "sync_replication_slots",
-		"synchronous_standby_names"
-	};
-
-	for (size_t i = 0; i < lengthof(needed); i++)
+	for (const NeededSetting *setting = needed_settings; setting->name; setting++)
 	{
-		if (!ctl_editor_get_boolean(editor, needed[i], true))
-			ctl_editor_set(editor, needed[i], "on");
+		if (setting->is_removed)
+			ctl_editor_unset(editor, setting->name);
+		else if (setting->rule == NEED_SENDERS || setting->rule == NEED_SLOTS)
+			raise_to_default(setup, editor, setting->name, (int) strtol(setting->by_default, NULL, 10));
+		else
+			correct_setting(setup, editor, setting);
 	}
-	for (size_t i = 0; i < lengthof(unwanted); i++)
-		ctl_editor_unset(editor, unwanted[i]);
-	if (pg_strcasecmp(ctl_editor_get(editor, "wal_level", ""), "minimal") == 0)
-		ctl_editor_set(editor, "wal_level", "replica");
-	raise_to_default(setup, editor, "max_wal_senders", DEFAULT_SENDERS);
-	raise_to_default(setup, editor, "max_replication_slots", DEFAULT_SLOTS);
 	configure_slots(setup, editor);
-	ctl_editor_set(editor, "wal_log_hints", "on");
 }
 
 static void

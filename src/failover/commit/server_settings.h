@@ -20,8 +20,8 @@ extern bool server_settings_is_restart(void);
 extern void server_settings_forget_start(void);
 
 /*
- * Checks the settings that failover depends on, and keeps reloads from changing them. ereport(FATAL)s if
- * failover could not work.  The postmaster calls this in _PG_init().
+ * Sets the settings that pg_leader controls.  Raises FATAL if the data directory is prepared for an archive
+ * recovery.  The postmaster calls this in _PG_init().
  */
 extern void server_settings_install(const RaftMembership *membership);
 

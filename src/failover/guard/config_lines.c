@@ -30,6 +30,19 @@ config_lines_read(ConfigVariable **first, ConfigVariable **automatic)
 	return is_valid;
 }
 
+const char *
+config_lines_find_value(const ConfigVariable *first, const ConfigVariable *end, const char *name)
+{
+	const char *value = NULL;
+
+	for (const ConfigVariable *item = first; item != end; item = item->next)
+	{
+		if (item->name != NULL && pg_strcasecmp(item->name, name) == 0)
+			value = item->value;
+	}
+	return value;
+}
+
 bool
 config_lines_is_overridden(const ConfigVariable *item)
 {

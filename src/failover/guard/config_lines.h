@@ -18,6 +18,9 @@
  */
 extern bool config_lines_read(ConfigVariable **first, ConfigVariable **automatic);
 
+/* Returns the value of the last line that sets "name", from "first" up to but excluding "end"; or NULL. */
+extern const char *config_lines_find_value(const ConfigVariable *first, const ConfigVariable *end, const char *name);
+
 /* Returns whether a later line of the list sets the same parameter.  The list must be free of errors. */
 extern bool config_lines_is_overridden(const ConfigVariable *item);
 

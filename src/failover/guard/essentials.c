@@ -99,20 +99,6 @@ static const struct
 	{"pg_leader.state_directory", is_own_directory}
 };
 
-/* Returns the value of the last line that sets "name", from "first" up to but excluding "end"; or NULL. */
-static const char *
-find_value(const ConfigVariable *first, const ConfigVariable *end, const char *name)
-{
-	const char *value = NULL;
-
-	for (const ConfigVariable *item = first; item != end; item = item->next)
-	{
-		if (item->name != NULL && pg_strcasecmp(item->name, name) == 0)
-			value = item->value;
-	}
-	return value;
-}
-
 /* Returns whether the current value of the setting with that index in essentials[] passes its test. */
 static bool
 is_in_force(int essential)
@@ -189,7 +175,7 @@ essentials_find_loss(void)
 
 	for (int i = 0; is_read && lost == NULL && i < lengthof(essentials); i++)
 	{
-		if (is_lost(i, find_value(first, NULL, essentials[i].name)))
+		if (is_lost(i, config_lines_find_value(first, NULL, essentials[i].name)))
 			lost = essentials[i].name;
 	}
 	MemoryContextSwitchTo(previous);
@@ -214,9 +200,9 @@ essentials_find_loss_by(const char *name, const char *value)
 		const char *essential = essentials[i].name;
 
 		if ((name != NULL && pg_strcasecmp(name, essential) != 0) ||
-			(value == NULL && find_value(automatic, NULL, essential) == NULL))
+			(value == NULL && config_lines_find_value(automatic, NULL, essential) == NULL))
 			continue;
-		if (is_lost(i, value != NULL ? value : find_value(first, automatic, essential)))
+		if (is_lost(i, value != NULL ? value : config_lines_find_value(first, automatic, essential)))
 			return essential;
 	}
 	return NULL;

@@ -68,20 +68,26 @@ static ReloadCheck *volatile reload_check = NULL;
  * ----------
  */
 
+VariableSetStmt *
+preload_keeper_permitted_change(Node *statement)
+{
+	VariableSetStmt *change;
+
+	if (!IsA(statement, AlterSystemStmt))
+		return NULL;
+	change = ((AlterSystemStmt *) statement)->setstmt;
+	if (!superuser() &&
+		(change->name == NULL || pg_parameter_aclcheck(change->name, GetUserId(), ACL_ALTER_SYSTEM) != ACLCHECK_OK))
+		return NULL;
+	return change;
+}
+
 /* Raises an error if an ALTER SYSTEM command would remove or turn off a setting that makes this server a member. */
 static void
 check_alter_system(VariableSetStmt *change)
 {
 	const char *lost;
 
-	/*
-	 * Leave users without the privilege to PostgreSQL, which refuses them
-	 * anyway.  An error from here could reveal the contents of the files to
-	 * them.
-	 */
-	if (!superuser() &&
-		(change->name == NULL || pg_parameter_aclcheck(change->name, GetUserId(), ACL_ALTER_SYSTEM) != ACLCHECK_OK))
-		return;
 	lost = essentials_find_loss_by(change->name, change->kind == VAR_SET_VALUE ? ExtractSetVariableArgs(change) : NULL);
 	if (lost == NULL)
 		return;
@@ -102,8 +108,10 @@ check_alter_system(VariableSetStmt *change)
 static void
 process_utility(Node *statement, const UtilityCall *call)
 {
-	if (IsA(statement, AlterSystemStmt))
-		check_alter_system(((AlterSystemStmt *) statement)->setstmt);
+	VariableSetStmt *change = preload_keeper_permitted_change(statement);
+
+	if (change != NULL)
+		check_alter_system(change);
 	session_hook_run_utility(call);
 }
 

@@ -19,6 +19,29 @@
 #include "storage/fd.h"
 #include "utils/guc.h"
 
+/* The facts by which the start has corrected settings.  All processes inherit them. */
+static NeedFacts start_facts;
+
+void
+setting_status_remember_needs(const NeedFacts *facts)
+{
+	start_facts = *facts;
+}
+
+/* Returns whether the next start would override the value that the files have for a setting. */
+static bool
+would_be_corrected(const char *name)
+{
+	const NeededSetting *needed = needed_settings_find(name);
+	const ConfigVariable *last;
+
+	if (needed == NULL)
+		return false;
+	last = config_lines_find_last(name, true);
+	return needed->rule == NEED_DEFAULT ||
+		needed_settings_judge(needed, last != NULL ? last->value : NULL, &start_facts).correction != NULL;
+}
+
 /*
  * Returns whether a line was written by the option --set of pg_leaderctl, which ends it with a comment.  The
  * file has to be read again, because PostgreSQL's parser drops comments.  ALTER SYSTEM drops them too when it
@@ -87,12 +110,7 @@ setting_status_awaits_restart(const char *name)
 	if (setting.is_placeholder)
 		return setting_status_awaits_restart(ESSENTIALS_LIBRARIES);
 
-	/*
-	 * Every start overrides this setting (server_settings.c), so a restart
-	 * would not change it.  The other settings that are always overridden
-	 * need no restart, and thus no exception here.
-	 */
-	if (setting.reset_source == PGC_S_OVERRIDE && strcmp(setting.name, "recovery_target_timeline") == 0)
+	if (setting.reset_source == PGC_S_OVERRIDE && would_be_corrected(name))
 		return false;
 	return setting.is_restart_pending && setting.reset_source != PGC_S_ARGV &&
 		(setting.reset_source == PGC_S_FILE || config_lines_find_last(name, true) != NULL);

@@ -8,6 +8,7 @@
 #ifndef PG_LEADER_SETTING_STATUS_H
 #define PG_LEADER_SETTING_STATUS_H
 
+#include "common/needed_settings.h"
 #include "nodes/pg_list.h"
 
 /*
@@ -21,5 +22,8 @@ extern bool setting_status_awaits_restart(const char *name);
 
 /* Returns the names of all settings that await a restart, whether they are shared or not. */
 extern List *setting_status_list_pending(void);
+
+/* Records by which facts this start has corrected settings, as no restart is pending for those.  For the postmaster. */
+extern void setting_status_remember_needs(const NeedFacts *facts);
 
 #endif							/* PG_LEADER_SETTING_STATUS_H */

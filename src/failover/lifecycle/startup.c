@@ -18,6 +18,7 @@
 #include "common/file_utils.h"
 #include "common/server_files.h"
 #include "failover/archive/archive.h"
+#include "failover/commit/server_needs.h"
 #include "failover/commit/server_settings.h"
 #include "failover/commit/write_gate.h"
 #include "failover/consumers/consumer_decoding.h"
@@ -114,7 +115,7 @@ request_memory(void)
 static bool
 make_valid(bool may_fall_back)
 {
-	while (!start_check_is_valid())
+	while (!start_check_is_valid() || server_needs_prevent_start())
 	{
 		if (!may_fall_back || !config_files_fall_back())
 			return false;
@@ -143,7 +144,7 @@ await_valid_configuration(void)
 					(errcode(ERRCODE_CONFIG_FILE_ERROR),
 					 errmsg("cannot restart the server because its configuration contains errors"),
 					 errdetail("The server restarts as soon as they are corrected."),
-					 errhint("Check shared_preload_libraries and the pg_leader settings.  "
+					 errhint("Check shared_preload_libraries, wal_level and the pg_leader settings.  "
 							 "\"postgres -D %s -C port\" shows other errors.", DataDir)));
 		pg_usleep(USECS_PER_SEC);
 	}

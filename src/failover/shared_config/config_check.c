@@ -21,16 +21,15 @@
 #include "common/server_files.h"
 #include "executor/spi.h"
 #include "failover/archive/archive_command.h"
+#include "failover/commit/server_needs.h"
 #include "failover/guard/config_lines.h"
 #include "failover/guard/essentials.h"
 #include "failover/shared_config/config_check.h"
 #include "failover/shared_config/config_rules.h"
-#include "guc_values.h"
 #include "internals/compat.h"
 #include "internals/setting_info.h"
 #include "miscadmin.h"
 #include "process/program.h"
-#include "process/worker.h"
 #include "storage/fd.h"
 #include "storage/ipc.h"
 #include "utils/builtins.h"
@@ -620,24 +619,6 @@ check_settings_of_libraries(int code, Datum argument)
 	}
 }
 
-/*
- * An exit callback of the trial start, the process that tests a new configuration: fails if
- * max_worker_processes is too low for pg_leader and the other libraries.  One slot may be missing if
- * the value is not lower than the running server's ("present"), since a server that now runs without
- * the worker for pg_leader.on_leader_change may continue to do so.
- */
-static void
-check_worker_slots(int code, Datum present)
-{
-	int			needed = code == 0 && guc_enabled() ? worker_count_needed_slots() : 0;
-
-	if (max_worker_processes < needed - (max_worker_processes >= DatumGetInt32(present)))
-		ereport(FATAL,
-				(errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
-				 errmsg("max_worker_processes is %d, but pg_leader and the other libraries need at least %d",
-						max_worker_processes, needed)));
-}
-
 void
 config_check_trial(void)
 {
@@ -661,5 +642,12 @@ config_check_trial(void)
 		load_file(archive_library, false);
 	on_proc_exit(check_settings_of_libraries, (Datum) 0);
 	on_proc_exit(check_memory, Int32GetDatum((int32) strtol(present, &rest, 10)));
-	on_proc_exit(check_worker_slots, Int32GetDatum((int32) strtol(rest, NULL, 10)));
+
+	/*
+	 * A server that now runs without the worker for
+	 * pg_leader.on_leader_change may continue to do so, but no lower value
+	 * may take that worker away.
+	 */
+	if (max_worker_processes < strtol(rest, NULL, 10))
+		server_needs_demand_all_workers();
 }

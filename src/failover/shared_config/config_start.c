@@ -88,25 +88,6 @@ config_start_begin(void)
 }
 
 /*
- * Handles a start with new shared settings in which pg_leader has got no worker slot.  No process
- * would be there to judge such a start, so it fails at once, and lifecycle/startup.c tries earlier
- * values at the exit.  If the start already uses earlier values, the values to be tried after those
- * are put in place for the next start instead.
- */
-void
-config_start_without_workers(void)
-{
-	if (!is_on_trial)
-		return;
-	if (config_files_is_first_start())
-		ereport(FATAL,
-				(errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
-				 errmsg("no background worker slot is free for pg_leader"),
-				 errhint("Increase max_worker_processes.")));
-	(void) config_files_fall_back();
-}
-
-/*
  * The postmaster's callback for the end of shared memory: notes a crash if this start with new shared
  * settings had not been judged good or bad yet, and the server was not stopping on purpose.  It reads
  * without the lock, because a killed process may have been holding that.

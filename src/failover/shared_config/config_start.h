@@ -36,12 +36,10 @@ typedef struct StartLogins
 } StartLogins;
 
 /*
- * The postmaster calls these from _PG_init().  config_start_begin(), called after
- * config_files_begin_start(), notes whether this start has to be judged.
- * config_start_without_workers() fails such a start if a static worker has got no slot.
+ * Notes whether this start has to be judged.  The postmaster calls this from _PG_init(), after
+ * config_files_begin_start().
  */
 extern void config_start_begin(void);
-extern void config_start_without_workers(void);
 
 /*
  * The postmaster calls config_start_watch_crashes() when it has created shared memory, and

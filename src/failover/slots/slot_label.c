@@ -99,9 +99,8 @@ slot_label_set_own(const char *name)
 		(void) durable_unlink(path, ERROR);
 }
 
-/* Returns the names of the slots in pg_replslot, for use before the server has loaded them. */
-static List *
-list_slots(void)
+List *
+slot_label_list_slots(void)
 {
 	DIR		   *directory = AllocateDir(SLOT_DIRECTORY);
 	const struct dirent *entry;
@@ -129,7 +128,7 @@ slot_label_set_former(void)
 		state != DB_IN_CRASH_RECOVERY)
 		return;
 	timeline = timelines_of_data();
-	foreach(cell, list_slots())
+	foreach(cell, slot_label_list_slots())
 	{
 		const char *name = lfirst(cell);
 		SlotLabel	label = read_label(name, timeline, true);

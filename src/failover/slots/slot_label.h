@@ -10,6 +10,8 @@
 #ifndef PG_LEADER_SLOT_LABEL_H
 #define PG_LEADER_SLOT_LABEL_H
 
+#include "nodes/pg_list.h"
+
 /*
  * Where a slot of this server comes from, as a small file in the slot's directory, its *label*, records
  * it.
@@ -48,5 +50,8 @@ extern void slot_label_set_own(const char *name);
  * postmaster calls this before recovery changes pg_control.
  */
 extern void slot_label_set_former(void);
+
+/* Returns the names of the slots in pg_replslot, for use before the server has loaded them. */
+extern List *slot_label_list_slots(void);
 
 #endif							/* PG_LEADER_SLOT_LABEL_H */

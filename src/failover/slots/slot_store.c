@@ -43,8 +43,8 @@ slot_store_prepare(void)
  * invalid.  An invalid file is only logged: a base backup can copy the file while it is being replaced, and
  * replay then brings the next list.
  */
-static void
-load_list(SlotList *list)
+void
+slot_store_load(SlotList *list)
 {
 	size_t		size;
 	const char *bytes = whole_file_read(SLOT_LIST_FILE, &size);
@@ -69,7 +69,7 @@ slot_store_read(void)
 		context = AllocSetContextCreate(TopMemoryContext, "pg_leader list of slots", ALLOCSET_SMALL_SIZES);
 	MemoryContextReset(context);
 	former = MemoryContextSwitchTo(context);
-	load_list(&list);
+	slot_store_load(&list);
 	MemoryContextSwitchTo(former);
 	loaded_writes = slot_store->writes;
 	return &list;

@@ -67,4 +67,7 @@ extern SlotList *slot_store_read(void);
 /* Durably replaces the stored list of slots, or raises an error.  The caller holds slot_store->lock. */
 extern void slot_store_write(const SlotList *list);
 
+/* Reads the stored list from its file, and needs no shared memory.  For the postmaster. */
+extern void slot_store_load(SlotList *list);
+
 #endif							/* PG_LEADER_SLOT_STORE_H */

@@ -1,0 +1,387 @@
+/*-------------------------------------------------------------------------
+ *
+ * server_needs.c
+ *		Applies the table of needed settings to a server with failover, or a witness.
+ *
+ * Runs in the postmaster, the launcher, and the backend of ALTER SYSTEM.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <unistd.h>
+
+#include "access/xlog.h"
+#include "common/needed_settings.h"
+#include "common/server_files.h"
+#include "failover/commit/server_needs.h"
+#include "failover/commit/server_settings.h"
+#include "failover/guard/config_lines.h"
+#include "failover/guard/preload_keeper.h"
+#include "failover/guard/setting_status.h"
+#include "failover/retention/wal_retention.h"
+#include "failover/server/restart.h"
+#include "failover/slots/slot_label.h"
+#include "failover/slots/slot_store.h"
+#include "failover/slots/slot_table.h"
+#include "guc_values.h"
+#include "internals/server_slot.h"
+#include "internals/session_hook.h"
+#include "internals/setting_info.h"
+#include "internals/shmem_hook.h"
+#include "miscadmin.h"
+#include "port/clock.h"
+#include "process/worker.h"
+#include "shared/members.h"
+#include "shared/shared_state.h"
+#include "utils/builtins.h"
+#include "utils/memutils.h"
+#include "utils/timestamp.h"
+
+#define WORKERS_SETTING		"max_worker_processes"
+
+/* The environment variable that passes the number of all libraries' workers through exec(). */
+#define WORKERS_VARIABLE	"PG_LEADER_WORKERS"
+
+#define LOOK_INTERVAL_NS	(3 * CLOCK_NS_PER_S)
+
+/* A note has room for so many unsuitable values. */
+#define MOST_NAMED			2
+
+/* The postmaster sets these, and all other processes inherit them. */
+static NeedFacts start_facts;
+static bool is_restart;
+static bool demands_all_workers = false;
+
+/* For each row of the table, the value that the command line has given, or NULL. */
+static List *arguments = NIL;
+
+/* ----------
+ * Facts and values
+ * ----------
+ */
+
+static int
+count_nodes_with_data(const RaftMembership *membership)
+{
+	return membership_count_wanted(membership, RAFT_NODE_VOTER) +
+		membership_count_wanted(membership, RAFT_NODE_REPLICA);
+}
+
+static bool
+may_lack_hook_runner(void)
+{
+	return guc_on_leader_change[0] == '\0' && !demands_all_workers;
+}
+
+/* Adds the replication slots that recovery is going to load to start_facts.  pg_leader's own are temporary. */
+static void
+count_stored_slots(void *argument)
+{
+	List	   *names = slot_label_list_slots();
+	SlotList	listed;
+	ListCell   *cell;
+
+	slot_store_load(&listed);
+	foreach(cell, names)
+	{
+		const char *name = lfirst(cell);
+
+		start_facts.slots += strcmp(name, WAL_SLOT_NAME) != 0 && strcmp(name, SLOT_HOLD_NAME) != 0;
+		for (int i = 0; i < listed.count; i++)
+		{
+			if (strcmp(NameStr(listed.slots[i].entry.name), name) == 0)
+				start_facts.has_logical_slot |= slot_is_logical(&listed.slots[i].entry);
+		}
+	}
+}
+
+/* Returns the facts that a start would find now.  Not for the postmaster. */
+static NeedFacts
+present_facts(void)
+{
+	ServerSlots slots = server_slot_read_all();
+	NeedFacts	facts = start_facts;
+
+	facts.senders = count_nodes_with_data(&members_current()->membership);
+	facts.may_lack_worker = may_lack_hook_runner();
+	facts.slots = 0;
+	facts.has_logical_slot = false;
+	for (int i = 0; i < slots.count; i++)
+	{
+		facts.slots += slots.items[i].is_persistent;
+		facts.has_logical_slot |= slots.items[i].is_persistent && OidIsValid(slots.items[i].database);
+	}
+	return facts;
+}
+
+/* Returns the value that a setting gets from the command line, or else from the lines before "end"; or its default. */
+static const char *
+configured_value(const NeededSetting *setting, const ConfigVariable *first, const ConfigVariable *end)
+{
+	int			row = (int) (setting - needed_settings);
+	const char *value = row < list_length(arguments) ? list_nth(arguments, row) : NULL;
+
+	if (value == NULL)
+		value = config_lines_find_value(first, end, setting->name);
+	return value != NULL ? value : setting->by_default;
+}
+
+/* Returns whether these lines set wal_level to minimal, and also turn on something that needs a higher level. */
+static bool
+is_refused_by_postgres(const ConfigVariable *first)
+{
+	static const char *const users[] = {"archive_mode", "summarize_wal"};
+
+	if (pg_strcasecmp(configured_value(needed_settings_find("wal_level"), first, NULL), "minimal") != 0)
+		return false;
+	for (int i = 0; i < lengthof(users); i++)
+	{
+		const char *value = config_lines_find_value(first, NULL, users[i]);
+		bool		is_on;
+
+		if (value != NULL && (!parse_bool(value, &is_on) || is_on))
+			return true;
+	}
+	return strtol(configured_value(needed_settings_find("max_wal_senders"), first, NULL), NULL, 0) > 0;
+}
+
+/* Reads the files into a new memory context, and switches to that.  Returns false if they contain errors. */
+static bool
+begin_reading(ConfigVariable **first)
+{
+	MemoryContextSwitchTo(AllocSetContextCreate(CurrentMemoryContext, "pg_leader needed settings",
+												ALLOCSET_DEFAULT_SIZES));
+	return config_lines_read(first, NULL);
+}
+
+bool
+server_needs_prevent_start(void)
+{
+	MemoryContext previous = CurrentMemoryContext;
+	ConfigVariable *first;
+	bool		is_refused = begin_reading(&first) && is_refused_by_postgres(first);
+
+	MemoryContextDelete(MemoryContextSwitchTo(previous));
+	return is_refused;
+}
+
+/* ----------
+ * A running server
+ * ----------
+ */
+
+/* Returns the finding about the unsuitable values among these lines.  Its text is empty if there are none. */
+static PostedNote
+describe_lines(const ConfigVariable *first)
+{
+	NeedFacts	facts = present_facts();
+	PostedNote	note = {.code = FINDING_SETTING_CORRECTED,.text = ""};
+	int			count = 0;
+
+	if (is_refused_by_postgres(first))
+	{
+		note.code = FINDING_START_PREVENTED;
+		note.text = "This node would not survive a restart, as wal_level is minimal in its configuration.";
+		return note;
+	}
+	for (const NeededSetting *setting = needed_settings; setting->name != NULL; setting++)
+	{
+		const char *problem = needed_settings_judge(setting, configured_value(setting, first, NULL), &facts).problem;
+
+		if (problem != NULL && ++count <= MOST_NAMED)
+			note.text = psprintf("%s%s%s", note.text, count > 1 ? ", and " : "", problem);
+	}
+	if (count > MOST_NAMED)
+		note.text = psprintf("%s (%d settings in all)", note.text, count);
+	if (count > 0)
+		note.text = psprintf("This node overrides its configuration, in which %s.", note.text);
+	return note;
+}
+
+long
+server_needs_watch(void)
+{
+	static uint64 look_at_ns = 0;
+	static TimestampTz known_reload = 0;
+	uint64		now_ns = clock_now_ns();
+
+	if (now_ns >= look_at_ns || known_reload != PgReloadTime)
+	{
+		MemoryContext previous = CurrentMemoryContext;
+		ConfigVariable *first;
+
+		look_at_ns = now_ns + LOOK_INTERVAL_NS;
+		known_reload = PgReloadTime;
+
+		/* Files that have lost pg_leader have a finding of their own. */
+		if (begin_reading(&first) && failover_note_read(NOTE_CONFIGURATION).sentence[0] == '\0')
+			failover_note_post(NOTE_NEEDED_SETTINGS, describe_lines(first));
+		MemoryContextDelete(MemoryContextSwitchTo(previous));
+	}
+	return worker_timeout_ms(now_ns, look_at_ns);
+}
+
+/* Raises an error if ALTER SYSTEM sets an unsuitable value, or by RESET replaces a suitable one with such a value. */
+static void
+check_alter_system(VariableSetStmt *change)
+{
+	NeedFacts	facts = present_facts();
+	ConfigVariable *first;
+	ConfigVariable *automatic;
+	bool		is_read = config_lines_read(&first, &automatic);
+
+	for (const NeededSetting *setting = needed_settings; setting->name != NULL; setting++)
+	{
+		NeedVerdict verdict = {NULL};
+
+		if (change->name != NULL && pg_strcasecmp(change->name, setting->name) != 0)
+			continue;
+		if (change->kind == VAR_SET_VALUE)
+			verdict = needed_settings_judge(setting, ExtractSetVariableArgs(change), &facts);
+		else if (is_read &&
+				 needed_settings_judge(setting, configured_value(setting, first, NULL), &facts).problem == NULL)
+			verdict = needed_settings_judge(setting, configured_value(setting, first, automatic), &facts);
+		if (verdict.problem != NULL)
+			ereport(ERROR,
+					(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+					 errmsg("cannot change the configuration of a node so that %s", verdict.problem),
+					 errdetail("%s", setting->reason),
+					 setting->is_removed ? 0 : errhint("%s", verdict.hint)));
+	}
+}
+
+static void
+process_utility(Node *statement, const UtilityCall *call)
+{
+	VariableSetStmt *change = preload_keeper_permitted_change(statement);
+
+	if (change != NULL)
+		check_alter_system(change);
+	session_hook_run_utility(call);
+}
+
+/* ----------
+ * The start
+ * ----------
+ */
+
+/*
+ * Returns whether a start may correct a setting.  A server that lacks workers is useless but harmless, so no real start
+ * is refused for that.  Whoever starts a restored backup with a recovery target does not want replay to pass it.
+ */
+static bool
+may_correct(const NeededSetting *setting, bool is_member)
+{
+	if (getenv(TRIAL_VARIABLE) != NULL)
+		return false;
+	return is_restart || setting->rule == NEED_WORKERS ||
+		(is_member && (setting->rule != NEED_NO_TARGET || access(BACKUP_LABEL_FILE, F_OK) != 0));
+}
+
+static NeedVerdict
+judge_at_start(const NeededSetting *setting)
+{
+	return needed_settings_judge(setting, GetConfigOption(setting->name, true, false), &start_facts);
+}
+
+/* Corrects or refuses the present value of a setting, if it is unsuitable. */
+static void
+correct(const NeededSetting *setting, bool is_member)
+{
+	NeedVerdict verdict = judge_at_start(setting);
+	const char *role = guc_witness ? "pg_leader.witness" : "pg_leader.failover";
+
+	if (verdict.problem == NULL)
+		return;
+	if (!may_correct(setting, is_member))
+		ereport(FATAL,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("%s is on, but %s", role, verdict.problem),
+				 errdetail("%s", setting->reason),
+				 errhint("%s", verdict.hint)));
+	ereport(WARNING,
+			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			 errmsg("ignoring setting \"%s\" because %s is on", setting->name, role),
+			 errdetail("%s  The server uses \"%s\" instead.", setting->reason, verdict.correction),
+			 errhint("%s", verdict.hint)));
+	SetConfigOption(setting->name, verdict.correction, PGC_POSTMASTER, PGC_S_OVERRIDE);
+}
+
+/*
+ * Judges max_worker_processes again when all libraries have registered their workers.  It is too late to raise it
+ * then, so the start is repeated with what is now known.
+ */
+static void
+recount_workers(void)
+{
+	const NeededSetting *setting = needed_settings_find(WORKERS_SETTING);
+
+	start_facts.workers = Max(start_facts.workers, worker_count_needed_slots());
+	setting_status_remember_needs(&start_facts);
+	if (judge_at_start(setting).problem == NULL)
+		return;
+	if (!may_correct(setting, true))
+		correct(setting, true);
+	if (setenv(WORKERS_VARIABLE, psprintf("%d", start_facts.workers), 1) != 0)
+		return;
+	if (!is_restart)
+		server_settings_forget_start();
+	restart_server();
+}
+
+static void
+gather_start_facts(const RaftMembership *membership)
+{
+	const char *counted = getenv(WORKERS_VARIABLE);
+	const ErrorData *error = server_slot_attempt(count_stored_slots, NULL);
+
+	if (error != NULL)
+		ereport(WARNING,
+				(errmsg("could not count the replication slots: %s", error->message)));
+	start_facts.is_witness = guc_witness;
+	start_facts.has_checksums = DataChecksumsEnabled();
+	start_facts.senders = count_nodes_with_data(membership);
+	start_facts.may_lack_worker = may_lack_hook_runner();
+
+	/*
+	 * A trial start waits for recount_workers(), in order to name the exact
+	 * number.
+	 */
+	if (getenv(TRIAL_VARIABLE) == NULL)
+		start_facts.workers = counted != NULL ? (int) strtol(counted, NULL, 10) : worker_count_least_slots();
+	(void) unsetenv(WORKERS_VARIABLE);
+}
+
+void
+server_needs_demand_all_workers(void)
+{
+	demands_all_workers = true;
+}
+
+void
+server_needs_install(const RaftMembership *membership, bool is_member)
+{
+	is_restart = server_settings_is_restart();
+	gather_start_facts(membership);
+	for (const NeededSetting *setting = needed_settings; setting->name != NULL; setting++)
+	{
+		SettingInfo info = setting_info_find(setting->name);
+		MemoryContext previous = MemoryContextSwitchTo(TopMemoryContext);
+
+		arguments = lappend(arguments,
+							info.source == PGC_S_ARGV ? pstrdup(GetConfigOption(setting->name, false, false)) : NULL);
+		MemoryContextSwitchTo(previous);
+		correct(setting, is_member);
+
+		/*
+		 * Of a setting that a reload can change, only the default is
+		 * suitable.
+		 */
+		if (guc_failover && info.exists &&
+			(setting->rule == NEED_DEFAULT || (setting->rule != NEED_ANY && info.context == PGC_SIGHUP)))
+			SetConfigOption(setting->name, setting->by_default, PGC_POSTMASTER, PGC_S_OVERRIDE);
+	}
+	shmem_hook_on_request(recount_workers);
+	session_hook_around_utility(process_utility);
+}
