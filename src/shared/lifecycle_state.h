@@ -228,6 +228,8 @@ typedef struct Lifecycle
 	RestartGrant grant;
 	ContactState contact;
 	Switchover	switchover;
+	bool		switchover_delays_writes;	/* by the last check, writes would
+											 * wait for this node's restart */
 	ReceiverReport receiver;
 } Lifecycle;
 

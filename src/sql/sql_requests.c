@@ -414,23 +414,31 @@ wait_for_next_leader(uint64 term)
 
 /*
  * On a primary, warns the client if the leader's judgment is that the given successor should take
- * over only as a last resort.  A successor that cannot take over at all is not reported here.  The
- * checks of the switchover itself refuse it, after waiting in case it is about to become ready.
+ * over only as a last resort, and with "delays_writes" that writes will wait for this server.  Both
+ * share one message, as pg_leaderctl shows only one.
+ *
+ * A successor that cannot take over at all is not reported here.  The checks of the switchover itself
+ * refuse it, after waiting in case it is about to become ready.
  */
 static void
-warn_of_last_resort(int successor)
+warn_of_drawbacks(int successor, bool delays_writes)
 {
 	bool		live;
 	Verdict		verdicts[RAFT_MAX_NODES];
+	const char *text = "";
 
-	if (!availability_facts_verdicts(sql_functions_read_state(&live), verdicts) ||
-		verdicts[successor].takeover != TAKEOVER_LAST_RESORT)
-		return;
-	ereport(WARNING,
-			(errcode(ERRCODE_WARNING),
-			 errmsg("node %d should take over only as a last resort: it %s", successor,
-					verdicts[successor].takeover_reason),
-			 errhint("Run \"pg_leaderctl check\" for the details.")));
+	if (availability_facts_verdicts(sql_functions_read_state(&live), verdicts) &&
+		verdicts[successor].takeover == TAKEOVER_LAST_RESORT)
+		text = psprintf("node %d should take over only as a last resort: it %s%s", successor,
+						verdicts[successor].takeover_reason, delays_writes ? "; " : "");
+	if (delays_writes)
+		text = psprintf("%swrites will wait until node %d has restarted, as too few other nodes are available",
+						text, guc_node_id);
+	if (text[0] != '\0')
+		ereport(WARNING,
+				(errcode(ERRCODE_WARNING),
+				 errmsg_internal("%s", text),
+				 errhint("Run \"pg_leaderctl check\" for the details.")));
 }
 
 /*
@@ -449,7 +457,7 @@ pg_leader_transfer(PG_FUNCTION_ARGS)
 	sql_requests_await_ticker();
 	successor = read_successor(fcinfo);
 
-	warn_of_last_resort(successor);
+	warn_of_drawbacks(successor, false);
 	send_request(CONTROL_TRANSFER, successor, NULL, &answer);
 	if (answer.result == RAFT_NOT_LEADER)
 		report_not_leader();
@@ -503,7 +511,7 @@ pg_leader_prepare_switchover(PG_FUNCTION_ARGS)
 		report_refusal(PG_ARGISNULL(0) ? answer.successor : successor, answer.detail);
 	if (answer.result != RAFT_OK)
 		elog(ERROR, "switchover was refused with result %d", answer.result);
-	warn_of_last_resort(answer.successor);
+	warn_of_drawbacks(answer.successor, guc_failover && lifecycle_read().switchover_delays_writes);
 	PG_RETURN_INT32(answer.successor);
 }
 

@@ -26,6 +26,7 @@
 #include "failover/fetch/archive_fetch.h"
 #include "failover/files/file_obstacles.h"
 #include "failover/files/leftovers.h"
+#include "failover/files/start_sync.h"
 #include "failover/guard/essentials.h"
 #include "failover/guard/standby_limits.h"
 #include "failover/guard/standby_signal.h"
@@ -292,6 +293,7 @@ prepare_start(void)
 	archive_prepare();
 	archive_fetch_prepare();
 	standby_signal_set();
+	start_sync_prepare();
 }
 
 void

@@ -245,6 +245,19 @@ has_standbys(const Turn *turn, bool must_keep_up)
 	return count_missing_standbys(turn, must_keep_up) <= (logs_in(guc_node_id) ? 1 : 0);
 }
 
+/*
+ * Returns whether the successor needs this node for its election or for its commits.  With witnesses it can suspend
+ * this node, and then needs fewer standbys, unless the cluster is paused.
+ */
+static bool
+do_writes_need_this_node(const Turn *turn)
+{
+	int			spared = turn->published.raft.is_paused ? 0 :
+	members_confirmations_needed() - (membership_least_voters(&members_current()->membership) - 1);
+
+	return !others_can_elect(&turn->published) || count_missing_standbys(turn, false) > Max(spared, 0);
+}
+
 /* ----------
  * Stages
  * ----------
@@ -682,8 +695,11 @@ switchover_check_advance(const Turn *turn)
 		log_long_stage(turn);
 		if (is_last_stage(switchover->goal))
 		{
+			bool		delays_writes = do_writes_need_this_node(turn);
+
 			if (switchover->goal == SWITCHOVER_PREPARE)
 				prepared_until_ns = turn->now_ns + PREPARED_NS;
+			LIFECYCLE_SET(switchover_delays_writes, delays_writes);
 			switchover_check_conclude(switchover, SWITCHOVER_READY);
 			return false;
 		}

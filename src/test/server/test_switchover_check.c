@@ -485,6 +485,31 @@ test_two_voters_and_a_witness(void **state)
 	assert_false(switchover_check_others_suffice(&turn.published, SUCCESSOR));
 }
 
+static bool
+delays_writes(SwitchoverGoal goal)
+{
+	assert_int_equal(attempt(goal), SWITCHOVER_READY);
+	return shared_state->lifecycle.switchover_delays_writes;
+}
+
+static void
+test_wait_for_the_restart_is_known_beforehand(void **state)
+{
+	nodes[4].is_down = true;
+	assert_false(delays_writes(SWITCHOVER_CHECK));
+	nodes[3].is_down = true;
+	assert_true(delays_writes(SWITCHOVER_CHECK));
+	assert_true(delays_writes(SWITCHOVER_PREPARE));
+
+	set_roles("vvwrr");
+	assert_false(delays_writes(SWITCHOVER_CHECK));
+	turn.published.raft.is_paused = true;
+	assert_true(delays_writes(SWITCHOVER_CHECK));
+	turn.published.raft.is_paused = false;
+	nodes[2].is_down = true;
+	assert_true(delays_writes(SWITCHOVER_CHECK));
+}
+
 #define TEST(name)	cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int
@@ -493,6 +518,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(test_lagging_successor_is_refused_before_anything_changes),
 		TEST(test_successor_has_to_replay),
+		TEST(test_wait_for_the_restart_is_known_beforehand),
 		TEST(test_successor_has_to_serve_the_slots),
 		TEST(test_successor_has_to_have_room),
 		TEST(test_successor_needs_a_verdict),
