@@ -74,6 +74,7 @@
 #:   make bench BENCH=size   how long a database in use accepts no writes, beside pg_promote()
 #:                        and Patroni; ROUNDS=7, CASES, FAULTS, SYSTEMS, BASE=commit
 #:   make bench BENCH=crowd   a switchover with 2,000 connections, and with seven nodes; ROUNDS=7
+#:   make bench BENCH=files   how soon a former primary streams again, with 100,000 files
 #:   make bench BENCH=rejoin   how long a rewind takes; ROUNDS=7, BASE=commit
 #:   make bench BENCH=upgrade   what a major upgrade costs, beside pg_upgrade; ROUNDS=3, TO=18
 #:   make bench BENCH=sick   how long clients suffer from a slow disk, a lossy link or a cut-off

@@ -38,26 +38,26 @@ halt($second);
 my $automatic = $second->data_dir . '/postgresql.auto.conf';
 my $length    = -s $automatic;
 
-sub start_fails
+sub start_corrects
 {
 	my ($settings, $message, $name) = @_;
 
 	append_to_file($automatic, "$settings\n");
-	ok(!$second->start(fail_ok => 1), $name);
+	ok($second->start(fail_ok => 1), $name);
 	eventually { like(server_log($second), $message, '... with the reason') };
 	halt($second);
 	truncate $automatic, $length or die "could not truncate $automatic: $!";
 	return;
 }
 
-start_fails(
+start_corrects(
 	'max_wal_senders = 1',
-	qr/max_wal_senders is 1.*at least 2/s,
-	'a member does not start with too few WAL senders');
-start_fails(
+	qr/ignoring setting "max_wal_senders".*at least 2/s,
+	'a member starts in spite of too few WAL senders');
+start_corrects(
 	"wal_level = minimal\nmax_wal_senders = 0",
-	qr/pg_leader.failover is on, but wal_level is minimal/,
-	'nor with minimal WAL');
+	qr/ignoring setting "wal_level"/,
+	'and of minimal WAL');
 
 # --- The data directory is not mounted
 

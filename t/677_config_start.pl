@@ -63,7 +63,7 @@ typed_ok(
 	qr/pending restart/,
 	'the slots suffice for pg_leader alone');
 $cluster->stop_all('immediate');
-make_trouble($_, workers => 2) foreach 0, 1;
+make_trouble($_, starve_at => 7) foreach 0, 1;
 $cluster->start(2);
 $cluster->wait_for_state(2, 'awaiting leader');
 my $starts = $cluster->starts(2);
@@ -78,9 +78,11 @@ $cluster->value_is(2, 'SHOW max_worker_processes',
 $cluster->start(0, 1);
 is(started_with($_), '', "the start of node $_ is not good yet")
   foreach $cluster->ids;
-has_returned_ok($_, $own_value, qr/workers of pg_leader do not run/,
-	"node $_, which had no slot for its ticker, returns to the earlier value")
-  foreach 0, 1;
+has_returned_ok(
+	$_, $own_value,
+	qr/workers of pg_leader do not run/,
+	"node $_, whose ticker did not start, returns to the earlier value"
+) foreach 0, 1;
 $cluster->wait_for(sub { started_with(2) =~ /'7'/ }, 'a good start');
 is_deeply_now(
 	[
@@ -91,6 +93,7 @@ is_deeply_now(
 	'a node that has only waited for the others keeps the new value');
 $cluster->commit_row;
 
+make_trouble($_, workers => 2) foreach 0, 1;
 typed_ok(
 	$cluster,
 	0,
@@ -106,7 +109,7 @@ typed_ok(
 
 $cluster->stop_all('immediate');
 make_trouble(0, crash_at  => 9);
-make_trouble(1, workers   => 9);
+make_trouble(1, fail_to   => 9);
 make_trouble(2, refuse_at => 9);
 $cluster->start_without_waiting($_) foreach $cluster->ids;
 has_returned_ok(
@@ -115,25 +118,36 @@ has_returned_ok(
 	'a server that keeps crashing returns');
 has_returned_ok(
 	1, $own_value,
-	qr/FATAL: .*no background worker slot/,
-	'so does one without a slot for any worker of pg_leader');
+	qr/FATAL: .*troublemaker ends the start/,
+	'so does one whose postmaster exits');
 has_returned_ok(
 	2, 7,
 	qr/admits no session/,
 	'and one that refuses all logins');
 $cluster->commit_row;
 
+# The start itself counts the workers of other libraries too.
+$cluster->stop('fast', 2);
+make_trouble(2, workers => 3);
+$cluster->start(2);
+$cluster->value_is(
+	2,  'SHOW max_worker_processes',
+	18, 'a node makes room for all workers');
+$cluster->note_ok(
+	2,
+	qr/other libraries need at least 10/,
+	'... and reports that');
+
 # The earlier values are no better.
 $cluster->stop('fast', 1);
-make_trouble(1, workers => $own_value);
-$cluster->start(1);
+make_trouble(1, fail_to => $own_value);
+$cluster->try_start(1);
 like(slurp_file($cluster->node(1)->data_dir . '/pg_leader.shared.conf'),
 	qr/'9'/, 'values that are not the cause are put back');
 
 # Likewise if it is the recovery that fails, here at a file that PostgreSQL takes for a tablespace.
 my $data = $cluster->node(1)->data_dir;
-$cluster->stop('immediate', 1);
-make_trouble(1, workers => 0);
+make_trouble(1, fail_to => 0);
 append_to_file("$data/pg_tblspc/notes", '');
 my $offset = -s $cluster->node(1)->logfile;
 ok( !run_log(
@@ -165,8 +179,8 @@ unlike_now(
 	qr/tries earlier values/,
 	'... so no earlier values are tried');
 
-# It does not explain a lack of slots.  Nor does it keep the shared values from being put back.
-make_trouble(1, workers => 9);
+# It does not explain a failure before recovery.  Nor does it keep the shared values from being put back.
+make_trouble(1, fail_to => 9);
 $offset = -s $cluster->node(1)->logfile;
 run_log([ 'pg_ctl', 'start', '-D', $data, '-l', $cluster->node(1)->logfile ]);
 $cluster->log_ok(

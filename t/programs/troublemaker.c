@@ -4,7 +4,8 @@
  *		A server module for tests, which makes a start go wrong after the postmaster has accepted it.
  *
  * It registers trouble.workers background workers.  While max_worker_processes equals trouble.crash_at,
- * these crash.  While it equals trouble.refuse_at, the server refuses all logins.
+ * these crash.  While it equals trouble.refuse_at, the server refuses all logins.  While it equals
+ * trouble.starve_at, no dynamic worker starts, and while it is at most trouble.fail_to, the postmaster exits.
  *
  *-------------------------------------------------------------------------
  */
@@ -21,6 +22,7 @@
 #include "libpq/auth.h"
 #include "miscadmin.h"
 #include "postmaster/bgworker.h"
+#include "storage/ipc.h"
 #include "utils/guc.h"
 
 PG_MODULE_MAGIC;
@@ -40,6 +42,19 @@ static void
 refuse_login(Port *port, int status)
 {
 	elog(FATAL, "troublemaker refuses the login");
+}
+
+/* A postmaster ignores requests for workers if this setting is not the number of slots in shared memory. */
+static void
+starve_workers(void)
+{
+	max_worker_processes++;
+}
+
+static void
+fail_start(void)
+{
+	elog(FATAL, "troublemaker ends the start");
 }
 
 void
@@ -68,4 +83,8 @@ _PG_init(void)
 		RegisterBackgroundWorker(&worker);
 	if (number_of("trouble.refuse_at") == max_worker_processes)
 		ClientAuthentication_hook = refuse_login;
+	if (number_of("trouble.starve_at") == max_worker_processes)
+		shmem_startup_hook = starve_workers;
+	if (number_of("trouble.fail_to") >= max_worker_processes)
+		shmem_request_hook = fail_start;
 }

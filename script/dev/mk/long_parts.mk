@@ -45,6 +45,7 @@ $(foreach half,0 1, \
 	$(call part,operator/$(half),31,code,make check-operator SECONDS=1800 SEED=$(shell expr $(seed) + 1000 \* $(half))))
 $(call part,stand,8,code,make check-stand SEED=$(seed) PROVE_TESTS=t/708_stand_nemesis.pl)
 $(call part,lasting-faults,18,code,RETRIES=50 make check PROVE_TESTS=t/378_lasting_faults.pl)
+$(call part,needed-settings,5,code,EACH_SETTING=1 make check PROVE_TESTS=t/331_needed_settings.pl)
 $(call part,clients,4,manual,script/dev/install_packages.sh lint drivers && script/dev/lint/lint.sh drivers && \
 	DRIVERS=all NO_SKIP=1 make check PROVE_TESTS=t/814_runbooks_clients.pl)
 $(call part,leaks,4,code,script/dev/install_packages.sh check && script/dev/test/check.sh leaks)

@@ -1,0 +1,238 @@
+# Each setting that a node needs is spoiled on all nodes, which are then booted.
+#
+# If this broke, a change of the configuration could keep a cluster from coming back after a
+# power failure months later.  The rows are those of src/common/needed_settings.c.  They share
+# one boot, or with EACH_SETTING=1 each gets one for each file.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use List::Util qw(pairs);
+use PgLeader::Assert;
+use PgLeader::Cluster;
+use PgLeader::Ctl;
+use PgLeader::Remedies;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+# By setting, or else by rule: the spoiled value, and what the server then shows.
+my %values = (
+	ON                        => [ 'off',        'on' ],
+	HINTS                     => [ 'off',        'on' ],
+	EMPTY                     => [ 'gone',       '' ],
+	ZERO                      => [ '1h',         '0' ],
+	WAL_LEVEL                 => [ 'replica',    'logical' ],
+	SENDERS                   => [ 0,            10 ],
+	SLOTS                     => [ 0,            11 ],
+	WORKERS                   => [ 4,            15 ],
+	recovery_target           => [ 'immediate',  '' ],
+	recovery_target_lsn       => [ '0/1',        '' ],
+	recovery_target_name      => [ 'night',      '' ],
+	recovery_target_time      => [ '2020-01-01', '' ],
+	recovery_target_xid       => [ 1000,         '' ],
+	recovery_target_action    => [ 'shutdown',   'shutdown' ],
+	recovery_target_inclusive => [ 'off',        'off' ],
+	recovery_target_timeline  => [ 'current',    'latest' ],
+	restart_after_crash       => [ 'off',        'on' ],
+	sync_replication_slots    => [ 'on',         'off' ],
+	synchronous_standby_names =>
+	  [ 'gone', 'ANY 1 (pg_leader_0, pg_leader_1, pg_leader_2)' ]);
+
+my $database = PgLeader::Cluster->new(
+	settings => { failover_slots => 'on' },
+	conf     => 'wal_level = logical');
+my $primary = $database->start_database;
+my @all     = ('-d', $database->connstr($database->ids));
+
+my @rows;
+foreach (
+	pairs slurp_file("$FindBin::RealBin/../src/common/needed_settings.c") =~
+	/\{"(\w+)", NEED_(\w+)/g)
+{
+	my ($name, $rule) = @$_;
+	my %row = (
+		name        => $name,
+		is_reported => $rule ne 'ANY' && $rule ne 'DEFAULT',
+		is_target   => $rule eq 'NO_TARGET');
+
+	@row{qw(spoiled shown)} = @{ $values{$name} // $values{$rule}
+		  // die "there is no value for $name" };
+	push @rows, \%row
+	  if defined $database->value($primary,
+		"SELECT current_setting('$name', true)");
+}
+cmp_ok(scalar @rows, '>=', 20, 'the table is read');
+
+# Appends lines to a file of these nodes, and returns a function that takes them out again.
+sub edit
+{
+	my ($file, $lines, @ids) = @_;
+	my %texts = map { $_ => slurp_file($_) }
+	  map { $database->node($_)->data_dir . "/$file" } @ids;
+
+	append_to_file($_, "$lines\n") foreach keys %texts;
+	return sub {
+		truncate $_, length $texts{$_}
+		  or die "could not truncate $_: $!"
+		  foreach keys %texts;
+	};
+}
+
+sub boot
+{
+	$database->stop_all('immediate');
+	$database->start_all;
+	$database->commit_row;
+	return;
+}
+
+sub repair
+{
+	my ($undo) = @_;
+
+	$undo->();
+	$database->reload($_) foreach $database->ids;
+	$primary = $database->wait_until_healthy;
+	return;
+}
+
+sub boot_ok
+{
+	my ($file, @spoiled) = @_;
+	my $undo =
+	  edit($file, join("\n", map { "$_->{name} = '$_->{spoiled}'" } @spoiled),
+		$database->ids);
+	my ($reported) = grep { $_->{is_reported} } @spoiled;
+	my @offsets = map { $database->log_size($_) } $database->ids;
+
+	boot();
+	foreach my $id ($database->ids)
+	{
+		$database->reload($id);
+		foreach my $row (@spoiled)
+		{
+			$database->value_is($id, "SHOW $row->{name}",
+				$row->{shown}, "node $id runs with $row->{name} in $file");
+			next if !$row->{is_reported};
+			$database->log_ok(
+				$id,
+				qr/WARNING: +ignoring setting "$row->{name}"/,
+				'... and warns',
+				$offsets[$id]);
+			$database->value_is($id,
+				"SELECT pg_leader_awaits_restart('$row->{name}')",
+				'f', '... and needs no restart');
+		}
+		$database->note_ok(
+			$id,
+			qr/overrides its configuration.*$reported->{name}/,
+			'... which shows') if $reported;
+	}
+	repair($undo);
+	return;
+}
+
+$database->ask($primary,
+	q{SELECT pg_create_logical_replication_slot('feed', 'pgoutput')});
+$database->wait_for_sql($_,
+	q{SELECT count(*) = 1 FROM pg_replication_slots WHERE slot_name = 'feed'})
+  foreach $database->ids;
+
+# --- ALTER SYSTEM
+
+foreach my $row (grep { $_->{is_reported} } @rows)
+{
+	like(
+		(   $database->error(
+				$_, "ALTER SYSTEM SET $row->{name} = '$row->{spoiled}'"))[0],
+		qr/cannot change the configuration of a node .*$row->{name}/,
+		"node $_ refuses to spoil $row->{name}") foreach $database->ids;
+}
+$database->ask(0, 'ALTER SYSTEM SET hot_standby = on');
+my $undo = edit('postgresql.conf', 'hot_standby = off', 0);
+like(
+	($database->error(0, 'ALTER SYSTEM RESET hot_standby'))[0],
+	qr/hot_standby is off/,
+	'RESET does not uncover an unsuitable value');
+$undo->();
+$database->ask(0, 'ALTER SYSTEM RESET hot_standby');
+
+# --- Edits, and what ALTER SYSTEM has written under an earlier version
+
+if ($ENV{EACH_SETTING})
+{
+	foreach my $row (@rows)
+	{
+		boot_ok($_, $row) foreach qw(postgresql.conf postgresql.auto.conf);
+	}
+}
+
+# PostgreSQL accepts only one recovery target.
+boot_ok('postgresql.conf',
+	grep { !$_->{is_target} || $_->{name} eq 'recovery_target' } @rows);
+
+$database->ask_primary(q{SELECT pg_drop_replication_slot('feed')});
+$database->wait_for_standbys($primary);
+$undo = edit('postgresql.auto.conf', <<'END', $database->ids);
+wal_level = minimal
+max_wal_senders = 0
+max_connections = 15
+max_locks_per_transaction = 10
+pg_leader.heartbeat_interval = 1s
+pg_leader.election_timeout_min = 3s
+pg_leader.election_timeout_max = 2s
+END
+boot();
+$database->value_is(0, 'SHOW wal_level',
+	'replica', 'a cluster boots with minimal WAL, and lower limits');
+$database->status_is(0, 'settings_in_force', 'f',
+	'... and with timings that conflict');
+repair($undo);
+
+# --- One node alone
+
+my ($standby) = $database->standbys($primary);
+$undo = edit('postgresql.auto.conf', 'wal_level = minimal', $standby);
+remedy_ok(
+	'start_prevented', \@all,
+	qr/Set wal_level/,
+	sub { $undo->(); $database->ask($standby, @_) },
+	own => 1);
+
+$undo = edit('postgresql.auto.conf', 'wal_level = minimal', $standby);
+my $starts = $database->starts($standby);
+kill 'KILL', $database->wait_for_process($standby, qr/checkpointer/);
+$database->log_ok(
+	$standby,
+	qr/cannot restart the server/,
+	'a restart in place awaits what it cannot correct');
+$undo->();
+$database->wait_for_restart($standby, $starts);
+$database->wait_for_state($standby, 'streaming');
+
+# The other nodes still run with the values of the last boot.
+eventually
+{
+	my $output = (ctl('check', @all))[1];
+
+	like(
+		$output,
+		qr/max_connections differs/,
+		'check compares the values that were configured');
+	unlike($output, qr/wal_level differs/, '... and no override');
+};
+
+$database->stop('fast', $standby);
+edit('postgresql.auto.conf', 'recovery_target = immediate', $standby);
+append_to_file($database->node($standby)->data_dir . '/backup_label', '');
+ok(!$database->try_start($standby),
+	'a restored backup does not start with a recovery target');
+$database->log_ok(
+	$standby,
+	qr/FATAL: .*recovery_target is set/,
+	'... and says why');
+
+$database->stop_all('immediate');
+done_testing();
