@@ -69,10 +69,10 @@ static const char *const errors_of_source[] = {
 /*
  * The settings that recovery depends on or records in the control file, besides standby_limit_names.  They are
  * passed to the single-user server explicitly, because it runs in another directory, and would not find the
- * values from ALTER SYSTEM or from the command line.
+ * values from ALTER SYSTEM or from the command line.  Nor does it correct unsuitable values.
  */
 static const char *const recovery_settings[] = {
-	COMPAT_SLOT_AND_ORIGIN_LIMITS, "track_commit_timestamp", "wal_level", "wal_log_hints"
+	COMPAT_SLOT_AND_ORIGIN_LIMITS, "fsync", "full_page_writes", "track_commit_timestamp", "wal_level", "wal_log_hints"
 };
 
 /* What is remembered of a program's output, and of the primary that is watched meanwhile.  It begins zeroed. */

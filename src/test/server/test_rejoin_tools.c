@@ -143,6 +143,8 @@ char	   *ConfigFileName = "postgresql.conf";
 const char *
 GetConfigOption(const char *name, bool missing_ok, bool restrict_privileged)
 {
+	if (strcmp(name, "fsync") == 0)
+		return "on";
 	return name != NULL && strcmp(name, "shared_buffers") == 0 ? psprintf("%d", own_buffers) : "0";
 }
 
@@ -326,7 +328,8 @@ test_replay_is_left_out_only_if_it_is_needless(void **state)
 	assert_non_null(strstr(command_line, " wal_keep_size=1TB "));
 	assert_non_null(strstr(command_line, " --huge_pages=off "));
 	assert_non_null(strstr(command_line, psprintf(" -D %s/old ", DataDir)));
-	assert_true(strstr(command_line, "fsync") == NULL && strstr(command_line, " -F ") == NULL);
+	assert_non_null(strstr(command_line, " --fsync=on "));
+	assert_null(strstr(command_line, " -F "));
 	assert_string_equal(tidied, "old");
 
 	/* With other settings, it would fail, or write WAL that is of no use. */
