@@ -169,12 +169,32 @@ if ($ENV{EACH_SETTING})
 	}
 }
 
+# The node's own default for the sync at a start yields to the administrator.
+$database->value_is(
+	0,        'SHOW recovery_init_sync_method',
+	'syncfs', 'a start syncs whole file systems');
+edit('postgresql.conf', 'recovery_init_sync_method = fsync', 0);
+
 # PostgreSQL accepts only one recovery target.
 boot_ok('postgresql.conf',
 	grep { !$_->{is_target} || $_->{name} eq 'recovery_target' } @rows);
+$database->value_is(
+	0,       'SHOW recovery_init_sync_method',
+	'fsync', 'a chosen method of syncing is kept');
+
+$undo = edit('postgresql.auto.conf',
+	"wal_level = replica\npg_leader.failover_slots = off", $primary);
+$database->reload($primary);
+$database->note_ok(
+	$primary,
+	qr/not survive a restart.*logical replication slots/,
+	'a start would not know of a logical slot that does not fail over');
+$undo->();
 
 $database->ask_primary(q{SELECT pg_drop_replication_slot('feed')});
-$database->wait_for_standbys($primary);
+$database->wait_for_sql($_,
+	q{SELECT count(*) = 0 FROM pg_replication_slots WHERE slot_name = 'feed'})
+  foreach $database->ids;
 $undo = edit('postgresql.auto.conf', <<'END', $database->ids);
 wal_level = minimal
 max_wal_senders = 0
@@ -194,10 +214,24 @@ repair($undo);
 # --- One node alone
 
 my ($standby) = $database->standbys($primary);
+$undo = edit('postgresql.auto.conf', 'full_page_writes = off', $primary);
+$database->ask($primary, q{SELECT pg_leader_set_config('work_mem', '5MB')});
+$database->value_is($primary, 'SHOW work_mem',
+	'5MB', 'a corrected value does not fail the trial of another');
+$undo->();
+
+$undo = edit('postgresql.auto.conf',
+	"recovery_target = immediate\nrecovery_target_name = a", $standby);
+$database->note_ok(
+	$standby,
+	qr/not survive a restart.*several recovery targets/,
+	'no start corrects two targets');
+$undo->();
+
 $undo = edit('postgresql.auto.conf', 'wal_level = minimal', $standby);
 remedy_ok(
 	'start_prevented', \@all,
-	qr/Set wal_level/,
+	qr/Correct that/,
 	sub { $undo->(); $database->ask($standby, @_) },
 	own => 1);
 

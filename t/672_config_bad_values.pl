@@ -336,15 +336,16 @@ $cluster->ask_primary(
 
 # Only recovery finds this, when the postmaster has children.
 $cluster->ask_primary(
-	q{SELECT pg_leader_alter_config('{"logging_collector": null, "log_filename": null, "max_replication_slots": 3}')}
+	qq{SELECT pg_leader_alter_config('{"logging_collector": null, "log_filename": null, "$origins": 3}')}
 );
 my ($standby) = $cluster->standbys;
 $cluster->wait_for_sql($standby,
 	q{SELECT count(*) = 1 FROM pg_leader_config WHERE state = 'pending restart' AND value = '3'}
 );
-$cluster->ask($standby,
-	q{SELECT pg_create_physical_replication_slot('slot' || n) FROM generate_series(1, 4) AS n}
-);
+$cluster->ask_primary(
+	"SELECT pg_replication_origin_$_ FROM generate_series(1, 4) AS n")
+  foreach q{create('origin' || n)}, q{advance('origin' || n, '0/1')};
+$cluster->checkpoint_all;
 typed_ok(
 	$cluster, 0, [ 'restart', $standby ],
 	1,

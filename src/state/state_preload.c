@@ -33,8 +33,7 @@ state_preload_read(void)
 bool
 state_preload_is_member(void)
 {
-	return getenv(TRIAL_VARIABLE) == NULL &&
-		(access(psprintf("%s/" STATE_FILE_NAME, guc_state_directory), F_OK) == 0 || errno != ENOENT);
+	return access(psprintf("%s/" STATE_FILE_NAME, guc_state_directory), F_OK) == 0 || errno != ENOENT;
 }
 
 static void

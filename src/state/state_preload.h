@@ -19,10 +19,7 @@
  */
 extern const MemberList *state_preload_read(void);
 
-/*
- * Returns whether this is a real start of a node that has run before, which possibly nobody attends.  It is false in
- * a trial start, and if there is certainly no state file.
- */
+/* Returns whether this node has run before, which is false only if there is certainly no state file. */
 extern bool state_preload_is_member(void);
 
 /*

@@ -31,6 +31,7 @@
 #include "common/connstr.h"
 #include "common/file_perm.h"
 #include "common/hba_files.h"
+#include "common/needed_settings.h"
 #include "common/server_files.h"
 #include "common/shared_config.h"
 #include "common/string.h"
@@ -328,7 +329,8 @@ static const char *const own_settings[] = {"pg_leader.*", NULL};
 /*
  * Returns the names of pg_leader's own parameters among the settings of --set, each followed by a space.  The
  * test of the new configuration checks that these exist, since PostgreSQL takes a mistyped name with a dot for
- * a setting of some other extension.
+ * a setting of some other extension.  The settings that a node needs are listed too, so that an unsuitable value
+ * is refused, and not corrected.
  */
 static char *
 list_own_names(const SimpleStringList *settings)
@@ -337,8 +339,10 @@ list_own_names(const SimpleStringList *settings)
 
 	for (const SimpleStringListCell *cell = settings->head; cell; cell = cell->next)
 	{
-		if (ctl_word_list_contains(cell->val, own_settings))
-			appendPQExpBuffer(names, "%.*s ", (int) strcspn(cell->val, "="), cell->val);
+		const char *name = pnstrdup(cell->val, strcspn(cell->val, "="));
+
+		if (ctl_word_list_contains(name, own_settings) || needed_settings_find(name))
+			appendPQExpBuffer(names, "%s ", name);
 	}
 	return names->data;
 }

@@ -14,6 +14,8 @@
 #include "access/xlog.h"
 #include "common/needed_settings.h"
 #include "common/server_files.h"
+#include "common/shared_config.h"
+#include "common/string.h"
 #include "failover/commit/server_needs.h"
 #include "failover/commit/server_settings.h"
 #include "failover/guard/config_lines.h"
@@ -74,10 +76,11 @@ may_lack_hook_runner(void)
 	return guc_on_leader_change[0] == '\0' && !demands_all_workers;
 }
 
-/* Adds the replication slots that recovery is going to load to start_facts.  pg_leader's own are temporary. */
+/* Adds the replication slots that recovery is going to load to the NeedFacts.  pg_leader's own are temporary. */
 static void
 count_stored_slots(void *argument)
 {
+	NeedFacts  *facts = argument;
 	List	   *names = slot_label_list_slots();
 	SlotList	listed;
 	ListCell   *cell;
@@ -87,11 +90,11 @@ count_stored_slots(void *argument)
 	{
 		const char *name = lfirst(cell);
 
-		start_facts.slots += strcmp(name, WAL_SLOT_NAME) != 0 && strcmp(name, SLOT_HOLD_NAME) != 0;
+		facts->slots += strcmp(name, WAL_SLOT_NAME) != 0 && strcmp(name, SLOT_HOLD_NAME) != 0;
 		for (int i = 0; i < listed.count; i++)
 		{
 			if (strcmp(NameStr(listed.slots[i].entry.name), name) == 0)
-				start_facts.has_logical_slot |= slot_is_logical(&listed.slots[i].entry);
+				facts->has_logical_slot |= slot_is_logical(&listed.slots[i].entry);
 		}
 	}
 }
@@ -129,7 +132,7 @@ configured_value(const NeededSetting *setting, const ConfigVariable *first, cons
 
 /* Returns whether these lines set wal_level to minimal, and also turn on something that needs a higher level. */
 static bool
-is_refused_by_postgres(const ConfigVariable *first)
+has_conflict_with_minimal(const ConfigVariable *first)
 {
 	static const char *const users[] = {"archive_mode", "summarize_wal"};
 
@@ -140,6 +143,8 @@ is_refused_by_postgres(const ConfigVariable *first)
 		const char *value = config_lines_find_value(first, NULL, users[i]);
 		bool		is_on;
 
+		if (config_lines_are_outranked(users[i]))
+			value = GetConfigOption(users[i], false, false);
 		if (value != NULL && (!parse_bool(value, &is_on) || is_on))
 			return true;
 	}
@@ -160,7 +165,7 @@ server_needs_prevent_start(void)
 {
 	MemoryContext previous = CurrentMemoryContext;
 	ConfigVariable *first;
-	bool		is_refused = begin_reading(&first) && is_refused_by_postgres(first);
+	bool		is_refused = begin_reading(&first) && has_conflict_with_minimal(first);
 
 	MemoryContextDelete(MemoryContextSwitchTo(previous));
 	return is_refused;
@@ -171,18 +176,40 @@ server_needs_prevent_start(void)
  * ----------
  */
 
+/* Returns a clause for what no start could correct in these lines, or NULL. */
+static const char *
+find_fatal_problem(const ConfigVariable *first, const NeedFacts *facts)
+{
+	const NeededSetting *level = needed_settings_find("wal_level");
+	const char *problem = needed_settings_judge(level, configured_value(level, first, NULL), facts).problem;
+	NeedFacts	stored = {0};
+	int			targets = 0;
+
+	if (has_conflict_with_minimal(first))
+		return "wal_level is minimal";
+
+	/* A start knows a slot to be logical only if that slot fails over. */
+	if (problem != NULL && facts->has_logical_slot &&
+		(server_slot_attempt(count_stored_slots, &stored) != NULL || !stored.has_logical_slot))
+		return problem;
+	for (const NeededSetting *setting = needed_settings; setting->name != NULL; setting++)
+		targets += setting->rule == NEED_NO_TARGET && configured_value(setting, first, NULL)[0] != '\0';
+	return targets > 1 ? "several recovery targets are set" : NULL;
+}
+
 /* Returns the finding about the unsuitable values among these lines.  Its text is empty if there are none. */
 static PostedNote
 describe_lines(const ConfigVariable *first)
 {
 	NeedFacts	facts = present_facts();
 	PostedNote	note = {.code = FINDING_SETTING_CORRECTED,.text = ""};
+	const char *fatal = find_fatal_problem(first, &facts);
 	int			count = 0;
 
-	if (is_refused_by_postgres(first))
+	if (fatal != NULL)
 	{
 		note.code = FINDING_START_PREVENTED;
-		note.text = "This node would not survive a restart, as wal_level is minimal in its configuration.";
+		note.text = psprintf("This node would not survive a restart, as in its configuration %s.", fatal);
 		return note;
 	}
 	for (const NeededSetting *setting = needed_settings; setting->name != NULL; setting++)
@@ -266,6 +293,25 @@ process_utility(Node *statement, const UtilityCall *call)
  * ----------
  */
 
+/* Returns whether an environment variable lists a name.  A space follows each name there. */
+static bool
+is_listed(const char *variable, const char *name)
+{
+	const char *names = getenv(variable);
+
+	return names != NULL && strcasestr(psprintf(" %s", names), psprintf(" %s ", name)) != NULL;
+}
+
+/* Returns whether a trial start has a value from option --set or the shared configuration, which it is to test. */
+static bool
+is_on_trial(const char *name)
+{
+	const char *file = setting_info_find(name).source_file;
+
+	return is_listed(TRIAL_VARIABLE, name) || is_listed(SHARED_WINNERS_VARIABLE, name) ||
+		(getenv(SHARED_TRIAL_VARIABLE) != NULL && file != NULL && pg_str_endswith(file, "/" SHARED_CONFIG_FILE));
+}
+
 /*
  * Returns whether a start may correct a setting.  A server that lacks workers is useless but harmless, so no real start
  * is refused for that.  Whoever starts a restored backup with a recovery target does not want replay to pass it.
@@ -273,7 +319,7 @@ process_utility(Node *statement, const UtilityCall *call)
 static bool
 may_correct(const NeededSetting *setting, bool is_member)
 {
-	if (getenv(TRIAL_VARIABLE) != NULL)
+	if (getenv(TRIAL_VARIABLE) != NULL && is_on_trial(setting->name))
 		return false;
 	return is_restart || setting->rule == NEED_WORKERS ||
 		(is_member && (setting->rule != NEED_NO_TARGET || access(BACKUP_LABEL_FILE, F_OK) != 0));
@@ -323,7 +369,8 @@ recount_workers(void)
 		return;
 	if (!may_correct(setting, true))
 		correct(setting, true);
-	if (setenv(WORKERS_VARIABLE, psprintf("%d", start_facts.workers), 1) != 0)
+	if (getenv(TRIAL_VARIABLE) != NULL ||
+		setenv(WORKERS_VARIABLE, psprintf("%d", start_facts.workers), 1) != 0)
 		return;
 	if (!is_restart)
 		server_settings_forget_start();
@@ -334,7 +381,7 @@ static void
 gather_start_facts(const RaftMembership *membership)
 {
 	const char *counted = getenv(WORKERS_VARIABLE);
-	const ErrorData *error = server_slot_attempt(count_stored_slots, NULL);
+	const ErrorData *error = server_slot_attempt(count_stored_slots, &start_facts);
 
 	if (error != NULL)
 		ereport(WARNING,

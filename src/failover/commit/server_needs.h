@@ -3,9 +3,9 @@
  * server_needs.h
  *		Applies the table of needed settings (common/needed_settings.h) to a server with failover, or a witness.
  *
- * An unsuitable value is refused wherever somebody is there to be told: by ALTER SYSTEM, in a trial start, and at
- * the first start of a node.  Nobody attends a boot or a restart in place, so a member then starts with a corrected
- * value.  It has a finding for as long as its configuration has the unsuitable one.
+ * An unsuitable value is refused wherever somebody is there to be told: by ALTER SYSTEM, by the trial start of the
+ * command that sets it, and at the first start of a node.  Nobody attends a boot or a restart in place, so a member
+ * then starts with a corrected value.  It has a finding while its configuration has the unsuitable one.
  *
  *-------------------------------------------------------------------------
  */
