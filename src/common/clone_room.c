@@ -80,7 +80,7 @@ static ClonePlace
 leave_unmeasured(ClonePlace place)
 {
 #ifdef FRONTEND
-	if (errno == EIO || errno == EACCES)
+	if (errno != ENOENT && errno != ENOTDIR)
 		pg_fatal("could not determine the free space of \"%s\": %m", place.directory);
 #endif
 	return place;

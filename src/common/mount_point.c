@@ -32,6 +32,6 @@ mount_point_is(const char *path)
 	strlcpy(parent, path, sizeof(parent));
 	get_parent_directory(parent);
 	if (stat(path, &own) != 0 || stat(parent[0] != '\0' ? parent : ".", &of_parent) != 0)
-		return errno == EIO || errno == EACCES;
+		return errno != ENOENT && errno != ENOTDIR;
 	return own.st_dev != of_parent.st_dev;
 }

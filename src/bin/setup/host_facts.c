@@ -31,6 +31,10 @@
 /* How many levels below a mount point we look for a database.  Two cover paths such as 15/main and data/pgdata. */
 #define VOLUME_DEPTH	2
 
+/* The user IDs that packages get.  Any of them may have been that of postgres on another system. */
+#define FIRST_PACKAGE_USER	100
+#define LAST_PACKAGE_USER	999
+
 #define LOOPBACK		"127.0.0.1"
 #define PING_LIMIT_US	(2 * US_PER_S)
 
@@ -53,7 +57,8 @@ is_unrelated(uid_t user)
 {
 	const struct passwd *account = getpwuid(user);
 
-	return user != 0 && account && strcmp(account->pw_name, "postgres") != 0;
+	return user != 0 && (user < FIRST_PACKAGE_USER || user > LAST_PACKAGE_USER) &&
+		account && strcmp(account->pw_name, "postgres") != 0;
 }
 
 /* Returns whether a directory that could not be examined, as errno tells, may hold a database.  Warns if so. */

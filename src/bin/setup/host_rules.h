@@ -51,8 +51,8 @@ typedef struct ClosedDirectoryFacts
 	bool		is_temporary;	/* it lies in a place such as /tmp */
 	int			subdirectories; /* -1 if the file system does not count them */
 	int64		name_bytes;		/* the length of all its entries' names, or -1 */
-	bool		is_unrelated;	/* its owner has an account, and is neither
-								 * root nor postgres */
+	bool		is_unrelated;	/* its owner has an account, and is not root,
+								 * postgres or that of a package */
 	bool		is_searched_below;	/* a database in a subdirectory counts too */
 } ClosedDirectoryFacts;
 

@@ -17,6 +17,7 @@
 #include "bin/output/say.h"
 #include "bin/server/plan.h"
 #include "bin/setup/patroni.h"
+#include "common/string.h"
 
 /* Patroni's copy of the cluster's configuration, in the data directory. */
 #define DYNAMIC_FILE	"patroni.dynamic.json"
@@ -76,7 +77,7 @@ read_start_of(const char *path, bool is_strict)
 	if (stream)
 		text[fread(text, 1, limit, stream)] = '\0';
 	if (is_strict && (!stream || ferror(stream)) &&
-		(errno == EIO || (errno == EACCES && !ctl_file_error_is_privacy(path))))
+		errno != EISDIR && errno != ESRCH && !ctl_file_error_is_absence() && !ctl_file_error_is_privacy(path))
 		pg_fatal("could not read file \"%s\" of Patroni: %m", path);
 	if (stream)
 		fclose(stream);
@@ -109,6 +110,20 @@ names_directory(const char *text, const char *directory)
 	return false;
 }
 
+/* Does the same for Patroni's configuration, which is a file, or a directory of such. */
+static bool
+configures(const char *path, const char *directory)
+{
+	bool		is_found = names_directory(read_start_of(path, true), directory);
+
+	for (char **name = ctl_directory_list_in_reach(path); *name; name++)
+	{
+		if (pg_str_endswith(*name, ".yml") || pg_str_endswith(*name, ".yaml"))
+			is_found |= names_directory(read_start_of(ctl_path(path, *name), true), directory);
+	}
+	return is_found;
+}
+
 /*
  * Returns whether the process with that ID is a Patroni for this server: its command line is "[python] patroni
  * FILE", and FILE names the server's data directory.
@@ -124,8 +139,7 @@ is_patroni_of(const CtlLocal *local, const char *process)
 	for (const char *word = words; *word != '\0' && !is_found; word += strlen(word) + 1)
 	{
 		if (is_patroni)
-			is_found = names_directory(read_start_of(ctl_path(psprintf("/proc/%s/cwd", process), word), true),
-									   local->data_directory);
+			is_found = configures(ctl_path(psprintf("/proc/%s/cwd", process), word), local->data_directory);
 		is_patroni |= ctl_word_list_contains(strrchr(word, '/') ? strrchr(word, '/') + 1 : word, names);
 	}
 	free(words);

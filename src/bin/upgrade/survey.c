@@ -44,6 +44,9 @@
 "SELECT coalesce(max(substring(application_name, '^pg_leaderctl upgrade of node [0-9]+ to ([0-9]{2})$')::int), 0)" \
 " AS version FROM pg_stat_activity JOIN pg_roles ON usesysid = oid WHERE rolreplication OR rolsuper"
 
+/* The error of MEMBERS_QUERY if the extension is missing or too old. */
+#define UNDEFINED_FUNCTION	"42883"
+
 #define MEMBERS_QUERY \
 "SELECT node_id, s.name, s.host, s.port, n.wanted_role, p.reachable, n.is_self" \
 " FROM pg_leader_get_servers() AS s JOIN pg_leader_nodes AS n USING (node_id)" \
@@ -270,7 +273,7 @@ ctl_upgrade_later_version(Upgrade *upgrade)
 	latest = ctl_sql_integer(rows, "version");
 	PQclear(rows);
 	rows = ctl_sql_try(own, MEMBERS_QUERY, NULL);
-	if (!rows && strncmp(ctl_sql_error_field(PG_DIAG_SQLSTATE), "42", 2) != 0)
+	if (!rows && strcmp(ctl_sql_error_field(PG_DIAG_SQLSTATE), UNDEFINED_FUNCTION) != 0)
 		ctl_fail("could not read the members of the cluster", ctl_answer_error(own), NULL);
 	read_members(upgrade, rows);
 	PQclear(rows);

@@ -36,7 +36,8 @@ stat(const char *path, struct stat *found)
 	}
 	if (rest)
 	{
-		found->st_uid = holds("of root") ? 0 : geteuid() + !holds("of this user");
+		found->st_uid = holds("of root") ? 0 : holds("of this user") ? geteuid() :
+			holds("of a package") ? 999 : geteuid() + 1000;
 		found->st_nlink = holds("uncounted") ? 1 : 2 + strtol(fact("subdirectories", "0"), NULL, 10);
 		found->st_size = 2 * strtol(fact("bytes of names", "0"), NULL, 10);
 	}
@@ -122,6 +123,8 @@ test_closed_directories(void **state)
 			 EMPTY, "closed=old", "uncounted", "owner=backup"),
 		CASE("the account postgres is not unrelated",
 			 UNSEEN, "closed=old", "uncounted", "owner=postgres"),
+		CASE("nor is an account whose ID postgres may have had elsewhere",
+			 UNSEEN, "closed=old", "uncounted", "owner=backup", "of a package"),
 		CASE("nor is root",
 			 UNSEEN, "closed=old", "uncounted", "owner=root", "of root"),
 		CASE("on Btrfs, a directory with room for the names of a database may be one",
