@@ -59,8 +59,9 @@ correct_modes(const char *directory)
 {
 	struct stat found;
 
-	if (stat(directory, &found) == 0 && (found.st_mode & PG_MODE_MASK_GROUP) != 0)
-		(void) nftw(directory, make_private, OPEN_DIRECTORIES, FTW_DEPTH | FTW_PHYS);
+	if (ctl_file_stat(directory, &found) && (found.st_mode & PG_MODE_MASK_GROUP) != 0 &&
+		nftw(directory, make_private, OPEN_DIRECTORIES, FTW_DEPTH | FTW_PHYS) != 0)
+		pg_log_warning("could not make directory \"%s\" private: %m", directory);
 }
 
 /*

@@ -646,6 +646,7 @@ take_volume(Ctl *ctl)
 	for (int i = 0; i < lengthof(paths); i++)
 		assert_int_equal(chmod(on_host(paths[i]), (mode_t) strtol(fact(paths[i], "770"), NULL, 8)), 0);
 	ctl_run_volume_take(begin(ctl));
+	read_faults_paused++;
 	for (int i = 0; i < lengthof(paths); i++)
 		printf("%o ", stat(on_host(paths[i]), &found) == 0 ? found.st_mode & ACCESSPERMS : 0);
 	return CTL_YES;
