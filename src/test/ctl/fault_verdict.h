@@ -115,7 +115,9 @@ find_excess(Deeds *usual, const Deeds *faulty)
 		return "succeeds";
 	if (new_event)
 		return psprintf("goes on to \"%s\"", new_event);
-	if (is_done && strcmp(usual->outcome, faulty->outcome) != 0 &&
+
+	/* This is only a suspicion, which the full sweep alone reports. */
+	if (read_faults_stride() == 1 && is_done && strcmp(usual->outcome, faulty->outcome) != 0 &&
 		!strstr(faulty->outcome, strerror(read_faults()->error)))
 		return "comes to another result, and is silent about the error";
 
