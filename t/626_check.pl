@@ -8,6 +8,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use IO::Socket::UNIX;
 use PgLeader::Check;
 use PgLeader::Cluster;
 use PgLeader::Ctl;
@@ -164,6 +165,10 @@ write_file($primary, 'passwords', '*:*:*:replicator:outdated');
 admit($other, 'replication');
 $database->ask_primary("REVOKE EXECUTE ON $read_file FROM replicator");
 mkfifo(file_of($one, 's'), 0600) or die "could not create a pipe: $!";
+write_file($other, 'pg_wal/notes', '');
+my $sockets = PostgreSQL::Test::Utils::tempdir_short();
+IO::Socket::UNIX->new(Local => "$sockets/socket") or die "no socket: $!";
+symlink "$sockets/socket", file_of($other, '.s.PGSQL.1') or die "no link: $!";
 @findings = expect_check(
 	'logins and rewind',
 	$all,
@@ -172,9 +177,11 @@ mkfifo(file_of($one, 's'), 0600) or die "could not create a pipe: $!";
 	qr/^critical login $primary $other: /,
 	qr/^warning rewind $one $other: .*no pg_hba\.conf entry.* -- .*pg_hba\.conf/,
 	qr/^warning rewind \d \d: .*may not execute.* -- .*GRANT EXECUTE ON \Q$read_file\E TO replicator/,
+	qr/^warning rewind $other -: .*cloned instead.*"pg_wal.notes" is not part/,
+	qr/^warning rewind $other -: .*unix_socket_directories puts the socket/,
 	qr/^warning rewind $one -: .*"s" is not a regular file/);
 is(scalar(grep { /GRANT/ } @findings), 1, '... with the GRANT once');
-unlink file_of($one, 's');
+unlink file_of($one, 's'), glob file_of($other, '{pg_wal/notes*,.s.PGSQL.1}');
 write_file($primary, 'passwords', '*:*:*:replicator:hush');
 admit($other, 'all,replication');
 $database->ask_primary("GRANT EXECUTE ON $read_file TO replicator");

@@ -23,6 +23,9 @@
 #define CACHE_FILE	"@(pg_filenode.map?(.tmp)|pg_internal.init?(." NUMBER "))"
 #define UNFINISHED	"?(.tmp|.new)"
 
+/* WAL-G's notes on what it has archived, and the segments that it or WAL-E has fetched ahead. */
+#define ARCHIVER_CACHE	"@(walg_data|.wal-g|.wal-e)"
+
 typedef struct KnownName
 {
 	DatabasePart parent;
@@ -57,6 +60,7 @@ static const KnownName known_names[] = {
 	{PART_WAL, PART_FILE, WAL_FILE},
 	{PART_WAL, PART_FILE, "@(xlogtemp." NUMBER "|RECOVERY@(XLOG|HISTORY)?(.*))"},
 	{PART_WAL, PART_SCRATCH, REJOIN_COPY},
+	{PART_WAL, PART_SCRATCH, ARCHIVER_CACHE},
 	{PART_WAL, PART_ARCHIVE_STATUS, "archive_status"},
 	{PART_WAL, PART_SUMMARIES, "summaries"},
 	{PART_ARCHIVE_STATUS, PART_FILE, WAL_FILE ".@(ready|done)" UNFINISHED},
@@ -184,7 +188,17 @@ database_names_classify(DatabasePart parent, const char *name)
 	if (strcmp(name, PROBE_FILE_NAME) == 0)
 		return PART_FILE;
 
+	/* pgBackRest writes a file under such a name before it renames it. */
+	if (parent != PART_DATA_DIRECTORY && fnmatch("*.pgbackrest.tmp", name, 0) == 0)
+		return PART_FILE;
+
 	if (parent == PART_LOGICAL && is_own_file("pg_logical", name))
 		return PART_FILE;
 	return parent == PART_WAL && is_own_file("pg_wal", name) ? PART_FILE : PART_FOREIGN;
+}
+
+bool
+database_names_is_archiver_cache(const char *name)
+{
+	return fnmatch(ARCHIVER_CACHE, name, FNM_EXTMATCH) == 0;
 }

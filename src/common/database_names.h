@@ -6,6 +6,8 @@
  * Code that replaces a database moves or deletes only these.  A name that is missing here counts as foreign, which
  * costs a clone instead of a rewind, or a refused upgrade, but never a file.
  *
+ * The temporary files and caches of backup programs count too, as those programs do without them.
+ *
  * The functions are pure.
  *
  *-------------------------------------------------------------------------
@@ -50,6 +52,9 @@ typedef enum DatabasePart
 
 /* Returns what an entry of that name is, in a directory that is "parent". */
 extern DatabasePart database_names_classify(DatabasePart parent, const char *name);
+
+/* Returns whether an entry of pg_wal is the cache of a program that archives and restores WAL. */
+extern bool database_names_is_archiver_cache(const char *name);
 
 /*
  * These return the entries of a data directory that a clone replaces, and those that a major upgrade exchanges, besides

@@ -23,6 +23,7 @@
 #include "failover/files/file_obstacles.h"
 #include "failover/guard/essentials.h"
 #include "failover/peer/peer_probe.h"
+#include "failover/rejoin/rejoin_files.h"
 #include "failover/server/note_text.h"
 #include "failover/slots/slot_plugins.h"
 #include "guc_values.h"
@@ -32,6 +33,7 @@
 #include "miscadmin.h"
 #include "port/clock.h"
 #include "postmaster/bgworker.h"
+#include "process/program.h"
 #include "process/worker.h"
 #include "replication/logicallauncher.h"
 #include "replication/walsender.h"
@@ -365,6 +367,28 @@ check_files(Findings *findings)
 					 psprintf("no node could be rewound from this one, as %s", problem));
 }
 
+/* Adds findings for what would keep this server itself from being rewound. */
+static void
+check_own_rewind(Findings *findings)
+{
+	Program		rewind;
+	char	   *problem;
+
+	if ((problem = rejoin_files_check_replace()) != NULL)
+		findings_add(findings, FINDING_REWIND_FILE, FINDING_NO_NODE,
+					 psprintf("it could be neither rewound nor cloned, as %s", problem));
+	else if ((problem = rejoin_files_check_rewind()) != NULL)
+		findings_add(findings, FINDING_REWIND_FILE, FINDING_NO_NODE,
+					 psprintf("it would be cloned instead of rewound, as %s", problem));
+
+	/* A primary has this in its note; see rejoin_watch.h. */
+	program_begin(&rewind, "pg_rewind");
+	if (RecoveryInProgress() && access(linitial(rewind.arguments), X_OK) != 0)
+		findings_add(findings, FINDING_REJOIN_AT_RISK, FINDING_NO_NODE,
+					 psprintf("it would be cloned instead of rewound, as program \"%s\" is missing or does not run",
+							  (char *) linitial(rewind.arguments)))->check = "rewind";
+}
+
 /*
  * Adds a finding if pg_rewind could not log in at node probe->node_id, or lacks privileges there.
  * Returns why the login has failed, if it has.
@@ -561,7 +585,10 @@ check_server(FunctionCallInfo fcinfo, const char *plugins, CheckColumns columns)
 		check_archive(&findings);
 	}
 	if (guc_failover && guc_rejoin && !membership_is_only(&members_current()->membership, guc_node_id))
+	{
 		check_files(&findings);
+		check_own_rewind(&findings);
+	}
 	check_configuration(&findings, state);
 	check_secret(&findings);
 	check_worker_slots(&findings);

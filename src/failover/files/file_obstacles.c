@@ -18,6 +18,7 @@
 #include "failover/files/file_obstacles.h"
 #include "failover/server/conninfo.h"
 #include "internals/session_hook.h"
+#include "miscadmin.h"
 #include "storage/fd.h"
 #include "utils/fmgroids.h"
 #include "utils/guc.h"
@@ -105,6 +106,8 @@ check_entry(const char *directory, const char *name, Reader reader, bool is_copi
 	if (!is_copied || ((S_ISCHR(found.st_mode) || S_ISSOCK(found.st_mode)) &&
 					   (strcmp(path, "./" STANDBY_SIGNAL_FILE) == 0 || strcmp(path, "./recovery.conf") == 0)))
 		return NULL;
+	if (reader == REWIND_SOURCE && S_ISSOCK(found.st_mode) && strncmp(name, ".s.PGSQL.", strlen(".s.PGSQL.")) == 0)
+		return psprintf("unix_socket_directories puts the socket \"%s\" into the data directory", path + 2);
 	if (!S_ISREG(found.st_mode))
 		return reader == REWIND_SOURCE ? psprintf("\"%s\" is not a regular file", path + 2) : NULL;
 	return access(path, reader == REWIND_TARGET ? R_OK | W_OK : R_OK) == 0 ? NULL : describe_error(path, reader);
@@ -131,11 +134,11 @@ check_directory(const char *path, Reader reader, bool is_copied)
 		const char *name = entry->d_name;
 
 		/*
-		 * On the server from which data is to be copied, skip the files of
-		 * relations: a running server can evidently read them, and there can
-		 * be millions.
+		 * Skip the files of relations if the server runs: it can evidently
+		 * use them, and there can be millions.
 		 */
-		if (reader != REWIND_TARGET && entry->d_type == DT_REG && name[strspn(name, "0123456789._fsmv")] == '\0')
+		if ((reader != REWIND_TARGET || IsUnderPostmaster) && entry->d_type == DT_REG &&
+			name[strspn(name, "0123456789._fsmv")] == '\0' && !IsXLogFileName(name))
 			continue;
 		if (strcmp(name, ".") != 0 && strcmp(name, "..") != 0)
 			problem = check_entry(path, name, reader, is_copied);

@@ -584,6 +584,23 @@ copy_aside(const char *path)
 	move(half, aside);
 }
 
+/*
+ * Removes the caches of backup programs from pg_wal.  Before a rewind, a program that still fetches ahead could remove
+ * a file that pg_rewind has listed, which is fatal to that.  After a rewind, the caches are those of the source.
+ */
+static void
+remove_archiver_caches(void)
+{
+	ListCell   *cell;
+
+	foreach(cell, list_names(XLOGDIR))
+	{
+		if (database_names_is_archiver_cache(lfirst(cell)))
+			remove_part(psprintf(XLOGDIR "/%s", (char *) lfirst(cell)), PART_SCRATCH);
+	}
+	sync_directory(XLOGDIR);
+}
+
 void
 rejoin_files_set_aside(void)
 {
@@ -611,6 +628,7 @@ rejoin_files_set_aside(void)
 	move_content("global", REJOIN_FORMER "/global", PART_GLOBAL, file_name(CONTROL_FILE));
 	copy_aside(CONTROL_FILE);
 	copy_aside("PG_VERSION");
+	remove_archiver_caches();
 
 	/*
 	 * pg_wal is not moved, as it may be a file system of its own.  The
@@ -738,6 +756,7 @@ rejoin_files_return(const char *directory)
 	if (exists(XLOGDIR "/" REJOIN_COPY))
 		move_content(XLOGDIR "/" REJOIN_COPY, XLOGDIR, PART_WAL, "");
 	remove_from(XLOGDIR, REJOIN_COPY);
+	remove_archiver_caches();
 
 	/*
 	 * Make sure that pg_stat_tmp exists.  An older version of pg_leader may

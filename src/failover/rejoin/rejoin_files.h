@@ -24,7 +24,7 @@
 /*
  * These return a clause that names an obstacle, or NULL.  The first finds what keeps any other database from
  * taking this one's place.  The second finds files on which pg_rewind would fail, or which it would remove
- * although they are not part of the database.
+ * although they are not part of the database.  A backend may call these two as well.
  */
 extern char *rejoin_files_check_replace(void);
 extern char *rejoin_files_check_rewind(void);

@@ -966,6 +966,25 @@ test_entry_of_the_wrong_kind_gives_way(void **state)
 	files_end();
 }
 
+static void
+test_files_of_backup_programs_allow_a_rewind(void **state)
+{
+	make_server();
+	make(XLOGDIR "/.wal-g/prefetch/000000010000000000000002", "old");
+	make(XLOGDIR "/000000010000000000000002.pgbackrest.tmp", "old");
+	make("backup.manifest", "foreign");
+	make(".barman-recover.info", "foreign");
+	make("barman_wal/000000010000000000000001", "foreign");
+	assert_null(rejoin_files_check_rewind());
+	rejoin_files_set_aside();
+	assert_false(files_exist(XLOGDIR "/.wal-g"));
+	make(XLOGDIR "/walg_data/walg_archive_status/000000020000000000000002", "new");
+	return_former();
+	assert_false(files_exist(XLOGDIR "/walg_data"));
+	assert_text("barman_wal/000000010000000000000001", "foreign");
+	files_end();
+}
+
 int
 main(void)
 {
@@ -997,6 +1016,7 @@ main(void)
 		cmocka_unit_test(test_new_tablespaces_are_synced),
 		cmocka_unit_test(test_tablespace_without_a_link_is_returned),
 		cmocka_unit_test(test_entry_of_the_wrong_kind_gives_way),
+		cmocka_unit_test(test_files_of_backup_programs_allow_a_rewind),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);
