@@ -20,8 +20,8 @@ RaftMisfit
 readiness_misfit_beyond(RaftMisfit misfit, RaftMisfit other)
 {
 	static const RaftMisfit kinds[] = {
-		RAFT_MISFIT_LATER, RAFT_MISFIT_COLLATION, RAFT_MISFIT_LIBRARY, RAFT_MISFIT_SESSIONS, RAFT_MISFIT_CERTIFICATE,
-		RAFT_MISFIT_SETTINGS, RAFT_MISFIT_FILE
+		RAFT_MISFIT_LATER, RAFT_MISFIT_COLLATION, RAFT_MISFIT_LIBRARY, RAFT_MISFIT_SESSIONS, RAFT_MISFIT_ENDPOINT,
+		RAFT_MISFIT_CERTIFICATE, RAFT_MISFIT_SETTINGS, RAFT_MISFIT_FILE
 	};
 
 	for (size_t i = 0; i < lengthof(kinds); i++)
@@ -49,6 +49,8 @@ readiness_misfit_phrase(RaftMisfit kind)
 			return "has other settings than the primary";
 		case RAFT_MISFIT_CERTIFICATE:
 			return "serves an expired certificate";
+		case RAFT_MISFIT_ENDPOINT:
+			return "does not listen for HTTP, unlike the primary";
 		case RAFT_MISFIT_SESSIONS:
 			return "starts sessions slowly, or not at all";
 		case RAFT_MISFIT_LIBRARY:

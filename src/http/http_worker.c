@@ -37,6 +37,7 @@ report_failure(const char *problem)
 	uint64		suppressed;
 
 	failover_note_set(NOTE_HTTP, psprintf("It does not listen for HTTP on %s: %s.", guc_http_address, problem));
+	peer_status_set_endpoint(&shared_state->failover.status_table, guc_node_id, false);
 	if (worker_may_log(&limit, clock_now_ns(), &suppressed))
 		server_log_failure(problem);
 }
@@ -52,6 +53,7 @@ listen_at(const PeerAddress *address)
 		return;
 	}
 	failover_note_set(NOTE_HTTP, "");
+	peer_status_set_endpoint(&shared_state->failover.status_table, guc_node_id, guc_failover);
 	ereport(LOG,
 			(errmsg("node %d listens for HTTP on \"%s\"", guc_node_id,
 					peers_format_address(address, text, sizeof(text)))));

@@ -82,17 +82,20 @@ typedef enum RaftMisfit
 	/* The node serves a certificate that has expired. */
 	RAFT_MISFIT_CERTIFICATE = 1 << 6,
 
+	/* The primary's HTTP endpoint listens, and the node's does not. */
+	RAFT_MISFIT_ENDPOINT = 1 << 7,
+
 	/* The node's sessions start slowly, or not at all. */
-	RAFT_MISFIT_SESSIONS = 1 << 7,
+	RAFT_MISFIT_SESSIONS = 1 << 8,
 
 	/* Added for each missing library, locale or tablespace of a database. */
-	RAFT_MISFIT_LIBRARY = 1 << 8,
+	RAFT_MISFIT_LIBRARY = 1 << 9,
 
 	/* Added for each missing collation version that indexes need. */
-	RAFT_MISFIT_COLLATION = 1 << 11,
+	RAFT_MISFIT_COLLATION = 1 << 12,
 
 	/* The rest of 16 bits is for later versions. */
-	RAFT_MISFIT_LATER = 1 << 14
+	RAFT_MISFIT_LATER = 1 << 15
 } RaftMisfit;
 
 /* At most this many faults of one kind are counted. */

@@ -32,6 +32,9 @@
  */
 #define STATUS_HEARD					0x10000
 
+/* The value of primary_endpoint until there is a primary. */
+#define NO_PRIMARY_SEEN					2
+
 void
 peer_status_init(PeerStatusTable *status_table)
 {
@@ -47,7 +50,9 @@ peer_status_init(PeerStatusTable *status_table)
 		pg_atomic_init_u32(&status_table->stale_results[i], false);
 		pg_atomic_init_u64(&status_table->readers[i], 0);
 		pg_atomic_init_u32(&status_table->slow_sessions[i], false);
+		pg_atomic_init_u32(&status_table->endpoints[i], false);
 	}
+	pg_atomic_init_u32(&status_table->primary_endpoint, NO_PRIMARY_SEEN);
 	pg_atomic_init_u64(&status_table->own_settings, 0);
 	pg_atomic_init_u64(&status_table->leader_settings, 0);
 	pg_atomic_init_u32(&status_table->rounds, 0);
@@ -101,10 +106,34 @@ peer_status_has_stale_result(PeerStatusTable *status_table, int32 node_id)
 	return pg_atomic_read_u32(&status_table->stale_results[node_id]) != 0;
 }
 
+static bool
+has_endpoint(PeerStatusTable *status_table, int32 node_id)
+{
+	return pg_atomic_read_u32(&status_table->endpoints[node_id]) != 0;
+}
+
+void
+peer_status_set_endpoint(PeerStatusTable *status_table, int32 node_id, bool listens)
+{
+	pg_atomic_write_u32(&status_table->endpoints[node_id], listens);
+}
+
+bool
+peer_status_lacks_endpoint(PeerStatusTable *status_table, int32 node_id)
+{
+	uint32		of_primary = pg_atomic_read_u32(&status_table->primary_endpoint);
+	bool		is_needed = of_primary != NO_PRIMARY_SEEN && of_primary != 0;
+
+	for (int32 id = 0; id < RAFT_MAX_NODES && of_primary == NO_PRIMARY_SEEN; id++)
+		is_needed |= has_endpoint(status_table, id);
+	return is_needed && !has_endpoint(status_table, node_id);
+}
+
 void
 peer_status_tell_values(PeerStatusTable *status_table, ValueReport *report, bool is_signed, bool has_stale_result)
 {
 	report->values[VALUE_STALE_RESULT] = has_stale_result;
+	report->values[VALUE_HAS_ENDPOINT] = has_endpoint(status_table, report->from);
 	if (is_signed)
 		report->values[VALUE_CLEAR_PASSWORD] = peer_status_clear_password(status_table, report->from);
 }
@@ -117,6 +146,7 @@ peer_status_learn_values(PeerStatusTable *status_table, const ValueReport *repor
 	if (clear_password != CLEAR_PASSWORD_PENDING)
 		peer_status_set_clear_password(status_table, report->from, (ClearPassword) clear_password);
 	pg_atomic_write_u32(&status_table->stale_results[report->from], report->values[VALUE_STALE_RESULT] != 0);
+	peer_status_set_endpoint(status_table, report->from, report->values[VALUE_HAS_ENDPOINT] != 0);
 }
 
 uint8
@@ -218,7 +248,10 @@ peer_status_tell(PeerStatusTable *status_table, RaftMessage *message)
 		message->of_leader.misfit = (uint16) peer_status_misfit(status_table, message->from);
 		message->of_leader.settings_digest = pg_atomic_read_u64(&status_table->own_settings);
 		if (message->data_state == RAFT_DATA_PRIMARY)
+		{
 			pg_atomic_write_u64(&status_table->leader_settings, 0);
+			pg_atomic_write_u32(&status_table->primary_endpoint, false);
+		}
 	}
 	if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK)
 	{
@@ -258,7 +291,10 @@ learn_heartbeat(PeerStatusTable *status_table, const RaftMessage *heartbeat)
 	 * merely elected may yet hand over because its settings differ.
 	 */
 	if (heartbeat->data_state == RAFT_DATA_PRIMARY)
+	{
 		pg_atomic_write_u64(&status_table->leader_settings, heartbeat->of_leader.settings_digest);
+		pg_atomic_write_u32(&status_table->primary_endpoint, has_endpoint(status_table, heartbeat->from));
+	}
 
 	/*
 	 * A heartbeat with RAFT_QUESTION_FAULTS does not report the faults of the

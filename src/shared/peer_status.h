@@ -79,6 +79,14 @@ typedef struct PeerStatusTable
 												 * known to read reports */
 
 	/*
+	 * Whether a node listens for HTTP.  This travels likewise, but the HTTP
+	 * worker writes this node's element.  The ticker keeps a copy of the last
+	 * primary's, which outlasts that server.
+	 */
+	pg_atomic_uint32 endpoints[RAFT_MAX_NODES];
+	pg_atomic_uint32 primary_endpoint;
+
+	/*
 	 * Digests of the settings that applications' sessions get, or 0 if not
 	 * known.  The failover worker writes this node's digest.  The ticker
 	 * writes that of the last primary, unless this node is that primary.
@@ -170,6 +178,18 @@ extern void peer_status_set_clear_password(PeerStatusTable *status_table, int32 
 
 /* Returns whether a periodic check of another node has no current result, by that node's last report. */
 extern bool peer_status_has_stale_result(PeerStatusTable *status_table, int32 node_id);
+
+/*
+ * Records whether this node's last attempt to listen for HTTP has succeeded.  The worker's exit changes nothing, as a
+ * primary that shuts down has yet to choose its successor.
+ */
+extern void peer_status_set_endpoint(PeerStatusTable *status_table, int32 node_id, bool listens);
+
+/*
+ * Returns whether this node does not listen for HTTP, although the last primary did.  If it has seen no primary since
+ * its start, any other node with data counts instead.
+ */
+extern bool peer_status_lacks_endpoint(PeerStatusTable *status_table, int32 node_id);
 
 /* The first fills in the values of an outgoing report, for the sender.  The second stores them, for the receiver. */
 extern void peer_status_tell_values(PeerStatusTable *status_table, ValueReport *report, bool is_signed,

@@ -55,11 +55,12 @@
 typedef enum ValueKey
 {
 	VALUE_CLEAR_PASSWORD = 1,	/* a ClearPassword */
-	VALUE_STALE_RESULT = 2		/* not zero: a periodic check has no current
+	VALUE_STALE_RESULT = 2,		/* not zero: a periodic check has no current
 								 * result */
+	VALUE_HAS_ENDPOINT = 3		/* not zero: it has data, and listens for HTTP */
 } ValueKey;
 
-#define VALUE_KEYS		(VALUE_STALE_RESULT + 1)
+#define VALUE_KEYS		(VALUE_HAS_ENDPOINT + 1)
 
 /* Whether a node's pg_hba.conf may ask the other nodes for their password in clear. */
 typedef enum ClearPassword

@@ -326,9 +326,13 @@ compare_misfit(void)
 	PeerStatusTable *table = &shared_state->failover.status_table;
 	bool		differs = setting_list_digests_differ(pg_atomic_read_u64(&table->own_settings),
 													  pg_atomic_read_u64(&table->leader_settings));
+	RaftMisfit	misfit = differs ? RAFT_MISFIT_SETTINGS : RAFT_MISFIT_NONE;
 
-	return raft_misfit_sum(ends_within(EXPIRY_OF_SERVED, 0) ? RAFT_MISFIT_CERTIFICATE : RAFT_MISFIT_NONE,
-						   differs ? RAFT_MISFIT_SETTINGS : RAFT_MISFIT_NONE);
+	if (ends_within(EXPIRY_OF_SERVED, 0))
+		misfit = raft_misfit_sum(misfit, RAFT_MISFIT_CERTIFICATE);
+	if (peer_status_lacks_endpoint(table, guc_node_id))
+		misfit = raft_misfit_sum(misfit, RAFT_MISFIT_ENDPOINT);
+	return misfit;
 }
 
 /* Returns a phrase that says when "subject", the item of the given kind, expires or has expired. */
@@ -380,6 +384,12 @@ compare_describe(Findings *findings)
 		if (kinds[kind].action != ACTION_NONE)
 			finding->action = kinds[kind].action;
 	}
+
+	/* If there is an address, the HTTP worker reports what is wrong with it. */
+	if (guc_http_name.port == 0 && members_current()->membership.members[guc_node_id].wanted == RAFT_NODE_VOTER &&
+		peer_status_lacks_endpoint(&shared_state->failover.status_table, guc_node_id))
+		findings_add(findings, FINDING_HTTP_NOT_LISTENING, guc_node_id,
+					 "it does not listen for HTTP, unlike the primary, as pg_leader.http_address is not set");
 	compare_observe_password();
 	if (ends_within(EXPIRY_OF_PASSWORD, WARNING_SECONDS))
 	{

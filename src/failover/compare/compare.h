@@ -37,13 +37,14 @@ extern long compare_watch(void);
 /*
  * Returns the faults that make this node a worse primary: RAFT_MISFIT_CERTIFICATE if the served certificate
  * has expired, plus RAFT_MISFIT_SETTINGS if applications would get other settings than from the last known
- * leader.  With neither, returns RAFT_MISFIT_NONE.  For any process with shared memory.
+ * leader, plus RAFT_MISFIT_ENDPOINT if proxies that found that leader by HTTP would not find this node.
+ * With none, returns RAFT_MISFIT_NONE.  For any process with shared memory.
  */
 extern RaftMisfit compare_misfit(void);
 
 /*
- * Adds a finding for each certificate or password that has expired or expires within two weeks, and for an
- * expired revocation list.  For any process with shared memory.
+ * Adds a finding for each certificate or password that has expired or expires within two weeks, for an
+ * expired revocation list, and for a missing HTTP endpoint.  For any process with shared memory.
  */
 extern void compare_describe(Findings *findings);
 

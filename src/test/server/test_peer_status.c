@@ -218,6 +218,37 @@ test_settings_count_from_the_promotion(void **state)
 	assert_int_equal(pg_atomic_read_u64(&follower->leader_settings), 2);
 }
 
+static void
+test_endpoint_is_compared_with_the_last_primary(void **state)
+{
+	RaftMessage heartbeat = message_from(LEADER, TERM);
+	ValueReport report = {.from = LEADER};
+
+	heartbeat.data_state = RAFT_DATA_PRIMARY;
+	assert_false(peer_status_lacks_endpoint(follower, FOLLOWER));
+
+	/* Another standby counts only until there is a primary. */
+	peer_status_set_endpoint(follower, TARGET, true);
+	assert_true(peer_status_lacks_endpoint(follower, FOLLOWER));
+	(void) deliver(heartbeat);
+	assert_false(peer_status_lacks_endpoint(follower, FOLLOWER));
+
+	peer_status_set_endpoint(leader, LEADER, true);
+	peer_status_tell_values(leader, &report, false, false);
+	peer_status_learn_values(follower, &report);
+	(void) deliver(heartbeat);
+	peer_status_set_endpoint(follower, LEADER, false);
+	assert_true(peer_status_lacks_endpoint(follower, FOLLOWER));
+	peer_status_set_endpoint(follower, FOLLOWER, true);
+	assert_false(peer_status_lacks_endpoint(follower, FOLLOWER));
+
+	/* A node that is promoted has none to compare itself with. */
+	peer_status_set_endpoint(follower, FOLLOWER, false);
+	heartbeat.from = FOLLOWER;
+	peer_status_tell(follower, &heartbeat);
+	assert_false(peer_status_lacks_endpoint(follower, FOLLOWER));
+}
+
 int
 main(void)
 {
@@ -232,6 +263,7 @@ main(void)
 		cmocka_unit_test_setup(test_settings_count_from_the_promotion, set_up),
 		cmocka_unit_test_setup(test_only_news_wakes, set_up),
 		cmocka_unit_test_setup(test_refusal_belongs_to_one_leader, set_up),
+		cmocka_unit_test_setup(test_endpoint_is_compared_with_the_last_primary, set_up),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

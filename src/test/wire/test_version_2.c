@@ -31,7 +31,7 @@ make_stored_message(RaftMessage *m)
 	m->stamp.author = 0x61;
 	m->is_witness = m->is_restored = true;
 	m->of_leader.settings_digest = UINT64_C(0x8887868584838281);
-	m->of_leader.misfit = 0x7776;
+	m->of_leader.misfit = RAFT_MISFIT_ENDPOINT + 6 * RAFT_MISFIT_COLLATION + 7 * RAFT_MISFIT_LIBRARY + 0x76;
 	m->restart.holder = 0x71;
 	m->restart.request = 0x72;
 	m->restart.answer = 0x73;
