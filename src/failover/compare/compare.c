@@ -144,6 +144,12 @@ compare_authorities_are_unloaded(void)
 
 static Request request;
 
+/*
+ * A primary of version 0.6 or earlier counts the values that extensions have computed, so its digest is compared with
+ * this one too.
+ */
+static uint64 digest_with_computed;
+
 /* The main function of the child: examines what "request" asks for, and sends a Report to the worker. */
 static void
 examine(int socket, const void *argument)
@@ -245,7 +251,8 @@ compare_watch(void)
 		request.wants_files = known_reload != 0 || !is_reload_examined();
 		request.wants_handshake = true;
 		known_reload = PgReloadTime;
-		pg_atomic_write_u64(&shared_state->failover.status_table.own_settings, setting_list_digest());
+		pg_atomic_write_u64(&shared_state->failover.status_table.own_settings, setting_list_digest(false));
+		digest_with_computed = setting_list_digest(true);
 		periodic_restart(&examination);
 	}
 	return periodic_advance(&examination, NULL);
@@ -324,8 +331,9 @@ RaftMisfit
 compare_misfit(void)
 {
 	PeerStatusTable *table = &shared_state->failover.status_table;
-	bool		differs = setting_list_digests_differ(pg_atomic_read_u64(&table->own_settings),
-													  pg_atomic_read_u64(&table->leader_settings));
+	uint64		of_leader = pg_atomic_read_u64(&table->leader_settings);
+	bool		differs = setting_list_digests_differ(pg_atomic_read_u64(&table->own_settings), of_leader) &&
+	of_leader != digest_with_computed;
 	RaftMisfit	misfit = differs ? RAFT_MISFIT_SETTINGS : RAFT_MISFIT_NONE;
 
 	if (ends_within(EXPIRY_OF_SERVED, 0))

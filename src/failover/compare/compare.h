@@ -38,7 +38,7 @@ extern long compare_watch(void);
  * Returns the faults that make this node a worse primary: RAFT_MISFIT_CERTIFICATE if the served certificate
  * has expired, plus RAFT_MISFIT_SETTINGS if applications would get other settings than from the last known
  * leader, plus RAFT_MISFIT_ENDPOINT if proxies that found that leader by HTTP would not find this node.
- * With none, returns RAFT_MISFIT_NONE.  For any process with shared memory.
+ * With none, returns RAFT_MISFIT_NONE.  For the failover worker.
  */
 extern RaftMisfit compare_misfit(void);
 

@@ -10,17 +10,21 @@
  */
 #include "postgres.h"
 
+#include <sys/stat.h>
+
 #include "access/xlog.h"
 #include "catalog/pg_control.h"
 #include "common/hmac.h"
 #include "common/string.h"
 #include "failover/compare/setting_list.h"
+#include "failover/guard/config_lines.h"
 #include "guc_values.h"
 #include "internals/setting_info.h"
 #include "lib/stringinfo.h"
 #include "miscadmin.h"
 #include "pgtime.h"
 #include "utils/builtins.h"
+#include "utils/timestamp.h"
 #include "utils/varlena.h"
 
 /* ----------
@@ -281,6 +285,38 @@ has_default(const SettingInfo *setting)
 }
 
 /*
+ * Returns whether the line from which a setting has its value merely spells out the default, such as -1 or "auto".  The
+ * server keeps only what the extension has made of that, so this reads the file, unless that is newer than the value.
+ */
+static bool
+is_set_to_default(const SettingInfo *setting)
+{
+	const ConfigVariable *line;
+	struct stat file;
+	int			number;
+
+	if (setting->source_file == NULL || setting->is_restart_pending || stat(setting->source_file, &file) != 0 ||
+		time_t_to_timestamptz(file.st_ctim.tv_sec) + file.st_ctim.tv_nsec / 1000 > PgReloadTime)
+		return false;
+	line = config_lines_find_last(setting->name, true);
+	if (line == NULL || strcmp(line->filename, setting->source_file) != 0)
+		return false;
+	if (setting->is_integer)
+		return parse_int(line->value, &number, setting->flags, NULL) && number == setting->boot_integer;
+	return setting->boot_string != NULL && strcmp(line->value, setting->boot_string) == 0;
+}
+
+/* Returns whether the administrator has left the value of a setting to its extension, which may compute one. */
+static bool
+is_left_to_extension(const SettingInfo *setting)
+{
+	if (!is_custom(setting) || setting->is_placeholder || is_among(setting->name, cluster_settings) ||
+		setting->source == PGC_S_ARGV)
+		return false;
+	return setting->source != PGC_S_FILE || is_set_to_default(setting);
+}
+
+/*
  * Returns a setting's value as SHOW displays it.  The raw value is used for strings, and where SHOW would not
  * work: for a setting that only a privileged role may see, and for the tcp_ settings, where it shows the
  * session's socket.
@@ -363,7 +399,7 @@ describe(const SettingInfo *setting)
 		return listed;
 
 	value = read_value(setting);
-	listed->is_default = !setting->is_placeholder && has_default(setting);
+	listed->is_default = !setting->is_placeholder && (has_default(setting) || is_left_to_extension(setting));
 	listed->is_public = !setting->is_string ||
 		(is_custom(setting) ? is_among(setting->name, public_custom_settings) :
 		 !is_among(setting->name, secret_settings));
@@ -422,7 +458,7 @@ part_of_digest(const char *text, uint64 mask)
  * default are left out too, because a minor version of PostgreSQL may add a setting.
  */
 uint64
-setting_list_digest(void)
+setting_list_digest(bool with_computed)
 {
 	int			count;
 	const SettingInfo *settings = setting_info_list(&count);
@@ -438,7 +474,7 @@ setting_list_digest(void)
 			kind_of(setting) != SETTING_OF_APPLICATIONS)
 			continue;
 		listed = describe(setting);
-		if (!listed->is_default)
+		if (!listed->is_default || (with_computed && !has_default(setting)))
 			digest ^= part_of_digest(psprintf("%s=%s", listed->name, listed->comparand),
 									 is_custom(setting) ? DIGEST_CUSTOM : DIGEST_BUILT_IN);
 	}

@@ -35,7 +35,8 @@ typedef struct ListedSetting
 {
 	char		name[SETTING_TEXT_SIZE];
 	SettingKind kind;
-	bool		is_default;		/* the value is the built-in one */
+	bool		is_default;		/* the value is the built-in one, or its
+								 * extension has computed it */
 	bool		is_public;		/* the value cannot hold a secret */
 
 	/* The value, possibly truncated, if is_public; otherwise empty. */
@@ -51,8 +52,11 @@ typedef struct ListedSetting
 /* Returns all settings, including placeholders, as a list of pointers to ListedSetting. */
 extern List *setting_list_read(void);
 
-/* Returns a digest of the settings that affect applications and that a reload can change.  It is never 0. */
-extern uint64 setting_list_digest(void);
+/*
+ * Returns a digest of the settings that affect applications and that a reload can change.  It is never 0.
+ * Values that extensions have computed for themselves count only "with_computed".
+ */
+extern uint64 setting_list_digest(bool with_computed);
 
 /*
  * Returns whether two results of setting_list_digest() show a difference. 0 stands for an unknown digest,
