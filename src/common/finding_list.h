@@ -146,6 +146,9 @@ FINDING(FINDING_NODE_NOT_READY, "node_not_ready", "note", SEVERITY_WARNING,
 		"See that node's findings, and check its disk and the network (TCP).",
 		.depth = DEPTH_REPORTED,
 		.traits = TRAIT_OF_TRANSITION)
+FINDING(FINDING_STANDBY_KEPT_CLOSED, "standby_kept_closed", "note", SEVERITY_WARNING,
+		"Wait for that transaction, or end it with pg_terminate_backend() on the primary.",
+		.depth = DEPTH_FAULT)
 FINDING(FINDING_NODE_REJOINING, "node_rejoining", "note", SEVERITY_NOTICE,
 		"None while its server runs.")
 FINDING(FINDING_REJOIN_UNKNOWN, "rejoin_unknown", "note", SEVERITY_NOTICE,
@@ -483,7 +486,8 @@ FINDING(FINDING_REWIND_LOGIN, "rewind_login", "rewind", SEVERITY_WARNING,
 FINDING(FINDING_REWIND_RIGHTS, "rewind_rights", "rewind", SEVERITY_WARNING,
 		"On the primary, in database \"postgres\": GRANT EXECUTE ON FUNCTION {=NAME TO ROLE};")
 FINDING(FINDING_REWIND_FILE, "rewind_file", "rewind", SEVERITY_WARNING,
-		"Move it out of the data directory, or let the server's user read it.")
+		"Move it away from the database, or let the server's user read and write it.  To move the server's socket, "
+		"change unix_socket_directories, and restart.")
 FINDING(FINDING_NO_WALSENDER_FOR_CLONE, "no_walsender_for_clone", "clone", SEVERITY_WARNING,
 		"Raise max_wal_senders on all nodes, and restart them.",
 		.traits = TRAIT_OF_HOST)
