@@ -249,6 +249,11 @@ compare_setting(Comparison *comparison, int first, int row)
 			return;
 		is_changed |= value_at(comparison, server, SETTING_IS_DEFAULT)[0] == 'f';
 	}
+
+	/* An extension may compute another default on each host. */
+	if (!is_changed && field(check, first, row, SETTING_IS_OF_SERVER)[0] == 't' && strchr(name, '.') != NULL &&
+		!begins_with(name, "pg_leader."))
+		return;
 	text = createPQExpBuffer();
 	for (int server = 0; server < check->ctl->count; server++)
 	{
