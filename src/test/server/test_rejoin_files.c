@@ -36,6 +36,8 @@
 
 #define CRASHES_MAX		200
 
+bool		IsUnderPostmaster = false;
+
 /* The server frees with a memory context what was allocated in it. */
 extern const char *__asan_default_options(void);
 
