@@ -27,6 +27,18 @@ progress_read_confirmed(RaftPosition *confirmed)
 	return true;
 }
 
+bool
+standby_signal_is_set(void)
+{
+	return false;
+}
+
+bool
+standby_signal_is_guard(void)
+{
+	return false;
+}
+
 static Lifecycle life;
 static RaftPosition vouched;
 
@@ -114,6 +126,34 @@ test_minimal_wal_level_is_raised_only_after_a_clean_shutdown(void **state)
 	assert_false(allow_standby(&control));
 }
 
+/* While the rejoin was interrupted, a server without pg_leader has made a commit, which no record shows. */
+static void
+test_resumed_rejoin_judges_the_data_afresh(void **state)
+{
+	ControlFileData control = {
+		.pg_control_version = PG_CONTROL_VERSION,.state = DB_SHUTDOWNED,.checkPoint = PAGE(4),
+		.checkPointCopy.ThisTimeLineID = 1,.wal_level = WAL_LEVEL_REPLICA
+	};
+	const OriginRecord record = {
+		.joined = 1,.origin = ORIGIN_OWN,.phase = PHASE_STOPPED,.checkpoint = PAGE(4),.state = ORIGIN_DB_SHUTDOWNED
+	};
+	const RejoinLoss loss = {.history = wal_history_parse(1, ""),.fork = PAGE(4)};
+
+	files_write_control(1, 0);
+	update_controlfile(DataDir, &control, false);
+	write_record(&record);
+	for (int page = 4; page < 10; page++)
+		wal_write(page, RM_XLOG_ID, page == 4 ? XLOG_CHECKPOINT_SHUTDOWN : XLOG_NOOP, 1);
+	assert_int_equal(origin_assess_loss(&loss).commits, 0);
+
+	wal_write(8, RM_XACT_ID, XLOG_XACT_COMMIT, 1);
+	wal_write(9, RM_XLOG_ID, XLOG_CHECKPOINT_SHUTDOWN, 1);
+	control.checkPoint = PAGE(9);
+	update_controlfile(DataDir, &control, false);
+	assert_int_equal(outside_loss_assess(&loss, &record).commits, 0);
+	assert_int_equal(origin_assess_loss(&loss).commits, 1);
+}
+
 int
 main(void)
 {
@@ -121,6 +161,7 @@ main(void)
 		TEST(test_failure_is_not_the_end),
 		TEST(test_start_of_a_standbys_clone_proves_nothing),
 		TEST(test_minimal_wal_level_is_raised_only_after_a_clean_shutdown),
+		TEST(test_resumed_rejoin_judges_the_data_afresh),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

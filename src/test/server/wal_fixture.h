@@ -16,6 +16,7 @@
 
 #include "access/xact.h"
 #include "access/xlogreader.h"
+#include "catalog/pg_control.h"
 #include "error_fixture.h"
 #include "failover/wal/wal_history.h"
 #include "files_fixture.h"
@@ -160,6 +161,7 @@ XLogBeginRead(XLogReaderState *state, XLogRecPtr position)
 struct XLogRecord *
 XLogReadRecord(XLogReaderState *state, char **message)
 {
+	static CheckPoint checkpoint = {.ThisTimeLineID = 1};
 	XLogRecord *header = &state->record->header;
 	XLogRecPtr	address = state->EndRecPtr;
 	PGAlignedXLogBlock page;
@@ -178,6 +180,8 @@ XLogReadRecord(XLogReaderState *state, char **message)
 			memcpy(header, page.data + RECORD_OFFSET, sizeof(*header));
 		address += XLOG_BLCKSZ;
 	} while (address < state->EndRecPtr + header->xl_tot_len);
+	if (header->xl_rmid == RM_XLOG_ID)
+		state->record->main_data = (char *) &checkpoint;
 	state->EndRecPtr = address;
 	return header;
 }
