@@ -271,10 +271,12 @@ FINDING(FINDING_CANNOT_SERVE, "cannot_serve", "note", SEVERITY_WARNING,
 		.depth = DEPTH_FAULT,
 		.topics = TOPIC(NOTE_SERVICE))
 FINDING(FINDING_COMMITS_STALLED, "commits_stalled", "note", SEVERITY_WARNING,
+		"If no load explains it, check the volume of the WAL, and stop that server in immediate mode.",
+		.topics = TOPIC(NOTE_STANDSTILL))
+FINDING(FINDING_SESSIONS_WAITING, "sessions_waiting", "note", SEVERITY_WARNING,
 		"See the wait events in pg_stat_activity.  If no load explains them, check the disks of all nodes.",
 		.depth = DEPTH_CLUSTER,
-		.traits = TRAIT_OF_TRANSITION,
-		.topics = TOPIC(NOTE_STANDSTILL))
+		.traits = TRAIT_OF_TRANSITION)
 FINDING(FINDING_COMMITS_SLOW, "commits_slow", "note", SEVERITY_WARNING,
 		"Check the disk or the network that the finding names.  Reduce the load, or make a switchover.",
 		.topics = TOPIC(NOTE_SLOW_SERVICE))

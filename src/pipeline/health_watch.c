@@ -343,7 +343,13 @@ resign(Drive *drive, DatabaseCarryOut carry_out)
 	RaftInput	input = {.type = RAFT_INPUT_STEP_DOWN,.of.reason = RAFT_REASON_UNHEALTHY};
 
 	if (drive_feed(drive, &input) == RAFT_OK)
+	{
 		health_watch_observe_resignation();
+		if (facts.lacks_commits)
+			ereport(LOG,
+					(errmsg("the last commits of node %d may be lost", guc_node_id),
+					 errdetail("No standby has confirmed all of its WAL, and pg_leader.commit_quorum is off.")));
+	}
 	carry_out();
 }
 

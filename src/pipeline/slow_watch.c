@@ -91,7 +91,10 @@ slow_watch(const Drive *drive, const HealthProbes *probes, bool has_trouble, uin
 	SlownessSample sample = {now_ns, probes->committing, probes->health.last.commits};
 	PostedNote	service = {FINDING_COMMITS_SLOW};
 	const char *slow_volumes = has_trouble ? "" : health_words_volumes(volumes, now_ns);
-	const char *standstill = health_words_standstill(health_standstill(&probes->health));
+	HealthStandstill awaited = health_standstill(&probes->health);
+	PostedNote	standstill = {
+		awaited == STANDSTILL_WAL ? FINDING_COMMITS_STALLED : FINDING_SESSIONS_WAITING, health_words_standstill(awaited)
+	};
 	SlowCause	cause;
 
 	judge_standbys(drive, &sample, slowness.last.now_ns == 0 ? 0 : now_ns - slowness.last.now_ns);
@@ -105,10 +108,10 @@ slow_watch(const Drive *drive, const HealthProbes *probes, bool has_trouble, uin
 	service.text = has_trouble ? "" : health_words_slowness(&slowness, cause, volumes);
 	failover_note_post(NOTE_SLOW_SERVICE, service);
 	failover_note_set(NOTE_SLOW_VOLUMES, slow_volumes);
-	failover_note_set(NOTE_STANDSTILL, standstill);
+	failover_note_post(NOTE_STANDSTILL, standstill);
 	log_appearance(service.text, &was_shown[0], &limits[0], now_ns);
 	log_appearance(slow_volumes, &was_shown[1], &limits[1], now_ns);
-	log_appearance(standstill, &was_shown[2], &limits[2], now_ns);
+	log_appearance(standstill.text, &was_shown[2], &limits[2], now_ns);
 }
 
 void

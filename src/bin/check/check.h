@@ -60,6 +60,7 @@ typedef enum CtlWrites
 								 * are a minority */
 	CTL_WRITES_NO_TABLESPACE,	/* refused only in a full tablespace */
 	CTL_WRITES_WAIT,			/* commits wait for standbys */
+	CTL_WRITES_STALLED,			/* commits wait for the primary's WAL */
 	CTL_WRITES_NO_SESSION,		/* the primary cannot start a session */
 	CTL_WRITES_READ_ONLY,		/* transactions are read-only by default */
 	CTL_WRITES_NO_ANSWER		/* no server answers */

@@ -814,6 +814,8 @@ judge_writes(const CtlCheck *check)
 	if (find_first(check, FINDING_TOO_FEW_VOTERS) ||
 		(leader_server != CTL_NONE && ctl_check_find(check, leader_server, FINDING_COMMITS_WAITING, CTL_NONE)))
 		return CTL_WRITES_WAIT;
+	if (leader_server != CTL_NONE && ctl_check_find(check, leader_server, FINDING_COMMITS_STALLED, leader))
+		return CTL_WRITES_STALLED;
 	for (int i = 0; i < check->finding_count; i++)
 	{
 		if (finding_has_trait(&check->findings[i].record, TRAIT_NO_SESSION) &&

@@ -433,6 +433,7 @@ print_service(const CtlCheck *check, FILE *file)
 		[CTL_WRITES_REFUSED_HERE] = "The database takes no writes on any server that answers.",
 		[CTL_WRITES_NO_TABLESPACE] = "The database takes no writes that need room in the full tablespace.",
 		[CTL_WRITES_WAIT] = "The database takes no writes: commits wait for standbys.",
+		[CTL_WRITES_STALLED] = "The database takes no writes: commits wait for the primary's disk.",
 		[CTL_WRITES_NO_SESSION] = "The database takes no writes from new sessions.",
 		[CTL_WRITES_READ_ONLY] = "The database takes no writes: transactions are read-only by default.",
 		[CTL_WRITES_NO_ANSWER] = "No server answers, so the database takes no writes from this host."

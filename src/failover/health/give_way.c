@@ -20,8 +20,7 @@
 
 /*
  * A trouble that has followed a failover is blamed on the workload, until it has been absent for this
- * many times pg_leader.stall_timeout, or has lasted for as long without a break.  Two hosts can also
- * fail alike, and one more failover costs little after such an outage.
+ * many times pg_leader.stall_timeout.
  */
 #define FORGOTTEN_LIMITS	30
 
@@ -68,8 +67,16 @@ watch_inheritance(GiveWayMemory *memory, const GiveWayFacts *facts)
 	 */
 	if (facts->is_opening)
 		memory->inherited_ns = facts->now_ns;
-	if (facts->now_ns - memory->inherited_ns > limits * facts->limit_ns ||
-		facts->now_ns - memory->well_ns > FORGOTTEN_LIMITS * facts->limit_ns)
+	if (facts->now_ns - memory->inherited_ns > limits * facts->limit_ns)
+		memory->inherited = TROUBLE_NONE;
+
+	/*
+	 * Two hosts can also fail alike.  After so long, a primary that commits
+	 * nothing loses nothing by one more failover, unless that would fill the
+	 * last disk too.
+	 */
+	if (facts->now_ns - memory->well_ns > FORGOTTEN_LIMITS * facts->limit_ns && !facts->still_commits &&
+		memory->inherited != TROUBLE_ROOM)
 		memory->inherited = TROUBLE_NONE;
 
 	/*
@@ -118,9 +125,11 @@ is_better(const GiveWayFacts *facts, int32 id)
  * walsenders hang too.  The last ones are then given up, as they would be in a crash.
  */
 static GiveWayVerdict
-resign_unless_ahead(const GiveWayMemory *memory, const GiveWayFacts *facts)
+resign_unless_ahead(GiveWayMemory *memory, const GiveWayFacts *facts)
 {
-	if (facts->lacks_commits && (facts->lacks_old_commits || facts->now_ns - memory->well_ns <= facts->limit_ns))
+	if (memory->ahead_ns <= memory->well_ns)
+		memory->ahead_ns = facts->now_ns;
+	if (facts->lacks_commits && (facts->lacks_old_commits || facts->now_ns - memory->ahead_ns < facts->limit_ns))
 		return STAY_AHEAD;
 	return GIVE_WAY_AT_ONCE;
 }
@@ -131,7 +140,7 @@ resign_unless_ahead(const GiveWayMemory *memory, const GiveWayFacts *facts)
  * on the faulty volume.  The primary then resigns, but only when a switchover would not wait either.
  */
 static GiveWayVerdict
-choose_way(const GiveWayMemory *memory, const GiveWayFacts *facts)
+choose_way(GiveWayMemory *memory, const GiveWayFacts *facts)
 {
 	if (!facts->still_commits)
 		return resign_unless_ahead(memory, facts);
@@ -145,7 +154,7 @@ choose_way(const GiveWayMemory *memory, const GiveWayFacts *facts)
  * standbys.  It is called once no other reason keeps the primary from giving way.
  */
 static GiveWayVerdict
-compare(const GiveWayMemory *memory, const GiveWayFacts *facts)
+compare(GiveWayMemory *memory, const GiveWayFacts *facts)
 {
 	uint64		since_ns = facts->successor == RAFT_NO_NODE ? 0 : memory->better_since_ns[facts->successor];
 

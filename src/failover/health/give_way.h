@@ -86,6 +86,7 @@ typedef struct GiveWayMemory
 								 * served well */
 	uint64		decided_ns;		/* the time of the last call */
 	uint64		well_ns;		/* that of the last call without a trouble */
+	uint64		ahead_ns;		/* when it first wanted to resign after that */
 
 	/* Where the WAL ended in the last seconds in which it grew; newest first. */
 	uint64		ends[GIVE_WAY_LOST_S];

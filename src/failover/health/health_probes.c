@@ -89,6 +89,12 @@ observe_processes(HealthProbes *probes, HealthSample *sample)
 		if (pid == 0)
 			continue;
 		wal->is_waiting |= awaits_wal;
+
+		/*
+		 * Unlike a test write, a segment that is new or has holes waits for
+		 * the file system's journal.
+		 */
+		wal->is_overtaken |= writes_wal && wal_init_zero && probes->disk->is_wal_quick;
 		if (writes_wal || makes_segment)
 			wal->steps += (uint64) event * (i + 1);
 		if (event == WAIT_EVENT_CHECKPOINTER_MAIN)
@@ -123,7 +129,6 @@ observe_disks(HealthProbes *probes, HealthSample *sample, bool begin)
 
 	wal->is_waiting &= is_primary;
 	wal->steps += flushed;
-	wal->is_overtaken = disk->is_wal_quick;
 	wal->device_bytes = wal->is_waiting ? kernel_counters_written(disk->wal_device) : 0;
 	for (int i = 0; i < HEALTH_TEST_WRITES; i++)
 	{

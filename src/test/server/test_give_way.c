@@ -205,7 +205,14 @@ test_workload_is_not_blamed_for_ever(void **state)
 	give_way_begin(&memory, TROUBLE_SESSIONS, facts.now_ns);
 	suffer(TROUBLE_SESSIONS);
 	assert_int_equal(pass(30 * LIMIT_S), STAY_WORKLOAD);
+	facts.still_commits = true;
+	assert_int_equal(pass(10000), STAY_WORKLOAD);
+	facts.still_commits = false;
 	assert_int_equal(pass(1), GIVE_WAY_AT_ONCE);
+
+	give_way_begin(&memory, TROUBLE_ROOM, facts.now_ns);
+	suffer(TROUBLE_ROOM);
+	assert_int_equal(pass(10000), STAY_WORKLOAD);
 }
 
 static void
@@ -226,7 +233,9 @@ test_resignation_gives_up_only_the_last_commits(void **state)
 		suffer(i == 0 ? TROUBLE_STOPPING : TROUBLE_DISK);
 		facts.still_commits = i == 1;
 		facts.can_switch_over = !facts.still_commits;
-		facts.lacks_commits = facts.is_successor_ready = true;
+		facts.lacks_commits = facts.is_successor_ready = facts.is_paused = true;
+		assert_int_equal(pass(100), STAY_PAUSED);
+		facts.is_paused = false;
 		assert_int_equal(pass(LIMIT_S), STAY_AHEAD);
 		assert_int_equal(pass(1), GIVE_WAY_AT_ONCE);
 		facts.lacks_old_commits = true;
