@@ -59,7 +59,7 @@ $database->wait_for_sql($primary,
 
 # Superusers take the reserved connections too.
 my @sessions;
-while (my $session = eval { $database->open_session($primary) })
+while (my $session = eval { $database->open_session($primary, 'SELECT 1') })
 {
 	push @sessions, $session;
 }
