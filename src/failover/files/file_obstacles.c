@@ -13,6 +13,7 @@
 
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
+#include "common/database_names.h"
 #include "common/file_utils.h"
 #include "common/relpath.h"
 #include "failover/files/file_obstacles.h"
@@ -78,7 +79,7 @@ static char *check_directory(const char *path, Reader reader, bool is_copied);
 /*
  * Checks one entry of a directory, recursively.  Returns a clause about the first file that would make
  * pg_rewind or pg_basebackup fail, or NULL.  "is_copied" is false within a directory that the program
- * only lists, without reading its files.
+ * only lists, without reading its files, or that is removed beforehand.
  */
 static char *
 check_entry(const char *directory, const char *name, Reader reader, bool is_copied)
@@ -87,7 +88,7 @@ check_entry(const char *directory, const char *name, Reader reader, bool is_copi
 	struct stat found;
 
 	snprintf(path, sizeof(path), "%s/%s", directory, name);
-	is_copied = is_copied && (reader == REWIND_TARGET || !is_excluded(name));
+	is_copied = is_copied && !(reader == REWIND_TARGET ? database_names_is_archiver_cache(name) : is_excluded(name));
 	if (reader == CLONE_SOURCE && (!is_copied || strcmp(path, "./" XLOGDIR) == 0))
 		return NULL;
 	if (reader == CLONE_SOURCE && strcmp(directory, "./pg_tblspc") == 0)

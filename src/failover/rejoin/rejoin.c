@@ -62,6 +62,9 @@ static uint64 no_primary_since_ns;
 /* When this postmaster has begun its present step. */
 static uint64 step_began_ns;
 
+/* Where the source's WAL ended at the last attempt of this step that it was too busy for; or all zero. */
+static RaftPosition busy_at;
+
 /* The total of all pauses of this rejoin, in seconds. */
 static int	paused_s;
 
@@ -102,6 +105,12 @@ pause_for(int seconds)
 			restart_server();
 		rejoin_tools_pause(1);
 	}
+}
+
+static bool
+has_waited_long(const RejoinPlan *plan)
+{
+	return rejoin_rules_has_waited_long(plan, (int64) ((clock_now_ns() - step_began_ns) / CLOCK_NS_PER_S));
 }
 
 /* ----------
@@ -208,7 +217,8 @@ await_source(RejoinPlan *plan, uint64 patience_ns, RejoinSource *source)
 		}
 		if (no_primary_since_ns == 0)
 			no_primary_since_ns = now_ns;
-		if (rejoin_rules_expects_primary(plan, is_leader_full, &earlier, is_found ? source : NULL))
+		if (rejoin_rules_expects_primary(plan, is_leader_full && !has_waited_long(plan), &earlier,
+										 is_found ? source : NULL))
 			no_primary_since_ns = clock_now_ns();
 		if (is_found)
 			earlier = *source;
@@ -345,7 +355,7 @@ is_rewind_ruled_out(RejoinPlan *plan, const char *error)
 	return has_failed(plan, error);
 }
 
-/* Returns how many voters answer on the primary's timeline, including the primary. */
+/* Returns how many voters have the WAL that the primary had at the last attempt, including the primary. */
 static int
 count_copies(RejoinPlan *plan, const RejoinSource *primary)
 {
@@ -357,7 +367,7 @@ count_copies(RejoinPlan *plan, const RejoinSource *primary)
 
 		copies += id != primary->node_id && membership_role(&nodes->membership, id) == RAFT_NODE_VOTER &&
 			address_source(plan, id, &standby) && rejoin_source_identify(&standby) == NULL &&
-			standby.position.timeline == primary->position.timeline;
+			raft_compare_positions(&standby.position, &busy_at) >= 0;
 	}
 	return copies;
 }
@@ -369,14 +379,14 @@ count_copies(RejoinPlan *plan, const RejoinSource *primary)
 static bool
 waits_for(RejoinPlan *plan, const RejoinSource *source, const char *error)
 {
-	int64		waited_s = (int64) ((clock_now_ns() - step_began_ns) / CLOCK_NS_PER_S);
+	int			needed = membership_copies(&nodes->membership).needed;
 
-	if (!source->is_busy || (rejoin_rules_has_waited_long(plan, waited_s) &&
-							 count_copies(plan, source) < membership_copies(&nodes->membership).needed))
+	if (!source->is_busy || (has_waited_long(plan) && (source->may_stay_busy || count_copies(plan, source) < needed)))
 	{
 		(void) is_rewind_ruled_out(plan, error);
 		return false;
 	}
+	busy_at = source->position;
 	(void) has_failed(plan, error);
 	ereport(LOG,
 			(errmsg("the rewind of node %d waits for node %d", guc_node_id, source->node_id),
@@ -704,6 +714,7 @@ carry_out_step(RejoinPlan *plan)
 	bool		is_rewind = plan->step < STEP_COPY || plan->step == STEP_RETURN_FORMER;
 
 	step_began_ns = clock_now_ns();
+	memset(&busy_at, 0, sizeof(busy_at));
 	restart_tell_state(is_rewind ? SERVER_REWINDING : SERVER_CLONING);
 	if (plan->step <= STEP_COPY)
 		(void) transition_make(SET_OF(plan->step == STEP_COPY ? ON_CLONE : ON_REWIND));

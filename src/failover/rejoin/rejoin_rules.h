@@ -140,8 +140,8 @@ extern bool rejoin_rules_awaits_reinit(const RejoinPlan *plan);
 
 /*
  * Returns whether a rewind has waited for about ten minutes, of which "waited_s" in its present step.  It waits longer
- * only for a primary that can commit without this node.  On any other, the commits that wait for this node may hold a
- * lock that the rewind needs, so that only a clone can end the wait.
+ * only if the error is known to be transient, and the primary can commit without this node.  Otherwise the commits that
+ * wait for this node may hold a lock that the rewind needs, so that only a clone can end the wait.
  */
 extern bool rejoin_rules_has_waited_long(const RejoinPlan *plan, int64 waited_s);
 

@@ -164,7 +164,8 @@ open_rewind_session(RejoinSource *source)
 	lent = connect_to(conninfo);
 	if (!ask(&lent, IS_WALSENDER_QUERY, COMMAND_TIMEOUT_S) || client_value(&lent, 0)[0] != 'f')
 	{
-		(void) client_close(&lent);
+		/* The limit may be one that the role or the database has for good. */
+		source->may_stay_busy = client_close(&lent) == NULL;
 		return session;
 	}
 	(void) client_close(&session);

@@ -42,6 +42,7 @@ typedef struct RejoinSource
 	/* Set by rejoin_source_identify() and by rejoin_source_check_rewind(). */
 	bool		is_busy;		/* the last error is transient; for the first,
 								 * only a lack of walsenders counts */
+	bool		may_stay_busy;	/* a lasting fault would look the same */
 
 	/* Set by rejoin_source_inspect(). */
 	CloneSizes	sizes;

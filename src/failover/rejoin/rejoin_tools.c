@@ -54,7 +54,7 @@
 #define REWIND_LOGIN_FAILS		"pg_rewind: error: connection to server"
 static const char *const errors_of_source[] = {
 	REWIND_LOGIN_FAILS, "pg_rewind: error: error running query", "pg_rewind: error: could not fetch ",
-	"pg_rewind: error: could not clear search_path", "pg_rewind: error: could not prepare statement"
+	"pg_rewind: error: could not clear ", "pg_rewind: error: could not prepare statement"
 };
 
 /* Once pg_rewind has begun to change files, it waits this long for data from a source that still accepts logins. */
@@ -357,9 +357,8 @@ awaits_source(Program *program, int idle_s)
 }
 
 /*
- * Returns whether an error of pg_rewind is transient.  A failed login or query counts as such, since the like has just
- * worked in the check before the rewind.  If the failure persists, the next check of the source will show that.  But
- * only pg_rewind lists enough files to exceed temp_file_limit.
+ * Returns whether an error of pg_rewind is likely to pass.  It has no SQLSTATE, but a failed login or query is, since
+ * the like has just worked in the check before the rewind.
  */
 static bool
 is_transient(const char *error)
@@ -367,7 +366,7 @@ is_transient(const char *error)
 	for (int i = 0; i < lengthof(errors_of_source); i++)
 	{
 		if (strncmp(error, errors_of_source[i], strlen(errors_of_source[i])) == 0)
-			return strstr(error, "temp_file_limit") == NULL;
+			return true;
 	}
 	return false;
 }
@@ -392,6 +391,7 @@ rejoin_tools_rewind(const char *directory, RejoinSource *source, bool *is_untouc
 	error = run_client(&rewind, &login, source, &output);
 	*is_untouched = error != NULL && !output.has_rewind_begun;
 	source->is_busy = error != NULL && (rewind.has_timed_out || is_transient(error));
+	source->may_stay_busy = !rewind.has_timed_out;
 
 	/*
 	 * pg_rewind leaves no backup label if it finds nothing to do, as with a

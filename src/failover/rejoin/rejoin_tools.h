@@ -21,7 +21,8 @@ extern char *rejoin_tools_recover(const char *directory, TimeLineID timeline, XL
 
 /*
  * Runs pg_rewind on the database in the given directory.  After an error that database is unusable, unless
- * *is_untouched is set, which means that pg_rewind has changed nothing.  Also sets source->is_busy.
+ * *is_untouched is set, which means that pg_rewind has changed nothing.  Also sets source->is_busy and
+ * source->may_stay_busy.
  */
 extern char *rejoin_tools_rewind(const char *directory, RejoinSource *source,
 								 bool *is_untouched);

@@ -249,7 +249,7 @@ rejoin_tools_rewind(const char *directory, RejoinSource *source, bool *is_untouc
 	char	   *problem = error_of(START_REWIND);
 
 	assert_true(strcmp(directory, REJOIN_FORMER) == 0 && has_tablespaces);
-	*is_untouched = problem != NULL;
+	*is_untouched = source->may_stay_busy = problem != NULL;
 	return problem != NULL ? problem : error_of(REWIND);
 }
 

@@ -1183,6 +1183,7 @@ static void
 test_busy_source_is_awaited(void **state)
 {
 	is_source_busy = true;
+	standby_position.lsn = 0x2000;
 	failures[CHECK_SOURCE] = 1000;
 	for (int round = 0; round < 20; round++)
 		assert_string_equal(rejoin(REJOIN_DIVERGED), "??");
@@ -1198,9 +1199,10 @@ test_busy_source_is_awaited(void **state)
 	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?RF");
 	assert_false(was_source_awaited);
 
-	/* It is pg_rewind that finds the source busy. */
-	failures[START_REWIND] = 3;
-	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?w?w?w?RF");
+	/* A standby that answers, but gets no WAL, is of no help to commits. */
+	standby_position.lsn--;
+	failures[CHECK_SOURCE] = 1000;
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "???bwXC");
 }
 
 static void
@@ -1218,6 +1220,10 @@ test_primary_that_admits_nobody_is_awaited(void **state)
 	lose_primary(RECOVER, 100);
 	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?RF");
 
+	/* What is full may be no primary any more. */
+	lose_primary(RECOVER, 1000);
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASswXC");
+
 	/* A server that still has its data waits with that. */
 	absent_for_s = 100;
 	assert_string_equal(rejoin(REJOIN_DIVERGED), "");
@@ -1227,6 +1233,20 @@ test_primary_that_admits_nobody_is_awaited(void **state)
 	is_absent_primary_full = false;
 	assert_string_equal(rejoin(REJOIN_DIVERGED), "");
 	assert_null(strstr(rejoin_plan_obstacle(TERM).text, "Its rewind waits"));
+}
+
+static void
+test_failed_query_of_pg_rewind_is_repeated_for_a_while(void **state)
+{
+	is_source_busy = true;
+	standby_position.lsn = 0x2000;
+	replayed_timeline = TERM;
+	failures[START_REWIND] = 3;
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?w?w?w?RF");
+	for (int round = 0; round < 15; round++)
+		rejoin_plan_make(REJOIN_DIVERGED, LEADER, TERM);
+	failures[START_REWIND] = 3;
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?w?bwXC");
 }
 
 int
@@ -1290,6 +1310,7 @@ main(void)
 		TEST(test_cost_of_copies_for_lost_data_outlasts_a_restart),
 		TEST(test_busy_source_is_awaited),
 		TEST(test_primary_that_admits_nobody_is_awaited),
+		TEST(test_failed_query_of_pg_rewind_is_repeated_for_a_while),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

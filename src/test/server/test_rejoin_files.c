@@ -974,6 +974,7 @@ test_files_of_backup_programs_allow_a_rewind(void **state)
 	make_server();
 	make(XLOGDIR "/.wal-g/prefetch/000000010000000000000002", "old");
 	make(XLOGDIR "/000000010000000000000002.pgbackrest.tmp", "old");
+	assert_int_equal(chmod(XLOGDIR "/.wal-g/prefetch/000000010000000000000002", 0), 0);
 	make("backup.manifest", "foreign");
 	make(".barman-recover.info", "foreign");
 	make("barman_wal/000000010000000000000001", "foreign");

@@ -465,7 +465,7 @@ test_full_source_lends_the_place_of_a_walsender(void **state)
 	is_full = true;
 	answers[0][1] = "t";
 	assert_string_equal(rejoin_source_check_rewind(&source, 0x100028), "full");
-	assert_true(source.is_busy);
+	assert_true(source.is_busy && source.may_stay_busy);
 	answers[0][1] = "f";
 	assert_null(rejoin_source_check_rewind(&source, 0x100028));
 	assert_string_equal(connstr_value(source.conninfo, "replication"), "database");

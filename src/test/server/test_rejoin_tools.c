@@ -143,7 +143,7 @@ char	   *ConfigFileName = "postgresql.conf";
 const char *
 GetConfigOption(const char *name, bool missing_ok, bool restrict_privileged)
 {
-	if (strcmp(name, "fsync") == 0)
+	if (name != NULL && strcmp(name, "fsync") == 0)
 		return "on";
 	return name != NULL && strcmp(name, "shared_buffers") == 0 ? psprintf("%d", own_buffers) : "0";
 }
@@ -380,7 +380,6 @@ test_outcome_of_a_rewind(void **state)
 		{{REWIND_BEGINS},.has_label = true,.has_failed = true,.is_busy = true,.idle_s = 60,.is_source_lost = true},
 		{{"pg_rewind: reading source file list"},.has_failed = true,.is_untouched = true,.is_busy = true,.idle_s = 60},
 		{{"pg_rewind: error: could not fetch file list"},.has_failed = true,.is_untouched = true,.is_busy = true},
-		{{"pg_rewind: error: could not fetch file list: temp_file_limit"},.has_failed = true,.is_untouched = true},
 		{{"pg_rewind: no rewind required"},.has_failed = true},
 		{{REWIND_BEGINS, "pg_rewind: error: of a file"},.has_label = true,.has_failed = true},
 		{{"pg_rewind: servers diverged", "pg_rewind: error: of a file"},.has_failed = true,.is_untouched = true},
@@ -410,6 +409,7 @@ test_outcome_of_a_rewind(void **state)
 		assert_int_equal(rejoin_tools_rewind("old", &source, &is_untouched) != NULL, cases[i].has_failed);
 		assert_int_equal(is_untouched, cases[i].is_untouched);
 		assert_int_equal(source.is_busy, cases[i].is_busy);
+		assert_true(!source.is_busy || source.may_stay_busy == (cases[i].idle_s == 0));
 	}
 	assert_int_equal(get_controlfile("old", &is_sound)->minRecoveryPoint, PAGE(9));
 
