@@ -195,12 +195,21 @@ my $worker = $database->wait_for(
 my $is_lost = "SELECT wal_status = 'lost' FROM pg_replication_slots";
 PgLeader::Process::suspend($worker);
 @waiting = map { $archive->add_rows($third) } 1 .. 5;
-$database->checkpoint_all;
-is($database->value($late, $is_lost), 't', 'the limit invalidates the slot');
+expect(
+	sub {
+		$database->checkpoint_all;
+		return 1 if $database->value($late, $is_lost) eq 't';
+
+		# At its last look, the worker may have seen the other standby lag.
+		push @waiting, $archive->add_rows($third);
+		return 0;
+	},
+	'the limit to invalidate the slot');
 kill 'CONT', $worker;
 $database->wait_for(sub { $database->value($late, $is_lost) eq 'f' },
 	'the slot to keep WAL again');
 
+$database->remove_from_standbys($waiting[0]);
 my $fourth = $database->hand_over($third);
 ok(!-e in_wal($fourth, $waiting[0]),
 	'a standby keeps no more than the limit');
@@ -228,7 +237,7 @@ $archive->begin_outage;
 	copy(in_wal($fourth, $name), $archive->folder) or die "copy failed: $!";
 	$name;
 } 1 .. 5;
-$database->checkpoint_all;
+$database->remove_from_standbys($waiting[0]);
 my $fifth = $database->hand_over($fourth);
 $database->wait_for_log($fifth, qr/the archive may lack the WAL from/);
 $database->stop('fast', $fourth);

@@ -124,11 +124,15 @@ sub build_backlog
 		  fingerprint($database->node($primary)->data_dir . "/pg_wal/$name");
 		catch_up();
 	}
-	remove_old_wal();
 	my ($first) = sort keys %backlog;
-	die "a standby has kept $first"
-	  if grep { -e $database->node($_)->data_dir . "/pg_wal/$first" }
-	  others();
+
+	# A standby exceeds its limit until it has learned that the other one has caught up.
+	$database->wait_for(
+		sub {
+			remove_old_wal();
+			return !grep { -e $database->wal_file($_, $first) } others();
+		},
+		"the standbys to remove $first");
 	return \%backlog;
 }
 

@@ -161,7 +161,7 @@ foreach (1 .. 7)
 	$backlog{$name} = fingerprint(in_wal($primary, $name));
 }
 my ($first, $second) = sort keys %backlog;
-$database->checkpoint_all;
+$database->remove_from_standbys($second);
 $former  = $primary;
 $primary = $database->hand_over($former);
 $database->wait_for_note($former, qr/holds \d+ WAL segment/);

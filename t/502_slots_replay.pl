@@ -83,6 +83,9 @@ wait_for_copies($database, $primary);
 $database->wait_for_sql($standby,
 	q{SELECT true FROM pg_replication_slots WHERE slot_name = 'pg_leader_catalog'}
 );
+
+# The limit applies once the standby has learned that the other one has caught up.
+$database->wait_for_heartbeats($primary, 25);
 $node->append_conf('postgresql.conf',
 	"wal_keep_size = 0\nmax_slot_wal_keep_size = 1MB");
 $database->reload($standby);

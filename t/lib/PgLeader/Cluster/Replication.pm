@@ -25,7 +25,7 @@ use Test::More;
 our @EXPORT = qw(standbys ask_primary commit_row committed_rows
   wait_for_primary wait_for_state takes_writes wal_writer wait_for_standbys
   reinit rejoin make_primary hand_over timeline current_segment wal_file
-  checkpoint_all remove_wal wait_until_healthy let_diverge);
+  checkpoint_all remove_from_standbys remove_wal wait_until_healthy let_diverge);
 
 =over
 
@@ -408,6 +408,30 @@ sub checkpoint_all
 	my $primary = $cluster->wait_for_standbys($cluster->wait_for_primary);
 	$cluster->ask($_, 'CHECKPOINT')
 	  foreach grep { $_ != $primary } $cluster->running;
+	return;
+}
+
+=item $cluster->remove_from_standbys($segment)
+
+Repeats that until no running standby has the segment.  A standby exceeds its limits
+until it has learned that the others have received the segment too.
+
+=cut
+
+sub remove_from_standbys
+{
+	my ($cluster, $segment) = @_;
+	local $PgLeader::Failure::is_own_search = 1;
+
+	$cluster->wait_for(
+		sub {
+			$cluster->checkpoint_all;
+			my $primary = $cluster->wait_for_primary;
+			return !
+			  grep { $_ != $primary && -e $cluster->wal_file($_, $segment) }
+			  $cluster->running;
+		},
+		"the standbys to remove $segment");
 	return;
 }
 
