@@ -76,44 +76,53 @@ first_for_promotion(const RetentionFacts *facts)
 }
 
 /*
- * Returns the oldest segment that a member needs in order to confirm the next commit, or NO_SEGMENT if it is not
- * going to.  No standby confirms the stream of a candidate before it has caught up.
+ * Returns the oldest segment that the most advanced voters need, as many as confirm a commit, and sets *count to the
+ * number of voters that could.  These are the ones that stream, or with "expects_all", all that are standbys.
  */
 static uint64_t
-needed_to_confirm(const RetentionFacts *facts, const RetentionMember *member)
+first_for_voters(const RetentionFacts *facts, bool expects_all, int *count)
 {
-	bool		is_expected = facts->role == RETENTION_CANDIDATE && facts->is_meant_to_vote && member->is_standby;
+	uint64_t	needed[RAFT_MAX_NODES];
+	uint64_t	first = NO_SEGMENT;
 
-	if (!member->is_voter)
-		return NO_SEGMENT;
-	return needed_from(is_expected ? member->received : member->streamed, facts->oldest);
+	*count = 0;
+	for (int i = 0; i < facts->member_count; i++)
+	{
+		const RetentionMember *member = &facts->members[i];
+		uint64_t	position = expects_all && member->is_standby ? member->received : member->streamed;
+
+		needed[*count] = needed_from(position, facts->oldest);
+		if (member->is_voter && needed[*count] != NO_SEGMENT)
+			(*count)++;
+	}
+	for (int i = 0; i < *count; i++)
+	{
+		int			ahead = 0;
+
+		for (int j = 0; j < *count; j++)
+			ahead += needed[j] > needed[i];
+		if (ahead < facts->confirmations)
+			first = least(first, needed[i]);
+	}
+	return first;
 }
 
 /*
- * Rule 4: the WAL that is not committed, and what the most advanced voters lack, as many as a commit needs.  They
- * are behind the committed position if a node that had it is gone.
+ * Rule 4: the WAL that is not committed, and what the voters lack that the next commit needs.  They are behind the
+ * committed position if a node that had it is gone.  If too few confirm a stream, those count too that have yet to
+ * reach this timeline, or to finish their replay and connect.
  */
 static uint64_t
 first_for_quorum(const RetentionFacts *facts)
 {
 	uint64_t	first = needed_from(facts->committed, facts->oldest);
+	int			count;
 
 	if (facts->role == RETENTION_STANDBY || facts->member_count == 0)
 		return NO_SEGMENT;
-	for (int i = 0; i < facts->member_count; i++)
-	{
-		uint64_t	needed = needed_to_confirm(facts, &facts->members[i]);
-		int			ahead = 0;
-
-		for (int j = 0; j < facts->member_count; j++)
-		{
-			uint64_t	other = needed_to_confirm(facts, &facts->members[j]);
-
-			ahead += other != NO_SEGMENT && other > needed;
-		}
-		if (ahead < facts->confirmations)
-			first = least(first, needed);
-	}
+	first = least(first, first_for_voters(facts, false, &count));
+	if (count < facts->confirmations && facts->is_meant_to_vote)
+		first = least(first, first_for_voters(facts, true, &count));
 	return first;
 }
 

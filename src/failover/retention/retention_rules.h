@@ -27,7 +27,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "raft/quorum.h"
+#include "raft/raft.h"
 
 #define NO_SEGMENT			UINT64_MAX
 
