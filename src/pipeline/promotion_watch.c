@@ -55,12 +55,13 @@ typedef struct Promotion
 	uint64		term;
 	uint64		looked_ns;
 	uint64		progress_ns;	/* latest Lifecycle.progress_ns seen */
-	uint64		advanced_ns;	/* when has_progressed() was last true */
+	uint64		advanced_ns;	/* when anything last moved */
 	uint64		refusing_ns;	/* since when the standbys cannot log in here,
 								 * or 0 */
 	XLogRecPtr	goal;			/* WAL position that standbys must reach; 0:
 								 * not promoted yet */
 	XLogRecPtr	sent[RAFT_MAX_NODES];
+	XLogRecPtr	sending[RAFT_MAX_NODES];	/* like "sent", but it can fall */
 	XLogRecPtr	reported[RAFT_MAX_NODES];
 	uint64		replayed_ns[RAFT_MAX_NODES];
 } Promotion;
@@ -209,6 +210,9 @@ must_give_way(const Drive *drive, uint64 now_ns)
  * Should this promoted leader resign, because the WAL that it sends does not arrive?  A standby that has
  * not asked for more WAL may be busy with its change of timeline, so it counts only if it can log in
  * elsewhere but not here.
+ *
+ * The stream of a new timeline starts at the beginning of a segment.  So a walsender can also be stuck, or
+ * be advancing, behind the position of its standby.
  */
 static bool
 sends_in_vain(const Drive *drive, uint64 now_ns)
@@ -218,18 +222,27 @@ sends_in_vain(const Drive *drive, uint64 now_ns)
 	QuorumSet	excused = {{0}};
 	bool		has_sent = false;
 
-	if (guc_stall_timeout_ms == 0 || !guc_commit_quorum || now_ns - promotion.advanced_ns < timeout_ns)
+	if (guc_stall_timeout_ms == 0 || !guc_commit_quorum)
 		return false;
 	for (int32 id = 0; id < members_count(); id++)
 	{
+		XLogRecPtr	sending = Min(walsenders_sent_to(id), promotion.goal);
 		RaftPeerView peer;
 
-		if (raft_peer_view(drive->node, id, &peer) && peer.position.lsn < promotion.sent[id])
+		if (members_role(id) != RAFT_NODE_VOTER || !raft_peer_view(drive->node, id, &peer))
+			continue;
+		if (sending != InvalidXLogRecPtr && sending != promotion.sending[id])
+		{
+			promotion.sending[id] = sending;
+			promotion.advanced_ns = now_ns;
+		}
+		if (promotion.sending[id] != InvalidXLogRecPtr && promotion.sending[id] != peer.position.lsn)
 			has_sent = true;
 		else if ((peer_status_read(&shared_state->failover.status_table, id).conditions & refused) != refused)
 			quorum_set_add(&excused, id);
 	}
-	return has_sent && raft_is_promotion_stalled(drive->node, timeout_ns, &excused);
+	return has_sent && now_ns - promotion.advanced_ns >= timeout_ns &&
+		raft_is_promotion_stalled(drive->node, timeout_ns, &excused);
 }
 
 /* Resigns because the standbys cannot log in. */

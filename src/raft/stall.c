@@ -30,6 +30,9 @@
  */
 #define SEGMENT_WRITES		2
 
+/* A standby that changes its timeline makes no progress for this many of its own writes. */
+#define TIMELINE_WRITES		10
+
 /*
  * A replay backlog of 4 GB or more cannot be seen to shrink, as messages cap
  * it.  It is assumed to do so for this long.
@@ -180,7 +183,14 @@ bool
 raft_is_promotion_stalled(const RaftNode *node, uint64_t timeout_ns, const QuorumSet *excused)
 {
 	static const RaftPosition nothing = {0, 0};
+	uint64_t	write_ns = 0;
 
+	for (int32_t i = 0; i < node->config.node_count; i++)
+	{
+		if (follows(node, &node->peers[i]) && write_ns < node->peers[i].storage_ns)
+			write_ns = node->peers[i].storage_ns;
+	}
+	timeout_ns += TIMELINE_WRITES * write_ns;
 	return node->data.state == RAFT_DATA_PROMOTING && has_stalled_majority(node, timeout_ns, &nothing, excused) &&
 		raft_is_worth_another_promotion(node);
 }

@@ -323,6 +323,7 @@ test_first_record_stalls(void **state)
 {
 	const RaftData data = {.state = RAFT_DATA_STANDBY,.position = {3, 50}};
 	QuorumSet	excused = {{0}};
+	RaftMessage probe;
 	Core		core;
 
 	core_start_standby(&core, 3, TERM - 1, 3, 100);
@@ -336,8 +337,17 @@ test_first_record_stalls(void **state)
 	core_hear_standbys(&core, SECONDS(2), 2, &data);
 	assert_true(raft_is_promotion_stalled(core.raft, LIMIT_NS, &excused));
 	assert_false(is_stalled(&core));
-	quorum_set_add(&excused, 2);
+
+	/* A standby with a slow disk gets more time. */
+	probe = core_message(&core, RAFT_MESSAGE_PROBE, 2, TERM);
+	probe.position = data.position;
+	probe.storage_ns = MS(500);
+	core_receive(&core, &probe);
 	assert_false(raft_is_promotion_stalled(core.raft, LIMIT_NS, &excused));
+	assert_true(raft_is_promotion_stalled(core.raft, LIMIT_NS / 2, &excused));
+
+	quorum_set_add(&excused, 2);
+	assert_false(raft_is_promotion_stalled(core.raft, LIMIT_NS / 2, &excused));
 	core_free(&core);
 }
 
