@@ -14,6 +14,7 @@
 #include "access/xlog_internal.h"
 #include "bin/lib/files.h"
 #include "bin/setup/forked_wal.h"
+#include "catalog/pg_control.h"
 #include "titled_rows.h"
 
 /* The WAL is that of segment 3.  The fork is in its first page. */
@@ -73,10 +74,61 @@ test_only_whole_records_count(void **state)
 	ctl_file_remove(directory);
 }
 
+/* The WAL has one record, of transaction 7, whose body is that of the restore point "noon". */
+static void
+test_target_has_to_lie_ahead(void **state)
+{
+	static const struct
+	{
+		const char *title;
+		bool		is_ahead;
+		RmgrId		manager;
+		uint8		info;
+		const char *name;
+		uint32		xid;
+		uint64		lsn;
+		uint64		replayed;
+	}			rows[] = {
+		{"a restore point is found", true, RM_XLOG_ID, XLOG_RESTORE_POINT, "noon"},
+		{"another name is not", false, RM_XLOG_ID, XLOG_RESTORE_POINT, "night"},
+		{"another kind of record has no name", false, RM_XLOG_ID, XLOG_NOOP, "noon"},
+		{"nor has that of another manager", false, RM_HEAP_ID, XLOG_RESTORE_POINT, "noon"},
+		{"a commit is found", true, RM_XACT_ID, 0, "", 7},
+		{"another transaction's is not", false, RM_XACT_ID, 0, "", 8},
+		{"a position is found", true, RM_HEAP_ID, 0, "", 0, FORK},
+		{"a later one is not", false, RM_HEAP_ID, 0, "", 0, FORK + 1},
+		{"replay may have passed the target", false, RM_XACT_ID, 0, "", 7, 0, FORK + 0x100}
+	};
+	static char bytes[SEGMENT_BYTES];
+	const XLogPageHeaderData page = {.xlp_info = XLP_LONG_HEADER,.xlp_pageaddr = BEGIN};
+	const xl_restore_point point = {.rp_name = "noon"};
+	const size_t headers = SizeOfXLogRecord + SizeOfXLogRecordDataHeaderShort;
+	char	   *directory = mkdtemp(psprintf("%s/forked_wal.XXXXXX", getenv("TMPDIR") ? getenv("TMPDIR") : "/tmp"));
+	CtlControl	control = {.segment_bytes = SEGMENT_BYTES,.checkpoint_timeline = 1,.checkpoint = FORK};
+
+	assert_non_null(directory);
+	memcpy(bytes, &page, sizeof(page));
+	memcpy(bytes + (FORK - BEGIN) + headers, &point, sizeof(point));
+	for (int i = 0; BEGIN_ROW(rows, i); i++)
+	{
+		const XLogRecord record = {headers + sizeof(point), 7, FORK - 40, rows[i].info, rows[i].manager};
+
+		memcpy(bytes + (FORK - BEGIN), &record, sizeof(record));
+		ctl_file_write_bytes(psprintf("%s/000000010000000000000003", directory), bytes, sizeof(bytes), 0);
+		control.min_recovery_point = rows[i].replayed;
+		assert_int_equal(ctl_forked_wal_has_target(directory, &control, rows[i].name, rows[i].xid, rows[i].lsn),
+						 rows[i].is_ahead);
+	}
+	ctl_file_remove(directory);
+}
+
 int
 main(void)
 {
-	const struct CMUnitTest tests[] = {TABLE_TEST(test_only_whole_records_count)};
+	const struct CMUnitTest tests[] = {
+		TABLE_TEST(test_only_whole_records_count),
+		TABLE_TEST(test_target_has_to_lie_ahead)
+	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -10,6 +10,7 @@
 #include "postgres_fe.h"
 
 #include "bin/lib/iso_time.h"
+#include "bin/setup/forked_wal.h"
 #include "bin/setup/held_replay.h"
 #include "cluster_fixture.h"
 
@@ -28,6 +29,13 @@ static const char *const standby[] = {
 	A_STANDBY, "create data/pg_wal/", "Database cluster state=shut down in recovery", "Bytes per WAL segment=1048576",
 	NULL
 };
+
+/* The fact "last transaction" is in seconds since 1970. */
+int64
+ctl_forked_wal_last_transaction_us(const char *directory, const CtlControl *control)
+{
+	return strtol(fact("last transaction", "0"), NULL, 10) * US_PER_S;
+}
 
 static CtlExit
 force(Ctl *ctl)
@@ -70,6 +78,9 @@ test_force_obeys_a_target(void **state)
 		CASE("a missing position is refused", "refused: *not in the WAL", "configure recovery_target_lsn = '0/100'"),
 		CASE("a time that cannot be checked is obeyed with a warning",
 			 "done: *could not check*to the target", "configure recovery_target_time = 'Jan 1 2026'"),
+		CASE("a time after the last transaction is refused",
+			 "refused: *not in the WAL", TARGET, "last transaction=1700000000"),
+		CASE("one before it is obeyed", "done: to the target", TARGET, "last transaction=1800000000"),
 		CASE("consistency is a target", "done: to the target", "configure recovery_target = immediate"),
 		CASE("a timeline is obeyed", "done: to the target", TIMELINE),
 		CASE("a node ignores a timeline", "done: as usual", AS_NODE, TIMELINE),

@@ -177,11 +177,37 @@ test_unused_database_beneath_a_mount_point(void **state)
 	assert_int_equal(ctl_host_rules_loss(&made_anew), HOST_LACKS_NOTHING);
 }
 
+static void
+test_signs_of_a_member(void **state)
+{
+	static const struct
+	{
+		const char *title;
+		HostFacts	facts;
+		bool		was_member;
+		HostLoss	loss;
+	}			rows[] = {
+		{"a new host lacks nothing", {0}, false, HOST_LACKS_NOTHING},
+		{"a member list shows that data is missing", {.has_member_list = true}, true, HOST_LACKS_DATA},
+		{"a join file shows only the membership", {.has_join_file = true}, true, HOST_LACKS_NOTHING},
+		{"a configuration alone shows a missing volume", {.is_configured = true}, true, HOST_LACKS_VOLUME},
+		{"an unfinished init has lost none", {.is_configured = true,.is_creating = true}, false, HOST_LACKS_NOTHING},
+		{"nor has an unfinished join", {.is_configured = true,.is_joining = true}, true, HOST_LACKS_NOTHING}
+	};
+
+	for (int i = 0; BEGIN_{rows, i); i++}
+	{
+		assert_int_equal(ctl_host_rules_was_member(&rows[i].facts), rows[i].was_member);
+		assert_int_equal(ctl_host_rules_loss(&rows[i].facts), rows[i].loss);
+	}
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(test_signs_of_a_missing_volume),
+		TEST(test_signs_of_a_member),
 		TEST(test_closed_directories),
 		TEST(test_closed_temporary_directories),
 		TEST(test_unused_database_beneath_a_mount_point),
