@@ -73,7 +73,7 @@ without_varying_names(const char *outcome)
 	regex_t		varying;
 	regmatch_t	found;
 
-	assert_int_equal(regcomp(&varying, "[0-9]{8}.?[0-9]{6}|/pg_leader(_host_|ctl[.]).{6}", REG_EXTENDED), 0);
+	assert_int_equal(regcomp(&varying, "[0-9]{8}.?[0-9]{6}|pg_leader(_host_|ctl[.]).{6}", REG_EXTENDED), 0);
 	for (char *rest = copy; regexec(&varying, rest, 1, &found, 0) == 0; rest += found.rm_eo)
 		memset(rest + found.rm_so, '-', found.rm_eo - found.rm_so);
 	regfree(&varying);

@@ -19,6 +19,7 @@
  *
  *	create PATH [with text TEXT]	creates or overwrites a file, or a directory if the path ends with a slash
  *	lock PATH						creates it too, and locks it while the command runs
+ *	make socket PATH
  *	remove PATH
  *	link PATH to TARGET
  *	mount PATH						creates a directory that counts as a mount point

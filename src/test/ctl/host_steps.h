@@ -234,6 +234,8 @@ take_step(const char *given)
 		create_on_host(up_to(rest, " with text "), behind(rest, " with text "));
 	else if ((rest = after(step, "lock ")) != NULL)
 		create_on_host(rest, "");
+	else if ((rest = after(step, "make socket ")) != NULL)
+		assert_int_equal(mknod(on_host(rest), S_IFSOCK | S_IRUSR, 0), 0);
 	else if ((rest = after(step, "remove ")) != NULL)
 		assert_true(ctl_file_try_remove(on_host(rest)));
 	else if ((rest = after(step, "link ")) != NULL)

@@ -602,8 +602,6 @@ test_locks_of_a_container(void **state)
 static CtlExit
 remove_guard(Ctl *ctl)
 {
-	if (holds("socket"))
-		assert_int_equal(mknod(on_host("data/standby.signal"), S_IFSOCK | S_IRUSR, 0), 0);
 	puts(ctl_local_is_standby(find()) ? "standby" : "no standby");
 	ctl_local_remove_guard(find());
 	return CTL_YES;
@@ -623,7 +621,7 @@ test_only_a_guard_is_removed(void **state)
 			 "done: no standby", "create data/standby.signal with text " GUARD_SENTINEL,
 			 "expect no file data/standby.signal"),
 		CASE("a guard that is a socket is removed",
-			 "done: no standby", "socket", "expect no file data/standby.signal"),
+			 "done: no standby", "make socket data/standby.signal", "expect no file data/standby.signal"),
 		CASE("a guard that is a link is removed, but not its target",
 			 "done: no standby", "create other", "link data/standby.signal to other",
 			 "expect no file data/standby.signal", "expect file other"),
