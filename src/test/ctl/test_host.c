@@ -195,7 +195,7 @@ test_signs_of_a_member(void **state)
 		{"nor has an unfinished join", {.is_configured = true,.is_joining = true}, true, HOST_LACKS_NOTHING}
 	};
 
-	for (int i = 0; BEGIN_{rows, i); i++}
+	for (int i = 0; BEGIN_ROW(rows, i); i++)
 	{
 		assert_int_equal(ctl_host_rules_was_member(&rows[i].facts), rows[i].was_member);
 		assert_int_equal(ctl_host_rules_loss(&rows[i].facts), rows[i].loss);
