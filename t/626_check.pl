@@ -177,7 +177,7 @@ symlink "$sockets/socket", file_of($other, '.s.PGSQL.1') or die "no link: $!";
 	qr/^critical login $primary $other: /,
 	qr/^warning rewind $one $other: .*no pg_hba\.conf entry.* -- .*pg_hba\.conf/,
 	qr/^warning rewind \d \d: .*may not execute.* -- .*GRANT EXECUTE ON \Q$read_file\E TO replicator/,
-	qr/^warning rewind $other -: .*cloned instead.*"pg_wal.notes" is not part/,
+	qr/^notice rewind $other -: .*cloned instead.*"pg_wal.notes" is not part/,
 	qr/^warning rewind $other -: .*unix_socket_directories puts the socket/,
 	qr/^warning rewind $one -: .*"s" is not a regular file/);
 is(scalar(grep { /GRANT/ } @findings), 1, '... with the GRANT once');

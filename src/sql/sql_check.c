@@ -367,7 +367,10 @@ check_files(Findings *findings)
 					 psprintf("no node could be rewound from this one, as %s", problem));
 }
 
-/* Adds findings for what would keep this server itself from being rewound. */
+/*
+ * Adds findings for what would keep this server itself from being rewound.  A file that a clone would keep is only
+ * worth a notice, since it may be there on purpose, as the former data is after "pg_leaderctl join".
+ */
 static void
 check_own_rewind(Findings *findings)
 {
@@ -379,7 +382,7 @@ check_own_rewind(Findings *findings)
 					 psprintf("it could be neither rewound nor cloned, as %s", problem));
 	else if ((problem = rejoin_files_check_rewind()) != NULL)
 		findings_add(findings, FINDING_REWIND_FILE, FINDING_NO_NODE,
-					 psprintf("it would be cloned instead of rewound, as %s", problem));
+					 psprintf("it would be cloned instead of rewound, as %s", problem))->severity = SEVERITY_NOTICE;
 
 	/* A primary has this in its note; see rejoin_watch.h. */
 	program_begin(&rewind, "pg_rewind");
