@@ -8,8 +8,6 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use File::Spec;
-use IPC::Run;
 use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Hosts;
@@ -25,16 +23,6 @@ my $database = PgLeader::Cluster->new(
 my $hosts = PgLeader::Hosts->new($database);
 $hosts->introduce($database);
 
-# A collector, which can be stopped, writes the same file as the server would.
-foreach my $node (map { $database->node($_) } $database->ids)
-{
-	my ($directory, $name) =
-	  File::Spec->rel2abs($node->logfile) =~ m{(.*)/(.*)};
-
-	$node->append_conf('postgresql.conf',
-		"logging_collector = on\nlog_directory = '$directory'\nlog_filename = '$name'\nlog_rotation_size = 0"
-	);
-}
 my $primary = $database->start_database;
 $database->wait_until_healthy;
 
@@ -168,30 +156,10 @@ $database->value_is(
 	'primary cannot serve clients',
 	'... whose cause is in the history');
 
-#
-# The log.  Lines of this length leave room for a short one in each page of the pipe.
-#
-my $collector = $database->wait_for_process($primary, qr/: logger/);
-my $script =
-  "SET log_statement = 'all';\n" . ("SELECT '" . 'x' x 3000 . "';\n") x 20;
-my $file = PostgreSQL::Test::Utils::tempdir() . '/long.sql';
-
-append_to_file($file, $script);
-kill 'STOP', $collector or die "could not stop the collector: $!";
-my $logger = IPC::Run::start(
-	[
-		qw(psql -X -o /dev/null -f),
-		$file, '-d', $database->node($primary)->connstr('postgres')
-	],
-	'<',
-	\undef,
-	'>&',
-	\my $output);
-gives_way(
-	'its log hangs',
-	qr/server log, which accepts no lines/,
-	sub { kill 'CONT', $collector });
-$logger->finish;
+# The next fault must not seem to have followed the last failover.
+$database->hand_over($primary);
+$primary = $database->wait_until_healthy;
+$writer->wait_for_rows(10);
 
 #
 # A volume that hangs can stop the failover worker, so that no switchover is possible.

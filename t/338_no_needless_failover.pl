@@ -8,20 +8,70 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use IPC::Run;
 use PgLeader::Assert;
 use PgLeader::Cluster;
+use PgLeader::Ctl;
 use PgLeaderSession;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
+# With few buffers, a new session would wait for WAL in order to evict a page.
 my $database = PgLeader::Cluster->new(
 	sick_hosts => 1,
-	conf       => "log_connections = on\n");
+	conf       => "log_connections = on\nshared_buffers = 32MB\n");
 my $primary   = $database->start_database;
 my $node      = $database->node($primary);
 my ($standby) = grep { $_ != $primary } $database->ids;
 
-# All connection slots are taken.
+# Nothing commits, and the primary does not give way for that.
+sub is_reported
+{
+	my ($what, $sql, $pattern, $verdict, $repair) = @_;
+	my $client = IPC::Run::start(
+		[ qw(psql -Xq -d), $node->connstr('postgres'), '-c', $sql ]);
+
+	$database->wait_for_note($primary, $pattern);
+	ctl_answers([ 'check', '--verbose', $database->connstr($database->ids) ],
+		1, qr/$pattern.*$verdict/s, "$what: \"check\" says so");
+	$repair->();
+	ok($client->finish, '... and the commit ends with the fault');
+	$database->note_ok($primary, qr/\A(?!.*$pattern)/s,
+		'... as does the note');
+	return;
+}
+
+$database->wait_until_healthy;
+$database->reload($primary, stall_timeout => '1h');
+$database->begin_fault($primary, 'wal_hangs');
+is_reported(
+	'WAL hangs within a long stall_timeout',
+	'INSERT INTO written VALUES (1)',
+	qr/nothing\s+can\s+commit/,
+	qr/takes no writes: commits wait for the primary's disk/,
+	sub { $database->end_fault($primary, 'wal_hangs') });
+
+# The same path is another directory for each server.
+mkdir $database->node($_)->basedir . '/volume' foreach $database->ids;
+symlink '../volume', $database->node($_)->data_dir . '/volume'
+  foreach $database->ids;
+$database->ask($primary,
+	q{CREATE TABLESPACE brief LOCATION '/proc/self/cwd/volume'});
+
+$database->wait_for_standbys($primary);
+$database->ask($_, 'SELECT pg_wal_replay_pause()')
+  foreach $database->others($primary);
+is_reported(
+	'commits wait for standbys that have all WAL',
+	'SET synchronous_commit = remote_apply; INSERT INTO written VALUES (1)',
+	qr/nothing\s+has\s+committed/,
+	qr/needs attention|might not survive/,
+	sub {
+		$database->ask($_, 'SELECT pg_wal_replay_resume()')
+		  foreach $database->others($primary);
+	});
+
+# All connection slots are taken, and a tablespace that has had test writes is dropped.
 {
 	$database->wait_until_healthy;
 	my $term = $database->status($primary)->{term};
@@ -40,6 +90,7 @@ my ($standby) = grep { $_ != $primary } $database->ids;
 	like($sessions[-1]->error, qr/too many clients/, 'no slot is left');
 
 	my $from = $database->log_size($primary);
+	$database->ask($primary, 'DROP TABLESPACE brief');
 
 	# The checks of logins and of the certificate are logged, and may come at any
 	# time, but seldom.  Each round outlasts stall_timeout, and thus several probes.

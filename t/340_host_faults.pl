@@ -13,11 +13,8 @@ use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-# With "mmap", each server's shared memory files are in its data directory.
-my $database = PgLeader::Cluster->new(
-	settings => { stall_timeout => '3s' },
-	conf     => 'dynamic_shared_memory_type = mmap');
-my $primary = $database->start_database;
+my $database = PgLeader::Cluster->new(settings => { stall_timeout => '3s' });
+my $primary  = $database->start_database;
 
 sub await_successors
 {
@@ -113,17 +110,6 @@ configure($primary, 'log_min_messages = warning');
 is_now(term(), $term, 'clients cannot depose a primary');
 
 #
-# With some hundred tables, the statistics are in a file of their own.
-#
-$database->node($primary)->safe_psql('postgres',
-	q{DO $$BEGIN FOR i IN 1..500 LOOP EXECUTE format('CREATE TABLE t%s ()', i); END LOOP; END$$}
-);
-$database->session($primary)->close;
-unlink glob $database->node($primary)->data_dir . '/pg_dynshmem/mmap.*'
-  or die 'no shared memory files';
-gives_way('its shared memory files are removed', sub { });
-
-#
 # A fault after authentication, first on all nodes.  One session stays open.
 #
 $term = term();
@@ -143,27 +129,6 @@ $session->close;
 	pass('... until a node has it, which then takes over');
 	configure($_, q{session_preload_libraries = ''}) foreach $first, $former;
 	switch_over();
-}
-
-#
-# No role can be looked up.  An index that was just built is not in shared buffers.
-#
-{
-	my $index   = 'pg_authid_oid_index';
-	my $builder = $database->open_session($primary, 'BEGIN');
-
-	$builder->query("REINDEX INDEX $index");
-	my $path = $database->node($primary)->data_dir . '/'
-	  . $builder->query("SELECT pg_relation_filepath('$index')")->[0][0];
-	my $pages = slurp_file($path);
-
-	open my $file, '+<', $path or die "could not open \"$path\": $!";
-	truncate $file, 0 or die "could not truncate \"$path\": $!";
-	$builder->query('COMMIT');
-	$builder->close;
-	gives_way('the catalog of roles is damaged',
-		sub { syswrite $file, $pages });
-	close $file;
 }
 
 #

@@ -8,6 +8,10 @@
  *
  *	disk_hangs		fdatasync() does not return, and the kernel does not tell what others write to that disk
  *	wal_hangs		likewise, but only for segments of WAL
+ *	place_hangs		likewise, but only for paths that contain the file's text; a file without a name is "#INODE"
+ *	others_write	with these three, the kernel does tell
+ *	place_fails		fdatasync() fails for such paths
+ *	disk_is_full	no file system reports free space
  *	history_hangs	the file with the changes of primary is not renamed into place
  *	child_stops		a worker's child whose title the file has is suspended when it sends something
  *	child_hangs		likewise, but the child waits as for a device, so that no signal ends it
@@ -41,6 +45,7 @@
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
@@ -81,6 +86,19 @@ has_in_path(int fd, const char *part)
 
 	find_path(fd, path);
 	return strstr(path, part) != NULL;
+}
+
+/* Returns whether the descriptor's path contains the text in the file of that fault. */
+static int
+is_in_place(int fd, const char *fault_path)
+{
+	char		place[256] = "";
+	int			fault = open(fault_path, O_RDONLY | O_CLOEXEC);
+	int			is_there = fault >= 0 && read(fault, place, sizeof(place) - 1) > 0 && has_in_path(fd, place);
+
+	if (fault >= 0)
+		close(fault);
+	return is_there;
 }
 
 /* Counts the call if it matches.  Returns whether the fuse has tripped. */
@@ -274,7 +292,7 @@ fdatasync(int fd)
 	/* As in the kernel's uninterruptible sleep, signals wait. */
 	sigfillset(&all);
 	sigprocmask(SIG_SETMASK, &all, &usual);
-	while (HAS("disk_hangs") || (HAS("wal_hangs") && has_in_path(fd, "/pg_wal/0")))
+	while (HAS("disk_hangs") || (HAS("wal_hangs") && has_in_path(fd, "/pg_wal/0")) || is_in_place(fd, "../place_hangs"))
 		usleep(10000);
 	if (HAS("disk_is_slow") && has_in_path(fd, "/pg_wal/"))
 		usleep(400000);
@@ -283,7 +301,25 @@ fdatasync(int fd)
 	sigprocmask(SIG_SETMASK, &usual, NULL);
 	if (HAS("wal_is_unsynced") && has_in_path(fd, "/pg_wal/0"))
 		return 0;
+	if (is_in_place(fd, "../place_fails"))
+	{
+		errno = EIO;
+		return -1;
+	}
 	return (int) syscall(SYS_fdatasync, fd);
+}
+
+int
+statvfs(const char *path, struct statvfs *volume)
+{
+	int			(*real) (const char *, struct statvfs *);
+	int			result;
+
+	*(void **) &real = dlsym(RTLD_NEXT, "statvfs");
+	result = real(path, volume);
+	if (result == 0 && HAS("disk_is_full"))
+		volume->f_bavail = volume->f_bfree = 0;
+	return result;
 }
 
 pid_t
@@ -320,7 +356,8 @@ pread(int fd, void *buffer, size_t size, off_t offset)
 	while ((HAS("recovery_waits") && has_in_path(fd, "/pg_wal/0")) ||
 		   (HAS("copy_waits") && offset > 0 && has_in_path(fd, "/base/4/")))
 		usleep(10000);
-	if ((HAS("disk_hangs") || HAS("wal_hangs")) && has_in_path(fd, "/sys/devices/"))
+	if ((HAS("disk_hangs") || HAS("wal_hangs") || HAS("place_hangs")) && !HAS("others_write") &&
+		has_in_path(fd, "/sys/devices/"))
 		return 0;
 	return syscall(SYS_pread64, fd, buffer, size, offset);
 }

@@ -46,6 +46,9 @@ $(foreach half,0 1, \
 $(call part,stand,8,code,make check-stand SEED=$(seed) PROVE_TESTS=t/708_stand_nemesis.pl)
 $(call part,lasting-faults,18,code,RETRIES=50 make check PROVE_TESTS=t/378_lasting_faults.pl)
 $(call part,needed-settings,5,code,EACH_SETTING=1 make check PROVE_TESTS=t/331_needed_settings.pl)
+$(foreach mode,idle-on idle-off busy-on busy-off, \
+	$(call part,giving-way/$(mode),6,code, \
+		TEST_DATA=/var/tmp FAULT_MODES=$(mode) make check PROVE_TESTS=t/336_hung_primary.pl))
 $(call part,clients,4,manual,script/dev/install_packages.sh lint drivers && script/dev/lint/lint.sh drivers && \
 	DRIVERS=all NO_SKIP=1 make check PROVE_TESTS=t/814_runbooks_clients.pl)
 $(call part,leaks,4,code,script/dev/install_packages.sh check && script/dev/test/check.sh leaks)

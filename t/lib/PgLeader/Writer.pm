@@ -92,6 +92,21 @@ sub wait_for_rows
 	return;
 }
 
+=item $writer->stop
+
+Ends the writer.
+
+=cut
+
+sub stop
+{
+	my ($self) = @_;
+
+	$self->{run}->signal('TERM');
+	$self->{run}->finish;
+	return;
+}
+
 =item $writer->check($about)
 
 Ends the writer, and tests that the primary has each row that it was told of.
@@ -103,8 +118,7 @@ sub check
 {
 	my ($self, $about) = @_;
 
-	$self->{run}->signal('TERM');
-	$self->{run}->finish;
+	$self->stop;
 	my %there =
 	  map { $_->[0] => 1 }
 	  @{ $self->{database}->ask_primary('SELECT id FROM written') };
