@@ -38,7 +38,7 @@ sub verdict_is
 	return;
 }
 
-# --- Settings that an extension computes
+# --- Settings that an extension computes; see measurer.c
 
 $database->ask($one, 'ALTER SYSTEM SET measurer.by_hook = 1');
 $database->reload($one);
