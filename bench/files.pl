@@ -4,7 +4,7 @@
 # belong to empty tables.  The time is that from the request until the former primary streams.  It
 # fails if the ratio of the medians is above 3.
 #
-# SIZE is a percentage of the files.  TEST_DATA=folder puts the data on a disk, where syncs take time.
+# SIZE is a percentage of the files.
 
 use strict;
 use warnings;
@@ -31,7 +31,7 @@ sub measure
 
 	PgLeaderBench::checkpoint($database, $former);
 	$database->wait_for_standbys($former);
-	PgLeaderBench::checkpoint($database, $_)
+	$database->node($_)->safe_psql('postgres', 'CHECKPOINT')
 	  foreach $database->standbys($former);
 
 	my $from    = $database->log_size($former);

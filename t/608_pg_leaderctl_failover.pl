@@ -318,6 +318,11 @@ $database->wait_for(
 		) eq '0';
 	},
 	'the primary to miss node 2');
+ctl_answers(
+	[ 'switchover', '--dry-run', $next, $all ],
+	0,
+	qr/warning: writes will wait until node $primary has restarted/,
+	'switchover: the dry run says that writes need the former primary');
 is( join(' ', ctl('transfer', $next, $all)),
 	"0 node $next leads\n ",
 	'transfer: the election needs the vote of the former primary');
