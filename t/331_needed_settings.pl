@@ -104,7 +104,8 @@ sub boot_ok
 	my $undo =
 	  edit($file, join("\n", map { "$_->{name} = '$_->{spoiled}'" } @spoiled),
 		$database->ids);
-	my ($reported) = grep { $_->{is_reported} } @spoiled;
+	my $reported = join ', ',
+	  map { $_->{name} } grep { $_->{is_reported} } @spoiled;
 	my @offsets = map { $database->log_size($_) } $database->ids;
 
 	boot();
@@ -127,7 +128,7 @@ sub boot_ok
 		}
 		$database->note_ok(
 			$id,
-			qr/overrides its configuration.*$reported->{name}/,
+			qr/overrides its configuration.*$reported/,
 			'... which shows') if $reported;
 	}
 	repair($undo);
@@ -158,6 +159,18 @@ like(
 	'RESET does not uncover an unsuitable value');
 $undo->();
 $database->ask(0, 'ALTER SYSTEM RESET hot_standby');
+like(($database->error(0, 'ALTER SYSTEM SET max_replication_slots = 1'))[0],
+	qr/at least 2/, 'a slot is left for a clone');
+
+$undo = edit('postgresql.conf', 'hot_standby = off', 0);
+$database->reload(0);
+$database->value_is(
+	0,
+	q{SELECT pending_restart AND NOT pg_leader_awaits_restart(name) FROM pg_settings}
+	  . q{ WHERE name = 'hot_standby'},
+	't',
+	'no restart is pending for a value that it would correct');
+$undo->();
 
 # --- Edits, and what ALTER SYSTEM has written under an earlier version
 

@@ -40,7 +40,7 @@ FINDING(FINDING_CONFIGURATION_LOST, "configuration_lost", "note", SEVERITY_CRITI
 		.twin = FINDING_PARAMETER_LOST,
 		.topics = TOPIC(NOTE_CONFIGURATION))
 FINDING(FINDING_SETTING_CORRECTED, "setting_corrected", "note", SEVERITY_WARNING,
-		"Correct or remove that value, and reload.  pg_file_settings shows where it is set.",
+		"Correct or remove each such value, and reload.  pg_file_settings shows where it is set.",
 		.topics = TOPIC(NOTE_NEEDED_SETTINGS))
 FINDING(FINDING_START_PREVENTED, "start_prevented", "note", SEVERITY_CRITICAL,
 		"Correct that in the configuration files, and run \"SELECT pg_reload_conf()\".")

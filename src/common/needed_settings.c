@@ -24,7 +24,7 @@ const NeededSetting needed_settings[] = {
 	{"wal_log_hints", NEED_HINTS, "off", NO_REWIND},
 	{"hot_standby", NEED_ON, "on", "Standbys could not report their status."},
 	{"max_wal_senders", NEED_SENDERS, CppAsString2(DEFAULT_SENDERS), "The primary serves each standby, and backups."},
-	{"max_replication_slots", NEED_SLOTS, CppAsString2(DEFAULT_SLOTS), "The server could not load its slots."},
+	{"max_replication_slots", NEED_SLOTS, CppAsString2(DEFAULT_SLOTS), "Each slot takes one, and so does a clone."},
 	{"max_worker_processes", NEED_WORKERS, CppAsString2(DEFAULT_WORKERS), "The value is too low for pg_leader."},
 	{"recovery_min_apply_delay", NEED_ZERO, "0", "A standby that does not know the end of its WAL cannot vote.", true},
 	{"primary_slot_name", NEED_EMPTY, "", "The next primary would not have that replication slot.", true},
@@ -165,7 +165,7 @@ needed_settings_judge(const NeededSetting *setting, const char *value, const Nee
 		case NEED_SENDERS:
 			return judge_number(name, value, facts->senders, Max(facts->senders, DEFAULT_SENDERS), "the nodes need");
 		case NEED_SLOTS:
-			return judge_number(name, value, facts->slots, facts->slots + DEFAULT_SLOTS, "the existing slots need");
+			return judge_number(name, value, facts->slots, facts->slots + DEFAULT_SLOTS, "this node needs");
 		case NEED_WORKERS:
 
 			/* The correction leaves as many slots free as a plain server has. */

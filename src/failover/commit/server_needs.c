@@ -47,9 +47,6 @@
 
 #define LOOK_INTERVAL_NS	(3 * CLOCK_NS_PER_S)
 
-/* A note has room for so many unsuitable values. */
-#define MOST_NAMED			2
-
 /* The postmaster sets these, and all other processes inherit them. */
 static NeedFacts start_facts;
 static bool is_restart;
@@ -204,7 +201,7 @@ describe_lines(const ConfigVariable *first)
 	NeedFacts	facts = present_facts();
 	PostedNote	note = {.code = FINDING_SETTING_CORRECTED,.text = ""};
 	const char *fatal = find_fatal_problem(first, &facts);
-	int			count = 0;
+	const char *names = NULL;
 
 	if (fatal != NULL)
 	{
@@ -216,13 +213,14 @@ describe_lines(const ConfigVariable *first)
 	{
 		const char *problem = needed_settings_judge(setting, configured_value(setting, first, NULL), &facts).problem;
 
-		if (problem != NULL && ++count <= MOST_NAMED)
-			note.text = psprintf("%s%s%s", note.text, count > 1 ? ", and " : "", problem);
+		if (problem == NULL)
+			continue;
+		names = names == NULL ? setting->name : psprintf("%s, %s", names, setting->name);
+
+		/* A note has no room for the problems of several settings. */
+		note.text = note.text[0] == '\0' ? psprintf("This node overrides its configuration, in which %s.", problem) :
+			psprintf("This node overrides its configuration of %s.", names);
 	}
-	if (count > MOST_NAMED)
-		note.text = psprintf("%s (%d settings in all)", note.text, count);
-	if (count > 0)
-		note.text = psprintf("This node overrides its configuration, in which %s.", note.text);
 	return note;
 }
 
@@ -258,6 +256,8 @@ check_alter_system(VariableSetStmt *change)
 	ConfigVariable *automatic;
 	bool		is_read = config_lines_read(&first, &automatic);
 
+	/* A start can do without a free replication slot, but a clone cannot. */
+	facts.slots++;
 	for (const NeededSetting *setting = needed_settings; setting->name != NULL; setting++)
 	{
 		NeedVerdict verdict = {NULL};

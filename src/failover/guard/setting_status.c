@@ -21,25 +21,35 @@
 
 /* The facts by which the start has corrected settings.  All processes inherit them. */
 static NeedFacts start_facts;
+static bool has_needs = false;
 
 void
 setting_status_remember_needs(const NeedFacts *facts)
 {
 	start_facts = *facts;
+	has_needs = true;
 }
 
 /* Returns whether the next start would override the value that the files have for a setting. */
 static bool
-would_be_corrected(const char *name)
+would_be_corrected(const char *name, bool is_overridden)
 {
 	const NeededSetting *needed = needed_settings_find(name);
+	NeedFacts	facts = start_facts;
 	const ConfigVariable *last;
 
-	if (needed == NULL)
+	if (needed == NULL || !has_needs)
 		return false;
+
+	/* Slots may have been dropped since the start, to allow a lower value. */
+	if (!is_overridden)
+	{
+		facts.slots = 0;
+		facts.has_logical_slot = false;
+	}
 	last = config_lines_find_last(name, true);
-	return needed->rule == NEED_DEFAULT ||
-		needed_settings_judge(needed, last != NULL ? last->value : NULL, &start_facts).correction != NULL;
+	return (needed->rule == NEED_DEFAULT && is_overridden) ||
+		needed_settings_judge(needed, last != NULL ? last->value : NULL, &facts).correction != NULL;
 }
 
 /*
@@ -110,7 +120,7 @@ setting_status_awaits_restart(const char *name)
 	if (setting.is_placeholder)
 		return setting_status_awaits_restart(ESSENTIALS_LIBRARIES);
 
-	if (setting.reset_source == PGC_S_OVERRIDE && would_be_corrected(name))
+	if (would_be_corrected(name, setting.reset_source == PGC_S_OVERRIDE))
 		return false;
 	return setting.is_restart_pending && setting.reset_source != PGC_S_ARGV &&
 		(setting.reset_source == PGC_S_FILE || config_lines_find_last(name, true) != NULL);

@@ -74,6 +74,13 @@ test_corrections(void **state)
 	assert_null(needed_settings_find("work_mem"));
 }
 
+/* What palloc() returns is never freed here. */
+const char *
+__asan_default_options(void)
+{
+	return "detect_leaks=0";
+}
+
 int
 main(void)
 {

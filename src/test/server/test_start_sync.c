@@ -105,6 +105,13 @@ test_volumes(void **state)
 	files_end();
 }
 
+/* What palloc() returns is never freed here. */
+const char *
+__asan_default_options(void)
+{
+	return "detect_leaks=0";
+}
+
 int
 main(void)
 {
