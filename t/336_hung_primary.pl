@@ -148,13 +148,13 @@ sub hang_log
 sub preload
 {
 	my ($library) = @_;
-	my $node = $database->node($primary);
+	my $node      = $database->node($primary);
+	my $from      = $database->log_size($primary);
 
-	$node->append_conf('postgresql.conf',
+	$database->reload_with($primary,
 		"session_preload_libraries = '$library'");
-	kill 'HUP', $node->{_pid};
-	$database->wait_for_sql($primary,
-		"SELECT current_setting('session_preload_libraries') <> ''");
+	$database->wait_for_log($primary, qr/"session_preload_libraries" changed/,
+		$from);
 	$node->append_conf('postgresql.conf', "session_preload_libraries = ''");
 	return;
 }
