@@ -232,6 +232,7 @@ typedef enum EventFieldKind
 	FIELD_INT32,
 	FIELD_UINT16,
 	FIELD_UINT8,
+	FIELD_MISFIT,				/* by raft_misfit_to_external() */
 	FIELD_BOOL,					/* 0 or 1 */
 	FIELD_GRANTED,				/* RAFT_FLAG_GRANTED of a message's flags, as
 								 * 0 or 1 */

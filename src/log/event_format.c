@@ -160,6 +160,9 @@ append_field(Line *line, const EventField *field, const void *value)
 		case FIELD_UINT16:
 			append(line, "%" PRIu16, *(const uint16_t *) value);
 			break;
+		case FIELD_MISFIT:
+			append(line, "%" PRIu16, raft_misfit_to_external(*(const uint16_t *) value));
+			break;
 		case FIELD_UINT8:
 			append(line, "%" PRIu8, *(const uint8_t *) value);
 			break;

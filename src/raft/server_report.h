@@ -98,6 +98,28 @@ typedef enum RaftMisfit
 	RAFT_MISFIT_LATER = 1 << 15
 } RaftMisfit;
 
+/*
+ * In datagrams of version 2 and in the algorithm log, RAFT_MISFIT_ENDPOINT has a bit that was left for later versions,
+ * and the graver kinds lie one bit lower instead.
+ */
+#define RAFT_EXTERNAL_ENDPOINT	(RAFT_MISFIT_LATER >> 1)
+#define RAFT_GRAVER_MISFITS		(RAFT_MISFIT_LATER - RAFT_MISFIT_SESSIONS)
+#define RAFT_UNMOVED_MISFITS	(RAFT_MISFIT_LATER + RAFT_MISFIT_ENDPOINT - 1)
+
+static inline uint16_t
+raft_misfit_to_external(uint64_t misfit)
+{
+	return (uint16_t) ((misfit & RAFT_UNMOVED_MISFITS) | (misfit & RAFT_GRAVER_MISFITS) >> 1 |
+					   ((misfit & RAFT_MISFIT_ENDPOINT) != 0 ? RAFT_EXTERNAL_ENDPOINT : 0));
+}
+
+static inline uint16_t
+raft_misfit_from_external(uint64_t external)
+{
+	return (uint16_t) ((external & RAFT_UNMOVED_MISFITS) | (external << 1 & RAFT_GRAVER_MISFITS) |
+					   ((external & RAFT_EXTERNAL_ENDPOINT) != 0 ? RAFT_MISFIT_ENDPOINT : 0));
+}
+
 /* At most this many faults of one kind are counted. */
 #define RAFT_MISFIT_MOST		7
 

@@ -237,30 +237,6 @@ put_misfit(Bits bits, uint16_t misfit)
 	return put_bits(bits, index);
 }
 
-/*
- * Version 2 has the whole misfit.  There, RAFT_MISFIT_ENDPOINT has a bit that was left for later versions, and the
- * graver kinds lie one bit lower instead.
- */
-#define SENT_MISFIT_ENDPOINT	(RAFT_MISFIT_LATER >> 1)
-#define GRAVER_MISFITS			(RAFT_MISFIT_LATER - RAFT_MISFIT_SESSIONS)
-#define UNMOVED_MISFITS			(RAFT_MISFIT_LATER + RAFT_MISFIT_ENDPOINT - 1)
-
-static void
-put_whole_misfit(uint8_t *d, uint64_t misfit)
-{
-	put_number(d + OFFSET_MISFIT, 2, (misfit & UNMOVED_MISFITS) | (misfit & GRAVER_MISFITS) >> 1 |
-			   ((misfit & RAFT_MISFIT_ENDPOINT) != 0 ? SENT_MISFIT_ENDPOINT : 0));
-}
-
-static uint16_t
-get_whole_misfit(const uint8_t *d)
-{
-	uint64_t	sent = get_number(d + OFFSET_MISFIT, 2);
-
-	return (uint16_t) ((sent & UNMOVED_MISFITS) | (sent << 1 & GRAVER_MISFITS) |
-					   ((sent & SENT_MISFIT_ENDPOINT) != 0 ? RAFT_MISFIT_ENDPOINT : 0));
-}
-
 /* Returns true if messages of this type carry a RaftLeaderReport in place of a nonce. */
 static bool
 has_leader_report(RaftMessageType type)
@@ -525,13 +501,13 @@ put_membership(uint8_t *d, const RaftMessage *message)
 	d[OFFSET_MISSES_PEER] = message->restart.misses_peer;
 	if (message->type == RAFT_MESSAGE_HEARTBEAT)
 	{
-		put_whole_misfit(d, message->of_leader.misfit);
+		put_number(d + OFFSET_MISFIT, 2, raft_misfit_to_external(message->of_leader.misfit));
 		put_number(d + OFFSET_SETTINGS_DIGEST, 8, message->of_leader.settings_digest);
 	}
 	else
 		d[OFFSET_READS_REPORTS] = message->reads_reports;
 	if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK)
-		put_whole_misfit(d, message->of_follower.misfit);
+		put_number(d + OFFSET_MISFIT, 2, raft_misfit_to_external(message->of_follower.misfit));
 }
 
 /* Reads the fields that only version 2 of the layout has.  message->type must be set already. */
@@ -555,13 +531,13 @@ get_membership(const uint8_t *d, RaftMessage *message)
 	message->restart.misses_peer = d[OFFSET_MISSES_PEER] != 0;
 	if (message->type == RAFT_MESSAGE_HEARTBEAT)
 	{
-		message->of_leader.misfit = get_whole_misfit(d);
+		message->of_leader.misfit = raft_misfit_from_external(get_number(d + OFFSET_MISFIT, 2));
 		message->of_leader.settings_digest = get_number(d + OFFSET_SETTINGS_DIGEST, 8);
 	}
 	else
 		message->reads_reports = d[OFFSET_READS_REPORTS] != 0;
 	if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK)
-		message->of_follower.misfit = get_whole_misfit(d);
+		message->of_follower.misfit = raft_misfit_from_external(get_number(d + OFFSET_MISFIT, 2));
 }
 
 /*

@@ -82,7 +82,7 @@
  *	242		1		restart: is_for_stop: not zero
  *	243		1		restart: others_heard
  *	244		1		restart: misses_peer: not zero
- *	245		2		HEARTBEAT, ACK: the whole misfit; see put_whole_misfit()
+ *	245		2		HEARTBEAT, ACK: the whole misfit; see raft_misfit_to_external()
  *	247		1		is_restored: not zero
  *	248		8		HEARTBEAT: settings_digest; all others: reads_reports in
  *					the first byte, not zero

@@ -248,6 +248,10 @@ read_field(const char **place, const EventField *field, void *value)
 			ok = read_unsigned(place, UINT16_MAX, 10, &number);
 			*(uint16_t *) value = (uint16_t) number;
 			return ok;
+		case FIELD_MISFIT:
+			ok = read_unsigned(place, UINT16_MAX, 10, &number);
+			*(uint16_t *) value = raft_misfit_from_external(number);
+			return ok;
 		case FIELD_UINT8:
 			ok = read_unsigned(place, UINT8_MAX, 10, &number);
 			*(uint8_t *) value = (uint8_t) number;

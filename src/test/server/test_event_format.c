@@ -156,6 +156,12 @@ test_messages_are_sparse(void **state)
 	assert_event("event=out_message type=heartbeat from=0 to=0"
 				 " from_session=000000000000abcd rank=0 known_leader=0"
 				 " position=0000000000000003000000000000000f");
+
+	/* The kinds of misfit have the numbers of version 0.6. */
+	message->of_follower.misfit = RAFT_MISFIT_LIBRARY;
+	message->of_leader.misfit = RAFT_MISFIT_ENDPOINT;
+	event_format_line(&event, line);
+	assert_non_null(strstr(line, " misfit=256 leader_misfit=16384"));
 }
 
 static void
