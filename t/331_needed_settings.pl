@@ -80,6 +80,20 @@ sub edit
 	};
 }
 
+# Waits until these nodes have recorded that they ran after the last edit.
+sub run_on
+{
+	my $edited = time;
+
+	foreach my $id (@_)
+	{
+		my $file = $database->state_directory($id) . '/state';
+		$database->wait_for(sub { (stat $file)[9] > $edited + 1 },
+			"node $id to renew its state");
+	}
+	return;
+}
+
 sub boot
 {
 	$database->stop_all('immediate');
@@ -108,6 +122,7 @@ sub boot_ok
 	  map { $_->{name} } grep { $_->{is_reported} } @spoiled;
 	my @offsets = map { $database->log_size($_) } $database->ids;
 
+	run_on($database->ids) if grep { $_->{is_target} } @spoiled;
 	boot();
 	foreach my $id ($database->ids)
 	{
@@ -271,15 +286,17 @@ eventually
 	unlike($output, qr/wal_level differs/, '... and no override');
 };
 
-$database->stop('fast', $standby);
+my ($restored) = grep { $_ != $standby } $database->standbys($primary);
+edit('postgresql.auto.conf', 'recovery_target = immediate', $restored);
+run_on($restored);
+$database->stop('fast', $standby, $restored);
 edit('postgresql.auto.conf', 'recovery_target = immediate', $standby);
-append_to_file($database->node($standby)->data_dir . '/backup_label', '');
+append_to_file($database->node($restored)->data_dir . '/backup_label', '');
 ok(!$database->try_start($standby),
-	'a restored backup does not start with a recovery target');
-$database->log_ok(
-	$standby,
-	qr/FATAL: .*recovery_target is set/,
-	'... and says why');
+	'a target that was given to a stopped node is not passed');
+ok(!$database->try_start($restored), 'nor is that of a restored backup');
+$database->log_ok($_, qr/FATAL: .*recovery_target is set/, "node $_ says why")
+  foreach $standby, $restored;
 
 $database->stop_all('immediate');
 done_testing();

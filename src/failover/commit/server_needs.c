@@ -9,6 +9,7 @@
  */
 #include "postgres.h"
 
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "access/xlog.h"
@@ -313,8 +314,23 @@ is_on_trial(const char *name)
 }
 
 /*
+ * Returns whether a recovery target is known to be a leftover, because the node has run, and so renewed its state file,
+ * since the target was written.  Whoever gives one to a stopped or restored server does not want replay to pass it.
+ */
+static bool
+is_leftover_target(const char *name)
+{
+	const char *file = setting_info_find(name).source_file;
+	struct stat written;
+	struct stat state;
+
+	return access(BACKUP_LABEL_FILE, F_OK) != 0 && errno == ENOENT && file != NULL && stat(file, &written) == 0 &&
+		stat(psprintf("%s/" STATE_FILE_NAME, guc_state_directory), &state) == 0 && written.st_mtime < state.st_mtime;
+}
+
+/*
  * Returns whether a start may correct a setting.  A server that lacks workers is useless but harmless, so no real start
- * is refused for that.  Whoever starts a restored backup with a recovery target does not want replay to pass it.
+ * is refused for that.
  */
 static bool
 may_correct(const NeededSetting *setting, bool is_member)
@@ -322,7 +338,7 @@ may_correct(const NeededSetting *setting, bool is_member)
 	if (getenv(TRIAL_VARIABLE) != NULL && is_on_trial(setting->name))
 		return false;
 	return is_restart || setting->rule == NEED_WORKERS ||
-		(is_member && (setting->rule != NEED_NO_TARGET || access(BACKUP_LABEL_FILE, F_OK) != 0));
+		(is_member && (setting->rule != NEED_NO_TARGET || is_leftover_target(setting->name)));
 }
 
 static NeedVerdict
