@@ -47,6 +47,7 @@ add_revision(MembershipOracle *oracle, const RaftMembership *membership, uint32_
 	revision = &oracle->revisions[oracle->revision_count];
 	revision->membership = *membership;
 	revision->is_unborn = parent == NO_REVISION;
+	revision->is_stored = false;
 	revision->parent = parent == NO_REVISION ? oracle->revision_count : parent;
 	return oracle->revision_count++;
 }
@@ -293,6 +294,14 @@ membership_oracle_check_record(World *world, Host *host, const RaftDurable *reco
 	if (!membership_is_stored(new))
 		return;
 	revision = find_revision(world, new);
+
+	/*
+	 * A force whose write was lost in a crash has told nobody, so its node
+	 * may use the stamp again.
+	 */
+	if (revision != NO_REVISION && !oracle->revisions[revision].is_stored && membership_is_given_up(new) &&
+		oracle->revisions[revision].membership.stamp.author == host->id && host->entry_type == RAFT_INPUT_REQUEST)
+		revision = NO_REVISION;
 	if (revision != NO_REVISION)
 	{
 		if (differ(new, &oracle->revisions[revision].membership))
@@ -352,6 +361,7 @@ membership_oracle_observe_durable(World *world, Host *host, const RaftDurable *r
 	if (!membership_is_stored(membership))
 		return;
 	revision = find_revision(world, membership);
+	world->membership_oracle.revisions[revision].is_stored = true;
 	if (world->membership_oracle.revisions[revision].is_unborn)
 	{
 		rival_forces_observe_birth(world, host);

@@ -1177,6 +1177,7 @@ typedef struct Revision
 	RaftMembership membership;
 	uint32_t	parent;			/* from which it was made; a birth: itself */
 	bool		is_unborn;		/* a birth that is not surely on disk yet */
+	bool		is_stored;		/* some node has surely had it on disk */
 } Revision;
 
 typedef struct MembershipOracle
