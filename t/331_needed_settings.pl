@@ -59,6 +59,11 @@ foreach (
 
 	@row{qw(spoiled shown)} = @{ $values{$name} // $values{$rule}
 		  // die "there is no value for $name" };
+
+	# Checksums, which are the default since version 18, serve instead of hints.
+	@row{qw(is_reported shown)} = (0, 'off')
+	  if $rule eq 'HINTS'
+	  && $database->value($primary, 'SHOW data_checksums') eq 'on';
 	push @rows, \%row
 	  if defined $database->value($primary,
 		"SELECT current_setting('$name', true)");
