@@ -738,9 +738,9 @@ typedef struct RaftView
 	int32_t		hand_over_to;
 
 	/*
-	 * The node for which this one delays its campaign, or RAFT_NO_NODE.
-	 * After a cold start, it is one that may have newer data.  After a
-	 * resignation for a stall, it is a standby without newer data.
+	 * The node for which this one delays its campaign, or RAFT_NO_NODE. After
+	 * a cold start, it is one that may have newer data.  After a resignation
+	 * for a stall, it is a standby without newer data.
 	 */
 	int32_t		defers_to;
 

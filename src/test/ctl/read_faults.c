@@ -228,7 +228,7 @@ fail_to_read(void *cookie, char *bytes, size_t size)
 FILE *
 __wrap_fopen(const char *path, const char *mode)
 {
-	const		cookie_io_functions_t unreadable = {.read = fail_to_read};
+	const cookie_io_functions_t unreadable = {.read = fail_to_read};
 	FILE	   *stream = fails("fopen", path) ? NULL : __real_fopen(path, mode);
 
 	if (!stream || mode[0] != 'r' || !fails("fread", path))
