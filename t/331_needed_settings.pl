@@ -294,7 +294,9 @@ eventually
 my ($restored) = grep { $_ != $standby } $database->standbys($primary);
 edit('postgresql.auto.conf', 'recovery_target = immediate', $restored);
 run_on($restored);
-$database->stop('fast', $standby, $restored);
+
+# After a clean stop, pg_ctl of version 18 would report the refusal as a success.
+$database->stop('immediate', $standby, $restored);
 edit('postgresql.auto.conf', 'recovery_target = immediate', $standby);
 append_to_file($database->node($restored)->data_dir . '/backup_label', '');
 ok(!$database->try_start($standby),

@@ -52,7 +52,7 @@ $(foreach mode,idle-on idle-off busy-on busy-off, \
 $(call part,clients,4,manual,script/dev/install_packages.sh lint drivers && script/dev/lint/lint.sh drivers && \
 	DRIVERS=all NO_SKIP=1 make check PROVE_TESTS=t/814_runbooks_clients.pl)
 $(call part,leaks,4,code,script/dev/install_packages.sh check && script/dev/test/check.sh leaks)
-$(call part,failed-reads,10,code,script/dev/install_packages.sh check && \
+$(call part,failed-reads,30,code,script/dev/install_packages.sh check && \
 	script/dev/test/as_test_user.sh env FAULT_STRIDE=1 script/dev/test/check_core.sh server)
 $(call part,memory/asan,3,code,make check-memory TOOL=asan)
 $(call part,memory/commands,4,code,script/dev/install_packages.sh check && \

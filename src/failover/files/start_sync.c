@@ -98,6 +98,7 @@ cover(const char *path, DatabasePart part, const struct stat *parent)
 		DatabasePart inner;
 
 		errno = 0;
+		/* cppcheck-suppress readdirCalled; there is one thread */
 		if ((entry = readdir(directory)) == NULL)
 		{
 			is_covered = errno == 0;
