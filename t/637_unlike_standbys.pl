@@ -1,7 +1,6 @@
-# A standby that computes other settings than the primary, that is kept closed, or that has no HTTP endpoint.
+# A standby that computes other settings than the primary, or that has no HTTP endpoint.
 #
-# If this broke, equal hosts would rank differently, nothing would say why a standby does not open,
-# or a failover would choose a node that no proxy finds.
+# If this broke, equal hosts would rank differently, or a failover would choose a node that no proxy finds.
 
 use strict;
 use warnings;
@@ -57,33 +56,11 @@ $database->ask($one, 'ALTER SYSTEM RESET measurer.by_hook');
 $database->reload($one);
 verdict_is($one, 'yes', 'computed values change no rank');
 
-# --- A restart during a transaction with many subtransactions
-
-$database->ask($primary, 'CREATE TABLE batch ()');
-my $batch = $database->open_session($primary,
-	'BEGIN;' . 'SAVEPOINT s; INSERT INTO batch DEFAULT VALUES;' x 70);
-my $pid = $batch->query('SELECT pg_backend_pid()')->[0][0];
-$database->ask($primary, 'CHECKPOINT');
-my $lsn = $database->value($primary, 'SELECT pg_current_wal_flush_lsn()');
-$database->wait_for_sql($one, "SELECT pg_last_wal_replay_lsn() >= '$lsn'");
-$database->ask($one, 'CHECKPOINT');
-my $closed =
-  q{SELECT count(*) FROM pg_leader_findings WHERE code = 'standby_kept_closed'};
-is_now($database->value($primary, $closed),
-	0, 'such a transaction is no finding while all standbys are open');
+# --- A standby without an HTTP endpoint
 
 $database->stop('fast', $one);
 $database->set($one, http_address => '', priority => 200);
-$database->start_without_waiting($one);
-$database->note_ok(
-	$primary,
-	qr/accepts no connections while process $pid .* subtransactions/,
-	'the primary names the transaction that keeps a standby closed');
-$batch->query('COMMIT') // die $batch->error;
-$database->ask($primary, 'CHECKPOINT');
-
-# --- That standby now has no HTTP endpoint
-
+$database->start($one);
 $database->note_ok(
 	$one,
 	qr/does not listen for HTTP, unlike the primary/,

@@ -146,9 +146,6 @@ FINDING(FINDING_NODE_NOT_READY, "node_not_ready", "note", SEVERITY_WARNING,
 		"See that node's findings, and check its disk and the network (TCP).",
 		.depth = DEPTH_REPORTED,
 		.traits = TRAIT_OF_TRANSITION)
-FINDING(FINDING_STANDBY_KEPT_CLOSED, "standby_kept_closed", "note", SEVERITY_WARNING,
-		"Wait for that transaction, or end it with pg_terminate_backend() on the primary.",
-		.depth = DEPTH_FAULT)
 FINDING(FINDING_NODE_REJOINING, "node_rejoining", "note", SEVERITY_NOTICE,
 		"None while its server runs.")
 FINDING(FINDING_REJOIN_UNKNOWN, "rejoin_unknown", "note", SEVERITY_NOTICE,

@@ -33,7 +33,6 @@ process_table_read(int index)
 	process.xmin = entry->xmin;
 	process.wait_event = entry->wait_event_info;
 	process.is_autovacuum = (entry->statusFlags & PROC_IS_AUTOVACUUM) != 0;
-	process.has_overflowed = entry->subxidStatus.overflowed;
 	process.database = entry->databaseId;
 	return process;
 }

@@ -27,8 +27,6 @@ typedef struct ServerProcess
 	TransactionId xmin;			/* of its oldest snapshot; invalid: none */
 	uint32		wait_event;		/* as in utils/wait_event.h; 0: none */
 	bool		is_autovacuum;
-	bool		has_overflowed; /* its transaction has more subtransactions
-								 * than a snapshot can list */
 } ServerProcess;
 
 /* Returns the class of a wait event, such as PG_WAIT_LOCK. */

@@ -20,7 +20,6 @@
 #include "failover/server/dismissal.h"
 #include "funcapi.h"
 #include "guc_values.h"
-#include "internals/process_table.h"
 #include "internals/server_slot.h"
 #include "miscadmin.h"
 #include "port/clock.h"
@@ -292,40 +291,6 @@ add_rejoins(Findings *findings, const PublishedState *state, const RaftMembershi
 	}
 }
 
-/* Returns the ID of a process whose transaction has more subtransactions than a snapshot can list, or 0. */
-static pid_t
-find_overflowed_transaction(void)
-{
-	for (int i = 0; i < process_table_size(); i++)
-	{
-		ServerProcess process = process_table_read(i);
-
-		if (process.has_overflowed)
-			return process.pid;
-	}
-	return 0;
-}
-
-/*
- * Adds a finding for each standby that streams from this server, but that PostgreSQL does not open because of such a
- * transaction.  That standby cannot be asked, and does not know the process.
- */
-static void
-add_closed_standbys(Findings *findings, const AvailabilityFacts *facts)
-{
-	for (int id = 0; id < facts->membership->count; id++)
-	{
-		pid_t		pid;
-
-		if (facts->followers[id] == FOLLOWER_STREAMING &&
-			(facts->statuses[id].conditions & (CONDITION_REPORTED | CONDITION_ACCEPTING)) == CONDITION_REPORTED &&
-			(pid = find_overflowed_transaction()) != 0)
-			findings_add(findings, FINDING_STANDBY_KEPT_CLOSED, id,
-						 psprintf("node %d accepts no connections while process %d of the primary has a transaction "
-								  "with more than 64 subtransactions", id, (int) pid));
-	}
-}
-
 /*
  * Adds a finding if no replication slot is free for a clone, that is, a base backup for another
  * node.  A session's temporary slot counts as free, because it most likely belongs to a clone.  The
@@ -428,7 +393,6 @@ gather(const PublishedState *state, bool live, uint64 now_ns)
 		compare_describe(&findings);
 		assessment_describe(&findings);
 		add_exhausted_connections(&findings);
-		add_closed_standbys(&findings, &availability);
 		add_rejoins(&findings, state, &membership, now_ns);
 
 		/*

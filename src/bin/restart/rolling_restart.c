@@ -480,19 +480,6 @@ measure_pause(const Ctl *ctl, Pause *pause)
 	pause->committed_us = ctl_survey_asked_us();
 }
 
-/* Returns what is known of why a node has not returned from its restart. */
-static const char *
-explain_absence(const Ctl *ctl, const CtlNode *node)
-{
-	const CtlNode *primary = ctl_survey_primary(ctl);
-
-	if (node->state == CTL_ANSWERED)
-		return psprintf("Its state is \"%s\".  %s", ctl_view_text(node, "server_state"), ctl_view_text(node, "note"));
-	if (primary && has_finding(primary, FINDING_STANDBY_KEPT_CLOSED))
-		return psprintf("The primary's note says: %s.", ctl_view_text(primary, "note"));
-	return node->message;
-}
-
 /*
  * Waits until the node has restarted and resumed its role, and the primary
  * can commit, and ends the program at the time limit.  Returns false if the
@@ -516,8 +503,10 @@ await_return(Ctl *ctl, const CtlNode *node, const char *former_start, bool was_v
 			return false;
 		}
 		if (!ask_again(ctl, &wait, awaited))
-			ctl_fail(psprintf("%s has not returned", name), explain_absence(ctl, node),
-					 "See its server log.  No further node is restarted.");
+			ctl_fail(psprintf("%s has not returned", name),
+					 node->state != CTL_ANSWERED ? node->message :
+					 psprintf("Its state is \"%s\".  %s", ctl_view_text(node, "server_state"),
+							  ctl_view_text(node, "note")), "See its server log.  No further node is restarted.");
 		measure_pause(ctl, &pause);
 	}
 	ctl_wait_note_progress();
