@@ -90,6 +90,16 @@ my $pair  = [ primary(), member() ];
 my $split = [ primary(commits => [ 2, 4 ]), primary(commits => [ 3, 5 ]) ];
 breaks('one primary', 'two members must not commit in turn',
 	$pair, command(1, 'done', forces => 1), $split);
+my $beside_plain = [ $split->[0],
+	member(is_node => 0, state => 'plain', commits => [ 3, 5 ]) ];
+breaks('one primary', '... nor when a volume is back',
+	$pair, { mounts => [1] }, $split);
+breaks('one primary', '... nor if one has become a plain server',
+	$pair, {}, $beside_plain);
+allows(
+	'... unless a plain database was mounted in its place',
+	$pair, { mounts => [1] },
+	$beside_plain);
 allows('... but may one after the other',
 	$pair, {}, [ primary(commits => [2]), primary(commits => [ 3, 5 ]) ]);
 allows(

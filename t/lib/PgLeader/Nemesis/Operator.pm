@@ -99,7 +99,8 @@ my %events = (
 	'promotion by hand' => \&_promote,
 	'power cut'         => sub { return },
 	'shutdown'          => sub { return $_[0]{site}->stop($_[2]) },
-	'repair and boot'   => sub { return $_[0]{site}->repair($_[2]) });
+	'repair and boot'   =>
+	  sub { return $_[0]{site}->repair($_[2]) ? 'mounts' : () });
 
 # What only leads to a starting situation.  Each gets the operator, the step and all of its hosts.
 my %preparations = (

@@ -41,6 +41,7 @@ A step has these keys:
   gives_up    pairs of a row and a host, whose copy the operator no longer wants
   destroys    the hosts whose data the operator has deleted by hand
   parts       the hosts that the operator has taken out of their cluster
+  mounts      the hosts whose missing volume is back
 
 =cut
 
@@ -82,7 +83,7 @@ sub verdict
 	my ($self, $before, $step, $after) = @_;
 
 	$self->_note_consent($before, $step);
-	$self->_note_fellows($before, $step);
+	$self->_note_fellows($before, $step, $after);
 	my @broken = map { $self->$_($before, $step, $after) }
 	  qw(_lost_rows _two_primaries _empty_primary _wrong_cluster _changes);
 
@@ -147,7 +148,7 @@ sub _note_consent
 # Two hosts are fellows once each has listed both as members.  A force parts those that cannot answer it.
 sub _note_fellows
 {
-	my ($self, $before, $step) = @_;
+	my ($self, $before, $step, $after) = @_;
 	my @members = grep { $before->[$_]{members}{$_} } keys @$before;
 	my @parted  = map  { @{ $step->{$_} // [] } } qw(parts destroys);
 
@@ -159,6 +160,9 @@ sub _note_fellows
 			  && $before->[$_]{members}{$one}
 		} @members;
 	}
+
+	# A plain database that is mounted over a node's data has never been in its cluster.
+	push @parted, grep { !$after->[$_]{is_node} } @{ $step->{mounts} // [] };
 	push @parted, _actors($step) if $step->{replaces};
 	push @parted, grep { !$before->[$_]{state} } keys @$before
 	  if $step->{forces} && _actors($step);

@@ -401,8 +401,9 @@ sub repair
 	my ($self, $id) = @_;
 
 	$self->_restore_permissions($id);
-	$self->_exchange_volume($id) if delete $self->{is_unmounted}{$id};
-	return;
+	return 0 unless delete $self->{is_unmounted}{$id};
+	$self->_exchange_volume($id);
+	return 1;
 }
 
 =item $site->move($id, $leaves_link)
