@@ -293,16 +293,22 @@ my $term = value($primary, 'SELECT pg_leader_term()');
 my ($name) = value(0, 'SELECT conninfo FROM pg_stat_wal_receiver') =~
   / application_name='?(pg_leader_0\S* [0-9a-f]{32})/;
 
+# This login displaces the node's own stream.  If that returns at once, it displaces the login in turn.
 sub refusal
 {
 	my $connection = $nodes[$primary]->connstr . ' replication=true';
+	my $errors;
 
-	return (
-		run_command(
+	foreach (1 .. 20)
+	{
+		(undef, $errors) = run_command(
 			[
 				qw(psql -Xc IDENTIFY_SYSTEM),
 				"$connection application_name='$name'"
-			]))[1];
+			]);
+		last if $errors !~ /due to administrator command/;
+	}
+	return $errors;
 }
 
 is(refusal(), '', 'the proof of a node of 0.3 counts')
