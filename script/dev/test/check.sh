@@ -160,26 +160,22 @@ tier_serverless()
 
 # all_but_quick [EXCLUDED_TEST...]
 #
-# The upgrade mostly waits, so it runs beside the other tests, in a network of its own.  What needs
-# no server takes the time for which they leave a processor idle; the caller has to await that.
+# The tests that need root have networks of their own, so they can run beside the upgrade.  What
+# needs no server takes the time for which the other tests leave a processor idle.
 all_but_quick()
 {
 	local others as_root
 	mapfile -t as_root < <(root_tests t/*.pl)
 	mapfile -t others < <(without "${quick_tests[*]} ${long_tests[*]} ${disk_tests[*]} ${as_root[*]} $*" t/*.pl)
 
-	begin_beside upgrade unshare --net sh -c "ip link set lo up && exec $dev/upgrade/check_upgrade.sh"
+	begin_beside root $dev/test/check_stand.sh "${as_root[@]}"
 	begin_beside disks "${on_disks[@]}" "${disk_tests[@]}"
-	stage "TAP tests as root (${#as_root[@]})" $dev/test/check_stand.sh "${as_root[@]}"
-	stage "the rest of the test on disks of limited bandwidth, which ran beside these" await_beside disks
+	stage "upgrade" $dev/upgrade/check_upgrade.sh
+	stage "the rest of the TAP tests as root (${#as_root[@]}), which ran beside it" await_beside root
+	stage "the rest of the test on disks of limited bandwidth, which ran beside it" await_beside disks
 
 	begin_beside serverless nice $dev/test/check.sh serverless
 	server_tests '' "${others[@]}"
-	stage "the rest of the upgrade, which ran beside these" await_beside upgrade
-}
-
-await_serverless()
-{
 	stage "the rest of the tests without servers, which ran beside these" await_beside serverless
 }
 
@@ -187,7 +183,6 @@ tier_rest()
 {
 	stage "simulator, the largest cluster" $dev/test/check_core.sh largest
 	SCENARIOS=all all_but_quick
-	await_serverless
 }
 
 # A test of PostgreSQL's internals says most on the newest version, so it runs there instead.
@@ -202,7 +197,6 @@ tier_ci()
 	stage "tests of PostgreSQL's internals on version 18, and the major upgrade to it" \
 		env "PROVE_TESTS=${of_internals//$'\n'/ }" "THEN=STEP_STRIDE=23 $dev/test/check_major.sh" \
 		$dev/test/check_versions.sh 18
-	await_serverless
 }
 
 tier_leaks()
