@@ -148,6 +148,8 @@ primary_take_data(RaftNode *node, const RaftData *data)
 	node->is_data_fresh = true;
 	if (data->flushing_lsn != node->data.flushing_lsn)
 		node->flushing_since_ns = node->now_ns;
+	if (data->state == RAFT_DATA_PRIMARY && node->data.state != RAFT_DATA_PRIMARY)
+		stall_observe_first_commit(node);
 	node->data = *data;
 	change_observe_data(node);
 	primary_learn_term(node);

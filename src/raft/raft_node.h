@@ -576,6 +576,12 @@ extern void cold_start_end(RaftNode *node);
 /* Records which standbys have received WAL or need none.  A leader calls this before each round. */
 extern void stall_watch(RaftNode *node);
 
+/*
+ * Starts the time of a stall again when a promoted leader begins to accept writes.  Its WAL has
+ * arrived then, although no acknowledgement of a heartbeat may show that yet.
+ */
+extern void stall_observe_first_commit(RaftNode *node);
+
 /* Returns the peer to which this node leaves the election, as it has resigned for a stall, or RAFT_NO_NODE. */
 extern int32_t stall_yields_to(const RaftNode *node);
 

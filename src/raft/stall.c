@@ -138,6 +138,13 @@ stall_watch(RaftNode *node)
 	}
 }
 
+void
+stall_observe_first_commit(RaftNode *node)
+{
+	for (int32_t i = 0; i < node->config.node_count; i++)
+		node->peers[i].still_since_ns = node->peers[i].followed_ns = node->now_ns;
+}
+
 /* Do witnesses and stalled standbys make a majority?  The standbys in "excused" do not count. */
 static bool
 has_stalled_majority(const RaftNode *node, uint64_t timeout_ns, const RaftPosition *needed, const QuorumSet *excused)

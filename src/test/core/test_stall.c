@@ -351,6 +351,24 @@ test_first_record_stalls(void **state)
 	core_free(&core);
 }
 
+/* The stream has confirmed the first record, but the standbys' heartbeats do not show that yet. */
+static void
+test_wait_for_first_commit_does_not_count(void **state)
+{
+	const RaftData data = {.state = RAFT_DATA_STANDBY,.position = {3, 50}};
+	Core		core;
+
+	core_start_standby(&core, 3, TERM - 1, 3, 100);
+	core_lead(&core);
+	assert_int_equal(core_promote(&core), RAFT_OK);
+	assert_int_equal(core_tell_data(&core, RAFT_DATA_PROMOTING, TERM, 101), RAFT_OK);
+	core_hear_standbys(&core, LIMIT_NS + SECONDS(1), 2, &data);
+	assert_int_equal(core_tell_data(&core, RAFT_DATA_PRIMARY, TERM, 101), RAFT_OK);
+	assert_false(is_stalled(&core));
+	assert_stalls_in_time(&core, &data);
+	core_free(&core);
+}
+
 /* What a peer answers to probes.  One without a state is down. */
 struct Answer
 {
@@ -530,6 +548,7 @@ main(void)
 		cmocka_unit_test(test_repeated_replay_is_no_excuse),
 		cmocka_unit_test(test_capped_backlog_excuses_for_a_time),
 		cmocka_unit_test(test_first_record_stalls),
+		cmocka_unit_test(test_wait_for_first_commit_does_not_count),
 		cmocka_unit_test(test_stalled_node_yields_for_a_time),
 		cmocka_unit_test(test_stalled_node_campaigns_if_needed),
 		cmocka_unit_test(test_yielding_ends_with_a_successor),
