@@ -57,6 +57,30 @@ $database->node($first)
   ->safe_psql('postgres', 'INSERT INTO written VALUES (1)');
 like(force($second), qr/^1 .*has a leader/s, 'not beside a leader');
 
+# --- The primary has lost its majority, and its WAL goes on reaching a survivor
+
+$database->stop('immediate', $second, $witness);
+$database->wait_for_state($first, 'read-only');
+$database->wait_for_sql($replica,
+	'SELECT leader_id IS NULL FROM pg_leader_status');
+$database->ask($first, 'CHECKPOINT');
+my $end = $database->value($first, 'SELECT pg_current_wal_flush_lsn()');
+$database->wait_for_sql($first,
+	"SELECT lsn >= '$end' FROM pg_leader_peers WHERE node_id = $replica");
+like(force($first, '--dry-run'),
+	qr/^0 /, 'a primary without a majority may be forced');
+like(
+	force($replica, '--dry-run'),
+	qr/^1 .*lost its majority, force it instead/s,
+	'... as the survivor says');
+$database->start($witness);
+$database->wait_for_state($first, 'primary');
+$database->start($second);
+$database->wait_for_sql($_,
+	"SELECT role = 'voter' FROM pg_leader_nodes WHERE node_id = $second")
+  foreach $database->ids;
+$database->wait_until_healthy;
+
 # --- A pause keeps a majority from electing
 
 $database->node($first)

@@ -42,13 +42,14 @@ database_tell_state(Drive *drive, DatabaseCarryOut carry_out)
 	position_read(&input.of.data);
 
 	/*
-	 * Without a leader, also tell the Raft core of a changed WAL position.
-	 * WAL may have arrived after the last heartbeat, and a node that does not
-	 * vote would never read its position again, but that position is compared
-	 * when an operator forces a new cluster.
+	 * Without heartbeats, also tell the Raft core of a changed WAL position,
+	 * which is compared when an operator forces a new cluster.  Neither a
+	 * standby that does not vote nor a primary without its lease would ever
+	 * read it again, although WAL goes on being written and received.
 	 */
-	is_outdated = view->leader_id == RAFT_NO_NODE && input.of.data.state == RAFT_DATA_STANDBY &&
-		raft_compare_positions(&input.of.data.position, &view->data.position) != 0;
+	is_outdated = raft_compare_positions(&input.of.data.position, &view->data.position) != 0 &&
+		(view->role == RAFT_LEADER ? view->lease_end_ns <= clock_now_ns() :
+		 view->leader_id == RAFT_NO_NODE && input.of.data.state == RAFT_DATA_STANDBY);
 	if (input.of.data.state == view->data.state && !is_outdated)
 		return;
 	(void) drive_feed(drive, &input);

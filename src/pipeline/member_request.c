@@ -206,7 +206,8 @@ check_force(const Drive *drive, const RaftRequest *request)
 		case RAFT_FORCE_FREE:
 			break;
 		case RAFT_FORCE_LEADER:
-			hint = psprintf("Remove the nodes that are gone with pg_leader_remove_node() on node %d.", id);
+			hint = psprintf("Remove the nodes that are gone with pg_leader_remove_node() on node %d.  "
+							"If that node has lost its majority, force it instead.", id);
 			break;
 		case RAFT_FORCE_MAJORITY:
 			hint = view->is_paused ? "The cluster is paused.  Resume it instead." :

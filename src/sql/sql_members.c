@@ -292,7 +292,8 @@ report_objection(const Change *change)
 	const RaftMembership *membership = &change->members.membership;
 	const Answer *answer = &change->answer;
 
-	if (request->kind == RAFT_REQUEST_FORCE && change->state.raft.leader_id != RAFT_NO_NODE)
+	if (request->kind == RAFT_REQUEST_FORCE && change->state.raft.leader_id != RAFT_NO_NODE &&
+		(change->state.raft.leader_id != guc_node_id || lease_cell_valid_term(&shared_state->lease, NULL) != 0))
 		refuse(change, REFUSAL_HAS_LEADER, answer->detail, answer->hint);
 	if (answer->hint[0] == '\0' && request->kind == RAFT_REQUEST_MIN_COPIES)
 		refuse(change, REFUSAL_OTHER, answer->detail, "Add voters first.");
