@@ -20,7 +20,7 @@ $database->start_database;
 # Only now, as "join" needs a slot for its clone.
 $database->stop_all;
 $database->node($_)
-  ->append_conf('postgresql.conf', 'max_replication_slots = 0')
+  ->append_conf('postgresql.conf', 'max_replication_slots = 1')
   foreach $database->ids;
 $database->start($database->ids);
 my $primary = $database->wait_until_healthy;
@@ -60,7 +60,7 @@ my $needed =
 $database->stop('fast', $standby);
 $database->ask($primary, $_)
   foreach ('SELECT pg_switch_wal()', 'CHECKPOINT') x 3;
-ok(-e $needed, 'WAL is kept with max_replication_slots = 0');
+ok(-e $needed, 'WAL is kept without a slot');
 
 set_max_wal_size('1000TB');
 $database->note_ok(

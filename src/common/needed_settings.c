@@ -165,7 +165,7 @@ needed_settings_judge(const NeededSetting *setting, const char *value, const Nee
 		case NEED_SENDERS:
 			return judge_number(name, value, facts->senders, Max(facts->senders, DEFAULT_SENDERS), "the nodes need");
 		case NEED_SLOTS:
-			return judge_number(name, value, facts->slots, facts->slots + DEFAULT_SLOTS, "this node needs");
+			return judge_number(name, value, Max(facts->slots, 1), facts->slots + DEFAULT_SLOTS, "this node needs");
 		case NEED_WORKERS:
 
 			/* The correction leaves as many slots free as a plain server has. */

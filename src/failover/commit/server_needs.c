@@ -329,15 +329,15 @@ is_leftover_target(const char *name)
 }
 
 /*
- * Returns whether a start may correct a setting.  A server that lacks workers is useless but harmless, so no real start
- * is refused for that.
+ * Returns whether a start may correct a setting.  A lack of workers or of replication slots is harmless, so no real
+ * start is refused for that.
  */
 static bool
 may_correct(const NeededSetting *setting, bool is_member)
 {
 	if (getenv(TRIAL_VARIABLE) != NULL && is_on_trial(setting->name))
 		return false;
-	return is_restart || setting->rule == NEED_WORKERS ||
+	return is_restart || setting->rule == NEED_WORKERS || setting->rule == NEED_SLOTS ||
 		(is_member && (setting->rule != NEED_NO_TARGET || is_leftover_target(setting->name)));
 }
 
