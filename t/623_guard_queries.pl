@@ -198,7 +198,13 @@ my @table = (
 	[ 'clone_rate(pg_leader.clone_max_rate, 64)', $primary, 'rate=64', "the host's value, without one" ],
 
 	# --- Replication slots
+	on_plain("SELECT pg_create_physical_replication_slot('more' || n) FROM generate_series(1, 10) n"),
+	[ 'slots_are_taken', 'plain', 'are_taken=t', 'the last one is taken' ],
+	on_plain("SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots"),
 	\&make_slots,
+	on_plain("SELECT pg_create_physical_replication_slot('more' || n) FROM generate_series(6, 10) n"),
+	[ 'slots_are_taken', 'plain', 'are_taken=f', 'that of another clone will soon be free' ],
+	on_plain("SELECT pg_drop_replication_slot('more' || n) FROM generate_series(6, 10) n"),
 	[ 'logical_slots', 'plain', 'a row', 'one of this database' ],
 	[ 'logical_slots', 'plain dbname=template1', 'no rows', 'one of another database' ],
 	[ 'inactive_slots', 'plain', 'slot_name=idle|slot_name=other', 'none that is logical or in use' ],

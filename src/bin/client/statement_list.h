@@ -296,6 +296,9 @@ GUARD(room_check_is_off, "SELECT " CHOSEN_VALUE "::boolean IS FALSE AS is_off")
 QUERY(clone_rate,
 	  "SELECT CASE WHEN value ~ 'B' THEN pg_size_bytes(value) / 1024 ELSE value::numeric::bigint END AS rate"
 	  " FROM " CHOSEN_VALUE " AS value")
+GUARD(slots_are_taken,
+	  "SELECT count(*) >= current_setting('max_replication_slots')::integer AS are_taken"
+	  " FROM pg_replication_slots WHERE NOT temporary OR starts_with(slot_name, 'pg_leader')")
 GUARD(clone_sizes, CLONE_SIZES_QUERY)
 SESSION(set_time_limit, "SET statement_timeout = %s")
 SESSION(reset_time_limit, "RESET statement_timeout")

@@ -236,6 +236,20 @@ check_room(const CtlLocal *local, PGconn *primary)
 	ctl_room_check(primary, local, &places);
 }
 
+/*
+ * Fails if the primary has no replication slot left for a base backup, which would show only after the server has been
+ * stopped.  A node with tags may find a standby of its zone to copy instead.
+ */
+static void
+check_slot(const CtlLocal *local, PGconn *primary)
+{
+	if (ctl_editor_get(ctl_local_editor(local), "pg_leader.tags", "")[0] == '\0' &&
+		ctl_sql_is(ctl_sql(primary, CTL_SQL(slots_are_taken), NULL), "are_taken"))
+		ctl_fail("the primary has no free replication slot for a clone", NULL,
+				 "Drop a replication slot that no consumer needs, or raise max_replication_slots on all nodes and "
+				 "restart them.");
+}
+
 /* The server checks this again, but by then it has been stopped, and may be unable to start. */
 static void
 check_layout(const CtlLocal *local)
@@ -261,7 +275,10 @@ plan_request(const CtlLocal *local, const CtlPrimary *primary)
 	Ctl			cluster = {0};
 
 	if (connection)
+	{
+		check_slot(local, connection);
 		check_room(local, connection);
+	}
 	if (connection && primary->node_id >= 0)
 		ctl_members_take(&cluster, ctl_sql_try(connection, CTL_SQL(members), NULL));
 	for (int m = 0; m < cluster.member_count; m++)

@@ -167,6 +167,7 @@ static const char *const usual_answers[] = {
 	"set_time_limit with no rows",
 	"shared_settings with no rows",
 	"show_notices with no rows",
+	"slots_are_taken with are_taken=f",
 	"stale_names with list=",
 	"start_replication with no rows",
 	"synchronous_standbys with no rows",

@@ -133,6 +133,8 @@ test_failures(void **state)
 		CASE("the server's reason for a failed clone is shown",
 			 "refused: *could not clone the primary*No room",
 			 "at start: create data/" REINIT_FAILURE_FILE " with text No room."),
+		CASE("a primary without a free replication slot is not cloned",
+			 "refused: *no free replication slot", "answer slots_are_taken with are_taken=t"),
 		CASE("an error in the check for room is not taken for enough room",
 			 "refused: *error: could not check whether there is room", "answer clone_sizes with an error"),
 		CASE("a role that may not measure the database clones with a warning",
