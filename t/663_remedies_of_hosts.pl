@@ -86,6 +86,16 @@ remedy_ok(
 	'commits_unprotected', $all,
 	qr/ALTER SYSTEM/,
 	sub { run_sql($one, @_) });
+$database->ask($one, 'ALTER SYSTEM RESET pg_leader.commit_quorum');
+$database->reload($one);
+ctl(qw(config set pg_leader.commit_quorum=off), @$all);
+remedy_ok(
+	'commits_unprotected', $all,
+	qr/config reset/,
+	sub {
+		my (undef, @words) = split ' ', shift;
+		is((ctl(@words, @$all))[0], 0, 'a shared value is reset');
+	});
 
 my $path = file_of($one, 'pg_leader.conf');
 my $text =

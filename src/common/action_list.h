@@ -268,6 +268,8 @@ ACTION(ACTION_MOVE_SECRET_BY_JOIN, "move_secret_by_join",
 	   "Then change the password and the secret.")
 ACTION(ACTION_SET_ON_EACH_NODE, "set_on_each_node",
 	   "This setting cannot be shared, so correct it on each node, as with ALTER SYSTEM.")
+ACTION(ACTION_RESET_SHARED_QUORUM, "reset_shared_quorum",
+	   "Run \"pg_leaderctl config reset pg_leader.commit_quorum\".")
 ACTION(ACTION_RESUME_REPLAY, "resume_replay",
 	   "Find the reason in the server log, then call pg_wal_replay_resume().")
 ACTION(ACTION_END_CONFLICTING_QUERIES, "end_conflicting_queries",

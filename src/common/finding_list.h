@@ -330,7 +330,8 @@ FINDING(FINDING_DATA_BEHIND, "data_behind", "note", SEVERITY_WARNING,
 		.depth = DEPTH_DATA,
 		.traits = TRAIT_OF_TRANSITION)
 FINDING(FINDING_TABLESPACE_MOVED, "tablespace_moved", "note", SEVERITY_WARNING,
-		"Make the location usable on this host.",
+		"Make the location usable on this host.  Then move the files there, or clone this node again from a primary "
+		"that uses the location.",
 		.topics = TOPIC(NOTE_TABLESPACES))
 FINDING(FINDING_STATISTICS_NOT_RENEWED, "statistics_not_renewed", "note", SEVERITY_NOTICE,
 		"None while it advances.  Otherwise, remove the cause that the server log names, or free a worker slot.",

@@ -16,6 +16,7 @@
 #include "bin/cluster/view.h"
 #include "bin/lib/clock.h"
 #include "common/remedy.h"
+#include "common/shared_config.h"
 
 /* The columns of the queries in query_checks. */
 typedef enum FindingColumn
@@ -92,8 +93,9 @@ static const QueryCheck query_checks[] = {
 
 	{FINDING_COMMITS_UNPROTECTED, true,
 		"SELECT NULL,"
-		" 'pg_leader.commit_quorum is off, so a failover from this node may lose acknowledged commits', NULL"
-	" WHERE current_setting('pg_leader.commit_quorum', true) = 'off'"},
+		" 'pg_leader.commit_quorum is off, so a failover from this node may lose acknowledged commits',"
+		" CASE WHEN sourcefile LIKE '%/" SHARED_CONFIG_FILE "' THEN 'reset_shared_quorum' END"
+	" FROM pg_settings WHERE name = 'pg_leader.commit_quorum' AND setting = 'off'"},
 
 	{FINDING_RECEIVE_LAG, true,
 		"SELECT node_id,"
