@@ -90,9 +90,9 @@ sub start_psql
 		$sql);
 }
 
-# Sessions that wait for standbys, also if they have written nothing.  interrupt()
+# Sessions that wait for standbys, or for a transaction that does.  interrupt()
 # excludes those that go on waiting without a client.
-my $waiting = q{FROM pg_stat_activity WHERE wait_event = 'SyncRep'};
+my $waiting = q{FROM pg_stat_activity WHERE wait_event IN ('SyncRep', 'transactionid')};
 
 # Does it wait for the standbys?  Otherwise it has its answer.
 sub waits
@@ -132,7 +132,7 @@ sub interrupt
 }
 
 # A client that is started while nobody confirms waits, and loses its connection if
-# it is interrupted.  Until the standbys are released, others would wait for it.
+# it is interrupted.
 sub check_unanswered
 {
 	my ($about, $start, $function) = @_;

@@ -77,6 +77,15 @@ sub wait_for_event
 	return !PgLeader::Process::has_ended($client->{run});
 }
 
+sub wait_for_end
+{
+	my ($client) = @_;
+
+	$database->wait_for(sub { !$clients->of_process($client, 'pid') },
+		"the process of $client->{name} to end");
+	return;
+}
+
 # Runs each list of commands in a client.  Those after the word "lapse" run without the lease.
 sub start_across_lapse
 {
@@ -126,13 +135,7 @@ foreach my $quorum (qw(on off))
 		'an unlogged table' => [ 'lapse', 'INSERT INTO scratch VALUES (1)' ],
 		'a sequence'        => [ 'lapse', q{SELECT FROM nextval('number')} ],
 		'NOTIFY'            => [ 'lapse', 'NOTIFY news' ],
-		'COMMIT PREPARED'   => [ 'lapse', q{COMMIT PREPARED 'early'} ],
-		'a canceled commit' => [
-			'BEGIN',
-			'INSERT INTO debit VALUES (10)',
-			'INSERT INTO credit VALUES (10)',
-			'lapse', 'COMMIT'
-		]);
+		'COMMIT PREPARED'   => [ 'lapse', q{COMMIT PREPARED 'early'} ]);
 
 	ok( wait_for_event($waiting{$_}, 'SyncRep'),
 		"commit_quorum = $quorum: $_ waits for the lease"
@@ -149,13 +152,6 @@ foreach my $quorum (qw(on off))
 	my $serializable = $database->open_session($primary,
 		'SET default_transaction_isolation = serializable');
 
-	my $canceled = delete $waiting{'a canceled commit'};
-	$clients->of_process($canceled, 'pg_cancel_backend(pid)');
-	like(
-		$clients->finish($canceled),
-		qr/commit is not confirmed/,
-		'... and a commit that is canceled is in doubt');
-
 	regain_lease();
 	is($clients->finish($waiting{$_}), '', "with the lease, $_ succeeds")
 	  foreach sort keys %waiting;
@@ -168,18 +164,62 @@ foreach my $quorum (qw(on off))
 	is($chained->sqlstate . ' ' . $serializable->sqlstate,
 		'25006 25006',
 		'... unless its transaction is chained, or serializable');
+	$_->close foreach $batch, $newcomer, $chained, $serializable;
+
+	my (undef, $interrupted) = start_across_lapse(
+		commit => [
+			'BEGIN',
+			'INSERT INTO debit VALUES (10)',
+			'INSERT INTO credit VALUES (10)',
+			'lapse', 'COMMIT'
+		]);
+	wait_for_event($interrupted, 'SyncRep');
+	$clients->of_process($interrupted, 'pg_terminate_backend(pid)');
+	like(
+		$clients->finish($interrupted),
+		qr/commit is not confirmed/,
+		'a commit that is interrupted in a brief lapse is in doubt');
+	regain_lease();
+	wait_for_end($interrupted);
 	is( $database->value($primary, 'SELECT sum(n) FROM debit') . ' '
 		  . $outside->safe_psql('postgres', 'SELECT sum(n) FROM credit'),
 		'16 11',
 		'... and both parts of each transaction are there');
 	$database->ask($primary, 'DELETE FROM debit; DELETE FROM credit');
-	$_->close foreach $batch, $newcomer, $chained, $serializable;
+}
+
+# A lapse that lasts.  transaction_timeout is new in PostgreSQL 17.
+{
+	my %waiting = start_across_lapse(
+		canceled => [ 'lapse', 'INSERT INTO debit VALUES (1)' ],
+		gone     => [ 'lapse', 'INSERT INTO debit VALUES (2)' ],
+		patient  => [
+			'lapse',
+			q{SELECT FROM pg_settings, set_config(name, '5s', false) WHERE name = 'transaction_timeout'},
+			'INSERT INTO debit VALUES (4)',
+			'SELECT WHERE false'
+		]);
+
+	wait_for_event($_, 'SyncRep') foreach values %waiting;
+	$clients->of_process($waiting{canceled}, 'pg_cancel_backend(pid)');
+	$waiting{gone}{run}->signal('KILL');
+	like(
+		$clients->finish($waiting{canceled}),
+		qr/commit is not confirmed/,
+		'a commit that is canceled in a long lapse is in doubt');
+	$clients->finish($waiting{gone});
+	wait_for_end($_) foreach @waiting{qw(canceled gone)};
+	regain_lease();
+	is($clients->finish($waiting{patient}),
+		'', '... one that waits succeeds, despite its transaction_timeout');
+	is($database->value($primary, 'SELECT sum(n) FROM debit'),
+		4, '... and those without a client were rolled back');
 }
 
 # These wait only for as long as a lapse counts as brief, even in a pause.
 $database->reload($primary, commit_quorum => 'on', stale_reads => 'off');
 my %waiting = start_across_lapse(
-	'a read with stale_reads = off' => [ 'lapse', 'TABLE debit' ],
+	'a read with stale_reads = off' => [ 'lapse', 'SELECT FROM debit' ],
 	'a new replication slot'        =>
 	  [ 'lapse', q{SELECT FROM pg_create_physical_replication_slot('new')} ]);
 ok(wait_for_event($waiting{$_}, 'SyncRep'), "$_ waits for the lease")

@@ -12,6 +12,7 @@ use lib "$FindBin::RealBin/lib";
 use PgLeader::Build;
 use PgLeader::Clients;
 use PgLeader::Cluster;
+use PgLeader::Limits;
 use PgLeaderSession;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -64,21 +65,33 @@ sub check_monitoring
 	return;
 }
 
-# What must wait for transaction $id, whose ID is $xid.
-sub start_askers
+# The ways to read what transaction $id has written.
+sub readers
 {
-	my ($id, $xid) = @_;
-	my %askers = (
+	my ($id) = @_;
+
+	return (
 		'a query'          => ["SELECT id FROM had WHERE id = $id"],
-		'pg_xact_status()' => ["SELECT pg_xact_status('$xid')"],
 		'a large object'   => ["SELECT lo_get($id)"],
 		'a fast-path call' => ["\\lo_export $id $scratch/object"],
-		'COPY'             => ['COPY had TO STDOUT'],
-		'a cursor'         =>
-		  [ 'BEGIN', 'DECLARE c CURSOR FOR TABLE had', 'FETCH c' ],
-		'a prepared statement' => [ 'PREPARE s AS TABLE had', 'EXECUTE s' ],
-		'pg_prepared_xacts'    => ['TABLE pg_prepared_xacts'],
-		'COMMIT PREPARED'      => ["COMMIT PREPARED 'p$id'"]);
+		'COPY' => ["COPY (SELECT id FROM had WHERE id = $id) TO STDOUT"],
+		'a cursor' => [
+			'BEGIN', "DECLARE c CURSOR FOR SELECT id FROM had WHERE id = $id",
+			'FETCH c'
+		],
+		'a prepared statement' =>
+		  [ "PREPARE s AS SELECT id FROM had WHERE id = $id", 'EXECUTE s' ]);
+}
+
+# Starts what must wait for transaction $id, whose ID is $xid: the ways to learn its outcome, and the others given.
+sub start_askers
+{
+	my ($id, $xid, %others) = @_;
+	my %askers = (
+		%others,
+		'pg_xact_status()'  => ["SELECT pg_xact_status('$xid')"],
+		'pg_prepared_xacts' => ['TABLE pg_prepared_xacts'],
+		'COMMIT PREPARED'   => ["COMMIT PREPARED 'p$id'"]);
 
 	$_ = $clients->start(@$_) foreach values %askers;
 	is($clients->outcome($askers{$_}), 'waits', "... $_ waits")
@@ -116,6 +129,17 @@ foreach my $case ([ 1, 'pg_cancel_backend' ], [ 2, 'pg_terminate_backend' ])
 		like($clients->finish($client), $lost, "$function: no answer");
 	}
 
+	my %readers = readers($id);
+	like(
+		$clients->outcome($clients->start(@{ $readers{$_} })),
+		/large|fast/ ? qr/large object $id does not exist/ : qr/\A\z/,
+		"... $_ is answered, and does not show it") foreach sort keys %readers;
+	is( $clients->outcome(
+			$clients->start(
+				'BEGIN', 'INSERT INTO had VALUES (0) RETURNING id')),
+		0,
+		'... a write does not wait either');
+
 	my $askers = start_askers($id, $xid);
 	is($clients->outcome($retry), 'waits', '... a retry waits on');
 	is($clients->outcome($rival), 'waits', '... also of the second phase');
@@ -137,8 +161,8 @@ foreach my $case ([ 1, 'pg_cancel_backend' ], [ 2, 'pg_terminate_backend' ])
 
 	$clients->release_standbys;
 	my %heard = map { $_ => $clients->finish($askers->{$_}) } keys %$askers;
-	is($heard{'a query'}, $id, 'once it is confirmed, the query sees it');
-	is($heard{'pg_xact_status()'}, 'committed', '... it is committed');
+	is($heard{'pg_xact_status()'}, 'committed', 'once it is confirmed, it is committed');
+	is($clients->finish($clients->start(@{ $readers{'a query'} })), $id, '... a query sees it');
 	like($heard{'COMMIT PREPARED'}, qr/does not exist/, '... in two phases');
 	like($clients->finish($retry),  qr/duplicate key/, '... the retry fails');
 	$clients->finish($_) foreach $rival, $lock;
@@ -162,7 +186,7 @@ foreach my $case ([ 1, 'pg_cancel_backend' ], [ 2, 'pg_terminate_backend' ])
 	unlike($clients->finish($listener),
 		qr/notification/, 'NOTIFY is not delivered');
 	$clients->release_standbys;
-	$database->ask($primary, 'TABLE had');
+	$database->ask($primary, 'TABLE pg_prepared_xacts');
 }
 
 #
@@ -186,7 +210,7 @@ foreach my $case ([ 1, 'pg_cancel_backend' ], [ 2, 'pg_terminate_backend' ])
 	is($clients->outcome($writer),
 		'waits', 'a commit that PostgreSQL wakes too early waits on');
 	my ($xid) = $writer->{heard} =~ /^(\d+)/ or die $writer->{heard};
-	my $askers = start_askers(3, $xid);
+	my $askers = start_askers(3, $xid, readers(3));
 	$askers->{catalog} = $clients->start('SELECT count(*) FROM pg_proc');
 	is($clients->outcome($askers->{catalog}), 'waits', '... a catalog waits');
 	$gate->query('SELECT pg_advisory_unlock(3)');
@@ -211,13 +235,28 @@ foreach my $case ([ 1, 'pg_cancel_backend' ], [ 2, 'pg_terminate_backend' ])
 	my $impatient = start_waiting('INSERT INTO had VALUES (5)');
 	$clients->of_process($impatient, 'pg_cancel_backend(pid)');
 	$clients->finish($impatient);
-	my $reader = start_waiting('SELECT id FROM had WHERE id = 5');
+	my $reader = start_waiting('SELECT FROM pg_prepared_xacts', 'SELECT id FROM had WHERE id = 5');
 	$database->reload($primary, commit_quorum => 'off');
 	is($clients->finish($patient), '',
 		'commit_quorum = off answers a commit');
 	is($clients->finish($reader), 5, '... and ends an interrupted one');
 	$database->reload($primary, commit_quorum => 'on');
 	$clients->release_standbys;
+}
+
+#
+# A cancel costs no connection if the standbys answer within ten heartbeats.
+#
+{
+	$clients->hold_standbys;
+	$database->reload($primary, heartbeat_interval => '3s', election_timeout_min => '40s', election_timeout_max => '50s');
+	my $writer = start_waiting('INSERT INTO had VALUES (7)', 'SELECT id FROM had WHERE id = 7');
+
+	$clients->of_process($writer, 'pg_cancel_backend(pid)');
+	check_monitoring('a canceled commit');
+	$clients->release_standbys;
+	is($clients->finish($writer), 7, '... which succeeds, and keeps its session');
+	$database->reload($primary, heartbeat_interval => '100ms', %PgLeader::Limits::election);
 }
 
 #

@@ -143,6 +143,17 @@ like_now($database->value($primary, ROLE),
 # --- The nodes are locked out all the same, and the primary crashes
 
 $database->ask($primary, 'INSERT INTO written VALUES (1)');
+
+# From PostgreSQL 17 on, a login may have to write.
+$database->ask($primary, <<'END') if $database->value($primary, q{SELECT current_setting('event_triggers', true)});
+CREATE TABLE visit ();
+CREATE FUNCTION audit() RETURNS event_trigger LANGUAGE plpgsql AS $$BEGIN
+	IF NOT pg_is_in_recovery() AND current_setting('application_name') = 'pg_leaderctl' THEN
+		INSERT INTO public.visit SELECT;
+	END IF;
+END$$;
+CREATE EVENT TRIGGER audit ON login EXECUTE FUNCTION audit();
+END
 $database->ask($primary,
 	q{UPDATE pg_authid SET rolvaliduntil = '2001-01-01', rolconnlimit = 0, rolreplication = false}
 	  . q{ WHERE rolname = 'pgleader'});
@@ -188,23 +199,21 @@ repairs_ok(
 	qr/no quorum has confirmed it/,
 	'a repair that no standby has confirmed is no success');
 
+like(
+	messages_of($leader, MARK, 'SET statement_timeout = 200', q{SELECT pg_xact_status('3')}),
+	qr/statement timeout/,
+	'the outcome of a transaction still waits for a quorum');
 foreach my $statement (
-	q{SELECT pg_xact_status('3')},
 	'INSERT INTO written VALUES (2)',
 	'ALTER ROLE app LOGIN',
 	'ALTER ROLE pgleader LOGIN SUPERUSER')
 {
-	like(
-		messages_of($leader, MARK, 'SET statement_timeout = 200', $statement),
-		qr/statement timeout/,
-		"still waits for a quorum: $statement");
+	like(messages_of($leader, MARK, $statement), qr/cannot write because too few standbys/,
+		"still needs a quorum: $statement");
 }
 like(
-	messages_of(
-		$leader,
-		'SET statement_timeout = 200',
-		'ALTER ROLE pgleader LOGIN'),
-	qr/statement timeout/,
+	messages_of($leader, 'ALTER ROLE pgleader LOGIN'),
+	qr/cannot write because too few standbys/,
 	'... and so does a change of the role that is not marked');
 like(
 	messages_of($leader, MARK, 'BEGIN', 'ALTER ROLE pgleader LOGIN'),

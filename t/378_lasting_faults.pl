@@ -232,7 +232,7 @@ hold(
 	'a wrong password',
 	begin => sub {
 		set_method('scram-sha-256', $database->ids);
-		$database->ask($primary, q{ALTER ROLE pgleader PASSWORD 'other'});
+		$database->ask($primary, q{SELECT lo_create(42); ALTER ROLE pgleader PASSWORD 'other'});
 		let_commits_be_known();
 		$database->restart($primary);
 		$leader = wait_until_stranded(2);
@@ -240,9 +240,15 @@ hold(
 		my $session = $database->open_session($leader);
 		is($session->query('SHOW transaction_read_only')->[0][0],
 			'on', 'clients that write pass over a leader without standbys');
-		$session->query(q{SET statement_timeout = '100ms'});
-		$session->query('VACUUM written');
-		is($session->sqlstate, '57014', '... and VACUUM waits there');
+		foreach my $write ('VACUUM written', 'INSERT INTO written VALUES (0)', 'SELECT lo_creat(-1)')
+		{
+			$session->query("SET default_transaction_read_only = off");
+			$session->query($write);
+			is($session->sqlstate, '25006', "... which refuses $write");
+		}
+		ok($session->query($_), "... and answers $_")
+		  foreach 'SELECT count(*) FROM written', 'SELECT lo_get(42)',
+		  'BEGIN; DECLARE c CURSOR FOR TABLE written; FETCH c; END';
 	},
 	remedy => sub {
 		$leader = wait_until_stranded(2);

@@ -16,6 +16,7 @@
 #include "storage/ipc.h"
 #include "storage/pg_shmem.h"
 #include "storage/proc.h"
+#include "utils/timeout.h"
 #include "utils/wait_event.h"
 
 #if PG_VERSION_NUM >= 180000
@@ -33,6 +34,25 @@ process_flags_request_exit(void)
 {
 	ProcDiePending = true;
 	InterruptPending = true;
+}
+
+bool
+process_flags_take_cancel(void)
+{
+	if (!QueryCancelPending)
+		return false;
+	QueryCancelPending = false;
+	return true;
+}
+
+void
+process_flags_end_transaction_timeout(void)
+{
+#if PG_VERSION_NUM >= 170000
+	if (get_timeout_active(TRANSACTION_TIMEOUT))
+		disable_timeout(TRANSACTION_TIMEOUT, false);
+	TransactionTimeoutPending = false;
+#endif
 }
 
 uint32

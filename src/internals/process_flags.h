@@ -14,6 +14,12 @@ extern void process_flags_set_read_only(bool is_read_only);
 /* Makes this process end at its next check for interrupts, as if it had got SIGTERM. */
 extern void process_flags_request_exit(void);
 
+/* Returns whether a cancel or a statement timeout is pending, and withdraws it. */
+extern bool process_flags_take_cancel(void);
+
+/* Keeps transaction_timeout from ending the present transaction, even if it has just expired. */
+extern void process_flags_end_transaction_timeout(void);
+
 /* Returns how often HOLD_INTERRUPTS() is in force.  An error resets that number, even if it is caught. */
 extern uint32 process_flags_count_holds(void);
 

@@ -439,7 +439,7 @@ describe_writes(Findings *findings, const AvailabilityFacts *facts, const Standb
 	}
 	if (facts->abandoned_commits > 0)
 		findings_add(findings, FINDING_CANCELED_COMMITS, facts->node_id,
-					 psprintf("queries wait until standbys confirm %u canceled commit%s",
+					 psprintf("the standbys have yet to confirm %u canceled commit%s",
 							  facts->abandoned_commits, facts->abandoned_commits == 1 ? "" : "s"));
 }
 

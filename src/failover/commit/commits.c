@@ -15,7 +15,7 @@
  *						Wait for the lease.  Make PostgreSQL wait for the standbys.
  *	if one of these		Disconnect the client instead of telling it "COMMIT", and go on
  *	two waits is		waiting.  The commit is now "abandoned", and still invisible.
- *	interrupted
+ *	interrupted			After a mere cancel, first give the wait a moment to end.
  *	after both			confirm() counts the copies.  If they are too few, it notes in shared
  *						memory that a commit is "in doubt", that is, visible but not safe, and
  *						goes on waiting while it holds all its locks.
@@ -37,7 +37,8 @@
  *
  * After a commit nothing may raise an error: PostgreSQL cannot take the commit back, and would end the whole
  * server.  Nor does the lack of the lease raise one just before the commit, because another extension, such as
- * postgres_fdw, may have committed its part of the transaction by then.
+ * postgres_fdw, may have committed its part of the transaction by then.  Only an abandoned commit is rolled back
+ * there, once the lapse is no longer brief, so that it does not keep a connection for ever.
  *
  *	all processes with	this file		the end of a transaction
  *	transactions
@@ -54,6 +55,7 @@
  */
 #include "postgres.h"
 
+#include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -73,6 +75,7 @@
 #include "internals/sync_rep.h"
 #include "internals/wal_sender.h"
 #include "miscadmin.h"
+#include "port/clock.h"
 #include "postmaster/interrupt.h"
 #include "replication/logicalworker.h"
 #include "replication/walsender.h"
@@ -90,6 +93,13 @@
 /* How often a commit checks for its quorum while its client is still connected, and expects the answer at once. */
 #define CONFIRM_INTERVAL_MS		1
 
+/* A canceled commit keeps its client for this time, or for so many heartbeats if the network calls for slow ones. */
+#define CANCEL_GRACE_NS			CLOCK_NS_PER_S
+#define CANCEL_GRACE_BEATS		10
+
+/* New writes wait while abandoned commits take max_connections divided by this. */
+#define ABANDONED_DIVISOR		4
+
 /* The session's own values of the settings that begin_override() overrides during a commit. */
 typedef struct OwnSettings
 {
@@ -104,6 +114,9 @@ static bool is_overridden = false;
 
 /* True if the client of the current commit was disconnected while the commit waited. */
 static bool is_abandoned = false;
+
+/* When a wait of the current commit was first found canceled, or 0. */
+static uint64 canceled_ns = 0;
 
 /* True from a wait before the commit until the commit itself; see hold_interrupts(). */
 static bool holds_interrupts = false;
@@ -210,24 +223,59 @@ none_is_abandoned(void)
 }
 
 static bool
-none_is_abandoned_or_dismissing(void)
+few_are_abandoned(void)
 {
-	return none_is_abandoned() || dismissal_is_due();
+	return pg_atomic_read_u32(&shared_state->failover.abandoned) * ABANDONED_DIVISOR < MaxConnections ||
+		dismissal_is_due();
 }
 
-/* Sleeps until the condition is true.  The wait can be interrupted, and shows as the wait event SyncRep. */
+static bool
+is_certain_or_stranded(void)
+{
+	return commits_is_stranded() || is_certain();
+}
+
+/* Returns whether this process has a client that has closed its connection. */
+static bool
+has_client_left(void)
+{
+	struct pollfd client = {.events = POLLRDHUP};
+
+	if (!client_port_exists() || proc_exit_inprogress)
+		return false;
+	client.fd = client_port_socket();
+	return poll(&client, 1, 0) > 0;
+}
+
+/*
+ * Sleeps until the condition is true, which "event" may announce.  The wait can be interrupted, and shows as the wait
+ * event SyncRep.  The session ends if its client leaves, since the wait can last for hours, and each retry of that
+ * client would take another connection.
+ */
 static void
-await(bool (*condition) (void))
+await_event(bool (*condition) (void), ConditionVariable *event)
 {
 	while (!condition())
 	{
-		ConditionVariablePrepareToSleep(&shared_state->changed);
+		ConditionVariablePrepareToSleep(event);
 		if (!condition())
-			(void) ConditionVariableTimedSleep(&shared_state->changed, LOOK_INTERVAL_MS,
-											   WAIT_EVENT_SYNC_REP);
+			(void) ConditionVariableTimedSleep(event, LOOK_INTERVAL_MS, WAIT_EVENT_SYNC_REP);
 		ConditionVariableCancelSleep();
 		CHECK_FOR_INTERRUPTS();
+		if (!condition() && has_client_left())
+		{
+			client_output_stop();
+			ereport(FATAL,
+					(errcode(ERRCODE_CONNECTION_FAILURE),
+					 errmsg("connection to client lost")));
+		}
 	}
+}
+
+static void
+await(bool (*condition) (void))
+{
+	await_event(condition, &shared_state->changed);
 }
 
 void
@@ -247,11 +295,33 @@ commits_exempt_transaction(void)
 	return true;
 }
 
-void
-commits_await_certainty(void)
+/* Waits until is_certain(), however long that takes.  The end of the transaction then waits for what it has read. */
+static void
+await_certainty(void)
 {
 	await(is_certain);
 	has_read = true;
+}
+
+void
+commits_await_outcomes(void)
+{
+	await(none_is_abandoned);
+	await_certainty();
+}
+
+bool
+commits_await_writing(void)
+{
+	await(few_are_abandoned);
+	while (!is_certain())
+	{
+		if (commits_is_stranded())
+			return false;
+		await(is_certain_or_stranded);
+	}
+	has_read = true;
+	return true;
 }
 
 bool
@@ -265,12 +335,6 @@ commits_await_reading(void)
 	}
 	has_read = true;
 	return true;
-}
-
-void
-commits_await_abandoned(bool may_be_stale)
-{
-	await(may_be_stale ? none_is_abandoned_or_dismissing : none_is_abandoned);
 }
 
 void
@@ -316,7 +380,8 @@ demand_lease(void)
 
 /*
  * Keeps interrupts from aborting a transaction that waits, or has waited, just before its commit.  They take
- * effect in the wait for the standbys instead.
+ * effect in the wait for the standbys instead.  PostgreSQL does not apply transaction_timeout to that wait, and
+ * would report its expiry after the commit.
  */
 static void
 hold_interrupts(void)
@@ -324,13 +389,29 @@ hold_interrupts(void)
 	if (!holds_interrupts)
 		HOLD_INTERRUPTS();
 	holds_interrupts = true;
+	process_flags_end_transaction_timeout();
+}
+
+/*
+ * Returns whether the commit's wait has been interrupted for good.  A cancel, which may be a driver's timeout, can
+ * meet any commit, so it leaves the cluster a moment in which to answer.  It is consumed here, as PostgreSQL does in
+ * its own wait.
+ */
+static bool
+is_given_up(void)
+{
+	uint64		grace_ns = Max(CANCEL_GRACE_NS, CANCEL_GRACE_BEATS * guc_heartbeat_interval_ms * CLOCK_NS_PER_MS);
+
+	if (process_flags_take_cancel() && canceled_ns == 0)
+		canceled_ns = clock_now_ns();
+	return ProcDiePending || (canceled_ns != 0 && clock_elapsed_ns(canceled_ns, clock_now_ns()) >= grace_ns);
 }
 
 static void abandon(void);
 
 /*
- * Lets a commit wait until this server holds the lease.  The commit cannot fail here, just as it cannot in the
- * wait for the standbys: an interrupt only disconnects the client, which is told that the outcome is unknown.
+ * Lets a commit wait until this server holds the lease.  The client gets no error here, just as in the wait for the
+ * standbys: an interrupt only disconnects it, and it is told that the outcome is unknown.
  *
  * A primary that was replaced ends the wait by its restart.  In a shutdown the commit goes on without its client,
  * and the process exits afterwards.  The wait itself looks for a shutdown, because a background worker may have
@@ -351,13 +432,17 @@ await_lease(void)
 	{
 		bool		is_stopping = shared_state_worker_pid(WORKER_LAUNCHER) == 0 && shutdown_has_begun();
 
-		if (!is_abandoned && (is_stopping || QueryCancelPending || ProcDiePending))
+		if (!is_abandoned && (is_stopping || is_given_up() || has_client_left()))
 			abandon();
 		if (is_stopping)
 		{
 			process_flags_request_exit();
 			break;
 		}
+		if (is_abandoned && !dismissal_lapse_is_brief() && !shutdown_has_begun())
+			ereport(FATAL,
+					(errcode(ERRCODE_ADMIN_SHUTDOWN),
+					 errmsg("rolling back an interrupted commit because this server does not hold the lease")));
 		(void) ConditionVariableTimedSleep(&shared_state->changed, LOOK_INTERVAL_MS, WAIT_EVENT_SYNC_REP);
 	}
 	ConditionVariableCancelSleep();
@@ -422,7 +507,7 @@ end_reading(void)
 		XLogFlush(XactLastRecEnd);
 		raise_doubt(XactLastRecEnd);
 	}
-	commits_await_certainty();
+	await_certainty();
 }
 
 /* ----------
@@ -449,7 +534,8 @@ report_doubt(int level)
 			 errmsg("terminating connection because the commit is not confirmed by a quorum"),
 			 errdetail("The wait for the standbys was interrupted.  "
 					   "The transaction takes effect when enough of them confirm it, but a failover may lose it."),
-			 errhint("Reconnect and check whether the transaction was committed.")));
+			 errhint("Repeat the transaction with a unique key, or ask pg_leader_commit_outcome().  "
+					 "A missing row does not show that it was rolled back.")));
 }
 
 /*
@@ -495,13 +581,12 @@ end_abandoned(void)
 /*
  * Waits until a quorum has the WAL up to "end".
  *
- * An interrupt, whether it comes now or has already ended PostgreSQL's wait ("was_interrupted"), only
- * disconnects the client.  The process keeps its locks and goes on waiting.  It gives up only when the server
+ * An interrupt at most disconnects the client; see is_given_up().  The process keeps its locks and goes on waiting.  It gives up only when the server
  * shuts down, which it recognizes by pg_leader's launcher process being gone; the commit is then recorded as
  * visible but unconfirmed.
  */
 static void
-await_copies(XLogRecPtr end, bool was_interrupted)
+await_copies(XLogRecPtr end)
 {
 	while (!is_settled(end))
 	{
@@ -511,7 +596,7 @@ await_copies(XLogRecPtr end, bool was_interrupted)
 		 */
 		if (!PostmasterIsAlive())
 			_exit(1);
-		if (!is_abandoned && (was_interrupted || QueryCancelPending || ProcDiePending))
+		if (!is_abandoned && is_given_up())
 			abandon();
 		if (is_abandoned && ProcDiePending && shared_state_worker_pid(WORKER_LAUNCHER) == 0)
 		{
@@ -545,7 +630,11 @@ handle_message(ErrorData *message)
 	{
 		message->output_to_server = false;
 		is_waiting = true;
-		await_copies(sync_rep_awaited_lsn(), true);
+
+		/* PostgreSQL has consumed a cancel by now. */
+		if (canceled_ns == 0)
+			canceled_ns = clock_now_ns();
+		await_copies(sync_rep_awaited_lsn());
 		is_waiting = false;
 		return false;
 	}
@@ -570,18 +659,31 @@ handle_message(ErrorData *message)
 static void
 confirm(XLogRecPtr end, bool is_visible)
 {
+	bool		has_waited = holds_interrupts;
+
 	if (is_overridden && !is_settled(end))
 	{
+		has_waited = true;
 		if (is_visible)
 			raise_doubt(end);
 		HOLD_INTERRUPTS();
-		await_copies(end, false);
+		await_copies(end);
 		RESUME_INTERRUPTS();
 		if (is_visible)
 			shared_state_announce_change();
 	}
 	end_override();
+
+	/*
+	 * An interrupt that has come during one of these waits must not be
+	 * reported for a transaction that has committed.
+	 */
+	if (has_waited)
+		(void) process_flags_take_cancel();
+	if (has_waited && ProcDiePending)
+		client_output_stop();
 	end_abandoned();
+	canceled_ns = 0;
 
 	/*
 	 * PostgreSQL holds interrupts here too.  An error that another extension
@@ -603,10 +705,10 @@ commits_begin_second_phase(void)
 	 * attempt at this command may be the reason why the prepared transaction
 	 * is gone, and the error would reveal that.
 	 */
-	commits_await_abandoned(false);
-	commits_await_certainty();
+	commits_await_outcomes();
 	await(is_lease_decided);
 	demand_lease();
+	process_flags_end_transaction_timeout();
 	begin_override();
 }
 
@@ -614,6 +716,12 @@ void
 commits_end_second_phase(void)
 {
 	confirm(XactLastRecEnd, true);
+
+	/*
+	 * That record follows all that was read.  A further wait could be
+	 * canceled, with an error for a command that has taken effect.
+	 */
+	has_read = false;
 }
 
 /* ----------
@@ -663,6 +771,19 @@ begin_end(bool prepares)
 }
 
 /*
+ * Returns a position that covers the PREPARE record, of which PostgreSQL exposes only the beginning.  WAL is confirmed
+ * up to the end of a record or of a page, so any later confirmed position within a page will do.  The flush position
+ * always does, but others may have advanced it during the wait, which would cost a second round trip.
+ */
+static XLogRecPtr
+end_of_prepare(void)
+{
+	XLogRecPtr	committed = walsenders_committed();
+
+	return committed > ProcLastRecPtr && committed % XLOG_BLCKSZ != 0 ? committed : GetFlushRecPtr(NULL);
+}
+
+/*
  * The transaction callback, which takes each commit through the check of the leader's lease beforehand, and the
  * wait for a quorum afterwards.  The separate events of parallel workers are ignored, since their leader process
  * commits for them.
@@ -701,17 +822,13 @@ handle_event(XactEvent event, void *arg)
 			break;
 		case XACT_EVENT_PREPARE:
 			has_read = means_to_write = false;
-
-			/*
-			 * PostgreSQL does not expose where the PREPARE record ends.  But
-			 * the record has been flushed, so the flush position covers it.
-			 */
-			confirm(GetFlushRecPtr(NULL), false);
+			confirm(end_of_prepare(), false);
 			break;
 		case XACT_EVENT_ABORT:
 
 			/* An error has ended any hold on interrupts. */
 			has_read = means_to_write = is_transaction_exempt = holds_interrupts = false;
+			canceled_ns = 0;
 			end_override();
 			end_abandoned();
 			break;

@@ -16,17 +16,25 @@
 extern void commits_install(void);
 
 /*
- * Waits until no commit that is visible on this server can be lost by a failover.  To be called before a
- * statement that reads or writes what clients have stored.  The end of the transaction then waits in the same
- * way.
+ * These wait until no commit that is visible on this server can be lost by a failover.  One of them is to be called
+ * before a statement that reads or writes what clients have stored.  The end of the transaction then waits in the
+ * same way.  The session ends if its client leaves meanwhile.
+ *
+ * A commit is *abandoned* when its wait is interrupted and its client is disconnected.  It stays invisible, so no
+ * reader waits for it.
  */
-extern void commits_await_certainty(void);
+
+/* For a statement that only reads.  On a stranded leader, this returns at once whether the data can be shown. */
+extern bool commits_await_reading(void);
 
 /*
- * The same for a statement that only reads.  This does not wait on a stranded leader, and returns false if the
- * data cannot be shown there.
+ * For a statement that writes.  Returns false on a stranded leader.  The process of an abandoned commit cannot be
+ * ended, so this also waits while such processes take a large part of the connections.
  */
-extern bool commits_await_reading(void);
+extern bool commits_await_writing(void);
+
+/* For a statement that tells the outcome of a transaction, which may be an abandoned one.  This waits for all those. */
+extern void commits_await_outcomes(void);
 
 /* Returns whether this server is a promoted leader that has long waited for a quorum for its first record. */
 extern bool commits_is_stranded(void);
@@ -54,16 +62,6 @@ extern void commits_exempt_worker(void);
  * transaction has read or written anything.  The caller has to ensure that it ends after one statement.
  */
 extern bool commits_exempt_transaction(void);
-
-/*
- * Waits until all abandoned commits have become visible.  A commit is abandoned when its wait for the
- * standbys is interrupted and its client is disconnected.  Such a client is going to check whether its commit
- * took effect.  Besides, each further commit would occupy another process that cannot be ended.
- *
- * With "may_be_stale", the wait also ends while this primary disconnects its clients for lack of the lease.
- * It accepts no further commits then, and the abandoned ones may stay invisible until it restarts.
- */
-extern void commits_await_abandoned(bool may_be_stale);
 
 /*
  * To be called before and after COMMIT PREPARED and ROLLBACK PREPARED, to make them wait for a quorum.  The

@@ -20,6 +20,7 @@
 #include "catalog/pg_extension.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_tablespace.h"
+#include "common/server_files.h"
 #include "executor/executor.h"
 #include "failover/commit/commits.h"
 #include "failover/commit/node_role.h"
@@ -27,6 +28,7 @@
 #include "failover/commit/write_gate.h"
 #include "failover/server/dismissal.h"
 #include "guc_values.h"
+#include "internals/client_port.h"
 #include "internals/process_flags.h"
 #include "internals/session_hook.h"
 #include "miscadmin.h"
@@ -34,6 +36,7 @@
 #include "shared/shared_state.h"
 #include "storage/lockdefs.h"
 #include "tcop/utility.h"
+#include "utils/acl.h"
 #include "utils/fmgroids.h"
 #include "utils/guc.h"
 
@@ -62,6 +65,9 @@ static bool is_starting = false;
  */
 static bool was_turned_away = false;
 static GucSource read_only_source;
+
+/* True if this session has told its client at its start that the server accepts writes. */
+static bool began_writable = false;
 
 /* True if a statement of the current transaction has run while the session was still turned away. */
 static bool began_turned_away = false;
@@ -160,32 +166,51 @@ has_given_up(void)
 	return !(lifecycle_has(GATE_OPENING) || lifecycle_has(GATE_WRITE)) || dismissal_is_due();
 }
 
+#define STRANDED_HINT	"\"pg_leaderctl list\" shows why the standbys do not follow."
+
 /*
  * Waits until the commits that a statement could see are safe.  That can take hours on a stranded leader, so a
- * query of users' data is answered or refused at once there.  A write waits, as it would only add to WAL that no
- * other node has.
+ * write is refused at once there, and a query of users' data is answered or refused.
+ *
+ * That answer is stale, as another node may have later commits.  A client that has chosen this server as the
+ * primary would not expect that, so it has to connect again.
  */
 static void
 await_safe_data(Reach reach, bool writes)
 {
-	bool		only_reads = !writes && reach < REACH_OUTCOMES;
-
-	if (only_reads && commits_await_reading())
-		return;
-	if (only_reads && reach == REACH_DATA)
-		ereport(ERROR,
-				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("cannot read data because too few standbys follow this server"),
-				 guc_stale_reads ? errdetail("A failover might still lose its last commits.") :
-				 errdetail("Another node may have later commits, and pg_leader.stale_reads is off."),
-				 errhint("Read from a standby.  \"pg_leaderctl list\" shows why the standbys do not follow.")));
-	commits_await_certainty();
+	if (writes)
+	{
+		if (!commits_await_writing())
+			ereport(ERROR,
+					(errcode(ERRCODE_READ_ONLY_SQL_TRANSACTION),
+					 errmsg("cannot write because too few standbys follow this server"),
+					 errhint(STRANDED_HINT)));
+	}
+	else if (reach == REACH_OUTCOMES)
+		commits_await_outcomes();
+	else if (!commits_await_reading())
+	{
+		if (reach == REACH_DATA)
+			ereport(ERROR,
+					(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+					 errmsg("cannot read data because too few standbys follow this server"),
+					 guc_stale_reads ? errdetail("A failover might still lose its last commits.") :
+					 errdetail("Another node may have later commits, and pg_leader.stale_reads is off."),
+					 errhint("Read from a standby.  " STRANDED_HINT)));
+		commits_await_outcomes();
+	}
+	else if (reach == REACH_DATA && began_writable && commits_is_stranded())
+		ereport(FATAL,
+				(errcode(ERRCODE_ADMIN_SHUTDOWN),
+				 errmsg("terminating connection because too few standbys follow this server"),
+				 errdetail("It accepts no writes, and another node may have later commits."),
+				 errhint("Connect again.  " STRANDED_HINT)));
 }
 
 /*
  * Checks a statement on a primary before it runs.  Depending on what the statement can reveal, this refuses
  * it, or waits until the commits that it could see are safe.  The transaction is made read-only if the server has
- * given up, or if the session has not seen it accept writes yet.
+ * given up or is stranded, or if the session has not seen it accept writes yet.
  */
 static void
 pass_gate(Reach reach, bool writes)
@@ -196,13 +221,11 @@ pass_gate(Reach reach, bool writes)
 		refuse_new_transaction(reach);
 	if (reach >= REACH_DATA)
 		refuse_stale_read();
-	if (reach >= REACH_COMMAND)
-		commits_await_abandoned(reach < REACH_OUTCOMES);
 	if (reach >= REACH_CATALOGS)
 		await_safe_data(reach, writes);
 	if (was_turned_away)
 		end_turning_away(true);
-	if (has_given_up() || (was_turned_away && lifecycle_write_status() == WRITES_REFUSED))
+	if (has_given_up() || commits_is_stranded() || (was_turned_away && lifecycle_write_status() == WRITES_REFUSED))
 		process_flags_set_read_only(true);
 }
 
@@ -285,52 +308,81 @@ reach_of_utility(const Node *statement)
 }
 
 /*
- * Returns whether a built-in function reveals data or the outcome of commits, although no table shows in the
- * plan.
+ * Runs before a built-in function is executed, for what no plan shows.  One that reads data or tells the outcome of
+ * commits is checked like a query, so that it reveals no commit that a failover could lose.
  */
-static bool
-reads_data(Oid function)
+static void
+check_function(Oid function)
 {
 	switch (function)
 	{
-		case F_LO_CREATE:
 		case F_LO_EXPORT:
-		case F_LO_FROM_BYTEA:
 		case F_LO_GET_OID:
 		case F_LO_GET_OID_INT8_INT4:
-		case F_LO_IMPORT_TEXT_OID:
 		case F_LO_OPEN:
+			pass_gate(REACH_DATA, false);
+			break;
+		case F_LO_CREAT:
+		case F_LO_CREATE:
+		case F_LO_FROM_BYTEA:
+		case F_LO_IMPORT_TEXT:
+		case F_LO_IMPORT_TEXT_OID:
 		case F_LO_PUT:
+		case F_LO_TRUNCATE:
+		case F_LO_TRUNCATE64:
 		case F_LO_UNLINK:
+		case F_LOWRITE:
+			pass_gate(REACH_DATA, true);
+			break;
 		case F_PG_LAST_COMMITTED_XACT:
 		case F_PG_PREPARED_XACT:
 		case F_PG_XACT_COMMIT_TIMESTAMP:
 		case F_PG_XACT_COMMIT_TIMESTAMP_ORIGIN:
 		case F_PG_XACT_STATUS:
 		case F_TXID_STATUS:
-			return true;
-		default:
-			return false;
-	}
-}
+			pass_gate(REACH_OUTCOMES, false);
+			break;
 
-/*
- * Runs before a function is executed, and has one that reads data checked like a query, so that it reveals no
- * commit that a failover could lose.  Sequences and notifications can be written without WAL and without a
- * transaction ID, so their functions are noted as writes here.
- */
-static void
-check_function(Oid function)
-{
-	if (reads_data(function))
-		pass_gate(REACH_OUTCOMES, false);
-	else if ((function == F_NEXTVAL || function == F_SETVAL_REGCLASS_INT8 || function == F_SETVAL_REGCLASS_INT8_BOOL ||
-			  function == F_PG_NOTIFY) && is_gated())
-	{
-		/* A read-only transaction may notify, so no error would enlist it. */
-		if (function == F_PG_NOTIFY)
+			/*
+			 * Sequences and notifications can be written without WAL and
+			 * without a transaction ID.  A read-only transaction may notify,
+			 * so no error would enlist it.
+			 */
+		case F_NEXTVAL:
+		case F_PG_NOTIFY:
+		case F_SETVAL_REGCLASS_INT8:
+		case F_SETVAL_REGCLASS_INT8_BOOL:
+			if (!is_gated())
+				break;
+			if (function == F_PG_NOTIFY)
+				dismissal_check_write();
+			observe_write();
+			break;
+
+			/*
+			 * The next primary would grant the same advisory lock again.  A
+			 * session of a standby may keep its lock through a promotion.
+			 */
+		case F_PG_ADVISORY_LOCK_INT8:
+		case F_PG_ADVISORY_LOCK_INT4_INT4:
+		case F_PG_ADVISORY_LOCK_SHARED_INT8:
+		case F_PG_ADVISORY_LOCK_SHARED_INT4_INT4:
+		case F_PG_ADVISORY_XACT_LOCK_INT8:
+		case F_PG_ADVISORY_XACT_LOCK_INT4_INT4:
+		case F_PG_ADVISORY_XACT_LOCK_SHARED_INT8:
+		case F_PG_ADVISORY_XACT_LOCK_SHARED_INT4_INT4:
+		case F_PG_TRY_ADVISORY_LOCK_INT8:
+		case F_PG_TRY_ADVISORY_LOCK_INT4_INT4:
+		case F_PG_TRY_ADVISORY_LOCK_SHARED_INT8:
+		case F_PG_TRY_ADVISORY_LOCK_SHARED_INT4_INT4:
+		case F_PG_TRY_ADVISORY_XACT_LOCK_INT8:
+		case F_PG_TRY_ADVISORY_XACT_LOCK_INT4_INT4:
+		case F_PG_TRY_ADVISORY_XACT_LOCK_SHARED_INT8:
+		case F_PG_TRY_ADVISORY_XACT_LOCK_SHARED_INT4_INT4:
 			dismissal_check_write();
-		observe_write();
+			break;
+		default:
+			break;
 	}
 }
 
@@ -471,9 +523,12 @@ finish_startup(XactEvent event, void *arg)
 	if (!is_starting || event != XACT_EVENT_PRE_COMMIT)
 		return;
 	is_starting = false;
-	if (DefaultXactReadOnly || RecoveryInProgress() || !turns_sessions_away())
+	if (DefaultXactReadOnly || RecoveryInProgress())
 		return;
-	was_turned_away = true;
+	was_turned_away = turns_sessions_away();
+	began_writable = !was_turned_away;
+	if (began_writable)
+		return;
 
 	/*
 	 * Try changing only the default first.  An override would hide later
@@ -484,11 +539,29 @@ finish_startup(XactEvent event, void *arg)
 		make_read_only(PGC_S_OVERRIDE);
 }
 
+/*
+ * Turns event triggers off for the sessions that bring standbys back: those of the nodes' role, and a superuser's
+ * pg_leaderctl while the server accepts no writes.  A login trigger that writes would wait for those standbys, or fail.
+ */
+static void
+skip_login_triggers(void)
+{
+	const char *application = client_port_application_name();
+
+	if (GetConfigOption("event_triggers", true, false) == NULL || RecoveryInProgress())
+		return;
+	if (strcmp(client_port_user(), NODE_ROLE) == 0 ||
+		(application != NULL && strcmp(application, "pg_leaderctl") == 0 &&
+		 (turns_sessions_away() || !lifecycle_has(GATE_OPEN)) && superuser_arg(get_role_oid(client_port_user(), true))))
+		SetConfigOption("event_triggers", "off", PGC_SUSET, PGC_S_OVERRIDE);
+}
+
 /* Sets up a new backend or walsender.  Runs after authentication, before anything has been sent to the client. */
 static void
 admit(void)
 {
 	dismissal_admit();
+	skip_login_triggers();
 
 	/*
 	 * A walsender reports itself as read-only only while this primary

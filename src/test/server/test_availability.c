@@ -155,7 +155,7 @@ static const Case cases[] = {
 	COMMITS_WAIT "; " AT_RISK(0) "; node 1 does not stream from this node; node 2 has reported no new WAL for 10.0 s"},
 	{3, ON_PRIMARY, {FIRST_NO_STREAM, CATCHING_UP},
 	COMMITS_WAIT "; " AT_RISK(0) "; node 1 does not stream from this node; node 2 is catching up"},
-	{3, ON_PRIMARY, {CANCELED}, "queries wait until standbys confirm 2 canceled commits"},
+	{3, ON_PRIMARY, {CANCELED}, "the standbys have yet to confirm 2 canceled commits"},
 	{3, ON_PRIMARY, {NO_LEASE},
 	"this server accepts no writes because it does not hold the lease; " AT_RISK(0)
 	"; node 1 does not acknowledge heartbeats; node 2 does not acknowledge heartbeats"},

@@ -18,6 +18,7 @@
 #undef USE_OPENSSL
 #undef USE_SSL
 
+#include <poll.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -60,6 +61,8 @@ static bool is_disconnected;
 static bool is_shutting_down;
 static bool is_paced;
 static bool is_awaiting_lease;
+static bool is_lapse_brief;
+static bool has_client_left;
 static PGPROC process;
 static Port port;
 static sigjmp_buf exit_point;
@@ -68,6 +71,8 @@ static sigjmp_buf exit_point;
 TransactionId top_xid;
 XLogRecPtr	XactLastRecEnd;
 XLogRecPtr	XactLastCommitEnd;
+XLogRecPtr	ProcLastRecPtr;
+int			MaxConnections = 12;
 int			synchronous_commit;
 int			client_min_messages;
 emit_log_hook_type emit_log_hook;
@@ -127,6 +132,23 @@ dismissal_is_due(void)
 	return false;
 }
 
+bool
+dismissal_lapse_is_brief(void)
+{
+	return is_lapse_brief;
+}
+
+int
+poll(struct pollfd *files, nfds_t count, int timeout)
+{
+	return has_client_left;
+}
+
+void
+process_flags_end_transaction_timeout(void)
+{
+}
+
 void
 dismissal_forget(void)
 {
@@ -177,6 +199,12 @@ bool
 walsenders_have_committed(XLogRecPtr lsn)
 {
 	return confirmed >= lsn;
+}
+
+XLogRecPtr
+walsenders_committed(void)
+{
+	return confirmed;
 }
 
 static void
@@ -266,7 +294,10 @@ set_up(void **state)
 	meanwhile = NULL;
 	sleeps = 0;
 	is_in_recovery = is_logical_worker = is_shutting_down = is_paced = is_awaiting_lease = false;
-	proc_exit_inprogress = false;
+	proc_exit_inprogress = has_client_left = false;
+	is_lapse_brief = true;
+	ProcLastRecPtr = WRITTEN;
+	guc_heartbeat_interval_ms = 100;
 	error.message[0] = '\0';
 	return 0;
 }
@@ -422,11 +453,13 @@ cancel_in_silence(void)
 	assert_int_equal(confirmed, COMMITTED);
 }
 
+/* A canceled commit keeps its client for a second. */
 static void
 confirm_without_client(void)
 {
-	assert_true(is_disconnected);
-	assert_int_equal(abandoned(), 1);
+	now_ns += is_disconnected ? 0 : CLOCK_NS_PER_S;
+	assert_true(is_disconnected || (sleeps == 1 && !ProcDiePending));
+	assert_int_equal(abandoned(), is_disconnected);
 	confirm_late();
 }
 
@@ -455,6 +488,49 @@ test_interrupt_after_confirmation(void **state)
 	write_something();
 	commit(confirm_and_cancel);
 	assert_answered();
+}
+
+static int	confirming_sleep;
+
+static void
+confirm_in_time(void)
+{
+	now_ns += guc_heartbeat_interval_ms * 4 * CLOCK_NS_PER_MS;
+	assert_int_equal(is_disconnected, sleeps > 3);
+	if (sleeps == confirming_sleep)
+		confirm_commit();
+}
+
+static void
+test_cancel_leaves_the_quorum_some_time(void **state)
+{
+	meanwhile = confirm_in_time;
+
+	/* The second commit has its own time, and more with slower heartbeats. */
+	for (int i = 1; i <= 2; i++)
+	{
+		guc_heartbeat_interval_ms = 100 * i;
+		confirmed = sleeps = 0;
+		confirming_sleep = 3;
+		write_something();
+		commit(cancel);
+		assert_answered();
+	}
+	confirmed = sleeps = 0;
+	confirming_sleep = 4;
+	write_something();
+	commit(cancel);
+	assert_not_answered();
+}
+
+static void
+test_termination_leaves_it_none(void **state)
+{
+	meanwhile = confirm_without_client;
+	ProcDiePending = true;
+	write_something();
+	commit(cancel);
+	assert_not_answered();
 }
 
 static void
@@ -513,7 +589,7 @@ test_wait_that_was_none(void **state)
 	write_something();
 	commit(NULL);
 	assert_int_equal(sleeps, 3);
-	commits_await_certainty();
+	commits_await_outcomes();
 	assert_answered();
 }
 
@@ -644,6 +720,59 @@ test_interrupt_does_not_fail_a_paced_commit(void **state)
 	assert_int_equal(InterruptHoldoffCount, 0);
 }
 
+/* Without a wait for the standbys, nothing else would consume the cancel. */
+static void
+test_no_cancel_is_reported_for_a_commit(void **state)
+{
+	guc_commit_quorum = false;
+	write_something();
+	lose_lease();
+	meanwhile = cancel_and_renew_lease;
+	commit(NULL);
+	assert_answered();
+	assert_false(QueryCancelPending);
+
+	/* A commit that has not waited leaves a cancel to PostgreSQL. */
+	write_something();
+	QueryCancelPending = true;
+	commit(NULL);
+	assert_true(QueryCancelPending);
+}
+
+static void
+leave_and_prolong_lapse(void)
+{
+	has_client_left = true;
+	is_lapse_brief = sleeps < 3;
+}
+
+static void
+test_commit_without_client_ends_with_a_long_lapse(void **state)
+{
+	write_something();
+	lose_lease();
+	meanwhile = leave_and_prolong_lapse;
+	ASSERT_ERROR(commit(NULL), "rolling back an interrupted commit");
+	assert_int_equal(error.level, FATAL);
+	assert_int_equal(sleeps, 3);
+	assert_true(is_disconnected);
+	callback(XACT_EVENT_ABORT, NULL);
+	assert_int_equal(abandoned(), 0);
+}
+
+/* As in a paused cluster. */
+static void
+test_commit_with_client_outlasts_a_long_lapse(void **state)
+{
+	confirm_commit();
+	write_something();
+	lose_lease();
+	is_lapse_brief = false;
+	meanwhile = renew_lease_late;
+	commit(NULL);
+	assert_answered();
+}
+
 static void
 shut_down_late(void)
 {
@@ -748,6 +877,31 @@ test_first_phase(void **state)
 	assert_not_answered();
 }
 
+/* Others have written more, but what is confirmed covers the record, unless it ends at a page. */
+static void
+test_first_phase_waits_once(void **state)
+{
+	static const struct
+	{
+		XLogRecPtr	begin;
+		XLogRecPtr	confirmed;
+		int			sleeps;
+	}			rows[] = {
+		{WRITTEN, COMMITTED, 0}, {WRITTEN, WRITTEN, 1}, {0x2FFFFF0, 0x3000000, 1}
+	};
+
+	meanwhile = confirm_all;
+	for (int i = 0; i < lengthof(rows); i++)
+	{
+		ProcLastRecPtr = rows[i].begin;
+		confirmed = rows[i].confirmed;
+		sleeps = 0;
+		callback(XACT_EVENT_PRE_PREPARE, NULL);
+		callback(XACT_EVENT_PREPARE, NULL);
+		assert_int_equal(sleeps, rows[i].sleeps);
+	}
+}
+
 static void
 test_second_phase(void **state)
 {
@@ -788,7 +942,58 @@ test_new_primary_lets_nobody_see_its_data(void **state)
 {
 	meanwhile = open_database;
 	shared_fixture_enter(SERVER_AWAITING_QUORUM);
-	commits_await_certainty();
+	commits_await_outcomes();
+	assert_int_equal(sleeps, 3);
+}
+
+static void
+confirm_one_abandoned(void)
+{
+	pg_atomic_fetch_sub_u32(&shared_state->failover.abandoned, 1);
+}
+
+static void
+test_who_waits_for_abandoned_commits(void **state)
+{
+	meanwhile = confirm_one_abandoned;
+	pg_atomic_write_u32(&shared_state->failover.abandoned, MaxConnections);
+	assert_true(commits_await_reading());
+	assert_int_equal(abandoned(), MaxConnections);
+	assert_true(commits_await_writing());
+	assert_int_equal(abandoned(), MaxConnections / 4 - 1);
+	commits_await_outcomes();
+	assert_int_equal(abandoned(), 0);
+}
+
+static void
+strand_late(void)
+{
+	if (sleeps == 3)
+		pg_atomic_write_u32(&shared_state->failover.stranding, STRANDED_READABLE);
+}
+
+static void
+test_write_waits_until_the_leader_is_stranded(void **state)
+{
+	meanwhile = strand_late;
+	shared_fixture_enter(SERVER_AWAITING_QUORUM);
+	assert_false(commits_await_writing());
+	assert_int_equal(sleeps, 3);
+}
+
+static void
+leave_late(void)
+{
+	has_client_left = sleeps == 3;
+}
+
+static void
+test_wait_ends_when_the_client_leaves(void **state)
+{
+	meanwhile = leave_late;
+	shared_fixture_enter(SERVER_AWAITING_QUORUM);
+	ASSERT_ERROR(commits_await_outcomes(), "connection to client lost");
+	assert_int_equal(error.level, FATAL);
 	assert_int_equal(sleeps, 3);
 }
 
@@ -802,7 +1007,7 @@ raise_doubt(XLogRecPtr end)
 static void
 test_no_answer_from_what_may_be_lost(void **state)
 {
-	commits_await_certainty();
+	commits_await_outcomes();
 	raise_doubt(COMMITTED);
 	meanwhile = confirm_late;
 	commit(NULL);
@@ -839,7 +1044,7 @@ test_no_error_from_what_may_be_lost(void **state)
 	raise_doubt(COMMITTED);
 	assert_true(is_error_sent(ERRCODE_SYNTAX_ERROR));
 	raise_doubt(InvalidXLogRecPtr);
-	commits_await_certainty();
+	commits_await_outcomes();
 	assert_true(is_error_sent(ERRCODE_UNIQUE_VIOLATION));
 	raise_doubt(COMMITTED);
 	assert_true(is_error_sent(ERRCODE_QUERY_CANCELED));
@@ -892,6 +1097,8 @@ main(void)
 		TEST(test_session_may_wait_for_more),
 		TEST(test_no_answer_unless_confirmed),
 		TEST(test_interrupt_after_confirmation),
+		TEST(test_cancel_leaves_the_quorum_some_time),
+		TEST(test_termination_leaves_it_none),
 		TEST(test_only_shutdown_ends_the_wait),
 		TEST(test_connection_ends_with_postmaster),
 		TEST(test_wait_that_was_none),
@@ -901,13 +1108,20 @@ main(void)
 		TEST(test_commit_waits_for_the_lease),
 		TEST(test_interrupt_does_not_fail_a_commit_without_the_lease),
 		TEST(test_interrupt_does_not_fail_a_paced_commit),
+		TEST(test_no_cancel_is_reported_for_a_commit),
+		TEST(test_commit_without_client_ends_with_a_long_lapse),
+		TEST(test_commit_with_client_outlasts_a_long_lapse),
 		TEST(test_shutdown_ends_the_wait_without_an_answer),
 		TEST(test_exiting_session_does_not_wait_for_the_lease),
 		TEST(test_second_phase_waits_for_the_lease),
 		TEST(test_what_does_not_wait),
 		TEST(test_first_phase),
+		TEST(test_first_phase_waits_once),
 		TEST(test_second_phase),
 		TEST(test_new_primary_lets_nobody_see_its_data),
+		TEST(test_who_waits_for_abandoned_commits),
+		TEST(test_write_waits_until_the_leader_is_stranded),
+		TEST(test_wait_ends_when_the_client_leaves),
 		TEST(test_no_answer_from_what_may_be_lost),
 		TEST(test_no_error_from_what_may_be_lost),
 		TEST(test_subscriptions),
