@@ -92,6 +92,19 @@ act_on_report(void)
 	commit_queue_release();
 }
 
+/*
+ * Raises FATAL if another connection has taken this one's place, so that the standby connects again.  That connection
+ * cannot end a process which has logged in, but is not a walsender yet.  The stream would then never count.
+ */
+static void
+check_place(void)
+{
+	if (pg_atomic_read_u32(&shared_state->failover.followers[served_node]) != MyProcPid)
+		ereport(FATAL,
+				(errcode(ERRCODE_ADMIN_SHUTDOWN),
+				 errmsg("terminating replication connection because node %d has made another one", served_node)));
+}
+
 /* Runs in each iteration of the loop of a member's walsender, and acts only while the walsender streams. */
 static void
 take_turn(void)
@@ -102,6 +115,7 @@ take_turn(void)
 	{
 		act_on_report();
 		follow_membership();
+		check_place();
 	}
 }
 

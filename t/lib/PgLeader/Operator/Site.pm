@@ -529,6 +529,16 @@ sub keep_logs
 			"$PostgreSQL::Test::Utils::log_path/${name}_host$id.log",
 			slurp_file($_))
 		  foreach grep { -f } glob $self->disk($id) . '/{srv/*/,}server.log';
+
+		# A node that hangs logs nothing.
+		foreach my $view (
+			qw(pg_leader_status pg_leader_nodes pg_leader_peers pg_stat_replication)
+		  )
+		{
+			print "# host $id, $view: $_->[0]\n"
+			  foreach @{ $self->ask($id, "SELECT to_json(v) FROM $view v")
+				  // [] };
+		}
 	}
 	return;
 }
