@@ -113,6 +113,7 @@ static GivenValue given_values[] = {
 	{"pg_leader.failover", NULL},
 	{"pg_leader.witness", NULL},
 	{"pg_leader.commit_quorum", NULL},
+	{"pg_leader.max_unconfirmed_wal", NULL},
 	{"pg_leader.stale_reads", NULL},
 	{"pg_leader.renew_statistics", NULL},
 	{"pg_leader.failover_slots", NULL},
@@ -572,6 +573,12 @@ define_failover(void)
 							 &guc_commit_quorum,
 							 true,
 							 PGC_SIGHUP, 0, NULL, assign_commit_quorum, NULL);
+	DefineCustomIntVariable("pg_leader.max_unconfirmed_wal",
+							"Sets how far a commit with synchronous_commit = off or local may be ahead of the quorum.",
+							"Zero makes every commit wait.  A failover may lose the commits that have not waited.",
+							&guc_max_unconfirmed_kb,
+							0, 0, INT_MAX,
+							PGC_SUSET, GUC_UNIT_KB, NULL, NULL, NULL);
 	DefineCustomBoolVariable("pg_leader.stale_reads",
 							 "Sets whether a primary serves reads while it does not hold the lease.",
 							 "This has no effect without pg_leader.failover.",

@@ -35,6 +35,7 @@ bool		guc_failover = false;
 bool		guc_witness = false;
 int			guc_port = 0;
 bool		guc_commit_quorum = true;
+int			guc_max_unconfirmed_kb = 0;
 bool		guc_stale_reads = true;
 bool		guc_renew_statistics = true;
 bool		guc_failover_slots = false;

@@ -45,6 +45,7 @@ extern bool guc_witness;		/* this node votes but has no data;
 								 * guc_failover is then off */
 extern int	guc_port;			/* UDP port; 0: that of the node's own address */
 extern bool guc_commit_quorum;	/* commits wait for a quorum of nodes */
+extern int	guc_max_unconfirmed_kb; /* how far commits may be ahead of it */
 extern bool guc_stale_reads;	/* a primary serves reads without the lease */
 extern bool guc_renew_statistics;	/* a new primary analyzes its tables */
 extern bool guc_failover_slots; /* replication slots are copied to standbys */

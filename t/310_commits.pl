@@ -92,7 +92,8 @@ sub start_psql
 
 # Sessions that wait for standbys, or for a transaction that does.  interrupt()
 # excludes those that go on waiting without a client.
-my $waiting = q{FROM pg_stat_activity WHERE wait_event IN ('SyncRep', 'transactionid')};
+my $waiting =
+  q{FROM pg_stat_activity WHERE wait_event IN ('SyncRep', 'transactionid')};
 
 # Does it wait for the standbys?  Otherwise it has its answer.
 sub waits

@@ -81,7 +81,8 @@ sub wait_for_end
 {
 	my ($client) = @_;
 
-	$database->wait_for(sub { !$clients->of_process($client, 'pid') },
+	$database->wait_for(
+		sub { !$clients->of_process($client, 'pid') },
 		"the process of $client->{name} to end");
 	return;
 }

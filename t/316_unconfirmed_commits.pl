@@ -74,7 +74,7 @@ sub readers
 		'a query'          => ["SELECT id FROM had WHERE id = $id"],
 		'a large object'   => ["SELECT lo_get($id)"],
 		'a fast-path call' => ["\\lo_export $id $scratch/object"],
-		'COPY' => ["COPY (SELECT id FROM had WHERE id = $id) TO STDOUT"],
+		'COPY'     => ["COPY (SELECT id FROM had WHERE id = $id) TO STDOUT"],
 		'a cursor' => [
 			'BEGIN', "DECLARE c CURSOR FOR SELECT id FROM had WHERE id = $id",
 			'FETCH c'
@@ -133,7 +133,8 @@ foreach my $case ([ 1, 'pg_cancel_backend' ], [ 2, 'pg_terminate_backend' ])
 	like(
 		$clients->outcome($clients->start(@{ $readers{$_} })),
 		/large|fast/ ? qr/large object $id does not exist/ : qr/\A\z/,
-		"... $_ is answered, and does not show it") foreach sort keys %readers;
+		"... $_ is answered, and does not show it"
+	) foreach sort keys %readers;
 	is( $clients->outcome(
 			$clients->start(
 				'BEGIN', 'INSERT INTO had VALUES (0) RETURNING id')),
@@ -161,8 +162,10 @@ foreach my $case ([ 1, 'pg_cancel_backend' ], [ 2, 'pg_terminate_backend' ])
 
 	$clients->release_standbys;
 	my %heard = map { $_ => $clients->finish($askers->{$_}) } keys %$askers;
-	is($heard{'pg_xact_status()'}, 'committed', 'once it is confirmed, it is committed');
-	is($clients->finish($clients->start(@{ $readers{'a query'} })), $id, '... a query sees it');
+	is($heard{'pg_xact_status()'},
+		'committed', 'once it is confirmed, it is committed');
+	is($clients->finish($clients->start(@{ $readers{'a query'} })),
+		$id, '... a query sees it');
 	like($heard{'COMMIT PREPARED'}, qr/does not exist/, '... in two phases');
 	like($clients->finish($retry),  qr/duplicate key/, '... the retry fails');
 	$clients->finish($_) foreach $rival, $lock;
@@ -235,7 +238,8 @@ foreach my $case ([ 1, 'pg_cancel_backend' ], [ 2, 'pg_terminate_backend' ])
 	my $impatient = start_waiting('INSERT INTO had VALUES (5)');
 	$clients->of_process($impatient, 'pg_cancel_backend(pid)');
 	$clients->finish($impatient);
-	my $reader = start_waiting('SELECT FROM pg_prepared_xacts', 'SELECT id FROM had WHERE id = 5');
+	my $reader = start_waiting('SELECT FROM pg_prepared_xacts',
+		'SELECT id FROM had WHERE id = 5');
 	$database->reload($primary, commit_quorum => 'off');
 	is($clients->finish($patient), '',
 		'commit_quorum = off answers a commit');
@@ -249,14 +253,23 @@ foreach my $case ([ 1, 'pg_cancel_backend' ], [ 2, 'pg_terminate_backend' ])
 #
 {
 	$clients->hold_standbys;
-	$database->reload($primary, heartbeat_interval => '3s', election_timeout_min => '40s', election_timeout_max => '50s');
-	my $writer = start_waiting('INSERT INTO had VALUES (7)', 'SELECT id FROM had WHERE id = 7');
+	$database->reload(
+		$primary,
+		heartbeat_interval   => '3s',
+		election_timeout_min => '40s',
+		election_timeout_max => '50s');
+	my $writer = start_waiting('INSERT INTO had VALUES (7)',
+		'SELECT id FROM had WHERE id = 7');
 
 	$clients->of_process($writer, 'pg_cancel_backend(pid)');
 	check_monitoring('a canceled commit');
 	$clients->release_standbys;
-	is($clients->finish($writer), 7, '... which succeeds, and keeps its session');
-	$database->reload($primary, heartbeat_interval => '100ms', %PgLeader::Limits::election);
+	is($clients->finish($writer),
+		7, '... which succeeds, and keeps its session');
+	$database->reload(
+		$primary,
+		heartbeat_interval => '100ms',
+		%PgLeader::Limits::election);
 }
 
 #

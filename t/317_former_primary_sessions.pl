@@ -128,19 +128,19 @@ sub stop_process
 	my $starts  = $database->starts($primary);
 	my $connstr = $database->node($primary)->connstr('postgres');
 	my %idle    = (
-		'has written'         => 'INSERT INTO had VALUES (2)',
-		'is in a transaction' => 'BEGIN; INSERT INTO had VALUES (3)',
-		'listens'             => 'LISTEN news',
-		'has used a sequence' => q{SELECT nextval('number')},
+		'has written'          => 'INSERT INTO had VALUES (2)',
+		'is in a transaction'  => 'BEGIN; INSERT INTO had VALUES (3)',
+		'listens'              => 'LISTEN news',
+		'has used a sequence'  => q{SELECT nextval('number')},
 		'has an advisory lock' => 'SELECT pg_try_advisory_lock(1)',
-		'has only read'       => 'TABLE had');
+		'has only read'        => 'TABLE had');
 	my %writes = (
-		'an INSERT'       => 'INSERT INTO had VALUES (4)',
-		'a row lock'      => 'SELECT FROM had FOR UPDATE',
+		'an INSERT'        => 'INSERT INTO had VALUES (4)',
+		'a row lock'       => 'SELECT FROM had FOR UPDATE',
 		'an advisory lock' => 'SELECT pg_advisory_lock_shared(2, 2)',
-		'DDL'             => 'CREATE TABLE more ()',
-		'nextval()'       => q{SELECT nextval('number')},
-		'COMMIT PREPARED' => q{COMMIT PREPARED 'other'});
+		'DDL'              => 'CREATE TABLE more ()',
+		'nextval()'        => q{SELECT nextval('number')},
+		'COMMIT PREPARED'  => q{COMMIT PREPARED 'other'});
 	my %pooled = map { $_ => $database->open_session($primary, 'TABLE had') }
 	  keys %writes;
 

@@ -145,7 +145,8 @@ like_now($database->value($primary, ROLE),
 $database->ask($primary, 'INSERT INTO written VALUES (1)');
 
 # From PostgreSQL 17 on, a login may have to write.
-$database->ask($primary, <<'END') if $database->value($primary, q{SELECT current_setting('event_triggers', true)});
+$database->ask($primary,
+	<<'END') if $database->value($primary, q{SELECT current_setting('event_triggers', true)});
 CREATE TABLE visit ();
 CREATE FUNCTION audit() RETURNS event_trigger LANGUAGE plpgsql AS $$BEGIN
 	IF NOT pg_is_in_recovery() AND current_setting('application_name') = 'pg_leaderctl' THEN
@@ -200,7 +201,9 @@ repairs_ok(
 	'a repair that no standby has confirmed is no success');
 
 like(
-	messages_of($leader, MARK, 'SET statement_timeout = 200', q{SELECT pg_xact_status('3')}),
+	messages_of(
+		$leader,                       MARK,
+		'SET statement_timeout = 200', q{SELECT pg_xact_status('3')}),
 	qr/statement timeout/,
 	'the outcome of a transaction still waits for a quorum');
 foreach my $statement (
@@ -208,7 +211,9 @@ foreach my $statement (
 	'ALTER ROLE app LOGIN',
 	'ALTER ROLE pgleader LOGIN SUPERUSER')
 {
-	like(messages_of($leader, MARK, $statement), qr/cannot write because too few standbys/,
+	like(
+		messages_of($leader, MARK, $statement),
+		qr/cannot write because too few standbys/,
 		"still needs a quorum: $statement");
 }
 like(

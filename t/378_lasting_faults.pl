@@ -232,7 +232,8 @@ hold(
 	'a wrong password',
 	begin => sub {
 		set_method('scram-sha-256', $database->ids);
-		$database->ask($primary, q{SELECT lo_create(42); ALTER ROLE pgleader PASSWORD 'other'});
+		$database->ask($primary,
+			q{SELECT lo_create(42); ALTER ROLE pgleader PASSWORD 'other'});
 		let_commits_be_known();
 		$database->restart($primary);
 		$leader = wait_until_stranded(2);
@@ -240,7 +241,10 @@ hold(
 		my $session = $database->open_session($leader);
 		is($session->query('SHOW transaction_read_only')->[0][0],
 			'on', 'clients that write pass over a leader without standbys');
-		foreach my $write ('VACUUM written', 'INSERT INTO written VALUES (0)', 'SELECT lo_creat(-1)')
+		foreach my $write (
+			'VACUUM written',
+			'INSERT INTO written VALUES (0)',
+			'SELECT lo_creat(-1)')
 		{
 			$session->query("SET default_transaction_read_only = off");
 			$session->query($write);

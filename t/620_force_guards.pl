@@ -65,8 +65,12 @@ $database->wait_for_sql($replica,
 	'SELECT leader_id IS NULL FROM pg_leader_status');
 $database->ask($first, 'CHECKPOINT');
 my $end = $database->value($first, 'SELECT pg_current_wal_flush_lsn()');
+$database->wait_for_sql($replica,
+	"SELECT lsn >= '$end' FROM pg_leader_status");
+my $received = $database->value($first, 'SELECT now()');
 $database->wait_for_sql($first,
-	"SELECT lsn >= '$end' FROM pg_leader_peers WHERE node_id = $replica");
+	"SELECT now() - last_heard > '$received' FROM pg_leader_peers WHERE node_id = $replica"
+);
 like(force($first, '--dry-run'),
 	qr/^0 /, 'a primary without a majority may be forced');
 like(

@@ -90,7 +90,8 @@ $database->ask($one, 'ALTER SYSTEM RESET pg_leader.commit_quorum');
 $database->reload($one);
 ctl(qw(config set pg_leader.commit_quorum=off), @$all);
 remedy_ok(
-	'commits_unprotected', $all,
+	'commits_unprotected',
+	$all,
 	qr/config reset/,
 	sub {
 		my (undef, @words) = split ' ', shift;

@@ -21,6 +21,7 @@
 static WalReceiverFunctionsType own_functions;
 static WalReceiverFunctionsType server_functions;
 static const UpstreamDriver *own_driver = NULL;
+static void (*before_subscriber_report) (void) = NULL;
 
 /*
  * The walreceiver's present connection; NULL if there is none.  The walreceiver itself keeps passing its first
@@ -197,10 +198,20 @@ route_receive(WalReceiverConn *connection, char **buffer, pgsocket *wait_fd)
 static void
 route_send(WalReceiverConn *connection, const char *message, int size)
 {
-	if (!AmWalReceiverProcess())
-		(server_functions.walrcv_send) (connection, message, size);
-	else
+	if (AmWalReceiverProcess())
+	{
 		own_driver->send(message, size);
+		return;
+	}
+	if (before_subscriber_report != NULL)
+		before_subscriber_report();
+	(server_functions.walrcv_send) (connection, message, size);
+}
+
+void
+upstream_before_subscriber_report(void (*callback) (void))
+{
+	before_subscriber_report = callback;
 }
 
 /*

@@ -88,4 +88,10 @@ extern void upstream_send(const char *message, int size);
  */
 extern void upstream_ensure_reports(void);
 
+/*
+ * Has "callback" run in a subscription's worker before each report to the publisher.  It may wait, and raise an error.
+ * There is one such callback, and it takes effect with upstream_install().
+ */
+extern void upstream_before_subscriber_report(void (*callback) (void));
+
 #endif							/* PG_LEADER_UPSTREAM_H */

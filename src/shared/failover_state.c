@@ -50,6 +50,7 @@ failover_state_init(FailoverState *state)
 	pg_atomic_init_u64(&state->consumer_withheld_ns, 0);
 	pg_atomic_init_u32(&state->abandoned, 0);
 	pg_atomic_init_u64(&state->doubt, 0);
+	pg_atomic_init_u32(&state->has_unconfirmed, 0);
 	pg_atomic_init_u32(&state->stranding, STRANDED_NOT);
 	pg_atomic_init_u32(&state->wal_keep_mb, 0);
 	pg_atomic_init_u64(&state->pace.rate, 0);

@@ -30,6 +30,7 @@
  *	own_lsn, committed	any					any
  *	consumer_withheld_ns	consumers			any
  *	doubt, abandoned	any					any
+ *	has_unconfirmed		any					any
  *	pace				ticker, backends	any
  *
  *-------------------------------------------------------------------------
@@ -256,6 +257,9 @@ typedef struct FailoverState
 	 * none.
 	 */
 	pg_atomic_uint64 doubt;
+
+	/* 1 once any commit has done without a quorum; see unconfirmed.h. */
+	pg_atomic_uint32 has_unconfirmed;
 
 	/* A Stranding, which means nothing once the server has GATE_OPEN. */
 	pg_atomic_uint32 stranding;

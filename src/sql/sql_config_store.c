@@ -28,6 +28,7 @@
 #include "catalog/pg_foreign_server.h"
 #include "commands/defrem.h"
 #include "commands/extension.h"
+#include "failover/commit/unconfirmed.h"
 #include "foreign/foreign.h"
 #include "internals/session_hook.h"
 #include "miscadmin.h"
@@ -276,6 +277,7 @@ sql_config_store_save(const StoredConfig *stored)
 	int			context;
 
 	PreventCommandIfReadOnly("a change of the shared configuration");
+	unconfirmed_forbid();
 
 	/*
 	 * Only the foreign server's owner may change the mapping, so act as the

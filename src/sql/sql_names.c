@@ -16,6 +16,7 @@
 #include "catalog/pg_foreign_server.h"
 #include "commands/defrem.h"
 #include "common/node_name.h"
+#include "failover/commit/unconfirmed.h"
 #include "foreign/foreign.h"
 #include "guc_values.h"
 #include "miscadmin.h"
@@ -180,6 +181,7 @@ pg_leader_rename_node(PG_FUNCTION_ARGS)
 				 errmsg("cannot rename a node on a server without pg_leader.failover"),
 				 errdetail("Names are stored in the replicated database.")));
 	PreventCommandIfReadOnly("pg_leader_rename_node()");
+	unconfirmed_forbid();
 
 	/*
 	 * Serialize the renaming of nodes, so that each call sees all names that

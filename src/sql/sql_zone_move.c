@@ -15,6 +15,7 @@
 #include "catalog/pg_foreign_server.h"
 #include "catalog/pg_type.h"
 #include "commands/defrem.h"
+#include "failover/commit/unconfirmed.h"
 #include "foreign/foreign.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
@@ -74,6 +75,7 @@ pg_leader_note_zone_move(PG_FUNCTION_ARGS)
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("plan must consist of up to %d digits and spaces", PLAN_MAX)));
 	PreventCommandIfReadOnly("pg_leader_note_zone_move()");
+	unconfirmed_forbid();
 
 	LockDatabaseObject(ForeignServerRelationId, GetForeignServerByName(SERVER_NAME, false)->serverid, 0,
 					   ShareUpdateExclusiveLock);

@@ -97,6 +97,24 @@ static const QueryCheck query_checks[] = {
 		" CASE WHEN sourcefile LIKE '%/" SHARED_CONFIG_FILE "' THEN 'reset_shared_quorum' END"
 	" FROM pg_settings WHERE name = 'pg_leader.commit_quorum' AND setting = 'off'"},
 
+	/*
+	 * Who may commit without a quorum.  What the catalogs say is the same on
+	 * all nodes, so only the primary reports that.
+	 */
+	{FINDING_UNCONFIRMED_COMMITS, true,
+		"SELECT NULL, 'a failover may lose the commits of ' || string_agg(who, ', ' ORDER BY who) ||"
+		" ', as pg_leader.max_unconfirmed_wal lets them do without a quorum', NULL"
+		" FROM pg_settings, LATERAL ("
+		"  SELECT concat(coalesce('role \"' || rolname || '\"', 'all roles'), ' in database \"' || datname || '\"')"
+		"  FROM pg_db_role_setting LEFT JOIN pg_roles r ON r.oid = setrole"
+		"  LEFT JOIN pg_database d ON d.oid = setdatabase, unnest(setconfig) AS item"
+		"  WHERE item ~* (name || '=.*[1-9]') AND NOT pg_is_in_recovery()"
+		"  UNION SELECT 'role \"' || rolname || '\"' FROM pg_roles"
+		"  WHERE NOT rolsuper AND rolcanlogin AND has_parameter_privilege(oid, name, 'SET') AND NOT pg_is_in_recovery()"
+		"  UNION SELECT 'all roles' WHERE setting <> '0' AND source IN ('configuration file', 'command line')"
+		" ) AS permitted (who)"
+	" WHERE name = 'pg_leader.max_unconfirmed_wal' HAVING count(*) > 0"},
+
 	{FINDING_RECEIVE_LAG, true,
 		"SELECT node_id,"
 		" format('node %s has yet to receive %s of WAL', node_id, pg_size_pretty(behind_bytes)), NULL"

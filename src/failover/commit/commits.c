@@ -9,7 +9,8 @@
  *
  * PostgreSQL alone reports success to a client that does not want to wait for standbys, or whose wait is
  * interrupted.  The commit then stands, and the next failover may lose it.  Here every commit waits, whatever
- * synchronous_commit says.  handle_event() sees the end of each transaction:
+ * synchronous_commit says, unless the administrator permits otherwise (unconfirmed.h).  handle_event() sees the end
+ * of each transaction:
  *
  *	before the commit	Wait if commits are slowed to the pace of replay (replay/replay_lag.c).
  *						Wait for the lease.  Make PostgreSQL wait for the standbys.
@@ -62,6 +63,7 @@
 #include "access/xact.h"
 #include "access/xlog.h"
 #include "failover/commit/commits.h"
+#include "failover/commit/unconfirmed.h"
 #include "failover/replay/commit_pace.h"
 #include "failover/server/dismissal.h"
 #include "failover/server/shutdown.h"
@@ -73,6 +75,7 @@
 #include "internals/process_flags.h"
 #include "internals/setting_hook.h"
 #include "internals/sync_rep.h"
+#include "internals/upstream.h"
 #include "internals/wal_sender.h"
 #include "miscadmin.h"
 #include "port/clock.h"
@@ -341,6 +344,38 @@ void
 commits_observe_write(void)
 {
 	means_to_write = true;
+}
+
+static XLogRecPtr awaited_position;
+
+static bool
+is_position_settled(void)
+{
+	return is_settled(awaited_position);
+}
+
+/* Waits until a quorum has the WAL up to "end", which may be 0.  The wait can be interrupted. */
+static void
+await_position(XLogRecPtr end)
+{
+	if (XLogRecPtrIsInvalid(end) || !guc_commit_quorum || is_settled(end))
+		return;
+	XLogFlush(end);
+	awaited_position = end;
+	await_event(is_position_settled, &shared_state->failover.committed_changed);
+}
+
+void
+commits_await_unconfirmed(void)
+{
+	await_position(unconfirmed_end_of_all());
+}
+
+/* Runs before a subscription reports to its publisher, which forgets whatever it is told has been applied. */
+static void
+await_applied(void)
+{
+	await_position(unconfirmed_end_of_own());
 }
 
 static bool
@@ -760,7 +795,8 @@ begin_end(bool prepares)
 	{
 		if (commit_pace_wait())
 			hold_interrupts();
-		begin_override();
+		if (prepares || !is_certain() || !unconfirmed_begin_commit())
+			begin_override();
 		await_lease();
 		has_written = !prepares;
 		return;
@@ -818,10 +854,12 @@ handle_event(XactEvent event, void *arg)
 			 */
 			if (has_written && (lifecycle_has(GATE_ENDING) || !lifecycle_has(GATE_WRITE)))
 				XLogFlush(XactLastCommitEnd);
+			unconfirmed_end_transaction(XactLastCommitEnd);
 			confirm(XactLastCommitEnd, true);
 			break;
 		case XACT_EVENT_PREPARE:
 			has_read = means_to_write = false;
+			unconfirmed_end_transaction(InvalidXLogRecPtr);
 			confirm(end_of_prepare(), false);
 			break;
 		case XACT_EVENT_ABORT:
@@ -829,6 +867,7 @@ handle_event(XactEvent event, void *arg)
 			/* An error has ended any hold on interrupts. */
 			has_read = means_to_write = is_transaction_exempt = holds_interrupts = false;
 			canceled_ns = 0;
+			unconfirmed_end_transaction(InvalidXLogRecPtr);
 			end_override();
 			end_abandoned();
 			break;
@@ -841,6 +880,7 @@ void
 commits_install(void)
 {
 	RegisterXactCallback(handle_event, NULL);
+	upstream_before_subscriber_report(await_applied);
 	log_hook_see_all_warnings();
 	log_hook_add_filter(handle_message);
 }

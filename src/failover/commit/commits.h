@@ -36,6 +36,9 @@ extern bool commits_await_writing(void);
 /* For a statement that tells the outcome of a transaction, which may be an abandoned one.  This waits for all those. */
 extern void commits_await_outcomes(void);
 
+/* Waits until a quorum has all unconfirmed commits (unconfirmed.h) that are visible now. */
+extern void commits_await_unconfirmed(void);
+
 /* Returns whether this server is a promoted leader that has long waited for a quorum for its first record. */
 extern bool commits_is_stranded(void);
 

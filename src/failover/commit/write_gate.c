@@ -25,6 +25,7 @@
 #include "failover/commit/commits.h"
 #include "failover/commit/node_role.h"
 #include "failover/commit/standby_auth.h"
+#include "failover/commit/unconfirmed.h"
 #include "failover/commit/write_gate.h"
 #include "failover/server/dismissal.h"
 #include "guc_values.h"
@@ -455,6 +456,31 @@ is_maintenance(const Node *statement)
 }
 
 /*
+ * Returns whether a utility command changes roles, privileges or extensions.  The nodes' own role and functions are
+ * among those, so no failover may take such a change back.
+ */
+static bool
+must_be_confirmed(const Node *statement)
+{
+	switch (nodeTag(statement))
+	{
+		case T_AlterExtensionStmt:
+		case T_AlterRoleSetStmt:
+		case T_AlterRoleStmt:
+		case T_CreateExtensionStmt:
+		case T_CreateRoleStmt:
+		case T_DropRoleStmt:
+		case T_GrantRoleStmt:
+		case T_GrantStmt:
+			return true;
+		case T_DropStmt:
+			return ((const DropStmt *) statement)->removeType == OBJECT_EXTENSION;
+		default:
+			return false;
+	}
+}
+
+/*
  * Runs a utility command, once pass_gate() has had the chance to refuse or delay it.  COMMIT PREPARED and
  * ROLLBACK PREPARED also wait for a quorum here.
  */
@@ -484,6 +510,8 @@ process_utility(Node *statement, const UtilityCall *call)
 		if (!IsAbortedTransactionBlockState())
 			end_turning_away(IsTransactionBlock());
 	}
+	if (writes && must_be_confirmed(statement))
+		unconfirmed_forbid();
 	if (writes && !ends_prepared)
 		observe_write();
 	if (ends_prepared)

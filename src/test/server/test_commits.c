@@ -32,6 +32,7 @@
 #include "internals/compat.h"
 #include "error_fixture.h"
 #include "failover/commit/commits.h"
+#include "failover/commit/unconfirmed.h"
 #include "failover/server/dismissal.h"
 #include "failover/server/shutdown.h"
 #include "failover/server/walsenders.h"
@@ -63,6 +64,8 @@ static bool is_paced;
 static bool is_awaiting_lease;
 static bool is_lapse_brief;
 static bool has_client_left;
+static bool is_applying;
+static void (*before_report) (void);
 static PGPROC process;
 static Port port;
 static sigjmp_buf exit_point;
@@ -73,6 +76,7 @@ XLogRecPtr	XactLastRecEnd;
 XLogRecPtr	XactLastCommitEnd;
 XLogRecPtr	ProcLastRecPtr;
 int			MaxConnections = 12;
+int			wal_segment_size = 0x1000000;
 int			synchronous_commit;
 int			client_min_messages;
 emit_log_hook_type emit_log_hook;
@@ -142,6 +146,24 @@ int
 poll(struct pollfd *files, nfds_t count, int timeout)
 {
 	return has_client_left;
+}
+
+void
+upstream_before_subscriber_report(void (*function) (void))
+{
+	before_report = function;
+}
+
+bool
+subscriber_is_applying(void)
+{
+	return is_applying;
+}
+
+XLogRecPtr
+GetXLogInsertRecPtr(void)
+{
+	return COMMITTED;
 }
 
 void
@@ -244,7 +266,7 @@ _exit(int status)
 void
 ConditionVariablePrepareToSleep(ConditionVariable *cv)
 {
-	assert_ptr_equal(cv, &shared_state->changed);
+	assert_true(cv == &shared_state->changed || cv == &shared_state->failover.committed_changed);
 }
 
 /* Whoever waits for others' commits can be interrupted, with an error.  A commit that waits for the lease cannot. */
@@ -294,7 +316,8 @@ set_up(void **state)
 	meanwhile = NULL;
 	sleeps = 0;
 	is_in_recovery = is_logical_worker = is_shutting_down = is_paced = is_awaiting_lease = false;
-	proc_exit_inprogress = has_client_left = false;
+	proc_exit_inprogress = has_client_left = is_applying = false;
+	guc_max_unconfirmed_kb = 0;
 	is_lapse_brief = true;
 	ProcLastRecPtr = WRITTEN;
 	guc_heartbeat_interval_ms = 100;
@@ -496,6 +519,7 @@ static void
 confirm_in_time(void)
 {
 	now_ns += guc_heartbeat_interval_ms * 4 * CLOCK_NS_PER_MS;
+	shared_fixture_publish(SELF, TERM, CLOCK_NS_PER_S);
 	assert_int_equal(is_disconnected, sleeps > 3);
 	if (sleeps == confirming_sleep)
 		confirm_commit();
@@ -869,7 +893,8 @@ test_first_phase(void **state)
 	assert_int_equal(sleeps, 1);
 	assert_answered();
 
-	confirmed = InvalidXLogRecPtr;
+	confirmed = sleeps = 0;
+	meanwhile = confirm_without_client;
 	callback(XACT_EVENT_PRE_PREPARE, NULL);
 	InterruptHoldoffCount++;
 	cancel();
@@ -1075,6 +1100,63 @@ test_subscriptions(void **state)
 	assert_answered();
 }
 
+/* ----------
+ * Commits without a quorum
+ * ----------
+ */
+
+/* Lets the transaction's WAL end at that distance from the committed position, with a limit of 1 kB. */
+static void
+write_at_distance(uint64 distance)
+{
+	guc_max_unconfirmed_kb = 1;
+	synchronous_commit = wait_level = SYNCHRONOUS_COMMIT_OFF;
+	confirmed = WRITTEN - distance;
+	pg_atomic_write_u64(&shared_state->failover.committed, confirmed);
+	write_something();
+}
+
+static void
+test_permission_has_its_limits(void **state)
+{
+	write_at_distance(1024);
+	commit(expect_no_wait);
+	write_at_distance(1025);
+	commit(expect_wait);
+
+	/* A prohibition ends with its transaction. */
+	write_at_distance(0);
+	unconfirmed_forbid();
+	commit(expect_wait);
+	write_at_distance(0);
+	commit(expect_no_wait);
+
+	/* It may have read a commit that should have waited. */
+	write_at_distance(0);
+	raise_doubt(COMMITTED);
+	commit(expect_wait);
+
+	write_at_distance(0);
+	MyBackendType = B_BG_WORKER;
+	commit(expect_wait);
+}
+
+static void
+test_subscription_waits_before_its_report(void **state)
+{
+	MyBackendType = B_BG_WORKER;
+	is_applying = true;
+	meanwhile = confirm_late;
+	before_report();
+	commits_await_unconfirmed();
+	assert_int_equal(sleeps, 0);
+
+	write_at_distance(0);
+	commit(expect_no_wait);
+	before_report();
+	assert_int_equal(sleeps, 3);
+}
+
 /* Nothing is ever open there. */
 static void
 test_workers_of_a_standby(void **state)
@@ -1125,6 +1207,8 @@ main(void)
 		TEST(test_no_answer_from_what_may_be_lost),
 		TEST(test_no_error_from_what_may_be_lost),
 		TEST(test_subscriptions),
+		TEST(test_permission_has_its_limits),
+		TEST(test_subscription_waits_before_its_report),
 		TEST(test_workers_of_a_standby),
 	};
 
