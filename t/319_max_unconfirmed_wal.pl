@@ -89,7 +89,8 @@ is($database->value($primary, 'SELECT count(*) FROM entry'),
 my $token = $clients->finish(
 	start_as(
 		'loader',
-		q{SELECT format('%s, %L, %L', pg_leader_term(), pg_logical_emit_message(true, 'outcome', ''), pg_current_xact_id())}
+		q{SELECT format('%s, %L, %L', pg_leader_term(),}
+		  . q{ pg_logical_emit_message(true, 'outcome', ''), pg_current_xact_id())}
 	));
 
 # The last one is beyond the limit, and takes all later ones there.

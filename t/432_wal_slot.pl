@@ -16,13 +16,6 @@ my $database = PgLeader::Cluster->new(
 	wal_segment_mb => 1,
 	conf           => "wal_keep_size = 0\nautovacuum = off\n");
 $database->start_database;
-
-# Only now, as "join" needs a slot for its clone.
-$database->stop_all;
-$database->node($_)
-  ->append_conf('postgresql.conf', 'max_replication_slots = 1')
-  foreach $database->ids;
-$database->start($database->ids);
 my $primary = $database->wait_until_healthy;
 my $standby = ($primary + 1) % 3;
 my $node    = $database->node($standby);
@@ -60,7 +53,7 @@ my $needed =
 $database->stop('fast', $standby);
 $database->ask($primary, $_)
   foreach ('SELECT pg_switch_wal()', 'CHECKPOINT') x 3;
-ok(-e $needed, 'WAL is kept without a slot');
+ok(-e $needed, 'WAL is kept for a member that is down');
 
 set_max_wal_size('1000TB');
 $database->note_ok(

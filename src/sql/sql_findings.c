@@ -394,12 +394,7 @@ gather(const PublishedState *state, bool live, uint64 now_ns)
 		assessment_describe(&findings);
 		add_exhausted_connections(&findings);
 		add_rejoins(&findings, state, &membership, now_ns);
-
-		/*
-		 * Having no replication slots at all is taken as deliberate, and only
-		 * pg_leader_check() reports it.
-		 */
-		if (state->raft.data.state == RAFT_DATA_PRIMARY && server_slot_capacity() > 0)
+		if (state->raft.data.state == RAFT_DATA_PRIMARY)
 			sql_findings_add_clone_slot(&findings);
 	}
 	if (state->raft.standing != RAFT_MEMBER || membership_is_stored(&membership))

@@ -616,9 +616,9 @@ end_abandoned(void)
 /*
  * Waits until a quorum has the WAL up to "end".
  *
- * An interrupt at most disconnects the client; see is_given_up().  The process keeps its locks and goes on waiting.  It gives up only when the server
- * shuts down, which it recognizes by pg_leader's launcher process being gone; the commit is then recorded as
- * visible but unconfirmed.
+ * An interrupt at most disconnects the client; see is_given_up().  The process keeps its locks and goes on waiting.
+ * It gives up only when the server shuts down, which it recognizes by pg_leader's launcher process being gone; the
+ * commit is then recorded as visible but unconfirmed.
  */
 static void
 await_copies(XLogRecPtr end)

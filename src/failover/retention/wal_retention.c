@@ -488,16 +488,6 @@ attempt(void (*action) (void *argument), const char *verb)
 static bool
 set_slot(XLogRecPtr position)
 {
-	/*
-	 * If max_replication_slots is 0, set directly the position that
-	 * checkpoints keep for slots.  No other process then changes that
-	 * position.
-	 */
-	if (server_slot_capacity() == 0)
-	{
-		XLogSetReplicationSlotMinimumLSN(position);
-		return true;
-	}
 	if (XLogRecPtrIsInvalid(position))
 		return attempt(drop_slot, "drop");
 	return server_slot_keep_wal(WAL_SLOT_NAME, position) ||
