@@ -261,11 +261,24 @@ foreach my $case ([ 1, 'pg_cancel_backend' ], [ 2, 'pg_terminate_backend' ])
 	my $writer = start_waiting('INSERT INTO had VALUES (7)',
 		'SELECT id FROM had WHERE id = 7');
 
-	$clients->of_process($writer, 'pg_cancel_backend(pid)');
+	my $procedure = start_waiting(
+		'DO $$BEGIN INSERT INTO had VALUES (8); COMMIT; INSERT INTO had VALUES (9); END$$'
+	);
+
+	$clients->of_process($_, 'pg_cancel_backend(pid)')
+	  foreach $writer, $procedure;
 	check_monitoring('a canceled commit');
 	$clients->release_standbys;
 	is($clients->finish($writer),
 		7, '... which succeeds, and keeps its session');
+	like(
+		$clients->finish($procedure),
+		qr/canceling statement/,
+		'a procedure is canceled');
+	is( $database->value(
+			$primary, 'SELECT sum(id) FROM had WHERE id IN (8, 9)'),
+		8,
+		'... after its commit');
 	$database->reload(
 		$primary,
 		heartbeat_interval => '100ms',

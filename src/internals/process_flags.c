@@ -16,6 +16,7 @@
 #include "storage/ipc.h"
 #include "storage/pg_shmem.h"
 #include "storage/proc.h"
+#include "tcop/pquery.h"
 #include "utils/timeout.h"
 #include "utils/wait_event.h"
 
@@ -34,6 +35,19 @@ process_flags_request_exit(void)
 {
 	ProcDiePending = true;
 	InterruptPending = true;
+}
+
+void
+process_flags_request_cancel(void)
+{
+	QueryCancelPending = true;
+	InterruptPending = true;
+}
+
+bool
+process_flags_is_in_statement(void)
+{
+	return ActivePortal != NULL;
 }
 
 bool

@@ -14,6 +14,12 @@ extern void process_flags_set_read_only(bool is_read_only);
 /* Makes this process end at its next check for interrupts, as if it had got SIGTERM. */
 extern void process_flags_request_exit(void);
 
+/* Makes the present statement fail at the next check for interrupts, as if the client had canceled it. */
+extern void process_flags_request_cancel(void);
+
+/* In a transaction callback: returns whether a statement that is still running commits, as a procedure does. */
+extern bool process_flags_is_in_statement(void);
+
 /* Returns whether a cancel or a statement timeout is pending, and withdraws it. */
 extern bool process_flags_take_cancel(void);
 

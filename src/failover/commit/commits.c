@@ -354,28 +354,14 @@ is_position_settled(void)
 	return is_settled(awaited_position);
 }
 
-/* Waits until a quorum has the WAL up to "end", which may be 0.  The wait can be interrupted. */
-static void
-await_position(XLogRecPtr end)
-{
-	if (XLogRecPtrIsInvalid(end) || !guc_commit_quorum || is_settled(end))
-		return;
-	XLogFlush(end);
-	awaited_position = end;
-	await_event(is_position_settled, &shared_state->failover.committed_changed);
-}
-
 void
 commits_await_unconfirmed(void)
 {
-	await_position(unconfirmed_end_of_all());
-}
-
-/* Runs before a subscription reports to its publisher, which forgets whatever it is told has been applied. */
-static void
-await_applied(void)
-{
-	await_position(unconfirmed_end_of_own());
+	awaited_position = unconfirmed_end();
+	if (XLogRecPtrIsInvalid(awaited_position) || !guc_commit_quorum || is_position_settled())
+		return;
+	XLogFlush(awaited_position);
+	await_event(is_position_settled, &shared_state->failover.committed_changed);
 }
 
 static bool
@@ -474,13 +460,22 @@ await_lease(void)
 			process_flags_request_exit();
 			break;
 		}
-		if (is_abandoned && !dismissal_lapse_is_brief() && !shutdown_has_begun())
+
+		/*
+		 * Not so a background worker.  In some releases, the abort of a
+		 * subscription's transaction would advance its replication origin.
+		 */
+		if (is_abandoned && client_port_exists() && !dismissal_lapse_is_brief() && !shutdown_has_begun())
 			ereport(FATAL,
 					(errcode(ERRCODE_ADMIN_SHUTDOWN),
 					 errmsg("rolling back an interrupted commit because this server does not hold the lease")));
 		(void) ConditionVariableTimedSleep(&shared_state->changed, LOOK_INTERVAL_MS, WAIT_EVENT_SYNC_REP);
 	}
 	ConditionVariableCancelSleep();
+
+	/* The wait for the standbys has to see the cancel too. */
+	if (canceled_ns != 0)
+		process_flags_request_cancel();
 }
 
 /*
@@ -690,11 +685,15 @@ handle_message(ErrorData *message)
  *
  * PostgreSQL's wait may have ended too early because the postmaster has died, because PostgreSQL has not
  * caught up with a change of pg_leader.commit_quorum, or because it counts the standbys differently.
+ *
+ * Returns whether a cancel has come during one of the waits.  It is no longer pending then, as it must not be
+ * reported for a transaction that has committed.
  */
-static void
+static bool
 confirm(XLogRecPtr end, bool is_visible)
 {
 	bool		has_waited = holds_interrupts;
+	bool		was_canceled;
 
 	if (is_overridden && !is_settled(end))
 	{
@@ -707,14 +706,8 @@ confirm(XLogRecPtr end, bool is_visible)
 		if (is_visible)
 			shared_state_announce_change();
 	}
+	was_canceled = ((has_waited || is_overridden) && process_flags_take_cancel()) || canceled_ns != 0;
 	end_override();
-
-	/*
-	 * An interrupt that has come during one of these waits must not be
-	 * reported for a transaction that has committed.
-	 */
-	if (has_waited)
-		(void) process_flags_take_cancel();
 	if (has_waited && ProcDiePending)
 		client_output_stop();
 	end_abandoned();
@@ -727,6 +720,7 @@ confirm(XLogRecPtr end, bool is_visible)
 	if (holds_interrupts && process_flags_count_holds() > 1)
 		RESUME_INTERRUPTS();
 	holds_interrupts = false;
+	return was_canceled;
 }
 
 void
@@ -750,7 +744,7 @@ commits_begin_second_phase(void)
 void
 commits_end_second_phase(void)
 {
-	confirm(XactLastRecEnd, true);
+	(void) confirm(XactLastRecEnd, true);
 
 	/*
 	 * That record follows all that was read.  A further wait could be
@@ -854,20 +848,26 @@ handle_event(XactEvent event, void *arg)
 			 */
 			if (has_written && (lifecycle_has(GATE_ENDING) || !lifecycle_has(GATE_WRITE)))
 				XLogFlush(XactLastCommitEnd);
-			unconfirmed_end_transaction(XactLastCommitEnd);
-			confirm(XactLastCommitEnd, true);
+			unconfirmed_end_transaction();
+
+			/*
+			 * A procedure spends most of its time in its commits, so it could
+			 * hardly be canceled if they consumed the request.
+			 */
+			if (confirm(XactLastCommitEnd, true) && process_flags_is_in_statement())
+				process_flags_request_cancel();
 			break;
 		case XACT_EVENT_PREPARE:
 			has_read = means_to_write = false;
-			unconfirmed_end_transaction(InvalidXLogRecPtr);
-			confirm(end_of_prepare(), false);
+			unconfirmed_end_transaction();
+			(void) confirm(end_of_prepare(), false);
 			break;
 		case XACT_EVENT_ABORT:
 
 			/* An error has ended any hold on interrupts. */
 			has_read = means_to_write = is_transaction_exempt = holds_interrupts = false;
 			canceled_ns = 0;
-			unconfirmed_end_transaction(InvalidXLogRecPtr);
+			unconfirmed_end_transaction();
 			end_override();
 			end_abandoned();
 			break;
@@ -880,7 +880,12 @@ void
 commits_install(void)
 {
 	RegisterXactCallback(handle_event, NULL);
-	upstream_before_subscriber_report(await_applied);
+
+	/*
+	 * A publisher forgets whatever it is told has been applied.  That can
+	 * also rest on the commits of others, as when a row to update is gone.
+	 */
+	upstream_before_subscriber_report(commits_await_unconfirmed);
 	log_hook_see_all_warnings();
 	log_hook_add_filter(handle_message);
 }

@@ -16,12 +16,8 @@
 #include "miscadmin.h"
 #include "shared/shared_state.h"
 
-/* These concern the current transaction. */
+/* True if the current transaction has to wait for a quorum in any case. */
 static bool is_forbidden = false;
-static bool is_unconfirmed = false;
-
-/* The end of this process's last unconfirmed commit. */
-static XLogRecPtr own_end = InvalidXLogRecPtr;
 
 void
 unconfirmed_forbid(void)
@@ -37,6 +33,7 @@ bool
 unconfirmed_begin_commit(void)
 {
 	FailoverState *failover = &shared_state->failover;
+	bool		is_unconfirmed;
 
 	is_unconfirmed = guc_max_unconfirmed_kb > 0 && guc_commit_quorum && !is_forbidden &&
 		synchronous_commit <= SYNCHRONOUS_COMMIT_LOCAL_FLUSH &&
@@ -50,27 +47,14 @@ unconfirmed_begin_commit(void)
 }
 
 void
-unconfirmed_end_transaction(XLogRecPtr end)
+unconfirmed_end_transaction(void)
 {
-	if (is_unconfirmed)
-		own_end = Max(own_end, end);
-	is_forbidden = is_unconfirmed = false;
+	is_forbidden = false;
 }
 
 XLogRecPtr
-unconfirmed_end_of_all(void)
+unconfirmed_end(void)
 {
 	pg_read_barrier();
 	return pg_atomic_read_u32(&shared_state->failover.has_unconfirmed) != 0 ? wal_end() : InvalidXLogRecPtr;
-}
-
-XLogRecPtr
-unconfirmed_end_of_own(void)
-{
-	static bool has_inherited = false;
-
-	if (!has_inherited)
-		own_end = unconfirmed_end_of_all();
-	has_inherited = true;
-	return own_end;
 }

@@ -20,19 +20,15 @@
 
 #include "access/xlogdefs.h"
 
-/* Makes the current transaction wait for a quorum in any case. */
+/* Makes the current transaction wait for a quorum in any case, until unconfirmed_end_transaction() is called. */
 extern void unconfirmed_forbid(void);
 
 /* Returns whether the coming commit of the current transaction, which has written WAL, is to be an unconfirmed one. */
 extern bool unconfirmed_begin_commit(void);
 
-/* To be called at the end of each transaction, with the end of its commit record if it has one. */
-extern void unconfirmed_end_transaction(XLogRecPtr end);
+extern void unconfirmed_end_transaction(void);
 
 /* Returns a position that covers all unconfirmed commits so far, or 0 if this primary has never made one. */
-extern XLogRecPtr unconfirmed_end_of_all(void);
-
-/* The same for those of this process, and of any earlier worker of its subscription. */
-extern XLogRecPtr unconfirmed_end_of_own(void);
+extern XLogRecPtr unconfirmed_end(void);
 
 #endif							/* PG_LEADER_UNCONFIRMED_H */

@@ -456,25 +456,36 @@ is_maintenance(const Node *statement)
 }
 
 /*
- * Returns whether a utility command changes roles, privileges or extensions.  The nodes' own role and functions are
- * among those, so no failover may take such a change back.
+ * Returns whether no failover may take a utility command back.  The nodes' own role and functions are among the roles,
+ * privileges and extensions, and a change of a subscription also acts at its publisher.
  */
 static bool
 must_be_confirmed(const Node *statement)
 {
 	switch (nodeTag(statement))
 	{
+		case T_AlterDefaultPrivilegesStmt:
+		case T_AlterExtensionContentsStmt:
 		case T_AlterExtensionStmt:
 		case T_AlterRoleSetStmt:
 		case T_AlterRoleStmt:
+		case T_AlterSubscriptionStmt:
 		case T_CreateExtensionStmt:
 		case T_CreateRoleStmt:
+		case T_CreateSubscriptionStmt:
+		case T_DropOwnedStmt:
 		case T_DropRoleStmt:
+		case T_DropSubscriptionStmt:
 		case T_GrantRoleStmt:
 		case T_GrantStmt:
+		case T_ReassignOwnedStmt:
 			return true;
+		case T_AlterObjectSchemaStmt:
+			return ((const AlterObjectSchemaStmt *) statement)->objectType == OBJECT_EXTENSION;
 		case T_DropStmt:
 			return ((const DropStmt *) statement)->removeType == OBJECT_EXTENSION;
+		case T_RenameStmt:
+			return ((const RenameStmt *) statement)->renameType == OBJECT_ROLE;
 		default:
 			return false;
 	}

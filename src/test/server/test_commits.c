@@ -44,6 +44,7 @@
 #include "shared_fixture.h"
 #include "storage/proc.h"
 #include "tcop/dest.h"
+#include "tcop/pquery.h"
 #include "tcop/tcopprot.h"
 #include "utils/guc.h"
 
@@ -75,6 +76,7 @@ TransactionId top_xid;
 XLogRecPtr	XactLastRecEnd;
 XLogRecPtr	XactLastCommitEnd;
 XLogRecPtr	ProcLastRecPtr;
+Portal		ActivePortal;
 int			MaxConnections = 12;
 int			wal_segment_size = 0x1000000;
 int			synchronous_commit;
@@ -319,6 +321,7 @@ set_up(void **state)
 	proc_exit_inprogress = has_client_left = is_applying = false;
 	guc_max_unconfirmed_kb = 0;
 	is_lapse_brief = true;
+	ActivePortal = NULL;
 	ProcLastRecPtr = WRITTEN;
 	guc_heartbeat_interval_ms = 100;
 	error.message[0] = '\0';
@@ -756,11 +759,43 @@ test_no_cancel_is_reported_for_a_commit(void **state)
 	assert_answered();
 	assert_false(QueryCancelPending);
 
+	/* The rest of a procedure is canceled. */
+	ActivePortal = (Portal) & process;
+	write_something();
+	lose_lease();
+	commit(NULL);
+	assert_true(QueryCancelPending);
+	ActivePortal = NULL;
+
 	/* A commit that has not waited leaves a cancel to PostgreSQL. */
 	write_something();
 	QueryCancelPending = true;
 	commit(NULL);
 	assert_true(QueryCancelPending);
+}
+
+static void
+cancel_once_and_renew_lease(void)
+{
+	QueryCancelPending |= sleeps == 1;
+	renew_lease_late();
+}
+
+static void
+expect_cancel(void)
+{
+	assert_true(QueryCancelPending);
+	confirm_commit();
+}
+
+static void
+test_cancel_reaches_the_wait_for_the_standbys(void **state)
+{
+	write_something();
+	lose_lease();
+	meanwhile = cancel_once_and_renew_lease;
+	commit(expect_cancel);
+	assert_false(QueryCancelPending);
 }
 
 static void
@@ -1144,17 +1179,21 @@ test_permission_has_its_limits(void **state)
 static void
 test_subscription_waits_before_its_report(void **state)
 {
-	MyBackendType = B_BG_WORKER;
-	is_applying = true;
 	meanwhile = confirm_late;
 	before_report();
-	commits_await_unconfirmed();
 	assert_int_equal(sleeps, 0);
 
-	write_at_distance(0);
-	commit(expect_no_wait);
-	before_report();
-	assert_int_equal(sleeps, 3);
+	/* For another session's commit, and for its own */
+	for (int is_own = 0; is_own <= 1; is_own++)
+	{
+		MyBackendType = is_own ? B_BG_WORKER : B_BACKEND;
+		is_applying = is_own;
+		write_at_distance(0);
+		commit(expect_no_wait);
+		sleeps = 0;
+		before_report();
+		assert_int_equal(sleeps, 3);
+	}
 }
 
 /* Nothing is ever open there. */
@@ -1191,6 +1230,7 @@ main(void)
 		TEST(test_interrupt_does_not_fail_a_commit_without_the_lease),
 		TEST(test_interrupt_does_not_fail_a_paced_commit),
 		TEST(test_no_cancel_is_reported_for_a_commit),
+		TEST(test_cancel_reaches_the_wait_for_the_standbys),
 		TEST(test_commit_without_client_ends_with_a_long_lapse),
 		TEST(test_commit_with_client_outlasts_a_long_lapse),
 		TEST(test_shutdown_ends_the_wait_without_an_answer),
