@@ -4,7 +4,7 @@
 # Upgrades running clusters of three to this tree's version, node by node: one of
 # version 0.1 that only elects (check_upgrade.pl), a replicated database of
 # version 0.2 (check_upgrade_failover.pl), and those that "init" and "join" of versions
-# 0.3 to 0.5 have made (check_upgrade_setup.pl).  RELEASES='0.2 0.3' chooses among them.
+# 0.3 to 0.6 have made (check_upgrade_setup.pl).  RELEASES='0.2 0.3' chooses among them.
 #
 # Their source comes from the repository's history, which the copy of the tree
 # that as_test_user.sh works in does not have: it is taken out first.
@@ -17,6 +17,7 @@ declare -A released=(
 	[0.3]=41a25f117fe22eba1c2c95e69f51c53e8cf73e4c
 	[0.4]=f74d83e13047d9e5e25a5cfde4f61521b2f90056
 	[0.5]=02a7519a23af849c21a1572f5447657c5567b265
+	[0.6]=86a9e19fe48c181c9ad5f7364e894e5f3c27209f
 )
 declare -A tests=(
 	[0.1]=check_upgrade.pl
@@ -24,6 +25,7 @@ declare -A tests=(
 	[0.3]=check_upgrade_setup.pl
 	[0.4]=check_upgrade_setup.pl
 	[0.5]=check_upgrade_setup.pl
+	[0.6]=check_upgrade_setup.pl
 )
 
 # take_released_source VERSION FOLDER

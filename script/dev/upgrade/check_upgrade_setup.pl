@@ -21,8 +21,11 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 my ($new_tree, $old_tree, $hosts, $new_build) = @ARGV;
+
+# From version 0.6 on, the programs are built in a folder of their own.
 my %program_of = (
-	$old_tree => "$old_tree/src/bin/pg_leaderctl",
+	$old_tree =>
+	  (grep { -e } glob "$old_tree/{,build/pg*/}src/bin/pg_leaderctl")[0],
 	$new_tree => "$new_build/src/bin/pg_leaderctl");
 my ($new_version, $old_version) =
   map { slurp_file("$_/pg_leader.control") =~ /^default_version = '(.*)'/m }
