@@ -230,8 +230,9 @@ SKIP:
 	my %here = (
 		'bind *:5000' =>
 		  "bind 127.0.0.1:$listen\n    bind unix\@$sockets/.s.PGSQL.$listen",
-		'path /usr/bin' => "path $ENV{PATH}",
-		'maxconn 85'    => 'maxconn 12',
+		'path /usr/bin'  => "path $ENV{PATH}",
+		'abns@pg_leader' => "abns\@$listen",
+		'maxconn 85'     => 'maxconn 12',
 		'/usr/share/pg_leader/script/health/haproxy_primary_check.sh' =>
 		  "$scratch/check.sh",
 		'inter 3s fastinter 500ms downinter 1s' =>

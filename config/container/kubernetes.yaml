@@ -204,7 +204,7 @@ spec:
           ports:
             - {name: write, containerPort: 5000}
             - {name: read, containerPort: 5001}
-          # HAProxy takes each server for the primary until its first check.
+          # HAProxy closes the connections for writes until it has found the primary.
           readinessProbe:
             tcpSocket: {port: 5000}
             initialDelaySeconds: 5

@@ -1,0 +1,370 @@
+# When the shipped files of HAProxy end a session, and when they leave it alone.
+#
+# If this broke, a hiccup of the primary, a long statement or an idle LISTEN would cost an
+# application its connection; or its connections to a former primary would hang.
+#
+# The nodes are mocks, so that each fault lasts exactly until the test ends it.  They are 100 ms
+# away in each direction.  Each case has a proxy and nodes of its own, so the cases wait side by
+# side.  t/824_haproxy.pl has real servers.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use IO::Select;
+use IO::Socket::INET;
+use IPC::Run;
+use PgLeader::DelayLine;
+use PgLeader::Hosts;
+use PgLeader::Process;
+use PgLeader::Runbook;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+# In place of each thousand of maxconn, in a proxy that is to be filled
+use constant FEW_CONNECTIONS => 30;
+
+$ENV{PATH} .= ':/usr/sbin:/sbin';
+plan
+  skip_all => 'haproxy is not installed'
+  unless grep { -x "$_/haproxy" } split /:/,
+  $ENV{PATH};
+
+my $scratch = PostgreSQL::Test::Utils::tempdir();
+my $logs    = $PostgreSQL::Test::Utils::test_logfile =~ s/regress_log_//r;
+my @files = qw(haproxy.cfg container/haproxy.cfg haproxy_external_check.cfg);
+my %texts =
+  map { $_ => slurp_file("$FindBin::RealBin/../config/$_") } @files;
+
+$texts{'hook.md'} = PgLeader::Runbook::example('hook.md', 'haproxy')
+  . "\nbackend postgresql_leader\n    server node0 db0:5432\n";
+
+local $SIG{PIPE} = 'IGNORE';
+
+my @processes;
+END { $_->signal('KILL') foreach @processes }
+
+sub start
+{
+	my ($name, @command) = @_;
+
+	push @processes,
+	  IPC::Run::start([ qw(setpriv --pdeathsig KILL), @command ],
+		'<', '/dev/null', '>&', "${logs}_$name.log");
+	return;
+}
+
+sub wait_for
+{
+	my ($condition, $what) = @_;
+
+	return PgLeader::Process::poll($condition)
+	  // die "waited in vain for $what\n";
+}
+
+#
+# The network, and the nodes.  Node N of case C has the address 10.8.C.1N.
+#
+
+system_or_bail('sh', '-ec', <<'END');
+ip netns add far
+ip link add end0 up arp off type veth peer name near
+ip link add end1 up arp off type veth peer name eth0 netns far
+ip address add 10.9.0.1/24 dev near
+ip link set near up
+ip route add 10.8.0.0/16 via 10.9.0.2
+ip -n far address add 10.9.0.2/24 dev eth0
+ip -n far link set eth0 up
+ip -n far link set lo up
+ip -n far route add local 10.8.0.0/16 dev lo
+nft 'add table ip lossy; add chain ip lossy input { type filter hook input priority 0; }'
+END
+PgLeader::DelayLine::start(0.1, sub { $_[0] eq 'end0' ? 'end1' : 'end0' },
+	qw(end0 end1));
+start('nodes', qw(ip netns exec far),
+	$^X, "$FindBin::RealBin/programs/mock_nodes.pl", $scratch);
+wait_for(sub { -e "$scratch/ended" }, 'the nodes');
+
+# In place of the check by a login, and with its time limit
+append_to_file("$scratch/check", <<'END');
+#!/bin/bash
+exec 3<>"/dev/tcp/$3/8008" && echo >&3 && read -r -t 2 _ status _ <&3 && [ "$status" = 200 ]
+END
+chmod 0755, "$scratch/check";
+
+sub address
+{
+	my ($case, $id) = @_;
+	return "10.8.$case->{number}.1$id";
+}
+
+sub set_status
+{
+	my ($case, $id, $status) = @_;
+
+	append_to_file("$scratch/new", $status);
+	rename "$scratch/new", "$scratch/" . address($case, $id)
+	  or die "could not rename a file: $!";
+	return;
+}
+
+# The proxies' host loses the packets that meet this condition of nft.
+sub lose
+{
+	return system_or_bail('nft', "add rule ip lossy input $_[0] drop");
+}
+
+#
+# The proxies.  Their limits on silence are shortened, so that a minute takes 20 ms.
+#
+
+my %minutes = (m => 1, h => 60, d => 24 * 60);
+my $cases   = 0;
+
+# The function may change the file in $_.  Unless statuses are given, node 0 is the primary at first.
+sub new_case
+{
+	my ($file, $about, $change, @statuses) = @_;
+	my $number = ++$cases;
+	my $case   = {
+		number => $number,
+		port   => 6000 + $number,
+		name   => "$file, $about"
+	};
+	local $_ = $texts{$file};
+
+	s/(?:db|\$\{DB)(\d)\}?:5432/address($case, $1) . ':5432'/ge;
+	s/\*:5000/127.0.0.1:$case->{port}/;
+	s/\*:5001/127.0.0.2:$case->{port}/;
+	s/abns\@\w+/$&$number/g;
+	s/^ *parse-resolv-conf$/    nameserver none 127.0.0.1:53/m;
+	s{/usr/share/pg_leader/\S+}{$scratch/check};
+	s/(timeout (?:client|server)) (\d+)([mhd])$/"$1 " . 20 * $2 * $minutes{$3}/gme;
+	$change->() if $change;
+	append_to_file("$scratch/$number.cfg", $_);
+	set_status($case, $_, $statuses[$_] // 200) foreach 0, 1 .. $#statuses;
+	start($number, qw(haproxy -db -f), "$scratch/$number.cfg");
+	return $case;
+}
+
+sub with_long_election_timeout
+{
+	return s/(# ADAPT.*\n.*)\b1\b/${1}3600/;
+}
+
+sub with_quick_keepalives
+{
+	return s/(tcpka-(?:idle|intvl)) \w+/$1 1s/g,
+	  s/(timeout client-fin) \w+/$1 1s/;
+}
+
+sub with_few_connections
+{
+	return
+	  s/maxconn (\d)0(\d\d)$/'maxconn ' . (FEW_CONNECTIONS * $1 + $2)/gme;
+}
+
+#
+# The clients
+#
+
+sub open_session
+{
+	return IO::Socket::INET->new("127.0.0.1:$_[0]{port}");
+}
+
+# Returns the number of the node that has answered, or "closed".
+sub answer
+{
+	my ($session) = @_;
+
+	IO::Select->new($session)
+	  ->can_read($PostgreSQL::Test::Utils::timeout_default)
+	  or die "waited in vain for an answer\n";
+	sysread $session, my $answer, 100;
+	return ($answer // '') =~ /(\d)$/ ? $1 : 'closed';
+}
+
+sub ask
+{
+	my ($session, $line) = @_;
+
+	syswrite $session, ($line // 'hello') . "\n";
+	return answer($session);
+}
+
+# Gives each case a session of that name with that node, once its proxy leads there.
+sub connect_all
+{
+	my ($name, $id, @cases) = @_;
+
+	wait_for(
+		sub {
+			foreach my $case (@cases)
+			{
+				$case->{$name} = open_session($case) // next;
+				syswrite $case->{$name}, "$name $case->{number}\n";
+			}
+			@cases =
+			  grep { !$_->{$name} || answer($_->{$name}) ne $id } @cases;
+			return !@cases;
+		},
+		"sessions with node $id");
+	return;
+}
+
+# The proxy's ports of its sessions with node 0
+sub ports_to_server
+{
+	my $address = address($_[0], 0);
+
+	return `ss -Htn state established dst $address:5432` =~
+	  /10\.9\.0\.1:(\d+)/g;
+}
+
+sub is_closed
+{
+	return scalar IO::Select->new($_[0])->can_read(0);
+}
+
+sub closes_ok
+{
+	my ($case, $what) = @_;
+
+	return ok(PgLeader::Process::poll(sub { is_closed($case->{session}) }),
+		"$case->{name}: $what");
+}
+
+# A connection that the proxy has passed on to a silent node is neither answered nor closed.
+sub wait_for_refusal
+{
+	my ($case) = @_;
+	my @sessions;
+
+	wait_for(
+		sub {
+			push @sessions, open_session($case);
+			return grep { is_closed($_) } @sessions;
+		},
+		"$case->{name}: a refusal");
+	return;
+}
+
+#
+# The cases.  A primary without a lease answers 503, one on a saturated host answers late, and one
+# that the proxy cannot reach is silent.
+#
+
+my %faults = (
+	'no lease'  => sub { set_status($_[0], 0, 503) },
+	'no answer' => sub { set_status($_[0], 0, 'hang') },
+	'silence'   => sub { lose('ip saddr ' . address($_[0], 0)) });
+my (@short, @lasting, @adapted, @replaced, @idle);
+
+# HAProxy takes each server for healthy until its first check has ended.
+foreach my $file (grep { $texts{$_} =~ /port 8008/ } @files)
+{
+	my $case = new_case($file, 'at the start', undef, ('hang') x 3);
+
+	is(ask(wait_for(sub { open_session($case) }, 'the proxy')),
+		'closed', "$case->{name}: no session goes to an unchecked node");
+}
+
+foreach my $file (@files)
+{
+	push @short,   new_case($file, 'a short loss of the lease');
+	push @lasting, new_case($file, 'a lasting loss of the lease');
+	foreach my $fault (sort keys %faults)
+	{
+		push @adapted,
+		  new_case($file, "adapted, $fault", \&with_long_election_timeout);
+		$adapted[-1]{fault} = $faults{$fault};
+	}
+	push @replaced,
+	  new_case($file, 'a full proxy',
+		sub { with_long_election_timeout(); with_few_connections(); });
+}
+foreach my $file (sort keys %texts)
+{
+	push @idle,
+	  new_case($file, 'keepalives',
+		sub { with_long_election_timeout(); with_quick_keepalives(); });
+}
+connect_all('session', 0, @short, @lasting, @adapted, @replaced, @idle);
+$_->{fault}->($_) foreach @adapted;
+
+# Peers vanish without a word, while the checks succeed.  Another client ignores the end of its session.
+foreach my $case (@idle)
+{
+	lose('ip saddr ' . address($case, 0) . " tcp sport 5432 tcp dport $_")
+	  foreach ports_to_server($case);
+}
+connect_all($_, 0, @idle) foreach qw(vanished careless live);
+foreach my $case (@idle)
+{
+	lose("tcp dport $case->{port} tcp sport " . $case->{vanished}->sockport);
+	is(ask($case->{careless}, 'quit'),
+		'closed', "$case->{name}: a server ends a session");
+}
+
+set_status($_, 0, 503) foreach @lasting;
+
+# These go one by one, so that each loss lasts only until the proxy has noticed it.
+foreach my $case (@short)
+{
+	set_status($case, 0, 503);
+	wait_for_refusal($case);
+	set_status($case, 0, 200);
+}
+connect_all('later', 0, @short);
+is(ask($_->{session}), 0, "$_->{name}: the session stays") foreach @short;
+
+# Clients use up the proxy's connections, and then the primary is lost.
+foreach my $case (@replaced)
+{
+	my @crowd = map { open_session($case) } 1 .. 2 * FEW_CONNECTIONS;
+
+	syswrite $_, "hello\n" foreach @crowd;
+	answer($_) foreach @crowd[ 0 .. FEW_CONNECTIONS - 2 ];
+	$case->{crowd} = \@crowd;
+	$faults{silence}->($case);
+	set_status($case, 1, 200);
+}
+foreach my $case (@replaced)
+{
+	closes_ok($case, 'the session ends when another node is the primary');
+	delete $case->{crowd};
+}
+connect_all('later', 1, @replaced);
+
+closes_ok($_, 'the session ends') foreach @lasting;
+
+# The adapted proxies have had their faults for longer than that.
+wait_for_refusal($_) foreach @adapted;
+ok(!is_closed($_->{session}), "$_->{name}: the session stays")
+  foreach @adapted;
+set_status($_, 2, 200) foreach @adapted;
+closes_ok($_, 'it ends when another node is the primary') foreach @adapted;
+
+foreach my $case (@idle)
+{
+	my $careless = $case->{careless}->sockport;
+
+	closes_ok($case, 'a session ends if its server has vanished');
+	ok( PgLeader::Process::poll(
+			sub {
+				slurp_file("$scratch/ended") =~ /^vanished $case->{number}$/m;
+			}),
+		'... or its client');
+	ok( PgLeader::Process::poll(
+			sub {
+				`ss -Htnp src 127.0.0.1:$case->{port} dst 127.0.0.1:$careless`
+				  !~ /haproxy/;
+			}),
+		'... or if only the client keeps it open');
+	is(ask($case->{live}),
+		0, '... but not if it is silent for more than 30 minutes');
+}
+
+done_testing();
