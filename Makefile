@@ -79,6 +79,7 @@
 #:   make bench BENCH=upgrade   what a major upgrade costs, beside pg_upgrade; ROUNDS=3, TO=18
 #:   make bench BENCH=sick   how long clients suffer from a slow disk, a lossy link or a cut-off
 #:                        primary, beside Patroni; ROUNDS=3, FAULTS, SYSTEMS
+#:   make bench BENCH=proxy   the pause through HAProxy, beside that of the servers; ROUNDS=5
 #:   make bench BENCH=peers   "size" of an empty database beside all peers, for an hour
 #:   make failover        kill the leader of three nodes 50 times and measure how
 #:                        long it takes; KILLS=n, WHAT=power kills all at once,
@@ -309,13 +310,14 @@ PEER_SYSTEMS = pg_leader pg_leader_fastest floor patroni patroni_default=3 pg_au
 # Variables of the command line reach bench.sh through the environment.
 bench:
 	@$(DEV)/install_packages.sh $(if $(filter idle peers sick size,$(BENCH)),peers,check) \
-		$(if $(filter sick,$(BENCH)),stand)
+		$(if $(filter proxy sick,$(BENCH)),stand)
 ifeq ($(BENCH),peers)
 	@CASES=empty FAULTS='kill host' SYSTEMS='$(PEER_SYSTEMS)' \
 		$(DEV)/test/bench.sh $(or $(ROUNDS),7) size
 else
 	@$(DEV)/test/bench.sh \
-		$(or $(ROUNDS),$(if $(filter sick upgrade,$(BENCH)),3),$(if $(filter size crowd rejoin,$(BENCH)),7,20)) $(BENCH)
+		$(or $(ROUNDS),$(if $(filter sick upgrade,$(BENCH)),3),$(if $(filter proxy,$(BENCH)),5),$(if \
+		$(filter size crowd rejoin,$(BENCH)),7,20)) $(BENCH)
 endif
 
 check-all:

@@ -40,6 +40,9 @@ use constant AFTERMATH_SECONDS => 0.3;
 # Each attempt makes the servers fork, on the processors that the failover needs.
 use constant RECONNECT_MS => 5;
 
+# That matters more with the seven clients of measure_proxy().
+use constant PROXY_RECONNECT_MS => 20;
+
 # For measure_recovery(): its clients, how long their former throughput is measured, and for
 # how many seconds in a row they must have half of it.
 use constant POOL_SIZE      => 4;
@@ -202,6 +205,51 @@ sub _verify_rows
 =head1 FUNCTIONS
 
 =over
+
+=item measure_proxy($database, $primary, $fault, $proxy, @servers)
+
+One client writes to each of the connection strings @servers, and a pool of clients to $proxy.
+Returns the milliseconds for which no server took a row, the longest pause of any client of the
+proxy, and the number of acknowledged rows that are lost.
+
+=cut
+
+sub measure_proxy
+{
+	my ($database, $primary, $fault, $proxy, @servers) = @_;
+	my @direct = map { _start_client($_, PROXY_RECONNECT_MS) } @servers;
+	my @pool =
+	  map { _start_client($proxy, PROXY_RECONNECT_MS) } 1 .. POOL_SIZE;
+
+	_await_answer($database, $_, sub { 1 }, 'a first row')
+	  foreach $direct[$primary], @pool;
+
+	# The fault has to meet the health checks in any phase.
+	sleep WARM_UP_SECONDS + rand;
+	my $began = time;
+	$fault->();
+	my $resumed = $database->wait_for(
+		sub {
+			max map { $_->{time} }
+			  map   { _last_answer($direct[$_]) // () }
+			  $database->others($primary);
+		},
+		'a row on another node');
+	_await_answer(
+		$database, $_,
+		sub { $_[0]{time} > $resumed },
+		'a row through the proxy') foreach @pool;
+	sleep AFTERMATH_SECONDS;
+
+	my ($servers_ms, @proxy_ms) = map {
+		my ($from, $to) = _longest_gap($began, time, _commit_times(@$_));
+		1000 * ($to - $from);
+	} \@direct, map { [$_] } @pool;
+	my %rows =
+	  _verify_rows($database, map { _end_client($_) } @direct, @pool);
+
+	return ($servers_ms, max(@proxy_ms), $rows{lost});
+}
 
 =item end_clients()
 
