@@ -346,7 +346,8 @@ check-data:
 
 check-operator:
 	@$(DEV)/install_packages.sh check $$([ "$$(id -u)" -ne 0 ] || echo stand)
-	@$(DEV)/test/check_operator.sh $(or $(SECONDS),120) "$(SEED)" "$(COMMIT)"
+	@$(DEV)/test/with_commit.sh "$(COMMIT)" \
+		$(DEV)/test/as_test_user.sh $(DEV)/test/check_operator.sh $(or $(SECONDS),120) "$(SEED)"
 
 check-deb: deb
 	@$(DEV)/install_packages.sh check-deb

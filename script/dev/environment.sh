@@ -76,6 +76,21 @@ use_temporary_installation()
 	mkdir -p tmp_check/log
 }
 
+# use_programs_of [ARCHIVE]: the same, but with the programs of the commit that with_commit.sh has
+# put into that archive, if one is named.
+use_programs_of()
+{
+	if [ -n "${1-}" ]; then
+		rm -rf build/commit
+		mkdir -p build/commit
+		tar -C build/commit -xf "$1"
+		build/commit/script/dev/stage.sh "$top/build/commit/build/stage"
+	fi
+	use_temporary_installation
+	# shellcheck source=/dev/null
+	[ -z "${1-}" ] || . build/commit/build/stage/env
+}
+
 # copy_tree FOLDER [PATH...]: the sources, and these paths below build.  Without paths, the shared
 # build is brought up to date here and copied, so that no copy has to compile it.
 copy_tree()
