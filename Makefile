@@ -42,7 +42,10 @@
 #:                        disks, bad links and harmful workloads instead (SECONDS=1200 for all
 #:                        of them), and FAULTS=busy saturates the primary with pgbench; FAULTS=calm
 #:                        has backups and other chores on disks of limited bandwidth, which must
-#:                        not move the primary, and then volumes that hang (root)
+#:                        not move the primary, and then volumes that hang (root); IMPATIENT=1 has
+#:                        more clients than connections, which cancel, time out and vanish, and
+#:                        IMPATIENT=unconfirmed adds some that commit without waiting; COMMIT=name
+#:                        tries the programs of another commit
 #:   make check-operator  a careless operator runs commands at random, on hosts whose volumes go
 #:                        missing, move or are copied; SECONDS=120, SEED=n is the first episode,
 #:                        and COMMIT=name tries the programs of another commit
@@ -340,9 +343,10 @@ check-core:
 check-data:
 	@$(DEV)/install_packages.sh check $$([ "$$(id -u)" -ne 0 ] || echo stand $(if $(filter-out 0,$(POWER)),power) \
 		$(filter calm,$(FAULTS)))
-	@$(if $(filter-out 0,$(POWER))$(filter calm,$(FAULTS)),$(DEV)/test/with_disks.sh) \
+	@$(DEV)/test/with_commit.sh "$(COMMIT)" \
+		$(if $(filter-out 0,$(POWER))$(filter calm,$(FAULTS)),$(DEV)/test/with_disks.sh) \
 		$(DEV)/test/as_test_user.sh $(DEV)/test/check_data.sh $(or $(SECONDS),120) $(or $(NODES),3) \
-		"$(SEED)" "$(WAYS)" "$(FAULTS)" "$(LAYOUT)" "$(CONSUMERS)" "$(POWER)"
+		"$(SEED)" "$(WAYS)" "$(FAULTS)" "$(LAYOUT)" "$(CONSUMERS)" "$(POWER)" "$(IMPATIENT)"
 
 check-operator:
 	@$(DEV)/install_packages.sh check $$([ "$$(id -u)" -ne 0 ] || echo stand)

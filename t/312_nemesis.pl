@@ -49,10 +49,11 @@ my $nemesis = $class->new(
 	power     => $ENV{HISTORY_POWER},
 	harsh     => $is_long,
 	consumers => $ENV{HISTORY_CONSUMERS},
+	impatient => $ENV{HISTORY_IMPATIENT},
 	unsynced  => ($ENV{HISTORY_POWER} // '') eq 'unsynced',
 	faults    => \@faults);
 my $has_recovered = $nemesis->run($seconds);
-my ($history, $events) = $nemesis->records;
+my ($history, $events, $requests) = $nemesis->records;
 
 is(join("\n", $nemesis->configuration_differences),
 	'', 'all nodes have the shared configuration in force')
@@ -85,6 +86,23 @@ my ($reads)   = $verdict =~ /^reads: (\d+) /m;
 cmp_ok($commits, '>=', 10 * $seconds, '... among many acknowledged commits');
 cmp_ok($reads,   '>=', $seconds,      '... and reads');
 
+if ($ENV{HISTORY_IMPATIENT})
+{
+	my $treatment =
+	  `$^X '$judges/check_impatient.pl' '$history' '$events' '$requests' $patience 2>&1`;
+
+	is($?, 0, 'the impatient application is treated as the manual says')
+	  or diag $treatment;
+	like(
+		$treatment,
+		qr/^results of connect: .*\d full/m,
+		'... while it has too few connections');
+	like(
+		$treatment,
+		qr/^results of write: .*\d 57014, .*\d left/m,
+		'... and cancels, and vanishes');
+	$verdict .= $treatment;
+}
 if ($ENV{HISTORY_CONSUMERS})
 {
 	my $folder    = $nemesis->finish_consumers;

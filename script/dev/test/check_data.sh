@@ -1,5 +1,5 @@
 #!/bin/bash
-# check_data.sh SECONDS NODES [SEED [WAYS [FAULTS [LAYOUT [CONSUMERS [POWER]]]]]]
+# check_data.sh SECONDS NODES [SEED [WAYS [FAULTS [LAYOUT [CONSUMERS [POWER [IMPATIENT [ARCHIVE]]]]]]]]
 #
 # Runs t/312_nemesis.pl for that long, and prints what it does as it does it.
 # WAYS are those of t/programs/appender.c, one for each client; FAULTS are names with commas
@@ -15,6 +15,10 @@
 # meanwhile.  POWER 1, under with_disks.sh, makes power cuts real and adds the kind
 # "cuts"; "unsynced" also skips the syncs of WAL, so the run has to fail.  If something
 # is wrong, tmp_check/log has the history, the events and the servers' logs.
+#
+# With IMPATIENT 1, the clients are those of t/programs/impatient.c, and there is the kind
+# "lasting"; "unconfirmed" adds a role that has the permission pg_leader.max_unconfirmed_wal.
+# ARCHIVE is that of with_commit.sh: the servers then run the programs of another commit.
 set -euo pipefail
 . "$(dirname "$0")/../environment.sh"
 
@@ -39,16 +43,25 @@ case $HISTORY_LAYOUT in
 esac
 export HISTORY_CONSUMERS=${7:-0}
 [[ $HISTORY_CONSUMERS == [01] ]] || die "CONSUMERS is 0 or 1"
+export HISTORY_IMPATIENT=${9:-0}
+case $HISTORY_IMPATIENT in
+	0) ;;
+	1 | unconfirmed)
+		[ "$HISTORY_LAYOUT $HISTORY_CONSUMERS ${4-}" = 'stored 0 ' ] ||
+			die "IMPATIENT is for the layout \"stored\", without CONSUMERS and WAYS"
+		;;
+	*) die "IMPATIENT is 0, 1 or \"unconfirmed\"" ;;
+esac
 export HISTORY_SECONDS=$1 HISTORY_NODES=$2 HISTORY_SEED=${3:-$(random_seed)} HISTORY_WAYS=${4-} HISTORY_FAULTS=${5-}
 
 test=t/312_nemesis.pl
 if [[ ,${HISTORY_FAULTS// /}, == *,calm,* ]]; then
-	[ "$HISTORY_FAULTS $HISTORY_LAYOUT $HISTORY_CONSUMERS $HISTORY_POWER" = 'calm stored 0 0' ] ||
-		die "\"calm\" has a run of its own, in the layout \"stored\", without CONSUMERS and POWER"
+	[ "$HISTORY_FAULTS $HISTORY_LAYOUT $HISTORY_CONSUMERS $HISTORY_POWER $HISTORY_IMPATIENT" = 'calm stored 0 0 0' ] ||
+		die "\"calm\" has a run of its own, in the layout \"stored\", without CONSUMERS, POWER and IMPATIENT"
 	test=t/716_calm.pl
 fi
 
-use_temporary_installation
+use_programs_of "${10-}"
 
 heading "$2 nodes ($HISTORY_LAYOUT) for $1 s"
 perl -I "$PG_TEST_PERL" -I t/lib -I "$PWD/script/test_stand/lib" "$test"

@@ -18,6 +18,7 @@
 #						a fault begins that has rules of its own, see below; NODES are
 #						numbers with commas between them, or "-"
 #	relief				that fault is taken back
+#	promise NODE WHAT	this is for check_impatient.pl
 #
 # A gap is the time between two acknowledged commits.  Prints each gap above 5 s with
 # its causes.  The exit status is 0 unless a gap has
@@ -86,7 +87,7 @@ sub read_events
 	open my $file, '<', $events or die "could not open \"$events\": $!\n";
 	while (<$file>)
 	{
-		/^([\d.]+) (start|end|state|groups|roles|begins|ends|relief)(?: (.*))?$/
+		/^([\d.]+) (start|end|state|groups|roles|begins|ends|relief|promise)(?: (.*))?$/
 		  or
 		  /^([\d.]+) (episode) ((?:slow|lossy|one|all|workload|busy) \S+ .+)$/
 		  or die "line $.: this is no event\n";

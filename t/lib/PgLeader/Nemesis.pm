@@ -51,6 +51,8 @@ use PgLeader::Cluster;
 use PgLeader::Nemesis::Consumers;
 use PgLeader::Nemesis::Dba;
 use PgLeader::Hosts ();
+use PgLeader::Nemesis::Impatient;
+use PgLeader::Nemesis::Lasting;
 use PgLeader::Nemesis::Outages;
 use PgLeader::Process;
 use PostgreSQL::Test::Utils;
@@ -126,6 +128,10 @@ C<dba> stands for those of L<PgLeader::Nemesis::Dba>, C<outages> for those of L<
 and C<failures> for the rest.  With C<harsh> the nodes keep little WAL, and summarize it
 if they can.  With C<consumers>, those of L<PgLeader::Nemesis::Consumers> run meanwhile.
 
+With C<impatient>, the clients are those of L<PgLeader::Nemesis::Impatient>, which has loaders if
+the value is C<unconfirmed>.  The kind C<lasting> then has the faults of
+L<PgLeader::Nemesis::Lasting>.
+
 =cut
 
 sub new
@@ -155,6 +161,7 @@ sub new
 		sick_hosts => 1,
 		conf       => $conf
 		  . ($params{consumers} ? PgLeader::Nemesis::Consumers::CONF : '')
+		  . ($params{impatient} ? PgLeader::Nemesis::Impatient::CONF : '')
 		  . ($has_hosts         ? "listen_addresses = '*'\n"         : ''),
 
 		# Each round adds some segments to the archive.
@@ -173,12 +180,14 @@ sub new
 	$self->{outages} =
 	  PgLeader::Nemesis::Outages->new($self,
 		@$self{qw(database hosts chronicle)});
+	$self->_make_application(%params) if $params{impatient};
 	$self->_choose_faults(@{ $params{faults} // [] });
 	$self->{began} = clock_gettime(CLOCK_MONOTONIC);
 	$self->_start_database;
 	$self->{outages}->include_settings;
 	$self->{database}->ask_primary(
 		'CREATE TABLE lists (id bigint PRIMARY KEY, content text NOT NULL)');
+	$self->{application}->create_objects if $self->{application};
 	$self->{consumers} =
 	  PgLeader::Nemesis::Consumers->new($self->{database},
 		$self->_connection(0))
@@ -206,6 +215,21 @@ sub _make_database
 	return $database;
 }
 
+sub _make_application
+{
+	my ($self, %params) = @_;
+
+	$self->{application} = PgLeader::Nemesis::Impatient->new(
+		$self->{database},
+		seed    => $params{seed},
+		history => $self->{history},
+		loaders => $params{impatient} eq 'unconfirmed');
+	$self->{lasting} =
+	  PgLeader::Nemesis::Lasting->new(@$self{qw(outages application)});
+	$self->{decks}{lasting} = [];
+	return;
+}
+
 sub _wal_conf
 {
 	my ($self, %params) = @_;
@@ -228,7 +252,8 @@ sub _kinds
 		failures =>
 		  [ sort keys %faults, $self->{hosts} ? keys %host_faults : () ],
 		dba     => [ $self->{dba}->faults ],
-		outages => [ $self->{outages}->faults ]);
+		outages => [ $self->{outages}->faults ],
+		$self->{lasting} ? (lasting => [ $self->{lasting}->faults ]) : ());
 }
 
 sub _choose_faults
@@ -301,21 +326,13 @@ sub run
 {
 	my ($self, $seconds) = @_;
 	my $database = $self->{database};
-	my @program  = $self->_client_program;
-	foreach my $client (0 .. $#ways)
-	{
-		push @{ $self->{clients} },
-		  IPC::Run::start(
-			[
-				@program, $self->_connection($client),
-				$client,  $ways[$client],
-				$self->{history}
-			]);
-	}
+
+	$self->{clients} = [ $self->_start_clients ];
 	$self->{consumers}->start_load if $self->{consumers};
 	$self->{began} = clock_gettime(CLOCK_MONOTONIC);
 	$self->{chronicle}->record('start ' . $database->ids, $self->{began});
-	$self->announce('clients: ' . join ' ', @ways);
+	$self->announce(
+		'clients: ' . ($self->{application} ? 'impatient' : join ' ', @ways));
 	$self->{end} = $self->{began} + $seconds;
 
 	my $is_whole = 1;
@@ -353,6 +370,31 @@ sub _wanted
 	} @{ $self->{faults}{$kind} };
 }
 
+sub _start_clients
+{
+	my ($self) = @_;
+
+	return $self->{application}
+	  ->start(map { $self->_host($_) } $self->{database}->ids)
+	  if $self->{application};
+
+	my @program = $self->_client_program;
+	return map {
+		IPC::Run::start(
+			[
+				@program, $self->_connection($_),
+				$_,       $ways[$_],
+				$self->{history}
+			])
+	} 0 .. $#ways;
+}
+
+sub _host
+{
+	my ($self, $id) = @_;
+	return $self->{hosts} ? "10.9.0.1$id" : '127.0.0.1';
+}
+
 sub _client_program
 {
 	return PgLeader::Build::program('appender');
@@ -367,8 +409,7 @@ sub _connection
 
 	return join ' ',
 	  'dbname=postgres connect_timeout=2 target_session_attrs=read-write',
-	  'host='
-	  . join(',', map { $self->{hosts} ? "10.9.0.1$_" : '127.0.0.1' } @ids),
+	  'host=' . join(',', map { $self->_host($_) } @ids),
 	  'port=' . join(',', map { $self->{database}->node($_)->port } @ids);
 }
 
@@ -378,7 +419,7 @@ What has gone wrong in run(), a line each.
 
 =item $nemesis->records
 
-The paths of the history and of the events.
+The paths of the history, of the events, and of an impatient application's requests.
 
 =cut
 
@@ -391,7 +432,10 @@ sub findings
 sub records
 {
 	my ($self) = @_;
-	return ($self->{history}, $self->{chronicle}->path);
+	return (
+		$self->{history},
+		$self->{chronicle}->path,
+		$self->{application} ? $self->{application}->requests : ());
 }
 
 =item $nemesis->finish
@@ -412,6 +456,7 @@ sub finish
 	  foreach @{ $database->ask_primary('SELECT gid FROM pg_prepared_xacts')
 	  };
 	$self->_add_lists('final', $database->ask_primary($sql));
+	$self->{application}->finish if $self->{application};
 
 	(my $rows, $self->{is_archived}) =
 	  $self->{dba}->restore_first_backup($sql);
@@ -1114,6 +1159,11 @@ sub _break
 {
 	my ($self) = @_;
 
+	return $self->_play_outage('lasting')
+	  if $self->{lasting}
+	  && $self->_wanted('lasting')
+	  && ($self->_draw('outages') < 0.15
+		|| !grep { $self->_wanted($_) } qw(failures dba outages));
 	return $self->_play_outage('outages')
 	  if $self->_wanted('outages')
 	  && ($self->_draw('outages') < 0.25

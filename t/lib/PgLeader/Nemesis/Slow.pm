@@ -95,8 +95,9 @@ sub new
 
 	die "these faults need namespaces for an ordinary user\n"
 	  unless PgLeader::Hosts::is_possible();
-	die "these faults are for the layout \"stored\", without POWER\n"
-	  if $params{layout} ne 'stored' || $params{power};
+	die
+	  "these faults are for the layout \"stored\", without POWER and IMPATIENT\n"
+	  if $params{layout} ne 'stored' || $params{power} || $params{impatient};
 	die "\"busy\" has a run of its own\n"
 	  if _is_busy(%params) && @{ $params{faults} } > 1;
 

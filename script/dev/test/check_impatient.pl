@@ -1,0 +1,352 @@
+#!/usr/bin/perl
+# check_impatient.pl HISTORY EVENTS REQUESTS [FACTOR]: was an impatient application treated as
+# the manual says?
+#
+# HISTORY is that of check_history.pl, which judges the answers to appends.  EVENTS are those of
+# check_liveness.pl, of which these concern only this judge:
+#
+#	promise NODE reads		the node has to serve reads, although its state does not say so
+#	promise NODE refusals	it leads without standbys, and has waited for its ten seconds
+#	promise NODE nothing	that has ended
+#
+# REQUESTS has a line for each request, in any order:
+#
+#	BEGIN END CLIENT ACT NODE RESULT DETAIL
+#
+#	ACT		read: DETAIL is its kind
+#			write: a statement that writes or commits
+#			hold: the holder of an advisory lock, which it got in the term DETAIL, tests its session
+#			load: a role with the permission inserts a row; DETAIL is that row and the term
+#			final: the row DETAIL exists when all is over
+#			connect, outcome: these are only counted
+#	RESULT	ok; wrong: a read has returned other data; full: no connection was free;
+#			left: the client has closed the connection; dropped: the server has, after a
+#			cancel or with a warning of 08007; lost: it has ended otherwise; or an SQLSTATE
+#
+# Prints what breaks these rules, and a summary; the exit status is 0 if nothing does.
+#
+#	1	a read returns the right data
+#	2	a node that is up, and is a primary or streams, leaves no read unanswered for 5 s,
+#		unless it has no free connection
+#	3	a leader without standbys does not either, and has a free connection; it may refuse
+#		reads because of commits in doubt.  Nor does it keep writes waiting for 5 s
+#	4	while no fault but "standbys slow" is in force, a commit that has waited for less than
+#		a second does not cost its connection
+#	5	a lock is not held for 15 s beside a new primary
+#	6	a loaded row exists if it was acknowledged, unless a failover followed before any
+#		ordinary commit; and does not exist if it was refused
+#	7	a failover loses no more of these rows than the permission allows
+#
+# FACTOR multiplies the limits of time, for a machine that may stand still.
+
+use strict;
+use warnings;
+
+# Seconds.  The manual promises that writers have left ten seconds after a failover.
+use constant {
+	WAIT_LIMIT   => 5,
+	CANCEL_GRACE => 1,
+	LOCK_LIMIT   => 15
+};
+
+# Rows have more than 1000 bytes, and the distance is 64 kB.
+use constant MOST_LOST_ROWS => 65;
+
+use constant MOST_LINES => 100;
+
+my $serves_reads = qr/^(primary|read-only|streaming)$/;
+
+# The faults of PgLeader::Nemesis::PowerCuts let disks hang before a node counts as away.
+my $hangs_disks = qr/^(cut|crash) (at|in) /;
+
+# These change the primary only by a switchover.
+my $is_gentle =
+  qr/^(transfer|reload|rolling restart|(restart|switchover) on all hosts)$/;
+
+my (@situations, @commits, %requests);
+my $problems = 0;
+my $factor;
+
+sub problem
+{
+	my ($rule, $text) = @_;
+
+	print "rule $rule: $text\n" if $problems++ < MOST_LINES;
+	return;
+}
+
+sub read_fields
+{
+	my ($path, $what, @names) = @_;
+	my @records;
+
+	open my $file, '<', $path or die "could not open \"$path\": $!\n";
+	while (my $line = <$file>)
+	{
+		my %record = (line => $.);
+
+		chomp $line;
+		@record{@names} = split / /, $line, scalar @names;
+		die "line $.: this is no $what\n"
+		  unless $line =~ /^[\d.]+ / && defined $record{ $names[-2] };
+		delete $record{content};
+		push @records, \%record;
+	}
+	close $file;
+	@records = sort { $a->{begin} <=> $b->{begin} } @records;
+	return @records;
+}
+
+# Each event begins a situation, which has the nodes' states, the promises and the faults.
+sub read_situations
+{
+	my ($path) = @_;
+	my (%state, %promise, %is_up, %faults);
+
+	@situations = { begin => 0, states => {}, promises => {}, faults => [] };
+	foreach my $event (read_fields($path, 'event', qw(begin verb rest)))
+	{
+		my ($verb, $rest) = ($event->{verb}, $event->{rest} // '');
+		my ($id, $word) = split ' ', $rest, 2;
+
+		$state{$id}   = $word if $verb eq 'state';
+		$promise{$id} = $word if $verb eq 'promise';
+		%is_up = map { $_ => 1 } split /[ ,]/, $rest if $verb eq 'groups';
+		$faults{$rest}++ if $verb eq 'begins';
+		$faults{$rest}-- if $verb eq 'ends';
+
+		my @faults = grep { $faults{$_} > 0 } keys %faults;
+		my %promises =
+		  map { $_ => 'reads' }
+		  grep { $is_up{$_} && $state{$_} =~ $serves_reads } keys %state;
+
+		%promises = () if grep { $_ =~ $hangs_disks } @faults;
+		$promises{$_} = $promise{$_}
+		  foreach grep { $promise{$_} ne 'nothing' } keys %promise;
+		push @situations,
+		  {
+			begin    => $event->{begin},
+			states   => {%state},
+			promises => \%promises,
+			faults   => \@faults
+		  };
+	}
+	return;
+}
+
+# The index of the first of these records that begins after that time.
+sub index_after
+{
+	my ($records, $time) = @_;
+	my ($low,     $high) = (0, scalar @$records);
+
+	while ($low < $high)
+	{
+		my $middle = int(($low + $high) / 2);
+
+		$records->[$middle]{begin} > $time
+		  ? ($high = $middle)
+		  : ($low = $middle + 1);
+	}
+	return $low;
+}
+
+sub situations_between
+{
+	my ($begin, $end) = @_;
+
+	return @situations[ index_after(\@situations, $begin) -
+	  1 .. index_after(\@situations, $end) - 1 ];
+}
+
+# What was promised of that node all that time, or "nothing".
+sub promise_between
+{
+	my ($node, $begin, $end) = @_;
+	my ($first, @others) =
+	  map { $_->{promises}{$node} // 'nothing' }
+	  situations_between($begin, $end);
+
+	return (grep { $_ ne $first } @others) ? 'nothing' : $first;
+}
+
+# Rules 2 and 3.  A wait is a series of requests to one node that the function does not accept.
+sub check_waits
+{
+	my ($act, $accepts) = @_;
+	my %waits;
+
+	foreach my $request (@{ $requests{$act} })
+	{
+		my $node = $request->{node};
+		my $wait = $waits{$node} //= { first => $request };
+		my $promise =
+		  promise_between($node, $wait->{first}{begin}, $request->{end});
+
+		if ($promise eq 'nothing' || $accepts->($request->{result}, $promise))
+		{
+			delete $waits{$node};
+		}
+		elsif ($request->{end} - $wait->{first}{begin} > WAIT_LIMIT * $factor
+			&& !$wait->{is_reported}++)
+		{
+			problem(
+				$promise eq 'reads' ? 2 : 3,
+				"node $node has left a $act ($request->{detail}) unanswered"
+				  . " from line $wait->{first}{line} to line $request->{line},"
+				  . " at last with \"$request->{result}\"");
+		}
+	}
+	return;
+}
+
+sub accepts_read
+{
+	my ($result, $promise) = @_;
+
+	return $result =~ /^(ok|wrong)$/
+	  || $result eq ($promise eq 'reads' ? 'full' : '55000');
+}
+
+sub accepts_write
+{
+	my ($result, $promise) = @_;
+	return $promise ne 'refusals' || $result eq '25006';
+}
+
+# Rule 4.  The log can show the cause of a dismissal a moment later.
+sub check_cancels
+{
+	foreach
+	  my $write (grep { $_->{result} eq 'dropped' } @{ $requests{write} })
+	{
+		next
+		  if $write->{end} - $write->{begin} >= CANCEL_GRACE
+		  || grep {
+			grep({ $_ ne 'standbys slow' } @{ $_->{faults} })
+			  || ($_->{states}{ $write->{node} } // '') ne 'primary'
+		  } situations_between($write->{begin}, $write->{end} + 1);
+		problem(
+			4,
+			sprintf '%s, line %d, was disconnected by node %d after %.3f s',
+			@$write{qw(client line node)},
+			$write->{end} - $write->{begin});
+	}
+	return;
+}
+
+# Rule 5.  Only the time counts in which the former primary answers, as it may have been frozen.
+sub check_locks
+{
+	my @ended = sort { $a->{end} <=> $b->{end} } @commits;
+	my ($latest, %since, %is_reported);
+
+	foreach my $hold (grep { $_->{result} eq 'ok' } @{ $requests{hold} })
+	{
+		my $tenure = "node $hold->{node} from term $hold->{detail}";
+
+		while (@ended && $ended[0]{end} < $hold->{begin})
+		{
+			my $commit = shift @ended;
+			$latest = $commit
+			  if !$latest || $commit->{term} > $latest->{term};
+		}
+		next
+		  if !$latest
+		  || $latest->{term} <= $hold->{detail}
+		  || $latest->{node} == $hold->{node};
+		$since{$tenure} //= $hold->{begin};
+		problem(5,
+				"the lock on $tenure is still held in line $hold->{line},"
+			  . " long after node $latest->{node} has committed")
+		  if $hold->{begin} - $since{$tenure} > LOCK_LIMIT * $factor
+		  && !$is_reported{$tenure}++;
+	}
+	return;
+}
+
+# Returns why no failover can have lost that row, if that is so.
+sub why_row_is_safe
+{
+	my ($load, $term) = @_;
+	my $next = $commits[ index_after(\@commits, $load->{end}) ];
+	my @between =
+	  situations_between($load->{end}, $next ? $next->{end} : 9**9**9);
+	my @states = map { $_->{states}{ $load->{node} } // '' } @between;
+
+	return "line $next->{line} of the history was committed after it"
+	  if $next && $next->{term} == $term;
+	return if grep { $_ !~ $is_gentle } map { @{ $_->{faults} } } @between;
+	return 'a switchover followed' if grep { $_ eq 'handed over' } @states;
+	return 'its primary has stayed' unless grep { $_ ne 'primary' } @states;
+	return;
+}
+
+# Rules 6 and 7.  Returns the number of rows that failovers have lost.
+sub check_loads
+{
+	my %exists = map { $_->{detail} => 1 } @{ $requests{final} };
+	my (%lost, $count);
+
+	foreach my $load (@{ $requests{load} })
+	{
+		my ($row, $term) = split ' ', $load->{detail};
+		my $what = "row $row of line $load->{line}";
+
+		problem(6, "$what exists, but was refused with $load->{result}")
+		  if $exists{$row} && $load->{result} !~ /^(ok|lost|left|dropped)$/;
+		next if $exists{$row} || $load->{result} ne 'ok';
+
+		my $reason = why_row_is_safe($load, $term);
+
+		problem(6, "$what is lost, although $reason") if $reason;
+		$lost{$term}++;
+		$count++;
+	}
+	problem(7, "$lost{$_} rows of term $_ are lost")
+	  foreach grep { $lost{$_} > MOST_LOST_ROWS } sort keys %lost;
+	return $count // 0;
+}
+
+sub print_results
+{
+	my ($act) = @_;
+	my %count;
+
+	$count{ $_->{result} }++ foreach @{ $requests{$act} };
+	print "results of $act: ",
+	  join(', ', map { "$count{$_} $_" } sort keys %count), "\n"
+	  if %count;
+	return;
+}
+
+die "usage: check_impatient.pl HISTORY EVENTS REQUESTS [FACTOR]\n"
+  unless (@ARGV == 3 || @ARGV == 4)
+  && ($factor = $ARGV[3] // 1) =~ /^[1-9]\d*$/;
+
+@commits =
+  grep { "$_->{act} $_->{outcome}" eq 'append ok' && $_->{term} ne '-' }
+  read_fields($ARGV[0], 'history',
+	qw(begin end client act list number outcome node term content));
+read_situations($ARGV[1]);
+push @{ $requests{ $_->{act} } },
+  $_
+  foreach read_fields($ARGV[2], 'request',
+	qw(begin end client act node result detail));
+die "there is no read\n" unless $requests{read};
+
+problem(1,
+	"node $_->{node} has returned wrong data ($_->{detail}), line $_->{line}")
+  foreach grep { $_->{result} eq 'wrong' } @{ $requests{read} };
+check_waits('read',  \&accepts_read);
+check_waits('write', \&accepts_write);
+check_cancels();
+check_locks();
+my $lost = check_loads();
+
+print_results($_) foreach qw(connect read write outcome hold load);
+print "loaded rows that are lost: $lost\n" if @{ $requests{load} };
+print $problems == 0
+  ? "application ok\n"
+  : "application broken: $problems problems\n";
+exit($problems == 0 ? 0 : 1);
