@@ -67,7 +67,8 @@
 #:                        a writing client (root, micromamba); CHROOT=dir says where (5 GiB)
 #:   make check-versions  make check on PostgreSQL 15 to 18, or on VERSIONS='17 18'; those
 #:                        not installed come from conda-forge (needs micromamba);
-#:                        CHROOTS=dir says where (build/postgres, 200 MB each)
+#:                        CHROOTS=dir says where (build/postgres, 200 MB each);
+#:                        VERSIONS=cassert builds Debian's source with assertions
 #:   make check-major     "pg_leaderctl upgrade" from PostgreSQL FROM=15 to TO=18, which come
 #:                        as for check-versions; STEP_STRIDE=23 kills it at fewer steps
 #:   make soak            TAP tests over and over, for HOURS=1 or until one fails
@@ -378,7 +379,7 @@ check-upgrade:
 	@$(DEV)/upgrade/check_upgrade.sh
 
 check-versions:
-	@$(DEV)/install_packages.sh versions
+	@$(DEV)/install_packages.sh versions $(filter cassert,$(VERSIONS))
 	@$(DEV)/test/check_versions.sh $(VERSIONS)
 
 coverage:

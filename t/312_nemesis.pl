@@ -60,7 +60,8 @@ is(join("\n", $nemesis->configuration_differences),
   if $has_recovered && $layout ne 'fixed';
 is(join("\n", $nemesis->findings),
 	'', 'after each round all nodes are back in step without help');
-is(join(', ', $nemesis->unmet), '', 'each fault was made');
+is(join("\n", $nemesis->failed_assertions), '', 'no assertion has failed');
+is(join(', ', $nemesis->unmet),             '', 'each fault was made');
 
 my $gaps =
   `$^X '$judges/check_liveness.pl' '$history' '$events' $patience 2>&1`;

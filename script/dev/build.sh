@@ -7,7 +7,8 @@
 #
 #	OPTIMIZE=1			compiles what a plain "make" does, and warnings are errors unless WERROR=0.
 #						Without it, files are joined and not optimized, which is four times as fast.
-#	BUILD_FOLDER=dir	builds there, and not in build/pgVERSION or build/pgVERSION-optimized
+#	BUILD_FOLDER=dir	builds there, and not in build/pgVERSION or build/pgVERSION-optimized; for a
+#						server with assertions, "-cassert" follows the version
 #
 # "build.sh --folder" only prints the folder.
 set -euo pipefail
@@ -16,6 +17,7 @@ umask 022
 
 version=$(pg_version)
 folder=build/pg$version
+[[ $("$PG_CONFIG" --configure) != *--enable-cassert* ]] || folder+=-cassert
 if [ "${OPTIMIZE:-0}" = 0 ]; then
 	unite=("--unite=$("$PG_CONFIG" --includedir-server)")
 	# The flags of distributions warn of a build that is not optimized.

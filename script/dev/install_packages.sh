@@ -26,6 +26,7 @@
 #	containers	make check-containers, except micromamba
 #	dist	make dist
 #	versions	make check-versions, except micromamba, which is not installed from here
+#	cassert	make check-versions VERSIONS=cassert
 #	upgrade	make check-upgrade
 #
 # What is needed is probed as a program, header or module, not as a package, so
@@ -157,6 +158,13 @@ need_set()
 			need e2fsprogs "makes disks that lose power" has_command mkfs.ext4
 			need xfsprogs "makes disks that lose power" has_command mkfs.xfs
 			need btrfs-progs "makes disks that lose power" has_command mkfs.btrfs
+			;;
+		cassert)
+			need_set check
+			need bzip2 "unpacks PostgreSQL's source" has_command bzip2
+			need bison "generates its parsers" has_command bison
+			need flex "generates its scanners" has_command flex
+			need libssl-dev "OpenSSL's headers" has_header openssl/ssl.h
 			;;
 		major)
 			need e2fsprogs "makes disks that lose power" has_command mkfs.ext4
@@ -416,7 +424,7 @@ install_debian_packages()
 
 [ $# -gt 0 ] || die "say which set of packages: build, core, fuzz, demo, check, memory, coverage, stand, power," \
 	"major, calm, systemd, peers, lint, clients, drivers, docs, deb, chroot, check-deb, containers, dist, versions," \
-	"upgrade"
+	"cassert, upgrade"
 [ "$PG_CONFIG" = pg_config ] || "$PG_CONFIG" --version >/dev/null ||
 	die "PG_CONFIG=$PG_CONFIG cannot be run"
 

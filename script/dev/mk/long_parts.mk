@@ -40,6 +40,11 @@ $(call part,data-slow,22,code,$(data) FAULTS=slow SECONDS=1200)
 $(call part,data-busy,12,code,$(data) FAULTS=busy SECONDS=600)
 $(call part,data-calm,28,code,$(data) FAULTS=calm SECONDS=1200)
 
+# PostgreSQL is built for these, with assertions.
+with_assertions = ONLY_BUILD=1 THEN='$(1) PG_CONFIG=$$$$NEW_PG_CONFIG' make check-versions VERSIONS=cassert
+$(call part,data-cassert,25,code,$(call with_assertions,$(data)))
+$(call part,data-cassert-impatient,28,code,$(call with_assertions,$(data) IMPATIENT=1))
+
 # This run has to fail, and for that reason.
 $(call part,data-unsynced,3,code,! $(data) POWER=unsynced >build/long/unsynced.out 2>&1 && \
 	grep 'acknowledged commits are lost' build/long/unsynced.out || ! cat build/long/unsynced.out)

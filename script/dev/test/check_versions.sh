@@ -7,6 +7,7 @@
 #
 # A version that PG_CONFIG names, or that is installed from Debian packages, is
 # used as it is.  The others come from conda-forge, which needs micromamba.
+# The version "cassert" is that of PG_CONFIG, built with assertions by cassert_postgres.sh.
 #
 #	CHROOTS=dir		keep these installations there, 200 MB each.  The default is build/postgres,
 #					or a temporary directory if the user who runs the servers cannot enter that
@@ -26,7 +27,7 @@ logs=build/versions
 versions=("$@")
 [ $# -gt 0 ] || versions=(15 16 17 18)
 for version in "${versions[@]}"; do
-	check_count "$version" "a major version of PostgreSQL"
+	[ "$version" = cassert ] || check_count "$version" "a major version of PostgreSQL"
 done
 
 [ -w . ] || die "this builds below the tree, which cannot be written"
@@ -58,6 +59,11 @@ can_enter "$installations" ||
 # find_server VERSION: sets pg_config.
 find_server()
 {
+	if [ "$1" = cassert ]; then
+		pg_config=$installations/cassert$(pg_version)/bin/pg_config
+		flock "$installations" script/dev/cassert_postgres.sh "${pg_config%/bin/*}"
+		return
+	fi
 	for pg_config in "$PG_CONFIG" "/usr/lib/postgresql/$1/bin/pg_config"; do
 		if [[ $("$pg_config" --version 2>/dev/null) == "PostgreSQL $1"[!0-9]* ]] &&
 			[ -x "$("$pg_config" --bindir)/postgres" ] &&

@@ -499,6 +499,10 @@ The faults that were never made.
 How often a rejoin has refused to discard committed WAL, which only a leader without
 that WAL can cause.
 
+=item $nemesis->failed_assertions
+
+The lines of the logs about these.  A server restarts after one, as it does after many faults.
+
 =cut
 
 sub is_archived
@@ -514,6 +518,14 @@ sub refusals
 	# A node that keeps foreign data without cause stays out of step, which is a finding.
 	return $self->_count_in_logs(
 		qr/node \d+ refuses to discard (?!data that the cluster has not)/);
+}
+
+sub failed_assertions
+{
+	my ($self) = @_;
+	return
+	  map { $self->{database}->log_of($_) =~ /\bTRAP: .*/g }
+	  $self->{database}->servers;
 }
 
 sub unmet
