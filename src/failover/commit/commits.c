@@ -60,6 +60,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "access/parallel.h"
 #include "access/xact.h"
 #include "access/xlog.h"
 #include "failover/commit/commits.h"
@@ -513,12 +514,13 @@ end_override(void)
 
 /*
  * Ends a transaction that has written nothing itself, by waiting until the commits that it may have seen
- * cannot be lost.  What a background worker has read is not tracked, so it always waits.
+ * cannot be lost.  What a background worker has read is not tracked, so it always waits.  A parallel worker
+ * does not, as all that it reads goes through its leader process.
  */
 static void
 end_reading(void)
 {
-	if (MyBackendType != B_BG_WORKER)
+	if (MyBackendType != B_BG_WORKER || IsParallelWorker())
 	{
 		if (has_read)
 			await(is_readable);

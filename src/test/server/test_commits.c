@@ -27,6 +27,7 @@
 
 #include <cmocka.h>
 
+#include "access/parallel.h"
 #include "access/xact.h"
 #include "access/xlog.h"
 #include "internals/compat.h"
@@ -77,6 +78,7 @@ XLogRecPtr	XactLastRecEnd;
 XLogRecPtr	XactLastCommitEnd;
 XLogRecPtr	ProcLastRecPtr;
 Portal		ActivePortal;
+int			ParallelWorkerNumber;
 int			MaxConnections = 12;
 int			wal_segment_size = 0x1000000;
 int			synchronous_commit;
@@ -321,6 +323,7 @@ set_up(void **state)
 	proc_exit_inprogress = has_client_left = is_applying = false;
 	guc_max_unconfirmed_kb = 0;
 	is_lapse_brief = true;
+	ParallelWorkerNumber = -1;
 	ActivePortal = NULL;
 	ProcLastRecPtr = WRITTEN;
 	guc_heartbeat_interval_ms = 100;
@@ -1196,6 +1199,17 @@ test_subscription_waits_before_its_report(void **state)
 	}
 }
 
+/* A leader without standbys answers parallel queries too. */
+static void
+test_parallel_worker_leaves_the_wait_to_its_leader(void **state)
+{
+	MyBackendType = B_BG_WORKER;
+	ParallelWorkerNumber = 0;
+	shared_fixture_enter(SERVER_AWAITING_QUORUM);
+	commit(NULL);
+	assert_int_equal(sleeps, 0);
+}
+
 /* Nothing is ever open there. */
 static void
 test_workers_of_a_standby(void **state)
@@ -1247,6 +1261,7 @@ main(void)
 		TEST(test_no_answer_from_what_may_be_lost),
 		TEST(test_no_error_from_what_may_be_lost),
 		TEST(test_subscriptions),
+		TEST(test_parallel_worker_leaves_the_wait_to_its_leader),
 		TEST(test_permission_has_its_limits),
 		TEST(test_subscription_waits_before_its_report),
 		TEST(test_workers_of_a_standby),
