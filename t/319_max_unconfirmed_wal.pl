@@ -31,6 +31,7 @@ my $clients = PgLeader::Clients->new($database, $primary);
 
 my $publisher = PostgreSQL::Test::Cluster->new('publisher');
 $publisher->init(allows_streaming => 'logical');
+$publisher->append_conf('postgresql.conf', 'wal_sender_timeout = 0');
 $publisher->start;
 $publisher->safe_psql('postgres',
 	'CREATE TABLE sale (id int PRIMARY KEY); CREATE PUBLICATION sales FOR TABLE sale'
@@ -155,7 +156,7 @@ is( $clients->finish(
 	'',
 	'a role with the permission subscribes');
 
-# Returns a query for whether the subscriber has reported this sale as applied.
+# Returns two queries: whether the subscriber has reported this sale as applied, and whether it has been sent.
 sub sell
 {
 	my ($id) = @_;
@@ -163,13 +164,26 @@ sub sell
 		"BEGIN; INSERT INTO sale VALUES ($id); SELECT pg_current_wal_insert_lsn(); COMMIT"
 	);
 
-	return "SELECT confirmed_flush_lsn > '$end' FROM pg_replication_slots";
+	return (
+		"SELECT confirmed_flush_lsn > '$end' FROM pg_replication_slots",
+		"SELECT sent_lsn > '$end' FROM pg_stat_replication");
 }
 
-$publisher->poll_query_until('postgres', sell(1))
+$publisher->poll_query_until('postgres', (sell(1))[0])
   or die 'the first sale was not confirmed';
+
+# The worker has the whole transaction before the standbys are held.  Otherwise it might wait
+# for them in an earlier report.
+my $lock =
+  $database->open_session($primary, 'BEGIN; LOCK sale IN SHARE MODE');
+my ($is_reported, $is_sent) = sell(2);
+$publisher->poll_query_until('postgres', $is_sent)
+  or die 'the second sale was not sent';
+$database->wait_for_sql($primary,
+	q{SELECT wait_event = 'relation' FROM pg_stat_activity JOIN pg_stat_subscription USING (pid)}
+);
 $clients->hold_standbys;
-my $is_reported = sell(2);
+$lock->query('ROLLBACK') // die $lock->error;
 $database->value_is($primary, 'SELECT count(*) FROM sale',
 	2, '... which applies a transaction without the standbys');
 $database->wait_for_sql($primary,
