@@ -285,6 +285,7 @@ await(bool (*condition) (void))
 void
 commits_exempt_worker(void)
 {
+	Assert(MyBackendType == B_BG_WORKER);
 	is_exempt = true;
 }
 
@@ -620,6 +621,7 @@ end_abandoned(void)
 static void
 await_copies(XLogRecPtr end)
 {
+	Assert(process_flags_count_holds() > 0 && !LWLockHeldByMe(shared_state->lock));
 	while (!is_settled(end))
 	{
 		/*
@@ -930,6 +932,7 @@ commit_queue_release(void)
 {
 	XLogRecPtr	committed = walsenders_committed();
 
+	Assert(MyBackendType == B_WAL_SENDER);
 	if (commit_queue_is_managed())
 		sync_rep_release(committed, walsenders_applied(committed));
 	ConditionVariableBroadcast(&shared_state->failover.committed_changed);
@@ -949,6 +952,7 @@ commit_queue_follow_rule(void)
 	XLogRecPtr	committed = SYNC_REP_RELEASE_ALL;
 	XLogRecPtr	applied = SYNC_REP_RELEASE_ALL;
 
+	Assert(shared_state_worker_pid(WORKER_TICKER) == MyProcPid);
 	if (!is_release_due || !commit_queue_is_managed())
 		return;
 	if (!needs_no_standby(failover_state_rule(&shared_state->failover)))
@@ -968,6 +972,7 @@ commit_queue_follow_rule(void)
 void
 commit_queue_set_rule(const RaftCommitRule *rule)
 {
+	Assert(shared_state_worker_pid(WORKER_TICKER) == MyProcPid);
 	if (!needs_no_standby(rule))
 		sync_rep_resume_waits();
 	(void) walsenders_committed();

@@ -111,6 +111,7 @@ take_turn(void)
 {
 	WalSenderPhase phase = wal_sender_own_phase();
 
+	Assert(MyBackendType == B_WAL_SENDER);
 	if (phase != WAL_SENDER_NONE && phase != WAL_SENDER_IDLE && !proc_exit_inprogress)
 	{
 		act_on_report();

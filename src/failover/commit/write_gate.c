@@ -179,6 +179,7 @@ has_given_up(void)
 static void
 await_safe_data(Reach reach, bool writes)
 {
+	Assert(MyBackendType == B_BACKEND || MyBackendType == B_WAL_SENDER);
 	if (writes)
 	{
 		if (!commits_await_writing())
