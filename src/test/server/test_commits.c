@@ -763,7 +763,7 @@ test_no_cancel_is_reported_for_a_commit(void **state)
 	assert_false(QueryCancelPending);
 
 	/* The rest of a procedure is canceled. */
-	ActivePortal = (Portal) & process;
+	ActivePortal = (Portal) &process;
 	write_something();
 	lose_lease();
 	commit(NULL);
