@@ -132,10 +132,14 @@ $database->wait_for_sql(
 $database->ask($one, $_)
   foreach 'ALTER SYSTEM RESET post_auth_delay', 'SELECT pg_reload_conf()';
 
+$database->ask($primary, $_)
+  foreach 'ALTER SYSTEM SET post_auth_delay = 1', 'SELECT pg_reload_conf()';
 like(
 	(ctl('min-copies', 9, @patient))[2],
 	qr/error: \S+ \(db$primary\): /,
-	"a server's error has the name of its node");
+	"a server's error has the name of its node, even if it is slow");
+$database->ask($primary, $_)
+  foreach 'ALTER SYSTEM RESET post_auth_delay', 'SELECT pg_reload_conf()';
 
 #
 # The primary is cut off, and the others elect a new one.

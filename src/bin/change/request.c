@@ -85,7 +85,15 @@ ctl_request_find_leader(Ctl *ctl, CtlSummary *summary, Outcome *outcome)
 	if (!ctl_request_ask_who_leads(ctl, summary, outcome))
 		return NULL;
 	if (summary->leader)
+	{
+		/*
+		 * Messages need the ID for the name, and the search for the members
+		 * has not waited for a slow server.
+		 */
+		if (summary->leader - ctl->nodes < ctl->servers->count)
+			ctl->servers->list[summary->leader - ctl->nodes].node_id = summary->leader_id;
 		return summary->leader;
+	}
 
 	for (i = 0; i < ctl->servers->count; i++)
 		have_given_answered &= ctl->nodes[i].state == CTL_ANSWERED;
