@@ -79,6 +79,7 @@
 #:                        and Patroni; ROUNDS=7, CASES, FAULTS, SYSTEMS, BASE=commit
 #:   make bench BENCH=crowd   a switchover with 2,000 connections, and with seven nodes; ROUNDS=7
 #:   make bench BENCH=files   how soon a former primary streams again, with 100,000 files
+#:   make bench BENCH=distance   commits without a quorum, with standbys 20 ms away; ROUNDS=5
 #:   make bench BENCH=rejoin   how long a rewind takes; ROUNDS=7, BASE=commit
 #:   make bench BENCH=upgrade   what a major upgrade costs, beside pg_upgrade; ROUNDS=3, TO=18
 #:   make bench BENCH=sick   how long clients suffer from a slow disk, a lossy link or a cut-off
@@ -320,7 +321,7 @@ ifeq ($(BENCH),peers)
 		$(DEV)/test/bench.sh $(or $(ROUNDS),7) size
 else
 	@$(DEV)/test/bench.sh \
-		$(or $(ROUNDS),$(if $(filter sick upgrade,$(BENCH)),3),$(if $(filter proxy,$(BENCH)),5),$(if \
+		$(or $(ROUNDS),$(if $(filter sick upgrade,$(BENCH)),3),$(if $(filter proxy distance,$(BENCH)),5),$(if \
 		$(filter size crowd rejoin,$(BENCH)),7,20)) $(BENCH)
 endif
 
