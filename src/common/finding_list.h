@@ -510,8 +510,8 @@ FINDING(FINDING_SECRET_EXPOSED, "secret_exposed", "secret", SEVERITY_WARNING,
 FINDING(FINDING_COMMITS_UNPROTECTED, "commits_unprotected", "commit_quorum", SEVERITY_CRITICAL,
 		"On that node, run \"ALTER SYSTEM SET pg_leader.commit_quorum = on\", and then \"SELECT pg_reload_conf()\".")
 FINDING(FINDING_UNCONFIRMED_COMMITS, "unconfirmed_commits", "commit_quorum", SEVERITY_NOTICE,
-		"None if that is intended.  Otherwise, reset pg_leader.max_unconfirmed_wal, or revoke the privilege to set it.  "
-		"Then end the sessions and the subscription workers that have it.")
+		"None if that is intended.  Otherwise, reset pg_leader.max_unconfirmed_wal, or revoke the privilege to set "
+		"it.  Then end the sessions and the subscription workers that have it.")
 FINDING(FINDING_TOO_FEW_WORKERS, "too_few_workers", "workers", SEVERITY_WARNING,
 		"Set max_worker_processes to {=a higher value} on all nodes, and restart them.")
 
