@@ -1238,6 +1238,12 @@ sub _play_dba
 	  : ();
 	my $done;
 
+	# A frozen node answers no reads, which the judges have to know.
+	$case->{set_frozen} = sub {
+		delete $self->{is_away}{$id};
+		$self->{is_away}{$id} = 'frozen' if $_[0];
+		$self->_record_groups;
+	};
 	$self->_begin_fault($name);
 	if ($dba->prepare($case) && $self->_wait_until_all_can_lead == $primary)
 	{

@@ -569,7 +569,7 @@ sub _take_snapshot
 	my $snapshot = $case->{backup} = $self->{archive}->folder . '/snapshot';
 
 	system_or_bail('rm', '-rf', $snapshot);
-	$self->set_away($case->{id}, 'frozen');
+	$case->{set_frozen}->(1);
 	$self->{database}->freeze($case->{id});
 
 	# A system call that was under way may still remove a file.
@@ -578,8 +578,7 @@ sub _take_snapshot
 		"$snapshot/pg_wal")
 	  if -l "$snapshot/pg_wal" && unlink "$snapshot/pg_wal";
 	$self->{database}->thaw($case->{id});
-	delete $self->{is_away}{ $case->{id} };
-	$self->_record_groups;
+	$case->{set_frozen}->(0);
 	unlink "$snapshot/postmaster.pid";
 	return $status == 0;
 }
