@@ -150,8 +150,11 @@ my $data = $cluster->node(1)->data_dir;
 make_trouble(1, fail_to => 0);
 append_to_file("$data/pg_tblspc/notes", '');
 my $offset = -s $cluster->node(1)->logfile;
-ok( !run_log(
-		[ 'pg_ctl', 'start', '-D', $data, '-l', $cluster->node(1)->logfile ]),
+my ($said) = run_command(
+	[ 'pg_ctl', 'start', '-D', $data, '-l', $cluster->node(1)->logfile ]);
+like(
+	$said,
+	qr/stopped waiting|server shut down/,
 	'a server whose recovery fails does not start');
 $cluster->wait_for_log(1, qr/tries earlier values.*Not a directory/s,
 	$offset);

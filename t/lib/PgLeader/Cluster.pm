@@ -520,8 +520,18 @@ sub try_start
 	my $node = $self->node($id);
 
 	local %ENV = (%ENV, %{ $self->{environment} // {} });
-	my $has_failed = system_log('pg_ctl', '-w', '-D', $node->data_dir, '-l',
-		$node->logfile, map({ ('-o', $_) } @options), 'start');
+	my $said       = '';
+	my $has_failed = !run_log(
+		[
+			'pg_ctl', '-w', '-D', $node->data_dir, '-l', $node->logfile,
+			map({ ('-o', $_) } @options), 'start'
+		],
+		'>',
+		\$said);
+
+	# Version 18 takes any failure of a cleanly stopped standby for its arrival at a recovery target.
+	$has_failed ||= $said =~ /shut down because of recovery target/;
+	print $said;
 	$has_failed ? $self->note_whether_running($id) : $self->_note_start($id);
 	return !$has_failed;
 }
