@@ -269,8 +269,10 @@ static uint64 digest;
 static int
 add_to_digest(const char *path, const struct stat *found, int type, struct FTW *place)
 {
+	/* "found" holds garbage for an entry of a directory that cannot be searched. */
+	mode_t		mode = type == FTW_NS ? 0 : found->st_mode;
 	size_t		length = 0;
-	const char *bytes = S_ISREG(found->st_mode) ? ctl_file_read(path, &length) :
+	const char *bytes = S_ISREG(mode) ? ctl_file_read(path, &length) :
 	type == FTW_SL ? ctl_file_read_link(path) : "";
 	uint64		sum = 0;
 
@@ -280,7 +282,7 @@ add_to_digest(const char *path, const struct stat *found, int type, struct FTW *
 		sum = sum * 1000003 + *letter;
 	for (size_t i = 0; i < (type == FTW_SL ? strlen(bytes) : length); i++)
 		sum = sum * 1000003 + bytes[i] + 1;
-	digest += sum + (holds("faulty reads") && (found->st_mode & FOREIGN_MODE));
+	digest += sum + (holds("faulty reads") && (mode & FOREIGN_MODE));
 	return 0;
 }
 
