@@ -156,7 +156,7 @@ is( $clients->finish(
 	'',
 	'a role with the permission subscribes');
 
-# Returns two queries: whether the subscriber has reported this sale as applied, and whether it has been sent.
+# Returns a query that tells whether the subscriber has reported this sale as applied.
 sub sell
 {
 	my ($id) = @_;
@@ -164,40 +164,36 @@ sub sell
 		"BEGIN; INSERT INTO sale VALUES ($id); SELECT pg_current_wal_insert_lsn(); COMMIT"
 	);
 
-	return (
-		"SELECT confirmed_flush_lsn > '$end' FROM pg_replication_slots",
-		"SELECT sent_lsn > '$end' FROM pg_stat_replication");
+	return "SELECT confirmed_flush_lsn > '$end' FROM pg_replication_slots";
 }
 
-$publisher->poll_query_until('postgres', (sell(1))[0])
+$publisher->poll_query_until('postgres', sell(1))
   or die 'the first sale was not confirmed';
 
-# The worker has the whole transaction before the standbys are held.  Otherwise it might wait
-# for them in an earlier report.
-my $lock =
-  $database->open_session($primary, 'BEGIN; LOCK sale IN SHARE MODE');
-my ($is_reported, $is_sent) = sell(2);
-$publisher->poll_query_until('postgres', $is_sent)
-  or die 'the second sale was not sent';
-$database->wait_for_sql($primary,
-	q{SELECT wait_event = 'relation' FROM pg_stat_activity JOIN pg_stat_subscription USING (pid)}
-);
 $clients->hold_standbys;
-$lock->query('ROLLBACK') // die $lock->error;
+my $is_reported = sell(2);
 $database->value_is($primary, 'SELECT count(*) FROM sale',
 	2, '... which applies a transaction without the standbys');
-$database->wait_for_sql($primary,
-	q{SELECT wait_event = 'SyncRep' FROM pg_stat_activity JOIN pg_stat_subscription USING (pid)}
-);
+
+# The worker has made a report when it is idle again, and makes another after the next sale.
+my $is_idle =
+  q{SELECT wait_event = 'LogicalApplyMain' FROM pg_stat_activity JOIN pg_stat_subscription USING (pid)};
+$database->wait_for_sql($primary, $is_idle);
+sell(3);
+$database->value_is($primary, 'SELECT count(*) FROM sale',
+	3, '... and goes on with the next one');
+$database->wait_for_sql($primary, $is_idle);
 is($publisher->safe_psql('postgres', $is_reported),
-	'f', '... but does not report it');
+	'f', '... but does not report them');
 
 my $former = $primary;
 $database->power_off($former);
 $clients->release_standbys;
 $primary = $database->wait_for_primary(not => $former);
 $database->value_is($primary, 'SELECT count(*) FROM sale',
-	2, '... so that it receives it again after a failover');
+	3, '... so that it receives them again after a failover');
+ok( $publisher->poll_query_until('postgres', $is_reported),
+	'... and reports them when a quorum has them');
 
 $database->stop_all;
 done_testing();

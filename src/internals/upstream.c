@@ -21,11 +21,12 @@
 static WalReceiverFunctionsType own_functions;
 static WalReceiverFunctionsType server_functions;
 static const UpstreamDriver *own_driver = NULL;
-static void (*before_subscriber_report) (void) = NULL;
+static const UpstreamSubscriber *subscriber = NULL;
 
 /*
  * The walreceiver's present connection; NULL if there is none.  The walreceiver itself keeps passing its first
- * connection, which may have been closed since, so that argument is ignored in the walreceiver.
+ * connection, which may have been closed since, so that argument is ignored in the walreceiver.  In a subscription's
+ * worker, this is the connection on which it has last sent a message.
  */
 static WalReceiverConn *upstream = NULL;
 
@@ -181,37 +182,44 @@ route_start(WalReceiverConn *connection, const WalRcvStreamOptions *options)
 static void
 route_end(WalReceiverConn *connection, TimeLineID *next_timeline)
 {
-	if (!AmWalReceiverProcess())
-		(server_functions.walrcv_endstreaming) (connection, next_timeline);
-	else
+	if (AmWalReceiverProcess())
+	{
 		own_driver->end(next_timeline);
+		return;
+	}
+	if (connection == upstream)
+		subscriber->end();
+	(server_functions.walrcv_endstreaming) (connection, next_timeline);
 }
 
 static int
 route_receive(WalReceiverConn *connection, char **buffer, pgsocket *wait_fd)
 {
-	if (!AmWalReceiverProcess())
-		return (server_functions.walrcv_receive) (connection, buffer, wait_fd);
-	return own_driver->receive(buffer, wait_fd);
+	if (AmWalReceiverProcess())
+		return own_driver->receive(buffer, wait_fd);
+	if (connection == upstream)
+		subscriber->before_receive();
+	return (server_functions.walrcv_receive) (connection, buffer, wait_fd);
 }
 
 static void
 route_send(WalReceiverConn *connection, const char *message, int size)
 {
 	if (AmWalReceiverProcess())
-	{
 		own_driver->send(message, size);
-		return;
+	else if (subscriber == NULL)
+		(server_functions.walrcv_send) (connection, message, size);
+	else
+	{
+		upstream = connection;
+		subscriber->send(message, size);
 	}
-	if (before_subscriber_report != NULL)
-		before_subscriber_report();
-	(server_functions.walrcv_send) (connection, message, size);
 }
 
 void
-upstream_before_subscriber_report(void (*callback) (void))
+upstream_set_subscriber(const UpstreamSubscriber *functions)
 {
-	before_subscriber_report = callback;
+	subscriber = functions;
 }
 
 /*

@@ -7,7 +7,8 @@
  * to the functions of an UpstreamDriver, and these reach the server by the other functions of this file.  The
  * connection is kept here, so the driver can move to another server without the walreceiver noticing.
  *
- * Subscriptions and the synchronization of slots use the same table.  Their calls pass through unchanged.
+ * Subscriptions and the synchronization of slots use the same table.  Their calls pass through, except for what
+ * an UpstreamSubscriber takes.
  *
  *-------------------------------------------------------------------------
  */
@@ -88,10 +89,15 @@ extern void upstream_send(const char *message, int size);
  */
 extern void upstream_ensure_reports(void);
 
-/*
- * Has "callback" run in a subscription's worker before each report to the publisher.  It may wait, and raise an error.
- * There is one such callback, and it takes effect with upstream_install().
- */
-extern void upstream_before_subscriber_report(void (*callback) (void));
+/* These are called in a subscription's worker while it streams.  They may use upstream_send(), and raise an error. */
+typedef struct UpstreamSubscriber
+{
+	void		(*send) (const char *message, int size);	/* in place of sending */
+	void		(*before_receive) (void);
+	void		(*end) (void);	/* before the stream is ended */
+} UpstreamSubscriber;
+
+/* Sets those functions, which have to last as long as the process.  They take effect with upstream_install(). */
+extern void upstream_set_subscriber(const UpstreamSubscriber *functions);
 
 #endif							/* PG_LEADER_UPSTREAM_H */

@@ -9,7 +9,7 @@
 
 #include "access/xlog.h"
 #include "access/xlogrecovery.h"
-#include "failover/commit/commits.h"
+#include "failover/commit/commit_queue.h"
 #include "failover/server/walsenders.h"
 #include "failover/wal/position.h"
 #include "guc_values.h"

@@ -15,7 +15,7 @@
 #include "access/xlog.h"
 #include "access/xlogrecovery.h"
 #include "catalog/objectaccess.h"
-#include "failover/commit/commits.h"
+#include "failover/commit/certainty.h"
 #include "failover/lifecycle/primary_changes.h"
 #include "failover/room/room_watch.h"
 #include "failover/wal/position.h"
@@ -381,6 +381,6 @@ pg_leader_commit_outcome(PG_FUNCTION_ARGS)
 	status = pg_xact_status(call);
 	fcinfo->isnull = call->isnull;
 	if (!call->isnull && strcmp(TextDatumGetCString(status), "committed") == 0)
-		commits_await_unconfirmed();
+		certainty_await_unconfirmed();
 	return status;
 }

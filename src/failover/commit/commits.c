@@ -20,12 +20,7 @@
  *	after both			confirm() counts the copies.  If they are too few, it notes in shared
  *						memory that a commit is "in doubt", that is, visible but not safe, and
  *						goes on waiting while it holds all its locks.
- *	nothing written		Wait until no commit is in doubt.
- *
- * The data that a server inherits when it becomes the primary is visible before it is safe, and so is a
- * commit that PostgreSQL releases too early.  A session that may have seen such data gets no answer either,
- * until the data cannot be lost any more.  Otherwise a client that retries a transaction could be told that
- * its row is there.
+ *	nothing written		Wait until no commit is in doubt (certainty.h).
  *
  * A copy counts only if a member has it.  A standby proves by its name which member it is, and each member
  * has one walsender at most.  That walsender counts the copies after each report, and wakes the backends
@@ -42,28 +37,30 @@
  * there, once the lapse is no longer brief, so that it does not keep a connection for ever.
  *
  *	all processes with	this file		the end of a transaction
- *	transactions
+ *	transactions		certainty.c		the waits of those who may have seen what can be lost
  *	backends			write_gate.c	before a statement: whether it may write, and read
  *						witness.c		takes the place of write_gate.c on a witness
  *						node_role.c		the one statement that is committed without a quorum
+ *	subscriptions		subscriber_reports.c	what their publishers are told
  *	backends, workers	dismissal.c		ends the connections that a former primary cannot serve
  *	walsenders			standby_auth.c	admits a member, and acts on its reports
  *						member_name.c	the name and its proof, which the walreceiver makes
- *	walsenders, ticker	this file		wakes the waiting commits
+ *	walsenders, ticker	commit_queue.c	wakes the waiting commits
  *	any process			walsenders.c	counts the copies, by the core's rule
  *
  *-------------------------------------------------------------------------
  */
 #include "postgres.h"
 
-#include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "access/parallel.h"
 #include "access/xact.h"
 #include "access/xlog.h"
+#include "failover/commit/certainty.h"
 #include "failover/commit/commits.h"
+#include "failover/commit/session_wait.h"
+#include "failover/commit/subscriber_reports.h"
 #include "failover/commit/unconfirmed.h"
 #include "failover/replay/commit_pace.h"
 #include "failover/server/dismissal.h"
@@ -76,14 +73,8 @@
 #include "internals/process_flags.h"
 #include "internals/setting_hook.h"
 #include "internals/sync_rep.h"
-#include "internals/upstream.h"
-#include "internals/wal_sender.h"
 #include "miscadmin.h"
 #include "port/clock.h"
-#include "postmaster/interrupt.h"
-#include "replication/logicalworker.h"
-#include "replication/walsender.h"
-#include "shared/members.h"
 #include "shared/shared_state.h"
 #include "storage/ipc.h"
 #include "storage/latch.h"
@@ -91,18 +82,12 @@
 #include "utils/guc.h"
 #include "utils/wait_event.h"
 
-/* How often a waiting process checks its condition even if nothing wakes it. */
-#define LOOK_INTERVAL_MS		100
-
 /* How often a commit checks for its quorum while its client is still connected, and expects the answer at once. */
 #define CONFIRM_INTERVAL_MS		1
 
 /* A canceled commit keeps its client for this time, or for so many heartbeats if the network calls for slow ones. */
 #define CANCEL_GRACE_NS			CLOCK_NS_PER_S
 #define CANCEL_GRACE_BEATS		10
-
-/* New writes wait while abandoned commits take max_connections divided by this. */
-#define ABANDONED_DIVISOR		4
 
 /* The session's own values of the settings that begin_override() overrides during a commit. */
 typedef struct OwnSettings
@@ -134,154 +119,6 @@ static bool is_exempt = false;
 /* True from commits_exempt_transaction() to the end of the transaction. */
 static bool is_transaction_exempt = false;
 
-/* True if the current transaction may have read stored data. */
-static bool has_read = false;
-
-/*
- * Returns whether a commit whose record ends at "end" may stop waiting.  That is so if a quorum has the record,
- * or if pg_leader.commit_quorum has been turned off.  A process cannot reload its settings while it waits, so it
- * learns of the latter from the ticker process, through shared memory.
- */
-static bool
-is_settled(XLogRecPtr end)
-{
-	return walsenders_have_committed(end) ||
-		(ConfigReloadPending && pg_atomic_read_u64(&shared_state->failover.without_quorum) >= end);
-}
-
-/* ----------
- * Commits in doubt: those that are visible, but that a failover could still lose
- * ----------
- */
-
-/* Records in shared memory that a commit which ends at "end" is visible, although it may still be lost. */
-static void
-raise_doubt(XLogRecPtr end)
-{
-	pg_atomic_uint64 *doubt = &shared_state->failover.doubt;
-	uint64		present = pg_atomic_read_u64(doubt);
-
-	while (present < end && !pg_atomic_compare_exchange_u64(doubt, &present, end))
-		;
-}
-
-/* Returns whether every commit that this server has made visible since its promotion is safe. */
-static bool
-has_no_doubt(void)
-{
-	FailoverState *failover = &shared_state->failover;
-	uint64		doubt = pg_atomic_read_u64(&failover->doubt);
-
-	if (doubt == 0 || !guc_commit_quorum)
-		return true;
-	if (!is_settled(doubt))
-		return false;
-
-	/*
-	 * Clear the position of the last visible but unconfirmed commit, unless a
-	 * later such commit has been recorded meanwhile.
-	 */
-	(void) pg_atomic_compare_exchange_u64(&failover->doubt, &doubt, 0);
-	return true;
-}
-
-/*
- * Returns whether every commit that is visible on this server is safe from being lost by a failover, and every
- * transaction that it shows as aborted stays so.  For the data that a new primary has inherited, that takes the
- * commit of the first record of its timeline.
- */
-static bool
-is_certain(void)
-{
-	return lifecycle_has(GATE_OPEN) && has_no_doubt();
-}
-
-bool
-commits_is_stranded(void)
-{
-	return !lifecycle_has(GATE_OPEN) && pg_atomic_read_u32(&shared_state->failover.stranding) != STRANDED_NOT;
-}
-
-/*
- * Like is_certain(), but only for what is visible.  A later leader may have commits that a stranded one lacks, so
- * what is read from that is stale.
- */
-static bool
-is_readable(void)
-{
-	return (lifecycle_has(GATE_OPEN) ||
-			(guc_stale_reads && pg_atomic_read_u32(&shared_state->failover.stranding) == STRANDED_READABLE)) &&
-		has_no_doubt();
-}
-
-static bool
-is_readable_or_stranded(void)
-{
-	return commits_is_stranded() || is_readable();
-}
-
-static bool
-none_is_abandoned(void)
-{
-	return pg_atomic_read_u32(&shared_state->failover.abandoned) == 0;
-}
-
-static bool
-few_are_abandoned(void)
-{
-	return pg_atomic_read_u32(&shared_state->failover.abandoned) * ABANDONED_DIVISOR < MaxConnections ||
-		dismissal_is_due();
-}
-
-static bool
-is_certain_or_stranded(void)
-{
-	return commits_is_stranded() || is_certain();
-}
-
-/* Returns whether this process has a client that has closed its connection. */
-static bool
-has_client_left(void)
-{
-	struct pollfd client = {.events = POLLRDHUP};
-
-	if (!client_port_exists() || proc_exit_inprogress)
-		return false;
-	client.fd = client_port_socket();
-	return poll(&client, 1, 0) > 0;
-}
-
-/*
- * Sleeps until the condition is true, which "event" may announce.  The wait can be interrupted, and shows as the wait
- * event SyncRep.  The session ends if its client leaves, since the wait can last for hours, and each retry of that
- * client would take another connection.
- */
-static void
-await_event(bool (*condition) (void), ConditionVariable *event)
-{
-	while (!condition())
-	{
-		ConditionVariablePrepareToSleep(event);
-		if (!condition())
-			(void) ConditionVariableTimedSleep(event, LOOK_INTERVAL_MS, WAIT_EVENT_SYNC_REP);
-		ConditionVariableCancelSleep();
-		CHECK_FOR_INTERRUPTS();
-		if (!condition() && has_client_left())
-		{
-			client_output_stop();
-			ereport(FATAL,
-					(errcode(ERRCODE_CONNECTION_FAILURE),
-					 errmsg("connection to client lost")));
-		}
-	}
-}
-
-static void
-await(bool (*condition) (void))
-{
-	await_event(condition, &shared_state->changed);
-}
-
 void
 commits_exempt_worker(void)
 {
@@ -292,7 +129,7 @@ commits_exempt_worker(void)
 bool
 commits_exempt_transaction(void)
 {
-	if (has_read || means_to_write || TransactionIdIsValid(GetTopTransactionIdIfAny()))
+	if (certainty_has_read() || means_to_write || TransactionIdIsValid(GetTopTransactionIdIfAny()))
 		return false;
 	(void) set_config_option("synchronous_commit", "local", PGC_USERSET, PGC_S_SESSION, GUC_ACTION_LOCAL, true, 0,
 							 false);
@@ -300,70 +137,10 @@ commits_exempt_transaction(void)
 	return true;
 }
 
-/* Waits until is_certain(), however long that takes.  The end of the transaction then waits for what it has read. */
-static void
-await_certainty(void)
-{
-	await(is_certain);
-	has_read = true;
-}
-
-void
-commits_await_outcomes(void)
-{
-	await(none_is_abandoned);
-	await_certainty();
-}
-
-bool
-commits_await_writing(void)
-{
-	await(few_are_abandoned);
-	while (!is_certain())
-	{
-		if (commits_is_stranded())
-			return false;
-		await(is_certain_or_stranded);
-	}
-	has_read = true;
-	return true;
-}
-
-bool
-commits_await_reading(void)
-{
-	while (!is_readable())
-	{
-		if (commits_is_stranded())
-			return false;
-		await(is_readable_or_stranded);
-	}
-	has_read = true;
-	return true;
-}
-
 void
 commits_observe_write(void)
 {
 	means_to_write = true;
-}
-
-static XLogRecPtr awaited_position;
-
-static bool
-is_position_settled(void)
-{
-	return is_settled(awaited_position);
-}
-
-void
-commits_await_unconfirmed(void)
-{
-	awaited_position = unconfirmed_end();
-	if (XLogRecPtrIsInvalid(awaited_position) || !guc_commit_quorum || is_position_settled())
-		return;
-	XLogFlush(awaited_position);
-	await_event(is_position_settled, &shared_state->failover.committed_changed);
 }
 
 static bool
@@ -375,7 +152,7 @@ is_brief_lapse_over(void)
 void
 commits_await_brief_lapse(void)
 {
-	await(is_brief_lapse_over);
+	session_wait_until(is_brief_lapse_over);
 }
 
 /* ----------
@@ -455,7 +232,7 @@ await_lease(void)
 	{
 		bool		is_stopping = shared_state_worker_pid(WORKER_LAUNCHER) == 0 && shutdown_has_begun();
 
-		if (!is_abandoned && (is_stopping || is_given_up() || has_client_left()))
+		if (!is_abandoned && (is_stopping || is_given_up() || session_wait_has_client_left()))
 			abandon();
 		if (is_stopping)
 		{
@@ -471,7 +248,7 @@ await_lease(void)
 			ereport(FATAL,
 					(errcode(ERRCODE_ADMIN_SHUTDOWN),
 					 errmsg("rolling back an interrupted commit because this server does not hold the lease")));
-		(void) ConditionVariableTimedSleep(&shared_state->changed, LOOK_INTERVAL_MS, WAIT_EVENT_SYNC_REP);
+		(void) ConditionVariableTimedSleep(&shared_state->changed, SESSION_WAIT_INTERVAL_MS, WAIT_EVENT_SYNC_REP);
 	}
 	ConditionVariableCancelSleep();
 
@@ -511,36 +288,6 @@ end_override(void)
 	setting_hook_force_client_min_messages(own_settings.client_min_messages);
 	if (synchronous_commit != own_settings.synchronous_commit)
 		setting_hook_force_synchronous_commit(own_settings.synchronous_commit);
-}
-
-/*
- * Ends a transaction that has written nothing itself, by waiting until the commits that it may have seen
- * cannot be lost.  What a background worker has read is not tracked, so it always waits.  A parallel worker
- * does not, as all that it reads goes through its leader process.
- */
-static void
-end_reading(void)
-{
-	if (MyBackendType != B_BG_WORKER || IsParallelWorker())
-	{
-		if (has_read)
-			await(is_readable);
-		return;
-	}
-	if (RecoveryInProgress())
-		return;
-
-	/*
-	 * A subscription applies COMMIT PREPARED without passing our utility
-	 * hook, so that record has not waited for a quorum.  Wait for it here,
-	 * because the publisher forgets whatever it is told has been applied.
-	 */
-	if (IsLogicalWorker() && XactLastRecEnd != InvalidXLogRecPtr)
-	{
-		XLogFlush(XactLastRecEnd);
-		raise_doubt(XactLastRecEnd);
-	}
-	await_certainty();
 }
 
 /* ----------
@@ -622,7 +369,7 @@ static void
 await_copies(XLogRecPtr end)
 {
 	Assert(process_flags_count_holds() > 0 && !LWLockHeldByMe(shared_state->lock));
-	while (!is_settled(end))
+	while (!certainty_is_settled(end))
 	{
 		/*
 		 * Exit without cleanup.  An orderly exit would release the locks, and
@@ -634,11 +381,11 @@ await_copies(XLogRecPtr end)
 			abandon();
 		if (is_abandoned && ProcDiePending && shared_state_worker_pid(WORKER_LAUNCHER) == 0)
 		{
-			raise_doubt(end);
+			certainty_raise_doubt(end);
 			return;
 		}
 		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_POSTMASTER_DEATH,
-						 is_abandoned ? LOOK_INTERVAL_MS : CONFIRM_INTERVAL_MS,
+						 is_abandoned ? SESSION_WAIT_INTERVAL_MS : CONFIRM_INTERVAL_MS,
 						 WAIT_EVENT_SYNC_REP);
 		ResetLatch(MyLatch);
 	}
@@ -672,8 +419,8 @@ handle_message(ErrorData *message)
 		is_waiting = false;
 		return false;
 	}
-	if (has_read && message->elevel == ERROR && message->output_to_client &&
-		message->sqlerrcode != ERRCODE_QUERY_CANCELED && !is_readable())
+	if (message->elevel == ERROR && message->output_to_client &&
+		message->sqlerrcode != ERRCODE_QUERY_CANCELED && certainty_has_read_doubtful())
 	{
 		message->output_to_client = false;
 		disconnect();
@@ -699,11 +446,11 @@ confirm(XLogRecPtr end, bool is_visible)
 	bool		has_waited = holds_interrupts;
 	bool		was_canceled;
 
-	if (is_overridden && !is_settled(end))
+	if (is_overridden && !certainty_is_settled(end))
 	{
 		has_waited = true;
 		if (is_visible)
-			raise_doubt(end);
+			certainty_raise_doubt(end);
 		HOLD_INTERRUPTS();
 		await_copies(end);
 		RESUME_INTERRUPTS();
@@ -730,7 +477,7 @@ confirm(XLogRecPtr end, bool is_visible)
 void
 commits_begin_second_phase(void)
 {
-	await(is_lease_decided);
+	session_wait_until(is_lease_decided);
 	demand_lease();
 
 	/*
@@ -738,8 +485,8 @@ commits_begin_second_phase(void)
 	 * attempt at this command may be the reason why the prepared transaction
 	 * is gone, and the error would reveal that.
 	 */
-	commits_await_outcomes();
-	await(is_lease_decided);
+	certainty_await_outcomes();
+	session_wait_until(is_lease_decided);
 	demand_lease();
 	process_flags_end_transaction_timeout();
 	begin_override();
@@ -754,7 +501,7 @@ commits_end_second_phase(void)
 	 * That record follows all that was read.  A further wait could be
 	 * canceled, with an error for a command that has taken effect.
 	 */
-	has_read = false;
+	certainty_forget_reads();
 }
 
 /* ----------
@@ -793,13 +540,13 @@ begin_end(bool prepares)
 	{
 		if (commit_pace_wait())
 			hold_interrupts();
-		if (prepares || !is_certain() || !unconfirmed_begin_commit())
+		if (prepares || !certainty_is_complete() || !unconfirmed_begin_commit())
 			begin_override();
 		await_lease();
 		has_written = !prepares;
 		return;
 	}
-	end_reading();
+	certainty_end_reading();
 	if (means_to_write)
 		await_lease();
 }
@@ -834,7 +581,8 @@ handle_event(XactEvent event, void *arg)
 			begin_end(true);
 			break;
 		case XACT_EVENT_COMMIT:
-			has_read = means_to_write = is_transaction_exempt = false;
+			certainty_forget_reads();
+			means_to_write = is_transaction_exempt = false;
 
 			/*
 			 * Enlist the session as one that needs the primary, so that it is
@@ -862,14 +610,16 @@ handle_event(XactEvent event, void *arg)
 				process_flags_request_cancel();
 			break;
 		case XACT_EVENT_PREPARE:
-			has_read = means_to_write = false;
+			certainty_forget_reads();
+			means_to_write = false;
 			unconfirmed_end_transaction();
 			(void) confirm(end_of_prepare(), false);
 			break;
 		case XACT_EVENT_ABORT:
 
 			/* An error has ended any hold on interrupts. */
-			has_read = means_to_write = is_transaction_exempt = holds_interrupts = false;
+			certainty_forget_reads();
+			means_to_write = is_transaction_exempt = holds_interrupts = false;
 			canceled_ns = 0;
 			unconfirmed_end_transaction();
 			end_override();
@@ -884,108 +634,7 @@ void
 commits_install(void)
 {
 	RegisterXactCallback(handle_event, NULL);
-
-	/*
-	 * A publisher forgets whatever it is told has been applied.  That can
-	 * also rest on the commits of others, as when a row to update is gone.
-	 */
-	upstream_before_subscriber_report(commits_await_unconfirmed);
+	subscriber_reports_install();
 	log_hook_see_all_warnings();
 	log_hook_add_filter(handle_message);
-}
-
-/* ----------
- * PostgreSQL's queue of synchronous commits
- *
- * Runs in the members' walsenders, and in the ticker.
- * ----------
- */
-
-/*
- * True until the ticker has released the commits that the present rule allows.  It starts as true, because a
- * previous ticker may have exited before doing so.
- */
-static bool is_release_due = true;
-
-bool
-commit_queue_is_managed(void)
-{
-	const RaftMembership *membership = &members_current()->membership;
-
-	return membership_is_stored(membership) || membership->count < 2;
-}
-
-/* Returns whether, by this rule, the primary's own copy is enough for a commit. */
-static bool
-needs_no_standby(const RaftCommitRule *rule)
-{
-	for (int i = 0; i < rule->quorum_count; i++)
-	{
-		if (rule->quorums[i].needed > 1 || !quorum_set_has(&rule->quorums[i].members, rule->primary))
-			return false;
-	}
-	return rule->quorum_count > 0;
-}
-
-void
-commit_queue_release(void)
-{
-	XLogRecPtr	committed = walsenders_committed();
-
-	Assert(MyBackendType == B_WAL_SENDER);
-	if (commit_queue_is_managed())
-		sync_rep_release(committed, walsenders_applied(committed));
-	ConditionVariableBroadcast(&shared_state->failover.committed_changed);
-}
-
-/*
- * Releases the waiting commits that have enough copies by the present quorum rule, unless the ticker, the
- * process that calls this, has done so since the rule was set.  If SyncRepLock is taken, the next call tries
- * again.
- *
- * While the primary's own copy is enough, no standby's report would wake a backend.  So all commits, including
- * future ones, are released in that case.  Only the ticker does that, and only the ticker takes it back.
- */
-void
-commit_queue_follow_rule(void)
-{
-	XLogRecPtr	committed = SYNC_REP_RELEASE_ALL;
-	XLogRecPtr	applied = SYNC_REP_RELEASE_ALL;
-
-	Assert(shared_state_worker_pid(WORKER_TICKER) == MyProcPid);
-	if (!is_release_due || !commit_queue_is_managed())
-		return;
-	if (!needs_no_standby(failover_state_rule(&shared_state->failover)))
-	{
-		committed = walsenders_committed();
-		applied = walsenders_applied(committed);
-	}
-	if (sync_rep_try_release(committed, applied))
-		is_release_due = false;
-}
-
-/*
- * Switches to a new rule for which nodes must have a commit.  The commit position is first brought up to date by
- * the old rule: a commit that has passed without waiting is already visible, and by the new rule it might count
- * as unconfirmed.
- */
-void
-commit_queue_set_rule(const RaftCommitRule *rule)
-{
-	Assert(shared_state_worker_pid(WORKER_TICKER) == MyProcPid);
-	if (!needs_no_standby(rule))
-		sync_rep_resume_waits();
-	(void) walsenders_committed();
-	failover_state_set_rule(&shared_state->failover, rule);
-	is_release_due = true;
-	commit_queue_follow_rule();
-
-	/*
-	 * Wake the processes that wait outside of PostgreSQL's queue, and the
-	 * walsenders, which check whether their standbys are still members
-	 * (standby_auth.c).
-	 */
-	shared_state_announce_change();
-	ConditionVariableBroadcast(&shared_state->failover.committed_changed);
-	wal_sender_wake_all();
 }

@@ -39,7 +39,7 @@
 
 #include "access/xlog.h"
 #include "access/xlogrecovery.h"
-#include "failover/commit/commits.h"
+#include "failover/commit/commit_queue.h"
 #include "failover/commit/server_settings.h"
 #include "failover/guard/standby_limits.h"
 #include "failover/peer/member_name.h"

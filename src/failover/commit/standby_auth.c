@@ -11,7 +11,7 @@
 
 #include <signal.h>
 
-#include "failover/commit/commits.h"
+#include "failover/commit/commit_queue.h"
 #include "failover/commit/server_settings.h"
 #include "failover/commit/standby_auth.h"
 #include "failover/compare/compare.h"

@@ -8,8 +8,8 @@
  * distance of the committed position.  That bounds the loss, and keeps these commits from hiding a stall.
  *
  * Any other commit that has read an unconfirmed one lies later in the WAL, so its confirmation covers both.  What
- * else has to stay true waits for a position that this file provides: a subscription's report to its publisher, and
- * the answer of pg_leader_commit_outcome().  commits.c does the waiting.
+ * else has to stay true waits for a position that this file provides: a subscription's report to its publisher
+ * (subscriber_reports.h), and the answer of pg_leader_commit_outcome() (certainty.h).
  *
  * Runs in any process with transactions.
  *

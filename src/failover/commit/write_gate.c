@@ -22,6 +22,7 @@
 #include "catalog/pg_tablespace.h"
 #include "common/server_files.h"
 #include "executor/executor.h"
+#include "failover/commit/certainty.h"
 #include "failover/commit/commits.h"
 #include "failover/commit/node_role.h"
 #include "failover/commit/standby_auth.h"
@@ -133,7 +134,7 @@ is_gated(void)
 static bool
 turns_sessions_away(void)
 {
-	return lifecycle_write_status() == WRITES_REFUSED || lifecycle_has(GATE_ENDING) || commits_is_stranded();
+	return lifecycle_write_status() == WRITES_REFUSED || lifecycle_has(GATE_ENDING) || certainty_is_stranded();
 }
 
 /*
@@ -182,15 +183,15 @@ await_safe_data(Reach reach, bool writes)
 	Assert(MyBackendType == B_BACKEND || MyBackendType == B_WAL_SENDER);
 	if (writes)
 	{
-		if (!commits_await_writing())
+		if (!certainty_await_writing())
 			ereport(ERROR,
 					(errcode(ERRCODE_READ_ONLY_SQL_TRANSACTION),
 					 errmsg("cannot write because too few standbys follow this server"),
 					 errhint(STRANDED_HINT)));
 	}
 	else if (reach == REACH_OUTCOMES)
-		commits_await_outcomes();
-	else if (!commits_await_reading())
+		certainty_await_outcomes();
+	else if (!certainty_await_reading())
 	{
 		if (reach == REACH_DATA)
 			ereport(ERROR,
@@ -199,9 +200,9 @@ await_safe_data(Reach reach, bool writes)
 					 guc_stale_reads ? errdetail("A failover might still lose its last commits.") :
 					 errdetail("Another node may have later commits, and pg_leader.stale_reads is off."),
 					 errhint("Read from a standby.  " STRANDED_HINT)));
-		commits_await_outcomes();
+		certainty_await_outcomes();
 	}
-	else if (reach == REACH_DATA && began_writable && commits_is_stranded())
+	else if (reach == REACH_DATA && began_writable && certainty_is_stranded())
 		ereport(FATAL,
 				(errcode(ERRCODE_ADMIN_SHUTDOWN),
 				 errmsg("terminating connection because too few standbys follow this server"),
@@ -227,7 +228,7 @@ pass_gate(Reach reach, bool writes)
 		await_safe_data(reach, writes);
 	if (was_turned_away)
 		end_turning_away(true);
-	if (has_given_up() || commits_is_stranded() || (was_turned_away && lifecycle_write_status() == WRITES_REFUSED))
+	if (has_given_up() || certainty_is_stranded() || (was_turned_away && lifecycle_write_status() == WRITES_REFUSED))
 		process_flags_set_read_only(true);
 }
 

@@ -19,7 +19,7 @@
 #include "access/xlog.h"
 #include "access/xlogrecovery.h"
 #include "error_fixture.h"
-#include "failover/commit/commits.h"
+#include "failover/commit/commit_queue.h"
 #include "failover/wal/position.h"
 #include "failover/server/walsenders.h"
 #include "pipeline/bootstrap.h"

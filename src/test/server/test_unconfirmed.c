@@ -1,0 +1,176 @@
+/*-------------------------------------------------------------------------
+ *
+ * test_unconfirmed.c
+ *		Unit tests of commits without a quorum.
+ *
+ * If this broke, such commits would have no limit, or a publisher would forget what a failover then loses.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "commit_fixture.h"
+
+/* Lets the transaction's WAL end at that distance from the committed position, with a limit of 1 kB. */
+static void
+write_at_distance(uint64 distance)
+{
+	guc_max_unconfirmed_kb = 1;
+	synchronous_commit = wait_level = SYNCHRONOUS_COMMIT_OFF;
+	confirmed = WRITTEN - distance;
+	pg_atomic_write_u64(&shared_state->failover.committed, confirmed);
+	write_something();
+}
+
+static void
+test_permission_has_its_limits(void **state)
+{
+	write_at_distance(1024);
+	commit(expect_no_wait);
+	write_at_distance(1025);
+	commit(expect_wait);
+
+	/* A prohibition ends with its transaction. */
+	write_at_distance(0);
+	unconfirmed_forbid();
+	commit(expect_wait);
+	write_at_distance(0);
+	commit(expect_no_wait);
+
+	/* It may have read a commit that should have waited. */
+	write_at_distance(0);
+	certainty_raise_doubt(COMMITTED);
+	commit(expect_wait);
+
+	write_at_distance(0);
+	MyBackendType = B_BG_WORKER;
+	commit(expect_wait);
+}
+
+static void
+commit_unconfirmed(void)
+{
+	write_at_distance(0);
+	commit(expect_no_wait);
+	received[0] = '\0';
+}
+
+static void
+test_outcome_waits_for_a_quorum(void **state)
+{
+	meanwhile = confirm_late;
+	certainty_await_unconfirmed();
+	assert_int_equal(sleeps, 0);
+	commit_unconfirmed();
+	certainty_await_unconfirmed();
+	assert_int_equal(sleeps, 3);
+}
+
+/* ----------
+ * A subscription's reports.  None of these tests may sleep.
+ * ----------
+ */
+
+static void
+test_report_passes_without_such_commits(void **state)
+{
+	received[0] = '\0';
+	flushes = 0;
+	subscriber->send("r1", 2);
+	assert_string_equal(received, "1");
+	assert_int_equal(flushes, 0);
+	assert_null(awaited_event);
+}
+
+static void
+test_report_is_held_back(void **state)
+{
+	/* For another session's commit, and for its own */
+	for (int is_own = 0; is_own <= 1; is_own++)
+	{
+		MyBackendType = is_own ? B_BG_WORKER : B_BACKEND;
+		is_applying = is_own;
+		commit_unconfirmed();
+		subscriber->send("r1", 2);
+		assert_int_equal(last_flushed, COMMITTED);
+		confirmed = COMMITTED - 1;
+		subscriber->before_receive();
+		assert_string_equal(received, "");
+		assert_ptr_equal(awaited_event, &shared_state->failover.committed_changed);
+
+		confirm_commit();
+		subscriber->before_receive();
+		subscriber->before_receive();
+		assert_string_equal(received, "1");
+		assert_null(awaited_event);
+	}
+}
+
+/* The quorum is always behind a busy subscription, so the first report must not wait for later commits. */
+static void
+test_later_reports_replace_each_other(void **state)
+{
+	commit_unconfirmed();
+	subscriber->send("r1", 2);
+	inserted = COMMITTED + 8;
+	subscriber->send("r2", 2);
+	inserted = COMMITTED + 16;
+	subscriber->send("r3", 2);
+	assert_int_equal(last_flushed, COMMITTED);
+
+	confirmed = COMMITTED + 8;
+	subscriber->before_receive();
+	assert_string_equal(received, "1");
+	assert_int_equal(last_flushed, inserted);
+	confirmed = inserted;
+	subscriber->before_receive();
+	assert_string_equal(received, "13");
+}
+
+static void
+test_only_reports_are_held_back(void **state)
+{
+	commit_unconfirmed();
+	subscriber->send("h1", 2);
+	assert_string_equal(received, "1");
+}
+
+static void
+test_reports_end_with_the_stream(void **state)
+{
+	commit_unconfirmed();
+	subscriber->send("r1", 2);
+	subscriber->end();
+	assert_null(awaited_event);
+	confirm_commit();
+	subscriber->before_receive();
+	assert_string_equal(received, "");
+}
+
+static void
+test_report_passes_once_commit_quorum_is_off(void **state)
+{
+	commit_unconfirmed();
+	subscriber->send("r1", 2);
+	guc_commit_quorum = false;
+	subscriber->before_receive();
+	assert_string_equal(received, "1");
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(test_permission_has_its_limits),
+		TEST(test_outcome_waits_for_a_quorum),
+		TEST(test_report_passes_without_such_commits),
+		TEST(test_report_is_held_back),
+		TEST(test_later_reports_replace_each_other),
+		TEST(test_only_reports_are_held_back),
+		TEST(test_reports_end_with_the_stream),
+		TEST(test_report_passes_once_commit_quorum_is_off),
+	};
+
+	cmocka_set_message_output(CM_OUTPUT_TAP);
+	return cmocka_run_group_tests(tests, begin, NULL);
+}
