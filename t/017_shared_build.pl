@@ -129,6 +129,6 @@ like(
 	$compiled,
 	qr{src/bin/switchover/.* src/hook/},
 	'after a change of headers, the files that include them are compiled');
-unlike($compiled, qr{src/(raft|sql|bin/setup)/}, '... but not others');
+unlike($compiled, qr{src/(raft|sql|bin/node)/}, '... but not others');
 
 done_testing();

@@ -107,7 +107,7 @@ typedef enum CtlLocalState
 /* The parsed command line, and the servers that the command asks. */
 typedef struct Ctl
 {
-	CtlServers *servers;		/* NULL for the commands in setup/ */
+	CtlServers *servers;		/* NULL for the commands of node/setup.h */
 	CtlNode    *nodes;			/* one for each server */
 	int			count;
 	CtlNode    *local_node;		/* the node of this host, if the program has

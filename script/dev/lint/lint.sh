@@ -341,7 +341,7 @@ check_finding_words()
 		src/bin/check src/bin/show src/report src/sql src/http src/failover/lifecycle || true
 	grep -rnE --include='*.c' --exclude=old_words.c \
 		'\bstr(case)?str\((\w+->)?(message|hint|note|remedy|ctl_answer_error)\b' \
-		src/bin/change src/bin/check src/bin/cluster src/bin/restart src/bin/setup src/bin/show || true
+		src/bin/{change,check,cluster,init,join,leave,node,reinit,repair_login,restart,setup,show} || true
 	grep -rnE --include='*.[ch]' --exclude=remedy.c '(\]\.|kind->)remedy\b' src || true
 }
 

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * commands.h
- *		The commands "run", which run.h explains, and "setup", which host.c explains.
+ *		The command "run", which run.h explains.
  *
  *-------------------------------------------------------------------------
  */
@@ -11,6 +11,5 @@
 #include "bin/ctl.h"
 
 extern CtlExit ctl_commands_run(Ctl *ctl);
-extern CtlExit ctl_commands_setup(Ctl *ctl);
 
 #endif							/* CTL_RUN_COMMANDS_H */

@@ -13,6 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "bin/init/commands.h"
 #include "bin/lib/address.h"
 #include "bin/lib/directory.h"
 #include "bin/lib/files.h"
@@ -25,7 +26,6 @@
 #include "bin/server/installation.h"
 #include "bin/server/postmaster.h"
 #include "bin/server/superuser.h"
-#include "bin/setup/commands.h"
 #include "common/string.h"
 
 /*

@@ -24,13 +24,13 @@
 #include "bin/lib/files.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/word_list.h"
+#include "bin/node/http_address.h"
 #include "bin/run/run.h"
 #include "bin/server/identity.h"
 #include "bin/server/installation.h"
 #include "bin/server/node_secrets.h"
 #include "bin/server/plan.h"
 #include "bin/server/trial.h"
-#include "bin/setup/http_address.h"
 
 /*
  * The prefixes of special lines in RUN_OPTIONS_FILE.  Any other line is the

@@ -22,11 +22,11 @@
 #include "bin/lib/directory.h"
 #include "bin/lib/files.h"
 #include "bin/lib/hex.h"
+#include "bin/node/host_facts.h"
+#include "bin/node/udp_check.h"
 #include "bin/output/say.h"
 #include "bin/run/run.h"
 #include "bin/server/postmaster.h"
-#include "bin/setup/host_facts.h"
-#include "bin/setup/udp_check.h"
 #include "pqexpbuffer.h"
 
 #define MAGIC			"pg_leaderctl-run-1"

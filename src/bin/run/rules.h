@@ -11,7 +11,7 @@
 #ifndef CTL_RUN_RULES_H
 #define CTL_RUN_RULES_H
 
-#include "bin/setup/host_rules.h"
+#include "bin/node/host_rules.h"
 
 /* What a node answers in a roll call about its volume. */
 typedef enum RunAnswer

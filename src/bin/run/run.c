@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "bin/cluster/roster.h"
+#include "bin/join/commands.h"
 #include "bin/lib/address.h"
 #include "bin/lib/clock.h"
 #include "bin/lib/files.h"
@@ -20,6 +21,7 @@
 #include "bin/lib/program.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
+#include "bin/node/new_data.h"
 #include "bin/output/say.h"
 #include "bin/run/commands.h"
 #include "bin/run/run.h"
@@ -28,8 +30,6 @@
 #include "bin/server/installation.h"
 #include "bin/server/node_secrets.h"
 #include "bin/server/postmaster.h"
-#include "bin/setup/commands.h"
-#include "bin/setup/new_data.h"
 #include "common/secret_format.h"
 #include "common/string.h"
 

@@ -28,15 +28,15 @@
  * It leaves all long work to children, so that it can always reap orphans and handle a request to
  * stop.  That also lets it outlive a "join" that fails.
  *
- * "pg_leaderctl setup" (host.c) holds the same roll call among hosts.
+ * "pg_leaderctl setup" (setup/setup_command.c) holds the same roll call among hosts.
  *
  *-------------------------------------------------------------------------
  */
 #ifndef CTL_RUN_H
 #define CTL_RUN_H
 
+#include "bin/node/setup.h"
 #include "bin/run/rules.h"
-#include "bin/setup/setup.h"
 #include "common/server_files.h"
 
 /*
@@ -241,24 +241,6 @@ extern void ctl_roll_call_pledge(Run *run, const char *creation);
  * from its next step, and why.  The text is empty if there are none.
  */
 extern char *ctl_roll_call_obstacles(const Run *run);
-
-/* run/sighting.c */
-
-/* What the logins at the listed servers have shown. */
-typedef struct Sighting
-{
-	const char *primary;		/* as HOST:PORT, or NULL */
-	const char *cluster_id;		/* of the primary; empty if it is not known */
-	bool		has_cluster;	/* a node has admitted this host */
-	bool		has_busy_server;	/* a login may succeed later */
-	const char *refusal;		/* a sentence on one that will not, or NULL */
-} Sighting;
-
-/*
- * Looks once for the primary of the listed hosts, and fails if they have those of several clusters.  If setup->file
- * has a node's own secrets, but only the given ones fit that primary, they take its place.
- */
-extern Sighting ctl_sighting_look(const Run *run, CtlSetup *setup, const CtlWait *wait);
 
 /* run/draft.c */
 

@@ -25,6 +25,7 @@
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
+#include "bin/node/new_data.h"
 #include "bin/output/say.h"
 #include "bin/run/run.h"
 #include "bin/server/container.h"
@@ -32,7 +33,6 @@
 #include "bin/server/lock_files.h"
 #include "bin/server/node_directory.h"
 #include "bin/server/postmaster.h"
-#include "bin/setup/new_data.h"
 #include "common/file_perm.h"
 
 #define OPEN_DIRECTORIES	8

@@ -5,7 +5,7 @@
  *
  * It has to outlast a restart of the host or container, and the server must not give its files away
  * (common/exposure.h).  Before version 0.6, it was INNER_NODE_DIRECTORY if the data directory was a mount point, or
- * its parent was not writable.  That remains in use until setup/secret_move.h has moved the secrets out.
+ * its parent was not writable.  That remains in use until node/secret_move.h has moved the secrets out.
  *
  *-------------------------------------------------------------------------
  */

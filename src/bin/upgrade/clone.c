@@ -5,7 +5,7 @@
  *
  * The backup goes where the kit would be unpacked, so the old data stays until the backup is complete, and the
  * node keeps its own files and the locations of its tablespaces.  Like any member that keeps its vote, the node
- * clones the primary, and never a standby; see make_clone() in setup/join.c.
+ * clones the primary, and never a standby; see make_clone() in join/join.c.
  *
  *-------------------------------------------------------------------------
  */
@@ -17,9 +17,9 @@
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
+#include "bin/node/base_backup.h"
 #include "bin/output/say.h"
 #include "bin/server/installation.h"
-#include "bin/setup/base_backup.h"
 #include "bin/upgrade/upgrade.h"
 #include "common/database_names.h"
 #include "common/file_modes.h"

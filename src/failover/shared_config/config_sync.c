@@ -41,7 +41,7 @@
  *	worker, postmaster	config_start.c			step 4, with lifecycle/startup.c
  *	child, postmaster	config_files.c			the files
  *
- * pg_leaderctl's side is in bin/shared_config.
+ * pg_leaderctl's side is in bin/config.
  *
  *-------------------------------------------------------------------------
  */

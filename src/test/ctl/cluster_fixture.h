@@ -13,13 +13,13 @@
 #ifndef CLUSTER_FIXTURE_H
 #define CLUSTER_FIXTURE_H
 
-#include "bin/setup/base_backup.h"
-#include "bin/setup/clone_plan.h"
-#include "bin/setup/http_address.h"
-#include "bin/setup/inherit.h"
-#include "bin/setup/name.h"
-#include "bin/setup/setup.h"
-#include "bin/setup/udp_check.h"
+#include "bin/join/clone_plan.h"
+#include "bin/join/inherit.h"
+#include "bin/node/base_backup.h"
+#include "bin/node/http_address.h"
+#include "bin/node/name.h"
+#include "bin/node/setup.h"
+#include "bin/node/udp_check.h"
 #include "catalog/catversion.h"
 #include "common/relpath.h"
 #include "host_fixture.h"

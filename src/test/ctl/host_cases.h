@@ -16,7 +16,6 @@
 #include "bin/lib/clock.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
-#include "bin/setup/commands.h"
 #include "fault_verdict.h"
 #include "host_steps.h"
 #include "titled_rows.h"

@@ -20,12 +20,15 @@
 #include <cmocka.h>
 
 #include "bin/client/statement.h"
+#include "bin/init/commands.h"
+#include "bin/join/commands.h"
+#include "bin/leave/commands.h"
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
+#include "bin/reinit/commands.h"
 #include "bin/server/installation.h"
 #include "bin/server/stored_state.h"
 #include "bin/server/trial.h"
-#include "bin/setup/commands.h"
 #include "read_faults.h"
 
 #define RUNNING			"create data/postmaster.pid"
@@ -269,7 +272,10 @@ static uint64 digest;
 static int
 add_to_digest(const char *path, const struct stat *found, int type, struct FTW *place)
 {
-	/* "found" holds garbage for an entry of a directory that cannot be searched. */
+	/*
+	 * "found" holds garbage for an entry of a directory that cannot be
+	 * searched.
+	 */
 	mode_t		mode = type == FTW_NS ? 0 : found->st_mode;
 	size_t		length = 0;
 	const char *bytes = S_ISREG(mode) ? ctl_file_read(path, &length) :

@@ -14,7 +14,7 @@
 
 #include <cmocka.h>
 
-#include "bin/shared_config/config_text.h"
+#include "bin/config/config_text.h"
 #include "titled_rows.h"
 
 #define RULES		"[pg_hba.conf]\nlocal all all peer\n[end]\n"

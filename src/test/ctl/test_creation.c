@@ -5,8 +5,8 @@
  *
  * If this broke, there could be two clusters on one list of nodes, or an empty one beside a database that is in use.
  *
- * The hosts decide by the rules of bin/run/rules.c, and otherwise do what host.c, run.c and roll_call.c do.  Any
- * step of a host may take any time.  A datagram may be lost, late or repeated.  A host may be cut off, be
+ * The hosts decide by the rules of bin/run/rules.c, and otherwise do what setup_command.c, run.c and roll_call.c do.
+ * Any step of a host may take any time.  A datagram may be lost, late or repeated.  A host may be cut off, be
  * interrupted, lose its data, or be rebuilt, also while its former self still runs.  Only one host is never
  * rebuilt, which is all that the commands rely on.
  *

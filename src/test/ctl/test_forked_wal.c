@@ -13,7 +13,7 @@
 
 #include "access/xlog_internal.h"
 #include "bin/lib/files.h"
-#include "bin/setup/forked_wal.h"
+#include "bin/node/forked_wal.h"
 #include "catalog/pg_control.h"
 #include "titled_rows.h"
 

@@ -10,8 +10,8 @@
 #include "postgres_fe.h"
 
 #include "bin/lib/iso_time.h"
-#include "bin/setup/forked_wal.h"
-#include "bin/setup/held_replay.h"
+#include "bin/node/forked_wal.h"
+#include "bin/node/held_replay.h"
 #include "cluster_fixture.h"
 
 /* Of two columns with one name, the first counts. */

@@ -13,8 +13,8 @@
 #include <pwd.h>
 #include <sys/vfs.h>
 
+#include "bin/node/host_facts.h"
 #include "bin/run/rules.h"
-#include "bin/setup/host_facts.h"
 #include "host_fixture.h"
 
 #define EMPTY			"done: "

@@ -9,9 +9,9 @@
  */
 #include "postgres_fe.h"
 
+#include "bin/init/force.h"
 #include "bin/server/access.h"
 #include "bin/server/node_secrets.h"
-#include "bin/setup/force.h"
 #include "cluster_fixture.h"
 #include "common/refusal.h"
 

@@ -10,8 +10,8 @@
  */
 #include "postgres_fe.h"
 
-#include "bin/setup/lost_node.h"
-#include "bin/setup/new_data.h"
+#include "bin/join/lost_node.h"
+#include "bin/node/new_data.h"
 #include "cluster_fixture.h"
 
 #define OWN_DATA		"done: *with its own data"

@@ -14,10 +14,10 @@
 #define REAL_LOCAL_SERVER
 
 #include "bin/lib/program.h"
+#include "bin/node/secret_move.h"
 #include "bin/server/changes.h"
 #include "bin/server/owner.h"
 #include "bin/server/unit.h"
-#include "bin/setup/secret_move.h"
 #include "common/exposure.h"
 #include "host_fixture.h"
 

@@ -13,9 +13,9 @@
 
 #include "bin/server/access.h"
 #include "bin/server/unit.h"
-#include "bin/setup/http_address.c"
-#include "bin/setup/name.h"
-#include "bin/setup/setup.h"
+#include "bin/node/http_address.c"
+#include "bin/node/name.h"
+#include "bin/node/setup.h"
 #include "host_fixture.h"
 
 #define NODE \

@@ -9,8 +9,8 @@
  */
 #include "postgres_fe.h"
 
+#include "bin/node/patroni.h"
 #include "bin/server/plan.h"
-#include "bin/setup/patroni.h"
 #include "host_fixture.h"
 
 #define MANAGED		"failed: *Patroni still manages"

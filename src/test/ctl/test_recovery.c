@@ -9,8 +9,8 @@
  */
 #include "postgres_fe.h"
 
-#include "bin/setup/force.h"
-#include "bin/setup/recovery.h"
+#include "bin/init/force.h"
+#include "bin/init/recovery.h"
 #include "cluster_fixture.h"
 #include "common/shared_config.h"
 

@@ -15,8 +15,8 @@
 
 #include <cmocka.h>
 
-#include "bin/setup/join_rules.h"
-#include "bin/setup/rules.h"
+#include "bin/node/join_rules.h"
+#include "bin/node/rules.h"
 
 static void
 test_directory_is_renamed_only_within_a_writable_parent(void **state)

@@ -9,12 +9,12 @@
  */
 #include "postgres_fe.h"
 
+#include "bin/join/inherit.h"
 #include "bin/lib/hex.h"
+#include "bin/node/http_address.h"
 #include "bin/run/run.h"
 #include "bin/server/node_secrets.h"
 #include "bin/server/plan.h"
-#include "bin/setup/http_address.h"
-#include "bin/setup/inherit.h"
 #include "common/shared_config.h"
 #include "host_fixture.h"
 

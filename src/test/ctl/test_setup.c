@@ -11,11 +11,11 @@
 
 #include "bin/lib/conninfo.h"
 #include "bin/lib/hex.h"
+#include "bin/node/found_data.h"
 #include "bin/output/result.h"
-#include "bin/run/commands.h"
 #include "bin/run/run.h"
 #include "bin/server/node_secrets.h"
-#include "bin/setup/found_data.h"
+#include "bin/setup/commands.h"
 #include "cluster_fixture.h"
 
 #define SECRET		"0123456789abcdef0123456789abcdef"

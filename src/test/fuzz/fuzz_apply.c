@@ -9,7 +9,7 @@
  */
 #include "postgres_fe.h"
 
-#include "bin/shared_config/config_text.h"
+#include "bin/config/config_text.h"
 #include "common/shared_config.h"
 #include "fuzz.h"
 #include "mb/pg_wchar.h"

@@ -17,8 +17,8 @@
 
 #include "bin/client/statement.c"
 #include "bin/lib/wait.c"
-#include "bin/setup/base_backup.c"
-#include "bin/setup/clone_plan.c"
+#include "bin/node/base_backup.c"
+#include "bin/join/clone_plan.c"
 
 #define LIMIT_S		40
 #define LOOK_S		(LIMIT_S / LOOKS_PER_LIMIT)

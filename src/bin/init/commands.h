@@ -1,0 +1,40 @@
+/*-------------------------------------------------------------------------
+ *
+ * commands.h
+ *		The command "init", which makes the first node.
+ *
+ * It goes through the stages of node/setup.h.  The first change is in ctl_commands_init().
+ *
+ * 1. Check that host and data have not been part of a cluster, that none sends to the UDP port,
+ *    that Patroni is gone, and that there are no unlogged tables.
+ *    With --force, check that no other node runs unnoticed
+ *    (force.c).  Among restored nodes, force_restored.c takes the place of all steps.  A backup that
+ *    was restored for an archive recovery is recovered first (recovery.h).
+ * 2. Create the extension.  Write CREATING_FILE and the secrets.  Run initdb if there is no data.
+ * 3. Write the settings and pg_hba.conf, and restart.
+ * 4. Call pg_leader_init(): now the cluster exists, which is the point of no return.
+ * 5. Wait until the node accepts writes, and create the nodes' role.
+ *
+ * On a node that is set up already, it only renews the secrets, applies the options, and reloads.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef CTL_INIT_COMMANDS_H
+#define CTL_INIT_COMMANDS_H
+
+#include "bin/ctl.h"
+#include "bin/node/setup.h"
+#include "bin/server/join_file.h"
+
+extern CtlExit ctl_commands_init(Ctl *ctl);
+
+/*
+ * The variant for "run".  It takes the secret and the password from "secrets", and leaves the server running
+ * privately, without TCP (server/local.h).
+ */
+extern void ctl_commands_init_privately(const Ctl *ctl, const CtlJoinFile *secrets);
+
+/* The variant for "setup", which has called ctl_setup_begin(), and supplies the secrets. */
+extern void ctl_commands_init_with(CtlSetup *setup, const CtlJoinFile *secrets);
+
+#endif							/* CTL_INIT_COMMANDS_H */

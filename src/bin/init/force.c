@@ -1,0 +1,252 @@
+/*-------------------------------------------------------------------------
+ *
+ * force.c
+ *		Checks whether "init --force" is safe, and explains what it would do.  The server has the
+ *		last word.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/cluster/roster.h"
+#include "bin/init/force.h"
+#include "bin/init/former_servers.h"
+#include "bin/lib/address.h"
+#include "bin/lib/files.h"
+#include "bin/lib/steps.h"
+#include "bin/output/say.h"
+#include "bin/server/access.h"
+#include "bin/server/postmaster.h"
+#include "bin/server/superuser.h"
+#include "common/refusal.h"
+#include "common/server_files.h"
+#include "common/shared_config.h"
+
+/* How long to wait for another server's answer to a ping. */
+#define PING_LIMIT_US	(5 * US_PER_S)
+
+static const CtlForceRefusal *
+refuse(const char *detail, const char *hint, const char *message)
+{
+	CtlForceRefusal *refusal = pg_malloc(sizeof(CtlForceRefusal));
+
+	refusal->message = message;
+	refusal->detail = detail;
+	refusal->hint = hint;
+	return refusal;
+}
+
+void
+ctl_force_fail_if(const CtlForceRefusal *refusal)
+{
+	if (refusal)
+		ctl_fail(refusal->message, refusal->detail, refusal->hint);
+}
+
+/*
+ * Returns whether any row of "reached" has the value in the given column.  "reached" lists the nodes that are
+ * in contact with the server from which "init --force" is to form a new cluster, with the columns node_id and
+ * host, and may be NULL.
+ */
+static bool
+is_among(const PGresult *reached, int column, const char *value)
+{
+	for (int row = 0; row < PQntuples(reached); row++)
+	{
+		if (strcmp(PQgetvalue(reached, row, column), value) == 0)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Returns whether a server is running at HOST:PORT that is not among the nodes in "reached", which are those
+ * in contact with the server from which a new cluster is to be formed.  A server that rejects connections
+ * counts as running, since it may be replaying its WAL, and have no pg_leader workers yet.  "ping" is the
+ * outcome of ctl_roster_ping().
+ */
+static bool
+runs_unreached(const CtlSetup *setup, const char *server, LoginFailure ping, const PGresult *reached)
+{
+	int			port;
+	const char *host = ctl_address_split(server, &port);
+	char	   *error;
+	PGconn	   *connection;
+	PGresult   *status;
+	bool		has_told;
+
+	if (!CTL_ROSTER_RUNS(ping))
+		return false;
+	if (ping == LOGIN_FAILURE_NOT_READY)
+		return !is_among(reached, 1, host);
+	connection = ctl_sql_connect(host, port, "postgres", NODE_ROLE, setup->file->password,
+								 ctl_setup_tls(setup), &error);
+
+	status = connection ? ctl_sql_try(connection, CTL_SQL(node_id), NULL) : NULL;
+	has_told = connection && (status || ctl_sql_lacks_extension());
+	PQfinish(connection);
+
+	/*
+	 * A server that refuses the login or the query counts as running too.  It
+	 * may be a primary that has no free connection, or a newer password.
+	 */
+	if (!has_told)
+		return !is_among(reached, 1, host) && !(port == setup->pg_port && ctl_address_is_local(host));
+	return PQntuples(status) > 0 && !is_among(reached, 0, ctl_sql_text(status, "node_id"));
+}
+
+/*
+ * Returns a reason to refuse "init --force" if any server in "servers" or in the node's join file is running,
+ * but is not in "reached"; otherwise NULL.  The server from which the new cluster is to be formed cannot check
+ * this itself: it knows only the nodes that it reaches by UDP, and a closed UDP port hides them.
+ */
+static const CtlForceRefusal *
+check_all_are_reached(const CtlSetup *setup, SimpleStringList *servers, const PGresult *reached)
+{
+	const char *own = ctl_address_join(setup->host, setup->pg_port);
+	const LoginFailure *ping;
+
+	for (const SimpleStringListCell *cell = setup->file->servers.head; cell; cell = cell->next)
+	{
+		if (!simple_string_list_member(servers, cell->val))
+			simple_string_list_append(servers, cell->val);
+	}
+	ping = ctl_former_servers_ping(servers, PING_LIMIT_US);
+	for (const SimpleStringListCell *cell = servers->head; cell; cell = cell->next, ping++)
+	{
+		if (strcmp(cell->val, own) != 0 && runs_unreached(setup, cell->val, *ping, reached))
+			return refuse("It may belong to a cluster that has a leader, or have newer data.",
+						  "Wait until it has started, or fix the network.  To go on without it, stop it.  "
+						  "For a drill on copies, leave it running, and block its port on this host.",
+						  psprintf("server %s runs, but this node cannot reach it", cell->val));
+	}
+	return NULL;
+}
+
+/* The SQLSTATE with which an older library refuses a null address.  No refusal of a force has it. */
+#define NULL_IS_REFUSED		"22023"
+
+/*
+ * Asks the server whether it would agree to form a new cluster, as for "init --force", by calling
+ * pg_leader_init() without an address, which changes nothing.  Returns NULL if it would, or else the reason
+ * for its refusal.
+ */
+static const CtlForceRefusal *
+ask_server(PGconn *connection)
+{
+	ctl_sql(connection, CTL_SQL(hide_notices), NULL);
+	if (ctl_sql_try(connection, CTL_SQL(try_force), NULL))
+	{
+		ctl_sql(connection, CTL_SQL(show_notices), NULL);
+		return NULL;
+	}
+	if (strcmp(ctl_sql_error_field(PG_DIAG_CONSTRAINT_NAME), REFUSAL_HAS_LEADER) == 0)
+		return refuse(NULL, "A cluster with a leader needs no force.  If this node is cut off, fix the network.",
+					  "the cluster has a leader");
+	if (strcmp(ctl_sql_error_field(PG_DIAG_SQLSTATE), NULL_IS_REFUSED) == 0)
+		return refuse(NULL, "Restart it.", "the server still runs an older version of pg_leader");
+	return refuse(NULL, NULL, psprintf("the server refuses: %s", ctl_answer_error(connection)));
+}
+
+const CtlForceRefusal *
+ctl_force_check(const CtlSetup *setup, PGconn *connection)
+{
+	const CtlForceRefusal *refusal = ask_server(connection);
+	SimpleStringList servers = {0};
+	PGresult   *own;
+	PGresult   *peers;
+	bool		takes_along;
+	const char *forced;
+
+	if (refusal)
+		return refusal;
+	takes_along = PQntuples(ctl_sql_try(connection, CTL_SQL(nodes_are_restored), NULL)) > 0;
+	own = ctl_sql(connection, CTL_SQL(wal_position), NULL);
+	forced = ctl_sql_integer(own, "node_id") == setup->node_id ? "this node" :
+		psprintf("node %s", ctl_sql_text(own, "node_id"));
+	if (ctl_sql_text(own, "lsn")[0] != '\0')
+		ctl_say("the WAL of %s ends at %s on timeline %s", forced,
+				ctl_sql_text(own, "lsn"), ctl_sql_text(own, "timeline"));
+	peers = ctl_sql(connection, CTL_SQL(other_peers), NULL);
+
+	/*
+	 * Check again that the server does not lead.  Another command may have
+	 * formed a new cluster from it meanwhile, after which all other nodes
+	 * would appear to be silent.
+	 */
+	if (ctl_sql_is(ctl_sql(connection, CTL_SQL(is_leader), NULL), "is_leader"))
+		return refuse(NULL, NULL, "the cluster has a leader");
+	for (int row = 0; row < PQntuples(peers); row++)
+	{
+		bool		is_reached = PQgetvalue(peers, row, 2)[0] == 't';
+
+		ctl_say("node %s at %s %s", PQgetvalue(peers, row, 0), PQgetvalue(peers, row, 1),
+				!is_reached ? psprintf("is silent, and may have commits that %s lacks", forced) :
+				takes_along ? "runs, has no newer data, and will follow" :
+				"runs, has no newer data, and will have to join again");
+		if (!is_reached)
+			simple_string_list_append(&servers, ctl_address_join(PQgetvalue(peers, row, 1), setup->pg_port));
+	}
+
+	/*
+	 * Count the server from which the new cluster is to be formed as reached
+	 * too, since the list of servers in the join file may name it by another
+	 * of its addresses.
+	 */
+	return check_all_are_reached(setup, &servers,
+								 ctl_sql(connection, CTL_SQL(reached_nodes), NULL));
+}
+
+void
+ctl_force_check_alone(const CtlSetup *setup)
+{
+	SimpleStringList servers = {0};
+
+	ctl_force_fail_if(check_all_are_reached(setup, &servers, NULL));
+}
+
+const char *
+ctl_force_shared_settings(const CtlLocal *local)
+{
+	char	   *error = NULL;
+	bool		is_running = ctl_postmaster_is_running(local);
+	PGconn	   *connection = is_running ? ctl_superuser_try_connect(local, "postgres", &error) : NULL;
+	const PGresult *stored = connection ? ctl_sql(connection, CTL_SQL(shared_settings), NULL) : NULL;
+
+	/* A server that is still recovering accepts no connections. */
+	if (is_running && !connection)
+		pg_log_warning("the shared configuration is read from its file, which may be out of date: %s", error);
+	PQfinish(connection);
+	return PQntuples(stored) > 0 ? ctl_sql_text(stored, "settings") :
+		ctl_file_read(ctl_local_data_file(local, SHARED_CONFIG_FILE), NULL);
+}
+
+/*
+ * Warns that the cluster that "init --force" forms keeps the cluster-wide settings that are stored in this
+ * data, if there are any.  A restored backup brings them back, and they may name the archive of a cluster that
+ * is still running.
+ */
+static void
+show_shared_settings(const CtlLocal *local)
+{
+	const char *settings = ctl_force_shared_settings(local);
+
+	if (!settings || !strchr(settings, '='))
+		return;
+	pg_log_warning("the new cluster keeps the shared configuration that is in this data");
+	pg_log_warning_detail("Its settings are:\n%s", pnstrdup(settings, strlen(settings) - 1));
+	pg_log_warning_hint("Override any that must not apply here, such as archive_command, with --set or ALTER SYSTEM.");
+}
+
+void
+ctl_force_confirm(const CtlSetup *setup)
+{
+	show_shared_settings(setup->local);
+	pg_log_warning("a new cluster lacks the commits that only other nodes have, even acknowledged ones");
+	pg_log_warning_detail("If a majority of the former nodes ever runs again, there will be two primaries.");
+	if (setup->ctl->is_confirmed || setup->ctl->dry_run)
+		return;
+	pg_log_error("no new cluster was made, as that was not confirmed");
+	pg_log_error_hint("Make sure that the lost nodes cannot start again, then add --yes.");
+	exit(CTL_USAGE);
+}

@@ -1,0 +1,58 @@
+/*-------------------------------------------------------------------------
+ *
+ * force.h
+ *		The checks and steps that "init --force" adds to "init".
+ *
+ * A force makes a new cluster from one node's data, without the consent of a majority of the old
+ * cluster.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef CTL_FORCE_H
+#define CTL_FORCE_H
+
+#include "bin/node/setup.h"
+
+/* init/force.c */
+
+typedef struct CtlForceRefusal
+{
+	const char *message;
+	const char *detail;			/* may be NULL, and so may the hint */
+	const char *hint;
+} CtlForceRefusal;
+
+/*
+ * Checks whether the server of "connection" may be forced, and prints what is known of the other nodes.
+ * Returns NULL if it may.  Returns a refusal if that server itself would refuse, or if another server is
+ * running that it cannot reach.
+ */
+extern const CtlForceRefusal *ctl_force_check(const CtlSetup *setup, PGconn *connection);
+
+extern void ctl_force_fail_if(const CtlForceRefusal *refusal);
+
+/*
+ * Fails if any other server named in the join file is running.  This replaces ctl_force_check() for a server
+ * that does not run pg_leader, and so can reach no node.
+ */
+extern void ctl_force_check_alone(const CtlSetup *setup);
+
+/* Warns of what a force may lose, and exits with CTL_USAGE unless --yes or --dry-run was given. */
+extern void ctl_force_confirm(const CtlSetup *setup);
+
+/*
+ * Returns the text of the shared settings in the server's data, or NULL if there are none.  They are read from
+ * the database if the server is running, since their file is only as recent as the backup that it came from.
+ */
+extern const char *ctl_force_shared_settings(const CtlLocal *local);
+
+/* init/force_restored.c */
+
+/*
+ * Carries out "init --force" on a node that is set up, if it is one of several restored nodes: forces the node
+ * with the newest data, waits for the others to follow, and returns true.  Returns false if that does not
+ * apply, and then the caller can force only the local node.
+ */
+extern bool ctl_force_restored(CtlSetup *setup);
+
+#endif							/* CTL_FORCE_H */

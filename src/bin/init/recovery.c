@@ -1,0 +1,386 @@
+/*-------------------------------------------------------------------------
+ *
+ * recovery.c
+ *		The steps that "init --force" adds for a backup that was restored for an archive recovery.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "access/xlog_internal.h"
+#include "bin/init/force.h"
+#include "bin/init/recovery.h"
+#include "bin/lib/address.h"
+#include "bin/lib/directory.h"
+#include "bin/lib/files.h"
+#include "bin/lib/path.h"
+#include "bin/lib/steps.h"
+#include "bin/lib/wait.h"
+#include "bin/lib/word_list.h"
+#include "bin/node/found_data.h"
+#include "bin/node/held_replay.h"
+#include "bin/node/http_address.h"
+#include "bin/output/say.h"
+#include "bin/server/control_file.h"
+#include "bin/server/plan.h"
+#include "bin/server/postmaster.h"
+#include "bin/server/superuser.h"
+#include "common/shared_config.h"
+
+
+/* How long to wait for the next segment.  An archive in cold storage can be very slow. */
+#define STALL_LIMIT_US		(3600 * US_PER_S)
+
+/* The time between two lines of progress. */
+#define PROGRESS_INTERVAL_US	(5 * US_PER_S)
+
+#define LISTEN_SETTING		"pg_leader.listen_addresses"
+
+CtlRecoveryStage
+ctl_recovery_stage(const CtlLocal *local)
+{
+	return ctl_rules_recovery_stage(ctl_file_read(ctl_local_data_file(local, RECOVERY_FILE), NULL),
+									ctl_file_exists(ctl_local_data_file(local, "recovery.signal")),
+									ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)));
+}
+
+void
+ctl_recovery_refuse(const CtlLocal *local)
+{
+	CtlRecoveryStage stage = ctl_recovery_stage(local);
+
+	if (stage == RECOVERY_REPLAYING || stage == RECOVERY_REPLAYED)
+		ctl_fail(psprintf("\"%s\" was restored for an archive recovery", local->data_directory), NULL,
+				 "To recover it, and make a new cluster from it, run \"pg_leaderctl init --force\".  "
+				 "To restore a single node, restore it as a standby, and run \"pg_leaderctl join\".");
+}
+
+/* ----------
+ * The plan
+ * ----------
+ */
+
+/*
+ * Returns whether the node directory is that of a member on this host, in a cluster of the restored database.
+ * A node directory that lies in the data directory comes with the backup, and may be another host's.
+ */
+static bool
+was_member(const CtlSetup *setup, const FoundMembers *members)
+{
+	const CtlLocal *local = setup->local;
+	const char *database = ctl_file_read(ctl_path(setup->state_directory, STATE_DATABASE_NAME), NULL);
+	int			port;
+
+	return members->own_address && database && ctl_file_exists(ctl_local_node_file(local, NODE_SECRET_FILE)) &&
+		strstr(database, psprintf(" %s", ctl_control_read(local).system_identifier)) &&
+		(ctl_address_is_local(ctl_address_split(members->own_address, &port)) ||
+		 !ctl_path_within(local->data_directory, local->node_directory));
+}
+
+CtlRecovery *
+ctl_recovery_begin(CtlSetup *setup, bool is_of_standby)
+{
+	const CtlLocal *local = setup->local;
+	CtlRecovery *recovery = pg_malloc0(sizeof(CtlRecovery));
+	FoundMembers members = ctl_found_members(setup->state_directory);
+	CtlJoinFile *file = setup->file;
+	const char *address = ctl_file_read(ctl_local_node_file(local, CREATING_FILE), NULL);
+
+	recovery->stage = is_of_standby ? RECOVERY_REPLAYING : ctl_recovery_stage(local);
+	recovery->is_of_standby = is_of_standby;
+	recovery->has_archive = ctl_editor_get(ctl_local_editor(local), "restore_command", "")[0] != '\0';
+	recovery->keeps_state = was_member(setup, &members);
+	if (recovery->keeps_state)
+	{
+		recovery->is_of_other_node =
+			ctl_editor_get_integer(ctl_local_editor(local), "pg_leader.node_id", -1) != members.own_id;
+		setup->node_id = members.own_id;
+		file->secret = ctl_file_read(ctl_local_node_file(local, NODE_SECRET_FILE), &file->secret_length);
+		address = address ? address : members.own_address;
+	}
+
+	/* A node's own join file names that node's server first. */
+	if (recovery->is_of_other_node && file->servers.head)
+		(void) ctl_address_split(file->servers.head->val, &setup->pg_port);
+	ctl_setup_choose_address(setup, address ? address : ctl_address_of_host());
+	ctl_http_choose_address(setup, NULL);
+	ctl_http_move_to_host(setup);
+	recovery->servers = ctl_former_servers_find(setup);
+	return recovery;
+}
+
+/* A CtlRewriter that comments out the settings which are in the list "names". */
+static const char *
+drop_listed(const char *name, const char *value, void *names)
+{
+	return ctl_word_list_contains(name, names) ? NULL : value;
+}
+
+/*
+ * Plans to remove the commands that the restore has written to postgresql.auto.conf, where they would override
+ * those of the cluster.  Its restore_command stays if no other file has one, unless there is also a
+ * recovery_end_command, which usually removes the files that the restore_command reads.
+ */
+static void
+plan_commands(const CtlLocal *local)
+{
+	static const char *commands[] = {"restore_command", "recovery_end_command", NULL};
+	const char *path = ctl_local_data_file(local, "postgresql.auto.conf");
+	const char *text = ctl_plan_read(path, NULL);
+	bool		has_end_command = ctl_editor_get(ctl_local_editor(local), "recovery_end_command", "")[0] != '\0';
+
+	if (!text)
+		return;
+	ctl_plan_write(path, ctl_editor_rewrite(text, drop_listed, commands));
+	if (!has_end_command && !ctl_editor_get(ctl_local_editor(local), "restore_command", NULL))
+		ctl_plan_write(path, text);
+}
+
+void
+ctl_recovery_plan_settings(const CtlSetup *setup, const CtlRecovery *recovery)
+{
+	const char *shared = ctl_file_read(ctl_local_data_file(setup->local, SHARED_CONFIG_FILE), NULL);
+	CtlEditor  *editor = ctl_local_editor(setup->local);
+	const char *listening = ctl_editor_get(editor, LISTEN_SETTING, "");
+	int			port;
+
+	if (shared)
+		ctl_editor_share(editor, shared);
+	if (recovery->is_of_other_node)
+	{
+		ctl_editor_unset(editor, "pg_leader.tags");
+		ctl_editor_unset(editor, "pg_leader.priority");
+	}
+	if (listening[0] != '\0' && strcmp(listening, "*") != 0 &&
+		!ctl_address_is_local(ctl_address_split(listening, &port)))
+		ctl_editor_unset(editor, LISTEN_SETTING);
+	ctl_editor_save(editor);
+	plan_commands(setup->local);
+}
+
+void
+ctl_recovery_check(const CtlSetup *setup, const CtlRecovery *recovery)
+{
+	const char *doubt = ctl_former_servers_check(setup, &recovery->servers);
+
+	if (!doubt || setup->ctl->is_confirmed)
+		return;
+	pg_log_generic(setup->ctl->dry_run ? PG_LOG_WARNING : PG_LOG_ERROR, PG_LOG_PRIMARY,
+				   "could not verify that the former cluster is stopped");
+	pg_log_error_detail("%s  A cluster that still runs would be harmed, and so would its archive.", doubt);
+	pg_log_error_hint("Make sure that its servers are down, then add --yes.");
+	if (!setup->ctl->dry_run)
+		exit(CTL_USAGE);
+}
+
+/* ----------
+ * The recovery
+ * ----------
+ */
+
+/*
+ * Returns a copy of the local server's description with which the server is started for its recovery.  The
+ * settings are options, so that none outlasts this start.  A systemd unit takes no options, and is not used.
+ */
+static CtlLocal
+describe_private_start(const CtlSetup *setup, const CtlRecovery *recovery)
+{
+	static const char *const fixed[] = {
+		"--pg_leader.node_id=-1", "--recovery_target_action=promote", "--recovery_min_apply_delay=0", "--ssl=off",
+
+		/*
+		 * A hot standby would pause if one of its limits, such as
+		 * max_connections, were lower than in the WAL.
+		 */
+		"--hot_standby=off",
+
+		/* Subscriptions must not consume their publishers' slots yet. */
+		"--max_logical_replication_workers=0",
+
+		/* The archive may be that of a cluster which still runs. */
+		"--archive_cleanup_command=",
+
+		/* A failure is reported with the end of the log file. */
+		"--logging_collector=off", "--log_destination=stderr"
+	};
+	CtlLocal	local = *setup->local;
+	const CtlEditor *planned = ctl_local_editor(&local);
+	SimpleStringList options = {0};
+	long		prepared = ctl_control_read(&local).max_prepared_transactions;
+
+	simple_string_list_append(&options, psprintf("--max_prepared_transactions=%ld",
+												 Max(prepared,
+													 ctl_editor_get_integer(planned, "max_prepared_transactions", 0))));
+
+	/*
+	 * PostgreSQL demands this command, even if all WAL is in pg_wal.  A
+	 * standby is no longer known as such once its signal file is gone.
+	 */
+	if (!recovery->has_archive &&
+		(recovery->is_of_standby || !ctl_file_exists(ctl_local_data_file(&local, "recovery.signal"))))
+		simple_string_list_append(&options, "--restore_command=false");
+	for (const SimpleStringListCell *cell = setup->options->settings.head; cell; cell = cell->next)
+		simple_string_list_append(&options, psprintf("--%s", cell->val));
+	for (size_t i = 0; i < lengthof(fixed); i++)
+		simple_string_list_append(&options, fixed[i]);
+
+	/*
+	 * A private server has no archive_command, so with archive_mode it keeps
+	 * the WAL of its new timeline until the cluster archives it.
+	 */
+	simple_string_list_append(&options, ctl_setup_archives(planned) ? "--archive_mode=on" : "--archive_mode=off");
+	if (!local.cluster)
+	{
+		simple_string_list_append(&options, psprintf("--port=%d", setup->pg_port));
+		simple_string_list_append(&options,
+								  psprintf("--unix_socket_directories=%s",
+										   ctl_editor_get(planned, "unix_socket_directories", DEFAULT_PGSOCKET_DIR)));
+	}
+	local.start_options = options;
+	local.is_private = true;
+	local.is_outside_cluster = true;
+	local.unit = NULL;
+	return local;
+}
+
+/* Returns the name of the last segment that the recovery has taken from the archive, or an empty string. */
+static char *
+last_restored_segment(const CtlLocal *local)
+{
+	char	  **names = ctl_directory_list(ctl_local_data_file(local, XLOGDIR "/archive_status"));
+	char		last[XLOG_FNAME_LEN + 1] = "";
+
+	for (char **name = names; *name; name++)
+	{
+		if (strspn(*name, "0123456789ABCDEF") == XLOG_FNAME_LEN && strcmp(*name + XLOG_FNAME_LEN, ".done") == 0 &&
+			strcmp(*name, last) > 0)
+			strlcpy(last, *name, sizeof(last));
+	}
+	return pg_strdup(last);
+}
+
+/* Waits until the server accepts connections, and shows its progress.  Fails if it ends, or makes no progress. */
+static void
+await_replay(const CtlLocal *local)
+{
+	CtlWait		wait = ctl_wait_begin(STALL_LIMIT_US);
+	CtlWait		next_look = ctl_wait_begin_fixed(PROGRESS_INTERVAL_US);
+
+	while (ctl_postmaster_is_starting(local))
+	{
+		const char *segment;
+
+		if (ctl_wait_for(&wait, NULL) && !ctl_wait_is_over(&next_look))
+			continue;
+		ctl_wait_renew(&next_look);
+		segment = last_restored_segment(local);
+		if (ctl_wait_observe_progress(&wait, segment))
+			ctl_say("replaying WAL segment %s", segment);
+		else if (ctl_wait_is_over(&wait))
+		{
+			ctl_wait_give_up(&wait, "the next segment of WAL");
+			ctl_fail("the recovery makes no progress", "The server is left running.",
+					 psprintf("See \"%s\".", local->log_file));
+		}
+	}
+	ctl_postmaster_check_running(local);
+}
+
+PGconn *
+ctl_recovery_replay(const CtlSetup *setup, const CtlRecovery *recovery)
+{
+	const CtlLocal *local = setup->local;
+	const char *signal_file = ctl_local_data_file(local, "recovery.signal");
+	CtlLocal	started = describe_private_start(setup, recovery);
+	PGconn	   *connection;
+	const char *state;
+	const char *last;
+
+	ctl_steps_set_unfinished(recovery->is_of_standby ?
+							 "The server is no longer a standby.  Run the command again to go on, if need be with\n"
+							 "another target, which cannot lie before what has been replayed.\n" :
+							 "The recovery has archived nothing, and the former cluster can still be started.\n"
+							 "Run the command again to go on.  For another target, first restore the backup again.\n");
+	if (recovery->is_of_standby)
+		ctl_held_replay_request_recovery(local);
+	ctl_file_write(ctl_local_data_file(local, RECOVERY_FILE), "");
+	ctl_postmaster_keep_stopped(local);
+	state = ctl_control_read(local).state;
+	if (ctl_rules_lacks_signal(ctl_file_exists(signal_file), state))
+		ctl_file_write(signal_file, "");
+
+	/* A backup of a standby has this file, with which recovery never ends. */
+	ctl_file_remove(ctl_local_data_file(local, "standby.signal"));
+	ctl_local_remove_guard(local);
+
+	ctl_say("recovering the %s", recovery->is_of_standby ? "standby to its target" : "database from the archive");
+	ctl_postmaster_start(&started);
+	await_replay(&started);
+	connection = ctl_superuser_connect(&started);
+	last = ctl_sql_text(ctl_sql(connection, CTL_SQL(last_replayed_commit), NULL), "last");
+	ctl_say("the recovery has ended%s%s", last[0] != '\0' ? ", with the transaction of " : "", last);
+	return connection;
+}
+
+/*
+ * Drops the names of the former nodes, except that of the node with the ID "kept".  The nodes that join may get
+ * each other's IDs, and would find their names taken.
+ */
+static void
+drop_names(PGconn *connection, int kept)
+{
+	const PGresult *drops = ctl_sql(connection, CTL_SQL(stale_names), psprintf("node_%d", kept), NULL);
+
+	if (ctl_sql_text(drops, "list")[0] != '\0')
+		ctl_sql(connection, ctl_statement_fill(CTL_SQL(drop_names), ctl_sql_text(drops, "list"), NULL), NULL);
+}
+
+/*
+ * Takes the shared settings as they were at the target, which may be newer than the backup's file, and plans
+ * the node's configuration again with them.
+ */
+static void
+renew_shared_settings(const CtlSetup *setup, const CtlRecovery *recovery)
+{
+	const char *shared = ctl_force_shared_settings(setup->local);
+	CtlEditor  *editor;
+
+	if (!shared)
+		return;
+	ctl_file_write(ctl_local_data_file(setup->local, SHARED_CONFIG_FILE), shared);
+	ctl_recovery_plan_settings(setup, recovery);
+	editor = ctl_local_editor(setup->local);
+	ctl_setup_configure(setup, editor);
+	ctl_editor_save(editor);
+}
+
+void
+ctl_recovery_end(const CtlSetup *setup, CtlRecovery *recovery, PGconn *connection)
+{
+	const CtlLocal *local = setup->local;
+
+	drop_names(connection, recovery->keeps_state ? setup->node_id : -1);
+	renew_shared_settings(setup, recovery);
+	recovery->servers.has_subscriptions =
+		PQntuples(ctl_sql(connection, CTL_SQL(enabled_subscriptions), NULL)) > 0;
+	PQfinish(connection);
+	ctl_postmaster_keep_stopped(local);
+
+	/*
+	 * Check again, as the recovery may have taken hours, and may have brought
+	 * subscriptions or other shared settings.  The end of the recovery is not
+	 * recorded yet, so a repeated command looks for those too.
+	 */
+	ctl_recovery_check(setup, recovery);
+
+	/*
+	 * Remove pg_leader's records of the data and of the archive, which are as
+	 * old as the backup.  The server would take all WAL since for a gap in
+	 * the archive.  Without them, it goes by PostgreSQL's own status files,
+	 * as on any primary that becomes a node.
+	 */
+	ctl_file_remove(ctl_local_data_file(local, ARCHIVED_FILE));
+	ctl_file_remove(ctl_local_data_file(local, TIMELINE_FILE));
+	ctl_file_write(ctl_local_data_file(local, RECOVERY_FILE),
+				   psprintf("%u\n", ctl_control_read(local).checkpoint_timeline));
+}

@@ -1,0 +1,67 @@
+/*-------------------------------------------------------------------------
+ *
+ * recovery.h
+ *		The steps that "init --force" adds for a backup that was restored for an archive recovery.
+ *
+ * A member cannot recover to a target, so the command lets PostgreSQL do that without pg_leader.  The
+ * server runs privately meanwhile (server/local.h): it has no clients and archives nothing, so a
+ * recovery that fails leaves no trace, and the former cluster can be started again.  Then the command
+ * makes the server a node, and creates the cluster, as for any other data.
+ *
+ * A standby with a recovery target is recovered in the same way, from the WAL that it has (held_replay.h).
+ *
+ * A host that was a member keeps its node ID, its secret and its state file, and is forced like a
+ * survivor.  Its terms thus go on, and it tells the former nodes that they were given up if they return
+ * (pipeline/former_cluster.h).  Any other host gets a new secret, and creates a cluster without force,
+ * since it has made no promise to a leader that it would have to wait out.
+ *
+ * RECOVERY_FILE records how far the command has come.  It is a part of the data, so another restore or
+ * a clone removes it.  It is empty while PostgreSQL recovers, and then has the new timeline.  At that
+ * point TIMELINE_FILE is removed, which the server writes again when the new cluster has accepted the
+ * data.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef CTL_RECOVERY_H
+#define CTL_RECOVERY_H
+
+#include "bin/init/former_servers.h"
+#include "bin/node/rules.h"
+
+typedef struct CtlRecovery
+{
+	CtlRecoveryStage stage;
+	bool		keeps_state;	/* the host remains the node that it was */
+	bool		is_of_other_node;	/* the configuration came with a backup of
+									 * another node */
+	bool		is_of_standby;	/* the data is a standby with a target */
+	bool		has_archive;	/* restore_command is set */
+	CtlFormerServers servers;
+} CtlRecovery;
+
+extern CtlRecoveryStage ctl_recovery_stage(const CtlLocal *local);
+
+/* Fails if the data is in the midst of a recovery.  This is for the commands that would not finish that. */
+extern void ctl_recovery_refuse(const CtlLocal *local);
+
+/* Chooses the node's ID, addresses and secret, and finds the servers of the former cluster. */
+extern CtlRecovery *ctl_recovery_begin(CtlSetup *setup, bool is_of_standby);
+
+/* Plans to remove the settings that serve only the recovery, and those that describe another node. */
+extern void ctl_recovery_plan_settings(const CtlSetup *setup, const CtlRecovery *recovery);
+
+/*
+ * Fails if the new cluster would harm one that is running.  If that cannot be found out, exits with CTL_USAGE
+ * unless --yes or --dry-run was given.  The node's configuration must have been planned.
+ */
+extern void ctl_recovery_check(const CtlSetup *setup, const CtlRecovery *recovery);
+
+/*
+ * ctl_recovery_replay() lets the server recover to its target, and returns a superuser's connection to it.
+ * ctl_recovery_end() closes that connection, stops the server, repeats ctl_recovery_check(), and leaves the data
+ * ready for a new cluster.
+ */
+extern PGconn *ctl_recovery_replay(const CtlSetup *setup, const CtlRecovery *recovery);
+extern void ctl_recovery_end(const CtlSetup *setup, CtlRecovery *recovery, PGconn *connection);
+
+#endif							/* CTL_RECOVERY_H */

@@ -1,0 +1,232 @@
+/*-------------------------------------------------------------------------
+ *
+ * forked_wal.c
+ *		Finds the WAL that a standby of this host has beyond a fork, or has yet to replay.
+ *
+ * Pages and records are recognized by the positions in their headers, which the old contents of a recycled file
+ * cannot have.  Checksums are not verified, since a damaged record is no end of WAL.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include "access/xact.h"
+#include "access/xlog_internal.h"
+#include "bin/lib/directory.h"
+#include "bin/lib/steps.h"
+#include "bin/node/forked_wal.h"
+#include "catalog/pg_control.h"
+
+typedef struct WalCursor
+{
+	const char *directory;
+	int64		segment_bytes;
+	uint32		timeline;
+	uint64		position;
+	uint64		previous;		/* the preceding record begins no earlier */
+	union
+	{
+		XLogPageHeaderData header;
+		char		bytes[XLOG_BLCKSZ];
+	}			page;
+	uint64		loaded;			/* the address of that page; 0: none */
+	uint64		begin;			/* of the record that is being read */
+} WalCursor;
+
+uint32
+ctl_forked_wal_next_timeline(const char *directory, uint32 timeline)
+{
+	for (char **name = ctl_directory_list(directory); *name; name++)
+	{
+		uint32		found = IsXLogFileName(*name) ? (uint32) strtoul(pnstrdup(*name, 8), NULL, 16) : 0;
+
+		if (found > timeline)
+			return found;
+	}
+	return 0;
+}
+
+/* Reads the page at an address, and returns whether it has been written as that page. */
+static bool
+load_page(WalCursor *cursor, uint64 address)
+{
+	char		name[MAXFNAMELEN];
+	char	   *path;
+	ssize_t		length = 1;
+	int			fd;
+
+	if (cursor->loaded != 0 && cursor->loaded == address)
+		return true;
+	XLogFileName(name, cursor->timeline, address / cursor->segment_bytes, cursor->segment_bytes);
+	path = psprintf("%s/%s", cursor->directory, name);
+	memset(&cursor->page, 0, sizeof(cursor->page));
+	fd = open(path, O_RDONLY | O_CLOEXEC);
+	for (ssize_t done = 0; fd >= 0 && length > 0 && done < XLOG_BLCKSZ; done += length)
+		length = pread(fd, cursor->page.bytes + done, XLOG_BLCKSZ - done,
+					   (off_t) (address % cursor->segment_bytes) + done);
+	if (fd < 0 ? errno != ENOENT : length < 0)
+		ctl_fail(psprintf("could not read file \"%s\": %m", path), "It may have commits that the cluster lacks.", NULL);
+	if (fd >= 0)
+		close(fd);
+	pfree(path);
+	cursor->loaded = cursor->page.header.xlp_pageaddr == address ? address : 0;
+	return cursor->loaded != 0;
+}
+
+/* Advances by so many bytes of records, and copies them unless "bytes" is NULL.  Returns false if a page is missing. */
+static bool
+take_bytes(WalCursor *cursor, char *bytes, uint64 count)
+{
+	for (uint64 done = 0; done < count;)
+	{
+		uint64		address = cursor->position - cursor->position % XLOG_BLCKSZ;
+		uint64		offset;
+		uint64		length;
+
+		if (!load_page(cursor, address))
+			return false;
+
+		/* A crash has torn this record, and another begins on this page. */
+		if (address > cursor->begin && (cursor->page.header.xlp_info & XLP_FIRST_IS_OVERWRITE_CONTRECORD))
+		{
+			cursor->begin = address;
+			return false;
+		}
+		offset = Max(cursor->position - address, XLogPageHeaderSize(&cursor->page.header));
+		length = Min(count - done, XLOG_BLCKSZ - offset);
+		if (bytes)
+			memcpy(bytes + done, cursor->page.bytes + offset, length);
+		cursor->position = address + offset + length;
+		done += length;
+	}
+	return true;
+}
+
+/* Returns whether the first page at a multiple of "size" after the fork is written, and shows the end of a record. */
+static bool
+goes_on_at_next(WalCursor *cursor, uint64 fork, uint64 size)
+{
+	return load_page(cursor, fork - fork % size + size) &&
+		cursor->page.header.xlp_rem_len <= XLOG_BLCKSZ - XLogPageHeaderSize(&cursor->page.header);
+}
+
+static bool
+is_commit(const XLogRecord *record)
+{
+	uint8		operation = record->xl_info & XLOG_XACT_OPMASK;
+
+	return record->xl_rmid == RM_XACT_ID &&
+		(operation == XLOG_XACT_COMMIT || operation == XLOG_XACT_PREPARE || operation == XLOG_XACT_COMMIT_PREPARED);
+}
+
+/*
+ * Advances by one record, and copies its header, and up to "size" of the bytes that follow.  Returns false, and stays
+ * where it is, if there is no whole record.
+ */
+static bool
+take_record(WalCursor *cursor, XLogRecord *record, char *body, uint64 size)
+{
+	uint64		begin = cursor->begin = cursor->position;
+	bool		has_header = take_bytes(cursor, (char *) record, SizeOfXLogRecord) &&
+	record->xl_tot_len >= SizeOfXLogRecord && record->xl_prev >= cursor->previous && record->xl_prev < begin;
+	uint64		length = has_header ? MAXALIGN64(record->xl_tot_len) - SizeOfXLogRecord : 0;
+	uint64		copied = Min(size, length);
+
+	if (!has_header || !take_bytes(cursor, body, copied) || !take_bytes(cursor, NULL, length - copied))
+	{
+		cursor->position = cursor->begin;
+		return cursor->begin > begin && take_record(cursor, record, body, size);
+	}
+	cursor->previous = begin;
+	if (record->xl_rmid == RM_XLOG_ID && (record->xl_info & ~XLR_INFO_MASK) == XLOG_SWITCH)
+		cursor->position = TYPEALIGN64(cursor->segment_bytes, cursor->position);
+	return true;
+}
+
+ForkedWal
+ctl_forked_wal_read(const char *directory, int64 segment_bytes, uint32 timeline, uint64 fork)
+{
+	WalCursor	cursor = {directory, segment_bytes, timeline, fork, fork - Min(fork, segment_bytes)};
+	ForkedWal	wal = {0};
+	XLogRecord	record;
+
+	while (take_record(&cursor, &record, NULL, 0))
+	{
+		wal.exists = true;
+		wal.commits += is_commit(&record);
+	}
+
+	/* The first record's header may be damaged, or its file lost. */
+	if (!wal.exists)
+		wal.exists = goes_on_at_next(&cursor, fork, XLOG_BLCKSZ) || goes_on_at_next(&cursor, fork, segment_bytes);
+	return wal;
+}
+
+/* Like take_record(), but goes on with the next timeline at the end of one. */
+static bool
+take_any_record(WalCursor *cursor, XLogRecord *record, char *body, uint64 size)
+{
+	while (cursor->timeline != 0 && !take_record(cursor, record, body, size))
+	{
+		cursor->timeline = ctl_forked_wal_next_timeline(cursor->directory, cursor->timeline);
+		cursor->loaded = 0;
+	}
+	return cursor->timeline != 0;
+}
+
+bool
+ctl_forked_wal_has_target(const char *directory, const CtlControl *control, const char *name, uint32 xid, uint64 lsn)
+{
+	WalCursor	cursor = {directory, control->segment_bytes, control->checkpoint_timeline, control->checkpoint};
+	char		body[SizeOfXLogRecordDataHeaderShort + sizeof(xl_restore_point)] = {0};
+	const char *point = body + SizeOfXLogRecordDataHeaderShort + offsetof(xl_restore_point, rp_name);
+	XLogRecord	record;
+
+	while (take_any_record(&cursor, &record, body, sizeof(body)))
+	{
+		if (lsn != 0 ? cursor.previous >= lsn :
+			name[0] == '\0' ? record.xl_rmid == RM_XACT_ID && record.xl_xid == xid :
+			record.xl_rmid == RM_XLOG_ID && (record.xl_info & ~XLR_INFO_MASK) == XLOG_RESTORE_POINT &&
+			strncmp(point, name, MAXFNAMELEN) == 0)
+			return cursor.position >= control->min_recovery_point;
+	}
+	return false;
+}
+
+/* Returns the time of a commit or an abort, which is the first field after the record's headers. */
+static TimestampTz
+time_of_end(const uint8 *body)
+{
+	TimestampTz ended;
+
+	if (*body == XLR_BLOCK_ID_ORIGIN)
+		body += 1 + sizeof(uint16);
+	if (*body == XLR_BLOCK_ID_TOPLEVEL_XID)
+		body += 1 + sizeof(TransactionId);
+	body += *body == XLR_BLOCK_ID_DATA_SHORT ? SizeOfXLogRecordDataHeaderShort : SizeOfXLogRecordDataHeaderLong;
+	memcpy(&ended, body, sizeof(ended));
+	return ended;
+}
+
+int64
+ctl_forked_wal_last_transaction_us(const char *directory, const CtlControl *control)
+{
+	WalCursor	cursor = {directory, control->segment_bytes, control->checkpoint_timeline, control->checkpoint};
+	uint8		body[32] = {0};
+	TimestampTz last = 0;
+	XLogRecord	record;
+
+	while (take_any_record(&cursor, &record, (char *) body, sizeof(body)))
+	{
+		uint8		operation = record.xl_info & XLOG_XACT_OPMASK;
+
+		if (record.xl_rmid == RM_XACT_ID &&
+			(operation == XLOG_XACT_COMMIT || operation == XLOG_XACT_COMMIT_PREPARED ||
+			 operation == XLOG_XACT_ABORT || operation == XLOG_XACT_ABORT_PREPARED))
+			last = Max(last, time_of_end(body));
+	}
+	return last == 0 ? 0 : last + (POSTGRES_EPOCH_JDATE - UNIX_EPOCH_JDATE) * USECS_PER_DAY;
+}

@@ -1,0 +1,419 @@
+/*-------------------------------------------------------------------------
+ *
+ * former_data.c
+ *		Sets aside the old data that "join" replaces, and puts it back if no new data arrives.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "bin/lib/directory.h"
+#include "bin/lib/files.h"
+#include "bin/lib/path.h"
+#include "bin/lib/steps.h"
+#include "bin/node/former_data.h"
+#include "bin/node/held_wal.h"
+#include "bin/node/rules.h"
+#include "bin/output/say.h"
+#include "bin/server/postmaster.h"
+#include "common/database_walk.h"
+#include "common/file_utils.h"
+#include "common/mount_point.h"
+#include "pqexpbuffer.h"
+
+/*
+ * Added to the data directory's path, this names the file that records the moves.  The file has a line for
+ * CtlFormerData.suffix, one for CtlFormerData.kept, and three for each volume.
+ */
+#define RECORD_SUFFIX	".replacing"
+
+/* ----------
+ * Planning
+ * ----------
+ */
+
+/* A link to a mount point does not count as one, since it can be moved like any file. */
+static DirectoryFacts
+examine(const char *path)
+{
+	DirectoryFacts facts = {.is_link = ctl_file_read_link(path) != NULL};
+
+	facts.is_mount_point = !facts.is_link && mount_point_is(path);
+	facts.has_writable_parent = access(ctl_path_parent(path), W_OK) == 0;
+	return facts;
+}
+
+char *
+ctl_former_data_path(const CtlFormerData *former)
+{
+	return psprintf("%s%s", former->local->data_directory, former->suffix);
+}
+
+/*
+ * Fails if a volume, or something that the user has put among the files of the database, would move away with them.
+ * It would be lost when the former data is deleted, as the command advises.
+ */
+static void
+verify_layout(const CtlLocal *local)
+{
+	const char *wal = ctl_local_data_file(local, "pg_wal");
+	char	   *others;
+	const char *finding = database_walk_on(local->data_directory, "PG_", ODD_FOR_JOIN, &others);
+
+	/* Files beside the WAL stay only if that is on a volume. */
+	if (!finding && !ctl_file_read_link(wal))
+		finding = database_walk_part(wal, PART_WAL, ODD_FOREIGN | ODD_UNREADABLE);
+	if (finding)
+		ctl_fail(psprintf("cannot replace the data, as %s", finding), others,
+				 "Move it out of the data directory, and run the command again.  For a member, \"pg_leaderctl reinit\" "
+				 "leaves other files where they are.");
+}
+
+CtlFormerData *
+ctl_former_data_plan(const CtlLocal *local, const char *state_directory)
+{
+	CtlFormerData *former = pg_malloc0(sizeof(CtlFormerData));
+	const char *kept = state_directory ? ctl_path_within(local->data_directory, state_directory) : NULL;
+	time_t		now = time(NULL);
+	struct tm	parts;
+	char		suffix[32];
+
+	ctl_held_wal_check(local);
+	if (!ctl_rules_may_set_aside(examine(local->data_directory), examine(ctl_local_data_file(local, "pg_wal")),
+								 ctl_path_within(local->data_directory, local->node_directory) != NULL))
+		ctl_fail(psprintf("cannot rename data directory \"%s\"", local->data_directory),
+				 "It or its pg_wal is a mount point, or it holds the node directory, or its parent is not writable.",
+				 "For a member, use \"pg_leaderctl reinit\".  "
+				 "Otherwise stop the server, move the directory's contents away, and run the command again.");
+	verify_layout(local);
+	ctl_held_wal_warn_of_queue(local);
+	strftime(suffix, sizeof(suffix), ".old.%Y%m%dT%H%M%SZ", gmtime_r(&now, &parts));
+	former->local = local;
+	former->suffix = pg_strdup(suffix);
+	while (ctl_file_exists(ctl_former_data_path(former)))
+		former->suffix = psprintf("%s_", former->suffix);
+	former->kept = kept ? pnstrdup(kept, strcspn(kept, "/")) : "";
+	return former;
+}
+
+static bool
+is_tablespace(const char *name)
+{
+	return database_names_classify(PART_LOCATION, name) == PART_DATABASES;
+}
+
+static bool
+is_of_wal(const char *name)
+{
+	return database_names_classify(PART_WAL, name) != PART_FOREIGN;
+}
+
+/*
+ * Returns whether an entry of a data directory belongs to the database server.  All others belong to the host, as
+ * when a server is rewound or cloned to follow the primary again.
+ */
+static bool
+is_of_server(const char *name)
+{
+	return database_names_classify(PART_DATA_DIRECTORY, name) != PART_FOREIGN;
+}
+
+/* Returns whether "name", in the directory that "link" points to, is a part of the WAL or of the tablespace. */
+static bool
+belongs_to(const char *link, const char *name)
+{
+	return strcmp(link, "pg_wal") == 0 ? is_of_wal(name) : is_tablespace(name);
+}
+
+/* Returns whether a path in /proc leads to that file.  The process may have ended, or be another user's. */
+static bool
+leads_to(const char *of_process, const char *path)
+{
+	struct stat reached;
+	struct stat wanted;
+
+	return stat(of_process, &reached) == 0 && ctl_file_stat(path, &wanted) && reached.st_dev == wanted.st_dev &&
+		reached.st_ino == wanted.st_ino;
+}
+
+/*
+ * Returns whether another running server of this host uses the directory that "link" points to.  That happens
+ * if this data directory is a copy, which has the links of its source.
+ */
+static bool
+is_shared(const CtlLocal *local, const char *link)
+{
+	for (char **process = ctl_directory_list("/proc"); *process; process++)
+	{
+		const char *directory = psprintf("/proc/%s/cwd", *process);
+
+		if (leads_to(ctl_path(directory, link), ctl_local_data_file(local, link)) &&
+			!leads_to(directory, local->data_directory) &&
+			ctl_file_look(ctl_path(directory, "postmaster.pid")) != CTL_ABSENT)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Plans to make room for a new base backup in the directory to which "link" leads, which is pg_wal or a
+ * tablespace's link in the old data directory.  Returns the directory that the backup is to fill, or NULL if
+ * the link leads to no outside directory that this server alone uses.  pg_basebackup needs an empty directory.
+ * If the link's target has other files, or cannot be set aside, the backup gets a subdirectory of it.
+ */
+const char *
+ctl_former_data_vacate(CtlFormerData *former, const char *link)
+{
+	const CtlLocal *local = former->local;
+	const char *target = ctl_file_read_link(ctl_local_data_file(local, link));
+	const char *place;
+	bool		has_other_files = false;
+	int			tablespaces = 0;
+
+	if (!target || ctl_path_within(local->data_directory, target) || is_shared(local, link))
+		return NULL;
+	if (access(target, W_OK) != 0)
+		ctl_fail(psprintf("cannot use \"%s\", to which \"%s\" leads: %m", target, ctl_local_data_file(local, link)),
+				 NULL, "Mount its volume, or remove the link.");
+	for (char **name = ctl_directory_list(target); *name; name++)
+	{
+		const char *path = ctl_path(target, *name);
+
+		/* A directory has to be writable to get another parent. */
+		if (belongs_to(link, *name) && !ctl_directory_is_writable(path) && errno != ENOTDIR)
+			pg_fatal("cannot write to directory \"%s\": %m", path);
+		has_other_files |= !belongs_to(link, *name);
+		tablespaces += is_tablespace(*name);
+	}
+	if (tablespaces > 1)
+		ctl_fail(psprintf("\"%s\" holds tablespaces of several versions of PostgreSQL", target), NULL,
+				 "Choose another directory with --tablespace-mapping.");
+	place = ctl_rules_may_rename(examine(target)) && !has_other_files ?
+		target : ctl_path(target, strrchr(link, '/') ? strrchr(link, '/') + 1 : link);
+	if (place != target && ctl_directory_list(place)[0])
+		pg_fatal("directory \"%s\" is not empty", place);
+	simple_string_list_append(&former->volumes, link);
+	simple_string_list_append(&former->volumes, target);
+	simple_string_list_append(&former->volumes, place);
+	return place;
+}
+
+/* ----------
+ * Moving
+ * ----------
+ */
+
+void
+ctl_former_data_clear(const char *directory)
+{
+	for (char **name = ctl_directory_list(directory); *name; name++)
+	{
+		if (is_tablespace(*name) || is_of_wal(*name))
+			ctl_file_remove(ctl_path(directory, *name));
+	}
+}
+
+static char *
+record_path(const CtlLocal *local)
+{
+	return psprintf("%s" RECORD_SUFFIX, local->data_directory);
+}
+
+CtlFormerData *
+ctl_former_data_read(const CtlLocal *local)
+{
+	char	   *rest = ctl_file_read(record_path(local), NULL);
+	CtlFormerData *former;
+	int			count = 0;
+
+	if (!rest)
+		return NULL;
+	former = pg_malloc0(sizeof(CtlFormerData));
+	former->local = local;
+	former->suffix = strsep(&rest, "\n");
+	former->kept = strsep(&rest, "\n");
+	for (; rest && *rest != '\0'; count++)
+		simple_string_list_append(&former->volumes, strsep(&rest, "\n"));
+	if (!rest || former->suffix[0] != '.' || count % 3 != 0)
+		pg_fatal("file \"%s\" is damaged", record_path(local));
+	return former;
+}
+
+/*
+ * Returns the directory in which the old files of an external pg_wal or tablespace are kept while the data
+ * directory is being replaced.  "link" is the first of that location's three entries in former->volumes.
+ */
+static char *
+aside_of(const CtlFormerData *former, const SimpleStringListCell *link)
+{
+	return psprintf("%s%s", link->next->next->val, former->suffix);
+}
+
+/*
+ * Fails if an interrupted run has set the old data directory aside, but the directory with its old WAL or
+ * tablespace files, on another volume, is missing.  A volume that is not mounted looks empty, and would
+ * otherwise be taken to have nothing to move back.
+ */
+void
+ctl_former_data_check_volumes(const CtlFormerData *former)
+{
+	for (const SimpleStringListCell *link = former->volumes.head; link; link = link->next->next->next)
+	{
+		if (ctl_file_exists(ctl_former_data_path(former)) && !ctl_file_exists(aside_of(former, link)))
+			ctl_fail(psprintf("directory \"%s\" is missing", aside_of(former, link)),
+					 psprintf("An interrupted run has moved %s there.", link->val),
+					 psprintf("Mount its volume.  If that is lost, delete \"%s\".", ctl_former_data_path(former)));
+	}
+}
+
+/*
+ * Removes the directories that were made on the volumes of pg_wal and the tablespaces in order to replace the
+ * data.  They are empty once the old data is back in its place.
+ */
+static void
+remove_directories(const CtlFormerData *former)
+{
+	for (const SimpleStringListCell *link = former->volumes.head; link; link = link->next->next->next)
+	{
+		(void) rmdir(aside_of(former, link));
+		if (strcmp(link->next->next->val, link->next->val) != 0)
+			(void) rmdir(link->next->next->val);
+	}
+}
+
+/* Moves the old WAL and tablespaces aside on their volumes, or back, and points the old data's links at them. */
+static void
+move_volumes(const CtlFormerData *former, bool is_back)
+{
+	for (const SimpleStringListCell *link = former->volumes.head; link; link = link->next->next->next)
+	{
+		const char *target = link->next->val;
+		const char *aside = aside_of(former, link);
+		const char *from = is_back ? aside : target;
+		const char *to = is_back ? target : aside;
+
+		for (char **name = ctl_directory_list(from); *name; name++)
+		{
+			if (belongs_to(link->val, *name))
+				ctl_file_rename(ctl_path(from, *name), ctl_path(to, *name));
+		}
+		ctl_file_write_link(ctl_path(ctl_former_data_path(former), link->val), to);
+	}
+}
+
+/*
+ * Fails if a server runs in the data directory that has just been renamed.  One that does not load pg_leader can
+ * start up to that moment.
+ */
+static void
+refuse_server(const CtlFormerData *former)
+{
+	CtlLocal	renamed = *former->local;
+
+	renamed.data_directory = ctl_former_data_path(former);
+	if (ctl_postmaster_is_running(&renamed))
+		ctl_fail("the server was started while its data was being replaced", NULL,
+				 "Stop whatever has started it, and run the command again.");
+}
+
+void
+ctl_former_data_set_aside(const CtlFormerData *former)
+{
+	PQExpBuffer text = createPQExpBuffer();
+
+	/*
+	 * Check again that this node keeps no WAL segments which the archive may
+	 * lack.  The server may have set some aside since the command's first
+	 * check.
+	 */
+	ctl_held_wal_check(former->local);
+	appendPQExpBuffer(text, "%s\n%s\n", former->suffix, former->kept);
+	for (const SimpleStringListCell *cell = former->volumes.head; cell; cell = cell->next)
+		appendPQExpBuffer(text, "%s\n", cell->val);
+	ctl_file_write(record_path(former->local), text->data);
+	for (const SimpleStringListCell *link = former->volumes.head; link; link = link->next->next->next)
+		ctl_directory_make(aside_of(former, link));
+	ctl_file_rename(former->local->data_directory, ctl_former_data_path(former));
+	refuse_server(former);
+	move_volumes(former, false);
+}
+
+/*
+ * Moves the old data directory, which was renamed to make room for new data, back to its place, and removes
+ * the file that records those moves.  The data is not moved if the user has deleted it meanwhile, or has put
+ * other data in its place.
+ */
+void
+ctl_former_data_put_back(const CtlFormerData *former)
+{
+	const char *directory = former->local->data_directory;
+
+	if (ctl_file_exists(ctl_former_data_path(former)) && !ctl_directory_list(directory)[0])
+	{
+		ctl_say("putting the former data back into \"%s\"", directory);
+		move_volumes(former, true);
+		ctl_file_rename(ctl_former_data_path(former), directory);
+	}
+	if (!ctl_file_exists(ctl_former_data_path(former)))
+		remove_directories(former);
+	ctl_file_remove(record_path(former->local));
+}
+
+/*
+ * Copies a file or a directory tree by hard links, which take no space and leave the old data intact.  A
+ * failure is only a warning.
+ */
+static void
+link_tree(const char *from, const char *to)
+{
+	struct stat found;
+
+	if (lstat(from, &found) != 0 || (S_ISDIR(found.st_mode) ? mkdir(to, S_IRWXU) : link(from, to)) != 0)
+		pg_log_warning("could not take over \"%s\": %m", from);
+	else if (S_ISDIR(found.st_mode))
+	{
+		for (char **name = ctl_directory_list_in_reach(from); *name; name++)
+			link_tree(ctl_path(from, *name), ctl_path(to, *name));
+		(void) chmod(to, (found.st_mode & ALLPERMS) | S_IRWXU);
+		(void) fsync_fname(to, true);
+	}
+}
+
+void
+ctl_former_data_keep_files(const CtlFormerData *former, const char *copy, bool are_all)
+{
+	const char *directory = ctl_former_data_path(former);
+
+	for (char **name = ctl_directory_list(copy); *name; name++)
+	{
+		if (!is_of_server(*name) && (are_all || ctl_file_exists(ctl_path(directory, *name))))
+			ctl_file_remove(ctl_path(copy, *name));
+	}
+	for (char **name = ctl_directory_list(directory); *name; name++)
+	{
+		if (!is_of_server(*name) && strcmp(*name, former->kept) != 0)
+			link_tree(ctl_path(directory, *name), ctl_path(copy, *name));
+	}
+	(void) fsync_fname(copy, true);
+}
+
+void
+ctl_former_data_give_up(const CtlFormerData *former)
+{
+	const char *kept = ctl_path(ctl_former_data_path(former), former->kept);
+
+	if (former->kept[0] != '\0' && ctl_file_exists(kept))
+	{
+		ctl_file_remove(ctl_local_data_file(former->local, former->kept));
+		ctl_file_rename(kept, ctl_local_data_file(former->local, former->kept));
+	}
+	ctl_say("renamed the former data directory to \"%s\"; delete it when you no longer need it",
+			ctl_former_data_path(former));
+	for (const SimpleStringListCell *link = former->volumes.head; link; link = link->next->next->next)
+		ctl_say("its %s is in \"%s\"", link->val, aside_of(former, link));
+	ctl_file_remove(record_path(former->local));
+}

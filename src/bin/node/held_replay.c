@@ -1,0 +1,219 @@
+/*-------------------------------------------------------------------------
+ *
+ * held_replay.c
+ *		Keeps a command from replaying WAL that a standby of this host is meant to hold back.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/client/sql.h"
+#include "bin/lib/files.h"
+#include "bin/lib/iso_time.h"
+#include "bin/lib/steps.h"
+#include "bin/lib/word_list.h"
+#include "bin/node/forked_wal.h"
+#include "bin/node/held_replay.h"
+#include "bin/node/rules.h"
+#include "bin/server/control_file.h"
+#include "bin/server/identity.h"
+#include "bin/server/postmaster.h"
+#include "bin/server/superuser.h"
+
+/* The text of a recovery.signal that was written for a standby, so that a repeated command takes the same care. */
+#define STANDBY_MARK	"pg_leaderctl recovers this standby to its target.\n"
+
+#define NODE_DETAIL		"A node replays all WAL at once."
+#define TARGET_HINT		"To stop before a mistake, set a recovery target, such as recovery_target_time.  "
+
+static const char *const targets[] = {
+	"recovery_target", "recovery_target_lsn", "recovery_target_name", "recovery_target_time", "recovery_target_xid",
+	NULL
+};
+
+/*
+ * Returns whether the server has lower limits than its WAL needs.  PostgreSQL then pauses replay by itself, as it does
+ * on most standbys once "init" has run on their primary.
+ */
+static bool
+lacks_resources(const CtlLocal *local, const PGresult *server)
+{
+	CtlControl	control = ctl_control_read(local);
+
+	return ctl_sql_integer(server, "connections") < control.max_connections ||
+		ctl_sql_integer(server, "workers") < control.max_worker_processes ||
+		ctl_sql_integer(server, "senders") < control.max_wal_senders ||
+		ctl_sql_integer(server, "prepared") < control.max_prepared_transactions ||
+		ctl_sql_integer(server, "locks") < control.max_locks_per_transaction;
+}
+
+/* Adds what only the running server knows. */
+static void
+ask_server(const CtlLocal *local, HeldReplayFacts *facts)
+{
+	PGconn	   *connection = ctl_superuser_connect(local);
+	const PGresult *server = ctl_sql(connection, CTL_SQL(held_replay), NULL);
+
+	PQfinish(connection);
+	facts->is_delayed |= ctl_sql_is(server, "is_delayed");
+	facts->has_loaded_target |= ctl_sql_is(server, "has_target");
+	facts->is_paused = ctl_sql_is(server, "is_paused") && !lacks_resources(local, server);
+}
+
+/* Adds the options of the last start, which the next one may well have again. */
+static void
+read_options(const CtlLocal *local, bool is_running, HeldReplayFacts *facts)
+{
+	for (const SimpleStringListCell *cell = local->last_options.head; cell; cell = cell->next)
+	{
+		char	   *value = pg_strdup(cell->val + strspn(cell->val, "-"));
+		const char *name = strsep(&value, "=");
+
+		if (value && strcmp(name, "recovery_min_apply_delay") == 0)
+			facts->is_delayed |= strtod(value, NULL) != 0;
+		if (value && value[0] != '\0' && ctl_word_list_contains(name, targets))
+			facts->has_loaded_target = true;
+	}
+	facts->has_target_option = is_running && facts->has_loaded_target;
+}
+
+static HeldReplayFacts
+read_files(const CtlLocal *local)
+{
+	const CtlEditor *editor = ctl_local_editor(local);
+	const char *timeline = ctl_editor_get(editor, "recovery_target_timeline", "latest");
+	HeldReplayFacts facts = {
+		.has_timeline = ctl_identity_node_id(local) < 0 && strcmp(timeline, "latest") != 0,
+		.is_delayed = strtod(ctl_editor_get(editor, "recovery_min_apply_delay", "0"), NULL) != 0
+	};
+
+	for (const char *const *name = targets; *name; name++)
+		facts.has_target |= ctl_editor_get(editor, *name, "")[0] != '\0';
+	return facts;
+}
+
+static HeldReplayFacts
+collect_facts(const CtlLocal *local)
+{
+	HeldReplayFacts facts = read_files(local);
+	bool		is_running = ctl_postmaster_is_running(local);
+
+	facts.runs_as_node = is_running && ctl_identity_node_id(local) >= 0;
+	read_options(local, is_running, &facts);
+	if (facts.has_target && !ctl_file_exists(ctl_local_data_file(local, "backup_label")))
+		facts.was_primary = !strstr(ctl_control_read(local).state, "recovery");
+
+	/* Nobody can have paused a server that accepts no connections. */
+	if (is_running && !ctl_postmaster_is_starting(local))
+		ask_server(local, &facts);
+	return facts;
+}
+
+/* Fails if the verdict is a refusal.  "advice" precedes the hint for a standby without a target. */
+static void
+refuse(HeldReplay verdict, const char *advice)
+{
+	if (verdict == REPLAY_DELAYED)
+		ctl_fail("this standby is delayed", NODE_DETAIL,
+				 psprintf("%sTo replay everything, remove recovery_min_apply_delay first, and restart.", advice));
+	if (verdict == REPLAY_PAUSED)
+		ctl_fail("replay is paused on this standby", NODE_DETAIL,
+				 psprintf("%sTo replay everything, call pg_wal_replay_resume() first.", advice));
+	if (verdict == REPLAY_HAS_TARGET)
+		ctl_fail("this standby has a recovery target", NODE_DETAIL,
+				 "To replay everything, remove the target first, and restart the server if it has loaded it.");
+	if (verdict == REPLAY_TARGET_NOT_IN_FILES)
+		ctl_fail("this standby was started with a recovery target that is not from its configuration files",
+				 "The command restarts the server, which would then pass that target.",
+				 "Put the target into the files, and stop the server.");
+}
+
+void
+ctl_held_replay_check_join(const CtlLocal *local)
+{
+	HeldReplayFacts facts;
+
+	if (!ctl_local_is_standby(local))
+		return;
+	facts = collect_facts(local);
+	refuse(ctl_rules_join_replay(&facts), "");
+}
+
+/* Returns whether a recovery to that time would replay all transactions in pg_wal, and there are some. */
+static bool
+is_after_all_transactions(const CtlLocal *local, const CtlControl *control, const char *stamp)
+{
+	int64		last_us = ctl_forked_wal_last_transaction_us(ctl_local_data_file(local, "pg_wal"), control);
+	int64		target_us = 0;
+
+	if (!ctl_iso_time_parse(stamp, ctl_editor_get(ctl_local_editor(local), "timezone", "GMT"), &target_us))
+	{
+		pg_log_warning("could not check that recovery target \"%s\" precedes the end of the WAL", stamp);
+		pg_log_warning_hint("Write it with an offset from UTC, as in \"2027-01-31 12:00:00+01\".");
+		return false;
+	}
+	return last_us != 0 && target_us > last_us;
+}
+
+/*
+ * Fails if the recovery would not meet its target.  PostgreSQL may report that only when it has replayed all WAL, and
+ * unlike a backup, a standby cannot be restored for another attempt.
+ */
+static void
+check_target_is_ahead(const CtlLocal *local)
+{
+	const CtlEditor *editor = ctl_local_editor(local);
+	const char *name = ctl_editor_get(editor, "recovery_target_name", "");
+	const char *xid = ctl_editor_get(editor, "recovery_target_xid", "");
+	const char *lsn = ctl_editor_get(editor, "recovery_target_lsn", "");
+	const char *stamp = ctl_editor_get(editor, "recovery_target_time", "");
+	const char *message = psprintf("recovery target \"%s%s%s%s\" is not in the WAL that this standby has yet to replay",
+								   name, xid, lsn, stamp);
+	char	   *low;
+	uint64		high = strtou64(lsn, &low, 16);
+	CtlControl	control;
+
+	if (name[0] == '\0' && xid[0] == '\0' && lsn[0] == '\0' && stamp[0] == '\0')
+		return;
+	control = ctl_control_read(local);
+	if (stamp[0] != '\0' ? !is_after_all_transactions(local, &control, stamp) :
+		ctl_forked_wal_has_target(ctl_local_data_file(local, "pg_wal"), &control, name,
+								  (uint32) strtou64(xid, NULL, 0),
+								  *low == '/' ? high << 32 | strtou64(low + 1, NULL, 16) : 0))
+		return;
+	if (ctl_editor_get(editor, "restore_command", "")[0] == '\0')
+		ctl_fail(message, "The recovery would fail, and might replay everything first.",
+				 stamp[0] != '\0' ? "Correct the time, and give it an offset from UTC." :
+				 "Correct the target, or use recovery_target_time.");
+	pg_log_warning("%s", message);
+	pg_log_warning_detail("Unless it is in the archive, the recovery fails, and may replay everything first.");
+}
+
+bool
+ctl_held_replay_check_force(const CtlLocal *local)
+{
+	const char *signal_text = ctl_file_read(ctl_local_data_file(local, "recovery.signal"), NULL);
+	HeldReplayFacts facts;
+	HeldReplay	verdict;
+
+	if (signal_text ? strcmp(signal_text, STANDBY_MARK) != 0 : !ctl_local_is_standby(local))
+		return false;
+
+	/* Once the recovery has begun, the server is this command's own. */
+	facts = signal_text ? read_files(local) : collect_facts(local);
+	verdict = ctl_rules_force_replay(&facts);
+	if (signal_text && verdict != REPLAY_TO_TARGET)
+		ctl_fail("the recovery of this standby no longer has a target", NULL,
+				 TARGET_HINT "To replay everything, empty the file recovery.signal, and set restore_command.");
+	refuse(verdict, facts.runs_as_node ? "" : TARGET_HINT);
+	if (verdict == REPLAY_ALL)
+		return false;
+	check_target_is_ahead(local);
+	return true;
+}
+
+void
+ctl_held_replay_request_recovery(const CtlLocal *local)
+{
+	ctl_file_write(ctl_local_data_file(local, "recovery.signal"), STANDBY_MARK);
+}

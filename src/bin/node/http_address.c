@@ -1,0 +1,168 @@
+/*-------------------------------------------------------------------------
+ *
+ * http_address.c
+ *		Chooses where a node listens for HTTP.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/lib/address.h"
+#include "bin/lib/steps.h"
+#include "bin/node/http_address.h"
+#include "bin/server/identity.h"
+#include "bin/server/postmaster.h"
+
+#define ANY_HOST		"*"
+
+/* How many ports above the primary's HTTP port are tried for another node on the same host. */
+#define NEARBY_PORTS	100
+
+#ifdef WITHOUT_HTTP
+#define HAS_HTTP		false
+#else
+#define HAS_HTTP		true
+#endif
+
+/* Splits "HOST:PORT" or "PORT".  Returns the host, or NULL if there is none.  Sets *port, to 0 if it is invalid. */
+static const char *
+split_http_address(const char *text, int *port)
+{
+	const char *host;
+
+	text += strspn(text, " \t");
+	if (text[strspn(text, "0123456789")] == '\0')
+	{
+		(void) ctl_address_split(psprintf(":%s", text), port);
+		return NULL;
+	}
+	host = ctl_address_split(text, port);
+	return host[0] != '\0' ? host : ANY_HOST;
+}
+
+bool
+ctl_http_is_address(const char *text)
+{
+	int			port;
+
+	(void) split_http_address(text, &port);
+	return port != 0 || strcmp(text, "off") == 0;
+}
+
+static bool
+is_wildcard(const char *host)
+{
+	return strcmp(host, ANY_HOST) == 0 || strcmp(host, "0.0.0.0") == 0 || strcmp(host, "::") == 0;
+}
+
+/*
+ * Returns whether the node could listen for HTTP at that host and port; if not, sets errno.  The port that the
+ * running local server uses for HTTP already counts as usable.
+ */
+static bool
+is_http_port_usable(const CtlSetup *setup, const char *host, int port)
+{
+	int			own_port;
+
+	(void) split_http_address(ctl_editor_get(ctl_local_editor(setup->local), HTTP_SETTING, ""), &own_port);
+	if (port == own_port && ctl_identity_node_id(setup->local) >= 0 && ctl_postmaster_is_running(setup->local))
+		return true;
+	errno = EADDRINUSE;
+	return port != setup->pg_port && ctl_address_can_listen(host, port);
+}
+
+/*
+ * Returns the host at which this node is to listen for HTTP, given the primary's.  A wildcard or loopback
+ * address is kept.  Any other is the primary's own address, and is replaced by this node's.
+ */
+static const char *
+inherit_http_host(const CtlSetup *setup, const char *host)
+{
+	if (is_wildcard(host) || (ctl_address_is_loopback(host) && !ctl_address_is_loopback(setup->host)))
+		return host;
+	return ctl_address_is_reached(setup->host) ? setup->host : ANY_HOST;
+}
+
+/*
+ * Returns this node's HTTP port, given the primary's.  That is the same port, unless it is taken and the
+ * primary is on this host.  Then the next free one is chosen, beginning at the distance between the two nodes'
+ * PostgreSQL ports if that is small.
+ */
+static int
+inherit_http_port(const CtlSetup *setup, const CtlPrimary *primary, const char *host, int port)
+{
+	int			distance = setup->pg_port - primary->port;
+
+	if (is_http_port_usable(setup, host, port) || !ctl_address_is_local(primary->host))
+		return port;
+	for (int step = distance > 0 && distance < NEARBY_PORTS ? distance : 1; step <= NEARBY_PORTS; step++)
+	{
+		if (port + step <= PG_UINT16_MAX && is_http_port_usable(setup, host, port + step))
+			return port + step;
+	}
+	return port;
+}
+
+void
+ctl_http_move_to_host(CtlSetup *setup)
+{
+	int			port;
+	const char *host = split_http_address(setup->http_address, &port);
+
+	if (host && !is_wildcard(host) && !ctl_address_is_local(host))
+		setup->http_address = ctl_address_join(inherit_http_host(setup, host), port);
+}
+
+void
+ctl_http_choose_address(CtlSetup *setup, const CtlPrimary *primary)
+{
+	const char *given = setup->options->http_address ?
+	setup->options->http_address : ctl_setup_given(setup, HTTP_SETTING);
+	const char *value = given;
+	bool		is_inherited;
+	const char *host;
+	int			port;
+
+	if (given && ctl_setup_given(setup, HTTP_SETTING) && strcmp(given, ctl_setup_given(setup, HTTP_SETTING)) != 0)
+		pg_fatal("options --http-address and --set=%s differ", HTTP_SETTING);
+
+	/*
+	 * If no option gives an address, use the configured one, unless a joining
+	 * server is not a node of its own yet.  Its files may then be a copy of
+	 * the primary's, with the primary's address.
+	 */
+	if (!value && (!primary || ctl_identity_node_id(setup->local) >= 0))
+		value = ctl_editor_get(ctl_local_editor(setup->local), HTTP_SETTING, NULL);
+	is_inherited = !value && primary;
+	if (is_inherited)
+		value = ctl_primary_get(primary, "setting", HTTP_SETTING);
+	setup->http_address = value && strcmp(value, "off") != 0 ? value : "";
+	if (setup->http_address[0] == '\0' || (!given && !is_inherited))
+		return;
+
+	if (!HAS_HTTP)
+		ctl_fail("this build of pg_leader has no HTTP endpoint", "It was made without libmicrohttpd.",
+				 "Build it again with that library, or use --http-address=off.");
+	host = split_http_address(value, &port);
+	if (port == 0)
+		ctl_fail(psprintf("invalid value \"%s\" for setting %s", value, HTTP_SETTING), NULL, "Write it as HOST:PORT.");
+	if (is_inherited && host)
+	{
+		host = inherit_http_host(setup, host);
+		port = inherit_http_port(setup, primary, host, port);
+	}
+
+	/*
+	 * If only a port was given, choose the host in the same way as for
+	 * PostgreSQL's listen_addresses.
+	 */
+	if (!host)
+		host = ctl_address_is_loopback(setup->host) ? setup->host : ANY_HOST;
+	if (!is_wildcard(host) && !ctl_address_is_local(host))
+		ctl_fail(psprintf("\"%s\" is not an address of this host", host), NULL,
+				 "Name an address of this host, or \"*\", with --http-address.");
+	if (!is_http_port_usable(setup, host, port))
+		ctl_fail(psprintf("cannot use TCP port %d of %s for HTTP: %m", port, host), NULL,
+				 "Choose another one with --http-address.");
+	setup->http_address = ctl_address_join(host, port);
+}

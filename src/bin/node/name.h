@@ -1,0 +1,26 @@
+/*-------------------------------------------------------------------------
+ *
+ * name.h
+ *		Names the node that "init" or "join" sets up.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef CTL_NAME_H
+#define CTL_NAME_H
+
+#include "bin/node/setup.h"
+
+/* Returns the ID of the node with the given name, or -1.  The connection must be to a node with data. */
+extern int	ctl_name_lookup(PGconn *connection, const char *name);
+
+/* Fails if the name of --name cannot be given to this node, because it is taken or the extension is too old. */
+extern void ctl_name_check(const CtlSetup *setup, PGconn *connection);
+
+/*
+ * Gives the node the name of --name, or else its host's name if it has no name yet or "has_moved" is set.
+ * Storing the name takes a commit on the primary, so this is the command's last step.  The connection is to the
+ * local node.  "other" may be NULL, or a further connection, which is used if it leads to the primary.
+ */
+extern void ctl_name_store(const CtlSetup *setup, PGconn *connection, PGconn *other, bool has_moved);
+
+#endif							/* CTL_NAME_H */

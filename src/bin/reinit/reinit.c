@@ -1,0 +1,447 @@
+/*-------------------------------------------------------------------------
+ *
+ * reinit.c
+ *		"pg_leaderctl reinit": clones a standby again.
+ *
+ * The server clones itself at its start, before recovery, so its data need not be sound.  It keeps the
+ * node's own files, refuses to discard acknowledged commits, and continues after an interruption.
+ * failover/rejoin/rejoin_plan.h describes the files by which the command and the server communicate.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/cluster/members.h"
+#include "bin/cluster/verdict.h"
+#include "bin/lib/clock.h"
+#include "bin/lib/directory.h"
+#include "bin/lib/files.h"
+#include "bin/lib/path.h"
+#include "bin/lib/steps.h"
+#include "bin/lib/wait.h"
+#include "bin/node/room_check.h"
+#include "bin/node/rules.h"
+#include "bin/node/setup.h"
+#include "bin/output/result.h"
+#include "bin/output/say.h"
+#include "bin/reinit/commands.h"
+#include "bin/server/changes.h"
+#include "bin/server/identity.h"
+#include "bin/server/installation.h"
+#include "bin/server/plan.h"
+#include "bin/server/postmaster.h"
+#include "bin/server/primary.h"
+#include "bin/server/superuser.h"
+#include "bin/server/trial.h"
+#include "common/database_walk.h"
+
+#define REPORT_INTERVAL_US	INT64CONST(2000000)
+#define QUEUE_INTERVAL_US	500000
+
+/*
+ * How long to go on waiting for another node after its last visible progress.  When its clone is complete, it
+ * still has to sync the files and to catch up.
+ */
+#define QUEUE_PATIENCE_US	INT64CONST(300000000)
+
+/* The state of the wait for another node, which the same command on another host has taken out of service. */
+typedef struct CloneQueue
+{
+	bool		has_others;		/* CTL_SQL(progress_of_others) has had a
+								 * result */
+	CtlWait		patience;		/* renewed whenever that result changes */
+	CtlWait		whole;			/* ends at --timeout in any case */
+} CloneQueue;
+
+static PGconn *
+connect_to_own(const CtlLocal *local)
+{
+	char	   *error;
+
+	return ctl_postmaster_is_running(local) ? ctl_superuser_try_connect(local, "postgres", &error) : NULL;
+}
+
+/*
+ * Fails if the server is running, and is not a standby.  A stopped server is accepted, as a member of the cluster
+ * always starts as a standby.  The files show only what the server was, so it is asked whether it still leads.
+ */
+static void
+refuse_primary(const CtlLocal *local)
+{
+	PGconn	   *own;
+	const PGresult *status;
+
+	if (!ctl_postmaster_is_running(local) || ctl_local_is_standby(local))
+		return;
+	own = connect_to_own(local);
+	status = own ? ctl_sql_try(own, CTL_SQL(is_promoted), NULL) : NULL;
+	if (!status)
+		ctl_fail("this server has been the primary, and does not tell whether it still is", NULL,
+				 psprintf("If \"pg_leaderctl list\" shows another primary, stop this server, and run the command "
+						  "again.  If it hangs, kill its postmaster, process %d, and the children of that.",
+						  (int) ctl_postmaster_pid(local)));
+	if (ctl_sql_equals(status, "is_promoted", "f"))
+		ctl_fail("this server has been the primary, and has not become a standby yet", NULL,
+				 "Run the command again when it has.  If \"pg_leaderctl list\" shows another primary, you can also "
+				 "stop this server first.");
+	ctl_fail("this server is the primary", NULL, "Run \"pg_leaderctl switchover\" first.");
+}
+
+/*
+ * Returns whether a server that is not in recovery has been replaced as the primary without learning of it.  That is
+ * so if this node has followed a later timeline, unless the server shows that it holds the lease, as after a force.
+ */
+static bool
+is_deposed(const CtlLocal *local, const CtlPrimary *primary)
+{
+	const char *joined = ctl_file_read(ctl_local_data_file(local, TIMELINE_FILE), NULL);
+	PGconn	   *connection;
+	bool		leads;
+
+	if (primary->node_id < 0 || !joined || strtoul(joined, NULL, 10) <= primary->timeline)
+		return false;
+	connection = ctl_primary_connect(local, primary);
+	leads = connection &&
+		ctl_sql_is(ctl_sql_try(connection, CTL_SQL(is_promoted), NULL), "is_promoted");
+	PQfinish(connection);
+	return !leads;
+}
+
+/* Waits until there is a primary to clone, and returns it, or fails.  "own" is a local connection, or NULL. */
+static CtlPrimary *
+find_primary(const Ctl *ctl, const CtlLocal *local, PGconn *own)
+{
+	CtlWait		wait = ctl_wait_begin(CTL_PRIMARY_LIMIT_US);
+	CtlPrimary *primary;
+	char	   *problems;
+
+	for (;;)
+	{
+		refuse_primary(local);
+		primary = ctl_primary_find_for_standby(ctl, local, own, &wait, &problems);
+		if (primary && !is_deposed(local, primary))
+			return primary;
+		if (primary)
+		{
+			problems = psprintf("%s: it does not lead, and this node has followed a later primary", primary->name);
+			PQfinish(primary->connection);
+		}
+		if (!ctl_wait_for(&wait, "a primary"))
+			ctl_fail("could not find a primary to clone",
+					 psprintf("This node may have the only copy of acknowledged commits.\n%s", problems),
+					 "If there is one, name it with -h and -p.");
+	}
+}
+
+/*
+ * Pauses and returns true if another node is restarting or being cloned, so that it is worth asking again
+ * whether the cluster can do without this one.  Returns false if none has advanced for five minutes, or the
+ * time is up.
+ */
+static bool
+await_others(const Ctl *ctl, const CtlLocal *local, const CtlPrimary *primary, CloneQueue *queue)
+{
+	PGconn	   *connection = ctl->dry_run ? NULL : ctl_primary_connect(local, primary);
+	PGresult   *rows = connection ? ctl_sql_try(connection, CTL_SQL(progress_of_others), NULL) : NULL;
+	const char *progress = rows ? ctl_sql_text(rows, "progress") : "";
+
+	if (progress[0] != '\0')
+		queue->has_others |= ctl_wait_observe_progress(&queue->patience, progress);
+	PQclear(rows);
+	PQfinish(connection);
+	return queue->has_others &&
+		ctl_wait_for(ctl_wait_is_over(&queue->patience) ? &queue->patience : &queue->whole, "another node to return");
+}
+
+/*
+ * Returns the primary once the cluster can do without this node, or --yes was given; otherwise fails.  The
+ * primary's permission to stop a node, which await_grant() asks for, would not suffice.  That is also given to
+ * a node that is needed in any case, which is acceptable for a restart, but a clone takes much longer.
+ */
+static CtlPrimary *
+check_primary(const Ctl *ctl, const CtlLocal *local, CloneQueue *queue)
+{
+	for (;;)
+	{
+		PGconn	   *own = connect_to_own(local);
+		CtlPrimary *primary = find_primary(ctl, local, own);
+		const ReinitFacts facts = {
+			.is_answering = own != NULL,
+			.is_confirmed = ctl->is_confirmed,
+			.is_dispensable = own && !ctl->is_confirmed && ctl_verdict_ask(own, RAFT_NO_NODE).is_dispensable
+		};
+
+		PQfinish(own);
+		PQfinish(primary->connection);
+		if (ctl_rules_may_reinit(&facts))
+			return primary;
+		if (!await_others(ctl, local, primary, queue))
+			ctl_fail("the primary needs this node",
+					 "Too few other nodes run, so writes would stop until the clone is complete.",
+					 "Start the other nodes, or add --yes.");
+	}
+}
+
+/*
+ * Waits for the primary's permission to stop this node, or fails.  The primary serializes such stops, which
+ * matters if the command runs on several hosts at once, and each run has found that the cluster can do without
+ * its node.
+ */
+static void
+await_grant(const Ctl *ctl, const CtlLocal *local, const CtlPrimary *primary, CloneQueue *queue)
+{
+	PGconn	   *own;
+	bool		was_lost = false;
+
+	while ((own = connect_to_own(local)) != NULL && !ctl_sql_try(own, CTL_SQL(permit_restart), NULL))
+	{
+		bool		is_refused = PQstatus(own) == CONNECTION_OK;
+
+		if (!await_others(ctl, local, primary, queue))
+		{
+			if (is_refused || was_lost)
+				ctl_fail(is_refused ? "the primary needs this node" : "could not ask for permission to stop this node",
+						 ctl_answer_error(own), "Run the command again when the other nodes are ready, or add --yes.");
+
+			/* The next login shows whether the server is gone. */
+			was_lost = true;
+		}
+		PQfinish(own);
+	}
+	PQfinish(own);
+}
+
+/*
+ * Fails if a volume is too full for a clone beside the old data.  The server checks that too, but only after it
+ * has been stopped.
+ */
+static void
+check_room(const CtlLocal *local, PGconn *primary)
+{
+	const char *links = ctl_local_data_file(local, "pg_tblspc");
+	CtlClonePlaces places = {.wal = ctl_local_data_file(local, "pg_wal")};
+
+	/*
+	 * If a rejoin is unfinished, leave the check to the server, which first
+	 * removes what that has left.
+	 */
+	if (!ctl_editor_get_boolean(ctl_local_editor(local), "pg_leader.clone_check_room", true) ||
+		ctl_file_exists(ctl_local_data_file(local, REJOIN_PLAN_FILE)))
+		return;
+	for (char **oid = ctl_directory_list(links); *oid; oid++)
+	{
+		simple_string_list_append(&places.tablespaces, *oid);
+		simple_string_list_append(&places.tablespaces, ctl_path(links, *oid));
+	}
+	ctl_room_check(primary, local, &places);
+}
+
+/*
+ * Fails if the primary has no replication slot left for a base backup, which would show only after the server has been
+ * stopped.  A node with tags may find a standby of its zone to copy instead.
+ */
+static void
+check_slot(const CtlLocal *local, PGconn *primary)
+{
+	if (ctl_editor_get(ctl_local_editor(local), "pg_leader.tags", "")[0] == '\0' &&
+		ctl_sql_is(ctl_sql(primary, CTL_SQL(slots_are_taken), NULL), "are_taken"))
+		ctl_fail("the primary has no free replication slot for a clone", NULL,
+				 "Drop a replication slot that no consumer needs, or raise max_replication_slots on all nodes and "
+				 "restart them.");
+}
+
+/* The server checks this again, but by then it has been stopped, and may be unable to start. */
+static void
+check_layout(const CtlLocal *local)
+{
+	char	   *others;
+	const char *finding = database_walk_on(local->data_directory, psprintf("PG_%d_", local->version),
+										   ODD_FOR_CLONE | ODD_UNREADABLE, &others);
+
+	if (finding)
+		ctl_fail(psprintf("cannot replace the data, as %s", finding), others,
+				 "Correct that, and run the command again.");
+}
+
+/*
+ * Checks the room for a clone, and plans to write the file that asks the server for one.  The file has the ports
+ * of the other nodes, so that the server can find a standby of its zone.
+ */
+static void
+plan_request(const CtlLocal *local, const CtlPrimary *primary)
+{
+	PGconn	   *connection = ctl_primary_connect(local, primary);
+	char	   *text = psprintf("%d %u %d", Max(primary->node_id, 0), primary->timeline, primary->port);
+	Ctl			cluster = {0};
+
+	if (connection)
+	{
+		check_slot(local, connection);
+		check_room(local, connection);
+	}
+	if (connection && primary->node_id >= 0)
+		ctl_members_take(&cluster, ctl_sql_try(connection, CTL_SQL(members), NULL));
+	for (int m = 0; m < cluster.member_count; m++)
+	{
+		if (cluster.members[m].node_id != primary->node_id && cluster.members[m].port != 0)
+			text = psprintf("%s %d %d", text, cluster.members[m].node_id, cluster.members[m].port);
+	}
+	PQfinish(connection);
+	ctl_plan_write(ctl_local_data_file(local, REINIT_REQUEST_FILE), psprintf("%s\n", text));
+}
+
+/* Prints the progress of this host's clone, or says once that a standby is being copied, which "list" shows. */
+static void
+report_progress(PGconn *primary)
+{
+	static bool has_named_standby = false;
+	PGresult   *rows = ctl_sql_try(primary, CTL_SQL(own_clone_progress), NULL);
+
+	if (PQntuples(rows) > 0)
+		ctl_say("%s", ctl_sql_text(rows, "progress"));
+	else if (!has_named_standby)
+	{
+		PQclear(rows);
+		rows = ctl_sql_try(primary, CTL_SQL(own_clone_watch), NULL);
+		has_named_standby = PQntuples(rows) > 0;
+		if (has_named_standby)
+			ctl_say("a standby of this zone is copied instead; \"pg_leaderctl list\" shows the progress");
+	}
+	PQclear(rows);
+}
+
+/*
+ * Waits until the server has cloned itself, prints the progress, and fails if the clone has failed.  "primary"
+ * is NULL if an earlier run of the command has requested the clone, and then no progress is shown.
+ */
+static void
+await_clone(const CtlLocal *local, const CtlPrimary *primary)
+{
+	PGconn	   *connection = primary ? ctl_primary_connect(local, primary) : NULL;
+	int64		reported_us = ctl_clock_now_us();
+	CtlWait		wait = ctl_wait_begin_fixed(CTL_WAIT_FOREVER);
+	const char *failure;
+
+	while (ctl_file_exists(ctl_local_data_file(local, REINIT_REQUEST_FILE)))
+	{
+		ctl_postmaster_check_running(local);
+		if (connection && ctl_clock_now_us() - reported_us >= REPORT_INTERVAL_US)
+		{
+			report_progress(connection);
+			reported_us = ctl_clock_now_us();
+		}
+		(void) ctl_wait_for(&wait, NULL);
+	}
+	PQfinish(connection);
+	ctl_steps_set_unfinished(NULL);
+	if ((failure = ctl_file_read(ctl_local_data_file(local, REINIT_FAILURE_FILE), NULL)) == NULL)
+		return;
+	ctl_file_remove(ctl_local_data_file(local, REINIT_FAILURE_FILE));
+	ctl_fail("could not clone the primary", failure,
+			 psprintf("The server keeps its data.  See \"%s\".", local->log_file));
+}
+
+static bool
+is_streaming(const PGresult *status, void *about)
+{
+	return strcmp(ctl_sql_text(status, "server_state"), "streaming") == 0 || ctl_sql_is(status, "is_primary") ||
+		strcmp(ctl_sql_text(status, "node_role"), "removed") == 0;
+}
+
+/*
+ * Waits until the cloned node streams from the primary.  If pg_leader_status cannot be read, it does not wait;
+ * that is no failure, since the clone is complete.
+ */
+static void
+await_stream(const Ctl *ctl, CtlLocal *local, const CtlPrimary *primary)
+{
+	CtlSetup	setup = {.ctl = ctl,.options = ctl->local,.local = local,.host = "localhost"};
+	PGconn	   *own;
+
+	ctl_say("the data is replaced; waiting for the server");
+	own = ctl_superuser_connect(local);
+	if (primary && primary->node_id < 0)
+		ctl_say("the primary does not run pg_leader: run \"pg_leaderctl leave\" here to follow it");
+	else if (ctl_sql_try(own, CTL_SQL(server_state), NULL) || !ctl_sql_lacks_extension())
+		ctl_setup_await_peers(ctl_setup_await(&setup, false, "stream from the primary", is_streaming, NULL));
+	PQfinish(own);
+	ctl_say("this node is cloned");
+}
+
+/*
+ * Called when the command fails and undoes its changes.  Stops that undoing if the server has begun to replace
+ * its data by a clone of the primary.  A server that dies during the clone looks like one that could not
+ * start, but it has to finish the clone.
+ */
+static void
+undo_start(void *local)
+{
+	ctl_setup_refuse_undo_in_rejoin(local);
+}
+
+CtlExit
+ctl_commands_reinit(Ctl *ctl)
+{
+	CtlLocal   *local = ctl_local_find(ctl->local);
+	const char *request = ctl_local_data_file(local, REINIT_REQUEST_FILE);
+	const CtlPrimary *primary = NULL;
+	CloneQueue	queue = {.patience = ctl_wait_begin(QUEUE_PATIENCE_US),.whole = ctl_wait_begin(CTL_WAIT_FOREVER)};
+
+	queue.whole.interval_us = QUEUE_INTERVAL_US;
+	queue.whole.quiet_us = 0;
+	ctl_changes_refuse_upgrade(local);
+	if (ctl_identity_node_id(local) < 0 ||
+		!ctl_editor_get_boolean(ctl_local_editor(local), "pg_leader.failover", false))
+		ctl_fail(psprintf("the server in \"%s\" is not a node with pg_leader.failover", local->data_directory), NULL,
+				 "To make a new node, use \"pg_leaderctl join\".");
+	ctl_installation_find(local, local->version);
+	ctl_changes_prepare(local, ctl->dry_run);
+	local->start_options = local->former_options;
+	if (!ctl_file_exists(request))
+	{
+		ctl_postmaster_check_stop(local);
+		check_layout(local);
+		primary = check_primary(ctl, local, &queue);
+		plan_request(local, primary);
+	}
+	ctl_trial_run(local, NULL, &ctl->local->settings);
+	ctl_trial_end();
+	ctl_result_mark_changed();
+	if (ctl->dry_run)
+	{
+		ctl_say("nothing was changed; without --dry-run, the command would %s",
+				primary ?
+				psprintf("replace the data by a clone of server %s", primary->name) : "finish an interrupted clone");
+		return CTL_YES;
+	}
+
+	if (primary && !ctl->is_confirmed)
+		await_grant(ctl, local, primary, &queue);
+	ctl_changes_begin(local, "reinit");
+	ctl_postmaster_restore_on_failure(local);
+	ctl_say("cloning %s; the old data stays until the clone is complete", primary ? primary->name : "again");
+
+	/*
+	 * Stop the server before writing the file that asks it to clone the
+	 * primary.  A running server would carry out a leftover request at any
+	 * later restart, unattended.
+	 */
+	if (primary)
+	{
+		refuse_primary(local);
+		ctl_postmaster_keep_stopped(local);
+		ctl_file_remove(ctl_local_data_file(local, REINIT_FAILURE_FILE));
+		ctl_plan_apply(NULL);
+	}
+	ctl_steps_on_failure(undo_start, local);
+	ctl_postmaster_start(local);
+
+	/*
+	 * This is the command's point of no return.  From here on, the server
+	 * itself returns to its old data after a failure.
+	 */
+	ctl_steps_keep();
+	await_clone(local, primary);
+	await_stream(ctl, local, primary);
+	return CTL_YES;
+}

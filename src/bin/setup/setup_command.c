@@ -1,0 +1,454 @@
+/*-------------------------------------------------------------------------
+ *
+ * setup_command.c
+ *		"pg_leaderctl setup": the one command of a host, for every node and at any time.
+ *
+ * The command only decides between "init" and "join", which do all the work.  A node that is set up
+ * repeats its "join".  Any other host looks for a primary at which the secret lets it log in, and
+ * joins that.  A server that merely runs is no sign of a cluster, as it is for "run", because most
+ * hosts have a plain one.
+ *
+ * As long as it finds no cluster, the host takes part in the roll call of run/run.h, with these steps:
+ *
+ * 1. All hosts answer, within one roll call, that they have no database, an unused one, or one in use.
+ *    The creator is the one host whose database is in use, or else the first.
+ * 2. The creator makes a pledge to its own creation, and each other host makes one when it is asked.
+ * 3. The creator runs "init".
+ *
+ * Unlike "run", it makes no draft, since a database that is in use cannot be thrown away.  So the
+ * pledges come first.  From step 3 on, every host knows of the cluster, and a second one can only be
+ * created if all hosts are rebuilt.  A pledge is removed when its host has become a node, whose join
+ * file and state then show the same.
+ *
+ * No host is to wait for a creation that cannot succeed.  So each checks its own --set before it waits,
+ * and a creator that fails for any other reason tells the others.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <unistd.h>
+
+#include "bin/init/commands.h"
+#include "bin/init/recovery.h"
+#include "bin/join/commands.h"
+#include "bin/join/lost_node.h"
+#include "bin/lib/address.h"
+#include "bin/lib/files.h"
+#include "bin/lib/steps.h"
+#include "bin/lib/wait.h"
+#include "bin/node/host_facts.h"
+#include "bin/output/json.h"
+#include "bin/output/result.h"
+#include "bin/output/say.h"
+#include "bin/run/run.h"
+#include "bin/server/changes.h"
+#include "bin/server/identity.h"
+#include "bin/server/installation.h"
+#include "bin/server/node_secrets.h"
+#include "bin/server/postmaster.h"
+#include "bin/setup/commands.h"
+#include "bin/setup/sighting.h"
+
+/* How long the command waits for a primary or for the other hosts, and how long a dry run does. */
+#define LIMIT_US			(600 * US_PER_S)
+#define DRY_RUN_LIMIT_US	(15 * US_PER_S)
+
+/* How long a host goes on answering after its last roll call, so that the others can finish theirs. */
+#define FAREWELL_US			(3 * ROLL_CALL_US)
+
+#define ANSWER_INTERVAL_US	10000
+
+static Run	this_run = {.socket = -1,.is_on_host = true};
+
+/* The ID of this process while its exit would mean that the creation has failed, and otherwise 0. */
+static pid_t creator = 0;
+
+static void compare_secret(const Run *run, const CtlSetup *setup);
+
+/* ----------
+ * The roll call
+ * ----------
+ */
+
+/* Processes the datagrams that arrive for some time. */
+static void
+answer_for(Run *run, int64 time_us)
+{
+	CtlWait		wait = ctl_wait_begin_fixed(time_us);
+
+	wait.interval_us = ANSWER_INTERVAL_US;
+	do
+	{
+		while (ctl_roll_call_receive(run) && !ctl_wait_is_over(&wait))
+			;
+	} while (ctl_wait_for(&wait, NULL));
+}
+
+static RunPledge
+find_pledge(const Run *run)
+{
+	return !run->pledge ? PLEDGE_NONE : strcmp(run->pledge, ctl_run_choose_creation(run)) == 0 ?
+		PLEDGE_OWN : PLEDGE_OTHER;
+}
+
+/* Holds one roll call, and returns what follows from it. */
+static RunStep
+call_roll(Run *run)
+{
+	RunAnswer  *answers = pg_malloc(run->count * sizeof(RunAnswer));
+	RunStep		step;
+
+	ctl_roll_call_ask(run);
+	answer_for(run, ROLL_CALL_US);
+	for (int i = 0; i < run->count; i++)
+		answers[i] = run->nodes[i].answer;
+	step = ctl_run_rules_step(answers, run->count, (int) (run->self - run->nodes), find_pledge(run));
+	pg_free(answers);
+	return run->is_addressed ? STEP_WAIT : step;
+}
+
+/* Returns the hosts that have answered that their databases are in use, with commas between them, or NULL. */
+static const char *
+list_used(const Run *run)
+{
+	const char *list = NULL;
+
+	for (const RunNode *node = run->nodes; node < run->nodes + run->count; node++)
+	{
+		if (node->answer == ANSWER_IN_USE)
+			list = list ? psprintf("%s, %s", list, node->name) : node->name;
+	}
+	return list;
+}
+
+static void
+refuse_several_databases(Run *run)
+{
+	const char *used = list_used(run);
+
+	answer_for(run, FAREWELL_US);
+	ctl_fail("more than one host has a database in use",
+			 psprintf("These are %s.  A database also counts if its server has crashed or refuses the superuser, "
+					  "and may count while it is stopped.",
+					  used),
+			 "A cluster has one database.  Start the servers that have never been used.  On other hosts whose data is "
+			 "not needed, stop the server, and move the data away.");
+}
+
+/* An exit handler.  An interruption skips it, and the others then wait for the command to be repeated. */
+static void
+report_failed_creation(void)
+{
+	if (creator == getpid() && !this_run.is_dry)
+		ctl_roll_call_report_failure(&this_run);
+}
+
+/* Fails unless the cluster can be created from this host.  That has to show before any host makes a pledge. */
+static void
+check_creator(const Run *run)
+{
+	creator = getpid();
+	if (strcmp(run->self->role, "voter") != 0)
+		ctl_fail(psprintf("this host has the database that is in use, and so cannot be a %s", run->self->role), NULL,
+				 "Leave out --role here.");
+	if (run->volume == ANSWER_IN_USE && ctl_postmaster_port(run->local) != run->self->port)
+		ctl_fail(psprintf("the database that is in use has port %d, but is listed as %s",
+						  ctl_postmaster_port(run->local), run->self->name), NULL,
+				 "Write its entry of --nodes as HOST:PORT, on all hosts.");
+	creator = 0;
+}
+
+/* ----------
+ * The decision
+ * ----------
+ */
+
+/* Does the host only join, because it knows of a cluster, or was told to replace a node or its own data? */
+static bool
+only_joins(const Run *run, const Sighting *seen)
+{
+	return run->is_addressed || seen->has_cluster || run->options.replace_data ||
+		run->options.replaced_id >= 0 || run->options.replaced_name;
+}
+
+/*
+ * Returns what the host waits for if it has nothing to ask the others, and otherwise NULL.  A server would complain
+ * of such a question.
+ */
+static const char *
+find_awaited(const Run *run, const Sighting *seen)
+{
+	if (run->socket < 0 || only_joins(run, seen))
+		return "a primary";
+	if (find_pledge(run) == PLEDGE_OTHER && strchr(run->pledge, '/'))
+		return psprintf("%.*s to create the cluster", (int) strcspn(run->pledge, "/"), run->pledge);
+	return NULL;
+}
+
+/* Returns what the host waits for after a roll call. */
+static const char *
+describe_wait(const Run *run, RunStep step)
+{
+	const char *obstacles = ctl_roll_call_obstacles(run);
+
+	if (step == STEP_FOLLOW)
+		return psprintf("%s to create the cluster", list_used(run) ? list_used(run) : run->nodes->name);
+	return psprintf("a primary, or for all hosts to agree on a new cluster%s%s", obstacles[0] != '\0' ? ": " : "",
+					obstacles);
+}
+
+/*
+ * Waits until there is a cluster to join, or this host is to create one, and returns that step: STEP_FOLLOW or
+ * STEP_CREATE.  A dry run may also return STEP_WAIT, after it has said what would happen.
+ */
+static RunStep
+decide(Run *run, CtlSetup *setup)
+{
+	bool		is_member = ctl_run_is_set_up(run->local);
+	bool		holds_port = ctl_identity_node_id(run->local) >= 0 && ctl_postmaster_is_running(run->local);
+	CtlWait		wait = ctl_wait_begin(run->is_dry ? DRY_RUN_LIMIT_US : LIMIT_US);
+	const char *awaited = NULL;
+	Sighting	seen;
+
+	do
+	{
+		RunStep		step = STEP_WAIT;
+
+		/* If a cluster refuses the login, "join" explains that. */
+		seen = ctl_sighting_look(run, setup, &wait);
+		setup->listed_primary = seen.primary;
+		if (seen.primary || (run->is_addressed && seen.refusal && !seen.has_cluster && !seen.has_busy_server))
+			return STEP_FOLLOW;
+		if (run->failed_creator)
+			ctl_fail(psprintf("%s could not create the cluster", run->failed_creator), NULL,
+					 "Correct what the command reports on that host, and run it again on all hosts.");
+
+		/* Once, before the first wait. */
+		if (!awaited)
+			ctl_setup_check_settings(setup, run->self->host, strcmp(run->self->role, "witness") == 0);
+		if (!is_member)
+			ctl_host_facts_check_port(setup, run->self->host, run->self->port);
+		if (run->socket < 0 && !is_member && !holds_port)
+			ctl_roll_call_open(run);
+		if (only_joins(run, &seen))
+			run->volume = Min(run->volume, ANSWER_BOUND);
+		ctl_roll_call_begin(run);
+		if ((awaited = find_awaited(run, &seen)) != NULL)
+			answer_for(run, ROLL_CALL_US);
+		else
+		{
+			step = call_roll(run);
+			awaited = describe_wait(run, step);
+		}
+
+		if (step == STEP_REFUSE)
+			refuse_several_databases(run);
+		if (step >= STEP_PLEDGE)
+			check_creator(run);
+		if (run->is_dry && step != STEP_WAIT)
+		{
+			answer_for(run, FAREWELL_US);
+			if (step != STEP_FOLLOW)
+				return STEP_CREATE;
+			break;
+		}
+		if (step == STEP_CREATE)
+			return step;
+		if (step == STEP_PLEDGE)
+			ctl_roll_call_pledge(run, ctl_run_choose_creation(run));
+		run->has_draft = step >= STEP_PLEDGE;
+		ctl_wait_announce(&wait, awaited);
+	} while (!ctl_wait_is_over(&wait));
+
+	compare_secret(run, setup);
+	if (run->is_dry)
+	{
+		ctl_say("nothing was changed; without --dry-run, the command would wait for %s", awaited);
+		ctl_result_set_text("step", "wait");
+		return STEP_WAIT;
+	}
+	ctl_wait_give_up(&wait, awaited);
+	if (!is_member && !only_joins(run, &seen) && find_pledge(run) == PLEDGE_OTHER)
+		ctl_fail(psprintf("gave up waiting for %s", awaited),
+				 psprintf("This host has agreed to that in file \"%s\".",
+						  ctl_local_node_file(run->local, RUN_PLEDGE_FILE)),
+				 "Run the command on all hosts with the list that they had then, in the same order, and see what that "
+				 "host reports.");
+	ctl_fail(psprintf("gave up waiting for %s", awaited), seen.refusal,
+			 "Run the command on all listed hosts, with the same list and secret, and open their ports to each other.");
+}
+
+/* ----------
+ * What the command leaves as it is
+ * ----------
+ */
+
+/* Warns that a member differs from what an option declares, and adds that to the key "differences" of --json. */
+static void
+report_difference(const char *option, const char *warning, const char *hint)
+{
+	static PQExpBuffer json = NULL;
+
+	pg_log_warning("%s", warning);
+	pg_log_warning_hint("%s", hint);
+	if (!json)
+	{
+		json = createPQExpBuffer();
+		ctl_json_open(json, '[');
+	}
+	ctl_json_open(json, '{');
+	ctl_json_key(json, "option");
+	ctl_json_text(json, option);
+	ctl_json_key(json, "warning");
+	ctl_json_text(json, warning);
+	ctl_json_key(json, "hint");
+	ctl_json_text(json, hint);
+	appendPQExpBufferChar(json, '}');
+	ctl_result_set_json("differences", psprintf("%s]", json->data));
+}
+
+static void
+compare_secret(const Run *run, const CtlSetup *setup)
+{
+	if (ctl_run_has_other_secret(run, setup->file))
+		report_difference("--secret-file", "this node keeps its secret, which is not that of option --secret-file",
+						  psprintf("With that file, a rebuilt host cannot join.  Name a copy of \"%s\" instead, or "
+								   "change the cluster's secret with \"pg_leaderctl secret\".",
+								   ctl_local_node_file(run->local, NODE_JOIN_FILE)));
+}
+
+/* Reports where the node that "join" has found or made is not as declared.  "role" is NULL if none was given. */
+static void
+compare_identity(const Run *run, const CtlSetup *setup, const char *role)
+{
+	const RunNode *self = run->self;
+	int			id = setup->node_id;
+
+	if (role && strcmp(role, setup->role) != 0)
+		report_difference("--role", psprintf("node %d stays a %s, although option --role says %s", id, setup->role,
+											 role),
+						  setup->is_witness || strcmp(role, "witness") == 0 ?
+						  psprintf("To change that, and its data, run \"pg_leaderctl join --replace-data --role=%s "
+								   "%s\" here.", role, ctl_local_node_file(run->local, NODE_JOIN_FILE)) :
+						  psprintf("To change that, run \"pg_leaderctl alter %d --role=%s\".", id, role));
+	if (!ctl_lost_node_has_address(setup, self->host))
+		report_difference("--nodes", psprintf("node %d keeps its address %s, although it is listed as %s", id,
+											  setup->host, self->name),
+						  psprintf("To change that, run \"pg_leaderctl alter %d --address=%s\".", id,
+								   ctl_address_join(self->host, setup->udp_port)));
+	if (setup->pg_port != self->port)
+		report_difference("--nodes", psprintf("node %d keeps its port %d, although it is listed as %s", id,
+											  setup->pg_port, self->name),
+						  psprintf("Correct the list, or run \"ALTER SYSTEM SET port = %d\" on this server, and "
+								   "restart it.", self->port));
+}
+
+/* ----------
+ * The command
+ * ----------
+ */
+
+/*
+ * Makes the command use the address, the role and the secrets that a member has.  Other commands change these, and
+ * a repeated setup must not take that back.  Only the primary can tell whether the node is still a member, so the
+ * given options are kept for the case that it is not.
+ */
+static void
+keep_identity(Run *run, CtlSetup *setup)
+{
+	CtlJoinFile *own = ctl_node_secrets_read(run->local);
+	CtlLocalOptions *given = pg_malloc(sizeof(CtlLocalOptions));
+
+	*given = run->options;
+	given->join_file = given->secret_file;
+	setup->options_if_removed = given;
+	run->options.address = run->options.role = NULL;
+	run->options.pg_port = 0;
+	if (!own->secret || !own->password)
+		return;
+	own->servers = run->file->servers;
+	setup->file = own;
+}
+
+/* Returns what is to be done with this host, as decide() does. */
+static RunStep
+choose_step(Run *run, CtlSetup *setup)
+{
+	CtlLocal   *local = run->local;
+	const HostFacts facts = ctl_host_facts_read(local, HOST_LOOK_AT_FILES);
+
+	/* A wait would keep the UDP port from the server when its data is back. */
+	ctl_host_facts_check_loss(setup, &facts);
+	if (ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")))
+		ctl_installation_find(local, local->version);
+	run->pledge = ctl_file_read(ctl_local_node_file(local, RUN_PLEDGE_FILE), NULL);
+	if (ctl_run_is_set_up(local))
+	{
+		bool		starts = !run->options.replace_data;
+
+		if (starts && run->is_dry && !ctl_postmaster_is_running(local))
+		{
+			ctl_say("nothing was changed; without --dry-run, the command would start the server");
+			ctl_result_set_text("step", "start");
+			return STEP_WAIT;
+		}
+		keep_identity(run, setup);
+
+		/* An interrupted creator goes on.  It began only with all pledges. */
+		if (find_pledge(run) == PLEDGE_OWN)
+			return STEP_CREATE;
+		if (facts.is_creating)
+			ctl_fail("an earlier \"pg_leaderctl init\" is unfinished", NULL, "Run that command again.");
+		if (starts)
+			ctl_postmaster_start_member(local, run->is_dry);
+	}
+	ctl_setup_choose_tls(setup, setup->file->tls);
+	return decide(run, setup);
+}
+
+CtlExit
+ctl_commands_setup(Ctl *ctl)
+{
+	Run		   *run = &this_run;
+	const char *role = ctl->local->role;
+	CtlSetup   *setup;
+	RunStep		step;
+
+	ctl_run_read_arguments(run, ctl, ctl->local->nodes, ctl->local->secret_file, ctl->local->address);
+	run->is_dry = ctl->dry_run;
+	setup = ctl_setup_begin(ctl);
+	setup->file = run->file;
+	setup->is_listed = true;
+	run->local = setup->local;
+	ctl_changes_refuse_upgrade(run->local);
+	if (!run->options.replace_data)
+		ctl_recovery_refuse(run->local);
+
+	ctl_result_set_json("differences", "[]");
+	atexit(report_failed_creation);
+	step = choose_step(run, setup);
+	if (step != STEP_WAIT)
+		compare_secret(run, setup);
+	if (run->socket >= 0)
+		close(run->socket);
+	if (step != STEP_WAIT)
+		ctl_result_set_text("step", step == STEP_CREATE ? "create" : "join");
+	if (step == STEP_CREATE)
+	{
+		creator = getpid();
+		ctl_commands_init_with(setup, setup->file);
+		creator = 0;
+	}
+	if (step == STEP_FOLLOW)
+	{
+		run->options.join_file = run->options.secret_file;
+		ctl_commands_join_with(setup, setup->file);
+		compare_identity(run, setup, role);
+	}
+	if (step == STEP_WAIT || run->pledge)
+		ctl_result_mark_changed();
+	if (run->pledge && !run->is_dry)
+		ctl_file_remove(ctl_local_node_file(run->local, RUN_PLEDGE_FILE));
+	return CTL_YES;
+}

@@ -1,0 +1,173 @@
+/*-------------------------------------------------------------------------
+ *
+ * sighting.c
+ *		Looks for the cluster that the list of "pg_leaderctl setup" names.
+ *
+ * The files and the server of this host may lead to another cluster, as after a removal or on a copy of a disk, and
+ * that cluster may have the same secret.  So only the listed hosts can show where the primary is.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/cluster/roster.h"
+#include "bin/lib/address.h"
+#include "bin/lib/files.h"
+#include "bin/lib/steps.h"
+#include "bin/node/found_data.h"
+#include "bin/server/identity.h"
+#include "bin/setup/sighting.h"
+#include "common/connstr.h"
+
+static char *
+name_of(const CtlNode *server)
+{
+	return ctl_address_join(server->server->host, (int) strtol(server->server->port, NULL, 10));
+}
+
+/*
+ * Returns the primary that an answer shows, or NULL.  The word of another member counts only for a leader that is not
+ * listed, and so was not asked.  It may still name this very host, as it was before it was rebuilt.
+ */
+static const char *
+find_shown_primary(const Run *run, const CtlNode *server)
+{
+	int			port = server->state == CTL_ANSWERED ? ctl_sql_integer(server->result, "leader_port") : 0;
+
+	if (port == 0)
+		return NULL;
+	if (ctl_sql_is(server->result, "is_promoted"))
+		return name_of(server);
+	if (strcmp(name_of(server), run->self->name) == 0 || ctl_sql_equals(server->result, "node_role", "removed"))
+		return NULL;
+	for (const RunNode *node = run->nodes; node < run->nodes + run->count; node++)
+	{
+		if (node->port == port && ctl_address_is_same(node->host, ctl_sql_text(server->result, "leader_host")))
+			return NULL;
+	}
+	return ctl_address_join(ctl_sql_text(server->result, "leader_host"), port);
+}
+
+/* A CtlSettled: has a server answered that it is the primary, and are most of the servers of its cluster? */
+static bool
+is_primary_found(const CtlNode *servers, int count, const void *about)
+{
+	for (const CtlNode *primary = servers; primary < servers + count; primary++)
+	{
+		int			members = 0;
+
+		if (primary->state != CTL_ANSWERED || !ctl_sql_is(primary->result, "is_promoted"))
+			continue;
+		for (const CtlNode *server = servers; server < servers + count; server++)
+			members += server->state == CTL_ANSWERED &&
+				ctl_sql_equals(server->result, "cluster_id", ctl_sql_text(primary->result, "cluster_id"));
+		return members > count / 2;
+	}
+	return false;
+}
+
+/* May this host's server be a node?  One whose join was interrupted may even have been elected since. */
+static bool
+may_be_node(const CtlLocal *local)
+{
+	return ctl_run_is_set_up(local) ||
+		(ctl_identity_node_id(local) >= 0 && ctl_file_exists(ctl_local_node_file(local, JOINING_FILE)));
+}
+
+/* Records a primary, or fails if one of another cluster has been seen. */
+static void
+observe_primary(Sighting *seen, const char *primary, const char *cluster_id)
+{
+	if (seen->primary && seen->cluster_id[0] != '\0' && cluster_id[0] != '\0' &&
+		strcmp(seen->cluster_id, cluster_id) != 0)
+		ctl_fail("the hosts of option --nodes belong to different clusters",
+				 psprintf("Their primaries are %s and %s.", seen->primary, primary),
+				 "List the hosts of only one cluster.  If a node is to move, first remove it from its cluster.");
+	seen->primary = primary;
+	seen->cluster_id = cluster_id;
+}
+
+/*
+ * Tries the login of "file" at the listed servers.  A host that has answered the last roll call is left out, since it
+ * has no node, and its plain server would log each attempt.
+ */
+static Sighting
+try_login(const Run *run, const CtlSetup *setup, const CtlJoinFile *file, const CtlWait *wait)
+{
+	CtlJoinFile copy = *file;
+	CtlSetup	trial = *setup;
+	Sighting	seen = {0};
+	Ctl		   *roster;
+
+	trial.file = &copy;
+	ctl_setup_choose_tls(&trial, file->tls);
+	roster = ctl_roster_make(connstr_add(psprintf("%s user=" NODE_ROLE " dbname=postgres", ctl_setup_tls(&trial)),
+										 "password", file->password), ctl_roster_default_limit_us());
+	for (const RunNode *node = run->nodes; node < run->nodes + run->count; node++)
+	{
+		if (node == run->self ? may_be_node(run->local) : node->answer == ANSWER_NONE)
+			(void) ctl_roster_node(roster, node->host, node->port);
+	}
+	if (roster->count > 0)
+		ctl_roster_ask(roster, CTL_SQL(status_for_setup), wait, is_primary_found);
+	ctl_roster_end(roster);
+	for (const CtlNode *server = roster->nodes; server < roster->nodes + roster->count; server++)
+	{
+		LoginFailure failure = ctl_roster_failure(server);
+		const char *primary = find_shown_primary(run, server);
+
+		if (primary)
+			observe_primary(&seen, primary, ctl_sql_text(server->result, "cluster_id"));
+		seen.has_cluster |= server->state == CTL_ANSWERED;
+		if (failure >= LOGIN_FAILURE_REFUSED)
+			seen.refusal = psprintf("The server at %s, which may be a plain one, refuses the nodes' login.",
+									name_of(server));
+		else if (!LOGIN_FAILURE_IS_ABSENCE(failure))
+			seen.has_busy_server = true;
+	}
+	return seen;
+}
+
+/*
+ * Returns whether the primary has the given secret, and leads another cluster than this node's.  Within one cluster,
+ * the secrets differ while they are rotated, which must not be taken back.
+ */
+static bool
+needs_given_secret(const Run *run, const CtlSetup *setup, const char *server)
+{
+	int			port;
+	const char *host = ctl_address_split(server, &port);
+	CtlPrimary *primary = ctl_primary_open_standby(host, port, setup->file, ctl_setup_tls(setup));
+
+	if (!primary)
+		return false;
+	primary->owner = ctl_primary_read(primary, OWNER_FILE, NULL);
+	PQfinish(primary->connection);
+	return primary->owner && ctl_primary_has_secret(primary, run->file) &&
+		ctl_found_state(ctl_identity_state_directory(run->local), primary,
+						ctl_identity_node_id(run->local)) != FOUND_OWN_STATE;
+}
+
+Sighting
+ctl_sighting_look(const Run *run, CtlSetup *setup, const CtlWait *wait)
+{
+	Sighting	seen = try_login(run, setup, setup->file, wait);
+	Sighting	with_given;
+
+	if (strcmp(setup->file->password, run->file->password) == 0)
+	{
+		if (seen.primary && ctl_run_has_other_secret(run, setup->file) && needs_given_secret(run, setup, seen.primary))
+			setup->file = run->file;
+		return seen;
+	}
+	if (!seen.refusal)
+		return seen;
+	with_given = try_login(run, setup, run->file, wait);
+	if (with_given.primary)
+	{
+		if (!seen.primary)
+			setup->file = run->file;
+		observe_primary(&seen, with_given.primary, with_given.cluster_id);
+	}
+	return seen;
+}

@@ -1,0 +1,30 @@
+/*-------------------------------------------------------------------------
+ *
+ * sighting.h
+ *		Looks for the cluster that the list of "pg_leaderctl setup" names.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef CTL_SIGHTING_H
+#define CTL_SIGHTING_H
+
+#include "bin/lib/wait.h"
+#include "bin/run/run.h"
+
+/* What the logins at the listed servers have shown. */
+typedef struct Sighting
+{
+	const char *primary;		/* as HOST:PORT, or NULL */
+	const char *cluster_id;		/* of the primary; empty if it is not known */
+	bool		has_cluster;	/* a node has admitted this host */
+	bool		has_busy_server;	/* a login may succeed later */
+	const char *refusal;		/* a sentence on one that will not, or NULL */
+} Sighting;
+
+/*
+ * Looks once for the primary of the listed hosts, and fails if they have those of several clusters.  If setup->file
+ * has a node's own secrets, but only the given ones fit that primary, they take its place.
+ */
+extern Sighting ctl_sighting_look(const Run *run, CtlSetup *setup, const CtlWait *wait);
+
+#endif							/* CTL_SIGHTING_H */
