@@ -159,6 +159,22 @@ check_circles()
 		done | { tsort >/dev/null; } 2>&1
 }
 
+# The files of bin/check share one header, so only their symbols show who calls whom.
+check_call_circles()
+{
+	local file
+	mkdir "$scratch/calls"
+	for file in src/bin/check/*.c; do
+		gcc -w -D_GNU_SOURCE -Isrc -I"$("$PG_CONFIG" --includedir)" -I"$("$PG_CONFIG" --includedir-server)" \
+			-I"$("$PG_CONFIG" --pkgincludedir)/internal" -c -o "$scratch/calls/${file##*/}.o" "$file"
+	done
+	(cd "$scratch/calls" && nm --print-file-name --portability --extern-only -- *.o) |
+		awk '$3 == "U" { callers[$2] = callers[$2] " " $1; next }
+			{ home[$2] = $1 }
+			END { for (name in home) for (i = split(callers[name], files); i > 0; i--) print files[i], home[name] }' |
+		{ tsort >/dev/null; } 2>&1
+}
+
 check_core_includes()
 {
 	local file header
@@ -458,6 +474,7 @@ run "layers: private headers of core and wire" check_private_includes
 run "layers: includes of core and wire" check_core_includes
 run "layers: includes of pg_leaderctl" check_program_includes
 run "layers: no circle of includes" check_circles
+run "layers: no circle of calls within bin/check/" check_call_circles
 run "layers: symbols of core and wire" check_core_symbols
 run "layers: pure rules without the server's headers" check_pure_rules
 run "exports of the library" check_exports

@@ -348,30 +348,6 @@ check_node(CtlCheck *check, int id)
 /* --- one finding for a node that is down ---------------------------------- */
 
 /*
- * Guesses the node ID of an unreachable server, or returns CTL_NONE.  The
- * user may have named the server by another address than the membership has,
- * but if only one server and one node are missing, they belong together.
- */
-int
-ctl_check_guess_node(const CtlCheck *check, int server)
-{
-	int			found = CTL_NONE;
-	int			absent = 0;
-
-	if (check->ctl->nodes[server].server->node_id >= 0)
-		return check->ctl->nodes[server].server->node_id;
-	for (int id = 0; id < check->membership.count; id++)
-	{
-		if (check->membership.members[id].role != RAFT_NODE_NONE && check->nodes[id].server == CTL_NONE)
-		{
-			found = id;
-			absent++;
-		}
-	}
-	return absent == 1 && check->silent_count == 1 ? found : CTL_NONE;
-}
-
-/*
  * Returns true if the finding is redundant, because it concerns a node that is
  * already reported as down.  If the finding is the connection error of that
  * node's server, the error becomes the detail of the "down" finding.
@@ -419,13 +395,6 @@ merge_findings(CtlCheck *check)
 }
 
 /* --- the command ---------------------------------------------------------- */
-
-int
-ctl_check_leader_server(const CtlCheck *check)
-{
-	return check->leader_id >= 0 && check->leader_id < check->membership.count ?
-		check->nodes[check->leader_id].server : CTL_NONE;
-}
 
 /*
  * Allocates the state of a health check, and makes the checks that the

@@ -5,22 +5,24 @@
  *
  * The command only reads, and asks all servers at once.  Each check adds findings to one
  * CtlCheck, and check_report.c prints them at the end, and derives the exit status from their
- * severities.  The files are:
+ * severities.  Each file calls only those below it, and "make lint" refuses a circle:
  *
  *	check.c				which nodes answer, who leads, and whether they hear each other
- *	check_findings.c	what the servers have found themselves; of an older server, its note
- *	check_clones.c		which of the nodes that do not answer are being cloned
- *	check_verdicts.c	whether each node can take over, and whether the cluster can do without it
+ *	check_cause.c		which findings are causes, and whether the database takes writes
+ *	check_report.c		the order of the findings, and the output
  *	check_members.c		roles, copies, a pause and the quorum, by the rule that the servers
  *						use too (common/readiness.h); what the loss of a zone would do
- *	check_queries.c		what each server can tell about its own host
+ *	check_clones.c		which of the nodes that do not answer are being cloned
  *	check_settings.c	the settings that differ
  *	check_access.c		the rules for logins that differ, and the certificates
- *	check_cause.c		which findings are causes, and whether the database takes writes
+ *	check_queries.c		how the servers are asked; what each can tell about its own host
+ *	check_findings.c	what the servers have found themselves; of an older server, its note
+ *	check_verdicts.c	whether each node can take over, and whether the cluster can do without it
  *	check_remedies.c	the actions that follow from failed contacts, and the words of the remedies
+ *	check_state.c		adds findings to the CtlCheck, and looks up what that has collected
  *
- * The checks of the first five files, without the zones, are the *overview*.  It only reads what
- * the servers know already, and is all that "list" shows.
+ * The *overview* is the check without the zones, the settings, the access and the hosts.  It only
+ * reads what the servers know already, and is all that "list" shows.
  *
  * A fault is reported once, and before its consequences.  So a finding that several servers
  * have is taken from the first of them, and the finding that a node is down absorbs the other
@@ -158,6 +160,44 @@ typedef struct CtlCheck
 								 * freed */
 } CtlCheck;
 
+/* check/check_state.c */
+
+/* Converts the name of a severity.  A name that this program does not know counts as a warning. */
+extern Severity ctl_check_severity(const char *name);
+
+/* Like psprintf(), but the result is freed together with the check. */
+extern const char *ctl_check_text(CtlCheck *check, const char *format,...) pg_attribute_printf(2, 3);
+
+/*
+ * Adds a finding, without copying its texts.  The caller can modify it through
+ * the result, which is valid until the next finding is added.
+ */
+extern Finding *ctl_check_append(CtlCheck *check, int server, Finding record);
+
+/* Like ctl_check_append(), but takes the severity, the name of the check and the action from the kind of finding. */
+extern Finding *ctl_check_add(CtlCheck *check, FindingCode code, int server, int peer, const char *text);
+
+/* Returns the first finding with this code about the node "peer", found at any server, or NULL. */
+extern Finding *ctl_check_reported(CtlCheck *check, FindingCode code, int peer);
+
+/* Returns the server's own finding with this code and node, or NULL. */
+extern const Finding *ctl_check_find(const CtlCheck *check, int server, FindingCode code, int node_id);
+
+/* Returns the node that the finding concerns besides the one where it was made, or CTL_NONE. */
+extern int	ctl_check_other_end(const CtlFinding *finding);
+
+/* Returns the index of the leader's server, or CTL_NONE if that does not answer. */
+extern int	ctl_check_leader_server(const CtlCheck *check);
+
+/* Returns the probable node ID of a server that cannot be reached, or CTL_NONE. */
+extern int	ctl_check_guess_node(const CtlCheck *check, int server);
+
+/*
+ * Is this node's wanted role "replica", so that it is not meant to vote?  The
+ * ID may be CTL_NONE.
+ */
+extern bool ctl_check_is_replica(const CtlCheck *check, int id);
+
 /* check/check.c */
 
 /*
@@ -167,12 +207,6 @@ typedef struct CtlCheck
 extern CtlCheck *ctl_check_overview(Ctl *ctl);
 extern void ctl_check_free(CtlCheck *check);
 
-/* Returns the index of the leader's server, or CTL_NONE if that does not answer. */
-extern int	ctl_check_leader_server(const CtlCheck *check);
-
-/* Returns the probable node ID of a server that cannot be reached, or CTL_NONE. */
-extern int	ctl_check_guess_node(const CtlCheck *check, int server);
-
 /* check/check_cause.c */
 
 /*
@@ -180,9 +214,6 @@ extern int	ctl_check_guess_node(const CtlCheck *check, int server);
  * findings have been added and ranked.
  */
 extern void ctl_check_find_causes(CtlCheck *check);
-
-/* Returns the node that the finding concerns besides the one where it was made, or CTL_NONE. */
-extern int	ctl_check_other_end(const CtlFinding *finding);
 
 /* check/check_remedies.c */
 
@@ -235,9 +266,6 @@ extern const char *ctl_check_describe_clone(CtlCheck *check, const CtlCloneProgr
 
 /* Reads the own findings of each server that has answered the status query, into check->servers. */
 extern void ctl_check_read_findings(CtlCheck *check);
-
-/* Returns the server's own finding with this code and node, or NULL. */
-extern const Finding *ctl_check_find(const CtlCheck *check, int server, FindingCode code, int node_id);
 
 /* Adds a member's own findings to the check, except for those that another check covers. */
 extern void ctl_check_note(CtlCheck *check, int server);
@@ -298,12 +326,6 @@ extern void ctl_check_add_verdicts_json(const CtlCheck *check, PQExpBuffer json)
  */
 extern bool ctl_check_members(CtlCheck *check, const CtlNode *told_by);
 
-/*
- * Is this node's wanted role "replica", so that it is not meant to vote?  The
- * ID may be CTL_NONE.
- */
-extern bool ctl_check_is_replica(const CtlCheck *check, int id);
-
 /* Returns the ID of the only node that is meant to vote, if there are others, as "leave" arranges; or CTL_NONE. */
 extern int	ctl_check_only_voter(const CtlCheck *check);
 
@@ -319,29 +341,8 @@ extern void ctl_check_zones(CtlCheck *check);
 
 /* check/check_report.c */
 
-/* Like psprintf(), but the result is freed together with the check. */
-extern const char *ctl_check_text(CtlCheck *check, const char *format,...) pg_attribute_printf(2, 3);
-
-/*
- * Adds a finding, without copying its texts.  The caller can modify it through
- * the result, which is valid until the next finding is added.
- */
-extern Finding *ctl_check_append(CtlCheck *check, int server, Finding record);
-
-/* Like ctl_check_append(), but takes the severity, the name of the check and the action from the kind of finding. */
-extern Finding *ctl_check_add(CtlCheck *check, FindingCode code, int server, int peer, const char *text);
-
-/* Returns the first finding with this code about the node "peer", found at any server, or NULL. */
-extern Finding *ctl_check_reported(CtlCheck *check, FindingCode code, int peer);
-
 /* Sorts the findings for display, and lowers critical findings about a replica to warnings. */
 extern void ctl_check_rank(CtlCheck *check);
-
-/* Adds a finding that the named check could not be made, because the server's query has failed. */
-extern void ctl_check_add_failure(CtlCheck *check, const char *name, int server);
-
-/* Converts the name of a severity.  A name that this program does not know counts as a warning. */
-extern Severity ctl_check_severity(const char *name);
 
 extern void ctl_check_report(const CtlCheck *check);
 extern CtlExit ctl_check_exit_status(const CtlCheck *check);
@@ -356,6 +357,9 @@ extern void ctl_check_print_brief(const CtlCheck *check, FILE *file);
 extern void ctl_check_add_json(const CtlCheck *check, PQExpBuffer json);
 
 /* check/check_queries.c */
+
+/* Adds a finding that the named check could not be made, because the server's query has failed. */
+extern void ctl_check_add_failure(CtlCheck *check, const char *name, int server);
 
 /*
  * Sends the query to all members, whose answers are then in ctl->nodes.  A

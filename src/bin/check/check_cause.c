@@ -72,12 +72,6 @@ subject_of(const CtlCheck *check, const CtlFinding *finding)
 	return finding->record.node_id != CTL_NONE ? finding->record.node_id : place_of(check, finding);
 }
 
-int
-ctl_check_other_end(const CtlFinding *finding)
-{
-	return finding->record.node_id != CTL_NONE ? finding->record.node_id : finding->record.other_id;
-}
-
 /* Will the finding end by itself within seconds, as far as is known? */
 static bool
 is_brief(const CtlFinding *finding)

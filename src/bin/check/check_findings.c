@@ -198,19 +198,6 @@ ctl_check_read_findings(CtlCheck *check)
 	pg_free(chosen);
 }
 
-const Finding *
-ctl_check_find(const CtlCheck *check, int server, FindingCode code, int node_id)
-{
-	const Findings *findings = &check->servers[server].findings;
-
-	for (int i = 0; i < findings->count; i++)
-	{
-		if (findings->items[i].code == code && findings->items[i].node_id == node_id)
-			return &findings->items[i];
-	}
-	return NULL;
-}
-
 /* ----------
  * The check "note"
  * ----------

@@ -129,12 +129,6 @@ ctl_check_members(CtlCheck *check, const CtlNode *told_by)
 	return true;
 }
 
-bool
-ctl_check_is_replica(const CtlCheck *check, int id)
-{
-	return id >= 0 && id < check->membership.count && check->membership.members[id].wanted == RAFT_NODE_REPLICA;
-}
-
 /* ----------
  * Copies and quorum
  * ----------

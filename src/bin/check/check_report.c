@@ -1,13 +1,11 @@
 /*-------------------------------------------------------------------------
  *
  * check_report.c
- *		Collects the findings of "check", and prints them as text or as JSON.
+ *		Ranks the findings of "check", and prints them as text or as JSON.
  *
  *-------------------------------------------------------------------------
  */
 #include "postgres_fe.h"
-
-#include <unistd.h>
 
 #include "bin/check/check.h"
 #include "bin/output/json.h"
@@ -19,147 +17,6 @@
 #include "mb/pg_wchar.h"
 
 #define BRIEF_WIDTH		80
-
-Severity
-ctl_check_severity(const char *name)
-{
-	for (Severity severity = 0; severity < SEVERITIES; severity++)
-	{
-		if (strcmp(name, severity_names[severity]) == 0)
-			return severity;
-	}
-	return SEVERITY_WARNING;
-}
-
-const char *
-ctl_check_text(CtlCheck *check, const char *format,...)
-{
-	va_list		arguments;
-	size_t		size;
-	char	   *text;
-
-	va_start(arguments, format);
-	size = (size_t) vsnprintf(NULL, 0, format, arguments) + 1;
-	va_end(arguments);
-	text = pg_malloc0(size);
-	va_start(arguments, format);
-	vsnprintf(text, size, format, arguments);
-	va_end(arguments);
-	simple_ptr_list_append(&check->texts, text);
-	return text;
-}
-
-Finding *
-ctl_check_append(CtlCheck *check, int server, Finding record)
-{
-	int			place = check->finding_count++;
-
-	check->findings = pg_realloc(check->findings, check->finding_count * sizeof(CtlFinding));
-	check->findings[place] = (CtlFinding)
-	{
-		.record = record,.server = server,.cause = CTL_NONE
-	};
-	return &check->findings[place].record;
-}
-
-Finding *
-ctl_check_add(CtlCheck *check, FindingCode code, int server, int peer, const char *text)
-{
-	return ctl_check_append(check, server, finding_make(code, peer, text));
-}
-
-Finding *
-ctl_check_reported(CtlCheck *check, FindingCode code, int peer)
-{
-	for (int i = 0; i < check->finding_count; i++)
-	{
-		if (check->findings[i].record.code == code && check->findings[i].record.node_id == peer)
-			return &check->findings[i].record;
-	}
-	return NULL;
-}
-
-/* Returns whether root has asked a server of this host under its own name, because no node was found here. */
-static bool
-is_root_without_node(const CtlCheck *check, const CtlNode *node)
-{
-	return geteuid() == 0 && !check->ctl->local_node && !check->ctl->servers->has_user &&
-		node->server->host && node->server->host[0] == '/';
-}
-
-/*
- * Returns whether a server has failed because this host's server runs without pg_leader, as after "leave".
- * Either that is the one which was asked, or it has another port, and none listens at the default one.
- */
-static bool
-means_plain_server(const Ctl *ctl, const CtlNode *node)
-{
-	return ctl->plain_data && node == ctl->nodes &&
-		(strtol(node->server->port, NULL, 10) == ctl->plain_port ||
-		 (node->state == CTL_UNREACHABLE && node->failure == LOGIN_FAILURE_NOT_LISTENING));
-}
-
-void
-ctl_check_add_failure(CtlCheck *check, const char *name, int server)
-{
-	const CtlNode *node = &check->ctl->nodes[server];
-	bool		is_plain = means_plain_server(check->ctl, node);
-	Finding    *finding = ctl_check_add(check, FINDING_NOT_CHECKED, server, CTL_NONE, "could not check");
-
-	if (node->state == CTL_UNREACHABLE && node->failure == LOGIN_FAILURE_ROLE && is_root_without_node(check, node))
-		finding->action = ACTION_NAME_DATA_DIRECTORY;
-	else
-		finding->action = is_plain ? ACTION_NAME_NODE : ctl_check_advise_on_server(check, node);
-	if (finding->action == ACTION_TOLD)
-		finding->argument = ctl_check_text(check, "%s", node->hint);
-	finding->seen = node->failure;
-	finding->check = name;
-	if (check->ctl->local_state == CTL_LOCAL_LEAVING && node == check->ctl->nodes &&
-		(is_plain || node->failure == LOGIN_FAILURE_NOT_LISTENING))
-	{
-		check->has_plain_server = true;
-		finding->text = "the server of this host has begun to leave its cluster, and has not finished";
-		finding->action = ACTION_FINISH_LEAVE;
-		return;
-	}
-	if (is_plain)
-	{
-		check->has_plain_server = true;
-		finding->text = ctl_check_text(check, "the server in \"%s\" runs at port %d without pg_leader, "
-									   "so it is not a member of a cluster",
-									   check->ctl->plain_data, check->ctl->plain_port);
-		return;
-	}
-	finding->detail = ctl_check_text(check, "%s", node->message);
-	if (check->ctl->kept_data && node == check->ctl->nodes && node->state != CTL_UNREACHABLE)
-	{
-		finding->text = ctl_check_text(check, "it keeps its data because %s, and cannot be checked",
-									   check->ctl->kept_data);
-		finding->action = ACTION_OF(FINDING_REJOIN_REFUSED);
-	}
-	if (check->ctl->local_state == CTL_LOCAL_WITHOUT_DATA && node == check->ctl->nodes &&
-		node->failure == LOGIN_FAILURE_NOT_LISTENING)
-	{
-		check->has_plain_server = true;
-		finding->text = "the data directory of this host's node holds no database";
-		finding->action = ACTION_RESTORE_DATA;
-	}
-
-	/*
-	 * A server that starts no session cannot report its own finding, so we
-	 * infer the probable cause from its error.
-	 */
-	if (node->state == CTL_UNREACHABLE && node->failure == LOGIN_FAILURE_EXHAUSTED)
-	{
-		finding->code = FINDING_RESOURCE_EXHAUSTED;
-		finding->text = "no session can start, as the others have used up a resource such as the lock table";
-	}
-	if (node->state == CTL_UNREACHABLE && node->failure == LOGIN_FAILURE_FULL)
-	{
-		finding->code = FINDING_CONNECTIONS_EXHAUSTED;
-		finding->text = "could not check, as its connections are exhausted";
-	}
-}
 
 /* Returns the node at whose server the finding was made, or CTL_NONE. */
 static int
