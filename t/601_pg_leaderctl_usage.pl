@@ -12,7 +12,7 @@ use PgLeader::Ctl;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my (undef, $help) = ctl('--help');
+my (undef, $help) = ctl('--help=all');
 my @groups   = $help             =~ /^Commands .*:\n((?:  .*\n)+)/mg;
 my @commands = join('', @groups) =~ /^  ([\w-]+)/mg;
 is( join(' ', map { /^  ([\w-]+)/ } @groups),
@@ -45,6 +45,59 @@ is( join(' ',
 		sort keys %options),
 	'check history is-leader leader list nodes peers run status wait',
 	'each command that changes something has --dry-run and --json');
+
+# --- One screen
+
+my (undef, $summary) = ctl('--help');
+ok( $summary =~ tr/\n// < 24 && $summary !~ /^.{81}/m,
+	'--help fits on one screen, together with the prompt');
+is( join(' ', $summary =~ /^  ([a-z-]+)  /mg),
+	'list check history switchover config restart pause resume setup reinit remove upgrade',
+	'... has the commands of daily work');
+like($summary, qr/help COMMAND.*--help=all/s, '... and leads to the rest');
+
+my (undef, $of_config) = ctl(qw(config --help));
+foreach my $case (
+	[ $summary,   '-?' ],
+	[ $summary,   'help' ],
+	[ $summary,   qw(help help) ],
+	[ $summary,   qw(--help nonsense) ],
+	[ $help,      qw(help all) ],
+	[ $of_config, qw(help config) ],
+	[ $of_config, qw(help config set --json) ],
+	[ $of_config, qw(--help config) ],
+	[ $of_config, qw(config --help=all) ])
+{
+	my ($expected, @arguments) = @$case;
+
+	is_deeply([ ctl(@arguments) ], [ 0, $expected, '' ], "@arguments");
+}
+foreach my $case (
+	[ qr/invalid value "list" for option --help/,       '--help=list' ],
+	[ qr/no command "lst".*Try "pg_leaderctl --help"/s, qw(help lst) ],
+	[ qr/no command "dsn".*"pg_leaderctl leader"/s,     qw(help dsn) ])
+{
+	my ($pattern, @arguments) = @$case;
+	my ($status, $output, $errors) = ctl(@arguments);
+
+	like("$status: $output$errors", qr/\A3: .*$pattern/, "@arguments");
+}
+
+# --- The commands of patronictl
+
+my %is_command = map { $_ => 1 } @commands, '--version';
+foreach my $name (
+	qw(demote-cluster dsn edit-config failover flush history list pause promote-cluster query
+	reinit reload remove restart resume show-config switchover topology version)
+  )
+{
+	next if $is_command{$name};
+	my ($status, $output) = ctl($name, '--json');
+	my @named = decode_json($output)->{hint} =~ /"pg_leaderctl ([\w-]+)/g;
+
+	ok($status == 3 && @named && !grep({ !$is_command{$_} } @named),
+		"$name points to what exists: @named");
+}
 
 # --- Abbreviations
 
@@ -141,7 +194,9 @@ END
 	return $output;
 }
 
-is(completions(''),             "@commands", 'bash completes the commands');
+is(completions(''),         "@commands help", 'bash completes the commands');
+is(completions('help', ''), "@commands",      '... also after help');
+is(completions('--dry'),    '--dry-run', '... any option before a command');
 is(completions('-q', $_, '--'), "@{ $options{$_} }", "... the options of $_")
   foreach qw(list join);
 is(completions(qw(join --role = w)), 'witness', '... the value of an option');

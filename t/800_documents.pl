@@ -209,7 +209,7 @@ same_lines(
 sub help_of
 {
 	my (@command) = @_;
-	return (run_command([ 'pg_leaderctl', @command, '--help' ]))[0];
+	return (run_command([ 'pg_leaderctl', @command, '--help=all' ]))[0];
 }
 
 my %manual = sections_of('pg_leaderctl.md');

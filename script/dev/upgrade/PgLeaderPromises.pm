@@ -137,7 +137,9 @@ sub program
 {
 	my ($path) = @_;
 
-	my ($status, $help) = _run($path, '--help');
+	# Up to 0.6, --help has no value, and lists everything.
+	my ($status, $help) = _run($path, '--help=all');
+	($status, $help) = _run($path, '--help') if $status != 0;
 	die "$path --help failed" if $status != 0;
 
 	# Words that begin a line, and options wherever one does.
@@ -148,6 +150,9 @@ sub program
 	{
 		push @options, $line =~ /(?:^|, )(--?[\w?][\w-]*(?:\[?=)?)/g;
 	}
+
+	# An option whose value is optional also works without one.
+	push @options, map { /(.*)\[=$/ } @options;
 	return ((map { "command $_" } $commands =~ /^  ([\w-]+)/mg),
 		(map { "option $_" } @options));
 }

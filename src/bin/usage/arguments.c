@@ -35,6 +35,8 @@ static CtlArguments parsed = {
 	.ctl = {.local = &parsed.local,.timeout_us = -1,.goal = CTL_GOAL_LEADER,.node_id = -1},
 };
 
+static bool wants_all_help = false;
+
 void
 ctl_arguments_refuse(void)
 {
@@ -383,7 +385,8 @@ take_option(int code, const char *value, const char *next_word, CtlArguments *ar
 			ctl->only_pending = true;
 			break;
 		case OPTION_HELP:
-			break;
+			wants_all_help |= value != NULL;
+			return !value || strcmp(value, "all") == 0 ? NULL : "\"all\", or be left out";
 		case 'V':
 			printf("pg_leaderctl (pg_leader) %s\n", PG_LEADER_VERSION);
 			ctl_json_error_disable();
@@ -594,26 +597,60 @@ is_lacking_option(const char *word)
 	return false;
 }
 
+/* Exits because no command has this name, which is NULL if none was given. */
+static void
+refuse_command(const char *name)
+{
+	const char *pointer = name ? ctl_syntax_find_pointer(name) : NULL;
+
+	if (name)
+		pg_log_error("there is no command \"%s\"", name);
+	else
+		pg_log_error("no command given");
+	if (!pointer)
+		ctl_arguments_refuse();
+	pg_log_error_hint("%s", pointer);
+	exit(CTL_USAGE);
+}
+
+/* Prints the help on a command, or on the program if that is NULL, and exits. */
+static void
+give_help(const CtlCommand *command)
+{
+	if (command || wants_all_help)
+		ctl_help_print(command);
+	else
+		ctl_help_print_summary();
+	ctl_json_error_disable();
+	exit(CTL_YES);
+}
+
+/* Carries out "help", whose topic is a command, "all" or NULL, and exits. */
+static void
+give_help_on(const char *topic)
+{
+	const CtlCommand *command = topic ? ctl_syntax_find_command(topic) : NULL;
+
+	if (topic && strcmp(topic, "all") == 0)
+		wants_all_help = true;
+	else if (topic && !command && strcmp(topic, "help") != 0)
+		refuse_command(topic);
+	give_help(command);
+}
+
 CtlArguments *
 ctl_arguments_read(int argc, char **argv)
 {
 	SimpleStringList given = read_options(argc, argv, &parsed);
+	const char *name = optind < argc ? argv[optind] : NULL;
 
-	parsed.command = optind < argc ? ctl_syntax_find_command(argv[optind]) : NULL;
+	if (name && strcmp(name, "help") == 0)
+		give_help_on(argv[optind + 1]);
+	parsed.command = name ? ctl_syntax_find_command(name) : NULL;
 	if (simple_string_list_member(&given, "help"))
-	{
-		ctl_help_print(parsed.command);
-		ctl_json_error_disable();
-		exit(CTL_YES);
-	}
+		give_help(parsed.command);
 	if (!parsed.command)
-	{
-		if (optind < argc)
-			pg_log_error("there is no command \"%s\"", argv[optind]);
-		else
-			pg_log_error("no command given");
-		ctl_arguments_refuse();
-	}
+		refuse_command(name);
 	read_words(argv + optind + 1, &parsed);
 
 	/*

@@ -19,7 +19,7 @@ typedef struct CtlArguments
 								 * given */
 } CtlArguments;
 
-/* Parses the command line.  Exits after --help or --version, and with CTL_USAGE after an error. */
+/* Parses the command line.  Exits after the help or the version, and with CTL_USAGE after an error. */
 extern CtlArguments *ctl_arguments_read(int argc, char **argv);
 
 /* Prints the hint to use --help, and exits with CTL_USAGE.  The caller has printed the error. */

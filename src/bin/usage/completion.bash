@@ -20,11 +20,11 @@ _pg_leaderctl()
 	local program=$1 current=$2 previous=$3 IFS=$' \t\n'
 	local commands command='' help word value first second choices=''
 
-	commands=$("$program" --help 2>/dev/null | sed -n '/^Commands.*:$/,/^$/s/^  \([a-z][a-z-]*\).*/\1/p')
+	commands=$("$program" --help=all 2>/dev/null | sed -n '/^Commands.*:$/,/^$/s/^  \([a-z][a-z-]*\).*/\1/p')
 	for word in "${COMP_WORDS[@]:1:COMP_CWORD-1}"; do
 		[[ -z $command && $'\n'$commands$'\n' == *$'\n'"$word"$'\n'* ]] && command=$word
 	done
-	help=$("$program" ${command:+"$command"} --help 2>/dev/null)
+	help=$("$program" ${command:+"$command"} --help=all 2>/dev/null)
 
 	# To bash, the equals sign of an option is a word.
 	[ "$previous" != = ] || previous=${COMP_WORDS[COMP_CWORD - 2]}
@@ -38,6 +38,7 @@ _pg_leaderctl()
 		choices=$(sed -En 's/^  (-.,|   ) (--[a-z-]+=?).*/\2/p' <<<"$help")
 	elif [ -z "$command" ]; then
 		choices=$commands
+		[ "$previous" = help ] || choices+=' help'
 	else
 		while read -r first second _; do
 			if [ "$previous" = "$first" ]; then

@@ -31,6 +31,12 @@ static const struct
 	{"store-membership", "Commands for a fixed list of nodes"},
 };
 
+/* The commands of the summary, which has to fit on a screen of 24 lines. */
+static const char *const daily[] = {
+	"list", "check", "history", "switchover", "config", "restart", "pause", "resume", "setup", "reinit", "remove",
+	"upgrade"
+};
+
 #define WIDTH			79
 #define COMMAND_WIDTH	17
 #define OPTION_WIDTH	29
@@ -67,11 +73,29 @@ asks_servers(const CtlCommand *command)
 }
 
 static void
-describe_program(void)
+introduce_program(void)
 {
 	printf("pg_leaderctl sets up, shows and changes a pg_leader cluster.\n\n"
 		   "Usage:\n"
 		   "  pg_leaderctl [OPTION]... COMMAND [CONNECTION-STRING]\n");
+}
+
+void
+ctl_help_print_summary(void)
+{
+	introduce_program();
+	printf("\nCommands of daily work:\n");
+	for (size_t i = 0; i < lengthof(daily); i++)
+		print_entry(psprintf("  %s", daily[i]), COMMAND_WIDTH, ctl_syntax_find_command(daily[i])->summary);
+	printf("\nOn a node's host, root and the server's owner need no connection options.\n"
+		   "\"pg_leaderctl help COMMAND\" describes one command and its options.\n"
+		   "\"pg_leaderctl --help=all\" lists all commands and options.\n");
+}
+
+static void
+describe_program(void)
+{
+	introduce_program();
 	for (const CtlCommand *command = ctl_syntax_commands; command->name; command++)
 	{
 		for (size_t i = 0; i < lengthof(groups); i++)
@@ -128,5 +152,5 @@ ctl_help_print(const CtlCommand *command)
 			   "  1  no, refused, timed out, or not all is well\n"
 			   "  2  unknown: a server that had to answer did not respond\n"
 			   "  3  wrong usage: nothing was done\n\n"
-			   "\"pg_leaderctl COMMAND --help\" describes one command and its options.\n");
+			   "\"pg_leaderctl help COMMAND\" describes one command and its options.\n");
 }

@@ -10,7 +10,10 @@
 
 #include "bin/usage/syntax.h"
 
-/* Prints the help of one command, or of the whole program if "command" is NULL. */
+/* Prints one screen, with the commands of daily work. */
+extern void ctl_help_print_summary(void);
+
+/* Prints the help of one command, or all commands and options if "command" is NULL. */
 extern void ctl_help_print(const CtlCommand *command);
 
 #endif							/* CTL_HELP_H */

@@ -274,7 +274,7 @@ const CtlOption ctl_syntax_options[] = {
 	{"node-timeout", 't', "=SECS",
 	"time limit for each node to respond (default: " CppAsString2(NODE_LIMIT_DEFAULT_S) ", or connect_timeout)"},
 	{"version", 'V', "", "output version information, then exit"},
-	{"help", OPTION_HELP, "", "show this help, then exit"},
+	{"help", OPTION_HELP, "[=all]", "show help, then exit; without a command, \"all\" lists every command and option"},
 	{NULL}
 };
 
@@ -293,6 +293,41 @@ static const struct
 	{"t", OPTION_TIMEOUT}, {"u", 'U'}, {"un", OPTION_UNIT}, {"v", 'V'}, {"ve", 'V'}, {"ver", 'V'},
 	{"w", OPTION_WATCH}, {"wa", OPTION_WATCH}
 };
+
+/* The commands of patronictl that have no namesake here, and what to use instead. */
+static const struct
+{
+	const char *name;
+	const char *hint;
+}			of_patroni[] = {
+
+	{"demote-cluster", "There are no standby clusters.  To move the primary to another site, use "
+	"\"pg_leaderctl switchover --zone\"."},
+	{"dsn", "To print a connection string for the primary, use \"pg_leaderctl leader\"."},
+	{"edit-config", "Use \"pg_leaderctl config edit\", or \"pg_leaderctl config set\"."},
+	{"failover", "Failover is automatic.  To move the primary, use \"pg_leaderctl switchover\".  "
+	"If there is none, \"pg_leaderctl check\" tells what to do."},
+	{"flush", "Nothing is scheduled, since \"pg_leaderctl restart\" and \"pg_leaderctl switchover\" act at once."},
+	{"promote-cluster", "There are no standby clusters.  To move the primary to another site, use "
+	"\"pg_leaderctl switchover --zone\"."},
+	{"query", "Use psql, with the connection string that \"pg_leaderctl leader\" prints."},
+	{"reload", "\"pg_leaderctl config\" reloads all nodes by itself.  "
+	"After a change of one node's own files, call pg_reload_conf() there."},
+	{"show-config", "Use \"pg_leaderctl config show\", or \"pg_leaderctl config export\"."},
+	{"topology", "Use \"pg_leaderctl list\"."},
+	{"version", "Use \"pg_leaderctl --version\"."}
+};
+
+const char *
+ctl_syntax_find_pointer(const char *name)
+{
+	for (size_t i = 0; i < lengthof(of_patroni); i++)
+	{
+		if (strcmp(of_patroni[i].name, name) == 0)
+			return of_patroni[i].hint;
+	}
+	return NULL;
+}
 
 const CtlCommand *
 ctl_syntax_find_command(const char *name)

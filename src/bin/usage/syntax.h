@@ -4,8 +4,8 @@
  *		The commands and options of pg_leaderctl.
  *
  * Two tables define the command line.  arguments.c parses it by these tables,
- * and help.c prints them.  The completion for bash and the manual page are
- * generated from the help.
+ * and help.c prints them.  The completion for bash reads that help, and a
+ * test compares the reference, which is also the man page, with it.
  *
  *-------------------------------------------------------------------------
  */
@@ -93,6 +93,9 @@ extern const CtlOption ctl_syntax_options[];
  */
 extern const CtlCommand *ctl_syntax_find_command(const char *name);
 extern const CtlOption *ctl_syntax_find_option(int code);
+
+/* Returns a hint on what to use instead of a command of patronictl, or NULL for any other name. */
+extern const char *ctl_syntax_find_pointer(const char *name);
 
 /* Does the command accept this option? */
 extern bool ctl_syntax_takes(const CtlCommand *command, const CtlOption *option);
