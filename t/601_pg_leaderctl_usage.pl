@@ -200,6 +200,7 @@ is(completions('--dry'),    '--dry-run', '... any option before a command');
 is(completions('-q', $_, '--'), "@{ $options{$_} }", "... the options of $_")
   foreach qw(list join);
 is(completions(qw(join --role = w)), 'witness', '... the value of an option');
+is(completions(qw(config e)), 'edit export',    '... the actions of config');
 is(completions('secret', ''),
 	'add use drop', '... and the words of a command');
 

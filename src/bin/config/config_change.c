@@ -22,6 +22,7 @@
 #include "bin/client/extension.h"
 #include "bin/cluster/print.h"
 #include "bin/cluster/survey.h"
+#include "bin/cluster/ticket.h"
 #include "bin/config/commands.h"
 #include "bin/config/concealed.h"
 #include "bin/lib/clock.h"
@@ -92,6 +93,12 @@ quote(const char *text)
  * ----------
  */
 
+void
+ctl_commands_await_turn(const Ctl *ctl)
+{
+	(void) ctl_ticket_take(ctl, "config", ctl_wait_limit_us(QUEUE_LIMIT_S * US_PER_S), NULL);
+}
+
 /* Adds a setting to the changes, whose stored value is "stored".  NULL stands for one that is not shared. */
 static void
 add_setting(ConfigChange *change, PQExpBuffer changes, const char *name, const char *value, const char *stored)
@@ -108,12 +115,8 @@ add_setting(ConfigChange *change, PQExpBuffer changes, const char *name, const c
 		simple_string_list_append(&change->differences, psprintf("%s %s", value ? "set" : "reset", name));
 }
 
-/*
- * Ends the program if a file would remove what it may only have lost, unless --yes was given.  A tool that fails may
- * leave an empty file, and the rules are the first to go when a file is cut off.
- */
-static void
-check_removals(const Ctl *ctl, CtlSetting *wanted, CtlSetting *present)
+void
+ctl_commands_check_removals(const Ctl *ctl, CtlSetting *wanted, CtlSetting *present)
 {
 	if (ctl->is_confirmed)
 		return;
@@ -135,7 +138,9 @@ compose(const Ctl *ctl, ConfigChange *change)
 	PQExpBuffer changes = createPQExpBuffer();
 
 	if (edit->is_whole)
-		check_removals(ctl, edit->settings, present);
+		ctl_commands_check_removals(ctl, edit->settings, present);
+	if (edit->check)
+		edit->check(present, edit->argument);
 	memset(&change->names, 0, sizeof(change->names));
 	memset(&change->differences, 0, sizeof(change->differences));
 	ctl_json_open(changes, '{');

@@ -8,17 +8,9 @@
 #include "postgres_fe.h"
 
 #include "bin/cluster/survey.h"
-#include "bin/cluster/ticket.h"
 #include "bin/config/commands.h"
-#include "bin/lib/files.h"
-#include "bin/lib/steps.h"
-#include "bin/lib/wait.h"
 #include "bin/server/config_editor.h"
 #include "common/logging.h"
-#include "common/shared_config.h"
-
-/* How long a run waits for the runs on other hosts that come first, unless --timeout is given. */
-#define QUEUE_LIMIT_S		120
 
 #define BLANKS			" \t\r\n"
 
@@ -90,40 +82,20 @@ run_with_settings(Ctl *ctl, const char *action)
 	return ctl_commands_show_config(ctl, &names, false);
 }
 
-/* Ends the program if the user's file has an error. */
-static void
-check_file(const char *path, CtlTextError error)
-{
-	const char *file = strcmp(path, "-") == 0 ? "the standard input" : psprintf("file \"%s\"", path);
-
-	if (error.phrase)
-		ctl_fail(error.line > 0 ? psprintf("line %d of %s %s", error.line, file, error.phrase) :
-				 psprintf("%s %s", file, error.phrase), NULL, error.hint);
-}
-
 /* Carries out "config apply FILE" or "config hba FILE". */
 static CtlExit
 run_with_file(Ctl *ctl, const char *path, bool is_whole)
 {
-	size_t		length;
-	const char *bytes = ctl_file_read_input_bytes(path, &length);
 	CtlConfigEdit edit = {.is_whole = is_whole};
-	const char *rules = NULL;
 
-	if (!bytes)
-		pg_fatal("file \"%s\" does not exist", path);
-	check_file(path, is_whole ? ctl_config_text_parse(bytes, length, &edit.settings) :
-			   ctl_config_text_parse_rules(bytes, length, &rules));
-	if (rules)
-		ctl_setting_put(&edit.settings, SHARED_HBA_NAME, rules);
-	return ctl_setting_find(edit.settings, SHARED_HBA_NAME) ? ctl_commands_change_rules(ctl, &edit) :
-		ctl_commands_change_config(ctl, &edit);
+	edit.settings = is_whole ? ctl_commands_read_file(path, NULL) : ctl_commands_read_rules_file(path);
+	return ctl_commands_change_any(ctl, &edit);
 }
 
 CtlExit
 ctl_commands_config(Ctl *ctl)
 {
-	static const char *const actions[] = {"set", "reset", "show", "hba", "apply", "export", NULL};
+	static const char *const actions[] = {"set", "reset", "show", "hba", "edit", "apply", "export", NULL};
 	const char *action = ctl->word_count > 0 ? ctl->words[0] : "show";
 	bool		is_hba = strcmp(action, "hba") == 0;
 	bool		applies = strcmp(action, "apply") == 0;
@@ -137,19 +109,16 @@ ctl_commands_config(Ctl *ctl)
 	if (strcmp(action, "export") == 0)
 		return ctl->word_count > 1 ? refuse_words("\"config export\" takes no arguments") :
 			ctl_commands_export_config(ctl);
+	if (strcmp(action, "edit") == 0)
+		return ctl->word_count > 2 ? refuse_words("\"config edit\" takes at most one file") :
+			ctl_commands_edit_config(ctl, ctl->words[1]);
 	if (is_hba && ctl->word_count == 1)
 		return ctl_commands_print_rules(ctl);
 	if ((is_hba || applies) && ctl->word_count != 2)
 		return refuse_words(psprintf("\"config %s\" takes one file", action));
 	if (!shows && ctl->word_count == 1)
 		return refuse_words(psprintf("\"config %s\" needs a setting", action));
-
-	/*
-	 * Wait for invocations of "config" that began earlier, on any host, since
-	 * a change of the configuration must not build on one that another
-	 * invocation has yet to confirm or undo.
-	 */
 	if (!shows)
-		(void) ctl_ticket_take(ctl, "config", ctl_wait_limit_us(QUEUE_LIMIT_S * US_PER_S), NULL);
+		ctl_commands_await_turn(ctl);
 	return is_hba || applies ? run_with_file(ctl, ctl->words[1], applies) : run_with_settings(ctl, action);
 }

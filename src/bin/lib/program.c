@@ -280,6 +280,36 @@ ctl_program_run_shell(const char *command, int64 limit_us)
 	return status == 0 ? NULL : psprintf("the command failed with status %d", WEXITSTATUS(status));
 }
 
+char *
+ctl_program_run_editor(const char *editor, const char *path, int output_fd)
+{
+	/* The path is an argument of the shell, so it needs no quoting. */
+	const char *command = psprintf("exec %s \"$1\"", editor ? editor : "\"$(command -v editor || echo vi)\"");
+	const struct sigaction ignoring = {.sa_handler = SIG_IGN};
+	struct sigaction on_interrupt;
+	struct sigaction on_quit;
+	pid_t		child;
+	int			status = -1;
+
+	/* The keys that send these signals are meant for the editor alone. */
+	(void) sigaction(SIGINT, &ignoring, &on_interrupt);
+	(void) sigaction(SIGQUIT, &ignoring, &on_quit);
+	child = ctl_child_fork(SIGTERM);
+	if (child < 0)
+		pg_fatal("could not fork: %m");
+	while (child > 0 && waitpid(child, &status, 0) < 0 && errno == EINTR)
+		;
+	(void) sigaction(SIGINT, &on_interrupt, NULL);
+	(void) sigaction(SIGQUIT, &on_quit, NULL);
+	if (child == 0)
+	{
+		dup2(output_fd, STDOUT_FILENO);
+		execl("/bin/sh", "sh", "-c", command, "sh", path, (char *) NULL);
+		_exit(127);
+	}
+	return status == 0 ? NULL : wait_result_to_str(status);
+}
+
 const char **
 ctl_program_arguments(const SimpleStringList *list)
 {

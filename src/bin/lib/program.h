@@ -58,6 +58,13 @@ extern pid_t ctl_program_begin(const char *const *arguments, int output_fd);
  */
 extern char *ctl_program_run_shell(const char *command, int64 limit_us);
 
+/*
+ * Lets the user edit a file.  "editor" is the beginning of a shell command, or NULL for the system's editor.  It gets
+ * the whole environment and the standard input, writes to "output_fd", and is terminated if this process exits.
+ * Returns NULL if it succeeded, or else the reason for its failure.
+ */
+extern char *ctl_program_run_editor(const char *editor, const char *path, int output_fd);
+
 /* Sets an environment variable for the next program that is started, and for no other. */
 extern void ctl_program_set_variable(const char *name, const char *value);
 

@@ -66,8 +66,11 @@ const CtlCommand ctl_syntax_commands[] = {
 	},
 	{
 		"config", ctl_commands_config, CTL_SCOPE_CLUSTER, CTL_OPERAND_WORDS,
-		"set NAME=VALUE...\nreset NAME...\nshow [NAME]...\nhba [FILE]\napply FILE\nexport", OF_CHANGES " yes",
+		"set NAME=VALUE...\nreset NAME...\nshow [NAME]...\nedit [FILE]\nhba [FILE]\napply FILE\nexport",
+		OF_CHANGES " yes",
 		"change or show the settings and pg_hba.conf of all nodes",
+		"\"edit\" runs VISUAL or EDITOR on the export, shows the difference, and asks whether to apply it, unless you "
+		"give --yes.  An edit that is not applied is kept in a FILE, with which you can continue it.  "
 		"\"hba\" replaces all rules by those of FILE, or of the standard input if that is \"-\".  "
 		"Without FILE, it prints them.  "
 		"The first time, it needs --yes if a node would lose or reorder rules, or does not answer.  "
