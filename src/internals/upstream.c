@@ -195,11 +195,14 @@ route_end(WalReceiverConn *connection, TimeLineID *next_timeline)
 static int
 route_receive(WalReceiverConn *connection, char **buffer, pgsocket *wait_fd)
 {
+	int			length;
+
 	if (AmWalReceiverProcess())
 		return own_driver->receive(buffer, wait_fd);
-	if (connection == upstream)
-		subscriber->before_receive();
-	return (server_functions.walrcv_receive) (connection, buffer, wait_fd);
+	length = (server_functions.walrcv_receive) (connection, buffer, wait_fd);
+	if (connection == upstream && length >= 0)
+		subscriber->after_receive(length == 0);
+	return length;
 }
 
 static void

@@ -93,7 +93,8 @@ extern void upstream_ensure_reports(void);
 typedef struct UpstreamSubscriber
 {
 	void		(*send) (const char *message, int size);	/* in place of sending */
-	void		(*before_receive) (void);
+	void		(*after_receive) (bool is_idle);	/* true if no message was
+													 * there */
 	void		(*end) (void);	/* before the stream is ended */
 } UpstreamSubscriber;
 

@@ -81,8 +81,8 @@ certainty_is_stranded(void)
 }
 
 /*
- * Like certainty_is_complete(), but only for what is visible.  A later leader may have commits that a stranded one lacks, so
- * what is read from that is stale.
+ * Like certainty_is_complete(), but only for what is visible.  A later leader may have commits that a stranded one
+ * lacks, so what is read from that is stale.
  */
 static bool
 is_readable(void)

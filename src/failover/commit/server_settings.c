@@ -94,7 +94,7 @@ check_recovery_signal(void)
 				 errmsg("pg_leader.failover is on, but the data directory holds a file \"%s\"", RECOVERY_SIGNAL_FILE),
 				 errdetail("A member of the cluster follows the leader, and does not end recovery by itself."),
 				 errhint("To restore a member, remove the file: the server then recovers as a standby.  "
-						 "To restore the whole cluster, run \"pg_leaderctl init --force\".")));
+						 "To restore the whole cluster, run \"pg_leaderctl recover\".")));
 }
 
 /* Warns if the cluster is too small to fail over. */

@@ -15,6 +15,7 @@
 #include "internals/upstream.h"
 #include "shared/shared_state.h"
 #include "utils/memutils.h"
+#include "utils/wait_event.h"
 
 /* The type of the message "Standby status update" in the replication protocol. */
 #define STATUS_UPDATE	'r'
@@ -53,17 +54,22 @@ advance(void)
 }
 
 /*
- * Sends the reports that have become safe.  While one is left, this process remains prepared to sleep, so that the
- * next confirmation sets its latch.  That ends the worker's own wait for its publisher, and brings it here again.
+ * Sends the reports that have become safe.  If one is left and the worker "may_sleep" next, this process stays in the
+ * condition variable's queue, so that the next confirmation sets its latch.  That ends the worker's own wait for its
+ * publisher, and brings it here again.
+ *
+ * It queues before each test, since a flush of WAL cancels that.  It does so by a sleep of no length, because in
+ * version 15 a second ConditionVariablePrepareToSleep() passes a wakeup on, and two workers would keep each other busy.
  */
 static void
-send_safe_reports(void)
+send_safe_reports(bool may_sleep)
 {
 	if (oldest.message == NULL)
 		return;
-	ConditionVariablePrepareToSleep(&shared_state->failover.committed_changed);
 	while (oldest.message != NULL)
 	{
+		if (may_sleep)
+			(void) ConditionVariableTimedSleep(&shared_state->failover.committed_changed, 0, WAIT_EVENT_SYNC_REP);
 		if (guc_commit_quorum && !certainty_is_settled(oldest.awaited))
 			return;
 		upstream_send(oldest.message, oldest.size);
@@ -90,7 +96,7 @@ send_message(const char *message, int size)
 	memcpy(newest.message, message, size);
 	if (oldest.message == NULL)
 		advance();
-	send_safe_reports();
+	send_safe_reports(true);
 }
 
 /* The publisher keeps what it has not been told of, and a later stream reports that. */
@@ -107,7 +113,7 @@ subscriber_reports_install(void)
 {
 	static const UpstreamSubscriber functions = {
 		.send = send_message,
-		.before_receive = send_safe_reports,
+		.after_receive = send_safe_reports,
 		.end = forget_reports
 	};
 

@@ -7,8 +7,8 @@
  * on those of other sessions, as when a row to update is gone.  So a report is sent only when a quorum has all WAL that
  * was inserted before it was made.
  *
- * The worker goes on applying meanwhile.  It reports whenever it has emptied its socket, so a wait would cost it a round
- * trip for every few transactions.
+ * The worker goes on applying meanwhile.  It reports whenever it has emptied its socket, so a wait would cost it a
+ * round trip for every few transactions.
  *
  * Runs in the workers of subscriptions.
  *

@@ -229,6 +229,9 @@ XLogFlush(XLogRecPtr record)
 {
 	flushes++;
 	last_flushed = record;
+
+	/* Since version 16, it wakes the walsenders by a condition variable. */
+	awaited_event = NULL;
 	assert_true(record == WRITTEN || (record >= COMMITTED && record <= inserted));
 }
 
@@ -291,7 +294,6 @@ void
 ConditionVariablePrepareToSleep(ConditionVariable *cv)
 {
 	assert_true(cv == &shared_state->changed || cv == &shared_state->failover.committed_changed);
-	awaited_event = cv;
 }
 
 /* Whoever waits for others' commits can be interrupted, with an error.  A commit that waits for the lease cannot. */
@@ -299,7 +301,9 @@ bool
 ConditionVariableTimedSleep(ConditionVariable *cv, long timeout, uint32 wait_event_info)
 {
 	assert_int_equal(InterruptHoldoffCount, is_awaiting_lease);
-	sleep_once();
+	awaited_event = cv;
+	if (timeout != 0)
+		sleep_once();
 	return false;
 }
 

@@ -94,13 +94,13 @@ test_report_is_held_back(void **state)
 		subscriber->send("r1", 2);
 		assert_int_equal(last_flushed, COMMITTED);
 		confirmed = COMMITTED - 1;
-		subscriber->before_receive();
+		subscriber->after_receive(true);
 		assert_string_equal(received, "");
 		assert_ptr_equal(awaited_event, &shared_state->failover.committed_changed);
 
 		confirm_commit();
-		subscriber->before_receive();
-		subscriber->before_receive();
+		subscriber->after_receive(false);
+		subscriber->after_receive(false);
 		assert_string_equal(received, "1");
 		assert_null(awaited_event);
 	}
@@ -119,11 +119,12 @@ test_later_reports_replace_each_other(void **state)
 	assert_int_equal(last_flushed, COMMITTED);
 
 	confirmed = COMMITTED + 8;
-	subscriber->before_receive();
+	subscriber->after_receive(true);
 	assert_string_equal(received, "1");
 	assert_int_equal(last_flushed, inserted);
+	assert_non_null(awaited_event);
 	confirmed = inserted;
-	subscriber->before_receive();
+	subscriber->after_receive(true);
 	assert_string_equal(received, "13");
 }
 
@@ -143,7 +144,7 @@ test_reports_end_with_the_stream(void **state)
 	subscriber->end();
 	assert_null(awaited_event);
 	confirm_commit();
-	subscriber->before_receive();
+	subscriber->after_receive(true);
 	assert_string_equal(received, "");
 }
 
@@ -153,7 +154,7 @@ test_report_passes_once_commit_quorum_is_off(void **state)
 	commit_unconfirmed();
 	subscriber->send("r1", 2);
 	guc_commit_quorum = false;
-	subscriber->before_receive();
+	subscriber->after_receive(true);
 	assert_string_equal(received, "1");
 }
 
