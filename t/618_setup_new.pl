@@ -10,6 +10,7 @@ use File::Copy qw(copy);
 use FindBin;
 use JSON::PP;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Ctl;
 use PgLeader::Setup;
 use PostgreSQL::Test::Utils;
@@ -204,6 +205,13 @@ is( $spare->safe_psql(
 		'postgres', 'INSERT INTO kept VALUES (3); SELECT count(*) FROM kept'),
 	3,
 	'the survivor accepts writes alone');
+is_now(
+	$spare->safe_psql(
+		'postgres',
+		'SELECT reason FROM pg_leader_primary_changes ORDER BY term DESC LIMIT 1'
+	),
+	'new cluster forced',
+	'... and its history tells why');
 
 # Only its secret tells it from a copy of the database that had its own "init".
 my $secret = $second->data_dir . '.pg_leader/secret';

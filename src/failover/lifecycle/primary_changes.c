@@ -110,7 +110,8 @@ typedef enum ChangeCause
 	CAUSE_NO_LEASE,
 	CAUSE_NO_ROOM,
 	CAUSE_CANCELED,
-	CAUSE_UNCONFIRMED
+	CAUSE_UNCONFIRMED,
+	CAUSE_FORCED
 } ChangeCause;
 
 static const char *const reasons[] = {
@@ -127,7 +128,8 @@ static const char *const reasons[] = {
 	[CAUSE_NO_LEASE] = "primary had no lease",
 	[CAUSE_NO_ROOM] = "primary had no space or IDs",
 	[CAUSE_CANCELED] = "switchover canceled",
-	[CAUSE_UNCONFIRMED] = "standbys confirmed no WAL"
+	[CAUSE_UNCONFIRMED] = "standbys confirmed no WAL",
+	[CAUSE_FORCED] = "new cluster forced"
 };
 
 /* Where each list is kept in the WAL and on disk. */
@@ -195,6 +197,12 @@ typedef struct SharedChanges
 
 	ChangeCount heard_changes;
 	HeardPrimary heard;
+
+	/*
+	 * The term in which this node has created its cluster, if the ticker has
+	 * seen that; otherwise 0.
+	 */
+	pg_atomic_uint64 founded_term;
 } SharedChanges;
 
 static SharedChanges *shared = NULL;
@@ -409,6 +417,8 @@ primary_changes_observe(const RaftView *view)
 	bool		begins_pause;
 	int64		refused_ms;
 
+	if (view->stamp.version == 1 && view->stamp.author == guc_node_id)
+		pg_atomic_write_u64(&shared->founded_term, view->stamp.changed_term);
 	if (accepts_until_ns != 0 && present_pause.cause == CAUSE_UNKNOWN)
 		accepted_ns = Min(now_ns, accepts_until_ns);
 	accepted_ns = Min(accepted_ns, room_until_ns);
@@ -698,6 +708,18 @@ find_parent(TimeLineID timeline)
 	return tliOfPointInHistory(own->begin - 1, history);
 }
 
+/*
+ * Returns whether this node is about to be the first primary of a cluster that it has made from a copy: from data that
+ * has had the primaries of another cluster, or that "pg_leaderctl recover" has just recovered.
+ */
+static bool
+is_forced(const PrimaryChanges *list)
+{
+	if (list->count == 0)
+		return access(RECOVERY_FILE, F_OK) == 0;
+	return list->lines[list->count - 1].term < pg_atomic_read_u64(&shared->founded_term);
+}
+
 void
 primary_changes_add(const RaftView *view, uint32 term)
 {
@@ -717,6 +739,8 @@ primary_changes_add(const RaftView *view, uint32 term)
 			line.from = old->to;
 	}
 	describe_end(&line, parent, view);
+	if (is_forced(list))
+		line.cause = CAUSE_FORCED;
 	if (line.stopped_ms < 0 && list->count > 0)
 		line.stopped_ms = estimate_stop(&list->lines[list->count - 1], GetLatestXTime(), line.changed_at);
 
@@ -808,6 +832,7 @@ primary_changes_prepare(void)
 	shared = ShmemInitStruct(LIST_PREFIX, sizeof(*shared), &found);
 	memset(shared, 0, sizeof(*shared));
 	change_init(&shared->heard_changes);
+	pg_atomic_init_u64(&shared->founded_term, 0);
 	if (is_sound)
 		shared->checkpoint = control->checkPointCopy;
 	pfree(control);
