@@ -1,4 +1,4 @@
-# Nodes that were restored or moved come back as a cluster, by one "init --force" on any of them.
+# Nodes that were restored or moved come back as a cluster, by one "recover" on any of them.
 
 use strict;
 use warnings;
@@ -108,12 +108,12 @@ foreach my $command (qw(list check))
 {
 	like(
 		join('', ctl($command, '-d', $cluster->connstr($cluster->ids))),
-		qr/no leader.*were restored or moved.*init --force --yes/s,
+		qr/no leader.*were restored or moved.*recover --yes/s,
 		"\"$command\" names the cause and the command");
 }
 like(
 	force($oldest, 'init'),
-	qr/^1 .*lost its state file.*init --force/s,
+	qr/^1 .*lost its state file.*recover/s,
 	'"init" alone is refused');
 like(
 	force($oldest, qw(init --force)),

@@ -209,7 +209,7 @@ causes_ok(
 	'leader_missing',
 	$no_writes,
 	"$_: so are two",
-	qr/db\d and db\d are down(?!.*(?:remove|--replace)).*"pg_leaderctl init --force" on db$primary/s,
+	qr/db\d and db\d are down(?!.*(?:remove|--replace)).*"pg_leaderctl recover" on db$primary/s,
 	'... with no command that needs a leader') foreach qw(list check);
 remedy_ok(
 	'leader_missing', \@all,

@@ -109,7 +109,7 @@ $cluster->stop('immediate', $primary, 2);
 remedy_ok(
 	'leader_missing',
 	[ '-d', $cluster->connstr($one) ],
-	qr/init --force/,
+	qr/pg_leaderctl recover/,
 	sub {
 		my (undef, @words) = split ' ', $_[1];
 		is(($cluster->try_set_up($one, @words, '--yes'))[0], 0,

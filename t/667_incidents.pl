@@ -366,7 +366,9 @@ foreach my $incident (@incidents)
 					  $incident->{words};
 				}),
 			"$name, on host $id: $wanted") or die explain $report;
-		unlike($first->{remedy}, qr/--force/,
+		unlike(
+			$first->{remedy},
+			qr/--force|(?<!cluster with )"pg_leaderctl recover/,
 			'... and the cluster is not to be given up');
 		$remedies{ join "\n", sort $first->{remedy} =~ /"(.*?)"/g } = 1
 		  if $wanted eq $incident->{first}

@@ -1,6 +1,6 @@
 # A point-in-time recovery beside a running cluster, with mistakes, interruptions and hosts that return.
 #
-# If this broke, "pg_leaderctl init --force" on a restored backup could harm a cluster that still
+# If this broke, "pg_leaderctl recover" on a restored backup could harm a cluster that still
 # runs or its archive, or leave a DBA with a recovery that cannot be finished.
 
 use strict;
@@ -16,7 +16,7 @@ use Test::More;
 
 my $site    = PgLeader::Runbook->new('plain', hosts => 4);
 my $archive = '/mnt/archive';
-my $force   = 'pg_leaderctl init --force';
+my $force   = 'pg_leaderctl recover';
 my $join =
   'ssh db0 cat $PGDATA.pg_leader/cluster.join | pg_leaderctl join --address=$(hostname)';
 
@@ -152,7 +152,7 @@ like(
 	'a member is not recovered while other nodes run');
 like(
 	attempt(0, $_),
-	qr/^1 .*restored for an archive recovery.*init --force/s,
+	qr/^1 .*restored for an archive recovery.*recover/s,
 	"another command names the right one: $_")
   foreach 'pg_leaderctl init',
   'pg_leaderctl join $PGDATA.pg_leader/cluster.join';

@@ -1,4 +1,4 @@
-# "pg_leaderctl init --force" on a standby that holds a mistake back.
+# "pg_leaderctl recover" on a standby that holds a mistake back.
 #
 # If this broke, the command would replay the mistake on the last server that has the data.
 
@@ -16,7 +16,7 @@ my $site = PgLeader::Runbook->new('plain', hosts => 2);
 sub force
 {
 	my ($status, $output) =
-	  $site->finish($site->start(1, "pg_leaderctl init --force --yes @_"));
+	  $site->finish($site->start(1, "pg_leaderctl recover --yes @_"));
 
 	note $output;
 	return ($status >> 8) . " $output";

@@ -162,9 +162,11 @@ like(
 
 like(
 	follow_manual(@all),
-	qr/creating the cluster, with node 0 at db0:5433/,
+	qr/creating the cluster, with node 2 at db0:5433/,
 	'the host with the database in use creates the cluster');
 $site->settle;
+is(join(' ', map { $site->node_of($_) } @all),
+	'2 1 0', '... and the IDs follow the list');
 $site->check_rows('a cluster from a database in use');
 
 # --- A second run

@@ -143,11 +143,11 @@ ACTION(ACTION_START_SERVERS, "start_servers",
 	   "(UDP); they may have a leader.")
 ACTION(ACTION_REACH_HOSTS, "reach_hosts",
 	   "Repair the network to those nodes, or start their [hosts|containers].  They may have a leader, so do not "
-	   "force a new cluster unless you know that they are permanently lost.")
+	   "force a new cluster with \"pg_leaderctl recover\" unless you know that they are permanently lost.")
 ACTION(ACTION_FORCE_BY_FUNCTION, "force_by_function",
 	   "Only if they are permanently lost, call pg_leader_init() with force on one node.")
 ACTION(ACTION_FORCE_BY_COMMAND, "force_by_command",
-	   "Only if they are permanently lost, run \"pg_leaderctl init --force\" on {=a node with data}, which may lose "
+	   "Only if they are permanently lost, run \"pg_leaderctl recover\" on {=a node with data}, which may lose "
 	   "commits.")
 ACTION(ACTION_RESTORE_BACKUP, "restore_backup",
 	   "If they are permanently lost, restore a backup.")

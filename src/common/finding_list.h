@@ -125,7 +125,7 @@ FINDING(FINDING_NO_MAJORITY, "no_majority", "note", SEVERITY_WARNING,
 		.depth = DEPTH_CLUSTER)
 FINDING(FINDING_NODES_RESTORED, "nodes_restored", "note", SEVERITY_WARNING,
 		"Start all nodes that you have.  If no leader is elected then, make sure that the originals cannot run.  "
-		"To discard any commits that only they have, run \"pg_leaderctl init --force --yes\" on any node.",
+		"To discard any commits that only they have, run \"pg_leaderctl recover --yes\" on any node.",
 		.depth = DEPTH_CLUSTER)
 FINDING(FINDING_PAUSED, "paused", "pause", SEVERITY_CRITICAL,
 		"Run \"pg_leaderctl resume\", unless a major upgrade is unfinished.",

@@ -153,7 +153,7 @@ needed_settings_judge(const NeededSetting *setting, const char *value, const Nee
 			if (value[0] != '\0')
 				return unsuitable("", psprintf("%s is set", name),
 								  "To restore a member, remove the setting.  To take the whole cluster back to that "
-								  "point, run \"pg_leaderctl init --force\".");
+								  "point, run \"pg_leaderctl recover\".");
 			break;
 		case NEED_ZERO:
 			if (strtod(value, NULL) > 0)

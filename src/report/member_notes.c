@@ -228,7 +228,7 @@ describe_leaderless(Findings *findings, const MemberFacts *facts)
 {
 	const RaftMembership *membership = facts->membership;
 	const char *force = facts->has_database ?
-	"run \"pg_leaderctl init --force\" on the node that has the newest data, which may lose commits" :
+	"run \"pg_leaderctl recover\" on the node that has the newest data, which may lose commits" :
 	"call pg_leader_init() with force on one node";
 	int			voters[RAFT_MAX_NODES];
 	int			count = 0;

@@ -112,7 +112,7 @@ log_status(StateFileStatus on_disk, StateFileStatus status, const RaftDurable *d
 				(errmsg("node %d was restored or moved, and waits for a leader to admit it", guc_node_id),
 				 errdetail("%s", note),
 				 errhint("If most nodes are copies, no leader is elected "
-						 "until you run \"pg_leaderctl init --force\" on any of them.")));
+						 "until you run \"pg_leaderctl recover\" on any of them.")));
 	else if (standing == RAFT_AMNESIAC)
 		ereport(WARNING,
 				(errcode(ERRCODE_DATA_CORRUPTED),

@@ -318,7 +318,7 @@ sub check_life
 	wait_for('the lease to end', sub { !answers($nodes[2], '/primary') });
 	start(@nodes[ 0, 1 ]);
 	says($_, qr/could not join/) foreach @nodes[ 0, 1 ];
-	unlike($nodes[2]->execute(block('pg_leaderctl init --force')),
+	unlike($nodes[2]->execute(block('pg_leaderctl recover')),
 		qr/^failed/, 'two empty nodes wait for a force');
 	is_whole('two volumes lost');
 
@@ -538,7 +538,7 @@ sub check_creation
 	lose($nodes[0]);
 	start($nodes[0]);
 	says($nodes[0], qr/could not join/);
-	$nodes[1]->execute(block('pg_leaderctl init --force'));
+	$nodes[1]->execute(block('pg_leaderctl recover'));
 	shell("nsenter -n -t $nodes[2]{pid} ip rule delete $firewall");
 	is_whole(
 		'that volume has returned, and is lost before the third node joins');
@@ -731,7 +731,7 @@ sub check_restored_volumes
 	  foreach map { $_->{volume} } @nodes;
 	start(@nodes);
 	await_ready($_) foreach @nodes;
-	unlike($behind->execute(block('pg_leaderctl init --force')),
+	unlike($behind->execute(block('pg_leaderctl recover')),
 		qr/^failed/, 'one command brings restored volumes back');
 	is_whole('all volumes restored');
 	return;

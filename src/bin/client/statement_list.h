@@ -34,6 +34,8 @@ QUERY(ping, "SELECT")
 
 SESSION(hide_notices, "SET client_min_messages = warning")
 SESSION(show_notices, "RESET client_min_messages")
+SESSION(begin_transaction, "BEGIN")
+SESSION(commit_transaction, "COMMIT")
 SESSION(commit_locally, "SET synchronous_commit = local")
 GUARD(is_standby, "SELECT pg_is_in_recovery() AS is_standby")
 GUARD(is_primary, "SELECT " CTL_IS_PRIMARY " FROM pg_leader_status s")
@@ -174,7 +176,7 @@ QUERY(remaining_slots,
 	  " AND NOT (slot_type = 'physical' AND EXISTS (SELECT FROM pg_stat_replication AS r"
 	  " WHERE r.pid = s.active_pid AND r.replay_lsn IS NOT NULL))")
 QUERY(synchronous_standbys, "SELECT FROM pg_stat_replication WHERE sync_state <> 'async'")
-QUERY(replaying_standbys, "SELECT FROM pg_stat_replication WHERE replay_lsn IS NOT NULL")
+GUARD(replaying_standbys, "SELECT FROM pg_stat_replication WHERE replay_lsn IS NOT NULL")
 
 /* ----------
  * "init"
@@ -182,6 +184,9 @@ QUERY(replaying_standbys, "SELECT FROM pg_stat_replication WHERE replay_lsn IS N
  */
 
 GUARD(has_extension, "SELECT FROM pg_extension WHERE extname = 'pg_leader'")
+GUARD(primary_lacks_extension,
+	  "SELECT WHERE NOT pg_is_in_recovery() AND current_setting('pg_leader.failover', true) = 'on'"
+	  " AND NOT EXISTS (SELECT FROM pg_extension WHERE extname = 'pg_leader')")
 GUARD(has_recent_extension, "SELECT to_regclass(" CTL_NAMES("pg_leader_nodes") ") IS NOT NULL AS is_there")
 CHANGE(create_schema, "CREATE SCHEMA IF NOT EXISTS public")
 CHANGE(create_extension, "CREATE EXTENSION pg_leader SCHEMA public")
@@ -252,6 +257,8 @@ GUARD(awaits_force,
 	  " AND p.reachable AND code = 'nodes_restored'")
 
 QUERY(last_replayed_commit, "SELECT pg_last_xact_replay_timestamp() AS last")
+GUARD(streaming_source,
+	  "SELECT sender_host AS host, sender_port AS port FROM pg_stat_wal_receiver WHERE status = 'streaming'")
 GUARD(enabled_subscriptions, "SELECT FROM pg_subscription WHERE subenabled")
 
 /* ----------
@@ -260,6 +267,8 @@ GUARD(enabled_subscriptions, "SELECT FROM pg_subscription WHERE subenabled")
  */
 
 GUARD(known_leader, "SELECT leader_id, node_count FROM pg_leader_status")
+QUERY(lower_ids_are_taken,
+	  "SELECT count(*) = $1::integer AS are_taken FROM pg_leader_nodes WHERE node_id < $1::integer")
 QUERY(next_node_id, "SELECT least(max(node_id) + 1, 127) AS id FROM pg_leader_nodes")
 
 /*

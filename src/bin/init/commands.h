@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * commands.h
- *		The command "init", which makes the first node.
+ *		The commands "init" and "recover", which make the first node.
  *
  * It goes through the stages of node/setup.h.  The first change is in ctl_commands_init().
  *
@@ -9,7 +9,7 @@
  *    that Patroni is gone, and that there are no unlogged tables.
  *    With --force, check that no other node runs unnoticed
  *    (force.c).  Among restored nodes, force_restored.c takes the place of all steps.  A backup that
- *    was restored for an archive recovery is recovered first (recovery.h).
+ *    was restored for an archive recovery, or a plain standby, is recovered first (recovery.h).
  * 2. Create the extension.  Write CREATING_FILE and the secrets.  Run initdb if there is no data.
  * 3. Write the settings and pg_hba.conf, and restart.
  * 4. Call pg_leader_init(): now the cluster exists, which is the point of no return.
@@ -27,6 +27,9 @@
 #include "bin/server/join_file.h"
 
 extern CtlExit ctl_commands_init(Ctl *ctl);
+
+/* Does what "init --force" does, but refuses a host without data, and a standby whose source still streams. */
+extern CtlExit ctl_commands_recover(Ctl *ctl);
 
 /*
  * The variant for "run".  It takes the secret and the password from "secrets", and leaves the server running

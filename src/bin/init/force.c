@@ -238,15 +238,27 @@ show_shared_settings(const CtlLocal *local)
 	pg_log_warning_hint("Override any that must not apply here, such as archive_command, with --set or ALTER SYSTEM.");
 }
 
-void
-ctl_force_confirm(const CtlSetup *setup)
+static void
+confirm(const CtlSetup *setup, const char *holders, const char *rival, const char *stopped)
 {
 	show_shared_settings(setup->local);
-	pg_log_warning("a new cluster lacks the commits that only other nodes have, even acknowledged ones");
-	pg_log_warning_detail("If a majority of the former nodes ever runs again, there will be two primaries.");
+	pg_log_warning("a new cluster lacks the commits that only %s have, even acknowledged ones", holders);
+	pg_log_warning_detail("If %s ever runs again, there will be two primaries.", rival);
 	if (setup->ctl->is_confirmed || setup->ctl->dry_run)
 		return;
 	pg_log_error("no new cluster was made, as that was not confirmed");
-	pg_log_error_hint("Make sure that the lost nodes cannot start again, then add --yes.");
+	pg_log_error_hint("Make sure that %s cannot start again, then add --yes.", stopped);
 	exit(CTL_USAGE);
+}
+
+void
+ctl_force_confirm(const CtlSetup *setup)
+{
+	confirm(setup, "other nodes", "a majority of the former nodes", "the lost nodes");
+}
+
+void
+ctl_force_confirm_standby(const CtlSetup *setup)
+{
+	confirm(setup, "other servers", "the former primary", "the former primary");
 }

@@ -37,8 +37,12 @@ extern void ctl_force_fail_if(const CtlForceRefusal *refusal);
  */
 extern void ctl_force_check_alone(const CtlSetup *setup);
 
-/* Warns of what a force may lose, and exits with CTL_USAGE unless --yes or --dry-run was given. */
+/*
+ * These warn of what a force may lose, and exit with CTL_USAGE unless --yes or --dry-run was given.  The second is for
+ * a standby that is no node.
+ */
 extern void ctl_force_confirm(const CtlSetup *setup);
+extern void ctl_force_confirm_standby(const CtlSetup *setup);
 
 /*
  * Returns the text of the shared settings in the server's data, or NULL if there are none.  They are read from

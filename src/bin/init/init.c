@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * init.c
- *		"pg_leaderctl init": makes a server the first node of a cluster.
+ *		"pg_leaderctl init" and "recover": make a server the first node of a cluster.
  *
  * commands.h describes the steps of the command.
  *
@@ -14,6 +14,7 @@
 #include "bin/init/commands.h"
 #include "bin/init/force.h"
 #include "bin/init/recovery.h"
+#include "bin/init/standby_source.h"
 #include "bin/lib/address.h"
 #include "bin/lib/directory.h"
 #include "bin/lib/files.h"
@@ -23,6 +24,7 @@
 #include "bin/node/held_replay.h"
 #include "bin/node/host_facts.h"
 #include "bin/node/http_address.h"
+#include "bin/node/lost_extension.h"
 #include "bin/node/name.h"
 #include "bin/node/new_data.h"
 #include "bin/node/patroni.h"
@@ -47,7 +49,7 @@
 #define UNLOGGED_HINT	"Use ALTER TABLE ... SET LOGGED for what must be kept, or add --discard-unlogged."
 
 #define FORCE_HINT \
-"If that cluster still runs, use \"pg_leaderctl join\".  If it is permanently lost, use \"pg_leaderctl init --force\"."
+"If that cluster still runs, use \"pg_leaderctl join\".  If it is permanently lost, use \"pg_leaderctl recover\"."
 
 /* ----------
  * A server that does not run pg_leader yet
@@ -121,6 +123,15 @@ check_unlogged_files(const char *directory, int depth)
 	}
 }
 
+static void
+check_unlogged_stopped(const CtlSetup *setup)
+{
+	if (setup->options->discard_unlogged)
+		return;
+	check_unlogged_files(ctl_local_data_file(setup->local, "base"), 1);
+	check_unlogged_files(ctl_local_data_file(setup->local, "pg_tblspc"), 3);
+}
+
 /*
  * Plans what happens to the server's replication slots.  Patroni's unused slots are to be dropped.  If any slot
  * uses PostgreSQL's own failover of slots, pg_leader.failover_slots is turned on, so that it goes on failing
@@ -178,15 +189,12 @@ check_server(const CtlSetup *setup)
 		ctl_fail("this data has been part of a cluster", NULL, FORCE_HINT);
 	if (!setup->options->force && ctl_local_is_standby(local))
 		ctl_fail("this server is a standby", NULL,
-				 "Run \"pg_leaderctl init\" on the primary, and then \"pg_leaderctl join\" here.");
+				 "Run \"pg_leaderctl init\" on the primary, and then \"pg_leaderctl join\" here.  "
+				 "If the primary is permanently lost, use \"pg_leaderctl recover\".");
 	ctl_patroni_check_gone(local, NULL);
 	if (ctl_postmaster_is_running(local))
 		return ctl_superuser_connect(local);
-	if (!setup->options->discard_unlogged)
-	{
-		check_unlogged_files(ctl_local_data_file(local, "base"), 1);
-		check_unlogged_files(ctl_local_data_file(local, "pg_tblspc"), 3);
-	}
+	check_unlogged_stopped(setup);
 	if (setup->ctl->dry_run)
 		ctl_say("the server does not run, so the login of its superuser is not checked");
 	return NULL;
@@ -599,7 +607,7 @@ plan_node(CtlSetup *setup, PGconn **connection)
 
 /* Does for a standby that is to be recovered what plan_server() does for one that is forced as it is. */
 static void
-plan_standby(const CtlSetup *setup)
+plan_standby(const CtlSetup *setup, StandbyRecovery how)
 {
 	CtlLocal   *local = setup->local;
 	bool		is_untouched = ctl_recovery_stage(local) == RECOVERY_NONE;
@@ -614,12 +622,16 @@ plan_standby(const CtlSetup *setup)
 		ctl_udp_check_unaddressed(setup, udp_socket, &listening);
 		close(udp_socket);
 	}
-	ctl_force_confirm(setup);
 	if (is_untouched && ctl_postmaster_is_running(local) && !ctl_postmaster_is_starting(local))
-	{
 		connection = ctl_superuser_connect(local);
+	ctl_standby_source_check(setup, connection);
+	if (is_untouched && how == STANDBY_TO_END)
+		ctl_standby_source_say_loss(local);
+	ctl_force_confirm_standby(setup);
+	if (connection)
 		ctl_setup_keep_command_line(local, editor, connection);
-	}
+	else if (is_untouched && how == STANDBY_TO_END)
+		check_unlogged_stopped(setup);
 	ctl_patroni_configure(local, editor);
 	ctl_editor_save(editor);
 	if (connection)
@@ -629,22 +641,22 @@ plan_standby(const CtlSetup *setup)
 }
 
 /*
- * Does the work of "init --force" for a backup that was restored for an archive recovery, or for a standby with
- * a recovery target: recovers it, and makes it the first node of a new cluster (recovery.h).
+ * Does the work of "recover" for a backup that was restored for an archive recovery, or for a standby that is
+ * no node: recovers it, and makes it the first node of a new cluster (recovery.h).
  */
 static void
-init_from_backup(CtlSetup *setup, bool is_of_standby, bool has_new_password)
+init_from_backup(CtlSetup *setup, StandbyRecovery of_standby, bool has_new_password)
 {
 	CtlLocal   *local = setup->local;
-	CtlRecovery *recovery = ctl_recovery_begin(setup, is_of_standby);
+	CtlRecovery *recovery = ctl_recovery_begin(setup, of_standby);
 	PGconn	   *connection;
 
 	if (!ctl_postmaster_is_running(local))
 		close(ctl_address_bind(setup->host, setup->udp_port, true));
 	ctl_postmaster_check_stop(local);
 	ctl_patroni_check_gone(local, NULL);
-	if (is_of_standby)
-		plan_standby(setup);
+	if (of_standby != STANDBY_NOT_RECOVERED)
+		plan_standby(setup, of_standby);
 	ctl_recovery_plan_settings(setup, recovery);
 	plan_files(setup, ctl_local_editor(local), recovery->keeps_state);
 	ctl_recovery_check(setup, recovery);
@@ -657,7 +669,7 @@ init_from_backup(CtlSetup *setup, bool is_of_standby, bool has_new_password)
 	}
 
 	/* A recovery cannot be undone, so this is the point of no return. */
-	ctl_changes_begin(local, "init --force");
+	ctl_changes_begin(local, "recover");
 	ctl_steps_keep();
 	if (recovery->stage == RECOVERY_REPLAYING)
 	{
@@ -689,19 +701,22 @@ init(CtlSetup *setup, const CtlJoinFile *secrets)
 	bool		is_plain = !new_data && !is_configured && !ctl_new_data_is_fresh(local);
 	PGconn	   *connection;
 	bool		has_new_password;
-	bool		has_target;
+	StandbyRecovery of_standby = STANDBY_NOT_RECOVERED;
 	bool		is_set_up;
 	bool		creates = true;
 
 	ctl_changes_refuse_upgrade(local);
 	if (new_data && !ctl_new_data_has_room(local))
 		pg_fatal("directory \"%s\" is neither empty nor a data directory", local->data_directory);
+	if (new_data && setup->is_recover)
+		ctl_fail(psprintf("there is no database to recover in \"%s\"", local->data_directory), NULL,
+				 "Mount its volume, or restore a backup there.  For an empty database, use \"pg_leaderctl setup\".");
 	if (!setup->options->force)
 		ctl_recovery_refuse(local);
 	if (ctl_new_data_is_fresh(local) && !is_resumed && (is_configured || ctl_local_is_standby(local)))
 		ctl_fail("this server is an unfinished clone", NULL, "Run \"pg_leaderctl join\" again.");
 	ctl_installation_find(local, local->version);
-	setup->node_id = is_configured ? ctl_identity_node_id(local) : 0;
+	setup->node_id = is_configured ? ctl_identity_node_id(local) : setup->listed_id;
 	setup->file = ctl_node_secrets_read(local);
 	if (secrets)
 		*setup->file = *secrets;
@@ -711,11 +726,13 @@ init(CtlSetup *setup, const CtlJoinFile *secrets)
 	ctl_setup_choose_tls(setup, NULL);
 	ctl_result_set_node_id("node_id", setup->node_id);
 	ctl_result_set_text("join_file", ctl_local_node_file(local, NODE_JOIN_FILE));
-	has_target = setup->options->force && !new_data && stage != RECOVERY_REPLAYED && ctl_held_replay_check_force(local);
-	if (has_target || (!new_data && (stage == RECOVERY_REPLAYING || stage == RECOVERY_REPLAYED)))
+	if (setup->options->force && !new_data && stage != RECOVERY_REPLAYED)
+		of_standby = ctl_held_replay_check_force(local);
+	if (of_standby != STANDBY_NOT_RECOVERED ||
+		(!new_data && (stage == RECOVERY_REPLAYING || stage == RECOVERY_REPLAYED)))
 	{
 		ctl_setup_check_cluster_name(setup, NULL);
-		init_from_backup(setup, has_target, has_new_password);
+		init_from_backup(setup, of_standby, has_new_password);
 		return CTL_YES;
 	}
 
@@ -726,6 +743,8 @@ init(CtlSetup *setup, const CtlJoinFile *secrets)
 	 */
 	is_set_up = is_configured && !is_resumed && (setup->file->secret || !setup->options->force);
 	ctl_setup_check_cluster_name(setup, is_set_up ? setup->file->cluster_name : NULL);
+	if (is_set_up && setup->file->secret && !setup->options->force && !ctl_lost_extension_restore(setup))
+		return CTL_YES;
 	if (is_set_up && setup->options->force && ctl_force_restored(setup))
 		return CTL_YES;
 	if (is_set_up)
@@ -786,6 +805,20 @@ CtlExit
 ctl_commands_init(Ctl *ctl)
 {
 	return init(ctl_setup_begin(ctl), NULL);
+}
+
+CtlExit
+ctl_commands_recover(Ctl *ctl)
+{
+	static CtlLocalOptions options;
+	CtlSetup   *setup;
+
+	options = *ctl->local;
+	options.force = true;
+	ctl->local = &options;
+	setup = ctl_setup_begin(ctl);
+	setup->is_recover = true;
+	return init(setup, NULL);
 }
 
 void

@@ -18,7 +18,6 @@
 #include "bin/lib/wait.h"
 #include "bin/lib/word_list.h"
 #include "bin/node/found_data.h"
-#include "bin/node/held_replay.h"
 #include "bin/node/http_address.h"
 #include "bin/output/say.h"
 #include "bin/server/control_file.h"
@@ -51,7 +50,7 @@ ctl_recovery_refuse(const CtlLocal *local)
 
 	if (stage == RECOVERY_REPLAYING || stage == RECOVERY_REPLAYED)
 		ctl_fail(psprintf("\"%s\" was restored for an archive recovery", local->data_directory), NULL,
-				 "To recover it, and make a new cluster from it, run \"pg_leaderctl init --force\".  "
+				 "To recover it, and make a new cluster from it, run \"pg_leaderctl recover\".  "
 				 "To restore a single node, restore it as a standby, and run \"pg_leaderctl join\".");
 }
 
@@ -78,7 +77,7 @@ was_member(const CtlSetup *setup, const FoundMembers *members)
 }
 
 CtlRecovery *
-ctl_recovery_begin(CtlSetup *setup, bool is_of_standby)
+ctl_recovery_begin(CtlSetup *setup, StandbyRecovery of_standby)
 {
 	const CtlLocal *local = setup->local;
 	CtlRecovery *recovery = pg_malloc0(sizeof(CtlRecovery));
@@ -86,8 +85,8 @@ ctl_recovery_begin(CtlSetup *setup, bool is_of_standby)
 	CtlJoinFile *file = setup->file;
 	const char *address = ctl_file_read(ctl_local_node_file(local, CREATING_FILE), NULL);
 
-	recovery->stage = is_of_standby ? RECOVERY_REPLAYING : ctl_recovery_stage(local);
-	recovery->is_of_standby = is_of_standby;
+	recovery->stage = of_standby != STANDBY_NOT_RECOVERED ? RECOVERY_REPLAYING : ctl_recovery_stage(local);
+	recovery->of_standby = of_standby;
 	recovery->has_archive = ctl_editor_get(ctl_local_editor(local), "restore_command", "")[0] != '\0';
 	recovery->keeps_state = was_member(setup, &members);
 	if (recovery->keeps_state)
@@ -217,8 +216,14 @@ describe_private_start(const CtlSetup *setup, const CtlRecovery *recovery)
 	 * standby is no longer known as such once its signal file is gone.
 	 */
 	if (!recovery->has_archive &&
-		(recovery->is_of_standby || !ctl_file_exists(ctl_local_data_file(&local, "recovery.signal"))))
+		(recovery->of_standby != STANDBY_NOT_RECOVERED ||
+		 !ctl_file_exists(ctl_local_data_file(&local, "recovery.signal"))))
 		simple_string_list_append(&options, "--restore_command=false");
+
+	/* The checkpoints must leave the WAL that the other standbys lack. */
+	if (recovery->of_standby != STANDBY_NOT_RECOVERED)
+		simple_string_list_append(&options,
+								  psprintf("--wal_keep_size=%s", ctl_editor_get(planned, "wal_keep_size", "1GB")));
 	for (const SimpleStringListCell *cell = setup->options->settings.head; cell; cell = cell->next)
 		simple_string_list_append(&options, psprintf("--%s", cell->val));
 	for (size_t i = 0; i < lengthof(fixed); i++)
@@ -296,13 +301,15 @@ ctl_recovery_replay(const CtlSetup *setup, const CtlRecovery *recovery)
 	const char *state;
 	const char *last;
 
-	ctl_steps_set_unfinished(recovery->is_of_standby ?
+	ctl_steps_set_unfinished(recovery->of_standby == STANDBY_TO_END ?
+							 "The server is no longer a standby.  Run the command again to go on.\n" :
+							 recovery->of_standby == STANDBY_TO_TARGET ?
 							 "The server is no longer a standby.  Run the command again to go on, if need be with\n"
 							 "another target, which cannot lie before what has been replayed.\n" :
 							 "The recovery has archived nothing, and the former cluster can still be started.\n"
 							 "Run the command again to go on.  For another target, first restore the backup again.\n");
-	if (recovery->is_of_standby)
-		ctl_held_replay_request_recovery(local);
+	if (recovery->of_standby != STANDBY_NOT_RECOVERED)
+		ctl_held_replay_request_recovery(local, recovery->of_standby);
 	ctl_file_write(ctl_local_data_file(local, RECOVERY_FILE), "");
 	ctl_postmaster_keep_stopped(local);
 	state = ctl_control_read(local).state;
@@ -313,7 +320,8 @@ ctl_recovery_replay(const CtlSetup *setup, const CtlRecovery *recovery)
 	ctl_file_remove(ctl_local_data_file(local, "standby.signal"));
 	ctl_local_remove_guard(local);
 
-	ctl_say("recovering the %s", recovery->is_of_standby ? "standby to its target" : "database from the archive");
+	ctl_say("recovering the %s", recovery->of_standby == STANDBY_TO_END ? "standby to the end of its WAL" :
+			recovery->of_standby == STANDBY_TO_TARGET ? "standby to its target" : "database from the archive");
 	ctl_postmaster_start(&started);
 	await_replay(&started);
 	connection = ctl_superuser_connect(&started);

@@ -8,7 +8,8 @@
  * recovery that fails leaves no trace, and the former cluster can be started again.  Then the command
  * makes the server a node, and creates the cluster, as for any other data.
  *
- * A standby with a recovery target is recovered in the same way, from the WAL that it has (held_replay.h).
+ * A standby that is no node is recovered in the same way, from the WAL that it has, and to its recovery target if it
+ * has one (held_replay.h).
  *
  * A host that was a member keeps its node ID, its secret and its state file, and is forced like a
  * survivor.  Its terms thus go on, and it tells the former nodes that they were given up if they return
@@ -26,6 +27,7 @@
 #define CTL_RECOVERY_H
 
 #include "bin/init/former_servers.h"
+#include "bin/node/held_replay.h"
 #include "bin/node/rules.h"
 
 typedef struct CtlRecovery
@@ -34,7 +36,7 @@ typedef struct CtlRecovery
 	bool		keeps_state;	/* the host remains the node that it was */
 	bool		is_of_other_node;	/* the configuration came with a backup of
 									 * another node */
-	bool		is_of_standby;	/* the data is a standby with a target */
+	StandbyRecovery of_standby;
 	bool		has_archive;	/* restore_command is set */
 	CtlFormerServers servers;
 } CtlRecovery;
@@ -45,7 +47,7 @@ extern CtlRecoveryStage ctl_recovery_stage(const CtlLocal *local);
 extern void ctl_recovery_refuse(const CtlLocal *local);
 
 /* Chooses the node's ID, addresses and secret, and finds the servers of the former cluster. */
-extern CtlRecovery *ctl_recovery_begin(CtlSetup *setup, bool is_of_standby);
+extern CtlRecovery *ctl_recovery_begin(CtlSetup *setup, StandbyRecovery of_standby);
 
 /* Plans to remove the settings that serve only the recovery, and those that describe another node. */
 extern void ctl_recovery_plan_settings(const CtlSetup *setup, const CtlRecovery *recovery);

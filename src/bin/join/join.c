@@ -23,6 +23,7 @@
 #include "bin/lib/path.h"
 #include "bin/lib/program.h"
 #include "bin/lib/steps.h"
+#include "bin/lib/wait.h"
 #include "bin/node/host_facts.h"
 #include "bin/node/http_address.h"
 #include "bin/node/name.h"
@@ -41,6 +42,8 @@
 #include "bin/server/primary.h"
 #include "bin/server/tls.h"
 #include "common/file_perm.h"
+
+#define TURN_LIMIT_US	(20 * US_PER_S)
 
 /* ----------
  * What all steps share
@@ -294,6 +297,22 @@ leave_membership(void *argument)
 									  ctl_setup_command(join->setup, "join")));
 }
 
+/*
+ * Lets the hosts that "setup" lists before this one be added first, as the leader gives out the lowest free ID.  One of
+ * them may have failed, so this is only a matter of seconds.
+ */
+static void
+await_turn(const Join *join)
+{
+	const char *id = psprintf("%d", join->setup->listed_id);
+	CtlWait		wait = ctl_wait_begin_optional(TURN_LIMIT_US);
+
+	while (join->setup->listed_id > 0 &&
+		   !ctl_sql_is(ctl_sql(join->primary->connection, CTL_SQL(lower_ids_are_taken), id, NULL), "are_taken") &&
+		   ctl_wait_for(&wait, "the hosts that are listed earlier to get their IDs"))
+		;
+}
+
 /* Adds the node to the membership and records its new ID, or updates the address and role of an existing member. */
 static void
 enter_membership(Join *join)
@@ -304,6 +323,7 @@ enter_membership(Join *join)
 
 	if (PQntuples(join->node) == 0)
 	{
+		await_turn(join);
 		ctl_steps_set_unfinished("If \"pg_leaderctl nodes\" shows this node, the primary keeps WAL for it until it "
 								 "joins or is removed.\n");
 		setup->node_id = ctl_sql_integer(ctl_sql(join->primary->connection, CTL_SQL(add_node), address, join->role,

@@ -20,6 +20,9 @@
 #include "bin/node/forked_wal.h"
 #include "catalog/pg_control.h"
 
+/* From 1970 to 2000, from which PostgreSQL counts. */
+#define EPOCH_OFFSET_US		((POSTGRES_EPOCH_JDATE - UNIX_EPOCH_JDATE) * USECS_PER_DAY)
+
 typedef struct WalCursor
 {
 	const char *directory;
@@ -211,12 +214,12 @@ time_of_end(const uint8 *body)
 	return ended;
 }
 
-int64
-ctl_forked_wal_last_transaction_us(const char *directory, const CtlControl *control)
+WalEnding
+ctl_forked_wal_ending(const char *directory, const CtlControl *control)
 {
 	WalCursor	cursor = {directory, control->segment_bytes, control->checkpoint_timeline, control->checkpoint};
 	uint8		body[32] = {0};
-	TimestampTz last = 0;
+	WalEnding	ending = {0};
 	XLogRecord	record;
 
 	while (take_any_record(&cursor, &record, (char *) body, sizeof(body)))
@@ -226,7 +229,9 @@ ctl_forked_wal_last_transaction_us(const char *directory, const CtlControl *cont
 		if (record.xl_rmid == RM_XACT_ID &&
 			(operation == XLOG_XACT_COMMIT || operation == XLOG_XACT_COMMIT_PREPARED ||
 			 operation == XLOG_XACT_ABORT || operation == XLOG_XACT_ABORT_PREPARED))
-			last = Max(last, time_of_end(body));
+			ending.last_transaction_us = Max(ending.last_transaction_us, time_of_end(body) + EPOCH_OFFSET_US);
+		ending.is_shutdown = record.xl_rmid == RM_XLOG_ID &&
+			(record.xl_info & ~XLR_INFO_MASK) == XLOG_CHECKPOINT_SHUTDOWN;
 	}
-	return last == 0 ? 0 : last + (POSTGRES_EPOCH_JDATE - UNIX_EPOCH_JDATE) * USECS_PER_DAY;
+	return ending;
 }

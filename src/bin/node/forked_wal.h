@@ -35,7 +35,13 @@ extern ForkedWal ctl_forked_wal_read(const char *directory, int64 segment_bytes,
 extern bool ctl_forked_wal_has_target(const char *directory, const CtlControl *control, const char *name, uint32 xid,
 									  uint64 lsn);
 
-/* Returns when the last transaction since the checkpoint has ended, in microseconds since 1970, or 0 if none has. */
-extern int64 ctl_forked_wal_last_transaction_us(const char *directory, const CtlControl *control);
+/* How the WAL in a directory ends, as far as it follows the checkpoint of the control file. */
+typedef struct WalEnding
+{
+	int64		last_transaction_us;	/* since 1970; 0 if none has ended */
+	bool		is_shutdown;	/* the last record is a shutdown checkpoint */
+} WalEnding;
+
+extern WalEnding ctl_forked_wal_ending(const char *directory, const CtlControl *control);
 
 #endif							/* CTL_FORKED_WAL_H */

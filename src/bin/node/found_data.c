@@ -31,13 +31,13 @@
 
 #define REPLACE_HINT	"With --replace-data, the directory is renamed, and the node begins with new data."
 
-/* Returns whether the running server certainly has no objects created by users, globally or in that database. */
+/* Returns whether a query certainly has no rows in that database of the running server. */
 static bool
-has_no_objects(const CtlLocal *local, const char *database)
+has_no_rows(const CtlLocal *local, const char *database, const char *query)
 {
 	char	   *error;
 	PGconn	   *connection = ctl_superuser_try_connect(local, database, &error);
-	const PGresult *rows = connection ? ctl_sql_try(connection, CTL_SQL(user_objects), NULL) : NULL;
+	const PGresult *rows = connection ? ctl_sql_try(connection, query, NULL) : NULL;
 
 	PQfinish(connection);
 	return rows && PQntuples(rows) == 0;
@@ -75,7 +75,8 @@ ctl_found_is_unused(const CtlLocal *local)
 		ctl_file_exists(ctl_local_data_file(local, "recovery.signal")))
 		return false;
 	if (ctl_postmaster_is_running(local))
-		return has_no_objects(local, "postgres") && has_no_objects(local, "template1");
+		return has_no_rows(local, "postgres", CTL_SQL(user_objects)) &&
+			has_no_rows(local, "template1", CTL_SQL(user_objects));
 	control = ctl_control_read(local);
 	if (strcmp(control.state, "shut down") != 0)
 		return false;
@@ -84,13 +85,45 @@ ctl_found_is_unused(const CtlLocal *local)
 	return control.next_oid <= FirstNormalObjectId;
 }
 
+const char *
+ctl_found_source(const CtlLocal *local, int *port)
+{
+	char	   *error;
+	PGconn	   *connection = ctl_postmaster_is_running(local) ? ctl_superuser_try_connect(local, "postgres", &error) : NULL;
+	const PGresult *source = connection ? ctl_sql_try(connection, CTL_SQL(streaming_source), NULL) : NULL;
+
+	PQfinish(connection);
+	if (PQntuples(source) == 0)
+		return NULL;
+	*port = ctl_sql_integer(source, "port");
+	return ctl_sql_text(source, "host");
+}
+
 bool
-ctl_found_is_plain_primary(const CtlLocal *local)
+ctl_found_may_have_standbys(const CtlLocal *local)
+{
+	return ctl_postmaster_is_running(local) && !has_no_rows(local, "postgres", CTL_SQL(replaying_standbys));
+}
+
+/* Returns whether there is a database that has never been a node's, and that awaits no archive recovery. */
+static bool
+is_plain(const CtlLocal *local)
 {
 	return ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")) && ctl_identity_node_id(local) < 0 &&
 		!ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)) &&
-		!ctl_file_exists(ctl_local_data_file(local, "standby.signal")) &&
 		!ctl_file_exists(ctl_local_data_file(local, "recovery.signal"));
+}
+
+bool
+ctl_found_is_plain_primary(const CtlLocal *local)
+{
+	return is_plain(local) && !ctl_file_exists(ctl_local_data_file(local, "standby.signal"));
+}
+
+bool
+ctl_found_is_plain_standby(const CtlLocal *local)
+{
+	return is_plain(local) && ctl_file_exists(ctl_local_data_file(local, "standby.signal"));
 }
 
 static JoinHistory

@@ -40,6 +40,15 @@ extern FoundData ctl_found_data(const CtlSetup *setup, const CtlPrimary *primary
 /* Returns whether there is a database that neither is in recovery, nor is or has been that of a node. */
 extern bool ctl_found_is_plain_primary(const CtlLocal *local);
 
+/* The same for a standby. */
+extern bool ctl_found_is_plain_standby(const CtlLocal *local);
+
+/* Returns the host from which the running server streams, and sets *port.  Returns NULL if none is known. */
+extern const char *ctl_found_source(const CtlLocal *local, int *port);
+
+/* Returns whether the server runs, and has standbys or cannot be asked for them. */
+extern bool ctl_found_may_have_standbys(const CtlLocal *local);
+
 /* Returns whether the database certainly is as initdb has left it. */
 extern bool ctl_found_is_unused(const CtlLocal *local);
 

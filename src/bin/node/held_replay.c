@@ -20,8 +20,9 @@
 #include "bin/server/postmaster.h"
 #include "bin/server/superuser.h"
 
-/* The text of a recovery.signal that was written for a standby, so that a repeated command takes the same care. */
-#define STANDBY_MARK	"pg_leaderctl recovers this standby to its target.\n"
+/* The texts of a recovery.signal that was written for a standby, so that a repeated command takes the same care. */
+#define TARGET_MARK		"pg_leaderctl recovers this standby to its target.\n"
+#define END_MARK		"pg_leaderctl recovers this standby to the end of its WAL.\n"
 
 #define NODE_DETAIL		"A node replays all WAL at once."
 #define TARGET_HINT		"To stop before a mistake, set a recovery target, such as recovery_target_time.  "
@@ -143,7 +144,7 @@ ctl_held_replay_check_join(const CtlLocal *local)
 static bool
 is_after_all_transactions(const CtlLocal *local, const CtlControl *control, const char *stamp)
 {
-	int64		last_us = ctl_forked_wal_last_transaction_us(ctl_local_data_file(local, "pg_wal"), control);
+	int64		last_us = ctl_forked_wal_ending(ctl_local_data_file(local, "pg_wal"), control).last_transaction_us;
 	int64		target_us = 0;
 
 	if (!ctl_iso_time_parse(stamp, ctl_editor_get(ctl_local_editor(local), "timezone", "GMT"), &target_us))
@@ -189,31 +190,32 @@ check_target_is_ahead(const CtlLocal *local)
 	pg_log_warning_detail("Unless it is in the archive, the recovery fails, and may replay everything first.");
 }
 
-bool
+StandbyRecovery
 ctl_held_replay_check_force(const CtlLocal *local)
 {
 	const char *signal_text = ctl_file_read(ctl_local_data_file(local, "recovery.signal"), NULL);
+	bool		had_target = signal_text && strcmp(signal_text, TARGET_MARK) == 0;
 	HeldReplayFacts facts;
 	HeldReplay	verdict;
 
-	if (signal_text ? strcmp(signal_text, STANDBY_MARK) != 0 : !ctl_local_is_standby(local))
-		return false;
+	if (signal_text ? !had_target && strcmp(signal_text, END_MARK) != 0 : !ctl_local_is_standby(local))
+		return STANDBY_NOT_RECOVERED;
 
 	/* Once the recovery has begun, the server is this command's own. */
 	facts = signal_text ? read_files(local) : collect_facts(local);
 	verdict = ctl_rules_force_replay(&facts);
-	if (signal_text && verdict != REPLAY_TO_TARGET)
+	if (had_target && verdict != REPLAY_TO_TARGET)
 		ctl_fail("the recovery of this standby no longer has a target", NULL,
 				 TARGET_HINT "To replay everything, empty the file recovery.signal, and set restore_command.");
 	refuse(verdict, facts.runs_as_node ? "" : TARGET_HINT);
 	if (verdict == REPLAY_ALL)
-		return false;
+		return signal_text || ctl_identity_node_id(local) < 0 ? STANDBY_TO_END : STANDBY_NOT_RECOVERED;
 	check_target_is_ahead(local);
-	return true;
+	return STANDBY_TO_TARGET;
 }
 
 void
-ctl_held_replay_request_recovery(const CtlLocal *local)
+ctl_held_replay_request_recovery(const CtlLocal *local, StandbyRecovery how)
 {
-	ctl_file_write(ctl_local_data_file(local, "recovery.signal"), STANDBY_MARK);
+	ctl_file_write(ctl_local_data_file(local, "recovery.signal"), how == STANDBY_TO_END ? END_MARK : TARGET_MARK);
 }

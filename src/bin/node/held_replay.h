@@ -17,13 +17,21 @@
 /* Fails if the server is a standby that holds WAL back in any way. */
 extern void ctl_held_replay_check_join(const CtlLocal *local);
 
+/* How a new cluster is made from a standby (init/recovery.h). */
+typedef enum StandbyRecovery
+{
+	STANDBY_NOT_RECOVERED,		/* it is a node, or no standby */
+	STANDBY_TO_END,
+	STANDBY_TO_TARGET
+} StandbyRecovery;
+
 /*
- * Returns whether "init --force" has to recover a standby to its target (recovery.h).  Fails if it could not do so,
- * or if the standby holds WAL back without a target.  Call this before any change of the settings is planned.
+ * Returns how "recover" has to treat the server.  Fails if it could not reach a standby's target, or if the standby
+ * holds WAL back without one.  Call this before any change of the settings is planned.
  */
-extern bool ctl_held_replay_check_force(const CtlLocal *local);
+extern StandbyRecovery ctl_held_replay_check_force(const CtlLocal *local);
 
 /* Turns such a standby into a server that recovers, as soon as its standby.signal is removed. */
-extern void ctl_held_replay_request_recovery(const CtlLocal *local);
+extern void ctl_held_replay_request_recovery(const CtlLocal *local, StandbyRecovery how);
 
 #endif							/* CTL_HELD_REPLAY_H */

@@ -177,7 +177,8 @@ ctl_host_facts_read(const CtlLocal *local, HostLook look)
 		facts.has_data_elsewhere = has_data_elsewhere(local, look == HOST_LOOK_AROUND);
 	}
 	facts.is_plain = look == HOST_LOOK_INTO_DATABASE && ctl_found_is_plain_primary(local);
-	facts.is_unused = facts.is_plain && ctl_found_is_unused(local);
+	facts.is_unused = facts.is_plain && ctl_found_is_unused(local) && !ctl_found_may_have_standbys(local);
+	facts.is_plain_standby = look == HOST_LOOK_INTO_DATABASE && ctl_found_is_plain_standby(local);
 	return facts;
 }
 

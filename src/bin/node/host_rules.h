@@ -19,6 +19,8 @@ typedef struct HostFacts
 	bool		is_plain;		/* the files are a database that is no
 								 * standby, and has not been a node's */
 	bool		is_unused;		/* it is as initdb has left it */
+	bool		is_plain_standby;	/* they are a standby that has not been a
+									 * node */
 	bool		has_data_elsewhere; /* or may have */
 
 	/* The configuration, which may lie on another volume than all the rest. */

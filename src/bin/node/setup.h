@@ -64,6 +64,10 @@ typedef struct CtlSetup
 												 * or NULL */
 	bool		is_listed;		/* the command is "setup", whose hosts all
 								 * have the secret */
+	bool		is_recover;		/* the command is "recover", which refuses
+								 * more than "init --force" */
+	int			listed_id;		/* the ID that it wishes for a new node; 0
+								 * asks for the lowest free one */
 	const char *listed_primary; /* the server that it has found, or NULL */
 
 	/* These are set for a node that is set up already. */
@@ -83,7 +87,7 @@ extern CtlSetup *ctl_setup_begin(const Ctl *ctl);
 static inline const char *
 ctl_setup_command(const CtlSetup *setup, const char *step)
 {
-	return setup->is_listed ? "setup" : step;
+	return setup->is_listed ? "setup" : setup->options->force ? "recover" : step;
 }
 
 /* Returns the value that option --set gives to a setting, or NULL. */

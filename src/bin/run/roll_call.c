@@ -10,6 +10,9 @@
  * run.h) or a report of failure repeats the token of an answer, so a late or
  * replayed datagram has no effect.
  *
+ * A plain standby adds STANDBY_SIGN and its system identifier to the word of
+ * its answer.  A version that knows nothing of standbys takes that for no answer.
+ *
  *-------------------------------------------------------------------------
  */
 #include "postgres_fe.h"
@@ -22,10 +25,12 @@
 #include "bin/lib/directory.h"
 #include "bin/lib/files.h"
 #include "bin/lib/hex.h"
+#include "bin/node/found_data.h"
 #include "bin/node/host_facts.h"
 #include "bin/node/udp_check.h"
 #include "bin/output/say.h"
 #include "bin/run/run.h"
+#include "bin/server/control_file.h"
 #include "bin/server/postmaster.h"
 #include "pqexpbuffer.h"
 
@@ -33,6 +38,7 @@
 #define QUESTION		"ask"
 #define FAILURE			"failed"
 #define NOTHING			"-"
+#define STANDBY_SIGN	"+"
 #define DATAGRAM_BYTES	1024
 
 enum
@@ -91,14 +97,41 @@ is_signed(const Run *run, const char *text, const char *signature)
 	return difference == 0;
 }
 
-/* Returns what this node's storage holds. */
-static RunAnswer
-examine_volume(const Run *run)
+/*
+ * Returns whether this host's plain standby streams from a listed host.  One that does not may be ahead of the listed
+ * primary, or follow the server that has replaced it.  Once a standby has passed, its primary may restart.
+ */
+static bool
+follows_listed_host(const Run *run)
 {
-	const HostFacts facts = ctl_host_facts_read(run->local,
-												run->is_on_host ? HOST_LOOK_INTO_DATABASE : HOST_LOOK_AROUND);
+	int			port = 0;
+	const char *source;
 
-	return run->has_draft ? ANSWER_PLEDGED : ctl_run_rules_volume(&facts);
+	if (run->self->standby_of != 0 || run->pledge)
+		return true;
+	source = ctl_found_source(run->local, &port);
+	for (const RunNode *node = run->nodes; source && node < run->nodes + run->count; node++)
+	{
+		if (node != run->self && node->port == port && ctl_address_is_same(node->host, source))
+			return true;
+	}
+	return false;
+}
+
+/* Records what this node's storage holds. */
+static void
+examine_volume(Run *run)
+{
+	HostFacts	facts = ctl_host_facts_read(run->local, run->is_on_host ? HOST_LOOK_INTO_DATABASE : HOST_LOOK_AROUND);
+	RunAnswer	volume;
+
+	run->is_stray_standby = facts.is_plain_standby && !follows_listed_host(run);
+	facts.is_plain_standby &= !run->is_stray_standby;
+	volume = ctl_run_rules_volume(&facts);
+	run->volume = run->has_draft ? ANSWER_PLEDGED : volume;
+	run->database = volume == ANSWER_IN_USE || facts.is_plain_standby ?
+		strtou64(ctl_control_read(run->local).system_identifier, NULL, 10) : 0;
+	run->self->standby_of = facts.is_plain_standby ? run->database : 0;
 }
 
 /*
@@ -108,8 +141,8 @@ examine_volume(const Run *run)
 void
 ctl_roll_call_open(Run *run)
 {
-	run->volume = examine_volume(run);
 	run->pledge = ctl_file_read(ctl_local_node_file(run->local, RUN_PLEDGE_FILE), NULL);
+	examine_volume(run);
 
 	/* Whatever has the node's TCP port may be the server that was meant. */
 	if (run->volume == ANSWER_EMPTY && !ctl_postmaster_is_running(run->local))
@@ -133,9 +166,12 @@ own_creation(const Run *run)
 void
 ctl_roll_call_begin(Run *run)
 {
-	/* On a host, the database may be filled while the command waits. */
-	if (run->is_on_host && run->volume == ANSWER_EMPTY)
-		run->volume = examine_volume(run);
+	/*
+	 * On a host, the database may be filled, or a standby connect, while the
+	 * command waits.
+	 */
+	if (run->is_on_host && (run->volume == ANSWER_EMPTY || run->is_stray_standby))
+		examine_volume(run);
 	pg_free(run->round);
 	run->round = ctl_hex_random();
 	for (int i = 0; i < run->count; i++)
@@ -207,11 +243,15 @@ answer_question(Run *run, char *const *fields)
 static void
 observe_answer(RunNode *node, char *const *fields)
 {
+	char	   *database = fields[FIELD_WORD];
+	const char *word = strsep(&database, STANDBY_SIGN);
+
 	for (RunAnswer answer = ANSWER_HAS_DATA; answer <= ANSWER_PLEDGED; answer++)
 	{
-		if (strcmp(fields[FIELD_WORD], answers[answer].word) == 0)
+		if (strcmp(word, answers[answer].word) == 0)
 			node->answer = answer;
 	}
+	node->standby_of = database ? strtou64(database, NULL, 10) : 0;
 	pg_free(node->role);
 	node->role = pg_strdup(fields[FIELD_ABOUT]);
 	pg_free(node->token);
@@ -247,8 +287,11 @@ ctl_roll_call_receive(Run *run)
 		sender->answer = Max(sender->answer, ANSWER_FOREIGN);
 	else if (strcmp(fields[FIELD_WORD], QUESTION) == 0)
 	{
-		compose(run, text, answers[answer_question(run, fields)].word, fields[FIELD_ROUND], run->self->token,
-				run->self->role);
+		const char *word = answers[answer_question(run, fields)].word;
+
+		if (run->self->standby_of != 0)
+			word = psprintf("%s" STANDBY_SIGN UINT64_FORMAT, word, run->self->standby_of);
+		compose(run, text, word, fields[FIELD_ROUND], run->self->token, run->self->role);
 		(void) sendto(run->socket, text, strlen(text), MSG_DONTWAIT, (struct sockaddr *) &source, length);
 	}
 	else if (strcmp(fields[FIELD_WORD], FAILURE) == 0 && strcmp(fields[FIELD_TOKEN], run->self->token) == 0)
@@ -263,7 +306,7 @@ static const char *
 describe_answer(const Run *run, const RunNode *node)
 {
 	if (run->is_on_host)
-		return node->answer == ANSWER_HAS_DATA ? "has a standby, a former node or other files" :
+		return node->answer == ANSWER_HAS_DATA ? "has a standby of no listed host, a former node or other files" :
 			node->answer == ANSWER_BOUND ? "knows of a cluster, or has agreed to the creation of one" :
 			answers[node->answer].meaning;
 	return node == run->nodes && node->answer == ANSWER_NONE && run->self->answer >= ANSWER_EMPTY ?

@@ -15,11 +15,12 @@
 RunAnswer
 ctl_run_rules_volume(const HostFacts *facts)
 {
-	if ((facts->has_files && !facts->is_plain) || facts->is_half_replaced || facts->has_data_elsewhere)
+	if ((facts->has_files && !facts->is_plain && !facts->is_plain_standby) ||
+		facts->is_half_replaced || facts->has_data_elsewhere)
 		return ANSWER_HAS_DATA;
 	if (ctl_host_rules_was_member(facts) || facts->has_state)
 		return ANSWER_BOUND;
-	return facts->has_files && !facts->is_unused ? ANSWER_IN_USE : ANSWER_EMPTY;
+	return facts->has_files && !facts->is_plain_standby && !facts->is_unused ? ANSWER_IN_USE : ANSWER_EMPTY;
 }
 
 RunAnswer
@@ -41,10 +42,15 @@ ctl_run_rules_is_obstacle(RunAnswer answer, bool has_draft)
 /*
  * The creator is the node whose database is in use, or else the first.  Nodes may come to different choices if a
  * database has changed between their roll calls.  But none ever replaces its pledge, so only one gets them all.
+ *
+ * A standby answers as an empty node does, since it never creates a cluster.  But only its own database may become one.
  */
 RunStep
-ctl_run_rules_step(const RunAnswer *answers, int count, int self, RunPledge pledge)
+ctl_run_rules_step(const RunAnswer *answers, const uint64 *standby_of, int count, int self, uint64 database,
+				   RunPledge pledge)
 {
+	bool		has_standby = false;
+	bool		has_foreign_standby = false;
 	int			creator = 0;
 	int			in_use = 0;
 	bool		have_all_agreed = true;
@@ -60,11 +66,17 @@ ctl_run_rules_step(const RunAnswer *answers, int count, int self, RunPledge pled
 		}
 		if (i != self && answers[i] != ANSWER_PLEDGED)
 			have_all_agreed = false;
+		has_standby |= standby_of[i] != 0;
+		has_foreign_standby |= standby_of[i] != 0 && standby_of[i] != database;
 	}
 	if (in_use > 1)
 		return STEP_REFUSE;
+	if (in_use == 0 && has_standby)
+		return STEP_LACK_PRIMARY;
 	if (creator != self)
 		return STEP_FOLLOW;
+	if (has_foreign_standby)
+		return STEP_REFUSE_STANDBY;
 	if (pledge == PLEDGE_OTHER)
 		return STEP_WAIT;
 	if (pledge == PLEDGE_NONE)

@@ -41,6 +41,10 @@ typedef enum RunStep
 {
 	STEP_WAIT,
 	STEP_REFUSE,				/* several databases are in use */
+	STEP_LACK_PRIMARY,			/* there are standbys, but no database is in
+								 * use */
+	STEP_REFUSE_STANDBY,		/* this node would create the cluster, but a
+								 * standby is of another database */
 	STEP_FOLLOW,				/* another node is to create the cluster */
 	STEP_PLEDGE,				/* this one is; it records a creation, and
 								 * then asks for pledges */
@@ -60,8 +64,12 @@ extern RunAnswer ctl_run_rules_answer(RunAnswer volume, const char *pledge, cons
 /* Returns whether a node's answer keeps the first node from making its draft, or from publishing it. */
 extern bool ctl_run_rules_is_obstacle(RunAnswer answer, bool has_draft);
 
-/* Returns the next step of "setup" on node number "self", from the answers of all nodes to one roll call. */
-extern RunStep ctl_run_rules_step(const RunAnswer *answers, int count, int self, RunPledge pledge);
+/*
+ * Returns the next step of "setup" on node number "self", from the answers of all nodes to one roll call.  "standby_of"
+ * has the system identifier of each node that is a plain standby, and otherwise 0.  "database" is that of this node.
+ */
+extern RunStep ctl_run_rules_step(const RunAnswer *answers, const uint64 *standby_of, int count, int self,
+								  uint64 database, RunPledge pledge);
 
 /* Returns whether a draft may be removed.  "last_start" is the text of its postmaster.opts, or NULL. */
 extern bool ctl_run_rules_may_discard(const char *last_start);

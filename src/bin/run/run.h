@@ -59,6 +59,8 @@ typedef struct RunNode
 								 * higher */
 	const char *name;			/* "host:port" */
 	RunAnswer	answer;			/* its answer in the current roll call */
+	uint64		standby_of;		/* with that answer: its system identifier if
+								 * it is a plain standby, or else 0 */
 	char	   *role;
 	char	   *token;			/* a random text that the node renews at each
 								 * start */
@@ -82,6 +84,10 @@ typedef struct Run
 	const char *creation;		/* on the first node: the ID of its creation;
 								 * otherwise NULL */
 	RunAnswer	volume;			/* this node's answer, disregarding its pledge */
+	uint64		database;		/* the system identifier of a plain primary or
+								 * standby; otherwise 0 */
+	bool		is_stray_standby;	/* a plain one that streams from no listed
+									 * host */
 	const char *pledge;			/* the contents of the pledge file, or NULL */
 	bool		has_draft;		/* this node has a complete first database,
 								 * not yet published; "setup" needs none, and

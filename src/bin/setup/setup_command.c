@@ -11,7 +11,8 @@
  * As long as it finds no cluster, the host takes part in the roll call of run/run.h, with these steps:
  *
  * 1. All hosts answer, within one roll call, that they have no database, an unused one, or one in use.
- *    The creator is the one host whose database is in use, or else the first.
+ *    The creator is the one host whose database is in use, or else the first.  Plain standbys have to
+ *    stream from a listed host, and be of that database.
  * 2. The creator makes a pledge to its own creation, and each other host makes one when it is asked.
  * 3. The creator runs "init".
  *
@@ -21,7 +22,7 @@
  * file and state then show the same.
  *
  * No host is to wait for a creation that cannot succeed.  So each checks its own --set before it waits,
- * and a creator that fails for any other reason tells the others.
+ * and a host that keeps the cluster from being created for any other reason tells the others.
  *
  *-------------------------------------------------------------------------
  */
@@ -37,7 +38,11 @@
 #include "bin/lib/files.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
+#include "bin/node/found_data.h"
+#include "bin/node/held_replay.h"
 #include "bin/node/host_facts.h"
+#include "bin/node/lost_extension.h"
+#include "bin/node/patroni.h"
 #include "bin/output/json.h"
 #include "bin/output/result.h"
 #include "bin/output/say.h"
@@ -48,6 +53,7 @@
 #include "bin/server/node_secrets.h"
 #include "bin/server/postmaster.h"
 #include "bin/setup/commands.h"
+#include "bin/setup/dead_end.h"
 #include "bin/setup/sighting.h"
 
 /* How long the command waits for a primary or for the other hosts, and how long a dry run does. */
@@ -97,13 +103,19 @@ static RunStep
 call_roll(Run *run)
 {
 	RunAnswer  *answers = pg_malloc(run->count * sizeof(RunAnswer));
+	uint64	   *standby_of = pg_malloc(run->count * sizeof(uint64));
 	RunStep		step;
 
 	ctl_roll_call_ask(run);
 	answer_for(run, ROLL_CALL_US);
 	for (int i = 0; i < run->count; i++)
+	{
 		answers[i] = run->nodes[i].answer;
-	step = ctl_run_rules_step(answers, run->count, (int) (run->self - run->nodes), find_pledge(run));
+		standby_of[i] = run->nodes[i].standby_of;
+	}
+	step = ctl_run_rules_step(answers, standby_of, run->count, (int) (run->self - run->nodes), run->database,
+							  find_pledge(run));
+	pg_free(standby_of);
 	pg_free(answers);
 	return run->is_addressed ? STEP_WAIT : step;
 }
@@ -134,6 +146,21 @@ refuse_several_databases(Run *run)
 					  used),
 			 "A cluster has one database.  Start the servers that have never been used.  On other hosts whose data is "
 			 "not needed, stop the server, and move the data away.");
+}
+
+/* Ends the command at a dead end, and tells the other hosts.  A dry run only warns, and returns. */
+static void
+report_dead_end(Run *run, const DeadEnd *end)
+{
+	answer_for(run, FAREWELL_US);
+	creator = run->is_dry ? 0 : getpid();
+	if (!run->is_dry)
+		ctl_fail(end->message, end->detail, end->hint);
+	pg_log_warning("%s", end->message);
+	pg_log_warning_detail("%s", end->detail);
+	pg_log_warning_hint("%s", end->hint);
+	ctl_say("nothing was changed; without --dry-run, the command would fail");
+	ctl_result_set_text("step", "wait");
 }
 
 /* An exit handler.  An interruption skips it, and the others then wait for the command to be repeated. */
@@ -198,6 +225,17 @@ describe_wait(const Run *run, RunStep step)
 					obstacles);
 }
 
+/* Fails for what would keep this host from becoming a node of any cluster. */
+static void
+check_own_part(const Run *run, const CtlSetup *setup)
+{
+	ctl_setup_check_settings(setup, run->self->host, strcmp(run->self->role, "witness") == 0);
+	if (run->options.replace_data || !ctl_found_is_plain_standby(run->local))
+		return;
+	ctl_patroni_check_gone(run->local, NULL);
+	ctl_held_replay_check_join(run->local);
+}
+
 /*
  * Waits until there is a cluster to join, or this host is to create one, and returns that step: STEP_FOLLOW or
  * STEP_CREATE.  A dry run may also return STEP_WAIT, after it has said what would happen.
@@ -214,6 +252,7 @@ decide(Run *run, CtlSetup *setup)
 	do
 	{
 		RunStep		step = STEP_WAIT;
+		const DeadEnd *end = NULL;
 
 		/* If a cluster refuses the login, "join" explains that. */
 		seen = ctl_sighting_look(run, setup, &wait);
@@ -226,7 +265,7 @@ decide(Run *run, CtlSetup *setup)
 
 		/* Once, before the first wait. */
 		if (!awaited)
-			ctl_setup_check_settings(setup, run->self->host, strcmp(run->self->role, "witness") == 0);
+			check_own_part(run, setup);
 		if (!is_member)
 			ctl_host_facts_check_port(setup, run->self->host, run->self->port);
 		if (run->socket < 0 && !is_member && !holds_port)
@@ -240,8 +279,14 @@ decide(Run *run, CtlSetup *setup)
 		{
 			step = call_roll(run);
 			awaited = describe_wait(run, step);
+			end = ctl_dead_end_find(run, step);
 		}
 
+		if (end)
+		{
+			report_dead_end(run, end);
+			return STEP_WAIT;
+		}
 		if (step == STEP_REFUSE)
 			refuse_several_databases(run);
 		if (step >= STEP_PLEDGE)
@@ -315,6 +360,10 @@ compare_secret(const Run *run, const CtlSetup *setup)
 		report_difference("--secret-file", "this node keeps its secret, which is not that of option --secret-file",
 						  psprintf("With that file, a rebuilt host cannot join.  Name a copy of \"%s\" instead, or "
 								   "change the cluster's secret with \"pg_leaderctl secret\".",
+								   ctl_local_node_file(run->local, NODE_JOIN_FILE)));
+	else if (strcmp(setup->file->password, run->file->password) != 0)
+		report_difference("--secret-file", "this node keeps its password, which is not that of option --secret-file",
+						  psprintf("With that file, a rebuilt host cannot join.  Name a copy of \"%s\" instead.",
 								   ctl_local_node_file(run->local, NODE_JOIN_FILE)));
 }
 
@@ -402,6 +451,11 @@ choose_step(Run *run, CtlSetup *setup)
 			ctl_fail("an earlier \"pg_leaderctl init\" is unfinished", NULL, "Run that command again.");
 		if (starts)
 			ctl_postmaster_start_member(local, run->is_dry);
+		if (starts && !ctl_lost_extension_restore(setup))
+		{
+			ctl_result_set_text("step", "join");
+			return STEP_WAIT;
+		}
 	}
 	ctl_setup_choose_tls(setup, setup->file->tls);
 	return decide(run, setup);
@@ -434,6 +488,10 @@ ctl_commands_setup(Ctl *ctl)
 		close(run->socket);
 	if (step != STEP_WAIT)
 		ctl_result_set_text("step", step == STEP_CREATE ? "create" : "join");
+
+	/* The hosts that create a cluster together get their IDs by the list. */
+	if (step == STEP_CREATE || (run->pledge && strchr(run->pledge, '/')))
+		setup->listed_id = (int) (run->self - run->nodes);
 	if (step == STEP_CREATE)
 	{
 		creator = getpid();

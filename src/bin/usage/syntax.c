@@ -122,6 +122,12 @@ const CtlCommand ctl_syntax_commands[] = {
 		"from the database that is in use, if there is one."
 	},
 	{
+		"recover", ctl_commands_recover, CTL_SCOPE_HOST, CTL_OPERAND_NONE, "", OF_SETUP " discard-unlogged yes",
+		"make a new cluster from a survivor, a standby or a backup",
+		"This is for a cluster whose majority, or whose primary without pg_leader, is permanently lost, "
+		"and for point-in-time recovery.  It says what may be lost, and then needs --yes, except for a backup."
+	},
+	{
 		"run", ctl_commands_run, CTL_SCOPE_CONTAINER, CTL_OPERAND_NONE, "",
 		"role http-address set sslmode sslrootcert sslcert sslkey discard-unlogged",
 		"in a container: found or join a cluster, and run the server",
@@ -254,7 +260,7 @@ const CtlOption ctl_syntax_options[] = {
 	{"stop-in-turn", OPTION_STOP_IN_TURN, "=SECS",
 	"let a stop by systemd wait this long for its turn (default: 0, which is off)"},
 	{"discard-unlogged", OPTION_DISCARD_UNLOGGED, "", "accept that unlogged tables are emptied"},
-	{"force", OPTION_FORCE, "", "make a new cluster from a restored backup, or with --yes from a survivor"},
+	{"force", OPTION_FORCE, "", "do what \"recover\" does"},
 	{"replace", OPTION_REPLACE, "=NODE", "take the place of a lost node"},
 	{"replace-data", OPTION_REPLACE_DATA, "", "rename the data directory, and clone the primary"},
 	{"tablespace-mapping", OPTION_TABLESPACE_MAPPING, "=OLDDIR=NEWDIR", "clone a tablespace to another directory"},

@@ -35,6 +35,7 @@ typedef enum Data
 	NO_DATA,
 	UNUSED_DATA,
 	USED_DATA,
+	STANDBY_DATA,
 	NODE_DATA
 } Data;
 
@@ -53,6 +54,7 @@ typedef struct Host
 
 	/* Its files. */
 	Data		data;
+	uint64		database;		/* the system identifier of that data */
 	bool		has_join_file;
 	char		pledge[ID_BYTES];	/* empty if there is none */
 
@@ -64,6 +66,7 @@ typedef struct Host
 	int			token;
 	int			round;
 	RunAnswer	answers[NODES_MAX];
+	uint64		standby_of[NODES_MAX];
 	int			tokens[NODES_MAX];
 } Host;
 
@@ -74,6 +77,7 @@ typedef struct Datagram
 	RunAnswer	answer;			/* ANSWER_NONE in a question */
 	int			round;
 	int			token;
+	uint64		standby_of;
 	char		about[ID_BYTES];
 } Datagram;
 
@@ -128,6 +132,12 @@ own_creation(const Host *host)
 		strchr(host->pledge, '/') ? host->pledge : NOTHING;
 }
 
+static uint64
+standby_of(const Host *host)
+{
+	return host->data == STANDBY_DATA ? host->database : 0;
+}
+
 /* If the network is full, another datagram is lost. */
 static void
 send_datagram(World *world, Datagram datagram)
@@ -153,18 +163,20 @@ begin_round(World *world, Host *host)
 			send_datagram(world, question);
 	}
 	host->answers[host->node] = ctl_run_rules_answer(host->volume, pledge_of(host), own_creation(host));
+	host->standby_of[host->node] = standby_of(host);
 }
 
 static void
 receive(World *world, Host *host, const Datagram *datagram)
 {
-	Datagram	reply = {host->node, datagram->from, ANSWER_NONE, datagram->round, host->token};
+	Datagram	reply = {host->node, datagram->from, ANSWER_NONE, datagram->round, host->token, standby_of(host)};
 
 	if (datagram->answer != ANSWER_NONE)
 	{
 		if (datagram->round == host->round)
 		{
 			host->answers[datagram->from] = datagram->answer;
+			host->standby_of[datagram->from] = datagram->standby_of;
 			host->tokens[datagram->from] = datagram->token;
 		}
 		return;
@@ -204,7 +216,8 @@ start(World *world, Host *host)
 	const HostFacts facts = {
 		.has_files = host->data != NO_DATA,
 		.has_join_file = host->has_join_file,
-		.is_plain = !world->is_run,
+		.is_plain = !world->is_run && host->data != STANDBY_DATA,
+		.is_plain_standby = host->data == STANDBY_DATA,
 		.is_unused = !world->is_run && host->data == UNUSED_DATA
 	};
 
@@ -236,6 +249,10 @@ create(World *world, Host *host)
 		fail_msg("seed %d: a second cluster is created", world->seed);
 	if (survivor != host && survivor->data == USED_DATA)
 		fail_msg("seed %d: a cluster is created beside a database in use", world->seed);
+	if (host->data == STANDBY_DATA)
+		fail_msg("seed %d: a standby is promoted", world->seed);
+	if (survivor->data == STANDBY_DATA && (host->data != USED_DATA || host->database != survivor->database))
+		fail_msg("seed %d: a cluster is created beside a standby of another database", world->seed);
 	become_node(world, host);
 }
 
@@ -253,13 +270,15 @@ finds_cluster(const World *world, const Host *host)
 static void
 end_round_of_setup(World *world, Host *host)
 {
-	RunStep		step = ctl_run_rules_step(host->answers, world->count, host->node, kind_of_pledge(host));
+	RunStep		step = ctl_run_rules_step(host->answers, host->standby_of, world->count, host->node, host->database,
+										  kind_of_pledge(host));
+	bool		refuses = step == STEP_REFUSE || step == STEP_LACK_PRIMARY || step == STEP_REFUSE_STANDBY;
 
 	if (step == STEP_PLEDGE)
 		choose_creation(world, host, host->pledge);
 	host->wants_pledges = step >= STEP_PLEDGE;
-	world->has_refused |= step == STEP_REFUSE;
-	host->activity = step == STEP_CREATE ? CREATING : step == STEP_REFUSE ? DOWN : CALLING;
+	world->has_refused |= refuses;
+	host->activity = step == STEP_CREATE ? CREATING : refuses ? DOWN : CALLING;
 }
 
 /* The draft is a part of the process here, as each start discards it. */
@@ -302,12 +321,12 @@ advance(World *world, Host *host, bool looks_around)
 static Host
 make_host(World *world, int node)
 {
-	Host		host = {.node = node};
+	Host		host = {.node = node,.database = 1 + (random_below(world, 4) == 0)};
 
 	if (random_below(world, 6) == 0)
 		host.data = USED_DATA;
 	else if (!world->is_run && random_below(world, 2) == 0)
-		host.data = UNUSED_DATA;
+		host.data = random_below(world, 5) == 0 ? STANDBY_DATA : UNUSED_DATA;
 	return host;
 }
 
@@ -405,13 +424,21 @@ test_without_faults_all_become_nodes_or_none(void **state)
 	{
 		World		world = make_world(seed % 2 == 0, seed);
 		int			in_use = 0;
+		uint64		database = 0;
+		bool		fits;
 
-		for (int node = 0; node < world.count; node++)
-			in_use += world.hosts[node].data == USED_DATA;
+		for (const Host *host = world.hosts; host < world.hosts + world.count; host++)
+		{
+			in_use += host->data == USED_DATA;
+			database = host->data == USED_DATA ? host->database : database;
+		}
+		fits = in_use <= (world.is_run ? 0 : 1);
+		for (const Host *host = world.hosts; host < world.hosts + world.count; host++)
+			fits &= host->data != STANDBY_DATA || host->database == database;
 		play(&world, 0);
 		for (int node = 0; node < world.count; node++)
-			assert_int_equal(world.hosts[node].data == NODE_DATA, in_use <= (world.is_run ? 0 : 1));
-		assert_int_equal(world.has_refused, !world.is_run && in_use > 1);
+			assert_int_equal(world.hosts[node].data == NODE_DATA, fits);
+		assert_int_equal(world.has_refused, !world.is_run && !fits);
 	}
 }
 

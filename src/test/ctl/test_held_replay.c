@@ -9,6 +9,7 @@
  */
 #include "postgres_fe.h"
 
+#include "bin/init/standby_source.h"
 #include "bin/lib/iso_time.h"
 #include "bin/node/forked_wal.h"
 #include "bin/node/held_replay.h"
@@ -31,20 +32,23 @@ static const char *const standby[] = {
 };
 
 /* The fact "last transaction" is in seconds since 1970. */
-int64
-ctl_forked_wal_last_transaction_us(const char *directory, const CtlControl *control)
+WalEnding
+ctl_forked_wal_ending(const char *directory, const CtlControl *control)
 {
-	return strtol(fact("last transaction", "0"), NULL, 10) * US_PER_S;
+	WalEnding	ending = {strtol(fact("last transaction", "0"), NULL, 10) * US_PER_S, holds("shutdown")};
+
+	return ending;
 }
 
 static CtlExit
 force(Ctl *ctl)
 {
+	static const char *const ways[] = {"as usual", "to the end", "to the target"};
 	CtlLocal   *local = ctl_local_find(ctl->local);
 
 	if (holds("server option"))
 		simple_string_list_append(&local->last_options, fact("server option", NULL));
-	puts(ctl_held_replay_check_force(local) ? "to the target" : "as usual");
+	puts(ways[ctl_held_replay_check_force(local)]);
 	return CTL_YES;
 }
 
@@ -52,16 +56,17 @@ static void
 test_force_needs_a_target(void **state)
 {
 	static const Case cases[] = {
-		CASE("a standby that holds nothing back is forced", "done: as usual", SERVER_SAYS("is_paused=f")),
+		CASE("a standby that holds nothing back is recovered", "done: to the end", SERVER_SAYS("is_paused=f")),
+		CASE("a node is forced as it is", "done: as usual", AS_NODE),
 		CASE("a delay in the files is refused", "refused: *is delayed", DELAYED),
 		CASE("a loaded delay is refused", "refused: *is delayed", SERVER_SAYS("is_delayed=t")),
 		CASE("a delay of the last start is refused",
 			 "refused: *is delayed", "server option=--recovery_min_apply_delay=1h"),
-		CASE("a delay of zero is none", "done: as usual", "configure recovery_min_apply_delay = '0s'"),
+		CASE("a delay of zero is none", "done: to the end", "configure recovery_min_apply_delay = '0s'"),
 		CASE("a primary's delay has no effect", "done: as usual", DELAYED, "remove data/standby.signal"),
 		CASE("a backup's delay has no effect", "done: as usual", DELAYED, "create data/recovery.signal"),
 		CASE("a pause is refused", "refused: *is paused", PAUSED),
-		CASE("a server that accepts no connections is not asked", "done: as usual", PAUSED, "starting"),
+		CASE("a server that accepts no connections is not asked", "done: to the end", PAUSED, "starting"),
 		CASE("a timeline is no substitute for a delay", "refused: *is delayed", DELAYED, TIMELINE),
 		CASE("an empty target is none", "refused: *is delayed", DELAYED, "configure recovery_target = ''")
 	};
@@ -111,7 +116,8 @@ test_force_obeys_a_target(void **state)
 static CtlExit
 force_again(Ctl *ctl)
 {
-	ctl_held_replay_request_recovery(ctl_local_find(ctl->local));
+	ctl_held_replay_request_recovery(ctl_local_find(ctl->local),
+									 holds("had no target") ? STANDBY_TO_END : STANDBY_TO_TARGET);
 	take_step("remove data/standby.signal");
 	event("repetition");
 	return force(ctl);
@@ -122,11 +128,43 @@ test_repeated_force_needs_the_target_too(void **state)
 {
 	static const Case cases[] = {
 		CASE("the recovery goes on", "done: *to the target", TARGET),
+		CASE("so does one without a target", "done: *to the end", "had no target"),
 		CASE("it does not if the target was removed",
 			 "failed: *no longer has a target", TARGET, "at repetition: configure recovery_target_time = ''")
 	};
 
 	RUN_CASES(force_again, standby, NULL, cases);
+}
+
+static CtlExit
+check_source(Ctl *ctl)
+{
+	CtlSetup   *setup = ctl_setup_begin(ctl);
+
+	setup->is_recover = !holds("init");
+	ctl_standby_source_check(setup, TO_OWN);
+	ctl_standby_source_say_loss(setup->local);
+	return CTL_YES;
+}
+
+#define STREAMS		"answer streaming_source with host=h0,port=5432"
+
+static void
+test_source_has_to_be_gone(void **state)
+{
+	static const Case cases[] = {
+		CASE("a source that streams is refused", "refused: *h0:5432 still streams", STREAMS, "h0=running"),
+		CASE("init --force only warns of it", "done: *warning: *still streams", STREAMS, "h0=running", "init"),
+		CASE("a lost host does not stream, whatever the walreceiver says",
+			 "done: the WAL", STREAMS, "h0=silent"),
+		CASE("a failed query is no answer", "refused: ", "answer streaming_source with an error"),
+		CASE("a clean shutdown loses nothing", "done: *no commit is lost", "shutdown", "last transaction=86400"),
+		CASE("otherwise the last transaction is named",
+			 "done: *commits after 1970-01-02 00:00:00+00 may be lost", "last transaction=86400"),
+		CASE("there may be none", "done: *the latest commits may be lost", "no shutdown")
+	};
+
+	RUN_CASES(check_source, standby, NULL, cases);
 }
 
 static CtlExit
@@ -189,6 +227,7 @@ main(void)
 		TEST(test_force_needs_a_target),
 		TEST(test_force_obeys_a_target),
 		TEST(test_repeated_force_needs_the_target_too),
+		TEST(test_source_has_to_be_gone),
 		TEST(test_join_drops_nothing),
 		TEST(test_forms_of_a_time),
 	};

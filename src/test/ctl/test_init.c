@@ -339,6 +339,7 @@ test_force_of_restored_nodes_has_to_apply(void **state)
 	"answer needs_of_joins with membership_version=1,node_count=" nodes ",lacks_role=" is_lacking
 #define CONFIGURED		"configure shared_preload_libraries = 'pg_leader'", "configure pg_leader.node_id = 0"
 #define FIRST_NODE		"done: *as the first node"
+#define RECOVERED		"done: *would recover the database"
 
 char *
 ctl_address_of_host(void)
@@ -355,7 +356,7 @@ static void
 test_server_has_to_be_new_to_clusters(void **state)
 {
 	static const char *const plain[] = {
-		A_STANDBY, "remove data/standby.signal", "--dry-run",
+		A_STANDBY, "remove data/standby.signal", "--dry-run", "create data/pg_wal/", "Bytes per WAL segment=1048576",
 		"answer databases with datname=a|datname=b", NULL
 	};
 	static const Case cases[] = {
@@ -370,7 +371,9 @@ test_server_has_to_be_new_to_clusters(void **state)
 		CASE("a standby is refused",
 			 "refused: *is a standby", "create data/standby.signal"),
 		CASE("a standby is accepted with --force",
-			 FIRST_NODE, "create data/standby.signal", "--force"),
+			 RECOVERED, "create data/standby.signal", "--force"),
+		CASE("--force does not discard the unlogged tables of a stopped standby",
+			 "refused: *unlogged relations", "create data/standby.signal", "--force", "create data/base/5/16400_init"),
 		CASE("data that has been a node's is refused",
 			 "refused: *this data has been part", "create data/" TIMELINE_FILE),
 		CASE("data that has been a node's is accepted with --force",
@@ -574,6 +577,8 @@ test_node_is_forced_only_after_the_checks(void **state)
 			 "done: ", UPGRADING),
 		CASE("a node without failover is refused as a witness",
 			 "refused: *is a witness", "configure pg_leader.failover = off"),
+		CASE("a primary that has lost the extension gets it back",
+			 "done: *<extension>", "answer primary_lacks_extension with a row", "report create_extension as extension"),
 		CASE("a node with too old an extension is refused",
 			 "refused: *lacks version", "answer has_recent_extension with is_there=f"),
 		CASE("a node that does not know its own address has lost its state",
@@ -626,7 +631,7 @@ test_backup_does_not_harm_its_cluster(void **state)
 	};
 	static const char *const copy[] = {
 		A_STANDBY, "--force", "--dry-run", "create data/" SERVER_LIST_FILE " with text h0 5433 5432\n",
-		"configure archive_mode = on", "configure archive_command = 'theirs'", NULL
+		"configure archive_mode = on", "configure archive_command = 'theirs'", "Bytes per WAL segment=1048576", NULL
 	};
 	static const Case cases[] = {
 		CASE("a backup is recovered, restarted, and then made a cluster",
@@ -635,6 +640,9 @@ test_backup_does_not_harm_its_cluster(void **state)
 		CASE("a standby with a target is recovered like a backup",
 			 "done: *standby to its target*recovery has ended*<creation", "remove data/recovery.signal",
 			 "configure recovery_target = immediate", "--yes", "expect no file data/standby.signal"),
+		CASE("so is a plain standby without one",
+			 "done: *end of its WAL*recovery has ended*<creation", "remove data/recovery.signal", "--yes",
+			 "configure pg_leader.node_id = -1", "Bytes per WAL segment=1048576", "expect no file data/standby.signal"),
 		CASE("a standby is not recovered without --yes",
 			 "refused: *not confirmed", "remove data/recovery.signal", "configure recovery_target = immediate",
 			 "no --yes"),
@@ -670,13 +678,26 @@ test_backup_does_not_harm_its_cluster(void **state)
 	};
 	static const Case of_copy[] = {
 		CASE("a copy may keep the archive of a cluster that is down",
-			 FIRST_NODE),
+			 RECOVERED),
 		CASE("a copy must not write into the archive of a running cluster",
 			 "refused: *write into its archive", "any server=running")
+	};
+	static const Case of_recover[] = {
+		CASE("recover needs no --force",
+			 RECOVERED, "no --force"),
+		CASE("it makes no empty database",
+			 "refused: *no database to recover", "remove data"),
+		CASE("it refuses a standby whose source streams",
+			 "refused: *still streams", RUNNING, "answer streaming_source with host=h3,port=5432", "h3=running",
+			 "no --dry-run"),
+		CASE("its dry run only warns of that, so that it can precede the outage",
+			 "done: *still streams*would recover", RUNNING, "answer streaming_source with host=h3,port=5432",
+			 "h3=running")
 	};
 
 	RUN_CASES(ctl_commands_init, backup, NULL, cases);
 	RUN_CASES(ctl_commands_init, copy, NULL, of_copy);
+	RUN_CASES(ctl_commands_recover, copy, NULL, of_recover);
 }
 
 /* Plays initdb and pg_resetwal. */

@@ -87,7 +87,7 @@ static CtlExit
 check(Ctl *ctl)
 {
 	CtlSetup   *setup = begin(ctl);
-	const CtlRecovery *recovery = ctl_recovery_begin(setup, false);
+	const CtlRecovery *recovery = ctl_recovery_begin(setup, STANDBY_NOT_RECOVERED);
 
 	puts(recovery->keeps_state ? "member" : "new");
 	ctl_recovery_check(setup, recovery);
@@ -231,7 +231,7 @@ static CtlExit
 recover(Ctl *ctl)
 {
 	CtlSetup   *setup = begin(ctl);
-	CtlRecovery *recovery = ctl_recovery_begin(setup, false);
+	CtlRecovery *recovery = ctl_recovery_begin(setup, STANDBY_NOT_RECOVERED);
 
 	ctl_recovery_end(setup, recovery, ctl_recovery_replay(setup, recovery));
 	return CTL_YES;
@@ -307,7 +307,7 @@ plan_settings(Ctl *ctl)
 {
 	CtlSetup   *setup = begin(ctl);
 
-	ctl_recovery_plan_settings(setup, ctl_recovery_begin(setup, false));
+	ctl_recovery_plan_settings(setup, ctl_recovery_begin(setup, STANDBY_NOT_RECOVERED));
 	printf("<%s>", ctl_editor_get(ctl_local_editor(setup->local), fact("name", "restore_command"), "unset"));
 	return CTL_YES;
 }

@@ -14,6 +14,7 @@
 #include "bin/node/found_data.h"
 #include "bin/output/result.h"
 #include "bin/run/run.h"
+#include "bin/server/access.h"
 #include "bin/server/node_secrets.h"
 #include "bin/setup/commands.h"
 #include "cluster_fixture.h"
@@ -25,6 +26,10 @@
 	"create data/PG_VERSION", "create data/postgresql.conf with text port = 5432\n", STATE "shut down", \
 	"Latest checkpoint's NextOID=13000"
 #define USED		"Latest checkpoint's NextOID=20000"
+#define STANDBY		UNUSED, "create data/standby.signal", "Database system identifier=42"
+#define FROM(host)	RUNNING, "answer streaming_source with port=5432,host=" host
+#define STRAYS		"refused: *does not stream from a listed host*pg_leaderctl recover*<report of failure>"
+#define STUCK		"refused: *this host cannot take part in a new one*"
 #define CREATES		"done: *<init with the given secret>"
 #define JOINS		"done: *<join with the given secret>"
 #define WAITS		"refused: *gave up waiting for "
@@ -40,6 +45,7 @@ ctl_roll_call_ask(const Run *run)
 	run->nodes[run->self == run->nodes].answer = strcmp(word, "pledged") == 0 ? ANSWER_PLEDGED :
 		strcmp(word, "empty") == 0 ? ANSWER_EMPTY : strcmp(word, "used") == 0 ? ANSWER_IN_USE :
 		strcmp(word, "bound") == 0 ? ANSWER_BOUND : ANSWER_NONE;
+	run->nodes[run->self == run->nodes].standby_of = strtou64(fact("standby of", "0"), NULL, 10);
 }
 
 /*
@@ -76,6 +82,11 @@ ctl_node_secrets_read(const CtlLocal *local)
 	simple_string_list_append(&own->servers, "former:5432");
 	if (holds("same password"))
 		own->password = ctl_hex_sign(SECRET, strlen(SECRET), "password");
+	if (holds("same secret"))
+	{
+		own->secret = SECRET "\n";
+		own->secret_length = strlen(own->secret);
+	}
 	return own;
 }
 
@@ -95,6 +106,15 @@ FoundState
 ctl_found_state(const char *directory, const CtlPrimary *primary, int node_id)
 {
 	return holds("state of another cluster") ? FOUND_OTHER_STATE : FOUND_OWN_STATE;
+}
+
+const char **
+ctl_access_role_statements(PGconn *connection, const char *password)
+{
+	static const char *none[] = {NULL};
+
+	event("privileges");
+	return none;
 }
 
 static const char *
@@ -197,17 +217,22 @@ test_creation(void **state)
 
 		/* This host has other files, or knows of a cluster. */
 		CASE("a host with foreign files creates no cluster",
-			 WAITS "*this node has a standby", "create data/notes"),
-		CASE("a standby creates no cluster",
-			 WAITS "*this node has a standby", UNUSED, "create data/standby.signal"),
+			 STUCK "not a database*<report of failure>", "create data/notes"),
 		CASE("a former node's data creates no cluster",
-			 WAITS "*this node has a standby", UNUSED, "create data/" TIMELINE_FILE),
+			 STUCK "former node*pg_leaderctl recover", UNUSED, "create data/" TIMELINE_FILE),
 		CASE("a host with a join file creates no cluster",
-			 WAITS "*this node knows", "create node/" NODE_JOIN_FILE),
+			 STUCK "Node directory*start over", "create node/" NODE_JOIN_FILE),
 		CASE("a host with a state directory creates no cluster, even from a used database",
-			 WAITS "*this node knows", UNUSED, USED, "create node/" NODE_STATE "/"),
+			 STUCK "Node directory", UNUSED, USED, "create node/" NODE_STATE "/"),
 		CASE("a host that has been a member creates no cluster",
-			 WAITS "*this node knows", "create " PLEDGE " with text " PLEDGE_MEMBER),
+			 STUCK "Node directory", "create " PLEDGE " with text " PLEDGE_MEMBER),
+		CASE("such a host waits while a silent one may have its cluster",
+			 WAITS "*this node knows*does not answer", "create node/" NODE_JOIN_FILE, "answer=none"),
+		CASE("it names its own obstacle when another host gives up first",
+			 STUCK "Node directory", "create node/" NODE_JOIN_FILE, "answer=none", "failed creator=h2:5432"),
+		CASE("a dry run only warns of that",
+			 "done: *warning: *cannot take part*would fail", "create node/" NODE_JOIN_FILE, "--dry-run",
+			 "expect no output <report"),
 		CASE("a host that has pledged to another waits for that one",
 			 WAITS "h2:5432 to create*agreed to that in file", "create " PLEDGE " with text h2:5432/1",
 			 "expect no output <roll call"),
@@ -243,6 +268,38 @@ test_creation(void **state)
 			 "refused: *has no entry", "--address=h3"),
 		CASE("a host finds its entry without --address",
 			 CREATES, "no --address")
+	};
+
+	RUN_CASES(ctl_commands_set_up, empty, command, cases);
+}
+
+static void
+test_plain_standbys(void **state)
+{
+	static const char *const empty[] = {"create data/", NULL};
+	static const Case cases[] = {
+		CASE("a primary creates the cluster beside its standby",
+			 CREATES, UNUSED, USED, "Database system identifier=42", "standby of=42"),
+		CASE("it refuses a standby of another database before any pledge",
+			 "refused: *standby of another database*h2:5432*<report of failure>", UNUSED, USED,
+			 "Database system identifier=42", "standby of=43"),
+		CASE("a new database is in use if it has a standby",
+			 CREATES, UNUSED, RUNNING, "Database system identifier=42", "standby of=42", SECOND,
+			 "answer user_objects with no rows", "answer replaying_standbys with a row"),
+		CASE("a standby leaves the creation to its primary, although it is listed first",
+			 WAITS "h2:5432 to create", STANDBY, FROM("h2"), "answer=used"),
+		CASE("a standby of another host keeps a listed primary from creating a cluster",
+			 STRAYS, STANDBY, FROM("h3"), "answer=used"),
+		CASE("so does a stopped one",
+			 STRAYS, STANDBY, "answer=used"),
+		CASE("a standby is not promoted",
+			 "refused: *no listed host has the primary*h1:5432*pg_leaderctl recover", STANDBY, FROM("h2")),
+		CASE("an empty host creates no cluster beside a standby",
+			 "refused: *no listed host has the primary*h2:5432", "standby of=42"),
+		CASE("a standby waits for a primary that is silent",
+			 WAITS "*does not answer", STANDBY, "answer=none"),
+		CASE("a delayed standby agrees to nothing",
+			 "refused: *is delayed", STANDBY, "configure recovery_min_apply_delay = 1h", "expect no output <roll call")
 	};
 
 	RUN_CASES(ctl_commands_set_up, empty, command, cases);
@@ -342,6 +399,12 @@ test_member_stays_what_it_is(void **state)
 			 "done: *would start the server\nchanged", STOPPED, "--dry-run"),
 		CASE("a dry run announces no start of data that is to be replaced",
 			 "done: *<join with its own", STOPPED, "--dry-run", "--replace-data", "expect no output would start"),
+		CASE("a primary that has lost the extension gets it back first",
+			 "done: *<create>*<privileges>*<join with its own secret>\nchanged", "answer primary_lacks_extension with a row",
+			 "report create_extension as create"),
+		CASE("a dry run only says so",
+			 "done: *would first create the extension*changed", "answer primary_lacks_extension with a row",
+			 "--dry-run", "expect no output <join"),
 		CASE("a member without a primary waits, and creates no cluster",
 			 WAITS "a primary", "no login at h2"),
 		CASE("a member's old pledge is not given as the reason for waiting",
@@ -478,7 +541,11 @@ test_differences_are_reported(void **state)
 	};
 	static const Case of_member[] = {
 		CASE("another secret and another role are both reported",
-			 DIFFERS("--secret-file", "pg_leaderctl secret") "*},{\"option\":\"--role\"*}]", "--role=replica")
+			 DIFFERS("--secret-file", "pg_leaderctl secret") "*},{\"option\":\"--role\"*}]", "--role=replica"),
+		CASE("a changed password is reported",
+			 DIFFERS("--secret-file", "keeps its password"), "same secret"),
+		CASE("the same secret and password are no difference",
+			 JOINS, "same secret", "same password", "expect no output warning")
 	};
 
 	RUN_CASES(ctl_commands_set_up, empty, command, cases);
@@ -490,6 +557,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(test_creation),
+		TEST(test_plain_standbys),
 		TEST(test_no_host_waits_in_vain),
 		TEST(test_new_host_joins_only_a_primary),
 		TEST(test_member_stays_what_it_is),

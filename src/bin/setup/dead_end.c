@@ -1,0 +1,87 @@
+/*-------------------------------------------------------------------------
+ *
+ * dead_end.c
+ *		Recognizes from a roll call that "pg_leaderctl setup" would wait in vain.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/lib/files.h"
+#include "bin/setup/dead_end.h"
+
+#define NO_CLUSTER	"no listed host has a cluster to join, and this host cannot take part in a new one"
+
+static const DeadEnd *
+dead_end(const char *message, const char *detail, const char *hint)
+{
+	const DeadEnd end = {message, detail, hint};
+
+	return memcpy(pg_malloc(sizeof(end)), &end, sizeof(end));
+}
+
+/* Returns the hosts that have standbys of another database than the given one, with commas between them. */
+static const char *
+list_standbys(const Run *run, uint64 except)
+{
+	const char *list = NULL;
+
+	for (const RunNode *node = run->nodes; node < run->nodes + run->count; node++)
+	{
+		if (node->standby_of != 0 && node->standby_of != except)
+			list = list ? psprintf("%s, %s", list, node->name) : node->name;
+	}
+	return list;
+}
+
+/*
+ * Returns whether all listed hosts are waiting as this one is, or one of them has given up.  None of them has a
+ * primary to join then.
+ */
+static bool
+is_nobody_else_awaited(const Run *run)
+{
+	for (const RunNode *node = run->nodes; node < run->nodes + run->count; node++)
+	{
+		if (node->answer < ANSWER_HAS_DATA)
+			return run->failed_creator != NULL;
+	}
+	return true;
+}
+
+const DeadEnd *
+ctl_dead_end_find(const Run *run, RunStep step)
+{
+	const CtlLocal *local = run->local;
+
+	if (step == STEP_LACK_PRIMARY)
+		return dead_end("no listed host has the primary of the standbys",
+						psprintf("There are standbys on %s, and this command never promotes one.",
+								 list_standbys(run, 0)),
+						"List the primary's host too, and start its server.  If that primary is lost or given up, "
+						"run \"pg_leaderctl recover\" on the newest standby.");
+	if (step == STEP_REFUSE_STANDBY)
+		return dead_end("a listed host has a standby of another database",
+						psprintf("The database that is in use is this host's, and not that of %s.",
+								 list_standbys(run, run->database)),
+						"Correct the list.  If that standby is not needed, stop it, and move its data away.");
+	if (run->is_addressed || !is_nobody_else_awaited(run))
+		return NULL;
+	if (run->is_stray_standby)
+		return dead_end("this standby does not stream from a listed host",
+						"It may have commits that the listed hosts lack, and this command never promotes a standby.",
+						"List its primary as its primary_conninfo names it, and start both servers.  If that primary "
+						"is lost or given up, run \"pg_leaderctl recover\" on the newest standby.");
+	if (run->self->answer == ANSWER_HAS_DATA)
+		return dead_end(NO_CLUSTER,
+						psprintf("Directory \"%s\" has the data of a former node, or files that are not a database.",
+								 local->data_directory),
+						"To make a new cluster from that data, run \"pg_leaderctl recover\".  "
+						"If it is not needed, stop its server, and move it away.");
+	if (run->self->answer == ANSWER_BOUND && ctl_file_exists(local->node_directory))
+		return dead_end(NO_CLUSTER,
+						psprintf("Node directory \"%s\" is left from a former cluster.", local->node_directory),
+						"If a volume with that cluster's data is missing, mount it.  To start over, remove the node "
+						"directory on each host, and run \"pg_leaderctl setup\" again.");
+	return NULL;
+}
