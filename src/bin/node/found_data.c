@@ -89,7 +89,8 @@ const char *
 ctl_found_source(const CtlLocal *local, int *port)
 {
 	char	   *error;
-	PGconn	   *connection = ctl_postmaster_is_running(local) ? ctl_superuser_try_connect(local, "postgres", &error) : NULL;
+	PGconn	   *connection = ctl_postmaster_is_running(local) ?
+	ctl_superuser_try_connect(local, "postgres", &error) : NULL;
 	const PGresult *source = connection ? ctl_sql_try(connection, CTL_SQL(streaming_source), NULL) : NULL;
 
 	PQfinish(connection);
