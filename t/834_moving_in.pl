@@ -37,12 +37,11 @@ sub await_source
 	return;
 }
 
-sub first_reason
+sub reasons
 {
-	my ($id) = @_;
-
-	return $site->value($id,
-		'SELECT reason FROM pg_leader_primary_changes ORDER BY term LIMIT 1');
+	return $site->value($site->primary,
+		q{SELECT string_agg(reason, ',' ORDER BY term) FROM pg_leader_primary_changes}
+	);
 }
 
 $site->create_database;
@@ -83,19 +82,27 @@ unlike_now(
 	qr/cloning|base backup/,
 	'no standby is cloned');
 $site->check_rows('the database has moved in');
-is_now(first_reason(1), 'new cluster forced', 'the history tells how');
 
-# --- The way back, with db4 as a second site
+# --- The way back.  db4 is a cascading standby, and both follow a scheduled switchover.
 
 $site->follow($page, 'Keep a way back', blocks => [0]);
-$site->run([4], <<'END');
-server stop
-configure primary_conninfo 'host=db1,db2,db3 target_session_attrs=read-write'
-configure primary_slot_name
-configure max_worker_processes 32
-server start
-END
-await_source($_, $site->primary) foreach 0, 4;
+$site->run([4],
+	"server stop\nconfigure max_worker_processes 32\nserver start");
+$site->follow(
+	'nodes.md', 'A cascading standby',
+	host    => 4,
+	replace => { delayed => 'postgres' });
+await_source(4, 3);
+$site->follow(
+	'switchover.md',
+	'A scheduled switchover',
+	replace => { q{systemd-run --on-calendar='2027-01-31 02:00' } => '' });
+is($site->settle, 2, 'the timers of all hosts move the primary');
+is_now(
+	reasons(),
+	'new cluster forced,switchover requested',
+	'... once, and the history tells of the move too');
+await_source(0, 2);
 $site->check_rows('plain standbys follow', 0, 4);
 my ($checkpoint, $received) = $site->follow(
 	$page, 'Keep a way back',
