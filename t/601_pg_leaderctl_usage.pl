@@ -52,7 +52,7 @@ my (undef, $summary) = ctl('--help');
 ok( $summary =~ tr/\n// < 24 && $summary !~ /^.{81}/m,
 	'--help fits on one screen, together with the prompt');
 is( join(' ', $summary =~ /^  ([a-z-]+)  /mg),
-	'list check history switchover config restart pause resume setup reinit remove upgrade',
+	'list check history switchover config restart pause resume setup recover reinit remove upgrade',
 	'... has the commands of daily work');
 like($summary, qr/help COMMAND.*--help=all/s, '... and leads to the rest');
 

@@ -33,8 +33,8 @@ static const struct
 
 /* The commands of the summary, which has to fit on a screen of 24 lines. */
 static const char *const daily[] = {
-	"list", "check", "history", "switchover", "config", "restart", "pause", "resume", "setup", "reinit", "remove",
-	"upgrade"
+	"list", "check", "history", "switchover", "config", "restart", "pause", "resume", "setup", "recover", "reinit",
+	"remove", "upgrade"
 };
 
 #define WIDTH			79

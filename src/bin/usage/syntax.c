@@ -317,8 +317,8 @@ static const struct
 	{"failover", "Failover is automatic.  To move the primary, use \"pg_leaderctl switchover\".  "
 	"If there is none, \"pg_leaderctl check\" tells what to do."},
 	{"flush", "Nothing is scheduled, since \"pg_leaderctl restart\" and \"pg_leaderctl switchover\" act at once."},
-	{"promote-cluster", "There are no standby clusters.  To move the primary to another site, use "
-	"\"pg_leaderctl switchover --zone\"."},
+	{"promote-cluster", "To make a cluster from plain standbys, use \"pg_leaderctl recover\" on one of them, and then "
+	"\"pg_leaderctl setup\" on the others."},
 	{"query", "Use psql, with the connection string that \"pg_leaderctl leader\" prints."},
 	{"reload", "\"pg_leaderctl config\" reloads all nodes by itself.  "
 	"After a change of one node's own files, call pg_reload_conf() there."},
