@@ -315,7 +315,7 @@ static const struct
 	{"dsn", "To print a connection string for the primary, use \"pg_leaderctl leader\"."},
 	{"edit-config", "Use \"pg_leaderctl config edit\", or \"pg_leaderctl config set\"."},
 	{"failover", "Failover is automatic.  To move the primary, use \"pg_leaderctl switchover\".  "
-	"If there is none, \"pg_leaderctl check\" tells what to do."},
+	"If there is none, \"pg_leaderctl check\" tells whether it takes \"pg_leaderctl recover\"."},
 	{"flush", "Nothing is scheduled, since \"pg_leaderctl restart\" and \"pg_leaderctl switchover\" act at once."},
 	{"promote-cluster", "To make a cluster from plain standbys, use \"pg_leaderctl recover\" on one of them, and then "
 	"\"pg_leaderctl setup\" on the others."},
