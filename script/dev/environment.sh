@@ -76,6 +76,14 @@ use_temporary_installation()
 	mkdir -p tmp_check/log
 }
 
+# stage_other_commit TREE FOLDER: makes the temporary installation of another commit's tree.  Up to
+# version 0.6, the makefiles leave NO_INSTALL to PGXS, which then installs nothing.
+stage_other_commit()
+{
+	find "$1" -name Makefile -exec sed -i '1i override NO_INSTALL =' {} +
+	"$1/script/dev/stage.sh" "$2"
+}
+
 # use_programs_of [ARCHIVE]: the same, but with the programs of the commit that with_commit.sh has
 # put into that archive, if one is named.
 use_programs_of()
@@ -84,7 +92,7 @@ use_programs_of()
 		rm -rf build/commit
 		mkdir -p build/commit
 		tar -C build/commit -xf "$1"
-		build/commit/script/dev/stage.sh "$top/build/commit/build/stage"
+		stage_other_commit build/commit "$top/build/commit/build/stage"
 	fi
 	use_temporary_installation
 	# shellcheck source=/dev/null

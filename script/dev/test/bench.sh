@@ -54,7 +54,7 @@ if [ -f "$BASE_SOURCE/Makefile" ]; then
 	rm -rf build/base
 	mkdir -p build/base
 	cp -a "$BASE_SOURCE" build/base/source
-	build/base/source/script/dev/stage.sh "$top/build/base/stage"
+	stage_other_commit build/base/source "$top/build/base/stage"
 	BASE_BINDIR=$top/build/base/stage$("$PG_CONFIG" --bindir)
 	export BASE_BINDIR
 fi

@@ -80,7 +80,7 @@ upgrade_from()
 	script/dev/mirror.pl "--unite=$("$PG_CONFIG" --includedir-server)" "$source/$1" "$old"
 	# To optimise would take longer than the test.  Debian's flags warn of that.
 	sed -i '1i override COPT = -O0 -g0 -Wno-cpp\noverride WERROR =' "$old/Makefile" "$old/src/bin/Makefile"
-	"$old/script/dev/stage.sh" "$hosts/0"
+	stage_other_commit "$old" "$hosts/0"
 	cp -al "$hosts/0" "$hosts/1"
 	cp -al "$hosts/0" "$hosts/2"
 	echo "built from commit ${released[$1]:0:7}"
