@@ -137,11 +137,33 @@ answers(
 	qr/has version $version,/,
 	'none of that has changed anything');
 
+# --- What a change costs
+
+answers([ @$_, '--dry-run' ], 0, qr/would end automatic failover/)
+  foreach [ 'remove', $spare ], [ 'min-copies', 3 ];
+answers([qw(pause --dry-run)], 0, qr/would suspend automatic failover/);
+answers([ 'remove', $primary, '--dry-run' ],
+	0, qr/would refuse.*is the leader/s);
+
+my ($udp_port, $tcp_port) =
+  ($cluster->{udp_ports}[$spare], $cluster->node($spare)->port);
+answers([ 'alter', $spare, "--address=127.0.0.2:$tcp_port", '--dry-run' ],
+	0, qr/needs its UDP port.*--address=127.0.0.2:$udp_port"/s);
+is((ctl(servers(), @$_, '--dry-run'))[2], '', "@$_ costs nothing")
+  foreach [ 'min-copies', 2 ], [ 'alter', $spare, '--role=witness' ],
+  [ 'alter',  $spare, "--address=127.0.0.2:$udp_port" ],
+  [ 'remove', $spare, '--quiet' ];
+unlike(
+	(ctl(servers(), qw(min-copies 3 --dry-run)))[2],
+	qr/all commits/,
+	'commits go on while all voters stream');
+
 # --- A replica
 
-answers([ 'alter', $spare, '--role=replica' ], 0, qr/was changed/);
 answers([ 'alter', $spare, '--role=replica' ],
-	0, qr/has these values already/);
+	0, qr/was changed.*warning: the change ends automatic failover/s);
+answers([ 'alter', $spare, '--role=replica' ],
+	0, qr/has these values already\n\z/);
 changes_once('pause');
 changes_once('resume');
 $cluster->wait_for_roles;
@@ -243,6 +265,8 @@ expect_check(
 	'a voter that is down',
 	[ servers($standby, 3) ],
 	1, qr/^critical node - $primary: .* is down.*on one node only/);
+answers([qw(min-copies 2 --dry-run)],
+	0, qr/would stop all commits.*2 voters, but only 1/s);
 answers(['resume'], 0, qr/is resumed already/, 'resume can be repeated');
 
 done_testing();

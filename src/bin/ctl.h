@@ -87,6 +87,7 @@ typedef struct CtlMember
 	char	   *name;
 	char	   *host;
 	int			port;			/* PostgreSQL's TCP port; 0 if not known */
+	int			udp_port;
 } CtlMember;
 
 /* What the files of this host say of its server, at the start of the program. */

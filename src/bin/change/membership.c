@@ -9,10 +9,12 @@
 
 #include "bin/change/commands.h"
 #include "bin/change/request.h"
+#include "bin/cluster/cost.h"
 #include "bin/cluster/members.h"
 #include "bin/cluster/old_words.h"
 #include "bin/cluster/print.h"
 #include "bin/cluster/ticket.h"
+#include "bin/cluster/verdict.h"
 #include "bin/lib/clock.h"
 #include "bin/lib/wait.h"
 #include "bin/output/result.h"
@@ -145,9 +147,12 @@ typedef const CtlNode *(*MadeBefore) (const Ctl *ctl, const CtlNode *leader);
  * nothing needs to change.  The statement is run in any case, as only its
  * success shows that a majority has the membership.  A dry run ends after the
  * query, and returns the leader with its answer to that.
+ *
+ * "edit" describes a change that can cost failover or commits, and is NULL for any other.
  */
 static const CtlNode *
-ask_leader(Ctl *ctl, const char *statement, const char *in_place, MadeBefore made_before, Outcome *outcome)
+ask_leader(Ctl *ctl, const char *statement, const char *in_place, const CtlMembershipEdit *edit,
+		   MadeBefore made_before, Outcome *outcome)
 {
 	CtlSummary	summary;
 	CtlNode    *leader = ctl_request_find_leader(ctl, &summary, outcome);
@@ -171,6 +176,8 @@ ask_leader(Ctl *ctl, const char *statement, const char *in_place, MadeBefore mad
 	}
 	has_failover = ctl_view_has_failover(leader);
 	limit_us = limit_of(ctl, leader);
+	if (edit && !ctl->quiet)
+		ctl_cost_warn(ctl, leader, edit);
 	if (in_place)
 	{
 		ctl_query_act(ctl->servers, leader, in_place, ctl_clock_now_us() + ctl->limit_us);
@@ -193,13 +200,14 @@ ask_leader(Ctl *ctl, const char *statement, const char *in_place, MadeBefore mad
  * succeeds, prints "sentence", or any "repeated" if nothing has changed.
  */
 static CtlExit
-make_change(Ctl *ctl, const char *statement, const char *in_place, const char *sentence, const char *repeated)
+make_change(Ctl *ctl, const char *statement, const char *in_place, const CtlMembershipEdit *edit,
+			const char *sentence, const char *repeated)
 {
 	Outcome		outcome = {.status = CTL_YES,.key = "node_id"};
 
 	if (ctl->node_id >= 0)
 		outcome.value = psprintf("%d", ctl->node_id);
-	if (ask_leader(ctl, statement, in_place, NULL, &outcome))
+	if (ask_leader(ctl, statement, in_place, edit, NULL, &outcome))
 		outcome.sentence = pg_strdup(repeated && !ctl_result_has_changed() ? repeated : sentence);
 	return ctl_request_report(ctl, NULL, &outcome);
 }
@@ -207,7 +215,7 @@ make_change(Ctl *ctl, const char *statement, const char *in_place, const char *s
 CtlExit
 ctl_commands_store_membership(Ctl *ctl)
 {
-	return make_change(ctl, "SELECT pg_leader_store_membership()", IF_MEMBERSHIP "membership_version > 0",
+	return make_change(ctl, "SELECT pg_leader_store_membership()", IF_MEMBERSHIP "membership_version > 0", NULL,
 					   "the membership is stored; the cluster cannot go back to pg_leader 0.2", NULL);
 }
 
@@ -241,7 +249,7 @@ ctl_commands_add(Ctl *ctl)
 	const char *statement = psprintf("SELECT pg_leader_add_node(%s::text, %s::text)",
 									 quote(ctl->address), role_to_add(ctl));
 	const char *in_place = ctl->dry_run ? psprintf(AWAITED_QUERY, quote(ctl->address), role_to_add(ctl)) : NULL;
-	const CtlNode *leader = ask_leader(ctl, statement, in_place, was_added, &outcome);
+	const CtlNode *leader = ask_leader(ctl, statement, in_place, NULL, was_added, &outcome);
 
 	if (leader && ctl_view_field(leader, 0))
 	{
@@ -252,6 +260,29 @@ ctl_commands_add(Ctl *ctl)
 									ctl_result_has_changed() ? "" : " already", node_id);
 	}
 	return ctl_request_report(ctl, NULL, &outcome);
+}
+
+/*
+ * Warns if a node's new address has the port of its PostgreSQL, as one does that was copied from "list".  The leader
+ * cannot tell, since a UDP port may have the same number.
+ */
+static void
+warn_of_tcp_port(const Ctl *ctl, const char *address)
+{
+	const char *colon = strrchr(address, ':');
+
+	for (const CtlMember *member = ctl->members; colon && member < ctl->members + ctl->member_count; member++)
+	{
+		if (member->node_id != ctl->node_id || member->port == 0 || member->port == member->udp_port ||
+			strtol(colon + 1, NULL, 10) != member->port)
+			continue;
+		pg_log_warning("%d is the port of PostgreSQL on node %d, but the address needs its UDP port", member->port,
+					   member->node_id);
+		pg_log_warning_detail("At this address, the node is cut off unless its pg_leader.port is %d.", member->port);
+		pg_log_warning_hint("To keep its UDP port, run \"pg_leaderctl alter %s --address=%.*s:%d\".",
+							ctl->local->name ? ctl->local->name : member->name, (int) (colon - address), address,
+							member->udp_port);
+	}
 }
 
 /*
@@ -267,6 +298,7 @@ ctl_commands_alter(Ctl *ctl)
 	const char *change = "";
 	const char *renaming = "";
 	const char *in_place = psprintf("SELECT true FROM pg_leader_nodes WHERE node_id = %d", ctl->node_id);
+	const CtlMembershipEdit edit = {ctl->node_id, options->role ? ctl_verdict_read_role(options->role) : 0};
 
 	if (!options->address && !options->role && !options->name)
 	{
@@ -287,6 +319,8 @@ ctl_commands_alter(Ctl *ctl)
 			pg_log_error("%s", outcome.message);
 		return ctl_request_report(ctl, NULL, &outcome);
 	}
+	if (options->address && !ctl->quiet)
+		warn_of_tcp_port(ctl, options->address);
 	if (options->address || options->role)
 		change = psprintf("pg_leader_alter_node(%d, %s::text, %s::text)", ctl->node_id, quote(options->address),
 						  quote(options->role));
@@ -299,7 +333,7 @@ ctl_commands_alter(Ctl *ctl)
 	if (options->name)
 		in_place = psprintf("%s AND node_id IN (SELECT node_id FROM pg_leader_get_servers() WHERE name = %s)", in_place,
 							quote(options->name));
-	return make_change(ctl, psprintf("SELECT %s%s", change, renaming), in_place,
+	return make_change(ctl, psprintf("SELECT %s%s", change, renaming), in_place, options->role ? &edit : NULL,
 					   psprintf("node %d was changed%s", ctl->node_id,
 								options->role && strcmp(options->role, "replica") != 0 ?
 								"; \"nodes\" shows when it has its role" : ""),
@@ -334,6 +368,7 @@ ctl_commands_remove(Ctl *ctl)
 	CtlTicket  *ticket = ctl_request_take_ticket(ctl, "remove");
 	const char *in_place = ctl->dry_run ?
 	psprintf("SELECT true WHERE %d NOT IN (SELECT node_id FROM pg_leader_nodes)", ctl->node_id) : NULL;
+	const CtlMembershipEdit edit = {ctl->node_id, RAFT_NODE_NONE};
 
 	/*
 	 * Succeed at once if this command was run on several hosts together, the
@@ -342,7 +377,8 @@ ctl_commands_remove(Ctl *ctl)
 	 * removed, a node without a stored name leaves no other trace.
 	 */
 	if ((ticket->is_shared && ticket->payload[0] != '\0' && !was_member(ctl)) ||
-		ask_leader(ctl, psprintf("SELECT pg_leader_remove_node(%d)", ctl->node_id), in_place, was_removed, &outcome))
+		ask_leader(ctl, psprintf("SELECT pg_leader_remove_node(%d)", ctl->node_id), in_place, &edit, was_removed,
+				   &outcome))
 	{
 		outcome.sentence = psprintf("node %d was removed%s; its server can be stopped", ctl->node_id,
 									ctl_result_has_changed() ? "" : " already");
@@ -354,16 +390,22 @@ ctl_commands_remove(Ctl *ctl)
 CtlExit
 ctl_commands_min_copies(Ctl *ctl)
 {
+	const CtlMembershipEdit edit = {RAFT_NO_NODE,.min_copies = ctl->min_copies};
+
 	return make_change(ctl, psprintf("SELECT pg_leader_alter_cluster(NULL::boolean, %d)", ctl->min_copies),
-					   psprintf(IF_MEMBERSHIP "min_copies = %d", ctl->min_copies),
+					   psprintf(IF_MEMBERSHIP "min_copies = %d", ctl->min_copies), &edit,
 					   psprintf("min_copies is %d", ctl->min_copies), NULL);
 }
 
 CtlExit
 ctl_commands_pause(Ctl *ctl)
 {
-	return make_change(ctl, "SELECT pg_leader_alter_cluster(true, NULL::integer)", IF_MEMBERSHIP "paused",
-					   "the cluster is paused: no other node takes over until \"resume\"", NULL);
+	CtlExit		status = make_change(ctl, "SELECT pg_leader_alter_cluster(true, NULL::integer)", IF_MEMBERSHIP "paused",
+									 NULL, "the cluster is paused: no other node takes over until \"resume\"", NULL);
+
+	if (ctl->dry_run && ctl_result_has_changed() && !ctl->quiet)
+		pg_log_warning("the change would suspend automatic failover until \"resume\"");
+	return status;
 }
 
 /*
@@ -454,7 +496,7 @@ ctl_commands_resume(Ctl *ctl)
 	if (!await_verdict(ctl, &summary, &outcome))
 		return ctl_request_report(ctl, NULL, &outcome);
 	if (!summary.told_by || summary.leadership != CTL_LEADERSHIP_NONE || !ask_voters(ctl, summary.told_by, &outcome))
-		(void) ask_leader(ctl, RESUME, IF_MEMBERSHIP "NOT paused", NULL, &outcome);
+		(void) ask_leader(ctl, RESUME, IF_MEMBERSHIP "NOT paused", NULL, NULL, &outcome);
 	if (outcome.status == CTL_YES)
 		outcome.sentence = pg_strdup(ctl_result_has_changed() ? "the cluster is resumed" :
 									 "the cluster is resumed already");

@@ -207,6 +207,7 @@ ctl_members_take(Ctl *ctl, const PGresult *rows)
 		ctl->members[row].name = node_name_is_valid(name) ? pg_strdup(name) : NULL;
 		ctl->members[row].host = pg_strdup(PQgetvalue(rows, row, MEMBER_HOST));
 		ctl->members[row].port = port_in(rows, row);
+		ctl->members[row].udp_port = number_in(rows, row, MEMBER_UDP_PORT);
 		ctl_message_set_name(ctl->members[row].node_id, name);
 	}
 	for (CtlMember *member = ctl->members; member < ctl->members + ctl->member_count; member++)
