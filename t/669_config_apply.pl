@@ -134,4 +134,43 @@ is_now(
 	"node $_ replicates, and keeps what init or join has set"
 ) foreach $cluster->ids;
 
+# --- What a change costs
+
+my $ends_archive = qr/warning: the change would end the archiving of WAL/;
+
+sub warnings_of
+{
+	my (@arguments) = @_;
+	my ($status, undef, $errors) =
+	  ctl('-d', $cluster->connstr($cluster->ids), 'config', @arguments);
+
+	return "$status: $errors";
+}
+
+is(warnings_of(qw(set archive_mode=on archive_command=false work_mem=5MB)),
+	'0: ', 'to begin archiving costs nothing');
+my @without_archive = ('apply', '--dry-run', file("work_mem = 5MB\n"));
+config_ok(\@without_archive, 0, $ends_archive,
+	'a file that lacks those settings would end it');
+$cluster->reload_with($_, "archive_mode = on\narchive_command = false")
+  foreach $cluster->ids;
+is(warnings_of(@without_archive),
+	'0: ', '... unless the nodes have their own');
+is(warnings_of(qw(set archive_mode=off --dry-run)),
+	'0: ', 'lines after the shared ones override these');
+
+foreach my $id ($cluster->ids)
+{
+	my $path  = $cluster->node($id)->data_dir . '/postgresql.conf';
+	my $lines = slurp_file($path) =~ s/^archive_mode = on$//mgr;
+
+	truncate $path, 0 or die "could not truncate $path: $!";
+	append_to_file($path, "archive_mode = on\n$lines");
+}
+is(warnings_of(@without_archive), '0: ', 'lines before them count too');
+like(
+	warnings_of(qw(set archive_mode=off)),
+	qr/^0: .*warning: the change ends the archiving/,
+	'... but a shared value replaces them');
+
 done_testing();

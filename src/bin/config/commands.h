@@ -11,6 +11,7 @@
  * 	config_change.c		has all nodes verify a change, proposes it, and confirms it by new logins
  * 	edit_command.c		"config edit"; config_diff.c compares the versions
  * 	config_file.c		reads the user's files; config_text.c parses them
+ * 	config_cost.c		warns of what a change ends, such as archiving
  * 	rules_command.c		shows the rules, and foresees what new ones change
  * 	concealed.c			keeps a change, which may hold a password, out of the servers' logs
  *

@@ -25,6 +25,7 @@
 #include "bin/cluster/ticket.h"
 #include "bin/config/commands.h"
 #include "bin/config/concealed.h"
+#include "bin/config/config_cost.h"
 #include "bin/lib/clock.h"
 #include "bin/lib/hex.h"
 #include "bin/lib/steps.h"
@@ -67,6 +68,7 @@ typedef struct ConfigChange
 	SimpleStringList names;		/* its keys */
 	SimpleStringList differences;	/* such as "set work_mem", for each key
 									 * whose stored value would change */
+	int			cost;			/* see config_cost.h */
 	const char *signature;
 	bool		has_rules;		/* it changes pg_hba.conf */
 	bool		is_proposal;
@@ -136,6 +138,7 @@ compose(const Ctl *ctl, ConfigChange *change)
 	const CtlConfigEdit *edit = change->edit;
 	CtlSetting *present = ctl_commands_read_config(ctl);
 	PQExpBuffer changes = createPQExpBuffer();
+	CtlSetting *settings = NULL;
 
 	if (edit->is_whole)
 		ctl_commands_check_removals(ctl, edit->settings, present);
@@ -149,14 +152,18 @@ compose(const Ctl *ctl, ConfigChange *change)
 		const CtlSetting *stored = ctl_setting_find(present, setting->name);
 
 		add_setting(change, changes, setting->name, setting->value, stored ? stored->value : NULL);
+		ctl_setting_put(&settings, setting->name, setting->value);
 	}
 	for (const CtlSetting *stored = present; stored && edit->is_whole; stored = stored->next)
 	{
-		if (!ctl_setting_find(edit->settings, stored->name))
-			add_setting(change, changes, stored->name, NULL, stored->value);
+		if (ctl_setting_find(edit->settings, stored->name))
+			continue;
+		add_setting(change, changes, stored->name, NULL, stored->value);
+		ctl_setting_put(&settings, stored->name, NULL);
 	}
 	appendPQExpBufferChar(changes, '}');
 	change->changes = changes->data;
+	change->cost = ctl_config_cost_ask(ctl, present, settings);
 }
 
 /* Does a node refuse the present configuration?  Any change then makes it try again. */
@@ -407,6 +414,7 @@ verify_and_commit(Ctl *ctl, ConfigChange *change)
 	for (const SimpleStringListCell *warning = warnings.head; warning; warning = warning->next)
 		pg_log_warning("%s", warning->val);
 	warn_of_witnesses(ctl, &change->names);
+	ctl_config_cost_warn(ctl, change->cost);
 	if (differs)
 		ctl_result_mark_changed();
 	change->version = answer ? ctl_survey_number(answer, "version") : 0;
