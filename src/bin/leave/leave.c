@@ -343,6 +343,26 @@ check_node(const CtlLocal *local, const CtlEditor *editor)
 		ctl_fail("the configuration of this server is a copy of another node's", NULL, NULL);
 }
 
+/* Warns that clients lose their way to this server, if it leads through something that ends with pg_leader. */
+static void
+warn_of_proxies(const Leave *leave)
+{
+	const char *lose = leave->ctl->dry_run ? "would lose" : "lose";
+	bool		is_primary = is_role(leave, AS_PRIMARY);
+	bool		has_endpoint = !is_role(leave, AS_WITNESS) &&
+	ctl_editor_get(leave->editor, "pg_leader.http_address", "")[0] != '\0';
+	bool		has_hook = is_primary && ctl_editor_get(leave->editor, "pg_leader.on_leader_change", "")[0] != '\0';
+
+	if (has_endpoint)
+		pg_log_warning("proxies that check the HTTP endpoint %s %s, as the endpoint ends with pg_leader", lose,
+					   is_primary ? "the primary" : "this standby");
+	if (has_hook)
+		pg_log_warning("clients that depend on pg_leader.on_leader_change %s the primary, as it is no longer run",
+					   lose);
+	if (has_endpoint || has_hook)
+		pg_log_warning_hint("Give applications the server's own address.");
+}
+
 CtlExit
 ctl_commands_leave(Ctl *ctl)
 {
@@ -393,6 +413,7 @@ ctl_commands_leave(Ctl *ctl)
 		check_node(local, editor);
 		plan_unsharing(local, editor);
 		ctl_leave_choose_role(&leave);
+		warn_of_proxies(&leave);
 	}
 	plan_files(&leave, is_node);
 	ctl_trial_run(local, NULL, &ctl->local->settings);

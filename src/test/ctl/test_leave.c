@@ -20,8 +20,17 @@
 #define OWN_ROW		"answer own_member with node_id=1,address=h1"
 #define IS_MEMBER	OWN_ROW, "answer is_member with a row"
 #define LEFT_FILE	"create data/pg_leader.conf with text pg_leaderctl.leaving = 'standby'"
+#define ENDPOINT	"configure pg_leader.http_address = '*:8008'"
+#define HOOK		"configure pg_leader.on_leader_change = 'move'"
 #define HELD_SEGMENT "create data/" HELD_IN_DATA "/000000010000000000000001"
 #define COPY_OF_SLOT "create data/pg_replslot/copy/" SLOT_LABEL_FILE " with text " SLOT_COPY_LABEL
+#define AS_THE_PRIMARY \
+	STATUS("primary", "voter", "1"), ONE_VOTER, "create data/standby.signal with text " GUARD_SENTINEL, \
+	STATE "shut down", "write state of cluster 7, node 1, roles replica voter replica", \
+	"answer state_directory with path=../node/state"
+#define AS_A_STANDBY \
+	STATUS("streaming", "voter", "0"), ONE_VOTER, "answer is_primary_node with a row", \
+	"answer may_end_failover with a row"
 
 static const char *const node[] = {
 	A_NODE, RUNNING, "answer stream_progress with replayed=0/1,is_streaming=t",
@@ -94,11 +103,7 @@ test_server_has_to_be_a_node(void **state)
 static void
 test_primary(void **state)
 {
-	static const char *const primary[] = {
-		STATUS("primary", "voter", "1"), ONE_VOTER, "create data/standby.signal with text " GUARD_SENTINEL,
-		STATE "shut down", "write state of cluster 7, node 1, roles replica voter replica",
-		"answer state_directory with path=../node/state", NULL
-	};
+	static const char *const primary[] = {AS_THE_PRIMARY, NULL};
 	static const Case cases[] = {
 		CASE("a primary that is the only voter becomes a plain primary",
 			 "done: *<hold>*<start after changes>*<sent drop_extension*plain primary",
@@ -192,10 +197,7 @@ test_primary(void **state)
 static void
 test_standby(void **state)
 {
-	static const char *const standby[] = {
-		STATUS("streaming", "voter", "0"), ONE_VOTER, "answer is_primary_node with a row",
-		"answer may_end_failover with a row", NULL
-	};
+	static const char *const standby[] = {AS_A_STANDBY, NULL};
 	static const Case cases[] = {
 		CASE("a standby is tried, stopped, and started as a plain standby",
 			 "done: *<trial>*<hold>*as a plain server*plain standby", "expect file data/standby.signal"),
@@ -581,6 +583,25 @@ test_settings_of_a_plain_standby(void **state)
 	RUN_CASES(leave_and_show, node, standby, cases);
 }
 
+static void
+test_proxies_are_warned_of(void **state)
+{
+	static const Case cases[] = {
+		CASE("a standby with an endpoint says that proxies lose it",
+			 "done: *endpoint lose this standby", AS_A_STANDBY, ENDPOINT),
+		CASE("the primary says so in a dry run too",
+			 "done: *endpoint would lose the primary", AS_THE_PRIMARY, ENDPOINT, "--dry-run"),
+		CASE("the primary says that its hook ends",
+			 "done: *on_leader_change lose the primary", AS_THE_PRIMARY, HOOK),
+		CASE("the hook of a standby leads no client there",
+			 "done: ", AS_A_STANDBY, HOOK, "expect no output lose"),
+		CASE("a primary with neither has nothing to say",
+			 "done: ", AS_THE_PRIMARY, "expect no output lose")
+	};
+
+	RUN_CASES(ctl_commands_leave, node, NULL, cases);
+}
+
 int
 main(void)
 {
@@ -595,6 +616,7 @@ main(void)
 		TEST(test_each_wait_ends_at_the_timeout),
 		TEST(test_order_of_the_changes),
 		TEST(test_settings_of_a_plain_standby),
+		TEST(test_proxies_are_warned_of),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);
