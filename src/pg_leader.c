@@ -37,6 +37,7 @@
 #include "internals/shmem_hook.h"
 #include "miscadmin.h"
 #include "process/worker.h"
+#include "report/library.h"
 #include "report/node_names.h"
 #include "shared/shared_state.h"
 #include "sql/sql_config_store.h"
@@ -125,6 +126,7 @@ _PG_init(void)
 				 errhint("Wait for that command, which starts the server itself.")));
 
 	node_status_set_version(PG_LEADER_VERSION);
+	library_remember();
 	rejoin_responder_install();
 	startup_begin();
 	if (guc_failover || guc_witness)

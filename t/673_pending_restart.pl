@@ -95,4 +95,52 @@ output_of(qw(config reset wal_buffers));
 $cluster->reload_with(1, 'wal_buffers = 1MB');
 pending_ok('0 1 0', 'such a size on that node alone');
 
+# --- Versions, and a library that has been replaced
+
+$cluster->reload_with(1, 'wal_buffers = -1');
+unlike(output_of('list'), qr/PostgreSQL/, 'equal versions are not listed');
+
+# The server loads the library by a link, which stands for the installed file.
+my $folder = PostgreSQL::Test::Utils::tempdir();
+my ($installed) = `pg_config --pkglibdir` =~ /(.*)/;
+symlink "$installed/pg_leader.so", "$folder/pg_leader.so"
+  or die "could not create a link: $!";
+$cluster->stop('fast', 1);
+$node->append_conf('postgresql.conf',
+	"dynamic_library_path = '$folder:\$libdir'");
+$cluster->start(1);
+$cluster->wait_until_healthy;
+pending_ok('0 0 0', 'a library that is as it was loaded');
+
+unlink "$folder/pg_leader.so" or die "could not remove the link: $!";
+append_to_file("$folder/pg_leader.so", 'another file');
+like(
+	output_of('list'),
+	qr/^ 1 .* pending\n +pg_leader [\d.]+ \(replaced on disk\), PostgreSQL \d/m,
+	'list shows a replaced library');
+is( join(' ',
+		map { $_->{library_replaced} }
+		  @{ decode_json(output_of(qw(list --json)))->{nodes} }),
+	'0 1 0',
+	'... also in JSON');
+like(output_of('check'), qr/has since been replaced/,
+	'... and so does check');
+
+unlink "$folder/pg_leader.so" or die "could not remove the file: $!";
+like(
+	output_of(qw(restart --pending --json)),
+	qr/"restarted": ?\[1\]/,
+	'restart --pending restarts that node');
+unlike(output_of('list'), qr/replaced|pending/,
+	'... which is then up to date');
+
+$cluster->ask_primary(
+	q{CREATE OR REPLACE FUNCTION pg_leader_version() RETURNS text LANGUAGE sql
+	  RETURN CASE WHEN pg_is_in_recovery() THEN '9.9' ELSE '9.8' END});
+$cluster->wait_for_standbys(0);
+like(
+	output_of('list'),
+	qr/^ 0 .*\n +pg_leader 9\.8, PostgreSQL .*\n 1 .*\n +pg_leader 9\.9,/m,
+	'versions that differ are listed');
+
 done_testing();

@@ -60,6 +60,9 @@ FINDING(FINDING_CONFIG_UNCONFIRMED, "config_unconfirmed", "note", SEVERITY_WARNI
 		.topics = TOPIC(NOTE_PROPOSAL))
 FINDING(FINDING_SSLMODE_PENDING, "sslmode_pending", "note", SEVERITY_WARNING,
 		"Give all nodes the same options for TLS.  If they have them, see this node's log.")
+FINDING(FINDING_LIBRARY_REPLACED, "library_replaced", "note", SEVERITY_NOTICE,
+		"Restart the server.  With failover, \"pg_leaderctl restart --pending\" does that for all such nodes.",
+		.traits = TRAIT_ALWAYS_LISTED)
 
 /* This node's part in the cluster */
 FINDING(FINDING_NOT_A_MEMBER, "not_a_member", "note", SEVERITY_WARNING,

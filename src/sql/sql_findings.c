@@ -25,6 +25,7 @@
 #include "port/clock.h"
 #include "process/periodic.h"
 #include "report/diagnosis.h"
+#include "report/library.h"
 #include "report/member_notes.h"
 #include "report/node_names.h"
 #include "report/shortage.h"
@@ -448,6 +449,7 @@ pg_leader_get_findings(PG_FUNCTION_ARGS)
 	Findings	findings = sql_findings_gather(state, live, clock_now_ns());
 	SqlRow		row;
 
+	library_describe(&findings);
 	sql_row_begin_set(fcinfo, &row);
 	for (int i = 0; i < findings.count; i++)
 	{
@@ -490,6 +492,7 @@ pg_leader_get_evidence(PG_FUNCTION_ARGS)
 	Findings	findings = sql_findings_gather(state, live, clock_now_ns());
 	SqlRow		row;
 
+	library_describe(&findings);
 	sql_row_begin_set(fcinfo, &row);
 	for (int i = 0; i < findings.count; i++)
 		sql_findings_put_evidence(&row, &findings.items[i], remedy_text(&findings.items[i], NULL));

@@ -39,7 +39,8 @@
 " (1000000 * extract(epoch FROM clock_timestamp() - pg_postmaster_start_time()))::bigint AS uptime," \
 " s.min_copies, s.leader_id," \
 " (SELECT string_agg(code, ' ') FROM pg_leader_findings) AS findings," \
-" EXISTS (SELECT FROM pg_settings WHERE " CTL_AWAITS_RESTART ") AS is_pending," \
+" EXISTS (SELECT FROM pg_settings WHERE " CTL_AWAITS_RESTART ") OR" \
+" EXISTS (SELECT FROM pg_leader_findings WHERE code = 'library_replaced') AS is_pending," \
 " (SELECT min(detail) FROM pg_leader_config WHERE state = '" CONFIG_REFUSED "') AS refuses," \
 " (SELECT string_agg(format(' %s ', node_id), '') FROM pg_leader_peers WHERE rank IS NOT NULL) AS successors," \
 " (SELECT string_agg(format(' %s ', node_id), '') FROM pg_leader_peers WHERE acknowledges) AS supporters," \

@@ -33,11 +33,15 @@
  */
 #define ADDRESS_WIDTH	((int) strlen("255.255.255.255:65535"))
 
-/* The status query, with two more columns: whether a restart is pending, and the node's tags. */
+/* The status query, with more columns: whether a setting awaits a restart, the node's tags, and its versions. */
 #define LIST_QUERY \
-"SELECT *, EXISTS (SELECT FROM pg_settings WHERE " CTL_AWAITS_RESTART "), " TAGS_SETTING " FROM (%s) AS status"
+"SELECT *, EXISTS (SELECT FROM pg_settings WHERE " CTL_AWAITS_RESTART "), " TAGS_SETTING ", " \
+CTL_IF_MAY_CALL("pg_leader_version()", "pg_leader_version()", "NULL") \
+", split_part(current_setting('server_version'), ' ', 1) FROM (%s) AS status"
 #define PENDING_RESTART	(CTL_STATUS_JSON + 1)
 #define TAGS			(CTL_STATUS_JSON + 2)
+#define VERSION			(CTL_STATUS_JSON + 3)
+#define SERVER_VERSION	(CTL_STATUS_JSON + 4)
 
 enum
 {
@@ -53,6 +57,9 @@ typedef struct ListedNode
 	bool		has_answered;
 	int64		lag;
 	int			is_pending;
+	char	   *version;		/* of the running library; NULL: not known */
+	char	   *server_version; /* of PostgreSQL; NULL: not known */
+	bool		is_replaced;	/* another library has been installed since */
 	Tags		tags;
 	const CtlCloneProgress *clone;	/* NULL unless the node is being cloned */
 	const char *progress;		/* of that clone, in words */
@@ -89,6 +96,8 @@ take_status(ListedNode *listed, const CtlNode *node)
 	listed->has_answered = true;
 	listed->cells[CELL_STATE] = pg_strdup(state_of(node));
 	listed->is_pending = text_of(node, PENDING_RESTART)[0] == 't';
+	listed->version = ctl_view_field(node, VERSION) ? pg_strdup(text_of(node, VERSION)) : NULL;
+	listed->server_version = pg_strdup(text_of(node, SERVER_VERSION));
 	(void) tags_parse(text_of(node, TAGS), &listed->tags);
 	if (!ctl_view_is_leader(node))
 		listed->lag = ctl_view_number(node, CTL_STATUS_BEHIND_BYTES, -1);
@@ -220,7 +229,9 @@ complete(ListedNode *listed, CtlCheck *check)
 	else if (!listed->has_answered)
 		listed->cells[CELL_STATE] = pg_strdup(state_without_answer(check, id));
 	listed->cells[CELL_LAG] = listed->lag < 0 ? pg_strdup("") : size_text(listed->lag);
-	listed->cells[CELL_RESTART] = pg_strdup(listed->is_pending > 0 ? "pending" : "");
+	listed->is_replaced = id >= 0 && id < check->membership.count && check->nodes[id].server != CTL_NONE &&
+		ctl_check_find(check, check->nodes[id].server, FINDING_LIBRARY_REPLACED, id) != NULL;
+	listed->cells[CELL_RESTART] = pg_strdup(listed->is_pending > 0 || listed->is_replaced ? "pending" : "");
 	listed->cells[CELL_TAGS] = format_tags(&listed->tags);
 }
 
@@ -269,10 +280,33 @@ narrow(int *width, int least, int *excess)
 	*excess -= cut;
 }
 
+static bool
+differ(const char *one, const char *other)
+{
+	return one && other && strcmp(one, other) != 0;
+}
+
+/* Are the versions worth their lines?  They are while an update has not reached all servers. */
+static bool
+shows_versions(const ListedNode *listed, int count)
+{
+	for (const ListedNode *one = listed; one < listed + count; one++)
+	{
+		if (one->is_replaced)
+			return true;
+		for (const ListedNode *other = listed; other < one; other++)
+		{
+			if (differ(one->version, other->version) || differ(one->server_version, other->server_version))
+				return true;
+		}
+	}
+	return false;
+}
+
 /*
  * Prints the table within WIDTH columns.  The tags, a node's NAME=VALUE
  * labels, get a column only if everything fits, and are otherwise printed
- * below their node, as is the progress of a clone.
+ * below their node, as are the versions and the progress of a clone.
  */
 static void
 print_table(FILE *file, const ListedNode *listed, int count)
@@ -280,6 +314,7 @@ print_table(FILE *file, const ListedNode *listed, int count)
 	int			widths[CELL_COUNT];
 	int			excess = GAP * (CELL_COUNT - 1) - WIDTH;
 	bool		has_tags = false;
+	bool		has_versions = shows_versions(listed, count);
 
 	for (int c = 0; c < CELL_COUNT; c++)
 	{
@@ -308,6 +343,10 @@ print_table(FILE *file, const ListedNode *listed, int count)
 
 			ctl_table_print_folded(file, listed[m].cells[CELL_TAGS], indent, indent, WIDTH);
 		}
+		if (has_versions && listed[m].has_answered)
+			fprintf(file, "%*spg_leader %s%s, PostgreSQL %s\n", widths[CELL_ID] + 2 * GAP, "",
+					listed[m].version ? listed[m].version : "of unknown version",
+					listed[m].is_replaced ? " (replaced on disk)" : "", listed[m].server_version);
 		if (listed[m].clone)
 			fprintf(file, "%*s%s\n", widths[CELL_ID] + 2 * GAP, "", listed[m].progress);
 	}
@@ -388,6 +427,12 @@ print_json(FILE *file, const ListedNode *listed, int count, const CtlCheck *chec
 			ctl_json_null(json);
 		ctl_json_key(json, "clone");
 		add_clone(json, listed->clone);
+		ctl_json_key(json, "version");
+		ctl_json_text(json, listed->version);
+		ctl_json_key(json, "server_version");
+		ctl_json_text(json, listed->server_version);
+		ctl_json_key(json, "library_replaced");
+		ctl_json_made(json, !listed->has_answered ? "null" : listed->is_replaced ? "true" : "false");
 		appendPQExpBufferChar(json, '}');
 	}
 	appendPQExpBufferChar(json, ']');
@@ -426,6 +471,8 @@ look(Ctl *ctl, FILE *file, int width)
 	{
 		for (int c = 0; c < CELL_COUNT; c++)
 			pg_free(listed[m].cells[c]);
+		pg_free(listed[m].version);
+		pg_free(listed[m].server_version);
 	}
 	pg_free(listed);
 	ctl_check_free(check);

@@ -228,7 +228,7 @@ const CtlOption ctl_syntax_options[] = {
 	"wait for leader (default), no-leader, node=NODE, or writable (a server that accepts writes)"},
 	{"node", OPTION_NODE, "=NODE", "consider only this node"},
 	{"limit", OPTION_LIMIT, "=ROWS", "show only the newest rows"},
-	{"pending", OPTION_PENDING, "", "restart only the nodes whose settings need it"},
+	{"pending", OPTION_PENDING, "", "restart only the nodes that need it"},
 	{"in-turn", OPTION_IN_TURN, "", "wait for the other nodes even if all are to stop"},
 	{"zone", OPTION_ZONE, "=NAME", "move the primary to this zone, with the voters if it has none; can be repeated"},
 	{"pgbouncer", OPTION_PGBOUNCER, "=CONNSTR",
