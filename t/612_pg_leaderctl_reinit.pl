@@ -153,7 +153,12 @@ $database->wait_for(
 		$output =~ /^waiting for checkpoint/m;
 	},
 	'the progress of the clone');
-$run->kill_kill;
+$run->signal('TERM');
+$run->finish;
+like(
+	$output,
+	qr/\A(?!.*again).*The server goes on with the clone/s,
+	'an interrupted reinit does not ask to be repeated');
 notice_server($standby);
 $database->stop('immediate', $standby);
 
@@ -168,6 +173,7 @@ notice_server($standby);
 $database->stop('immediate', $standby);
 ok(!$run->finish, 'reinit fails if the server ends during the clone');
 unlike($output, qr/were undone/, 'and does not call the clone undone');
+like($output, qr/again to finish/, 'but asks to be repeated');
 kill 'CONT', $checkpointer;
 ok(-e data($standby) . "/$table.9", 'an interrupted clone destroys nothing');
 

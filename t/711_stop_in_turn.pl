@@ -134,6 +134,25 @@ is( value(
 	't',
 	'the nodes verify each other');
 
+# --- A clone, for whose end the start of the unit waits
+
+my $checkpointer = value($primary,
+	q{SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'});
+my $said = "$folder/reinit.out";
+
+append_to_file($said, '');
+PgLeader::Process::suspend($checkpointer);
+as_root('sh', '-c',
+	"pg_leaderctl reinit --yes --cluster=$version/n$first >>$said 2>&1 &");
+ok( PgLeader::Process::poll(
+		sub { slurp_file($said) =~ /^waiting for checkpoint/m }),
+	'reinit shows its progress');
+is(property(unit($first), 'ActiveState'),
+	'activating', '... while systemd waits for the server');
+kill 'CONT', $checkpointer;
+await('the clone', sub { slurp_file($said) =~ /this node is cloned/ });
+($primary, $first, $second) = settle();
+
 # --- Without the option
 
 systemctl('stop', $first, $second);

@@ -22,6 +22,7 @@ typedef struct Step
 } Step;
 
 static const char *volatile unfinished = NULL;
+static const char *volatile interrupted = NULL;
 static Step *last_step = NULL;
 static bool has_kept_steps = false;
 
@@ -49,6 +50,8 @@ print_unfinished(void)
 static void
 handle_interrupt(int number)
 {
+	if (interrupted)
+		unfinished = interrupted;
 	print_unfinished();
 	ctl_child_end_all();
 	_exit(EXIT_FAILURE);
@@ -125,6 +128,13 @@ ctl_steps_set_unfinished(const char *lines)
 {
 	install_handlers();
 	unfinished = lines;
+	interrupted = NULL;
 	if (!lines)
 		ctl_steps_keep();
+}
+
+void
+ctl_steps_set_interrupted(const char *lines)
+{
+	interrupted = lines;
 }

@@ -46,4 +46,7 @@ extern void ctl_steps_keep(void);
  */
 extern void ctl_steps_set_unfinished(const char *lines);
 
+/* Sets the lines that replace those if a signal ends the program, for work that goes on without it.  NULL sets none. */
+extern void ctl_steps_set_interrupted(const char *lines);
+
 #endif							/* CTL_STEPS_H */

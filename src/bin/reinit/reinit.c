@@ -53,6 +53,17 @@ typedef struct CloneQueue
 	CtlWait		whole;			/* ends at --timeout in any case */
 } CloneQueue;
 
+/* The state of the wait for this node's own clone. */
+typedef struct CloneReport
+{
+	const CtlLocal *local;
+	const CtlPrimary *primary;	/* NULL if an earlier run has requested the
+								 * clone; no progress is shown then */
+	bool		has_begun;
+	PGconn	   *connection;		/* to the primary, or NULL */
+	int64		reported_us;
+} CloneReport;
+
 static PGconn *
 connect_to_own(const CtlLocal *local)
 {
@@ -310,29 +321,52 @@ report_progress(PGconn *primary)
 	PQclear(rows);
 }
 
+static bool
+is_requested(const CtlLocal *local)
+{
+	return ctl_file_exists(ctl_local_data_file(local, REINIT_REQUEST_FILE));
+}
+
 /*
- * Waits until the server has cloned itself, prints the progress, and fails if the clone has failed.  "primary"
- * is NULL if an earlier run of the command has requested the clone, and then no progress is shown.
+ * Prints the progress of the clone from time to time, once the server runs.  This is also called during the start,
+ * which systemd may not regard as complete before the clone is.
  */
 static void
-await_clone(const CtlLocal *local, const CtlPrimary *primary)
+follow_clone(void *argument)
 {
-	PGconn	   *connection = primary ? ctl_primary_connect(local, primary) : NULL;
-	int64		reported_us = ctl_clock_now_us();
+	CloneReport *report = argument;
+
+	if (!report->has_begun)
+	{
+		if (!ctl_postmaster_is_running(report->local))
+			return;
+		ctl_steps_set_interrupted("The server goes on with the clone.  \"pg_leaderctl list\" shows its progress.\n");
+		report->has_begun = true;
+		report->connection = report->primary ? ctl_primary_connect(report->local, report->primary) : NULL;
+		report->reported_us = ctl_clock_now_us();
+	}
+	if (report->connection && ctl_clock_now_us() - report->reported_us >= REPORT_INTERVAL_US &&
+		is_requested(report->local))
+	{
+		report_progress(report->connection);
+		report->reported_us = ctl_clock_now_us();
+	}
+}
+
+/* Waits until the server has cloned itself, prints the progress, and fails if the clone has failed. */
+static void
+await_clone(const CtlLocal *local, CloneReport *report)
+{
 	CtlWait		wait = ctl_wait_begin_fixed(CTL_WAIT_FOREVER);
 	const char *failure;
 
-	while (ctl_file_exists(ctl_local_data_file(local, REINIT_REQUEST_FILE)))
+	while (is_requested(local))
 	{
 		ctl_postmaster_check_running(local);
-		if (connection && ctl_clock_now_us() - reported_us >= REPORT_INTERVAL_US)
-		{
-			report_progress(connection);
-			reported_us = ctl_clock_now_us();
-		}
+		follow_clone(report);
 		(void) ctl_wait_for(&wait, NULL);
 	}
-	PQfinish(connection);
+	PQfinish(report->connection);
 	ctl_steps_set_unfinished(NULL);
 	if ((failure = ctl_file_read(ctl_local_data_file(local, REINIT_FAILURE_FILE), NULL)) == NULL)
 		return;
@@ -374,8 +408,13 @@ await_stream(const Ctl *ctl, CtlLocal *local, const CtlPrimary *primary)
  * start, but it has to finish the clone.
  */
 static void
-undo_start(void *local)
+undo_start(void *argument)
 {
+	CtlLocal   *local = argument;
+
+	/* A later start is no longer that of a clone. */
+	local->while_starting = NULL;
+	ctl_steps_set_interrupted(NULL);
 	ctl_setup_refuse_undo_in_rejoin(local);
 }
 
@@ -386,6 +425,7 @@ ctl_commands_reinit(Ctl *ctl)
 	const char *request = ctl_local_data_file(local, REINIT_REQUEST_FILE);
 	const CtlPrimary *primary = NULL;
 	CloneQueue	queue = {.patience = ctl_wait_begin(QUEUE_PATIENCE_US),.whole = ctl_wait_begin(CTL_WAIT_FOREVER)};
+	CloneReport report = {.local = local};
 
 	queue.whole.interval_us = QUEUE_INTERVAL_US;
 	queue.whole.quiet_us = 0;
@@ -434,14 +474,18 @@ ctl_commands_reinit(Ctl *ctl)
 		ctl_plan_apply(NULL);
 	}
 	ctl_steps_on_failure(undo_start, local);
+	report.primary = primary;
+	local->while_starting = follow_clone;
+	local->while_starting_argument = &report;
 	ctl_postmaster_start(local);
+	local->while_starting = NULL;
 
 	/*
 	 * This is the command's point of no return.  From here on, the server
 	 * itself returns to its old data after a failure.
 	 */
 	ctl_steps_keep();
-	await_clone(local, primary);
+	await_clone(local, &report);
 	await_stream(ctl, local, primary);
 	return CTL_YES;
 }

@@ -56,6 +56,8 @@ typedef struct CtlLocal
 	SimpleStringList last_options;	/* the same, even if it has stopped */
 	SimpleStringList start_options; /* the options to start it with, unless
 									 * systemd starts it */
+	void		(*while_starting) (void *); /* see ctl_unit_start(); or NULL */
+	void	   *while_starting_argument;
 	bool		is_private;
 	bool		is_outside_cluster; /* its start options keep it from being a
 									 * node */

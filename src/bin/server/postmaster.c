@@ -220,7 +220,7 @@ quote_options(const CtlLocal *local)
 static char *
 start_unit(const CtlLocal *local)
 {
-	char	   *output = ctl_unit_start();
+	char	   *output = ctl_unit_start(local->while_starting, local->while_starting_argument);
 	CtlWait		wait = ctl_wait_begin_fixed(START_WAIT_S * US_PER_S);
 
 	while ((!ctl_postmaster_is_running(local) || ctl_postmaster_is_starting(local)) && ctl_unit_may_be_starting() &&

@@ -7,6 +7,7 @@
  */
 #include "postgres_fe.h"
 
+#include <poll.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -38,6 +39,9 @@
 
 #define FILE_HEAD		"# Written by pg_leaderctl, and removed by \"pg_leaderctl leave\".\n"
 #define DROP_IN_HEAD	FILE_HEAD "[Service]\n"
+
+/* How often a start calls back while it waits for systemd. */
+#define MEANWHILE_MS	200
 
 /* How the name of a turn unit begins. */
 #define TURN_PREFIX		"pg_leader-turn-"
@@ -577,18 +581,27 @@ ctl_unit_is_controlled(void)
 
 /*
  * Sends a request to the child process that has stayed root in order to run systemctl, and returns its answer.
- * If the child has exited, the answer is a failure.
+ * If the child has exited, the answer is a failure.  "meanwhile" is as for ctl_unit_start().
  */
 static UnitAnswer *
-ask(UnitRequest request)
+ask_and_watch(UnitRequest request, void (*meanwhile) (void *), void *argument)
 {
 	UnitAnswer *answer = pg_malloc0(sizeof(UnitAnswer));
 	char		byte = (char) request;
+	bool		is_sent = send(child_fd, &byte, 1, MSG_NOSIGNAL) == 1;
+	struct pollfd child = {.fd = child_fd,.events = POLLIN};
 
-	if (send(child_fd, &byte, 1, MSG_NOSIGNAL) != 1 ||
-		recv(child_fd, answer, sizeof(UnitAnswer), 0) != sizeof(UnitAnswer))
+	while (is_sent && meanwhile && poll(&child, 1, MEANWHILE_MS) == 0)
+		meanwhile(argument);
+	if (!is_sent || recv(child_fd, answer, sizeof(UnitAnswer), 0) != sizeof(UnitAnswer))
 		strlcpy(answer->output, "The process that runs systemctl has ended.", sizeof(answer->output));
 	return answer;
+}
+
+static UnitAnswer *
+ask(UnitRequest request)
+{
+	return ask_and_watch(request, NULL, NULL);
 }
 
 static void
@@ -611,9 +624,9 @@ ctl_unit_check(void)
 }
 
 char *
-ctl_unit_start(void)
+ctl_unit_start(void (*meanwhile) (void *), void *argument)
 {
-	return ask(UNIT_START)->output;
+	return ask_and_watch(UNIT_START, meanwhile, argument)->output;
 }
 
 bool

@@ -39,8 +39,12 @@ extern bool ctl_unit_is_controlled(void);
 /* Fails if systemd does not know the unit. */
 extern void ctl_unit_check(void);
 
-/* These start and stop the unit, and return what systemctl has printed.  This stop waits for no turn. */
-extern char *ctl_unit_start(void);
+/*
+ * These start and stop the unit, and return what systemctl has printed.  This stop waits for no turn.  The start of
+ * most units lasts until the server accepts connections, which may be after a clone.  Unless "meanwhile" is NULL, it is
+ * called with "argument" several times a second during that time.
+ */
+extern char *ctl_unit_start(void (*meanwhile) (void *), void *argument);
 extern char *ctl_unit_stop(void);
 
 /*

@@ -300,7 +300,7 @@ ctl_program_run(const char *const *arguments, int flags, char **output)
 }
 
 char *
-ctl_unit_start(void)
+ctl_unit_start(void (*meanwhile) (void *), void *argument)
 {
 	event("unit");
 	start_server();

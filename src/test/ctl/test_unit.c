@@ -60,7 +60,7 @@ control(Ctl *ctl)
 	begin();
 	ctl_unit_check();
 	(void) ctl_unit_stop();
-	(void) ctl_unit_start();
+	(void) ctl_unit_start(NULL, NULL);
 	puts(ctl_unit_may_be_starting() ? "starting" : "started");
 	return CTL_YES;
 }
