@@ -488,7 +488,10 @@ sub change_settings
 			like($output, qr/would reset work_mem/,
 				'... and what it removes');
 			all_show(lock_timeout => 0);
-			is(play(), 'db0', 'the play changes it');
+			(my $is_done, $output) = attempt_play($run_play);
+			is($is_done && changed_hosts($output),
+				'db0', 'the play changes it');
+			like($output, qr/would reset work_mem/, '... and says so too');
 		});
 	all_show(lock_timeout => '1min');
 	all_show(work_mem     => '4MB');

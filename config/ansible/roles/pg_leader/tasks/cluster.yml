@@ -23,6 +23,21 @@
       diff: false
       no_log: true
 
+    # The file removes whatever it lacks, such as a value of "config set", so each play says that beforehand.
+    - name: List the changes of the configuration
+      ansible.builtin.command:
+        argv: [pg_leaderctl, config, apply, --dry-run, --yes, "{{ _pg_leader_folder }}/cluster.conf"]
+      register: _pg_leader_preview
+      check_mode: false
+      changed_when: false
+
+    - name: Show the changes of the configuration, and what they cost
+      vars:
+        _pg_leader_changes: "{{ _pg_leader_preview.stdout_lines | select('match', 'would ') | list }}"
+      ansible.builtin.debug:
+        msg: "{{ _pg_leader_changes + _pg_leader_preview.stderr_lines }}"
+      when: _pg_leader_changes | length > 0
+
     - name: Apply the configuration
       ansible.builtin.command:
         argv: >-
@@ -31,19 +46,6 @@
       register: _pg_leader_apply
       check_mode: false
       changed_when: _pg_leader_apply.rc == 0 and (_pg_leader_apply.stdout | from_json).changed
-
-    - name: List what would change in the configuration
-      ansible.builtin.command:
-        argv: [pg_leaderctl, config, apply, --dry-run, --yes, "{{ _pg_leader_folder }}/cluster.conf"]
-      register: _pg_leader_preview
-      check_mode: false
-      changed_when: false
-      when: ansible_check_mode and _pg_leader_apply is changed
-
-    - name: Show what would change in the configuration
-      ansible.builtin.debug:
-        var: _pg_leader_preview.stdout_lines + _pg_leader_preview.stderr_lines
-      when: _pg_leader_preview is not skipped
 
 - name: List the nodes
   ansible.builtin.command:
