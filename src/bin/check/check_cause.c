@@ -745,6 +745,25 @@ excuse_transition(CtlCheck *check)
 	ctl_check_rank(check);
 }
 
+/*
+ * Advises only to wait for a node that has just returned, and that another node still takes for not ready.  Standbys
+ * hear from each other once a second, so such a report can outlast the node's own finding, which is its cause.
+ */
+static void
+excuse_returned_nodes(CtlCheck *check)
+{
+	for (CtlFinding *finding = check->findings; finding < check->findings + check->finding_count; finding++)
+	{
+		Finding    *record = &finding->record;
+		int			id = record->node_id;
+
+		if (record->action == ACTION_OF(FINDING_NODE_NOT_READY) && record->other_id == CTL_NONE &&
+			id >= 0 && id < check->membership.count && check->nodes[id].server != CTL_NONE &&
+			check->servers[check->nodes[id].server].has_changed)
+			record->action = ACTION_WAIT;
+	}
+}
+
 /* ----------
  * The whole
  * ----------
@@ -833,9 +852,10 @@ ctl_check_find_causes(CtlCheck *check)
 {
 	CtlFinding *outage;
 	CtlFinding *missing;
+	bool		is_changing = is_in_transition(check);
 	bool		is_role_wrong;
 
-	if (is_in_transition(check))
+	if (is_changing)
 		excuse_transition(check);
 	is_role_wrong = single_out_password(check);
 	single_out_deaf_node(check);
@@ -846,5 +866,7 @@ ctl_check_find_causes(CtlCheck *check)
 		attach_to_role(check);
 	if (check->leader_id == CTL_NONE && (missing = find_first(check, FINDING_LEADER_MISSING)) != NULL)
 		attach_to_election(check, missing);
+	if (is_changing)
+		excuse_returned_nodes(check);
 	check->writes = judge_writes(check);
 }

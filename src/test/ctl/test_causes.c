@@ -517,6 +517,35 @@ test_a_restart_is_not_shown_as_critical(void **state)
 }
 
 static void
+test_a_node_that_has_just_returned_is_awaited(void **state)
+{
+	static const struct
+	{
+		const char *title;
+		int			changed;
+		int			refusing;	/* the node at which node 1 cannot log in */
+		bool		has_fault;
+		bool		is_awaited;
+	}			cases[] = {
+		ROW("a node that has just returned is awaited", 1, CTL_NONE, false, true),
+		ROW("the return of another node is no excuse", 2, CTL_NONE, false, false),
+		ROW("a failed login does not pass by itself", 1, 2, false, false),
+		ROW("a fault could hold the node up", 1, CTL_NONE, true, false)
+	};
+
+	for (size_t i = 0; BEGIN_ROW(cases, i); i++)
+	{
+		begin();
+		check->servers[cases[i].changed].has_changed = true;
+		add(FINDING_NODE_NOT_READY, 2, 1)->other_id = cases[i].refusing;
+		if (cases[i].has_fault)
+			add(FINDING_NODE_SILENT, 0, 1);
+		conclude();
+		assert_int_equal(find(FINDING_NODE_NOT_READY)->record.action == ACTION_WAIT, cases[i].is_awaited);
+	}
+}
+
+static void
 test_a_full_tablespace_stops_only_some_writes(void **state)
 {
 	for (int is_data_full = 0; is_data_full <= 1; is_data_full++)
@@ -768,6 +797,7 @@ main(void)
 		cmocka_unit_test(test_only_a_change_that_goes_well_is_excused),
 		TABLE_TEST(test_only_a_change_of_the_leader_excuses_an_outage),
 		cmocka_unit_test(test_a_restart_is_not_shown_as_critical),
+		TABLE_TEST(test_a_node_that_has_just_returned_is_awaited),
 		cmocka_unit_test(test_a_full_tablespace_stops_only_some_writes),
 		cmocka_unit_test(test_only_a_members_own_database_is_to_be_restored),
 		TABLE_TEST(test_a_server_that_rejoins_is_not_to_be_started),
