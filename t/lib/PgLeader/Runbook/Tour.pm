@@ -321,17 +321,20 @@ sub run
 	_remove($site);
 	_restore($site, @rows);
 
-	# 404_discard_commits.pl, 807_moved_data.pl, 832_standby_recipes.pl and PgLeader::Runbook::Recovery follow these.
+	# 404_discard_commits.pl, 807_moved_data.pl, 832_standby_recipes.pl, 834_moving_in.pl and
+	# PgLeader::Runbook::Recovery follow these.
 	my %recipes = (
 		'disaster.md' => [
 			'Point-in-time recovery',
 			'A node has commits that the primary lacks'
 		],
-		'switchover.md' => ['A preferred primary'],
-		'nodes.md'      => [
+		'switchover.md' =>
+		  [ 'A preferred primary', 'A scheduled switchover' ],
+		'nodes.md' => [
 			'Join from a standby',
 			'Join from a backup',
 			'A delayed standby',
+			'A cascading standby',
 			'The same command on every host'
 		]);
 	is(join('', $site->left_out($_, @{ $recipes{$_} // [] })),
