@@ -63,9 +63,9 @@ MEMBERS := $(shell grep -HoE '^CREATE (FUNCTION|VIEW) [a-z0-9_]+' $(SCRIPTS) | \
 client/extension.o: $(SCRIPTS)
 client/extension.o: override CPPFLAGS += -DPG_LEADER_MEMBERS='$(MEMBERS)'
 
-setup/http_address.o: ../../build/with_http
+node/http_address.o: ../../build/with_http
 ifeq ($(with_http),no)
-setup/http_address.o: override CPPFLAGS += -DWITHOUT_HTTP
+node/http_address.o: override CPPFLAGS += -DWITHOUT_HTTP
 endif
 
 # Where bash-completion 2.12 looks for that of a program in bindir.
