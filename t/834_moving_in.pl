@@ -85,13 +85,15 @@ $site->check_rows('the database has moved in');
 
 # --- The way back.  db4 is a cascading standby, and both follow a scheduled switchover.
 
-$site->follow($page, 'Keep a way back', blocks => [0]);
+# Neither is disturbed while it fetches the history files of the skipped timelines; see the page.
 $site->run([4],
 	"server stop\nconfigure max_worker_processes 32\nserver start");
 $site->follow(
 	'nodes.md', 'A cascading standby',
 	host    => 4,
 	replace => { delayed => 'postgres' });
+$site->follow($page, 'Keep a way back', blocks => [0]);
+$site->check_rows('plain standbys reach the new timeline', 0, 4);
 await_source(4, 3);
 $site->follow(
 	'switchover.md',
