@@ -124,7 +124,7 @@ my $errors;
 remedy_ok(
 	'secret_exposed',
 	[ '-D', $data ],
-	qr/pg_leaderctl init/,
+	qr/pg_leaderctl setup/,
 	sub { $errors = (ctl(split(' ', $_[0] =~ s/^\S+//r), '-D', $data))[2] });
 ok(is_moved($first, $beside), 'init moves them beside the data');
 like(

@@ -191,7 +191,7 @@ causes_ok(
 	'node_down',
 	$at_risk,
 	'a node that is down is one finding',
-	qr/join FILE --replace=db$lost"/,
+	qr/setup --secret-file=FILE --replace=db$lost"/,
 	'... and is to be replaced if it is lost');
 {
 	local $ENV{PG_LEADER_NODES} = 'db0,db1,db2';

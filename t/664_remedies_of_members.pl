@@ -119,7 +119,7 @@ $cluster->start(2);
 remedy_ok(
 	'cluster_given_up',
 	[ '-d', $cluster->connstr(2) ],
-	qr/pg_leaderctl join/,
+	qr/pg_leaderctl setup/,
 	sub {
 		my (undef, @words) = split ' ',
 		  $_[0] =~ s/FILE/$cluster->join_file($one)/er;

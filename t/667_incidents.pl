@@ -129,9 +129,8 @@ sub join_on
 	my (undef, @words) = split ' ', $command;
 
 	is( (   $database->try_set_up(
-				$id,
-				map { $_ eq 'FILE' ? $database->join_file($primary) : $_ }
-				  @words))[0],
+				$id, map { s/FILE/$database->join_file($primary)/er } @words)
+		)[0],
 		0,
 		"$command works");
 	return;
@@ -215,7 +214,7 @@ my @incidents = (
 		# A server's own attempt to log in may have failed too, which then comes first.
 		first     => '\w+ wrong_password restore_password wrong_password',
 		at_victim => '\w+ wrong_password restore_password streaming',
-		words     => qr/password authentication failed(?!.*join)/,
+		words     => qr/password authentication failed(?!.*secret-file)/,
 		follow    => sub {
 			type_on($primary, grep { /repair-login/ } @_);
 		}
@@ -272,7 +271,7 @@ my @incidents = (
 		first     => 'node_down refused start_server down',
 		at_victim => 'error',
 		words     =>
-		  qr/Start its server|holds no database.*repeat it.*mount the volume.*join FILE --replace=/,
+		  qr/Start its server|holds no database.*repeat it.*mount the volume.*setup --secret-file=FILE --replace=/,
 		follow => sub {
 			my $node = $database->node($victim);
 			local @PgLeader::Ctl::launcher = $database->launcher($victim);
@@ -286,8 +285,10 @@ my @incidents = (
 				qr/"action": ?"restore_data"/,
 				'... also without -D');
 			append_to_file($founding, '');
-			unlike(join('', ctl_on($victim, 'list')),
-				qr/join FILE/, '... but not after an unfinished init');
+			unlike(
+				join('', ctl_on($victim, 'list')),
+				qr/setup --secret-file=FILE/,
+				'... but not after an unfinished init');
 			unlink $founding or die "could not remove $founding: $!";
 
 			delete @ENV{qw(PGHOST PGPORT PGDATA)};

@@ -27,6 +27,7 @@
 #include "bin/lib/clock.h"
 #include "bin/lib/user.h"
 #include "bin/lib/wait.h"
+#include "bin/output/hint.h"
 #include "bin/output/json_error.h"
 #include "bin/output/result.h"
 #include "bin/output/say.h"
@@ -86,13 +87,13 @@ resolve_name(Ctl *ctl, const CtlCommand *command)
 	if (ctl->member_count > 0)
 	{
 		pg_log_error("the cluster has no node \"%s\"", ctl->node_name);
-		pg_log_error_hint("\"pg_leaderctl list\" shows the names.");
+		pg_log_error_hint("%s", ctl_hint(HINT_SEE_NAMES));
 		return CTL_USAGE;
 	}
 	for (int i = 0; i < ctl->count; i++)
 		ctl_print_failure(&ctl->nodes[i]);
 	pg_log_error("could not find out which node is \"%s\"", ctl->node_name);
-	pg_log_error_hint("That takes a server that answers, and a member of pg_monitor.");
+	pg_log_error_hint("%s", ctl_hint(HINT_NAMES_NEED_SERVER));
 	return CTL_CANNOT_TELL;
 }
 

@@ -1,7 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * action_list.h
- *		The actions that a finding has in place of the usual remedy of its kind, if what was seen calls for one.
+ *		The actions that a finding has in place of the usual remedy of its kind, if what was seen calls for one;
+ *		and at the end, those of the hints of pg_leaderctl.
  *
  * A row has the name of the action, and its words in the notation of remedy.h.  Further members of ActionKind may
  * follow by name.  Scripts depend on the names, so a released one keeps its meaning.  No name may be a finding's code.
@@ -51,9 +52,9 @@ ACTION(ACTION_REPAIR_ROLE, "repair_role",
 	   "Run \"pg_leaderctl repair-login\" on the leader's host.  If primary_conninfo has a role of your own, run "
 	   "\"ALTER ROLE NAME LOGIN\" on the primary instead.")
 ACTION(ACTION_RENEW_PASSWORD, "renew_password",
-	   "If only {this node} fails, correct its password file: [run \"pg_leaderctl join FILE\" {here}, with another "
-	   "node's join file|copy pgpass from another node's volume].  If the role's password was changed or has "
-	   "expired, run \"pg_leaderctl repair-login\" on the leader's host.")
+	   "If only {this node} fails, correct its password file: [run \"pg_leaderctl setup --secret-file=FILE\" {here}, "
+	   "with another node's join file|copy pgpass from another node's volume].  If the role's password was changed or "
+	   "has expired, run \"pg_leaderctl repair-login\" on the leader's host.")
 ACTION(ACTION_RESTORE_PASSWORD, "restore_password",
 	   "Several nodes are rejected, so the password of their role was changed or has expired.  Run \"pg_leaderctl "
 	   "repair-login\" on the leader's host.")
@@ -65,8 +66,8 @@ ACTION(ACTION_ADMIT_REWIND, "admit_rewind",
 ACTION(ACTION_EXTEND_PASSWORD_FILE, "extend_password_file",
 	   "Give the password file of {this node} a line for database \"postgres\", with the password for replication.")
 ACTION(ACTION_RESTORE_DATABASE, "restore_database",
-	   "If a restore has dropped database \"postgres\", finish it, or create that database on the primary.  Then "
-	   "[run \"pg_leaderctl init\" on the primary's host|run \"CREATE EXTENSION pg_leader\" in it].")
+	   "If a restore has dropped database \"postgres\", finish it, or create that database on the primary.  Then [run "
+	   "\"pg_leaderctl setup\" on the primary's host|run \"CREATE EXTENSION pg_leader\" in it].")
 ACTION(ACTION_START_NODE_FOR_PORT, "start_node_for_port",
 	   "Start that node, and open its UDP port in the firewall.")
 ACTION(ACTION_REPAIR_OTHER_LOGINS, "repair_other_logins",
@@ -104,13 +105,14 @@ ACTION(ACTION_OPEN_UDP_PORT, "open_udp_port",
 ACTION(ACTION_REPLACE_STRANGER, "replace_stranger",
 	   "Only if that server is in another cluster, and its [host|container] is meant to be {that node}, keep the "
 	   "clients away from it, save what was written there, and discard its data: [stop its server, and run "
-	   "\"pg_leaderctl join FILE --replace={NODE} --replace-data\" there|start it with an empty volume].")
+	   "\"pg_leaderctl setup --secret-file=FILE --replace={NODE} --replace-data\" there|start it with an empty "
+	   "volume].")
 ACTION(ACTION_IDENTIFY_STRANGER, "identify_stranger",
 	   "Make sure that {its address} leads to the right host.  Run \"pg_leaderctl list\" there, to find out which "
 	   "node of which cluster it is, and whether it has data that you need.")
 ACTION(ACTION_FINISH_JOIN_OR_LEAVE, "finish_join_or_leave",
-	   "[If \"pg_leaderctl join\" or \"pg_leaderctl leave\" was interrupted on its host, only repeat that "
-	   "command|If its container is still being set up, only wait].")
+	   "[If a command such as \"pg_leaderctl setup\" or \"pg_leaderctl leave\" was interrupted on its host, only "
+	   "repeat that command|If its container is still being set up, only wait].")
 ACTION(ACTION_RESTORE_PRELOAD, "restore_preload",
 	   "Otherwise, restore the line that includes pg_leader.conf, and restart that server.")
 ACTION(ACTION_AWAIT_CLONE, "await_clone",
@@ -124,13 +126,13 @@ ACTION(ACTION_AWAIT_RESTART, "await_restart",
 	   "Wait, as the primary has granted it a stop or restart within the last minutes, and an update may be at work "
 	   "on its [host|container].")
 ACTION(ACTION_RESTORE_DATA, "restore_data",
-	   "[If a command is setting it up, wait for that, or repeat it if it was interrupted.  "
-	   "Otherwise, mount the volume with its data, and start its server.  If that data "
-	   "is lost, run \"pg_leaderctl join FILE --replace={NODE}\" on its host, with another node's join file|Wait, as "
-	   "its container clones the data.  If this lasts, see its log].")
+	   "[If a command is setting it up, wait for that, or repeat it if it was interrupted.  Otherwise, mount the "
+	   "volume with its data, and start its server.  If that data is lost, run \"pg_leaderctl setup "
+	   "--secret-file=FILE --replace={NODE}\" on its host, with another node's join file|Wait, as its container "
+	   "clones the data.  If this lasts, see its log].")
 ACTION(ACTION_REPLACE_LOST_NODE, "replace_lost_node",
-	   "If its [host is permanently lost, run \"pg_leaderctl join FILE --replace={NODE}\" on a new one|volume is "
-	   "permanently lost, start it with an empty one].")
+	   "If its [host is permanently lost, run \"pg_leaderctl setup --secret-file=FILE --replace={NODE}\" on a new "
+	   "one|volume is permanently lost, start it with an empty one].")
 ACTION(ACTION_REMOVE_LOST_NODE, "remove_lost_node",
 	   "If it is permanently lost, run \"pg_leaderctl remove {NODE}\".")
 ACTION(ACTION_REPAIR_HOST_NETWORK, "repair_host_network",
@@ -176,12 +178,12 @@ ACTION(ACTION_PROMOTE_TO_THIRD_NODE, "promote_to_third_node",
 	   "Add a third node, which may be a witness, or run {=COMMANDS}.",
 	   .changes_plan = true)
 ACTION(ACTION_ADD_VOTER, "add_voter",
-	   "Add a voter: [run \"pg_leaderctl join FILE\" on its host|append it to PG_LEADER_NODES, and start its "
-	   "container].",
+	   "Add a voter: [run \"pg_leaderctl setup --secret-file=FILE\" on its host|append it to PG_LEADER_NODES, and "
+	   "start its container].",
 	   .changes_plan = true)
 ACTION(ACTION_ADD_THIRD_NODE, "add_third_node",
-	   "Add a third node, which may be a witness: [run \"pg_leaderctl join FILE\" on its host|append it to "
-	   "PG_LEADER_NODES, and start its container].",
+	   "Add a third node, which may be a witness: [run \"pg_leaderctl setup --secret-file=FILE\" on its host|append "
+	   "it to PG_LEADER_NODES, and start its container].",
 	   .changes_plan = true)
 ACTION(ACTION_USE_THREE_NODES, "use_three_nodes",
 	   "Use at least three nodes.",
@@ -218,19 +220,19 @@ ACTION(ACTION_CORRECT_CLIENT_PASSWORD, "correct_client_password",
 ACTION(ACTION_CHECK_CLIENT_TLS, "check_client_tls",
 	   "Check this client's sslmode and certificates, and the server's certificate.")
 ACTION(ACTION_REPAIR_LOGIN, "repair_login",
-	   "If role pgleader was changed, run \"pg_leaderctl repair-login\" on the leader's host.  If only this node "
-	   "has a wrong password file, [run \"pg_leaderctl join FILE\" here, with another node's join file|copy pgpass "
-	   "from another node's volume].")
+	   "If role pgleader was changed, run \"pg_leaderctl repair-login\" on the leader's host.  If only this node has "
+	   "a wrong password file, [run \"pg_leaderctl setup --secret-file=FILE\" here, with another node's join "
+	   "file|copy pgpass from another node's volume].")
 ACTION(ACTION_NAME_SERVER, "name_server",
 	   "Name an address that leads to that node from this host, with -h.")
 ACTION(ACTION_NAME_DATA_DIRECTORY, "name_data_directory",
-	   "[If this server is not a node yet, run \"pg_leaderctl init\" or \"pg_leaderctl join FILE\".  Otherwise, "
-	   "name|Name] its data directory with -D, or a role that is a member of pg_monitor with -U.")
+	   "[If this server is not a node yet, run \"pg_leaderctl setup\".  Otherwise, name|Name] its data directory with "
+	   "-D, or a role that is a member of pg_monitor with -U.")
 ACTION(ACTION_NAME_NODE, "name_node",
 	   "Run the command on the host of a node, or name a node with -h.[  To make this server a node, run "
-	   "\"pg_leaderctl init\" or \"pg_leaderctl join FILE\".|]")
+	   "\"pg_leaderctl setup\".|]")
 ACTION(ACTION_RESTORE_EXTENSION, "restore_extension",
-	   "If a restore has dropped the extension, [run \"pg_leaderctl init\" on the primary's host|run \"CREATE "
+	   "If a restore has dropped the extension, [run \"pg_leaderctl setup\" on the primary's host|run \"CREATE "
 	   "EXTENSION pg_leader\" on the primary].")
 ACTION(ACTION_MONITOR_OR_UPDATE, "monitor_or_update",
 	   "Connect as a member of pg_monitor.  If an upgrade is under way, finish it on all nodes, and run ALTER "
@@ -264,7 +266,7 @@ ACTION(ACTION_MOVE_SECRET, "move_secret",
 	   "Copy the file to a place that they cannot read, name the copy in pg_leader.secret_file, reload, and remove "
 	   "the original.  Then change the secret.")
 ACTION(ACTION_MOVE_SECRET_BY_JOIN, "move_secret_by_join",
-	   "[Repeat its \"pg_leaderctl join\", which moves the secret without a restart|Give it an empty volume].  "
+	   "[Run \"pg_leaderctl setup\" on its host, which moves the secret without a restart|Give it an empty volume].  "
 	   "Then change the password and the secret.")
 ACTION(ACTION_SET_ON_EACH_NODE, "set_on_each_node",
 	   "This setting cannot be shared, so correct it on each node, as with ALTER SYSTEM.")
@@ -276,3 +278,10 @@ ACTION(ACTION_END_CONFLICTING_QUERIES, "end_conflicting_queries",
 	   "End the queries that hold it up (see pg_stat_activity), or lower max_standby_streaming_delay.")
 ACTION(ACTION_UPDATE_WAL_CONSUMERS, "update_wal_consumers",
 	   "It keeps WAL for nodes that do not stream, and for the archive: bring these up to date.")
+
+/* The server has no use for the hints of pg_leaderctl. */
+#ifdef FRONTEND
+#define HINT(symbol, words)	ACTION(symbol, NULL, words)
+#include "common/hint_list.h"
+#undef HINT
+#endif

@@ -134,9 +134,9 @@ FINDING(FINDING_PAUSED, "paused", "pause", SEVERITY_CRITICAL,
 		"Run \"pg_leaderctl resume\", unless a major upgrade is unfinished.",
 		.coverage = COVERED_BY_MEMBERSHIP)
 FINDING(FINDING_CLUSTER_GIVEN_UP, "cluster_given_up", "note", SEVERITY_WARNING,
-		"[Run \"pg_leaderctl join FILE\" with the new cluster's join file|Let this node join the new cluster].  If "
-		"this node has commits that are missing there, which that would discard, save them first[, and add "
-		"--replace-data|.  It joins when it is started with an empty volume].")
+		"[Run \"pg_leaderctl setup --secret-file=FILE\" with the new cluster's join file|Let this node join the new "
+		"cluster].  If this node has commits that are missing there, which that would discard, save them first[, and "
+		"add --replace-data|.  It joins when it is started with an empty volume].")
 FINDING(FINDING_FORCE_WAITING, "force_waiting", "note", SEVERITY_WARNING,
 		"Stop the named node if it cannot write its state file.")
 
@@ -162,13 +162,13 @@ FINDING(FINDING_THIRD_NODE_NEEDED, "third_node_needed", "role", SEVERITY_WARNING
 		"Add a third node, which may be a witness.",
 		.coverage = COVERED_BY_MEMBERSHIP)
 FINDING(FINDING_TOO_FEW_NODES, "too_few_nodes", "quorum", SEVERITY_CRITICAL,
-		"Add nodes [with \"pg_leaderctl join FILE\"|by extending PG_LEADER_NODES] until there are three, of which "
-		"one may be a witness.",
+		"Add nodes [with \"pg_leaderctl setup --secret-file=FILE\"|by extending PG_LEADER_NODES] until there are "
+		"three, of which one may be a witness.",
 		.depth = DEPTH_CLUSTER,
 		.coverage = COVERED_BY_MEMBERSHIP)
 FINDING(FINDING_ONLY_VOTER, "only_voter", "note", SEVERITY_CRITICAL,
 		"Bring back the other voters {with the command that \"pg_leaderctl list\" prints}[ on their hosts|], or add "
-		"one [with \"pg_leaderctl join FILE\"|by extending PG_LEADER_NODES].",
+		"one [with \"pg_leaderctl setup --secret-file=FILE\"|by extending PG_LEADER_NODES].",
 		.depth = DEPTH_CLUSTER,
 		.traits = TRAIT_OF_TRANSITION,
 		.coverage = COVERED_BY_MEMBERSHIP)
@@ -181,8 +181,8 @@ FINDING(FINDING_TOO_FEW_STANDBYS, "too_few_standbys", "quorum", SEVERITY_CRITICA
 FINDING(FINDING_STANDBYS_PRIORITY_0, "standbys_priority_0", "note", SEVERITY_WARNING,
 		"Raise pg_leader.priority on one of them, as a failover would promote one nevertheless.")
 FINDING(FINDING_ONE_COPY, "one_copy", "copies", SEVERITY_CRITICAL,
-		"Bring back the missing voters {with the command that \"pg_leaderctl list\" prints}[ on their hosts|], or "
-		"add one [with \"pg_leaderctl join FILE\"|by extending PG_LEADER_NODES].",
+		"Bring back the missing voters {with the command that \"pg_leaderctl list\" prints}[ on their hosts|], or add "
+		"one [with \"pg_leaderctl setup --secret-file=FILE\"|by extending PG_LEADER_NODES].",
 		.depth = DEPTH_CLUSTER,
 		.traits = TRAIT_SHORTAGE | TRAIT_OF_TRANSITION,
 		.coverage = COVERED_BY_MEMBERSHIP)
@@ -321,9 +321,9 @@ FINDING(FINDING_REJOIN_REFUSED, "rejoin_refused", "note", SEVERITY_WARNING,
 		"make a new cluster from this node.",
 		.depth = DEPTH_FAULT)
 FINDING(FINDING_NO_ROOM_FOR_CLONE, "no_room_for_clone", "note", SEVERITY_WARNING,
-		"Enlarge that volume, or free space on it; the clone then begins automatically.  Otherwise [stop the "
-		"server, delete its data, and run \"pg_leaderctl join FILE\"|start its container with an empty volume].  If "
-		"the file system compresses the data, turn pg_leader.clone_check_room off.",
+		"Enlarge that volume, or free space on it; the clone then begins automatically.  Otherwise [stop the server, "
+		"delete its data, and run \"pg_leaderctl setup --secret-file=FILE\"|start its container with an empty "
+		"volume].  If the file system compresses the data, turn pg_leader.clone_check_room off.",
 		.depth = DEPTH_FAULT)
 FINDING(FINDING_REJOIN_AT_RISK, "rejoin_at_risk", "note", SEVERITY_WARNING,
 		"Remove the cause before the next failover.",
@@ -480,8 +480,8 @@ FINDING(FINDING_NOT_LISTENING, "not_listening", "login", SEVERITY_CRITICAL,
 		"'*'\" there, and then \"pg_leaderctl restart {NODE}\".",
 		.depth = DEPTH_TEST_LOGIN)
 FINDING(FINDING_CANNOT_STREAM, "cannot_stream", "login", SEVERITY_CRITICAL,
-		"Correct what the error names.  {This node} logs in with its primary_conninfo.  [\"pg_leaderctl join FILE\" "
-		"renews its password and|The arguments of its container give] its options for TLS.",
+		"Correct what the error names.  {This node} logs in with its primary_conninfo.  [\"pg_leaderctl setup "
+		"--secret-file=FILE\" renews its password and|The arguments of its container give] its options for TLS.",
 		.depth = DEPTH_TEST_LOGIN)
 FINDING(FINDING_REWIND_LOGIN, "rewind_login", "rewind", SEVERITY_WARNING,
 		"Admit the role of primary_conninfo to database \"postgres\".",
@@ -508,7 +508,7 @@ FINDING(FINDING_CONFIGURATION_ERROR, "configuration_error", "configuration", SEV
 FINDING(FINDING_INITIAL_STATE_NEW, "initial_state_new", "initial_state", SEVERITY_WARNING,
 		"Remove {=the setting}.  No restart is needed.")
 FINDING(FINDING_SECRET_EXPOSED, "secret_exposed", "secret", SEVERITY_WARNING,
-		"[Run \"pg_leaderctl init\" on that host, which moves the secret without a restart|Give it an empty "
+		"[Run \"pg_leaderctl setup\" on that host, which moves the secret without a restart|Give it an empty "
 		"volume].  Then change the password and the secret.")
 FINDING(FINDING_COMMITS_UNPROTECTED, "commits_unprotected", "commit_quorum", SEVERITY_CRITICAL,
 		"On that node, run \"ALTER SYSTEM SET pg_leader.commit_quorum = on\", and then \"SELECT pg_reload_conf()\".")

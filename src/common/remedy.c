@@ -12,6 +12,7 @@
 #endif
 
 #include "common/remedy.h"
+#include "common/server_files.h"
 #include "lib/stringinfo.h"
 
 /* A row of action_list.h. */
@@ -39,7 +40,7 @@ remedy_action_named(const char *name)
 {
 	for (FindingAction action = 0; action < FINDING_ACTIONS; action++)
 	{
-		if (action != ACTION_NONE && strcmp(remedy_action_name(action), name) == 0)
+		if (remedy_action_name(action) != NULL && strcmp(remedy_action_name(action), name) == 0)
 			return action;
 	}
 	return ACTION_NONE;
@@ -204,6 +205,20 @@ fill_in(StringInfo out, const char *key, const RemedyPlace *place)
 	return strcmp(key, "NODE") == 0 && put_text(out, "", other->name != NULL ? other->name : own->name);
 }
 
+/* Returns whether the choice that begins at *bracket has its first words, and moves *bracket past any condition. */
+static bool
+chooses_first(const char **bracket, const RemedyPlace *place)
+{
+	const char *name = *bracket + strlen("[--");
+	char		option[NAMEDATALEN];
+
+	if (strncmp(*bracket, "[--", strlen("[--")) != 0)
+		return !place->is_container;
+	*bracket = name + strcspn(name, ":");
+	strlcpy(option, name, Min(sizeof(option), (size_t) (*bracket - name) + 1));
+	return place->takes_option == NULL || place->takes_option(option);
+}
+
 /* Appends the words of an action.  A value is never read as notation. */
 static void
 put_action(StringInfo out, FindingAction action, const char *argument, const RemedyPlace *place)
@@ -213,8 +228,10 @@ put_action(StringInfo out, FindingAction action, const char *argument, const Rem
 
 	for (; *rest != '\0'; rest++)
 	{
-		if (*rest == '[' || *rest == '|' || *rest == ']')
-			is_skipping = *rest == (place->is_container ? '[' : '|');
+		if (*rest == '[')
+			is_skipping = !chooses_first(&rest, place);
+		else if (*rest == '|' || *rest == ']')
+			is_skipping = *rest == '|' && !is_skipping;
 		else if (!is_skipping && *rest != '{')
 			appendStringInfoChar(out, *rest);
 		else if (!is_skipping)

@@ -3,9 +3,10 @@
  * remedy.h
  *		Chooses the action for a failed contact, and puts the actions of a finding into words.
  *
- * The words are in finding_list.h and action_list.h, as whole sentences with this notation:
+ * The words are in finding_list.h, action_list.h and hint_list.h, as whole sentences with this notation:
  *
- *	[A|B]		A on a host, and B in a container, where neither pg_ctl nor "join" nor "reinit" works
+ *	[A|B]		A on a host, and B in a container, where neither pg_ctl nor "setup" nor "reinit" works
+ *	[--x:A|B]	A if the user's command takes option --x, and otherwise B
  *	{=A}		the finding's argument, or A if it has none
  *	{A}			a command, a node or an address, as fill_in() lists them; or A itself if that is not known
  *
@@ -35,6 +36,8 @@ typedef struct RemedyNode
 typedef struct RemedyPlace
 {
 	bool		is_container;
+	bool		(*takes_option) (const char *name); /* NULL stands for a
+													 * command that takes all */
 	const char *unit;			/* the systemd unit of a server, or NULL */
 	const char *start_command;	/* set if this host's server is stopped */
 	RemedyNode	own;			/* where the finding was made */
@@ -47,7 +50,7 @@ extern char *remedy_text(const Finding *finding, const RemedyPlace *place);
 /* Returns the same for a single action, of whose circumstances nothing is known. */
 extern char *remedy_of_action(FindingAction action);
 
-/* These convert between an action and its name.  ACTION_NONE has the name NULL, and stands for any unknown name. */
+/* These convert between an action and its name.  A hint has none; ACTION_NONE stands for any unknown name. */
 extern const char *remedy_action_name(FindingAction action);
 extern FindingAction remedy_action_named(const char *name);
 

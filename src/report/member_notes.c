@@ -289,7 +289,7 @@ describe_pause(Findings *findings, const MemberFacts *facts, bool has_leader)
 
 /*
  * Adds findings for a cluster that was abandoned because one of its nodes has forced a new cluster,
- * as with "pg_leaderctl init --force".  They depend on whether this node forces the new cluster,
+ * as with "pg_leaderctl recover".  They depend on whether this node forces the new cluster,
  * will follow it, or is left out.
  */
 static void
@@ -306,7 +306,7 @@ describe_given_up(Findings *findings, const MemberFacts *facts)
 	{
 		findings_add(findings, FINDING_CLUSTER_GIVEN_UP, FINDING_NO_NODE,
 					 psprintf("this cluster was given up when node %d forced a new one: "
-							  "join that one with \"pg_leaderctl join\"",
+							  "join that one with \"pg_leaderctl setup\"",
 							  facts->membership->stamp.author));
 		return;
 	}

@@ -430,7 +430,7 @@ verify(const ConfigRequest *request, const SharedConfig *config, List *names)
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("the role of primary_conninfo cannot fetch the shared configuration from node %d", guc_node_id),
 				 errdetail_internal("%s", obstacle),
-				 errhint("If rights are missing, run \"pg_leaderctl init\" on the primary.  "
+				 errhint("If rights are missing, run \"pg_leaderctl setup\" on the primary.  "
 						 "Otherwise repair the login in that node's own files.")));
 	check_start(&files);
 	check_session(&files);

@@ -31,9 +31,7 @@ CORE_TESTS := $(call tests_in,src/test/core) $(call tests_in,src/test/wire) $(ST
 CORE_OBJS := $(call objects_of,src/raft src/wire)
 FIXTURE_OBJS := $(filter-out $(CORE_TESTS:%=%.o),$(call objects_of,src/test/core src/test/stories))
 SERVER_OBJS := $(filter-out $(CORE_OBJS) $(BUILD)/bin/%,$(call objects_of,src src/* src/failover/*))
-CTL_OBJS := $(patsubst $(BUILD)/%,$(BUILD)/frontend/%,$(call objects_of,src/common \
-	$(addprefix src/bin/,check client cluster config init join leave lib node output process reinit repair_login \
-		run server setup upgrade))) \
+CTL_OBJS := $(patsubst $(BUILD)/%,$(BUILD)/frontend/%,$(call objects_of,src/common src/bin/*)) \
 	$(addprefix $(BUILD)/frontend/,raft/membership.o raft/quorum.o members/member_list.o state/state_record.o) \
 	$(BUILD)/frontend/test/ctl/read_faults.o
 

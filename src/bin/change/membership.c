@@ -17,6 +17,7 @@
 #include "bin/cluster/verdict.h"
 #include "bin/lib/clock.h"
 #include "bin/lib/wait.h"
+#include "bin/output/hint.h"
 #include "bin/output/result.h"
 #include "common/logging.h"
 #include "common/refusal.h"
@@ -59,18 +60,18 @@ static const char *
 hint_for(const Ctl *ctl, const CtlNode *node, bool has_failover)
 {
 	if (is_refused_for(node, REFUSAL_NODE_LEADS))
-		return has_failover ? "Run \"pg_leaderctl switchover\" first." : "Run \"pg_leaderctl step-down\" first.";
+		return ctl_hint(has_failover ? HINT_SWITCH_OVER_FIRST : HINT_STEP_DOWN_FIRST);
 	if (is_refused_for(node, REFUSAL_NOT_STORED))
-		return "Run \"pg_leaderctl store-membership\" first.  After that, the cluster cannot go back to pg_leader 0.2.";
+		return ctl_hint(HINT_STORE_MEMBERSHIP_FOR_GOOD);
 	if (is_refused_for(node, REFUSAL_MIN_COPIES))
-		return "Add a voter, or run \"pg_leaderctl min-copies\" with a lower number, first.";
+		return ctl_hint(HINT_ADD_VOTER_OR_LOWER_COPIES);
 	if (is_refused_for(node, REFUSAL_PAUSED))
-		return "The cluster is paused and has no leader.  Run \"pg_leaderctl resume\".";
+		return ctl_hint(HINT_RESUME_FOR_LEADER);
 	if (is_refused_for(node, REFUSAL_NO_SUCH_NODE) ||
 		strcmp(node->sqlstate, COMPLETION_UNKNOWN) == 0)
-		return "\"pg_leaderctl nodes\" shows the membership.";
+		return ctl_hint(HINT_SEE_MEMBERSHIP);
 	if (ctl->local->name && strcmp(node->sqlstate, UNDEFINED_FUNCTION) == 0)
-		return "Names need version 0.4 of the extension.  Run ALTER EXTENSION pg_leader UPDATE.";
+		return ctl_hint(HINT_UPDATE_FOR_NAMES);
 	return NULL;
 }
 
@@ -170,7 +171,7 @@ ask_leader(Ctl *ctl, const char *statement, const char *in_place, const CtlMembe
 		if (!ctl->quiet)
 		{
 			pg_log_error("%s: %s", ctl_print_server(leader), outcome->message);
-			pg_log_error_hint("Upgrade pg_leader on all nodes, then run ALTER EXTENSION pg_leader UPDATE.");
+			pg_log_error_hint("%s", ctl_hint(ACTION_UPDATE_EXTENSION));
 		}
 		return NULL;
 	}
@@ -279,9 +280,10 @@ warn_of_tcp_port(const Ctl *ctl, const char *address)
 		pg_log_warning("%d is the port of PostgreSQL on node %d, but the address needs its UDP port", member->port,
 					   member->node_id);
 		pg_log_warning_detail("At this address, the node is cut off unless its pg_leader.port is %d.", member->port);
-		pg_log_warning_hint("To keep its UDP port, run \"pg_leaderctl alter %s --address=%.*s:%d\".",
-							ctl->local->name ? ctl->local->name : member->name, (int) (colon - address), address,
-							member->udp_port);
+		pg_log_warning_hint("%s", ctl_hint_with(HINT_KEEP_UDP_PORT,
+												psprintf("%s --address=%.*s:%d",
+														 ctl->local->name ? ctl->local->name : member->name,
+														 (int) (colon - address), address, member->udp_port)));
 	}
 }
 

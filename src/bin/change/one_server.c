@@ -12,6 +12,7 @@
 #include "bin/client/extension.h"
 #include "bin/cluster/print.h"
 #include "bin/lib/wait.h"
+#include "bin/output/hint.h"
 #include "bin/output/json.h"
 #include "bin/output/result.h"
 #include "common/logging.h"
@@ -142,10 +143,10 @@ ctl_commands_prepare_stop(Ctl *ctl)
 	{
 		node->message = psprintf("the primary has not granted a stop of node %s", ctl_view_field(node, 1));
 		node->detail = pg_strdup(reason);
-		node->hint = pg_strdup("\"pg_leaderctl list\" shows which nodes are not ready.  Try again when they are.");
+		node->hint = ctl_hint(HINT_RETRY_WHEN_NODES_READY);
 	}
 	else if (strcmp(node->sqlstate, UNDEFINED_FUNCTION) == 0)
-		node->hint = pg_strdup("This needs version 0.5 of the extension.  Run ALTER EXTENSION pg_leader UPDATE.");
+		node->hint = ctl_hint(HINT_UPDATE_TO_0_5);
 	outcome.status = node->state == CTL_UNREACHABLE ? CTL_CANNOT_TELL : CTL_NO;
 	outcome.message = node->message;
 	if (!ctl->quiet)

@@ -13,6 +13,7 @@
 #include "bin/cluster/ticket.h"
 #include "bin/lib/clock.h"
 #include "bin/lib/wait.h"
+#include "bin/output/hint.h"
 #include "bin/output/json.h"
 #include "bin/output/message.h"
 #include "bin/output/result.h"
@@ -70,7 +71,7 @@ ctl_request_ask_who_leads(Ctl *ctl, CtlSummary *summary, Outcome *outcome)
 	if (!ctl->quiet)
 	{
 		pg_log_error("%s", message);
-		pg_log_error_hint(CTL_ONE_CLUSTER_HINT);
+		pg_log_error_hint("%s", ctl_hint(HINT_NAME_ONE_CLUSTER));
 	}
 	return false;
 }
@@ -106,7 +107,7 @@ ctl_request_find_leader(Ctl *ctl, CtlSummary *summary, Outcome *outcome)
 		sentence = ctl_print_leader_text(summary);
 		pg_log_error("%s", sentence);
 		if (summary->leadership == CTL_LEADERSHIP_NAMED && have_given_answered && !ctl->local_node)
-			pg_log_error_hint("Include the leader's server in the connection string.");
+			pg_log_error_hint("%s", ctl_hint(HINT_INCLUDE_LEADER));
 		pg_free(sentence);
 	}
 	return NULL;

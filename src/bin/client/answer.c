@@ -15,6 +15,7 @@
 #include "bin/lib/clock.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
+#include "bin/output/hint.h"
 #include "bin/output/result.h"
 #include "bin/output/say.h"
 #include "common/login_failure.h"
@@ -127,7 +128,7 @@ ctl_answer_await(PGconn *connection)
 		{
 			ctl_wait_give_up(&wait, psprintf("an answer from the server at %s, port %s", PQhost(connection),
 											 PQport(connection)));
-			ctl_fail(describe_silence(connection, patience_us), NULL, "Allow more time with --timeout.");
+			ctl_fail(describe_silence(connection, patience_us), NULL, ctl_hint(HINT_ALLOW_MORE_TIME));
 		}
 		if (waited_us >= NOTICE_AFTER_US && !has_told)
 		{

@@ -17,9 +17,6 @@
 
 #include "libpq-fe.h"
 
-#define CTL_SILENCE_HINT \
-"The server may hang, or the network may lose large packets.  Check the MTU of the path to that host."
-
 /*
  * Sets the time limit from the value of --timeout, which is negative if the
  * option was not given.

@@ -22,6 +22,7 @@
 #include "bin/client/query.h"
 #include "bin/client/session.h"
 #include "bin/lib/clock.h"
+#include "bin/output/hint.h"
 #include "common/server_files.h"
 #include "common/username.h"
 #include "pqexpbuffer.h"
@@ -364,15 +365,15 @@ explain_error(CtlNode *node)
 
 		node->message = psprintf("permission denied for schema %s", schema);
 		node->detail = pg_strdup("Extension \"pg_leader\" is installed there.");
-		node->hint = psprintf("GRANT USAGE ON SCHEMA %s TO %s.", schema,
-							  PQgetvalue(extension, 0, CTL_EXTENSION_USER));
+		node->hint = ctl_hint_with(HINT_GRANT_SCHEMA, psprintf("%s TO %s", schema,
+															   PQgetvalue(extension, 0, CTL_EXTENSION_USER)));
 	}
 	else
 	{
 		node->message = psprintf("extension \"pg_leader\" is not installed in database \"%s\"",
 								 PQdb(node->connection));
 		node->detail = NULL;
-		node->hint = pg_strdup("CREATE EXTENSION pg_leader, or name another database.");
+		node->hint = ctl_hint(HINT_CREATE_EXTENSION_OR_NAME_DATABASE);
 	}
 }
 
@@ -403,8 +404,7 @@ conclude(const CtlServers *servers, CtlNode *node)
 		explain_error(node);
 		if (node->server->is_found && node->server->login && !node->hint &&
 			strcmp(node->sqlstate, INSUFFICIENT_PRIVILEGE) == 0)
-			node->hint = pg_strdup("After an upgrade, update the extension, and run \"pg_leaderctl init\" on the "
-								   "primary to renew the grants of the nodes' role.");
+			node->hint = ctl_hint(HINT_RENEW_GRANTS);
 		node->state = CTL_REFUSED;
 
 		/*

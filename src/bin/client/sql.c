@@ -16,6 +16,7 @@
 #include "bin/lib/clock.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
+#include "bin/output/hint.h"
 #include "common/connstr.h"
 #include "pqexpbuffer.h"
 
@@ -301,7 +302,7 @@ ctl_sql(PGconn *connection, const char *statement,...)
 	if (has_succeeded(result))
 		return result;
 	if (ctl_answer_is_overdue(connection))
-		ctl_fail(ctl_answer_error(connection), NULL, CTL_SILENCE_HINT);
+		ctl_fail(ctl_answer_error(connection), NULL, ctl_hint(HINT_CHECK_MTU));
 	message = PQresultErrorField(result, PG_DIAG_MESSAGE_PRIMARY);
 	ctl_fail(message ? message : ctl_answer_error(connection), PQresultErrorField(result, PG_DIAG_MESSAGE_DETAIL),
 			 PQresultErrorField(result, PG_DIAG_MESSAGE_HINT));

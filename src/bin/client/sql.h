@@ -14,8 +14,6 @@
 
 #define CTL_SQL_KEEPALIVES	"keepalives_idle=5 keepalives_interval=2 tcp_user_timeout=20000"
 
-#define CTL_FULL_HINT		"All of its connections are in use.  End some sessions there, and try again."
-
 /*
  * Like PQconnectdb(), but overrides the settings of the database and the role
  * that could disturb the session.  If the server has no free connection, the

@@ -11,6 +11,7 @@
 #include "bin/cluster/verdict.h"
 #include "bin/cluster/view.h"
 #include "bin/lib/clock.h"
+#include "bin/output/hint.h"
 #include "common/logging.h"
 
 /*
@@ -164,7 +165,7 @@ print_cost(const CtlCost *cost, bool dry_run)
 		pg_log_warning("the change %s all commits", dry_run ? "would stop" : "stops");
 		pg_log_warning_detail("A commit then waits for %d voters, but only %d can confirm it.", cost->needed_voters,
 							  cost->confirming_voters);
-		pg_log_warning_hint("Bring the other voters back; \"pg_leaderctl list\" shows what they lack.");
+		pg_log_warning_hint("%s", ctl_hint(HINT_BRING_VOTERS_BACK));
 	}
 	if (cost->failover == CTL_FAILOVER_WAITS)
 		pg_log_warning("the change %s automatic failover until more nodes are ready",

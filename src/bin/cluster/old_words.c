@@ -170,7 +170,7 @@ ctl_old_words_complete(Finding *finding, const char *remedy)
 	finding->object = finding->text;
 	if (finding->code < FINDING_CODES)
 		recognize_action(finding, ACTION_OF(finding->code), remedy);
-	for (FindingAction action = ACTION_NONE + 1; action < FINDING_ACTIONS; action++)
+	for (FindingAction action = ACTION_NONE + 1; action < FINDING_ACTIONS && remedy_action_name(action); action++)
 		recognize_action(finding, action, remedy);
 	if (finding_kinds[finding->code].depth == DEPTH_LOGIN)
 		finding->other_id = find_node(finding->text, false);

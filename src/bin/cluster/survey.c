@@ -13,6 +13,7 @@
 #include "bin/cluster/survey.h"
 #include "bin/lib/clock.h"
 #include "bin/lib/wait.h"
+#include "bin/output/hint.h"
 #include "common/logging.h"
 #include "common/shared_config.h"
 
@@ -198,8 +199,7 @@ ctl_survey_begin(Ctl *ctl)
 		return primary;
 	pg_log_error("no server has reported that it is the primary");
 	if (status == CTL_NO && !has_any_data(ctl))
-		pg_log_error_hint("The command needs pg_leader.failover, and version 0.4 of the extension in database "
-						  "\"postgres\".");
+		pg_log_error_hint("%s", ctl_hint(HINT_NEEDS_FAILOVER));
 	exit(status);
 }
 

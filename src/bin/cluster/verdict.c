@@ -11,6 +11,7 @@
 #include "bin/client/sql.h"
 #include "bin/cluster/verdict.h"
 #include "bin/lib/steps.h"
+#include "bin/output/hint.h"
 
 enum
 {
@@ -57,7 +58,7 @@ ctl_verdict_ask(PGconn *connection, int node_id)
 		return untold;
 	if (!rows)
 		ctl_fail("could not find out whether the cluster can do without this node", ctl_answer_error(connection),
-				 "Run the command again.  If this node's server is damaged, stop it first.");
+				 ctl_hint(HINT_RETRY_OR_STOP_OWN_SERVER));
 	own_id = ctl_verdict_read_members(rows, &membership, facts);
 	if (node_id == RAFT_NO_NODE)
 		node_id = own_id;

@@ -261,8 +261,6 @@ extern void ctl_view_exclude_foreign(CtlNode *nodes, int count, const char *clus
  */
 extern char *ctl_view_find_second_cluster(const Ctl *ctl, const CtlNode *reporter);
 
-#define CTL_ONE_CLUSTER_HINT	"Name the servers of one cluster only."
-
 /*
  * Is the node's server a primary that is open for writes, apart from any lack
  * of disk space or transaction IDs?  Needs the answer to

@@ -31,6 +31,7 @@
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
 #include "bin/lib/word_list.h"
+#include "bin/output/hint.h"
 #include "bin/output/json.h"
 #include "bin/output/result.h"
 #include "bin/process/child.h"
@@ -123,12 +124,11 @@ ctl_commands_check_removals(const Ctl *ctl, CtlSetting *wanted, CtlSetting *pres
 	if (ctl->is_confirmed)
 		return;
 	if (present && !wanted)
-		ctl_fail("the file is empty, so nothing was changed", NULL,
-				 "To remove all shared settings and rules, add --yes.");
+		ctl_fail("the file is empty, so nothing was changed", NULL, ctl_hint(HINT_CONFIRM_EMPTY_CONFIG));
 	if (ctl_setting_find(present, SHARED_HBA_NAME) && !ctl_setting_find(wanted, SHARED_HBA_NAME))
 		ctl_fail("the file has no rules, but the nodes share some, so nothing was changed",
 				 "Each node would return to the pg_hba.conf that it had before the sharing.",
-				 "Add the rules that \"pg_leaderctl config export\" prints, or end their sharing with --yes.");
+				 ctl_hint(HINT_KEEP_RULES_OR_CONFIRM));
 }
 
 /* Derives the changes from what the command wants, and from the configuration that the primary has now. */
@@ -201,7 +201,7 @@ sign(const Ctl *ctl, const char *changes, int64 version)
 	if (!signer)
 	{
 		pg_log_error("a change needs a login as a superuser, which no server has accepted");
-		pg_log_error_hint("Run the command on the host of a node that is up, or name a superuser with -U.");
+		pg_log_error_hint("%s", ctl_hint(HINT_NEEDS_NODE_OR_SUPERUSER));
 		exit(CTL_NO);
 	}
 	if (!is_needed)
@@ -556,7 +556,7 @@ give_up(const ConfigChange *change)
 	else
 		pg_log_error("the change was committed, but then the primary was lost");
 	if (change->is_proposal)
-		pg_log_error_hint("An unconfirmed change expires after %d seconds.  Run the command again.", LIFETIME_S);
+		pg_log_error_hint("%s", ctl_hint_with(HINT_RETRY_AFTER_EXPIRY, psprintf("%d", LIFETIME_S)));
 	exit(CTL_CANNOT_TELL);
 }
 

@@ -9,6 +9,7 @@
 
 #include "bin/cluster/survey.h"
 #include "bin/config/commands.h"
+#include "bin/output/hint.h"
 #include "bin/server/config_editor.h"
 #include "common/logging.h"
 
@@ -18,7 +19,7 @@ static CtlExit
 refuse_words(const char *message)
 {
 	pg_log_error("%s", message);
-	pg_log_error_hint("Try \"pg_leaderctl config --help\" for more information.");
+	pg_log_error_hint("%s", ctl_hint_with(HINT_SEE_HELP, "config "));
 	return CTL_USAGE;
 }
 

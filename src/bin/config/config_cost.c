@@ -10,6 +10,7 @@
 #include "bin/cluster/survey.h"
 #include "bin/lib/word_list.h"
 #include "bin/config/config_cost.h"
+#include "bin/output/hint.h"
 #include "common/logging.h"
 #include "common/server_files.h"
 #include "common/shared_config.h"
@@ -164,7 +165,7 @@ ctl_config_cost_warn(const Ctl *ctl, int cost)
 	{
 		pg_log_warning("the change %s the archiving of WAL", ends);
 		pg_log_warning_detail("No backup can be recovered to a time after it has taken effect.");
-		pg_log_warning_hint("To go on archiving, keep " MODE ", and " COMMAND " or " LIBRARY ".");
+		pg_log_warning_hint("%s", ctl_hint(HINT_KEEP_ARCHIVING));
 	}
 	if (cost & CONFIG_COST_QUORUM)
 	{

@@ -8,6 +8,7 @@
 #include "postgres_fe.h"
 
 #include "bin/config/config_text.h"
+#include "bin/output/hint.h"
 #include "bin/server/config_editor.h"
 #include "common/hba_rules.h"
 #include "common/shared_config.h"
@@ -17,9 +18,6 @@
 #define BLANKS			" \t\r"
 #define BYTE_ORDER_MARK	"\xEF\xBB\xBF"
 #define NAME_CHARACTERS	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_."
-
-#define ENCODING_HINT	"Save the file in UTF-8."
-#define QUOTES_HINT		"Put the whole value in single quotes, and double any quote within it."
 
 static const CtlTextError no_error = {0};
 
@@ -97,18 +95,18 @@ decode(const char *bytes, size_t length, char **text)
 	if (length >= 4 && ((unsigned char) bytes[0] >= 0xFE ||
 						(bytes[0] == '\0' && bytes[1] != '\0' && bytes[2] == '\0') ||
 						(bytes[0] != '\0' && bytes[1] == '\0' && bytes[2] != '\0' && bytes[3] == '\0')))
-		return refuse(0, "is in UTF-16, which PostgreSQL cannot read", ENCODING_HINT);
+		return refuse(0, "is in UTF-16, which PostgreSQL cannot read", ctl_hint(HINT_SAVE_IN_UTF8));
 	for (size_t i = start; i < length; i++)
 	{
 		if (bytes[i] == '\0')
-			return refuse(line, "contains a zero byte", "The file may be damaged, or may not be a text file.");
+			return refuse(line, "contains a zero byte", ctl_hint(HINT_NOT_A_TEXT_FILE));
 
 		/*
 		 * PostgreSQL takes a carriage return alone for a space, so a comment
 		 * would hide the lines after it.
 		 */
 		if (bytes[i] == '\r' && i + 1 < length && bytes[i + 1] != '\n' && bytes[i + 1] != '\r')
-			return refuse(line, "ends with a carriage return alone", "Save the file with Unix or Windows line ends.");
+			return refuse(line, "ends with a carriage return alone", ctl_hint(HINT_SAVE_WITH_LINE_ENDS));
 		line += bytes[i] == '\n';
 	}
 	*text = memcpy(pg_malloc0(length - start + 1), bytes + start, length - start);
@@ -130,14 +128,13 @@ check_characters(int line, const char *text, char quote)
 		pg_wchar	code;
 
 		if (text >= valid_end)
-			return refuse(line, "is not in UTF-8", quote == '\'' ? ENCODING_HINT :
-						  "Convert the file.  If a name needs another encoding, make its rule each node's own.");
+			return refuse(line, "is not in UTF-8", ctl_hint(quote == '\'' ? HINT_SAVE_IN_UTF8 : HINT_CONVERT_RULES));
 		code = utf8_to_unicode((const unsigned char *) text);
 		for (size_t i = 0; i < lengthof(lookalikes) && !is_quoted; i++)
 		{
 			if (code >= lookalikes[i].first && code <= lookalikes[i].last)
 				return refuse(line, psprintf("contains %s (U+%04X)", lookalikes[i].description, code),
-							  "Type the line again in a plain text editor.  If the character is meant, quote it.");
+							  ctl_hint(HINT_RETYPE_LINE));
 		}
 		if (*text == quote)
 			is_quoted = !is_quoted;
@@ -247,31 +244,31 @@ parse_setting(int line, const char *text, CtlSetting **settings)
 		return error;
 	if (name[0] == '\0' || !strchr(BLANKS "='#", *value) || pg_strcasecmp(name, SHARED_HBA_NAME) == 0)
 		return refuse(line, "is not of the form NAME = VALUE",
-					  "Rules belong between the lines " CONFIG_TEXT_RULES " and " CONFIG_TEXT_END ".");
+					  ctl_hint_with(HINT_PUT_RULES_IN_SECTION, CONFIG_TEXT_RULES " and " CONFIG_TEXT_END));
 	for (char *letter = name; *letter != '\0'; letter++)
 		*letter = (char) pg_ascii_tolower((unsigned char) *letter);
 	if (ctl_editor_is_directive(name))
-		return refuse(line, "includes another file, which is not supported", "Copy its settings into this file.");
+		return refuse(line, "includes another file, which is not supported", ctl_hint(HINT_COPY_INCLUDED_SETTINGS));
 	value += strspn(value, BLANKS);
 	has_sign = *value == '=';
 	if (has_sign)
 		value += 1 + strspn(value + 1, BLANKS);
 	if (is_empty(value))
-		return refuse(line, psprintf("has no value for \"%s\"", name), "Write an empty value as ''.");
+		return refuse(line, psprintf("has no value for \"%s\"", name), ctl_hint(HINT_QUOTE_EMPTY_VALUE));
 	end = ctl_config_text_skip_value(value);
 	if (!end && *value == '\'')
-		return refuse(line, "has a quoted value that does not end", "The file may have been cut off.");
+		return refuse(line, "has a quoted value that does not end", ctl_hint(HINT_FILE_CUT_OFF));
 	if ((!end || !is_empty(end)) && !has_sign)
 		return refuse(line, "is not of the form NAME = VALUE",
-					  "Rules belong between the lines " CONFIG_TEXT_RULES " and " CONFIG_TEXT_END ".");
+					  ctl_hint_with(HINT_PUT_RULES_IN_SECTION, CONFIG_TEXT_RULES " and " CONFIG_TEXT_END));
 	if (!end || !is_empty(end))
-		return refuse(line, "has a value that is not quoted as in postgresql.conf", QUOTES_HINT);
+		return refuse(line, "has a value that is not quoted as in postgresql.conf", ctl_hint(HINT_QUOTE_VALUE));
 	value = ctl_editor_parse_value(value);
 	if (value[count_valid(value)] != '\0' || strpbrk(value, "\r\n"))
 		return refuse(line, "has an escape for a line end, or for a byte that is not UTF-8",
-					  "Double each backslash that is meant as such.");
+					  ctl_hint(HINT_DOUBLE_BACKSLASH));
 	if (earlier && strcmp(earlier->value, value) != 0)
-		return refuse(line, psprintf("sets \"%s\" again, to another value", name), "Remove one of the two lines.");
+		return refuse(line, psprintf("sets \"%s\" again, to another value", name), ctl_hint(HINT_REMOVE_REPEATED_LINE));
 	ctl_setting_put(settings, name, value);
 	return no_error;
 }
@@ -292,7 +289,7 @@ ctl_config_text_parse(const char *bytes, size_t length, CtlSetting **settings)
 		const char *text = strsep(&rest, "\n");
 
 		if (is_marker(text, CONFIG_TEXT_RULES) && (rules_line > 0 || cleaned))
-			error = refuse(line, "begins a second section of rules", "Put all rules into one section.");
+			error = refuse(line, "begins a second section of rules", ctl_hint(HINT_MERGE_SECTIONS));
 		else if (is_marker(text, CONFIG_TEXT_RULES))
 			rules_line = line;
 		else if (rules_line == 0)
@@ -306,8 +303,7 @@ ctl_config_text_parse(const char *bytes, size_t length, CtlSetting **settings)
 		}
 	}
 	if (rules_line > 0 && !error.phrase)
-		error = refuse(rules_line, "begins rules that no line " CONFIG_TEXT_END " follows",
-					   "The file may have been cut off.  If it is complete, add that line.");
+		error = refuse(rules_line, "begins rules that no line " CONFIG_TEXT_END " follows", ctl_hint(HINT_END_SECTION));
 	if (cleaned)
 		ctl_setting_put(settings, SHARED_HBA_NAME, cleaned);
 	return error;

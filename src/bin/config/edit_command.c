@@ -32,6 +32,7 @@
 #include "bin/lib/program.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
+#include "bin/output/hint.h"
 #include "bin/output/json.h"
 #include "bin/output/result.h"
 #include "common/shared_config.h"
@@ -76,8 +77,7 @@ as_exported(CtlSetting *settings)
 
 	if (error.phrase)
 		ctl_fail("cannot edit the shared configuration as a file",
-				 psprintf("Line %d of its export %s.", error.line, error.phrase),
-				 "Correct that with \"pg_leaderctl config set\" or \"pg_leaderctl config hba\".");
+				 psprintf("Line %d of its export %s.", error.line, error.phrase), ctl_hint(HINT_CORRECT_SHARED_CONFIG));
 	return settings;
 }
 
@@ -94,7 +94,7 @@ begin_edit(Ctl *ctl, Editing *editing)
 	text = ctl_config_text_format(editing->original);
 	if (!mkdtemp(directory))
 		ctl_fail(psprintf("could not create a directory in \"%s\": %m", ctl_path_parent(directory)), NULL,
-				 "Set TMPDIR to a directory that this user can write to.");
+				 ctl_hint(HINT_SET_TMPDIR));
 	editing->directory = directory;
 	editing->path = ctl_path(directory, EDIT_FILE);
 	write_private(editing, ORIGINAL_FILE, text);
@@ -117,10 +117,10 @@ continue_edit(Editing *editing, const char *path)
 		strncmp(last_dir_separator(editing->directory), "/" DIRECTORY_PREFIX, strlen("/" DIRECTORY_PREFIX)) != 0 ||
 		!ctl_file_exists(original))
 		ctl_fail(psprintf("file \"%s\" is not an edit that \"config edit\" has kept", path), NULL,
-				 "To make the shared configuration equal to a file, use \"pg_leaderctl config apply\".");
+				 ctl_hint(HINT_APPLY_FILE));
 	if (lstat(editing->directory, &found) != 0 || !S_ISDIR(found.st_mode) || found.st_uid != geteuid())
 		ctl_fail(psprintf("\"%s\" is not a directory of this user", editing->directory), NULL,
-				 "Run the command as the user who began the edit.");
+				 ctl_hint(HINT_CONTINUE_EDIT_AS_OWNER));
 	editing->original = ctl_commands_read_file(original, NULL);
 }
 
@@ -181,7 +181,7 @@ run_editor(const Editing *editing, bool is_new, FILE *screen)
 	if (!failure)
 		pg_fatal("the editor has removed the file, so nothing was changed");
 	ctl_fail(psprintf("the editor has failed (%s), so nothing was changed", failure), NULL,
-			 "To choose an editor, set VISUAL or EDITOR.");
+			 ctl_hint(HINT_CHOOSE_EDITOR));
 }
 
 /* Ends the program unless the user agrees. */
@@ -242,7 +242,7 @@ check_conflicts(CtlSetting *present, const void *argument)
 	for (const CtlSetting *conflict = conflicts; conflict; conflict = conflict->next)
 		names = names ? psprintf("%s, %s", names, conflict->name) : conflict->name;
 	ctl_fail(psprintf("somebody else has changed %s meanwhile, so nothing was changed", names), NULL,
-			 "Merge that change, which is now shown at the end of your edit.");
+			 ctl_hint(HINT_MERGE_EDIT));
 }
 
 CtlExit
@@ -259,8 +259,7 @@ ctl_commands_edit_config(Ctl *ctl, const char *kept_path)
 	if ((asks || !named_editor()) && !(isatty(STDIN_FILENO) && isatty(fileno(screen))))
 	{
 		pg_log_error("\"config edit\" needs a terminal");
-		pg_log_error_hint("In a script, use \"pg_leaderctl config set\" or \"pg_leaderctl config apply\", "
-						  "or set EDITOR and add --yes.");
+		pg_log_error_hint("%s", ctl_hint(HINT_EDIT_IN_SCRIPT));
 		return CTL_USAGE;
 	}
 	if (kept_path)

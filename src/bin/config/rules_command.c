@@ -17,6 +17,7 @@
 #include "bin/config/commands.h"
 #include "bin/lib/conninfo.h"
 #include "bin/lib/hex.h"
+#include "bin/output/hint.h"
 #include "bin/output/json.h"
 #include "common/hba_sharing.h"
 #include "common/logging.h"
@@ -236,9 +237,7 @@ examine_nodes(const Ctl *ctl, const RulesChange *change)
 		return;
 	pg_log_error(has_risk ? "sharing these rules would change who is admitted, so nothing was changed" :
 				 "sharing these rules might change who is admitted, so nothing was changed");
-	pg_log_error_hint(has_risk ?
-					  "Add those rules to the file, or correct them on their nodes; or accept that with --yes." :
-					  "Run the command again when all nodes answer, or accept that with --yes.");
+	pg_log_error_hint("%s", ctl_hint(has_risk ? HINT_KEEP_OWN_RULES : HINT_RETRY_WHEN_ALL_ANSWER));
 	exit(CTL_NO);
 }
 
@@ -276,7 +275,7 @@ ctl_commands_change_rules(Ctl *ctl, CtlConfigEdit *edit)
 		pg_log_warning(SHARED_HBA_PASSWORD_WARNING);
 		if (ctl_survey_is(primary, "is_of_0_4"))
 			pg_log_warning_detail("The primary runs version 0.4, so pg_stat_statements and the log may show it.");
-		pg_log_warning_hint("To keep it out of the database, make its rule each node's own.");
+		pg_log_warning_hint("%s", ctl_hint(HINT_KEEP_RULE_PRIVATE));
 	}
 	edit->role = change.role;
 	status = ctl_commands_change_config(ctl, edit);

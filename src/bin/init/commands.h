@@ -37,7 +37,7 @@ extern CtlExit ctl_commands_recover(Ctl *ctl);
  */
 extern void ctl_commands_init_privately(const Ctl *ctl, const CtlJoinFile *secrets);
 
-/* The variant for "setup", which has called ctl_setup_begin(), and supplies the secrets. */
+/* The variant for "setup", which has called ctl_setup_begin(), and supplies the secrets unless that is NULL. */
 extern void ctl_commands_init_with(CtlSetup *setup, const CtlJoinFile *secrets);
 
 #endif							/* CTL_INIT_COMMANDS_H */

@@ -14,6 +14,7 @@
 #include "bin/lib/address.h"
 #include "bin/lib/files.h"
 #include "bin/lib/steps.h"
+#include "bin/output/hint.h"
 #include "bin/output/say.h"
 #include "bin/server/access.h"
 #include "bin/server/postmaster.h"
@@ -116,8 +117,7 @@ check_all_are_reached(const CtlSetup *setup, SimpleStringList *servers, const PG
 	{
 		if (strcmp(cell->val, own) != 0 && runs_unreached(setup, cell->val, *ping, reached))
 			return refuse("It may belong to a cluster that has a leader, or have newer data.",
-						  "Wait until it has started, or fix the network.  To go on without it, stop it.  "
-						  "For a drill on copies, leave it running, and block its port on this host.",
+						  ctl_hint(HINT_REACH_OR_STOP_SERVER),
 						  psprintf("server %s runs, but this node cannot reach it", cell->val));
 	}
 	return NULL;
@@ -141,10 +141,10 @@ ask_server(PGconn *connection)
 		return NULL;
 	}
 	if (strcmp(ctl_sql_error_field(PG_DIAG_CONSTRAINT_NAME), REFUSAL_HAS_LEADER) == 0)
-		return refuse(NULL, "A cluster with a leader needs no force.  If this node is cut off, fix the network.",
+		return refuse(NULL, ctl_hint(HINT_NEEDS_NO_FORCE),
 					  "the cluster has a leader");
 	if (strcmp(ctl_sql_error_field(PG_DIAG_SQLSTATE), NULL_IS_REFUSED) == 0)
-		return refuse(NULL, "Restart it.", "the server still runs an older version of pg_leader");
+		return refuse(NULL, ctl_hint(HINT_RESTART_IT), "the server still runs an older version of pg_leader");
 	return refuse(NULL, NULL, psprintf("the server refuses: %s", ctl_answer_error(connection)));
 }
 
@@ -235,7 +235,7 @@ show_shared_settings(const CtlLocal *local)
 		return;
 	pg_log_warning("the new cluster keeps the shared configuration that is in this data");
 	pg_log_warning_detail("Its settings are:\n%s", pnstrdup(settings, strlen(settings) - 1));
-	pg_log_warning_hint("Override any that must not apply here, such as archive_command, with --set or ALTER SYSTEM.");
+	pg_log_warning_hint("%s", ctl_hint(HINT_OVERRIDE_SHARED_SETTINGS));
 }
 
 static void
@@ -247,7 +247,7 @@ confirm(const CtlSetup *setup, const char *holders, const char *rival, const cha
 	if (setup->ctl->is_confirmed || setup->ctl->dry_run)
 		return;
 	pg_log_error("no new cluster was made, as that was not confirmed");
-	pg_log_error_hint("Make sure that %s cannot start again, then add --yes.", stopped);
+	pg_log_error_hint("%s", ctl_hint_with(HINT_FENCE_AND_CONFIRM, stopped));
 	exit(CTL_USAGE);
 }
 

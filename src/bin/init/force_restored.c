@@ -19,6 +19,7 @@
 #include "bin/lib/files.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
+#include "bin/output/hint.h"
 #include "bin/output/result.h"
 #include "bin/output/say.h"
 #include "bin/server/access.h"
@@ -149,7 +150,7 @@ connect_to_newest(Restore *restore, int id)
 {
 	const CtlSetup *setup = restore->setup;
 	const PGresult *server = ctl_sql(restore->connection, CTL_SQL(server_by_id), psprintf("%d", id), NULL);
-	const char *hint = psprintf("Run the command on node %d.", id);
+	const char *hint = ctl_hint_with(HINT_RUN_ON_NODE, psprintf("%d", id));
 	char	   *error;
 	PGconn	   *connection = connect_as_node(setup, ctl_sql_text(server, "host"),
 											 ctl_sql_integer(server, "port"), &error);
@@ -290,12 +291,11 @@ await_cluster(Restore *restore)
 			 ctl_wait_for(&wait, has_primary ? "the other nodes to follow" : "the new cluster to accept writes"));
 
 	if (!has_primary || ctl_sql_text(progress, "leader_id")[0] == '\0')
-		ctl_fail("the new cluster accepts no writes yet", ctl_sql_text(progress, "note"),
-				 "The nodes go on by themselves.  \"pg_leaderctl list\" shows what they wait for.");
+		ctl_fail("the new cluster accepts no writes yet", ctl_sql_text(progress, "note"), ctl_hint(HINT_NODES_GO_ON));
 	if (ctl_sql_text(progress, "pending")[0] != '\0')
 	{
 		pg_log_warning("not all nodes have their roles yet: %s", ctl_sql_text(progress, "pending"));
-		pg_log_warning_hint("They go on by themselves.  \"pg_leaderctl list\" shows what they wait for.");
+		pg_log_warning_hint("%s", ctl_hint(HINT_NODES_GO_ON));
 	}
 	ctl_say("node %s is the primary", ctl_sql_text(progress, "leader_id"));
 }

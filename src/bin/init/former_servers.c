@@ -16,6 +16,7 @@
 #include "bin/lib/wait.h"
 #include "bin/node/found_data.h"
 #include "bin/node/rules.h"
+#include "bin/output/hint.h"
 #include "bin/server/identity.h"
 #include "bin/server/plan.h"
 #include "common/server_files.h"
@@ -187,7 +188,7 @@ ctl_former_servers_ping(const SimpleStringList *servers, int64 limit_us)
 		ctl_wait_give_up(&wait, psprintf("an answer from %s", silent ? silent : "all addresses"));
 		ctl_fail("could not find out in time whether the other servers are running",
 				 psprintf("A server counts as silent only after %g s.", limit_us / 1e6),
-				 "Allow at least that much time with --timeout, or leave out the option.");
+				 ctl_hint(HINT_ALLOW_TIME_TO_LISTEN));
 	}
 	return ping;
 }
@@ -210,8 +211,7 @@ ctl_former_servers_check(const CtlSetup *setup, const CtlFormerServers *servers)
 {
 	const char *options;
 	const char *harm = find_harm(setup, servers, &options);
-	const char *hint = psprintf("Stop all servers of that cluster.  To make a separate cluster beside it, add%s.",
-								options);
+	const char *hint = ctl_hint_with(HINT_STOP_OR_SEPARATE, options);
 	SimpleStringList of_host = servers->of_host;
 	SimpleStringList others = {0};
 	const LoginFailure *ping;
@@ -233,8 +233,7 @@ ctl_former_servers_check(const CtlSetup *setup, const CtlFormerServers *servers)
 		bool		is_of_host = simple_string_list_member(&of_host, cell->val);
 
 		if (!is_stopped(cell->val, *ping, is_of_host ? "The new cluster would take the place of that one." : harm,
-						is_of_host ? "Stop all its servers, including any witness.  "
-						"To restore only this node, restore it as a standby, and run \"pg_leaderctl join\"." : hint))
+						is_of_host ? ctl_hint(HINT_STOP_FORMER_CLUSTER) : hint))
 			silent = silent ? psprintf("%s, %s", silent, cell->val) : cell->val;
 	}
 	if (silent)

@@ -31,6 +31,7 @@
 #include "bin/node/secret_move.h"
 #include "bin/node/setup.h"
 #include "bin/node/udp_check.h"
+#include "bin/output/hint.h"
 #include "bin/output/result.h"
 #include "bin/output/say.h"
 #include "bin/server/access.h"
@@ -46,10 +47,6 @@
 #include "common/shared_config.h"
 
 #define UNLOGGED_DETAIL	"Unlogged tables and sequences are emptied now, and whenever the primary restarts or changes."
-#define UNLOGGED_HINT	"Use ALTER TABLE ... SET LOGGED for what must be kept, or add --discard-unlogged."
-
-#define FORCE_HINT \
-"If that cluster still runs, use \"pg_leaderctl join\".  If it is permanently lost, use \"pg_leaderctl recover\"."
 
 /* ----------
  * A server that does not run pg_leader yet
@@ -76,10 +73,7 @@ check_host(const CtlSetup *setup, bool has_data)
 						  facts.is_configured ? "The configuration in" : "Node directory",
 						  facts.is_configured ? local->config_directory : local->node_directory,
 						  local->data_directory, has_data ? "is not set up as one" : "holds no database"),
-				 has_data ? FORCE_HINT :
-				 "Mount the volume with its data, or use \"pg_leaderctl join\".  "
-				 "If that cluster is permanently lost, remove the node directory, the state directory and "
-				 "pg_leader's settings.");
+				 ctl_hint(has_data ? HINT_JOIN_OR_RECOVER : HINT_MOUNT_JOIN_OR_START_OVER));
 }
 
 /* Fails if any database of the running server has unlogged relations, unless --discard-unlogged was given. */
@@ -97,11 +91,11 @@ check_unlogged(const CtlSetup *setup, PGconn *connection)
 
 		if (!database)
 			ctl_fail(psprintf("could not check database \"%s\" for unlogged tables", name), error,
-					 "With --discard-unlogged, the check is left out.");
+					 ctl_hint(HINT_SKIP_UNLOGGED_CHECK));
 		first = ctl_sql_text(ctl_sql(database, CTL_SQL(unlogged_relation), NULL), "name");
 		if (first[0] != '\0')
 			ctl_fail(psprintf("database \"%s\" has unlogged relations, such as %s", name, first), UNLOGGED_DETAIL,
-					 UNLOGGED_HINT);
+					 ctl_hint(HINT_KEEP_OR_DISCARD_UNLOGGED));
 		PQfinish(database);
 	}
 }
@@ -119,7 +113,7 @@ check_unlogged_files(const char *directory, int depth)
 			check_unlogged_files(ctl_path(directory, *name), depth - 1);
 		else if (strcmp(*name + strspn(*name, "0123456789"), "_init") == 0)
 			ctl_fail(psprintf("the server has unlogged relations, such as that of file \"%s/%s\"", directory, *name),
-					 UNLOGGED_DETAIL, UNLOGGED_HINT);
+					 UNLOGGED_DETAIL, ctl_hint(HINT_KEEP_OR_DISCARD_UNLOGGED));
 	}
 }
 
@@ -156,8 +150,7 @@ plan_slots(const CtlSetup *setup, PGconn *connection)
 	if (ctl_sql_text(slots, "names")[0] != '\0' && !ctl_editor_get_boolean(editor, "pg_leader.failover_slots", false))
 	{
 		pg_log_warning("these replication slots retain WAL, and do not fail over: %s", ctl_sql_text(slots, "names"));
-		pg_log_warning_hint("A standby that joins drops its own.  "
-							"Drop any other that is not needed, and turn on pg_leader.failover_slots for the rest.");
+		pg_log_warning_hint("%s", ctl_hint(HINT_DROP_OR_FAIL_OVER_SLOTS));
 	}
 }
 
@@ -186,11 +179,9 @@ check_server(const CtlSetup *setup)
 	const CtlLocal *local = setup->local;
 
 	if (!setup->options->force && ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)))
-		ctl_fail("this data has been part of a cluster", NULL, FORCE_HINT);
+		ctl_fail("this data has been part of a cluster", NULL, ctl_hint(HINT_JOIN_OR_RECOVER));
 	if (!setup->options->force && ctl_local_is_standby(local))
-		ctl_fail("this server is a standby", NULL,
-				 "Run \"pg_leaderctl init\" on the primary, and then \"pg_leaderctl join\" here.  "
-				 "If the primary is permanently lost, use \"pg_leaderctl recover\".");
+		ctl_fail("this server is a standby", NULL, ctl_hint(HINT_SET_UP_WITH_PRIMARY));
 	ctl_patroni_check_gone(local, NULL);
 	if (ctl_postmaster_is_running(local))
 		return ctl_superuser_connect(local);
@@ -498,8 +489,8 @@ finish(const CtlSetup *setup, PGconn *connection, bool has_new_password, bool ke
 	ctl_result_set_text("join_file", ctl_local_node_file(local, NODE_JOIN_FILE));
 	if (setup->is_listed)
 		return;
-	ctl_say("\nTo add a node, copy this secret file to its host, and run \"pg_leaderctl join FILE\" there:\n    %s",
-			ctl_local_node_file(local, NODE_JOIN_FILE));
+	ctl_say("\nTo add a node, copy this secret file to its host, and run \"pg_leaderctl setup --secret-file=FILE\" "
+			"there:\n    %s", ctl_local_node_file(local, NODE_JOIN_FILE));
 }
 
 /*
@@ -513,7 +504,7 @@ check_extension(const CtlLocal *local)
 
 	if (!ctl_sql_is(ctl_sql(connection, CTL_SQL(has_recent_extension), NULL), "is_there"))
 		ctl_fail(psprintf("database \"postgres\" lacks version %s of extension pg_leader", PG_LEADER_VERSION), NULL,
-				 "Use CREATE EXTENSION or ALTER EXTENSION pg_leader UPDATE on the primary.");
+				 ctl_hint(HINT_RESTORE_OR_UPDATE_EXTENSION));
 	PQfinish(connection);
 }
 
@@ -561,7 +552,8 @@ plan_node(CtlSetup *setup, PGconn **connection)
 	self = ctl_sql(*connection, CTL_SQL(own_standing), NULL);
 	address = ctl_sql_text(self, "address");
 	if ((address[0] == '\0' || ctl_sql_is(self, "is_lost")) && !setup->options->force)
-		ctl_fail("this node has lost its state file, or was removed from its cluster", NULL, FORCE_HINT);
+		ctl_fail("this node has lost its state file, or was removed from its cluster", NULL,
+				 ctl_hint(HINT_JOIN_OR_RECOVER));
 
 	/*
 	 * If the stored address is not this host's, and the node has lost its
@@ -586,11 +578,9 @@ plan_node(CtlSetup *setup, PGconn **connection)
 		ctl_force_confirm(setup);
 	}
 	else if (pg_strcasecmp(address, ctl_address_join(setup->host, setup->udp_port)) != 0)
-		ctl_fail(psprintf("this node is set up with address %s", address), NULL,
-				 "Use \"pg_leaderctl alter\" to change it.");
+		ctl_fail(psprintf("this node is set up with address %s", address), NULL, ctl_hint(HINT_ALTER_ADDRESS));
 	else if (!setup->file->password && !ctl_sql_is(self, "is_primary") && !ctl_sql_is(self, "is_alone"))
-		ctl_fail("this node has no join file, and is not the primary", NULL,
-				 "Run the command on the primary, and then \"pg_leaderctl join\" on each other node.");
+		ctl_fail("this node has no join file, and is not the primary", NULL, ctl_hint(HINT_RENEW_JOIN_FILE_FIRST));
 	else
 		ctl_setup_check_networks(setup, *connection);
 
@@ -710,11 +700,11 @@ init(CtlSetup *setup, const CtlJoinFile *secrets)
 		pg_fatal("directory \"%s\" is neither empty nor a data directory", local->data_directory);
 	if (new_data && setup->is_recover)
 		ctl_fail(psprintf("there is no database to recover in \"%s\"", local->data_directory), NULL,
-				 "Mount its volume, or restore a backup there.  For an empty database, use \"pg_leaderctl setup\".");
+				 ctl_hint(HINT_MOUNT_OR_RESTORE));
 	if (!setup->options->force)
 		ctl_recovery_refuse(local);
 	if (ctl_new_data_is_fresh(local) && !is_resumed && (is_configured || ctl_local_is_standby(local)))
-		ctl_fail("this server is an unfinished clone", NULL, "Run \"pg_leaderctl join\" again.");
+		ctl_fail("this server is an unfinished clone", NULL, ctl_hint(HINT_FINISH_SETUP));
 	ctl_installation_find(local, local->version);
 	setup->node_id = is_configured ? ctl_identity_node_id(local) : setup->listed_id;
 	setup->file = ctl_node_secrets_read(local);

@@ -19,13 +19,13 @@
 #include "bin/lib/word_list.h"
 #include "bin/node/found_data.h"
 #include "bin/node/http_address.h"
+#include "bin/output/hint.h"
 #include "bin/output/say.h"
 #include "bin/server/control_file.h"
 #include "bin/server/plan.h"
 #include "bin/server/postmaster.h"
 #include "bin/server/superuser.h"
 #include "common/shared_config.h"
-
 
 /* How long to wait for the next segment.  An archive in cold storage can be very slow. */
 #define STALL_LIMIT_US		(3600 * US_PER_S)
@@ -50,8 +50,7 @@ ctl_recovery_refuse(const CtlLocal *local)
 
 	if (stage == RECOVERY_REPLAYING || stage == RECOVERY_REPLAYED)
 		ctl_fail(psprintf("\"%s\" was restored for an archive recovery", local->data_directory), NULL,
-				 "To recover it, and make a new cluster from it, run \"pg_leaderctl recover\".  "
-				 "To restore a single node, restore it as a standby, and run \"pg_leaderctl join\".");
+				 ctl_hint(HINT_RECOVER_BACKUP));
 }
 
 /* ----------
@@ -167,7 +166,7 @@ ctl_recovery_check(const CtlSetup *setup, const CtlRecovery *recovery)
 	pg_log_generic(setup->ctl->dry_run ? PG_LOG_WARNING : PG_LOG_ERROR, PG_LOG_PRIMARY,
 				   "could not verify that the former cluster is stopped");
 	pg_log_error_detail("%s  A cluster that still runs would be harmed, and so would its archive.", doubt);
-	pg_log_error_hint("Make sure that its servers are down, then add --yes.");
+	pg_log_error_hint("%s", ctl_hint(HINT_CONFIRM_SERVERS_DOWN));
 	if (!setup->ctl->dry_run)
 		exit(CTL_USAGE);
 }
@@ -285,7 +284,7 @@ await_replay(const CtlLocal *local)
 		{
 			ctl_wait_give_up(&wait, "the next segment of WAL");
 			ctl_fail("the recovery makes no progress", "The server is left running.",
-					 psprintf("See \"%s\".", local->log_file));
+					 ctl_hint_with(HINT_SEE_LOG_FILE, local->log_file));
 		}
 	}
 	ctl_postmaster_check_running(local);

@@ -16,6 +16,7 @@
 #include "bin/lib/clock.h"
 #include "bin/lib/steps.h"
 #include "bin/node/forked_wal.h"
+#include "bin/output/hint.h"
 #include "bin/output/say.h"
 
 #define STREAMS_DETAIL	"A new cluster would be a second primary, and would lack all later commits."
@@ -41,9 +42,7 @@ ctl_standby_source_check(const CtlSetup *setup, PGconn *connection)
 		return;
 	message = psprintf("server %s still streams to this standby", servers.head->val);
 	if (setup->is_recover && !setup->ctl->dry_run)
-		ctl_fail(message, STREAMS_DETAIL,
-				 "Stop that server, or run \"pg_leaderctl recover\" there if it is a standby too.  "
-				 "For a drill, stop this standby first.");
+		ctl_fail(message, STREAMS_DETAIL, ctl_hint(HINT_STOP_SOURCE));
 	pg_log_warning("%s", message);
 	pg_log_warning_detail(STREAMS_DETAIL);
 }

@@ -16,6 +16,7 @@
 #include "bin/lib/presence.h"
 #include "bin/lib/word_list.h"
 #include "bin/node/new_data.h"
+#include "bin/output/hint.h"
 #include "bin/output/say.h"
 #include "bin/server/plan.h"
 #include "bin/server/tls.h"
@@ -282,7 +283,7 @@ ctl_inherit_cluster_settings(const CtlSetup *setup, const CtlPrimary *primary, C
 			continue;
 		pg_log_warning("the primary's setting %s = '%s' is not copied, as it may be temporary",
 					   transient[i].name, value);
-		pg_log_warning_hint("If it is meant to last, give it with --set, or set it on this node later.");
+		pg_log_warning_hint("%s", ctl_hint(HINT_KEEP_SETTING));
 	}
 }
 
@@ -346,7 +347,7 @@ choose_tls_file(Joiner *joiner, const char *name, bool uses_tls)
 			if (is_key)
 			{
 				pg_log_warning("this host has no certificate, so it gets the primary's, with its private key");
-				pg_log_warning_hint("Name its own with --set=ssl_cert_file and --set=ssl_key_file.");
+				pg_log_warning_hint("%s", ctl_hint(HINT_NAME_OWN_CERTIFICATE));
 			}
 			return true;
 		}
@@ -504,7 +505,7 @@ warn_of_lost_rules(const char *path, const char *former, const char *text)
 		has_warned = true;
 	}
 	if (has_warned)
-		pg_log_warning_hint("The former file is kept as \"%s.orig\".", path);
+		pg_log_warning_hint("%s", ctl_hint_with(HINT_FORMER_FILE_KEPT, path));
 }
 
 /*
@@ -562,7 +563,7 @@ ctl_inherit_configuration(const CtlSetup *setup, const CtlPrimary *primary)
 	if (!ctl_primary_get(primary, "path", "config_file"))
 	{
 		pg_log_warning("the primary does not tell where it has its files, so only its settings and rules are copied");
-		pg_log_warning_hint("Run ALTER EXTENSION pg_leader UPDATE there, and then \"pg_leaderctl init\".");
+		pg_log_warning_hint("%s", ctl_hint(HINT_UPDATE_AND_SET_UP));
 	}
 	check_directories(&joiner);
 	choose_tls_files(&joiner);

@@ -31,6 +31,7 @@
 #include "bin/node/secret_move.h"
 #include "bin/node/setup.h"
 #include "bin/node/udp_check.h"
+#include "bin/output/hint.h"
 #include "bin/output/result.h"
 #include "bin/output/say.h"
 #include "bin/server/access.h"
@@ -246,7 +247,7 @@ plan(Join *join, const PGresult *self)
 	 */
 	if (PQstatus(join->primary->connection) != CONNECTION_OK)
 		ctl_fail(psprintf("lost the connection to the primary, %s", join->primary->name),
-				 ctl_answer_error(join->primary->connection), "Run the command again.");
+				 ctl_answer_error(join->primary->connection), ctl_hint(HINT_RETRY));
 	ctl_patroni_start_at_boot(local);
 	ctl_setup_verify(setup, control);
 }
@@ -595,7 +596,7 @@ plan_update(Join *join, const PGresult *self)
 	join->role = ctl_sql_text(self, "wanted_role");
 	if (setup->options->role && strcmp(setup->options->role, join->role) != 0)
 		ctl_fail(psprintf("this server is node %d already, as a %s", setup->node_id, join->role), NULL,
-				 "Use \"pg_leaderctl alter\" to change its role.");
+				 ctl_hint(HINT_ALTER_ROLE));
 	ctl_say("this server is node %d already", setup->node_id);
 	ctl_installation_find(local, local->version);
 	ctl_new_data_check_places(local, setup->options);
@@ -654,7 +655,7 @@ ctl_commands_join_with(CtlSetup *setup, CtlJoinFile *file)
 		ctl_result_mark_changed();
 	setup->role = join.role;
 	takes_place = !self && PQntuples(join.node) > 0;
-	if (setup->is_listed)
+	if (setup->is_setup)
 		ctl_result_set_node_id("replaces", takes_place ? setup->node_id : -1);
 	if (ctl->dry_run)
 	{

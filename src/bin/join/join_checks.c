@@ -18,6 +18,7 @@
 #include "bin/lib/wait.h"
 #include "bin/node/held_wal.h"
 #include "bin/node/patroni.h"
+#include "bin/output/hint.h"
 #include "bin/server/identity.h"
 #include "bin/server/installation.h"
 #include "bin/server/postmaster.h"
@@ -148,11 +149,11 @@ ctl_join_choose_node(Join *join, const PGresult *self)
 		pg_fatal("node %d at %s is the primary", setup->node_id, ctl_sql_text(node, "address"));
 	if (refusal == JOIN_STILL_RUNNING)
 		ctl_fail(psprintf("node %d at %s is still running", setup->node_id, ctl_sql_text(node, "address")), NULL,
-				 "Stop its server permanently, and run the command again.");
+				 ctl_hint(HINT_STOP_REPLACED_NODE));
 	if (refusal == JOIN_NEEDED)
 		ctl_fail("the primary needs this node",
 				 "Too few other nodes run, so the cluster would have no leader meanwhile.",
-				 "First start, replace or remove the nodes that are down.");
+				 ctl_hint(HINT_REPAIR_NODES_FIRST));
 	if (!is_self)
 		ctl_lost_node_check(setup, join->primary->connection, node_runs, join);
 	join->role = setup->options->role ? setup->options->role : PQntuples(node) > 0 ? ctl_sql_text(node, "wanted_role") :
@@ -177,15 +178,12 @@ ctl_join_check_local_server(Join *join, bool is_member)
 	status = ctl_sql_try(join->superuser, CTL_SQL(known_leader), NULL);
 	if (!status && !ctl_sql_lacks_extension())
 		ctl_fail("could not find out whether this server is a node of another cluster",
-				 ctl_answer_error(join->superuser), "Run the command again.  If the server is damaged, stop it first.");
+				 ctl_answer_error(join->superuser), ctl_hint(HINT_RETRY_OR_STOP_OWN_SERVER));
 	if (ctl_sql_text(status, "leader_id")[0] != '\0')
 		ctl_fail("this server is a node of another cluster",
 				 psprintf("Node %s leads it.", ctl_sql_text(status, "leader_id")),
-				 ctl_sql_integer(status, "node_count") == 1 ?
-				 "Check that the join file is that of the right cluster.  This server is the only node of its own; "
-				 "only if nobody needs its data, stop it, and run \"pg_leaderctl join\" with --replace-data." :
-				 "Check that the join file is that of the right cluster.  If this node is really to move, first "
-				 "run \"pg_leaderctl leave\" here.");
+				 ctl_hint(ctl_sql_integer(status, "node_count") == 1 ? HINT_DISCARD_OWN_CLUSTER :
+						  HINT_LEAVE_OWN_CLUSTER));
 }
 
 bool
@@ -216,7 +214,7 @@ ctl_join_check_former_slot(const Join *join, const char *name)
 	if (PQntuples(ctl_sql(join->primary->connection, CTL_SQL(is_synchronized_slot), name, NULL)) > 0)
 		ctl_fail(psprintf("synchronized_standby_slots of the primary names replication slot \"%s\" of this standby",
 						  name), "A node uses no slot.  Logical decoding waits for a majority of the nodes instead.",
-				 "Take the slot out of that setting, and reload.");
+				 ctl_hint(HINT_RELEASE_SLOT));
 }
 
 void
@@ -228,9 +226,7 @@ ctl_join_check_data(Join *join, bool is_member)
 	if (local->cluster && local->version != version)
 		ctl_fail(psprintf("cluster %s is of another major version than the primary, which runs PostgreSQL %d",
 						  local->cluster, version), NULL,
-				 psprintf("Install the packages postgresql-%d and postgresql-%d-pg-leader.  Run "
-						  "\"pg_createcluster %d main\" unless that cluster exists, and join with --cluster=%d/main.",
-						  version, version, version, version));
+				 ctl_hint_with(HINT_INSTALL_PRIMARY_VERSION, psprintf("%d", version)));
 	if (ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")))
 		ctl_installation_find(local, local->version);
 	join->data = ctl_found_data(join->setup, join->primary, is_member);

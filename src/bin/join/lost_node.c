@@ -19,9 +19,7 @@
 #include "bin/join/lost_node.h"
 #include "bin/lib/address.h"
 #include "bin/lib/steps.h"
-
-#define REPLACE_HINT \
-"If this host takes its place, add --replace=%s.  Otherwise remove it with \"pg_leaderctl remove %s\"%s."
+#include "bin/output/hint.h"
 
 static char *
 own_host_name(void)
@@ -147,7 +145,7 @@ ctl_lost_node_check(const CtlSetup *setup, PGconn *primary, CtlNodeRuns runs, co
 			!runs(member->node_id, about))
 			ctl_fail(psprintf("node %d is down, and has the address of this host", member->node_id),
 					 psprintf("Its address is %s.", ctl_address_join(member->host, port)),
-					 psprintf(REPLACE_HINT, member->name, member->name, ""));
+					 ctl_hint_with(HINT_REPLACE_OR_REMOVE, member->name));
 	}
 	if (setup->node_id >= 0)
 		return;
@@ -158,7 +156,6 @@ ctl_lost_node_check(const CtlSetup *setup, PGconn *primary, CtlNodeRuns runs, co
 			ctl_fail(psprintf("node %d is down, and has the %s of this host", member->node_id,
 							  !given_name && has_own_address(setup, member) ? "address" : "name"),
 					 psprintf("Its address is %s.", ctl_address_join(member->host, udp_port_of(primary, member))),
-					 psprintf(REPLACE_HINT, member->name, member->name,
-							  ", or give this node another name with --name"));
+					 ctl_hint_with(HINT_REPLACE_REMOVE_OR_RENAME, member->name));
 	}
 }

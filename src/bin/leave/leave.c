@@ -37,6 +37,7 @@
 #include "bin/node/found_data.h"
 #include "bin/node/rules.h"
 #include "bin/node/setup.h"
+#include "bin/output/hint.h"
 #include "bin/output/result.h"
 #include "bin/output/say.h"
 #include "bin/server/changes.h"
@@ -181,7 +182,7 @@ check_stopped_primary(const Leave *leave)
 	if (refusal == LEAVE_NOT_ONLY_VOTER)
 		ctl_fail("the server did not stop as the only voter, so it still runs pg_leader",
 				 "The membership was changed meanwhile, possibly by a \"leave\" that has failed on another host.",
-				 "Run the command again.");
+				 ctl_hint(HINT_RETRY));
 }
 
 /*
@@ -259,8 +260,7 @@ static void
 drop_extension(PGconn *own)
 {
 	if (ctl_sql_is(ctl_sql(own, CTL_SQL(is_standby), NULL), "is_standby"))
-		ctl_fail("this server was to be the primary, but is a standby", NULL,
-				 "If no other server was made the primary, promote this one.");
+		ctl_fail("this server was to be the primary, but is a standby", NULL, ctl_hint(HINT_PROMOTE_PLAIN_SERVER));
 
 	/*
 	 * Keep the extension if the database has logical slots.  pg_upgrade
@@ -295,7 +295,7 @@ await_stream(const Leave *leave, PGconn *own)
 			ctl_clock_pause(wait.interval_us);
 		else if (!ctl_wait_for(&wait, "this server to stream from the primary"))
 			ctl_fail("this server has left the cluster, but does not stream from the primary", NULL,
-					 psprintf("See \"%s\".", leave->local->log_file));
+					 ctl_hint_with(HINT_SEE_LOG_FILE, leave->local->log_file));
 	}
 }
 
@@ -338,7 +338,7 @@ check_node(const CtlLocal *local, const CtlEditor *editor)
 	if (!ctl_editor_get_boolean(editor, "pg_leader.failover", false) &&
 		!ctl_editor_get_boolean(editor, "pg_leader.witness", false))
 		ctl_fail("pg_leader.failover is off", "Without it, pg_leader does not manage replication.",
-				 "Run \"pg_leaderctl remove\", and take pg_leader out of shared_preload_libraries.");
+				 ctl_hint(HINT_REMOVE_BY_HAND));
 	if (local->has_copied_configuration)
 		ctl_fail("the configuration of this server is a copy of another node's", NULL, NULL);
 }
@@ -360,7 +360,7 @@ warn_of_proxies(const Leave *leave)
 		pg_log_warning("clients that depend on pg_leader.on_leader_change %s the primary, as it is no longer run",
 					   lose);
 	if (has_endpoint || has_hook)
-		pg_log_warning_hint("Give applications the server's own address.");
+		pg_log_warning_hint("%s", ctl_hint(HINT_USE_OWN_ADDRESS));
 }
 
 CtlExit
@@ -382,7 +382,7 @@ ctl_commands_leave(Ctl *ctl)
 
 		if (ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)))
 			ctl_fail("this data has been part of a cluster, but the configuration does not run pg_leader", NULL,
-					 "Restore its settings, and run the command again.");
+					 ctl_hint(HINT_RESTORE_SETTINGS));
 
 		/*
 		 * Remove a pg_leader.conf that is no longer included, if a run was

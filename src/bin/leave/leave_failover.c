@@ -17,6 +17,7 @@
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
 #include "bin/node/setup.h"
+#include "bin/output/hint.h"
 #include "bin/output/say.h"
 #include "bin/server/primary.h"
 #include "bin/server/superuser.h"
@@ -72,8 +73,7 @@ ctl_leave_plan_end_of_failover(Leave *leave, PGconn *leader)
 	if (!ctl->is_confirmed && !ctl->dry_run)
 		ctl_fail("leaving ends automatic failover for the whole cluster",
 				 psprintf("Node %s stays the primary, and its commits no longer wait for a standby.",
-						  ctl_sql_text(status, "node_id")),
-				 "Add --yes.  To take out only one node, run \"pg_leaderctl remove\" first.");
+						  ctl_sql_text(status, "node_id")), ctl_hint(HINT_CONFIRM_END_OF_FAILOVER));
 	leave->cluster = status;
 	leave->others = others;
 	return true;
@@ -144,7 +144,7 @@ restore_failover(void *argument)
 	{
 		if (!ctl_wait_for(&wait, "enough voters for min_copies"))
 			ctl_fail("could not restore min_copies", ctl_answer_error(leader),
-					 psprintf("Run \"pg_leaderctl min-copies %s\" when the other nodes vote again.", min_copies));
+					 ctl_hint_with(HINT_RESTORE_MIN_COPIES, min_copies));
 	}
 }
 
@@ -214,7 +214,7 @@ ctl_leave_end_failover(Leave *leave)
 				pg_fatal("could not connect to the primary, %s", leave->primary->name);
 			if (!is_demoted || PQstatus(leader) != CONNECTION_OK)
 				ctl_fail("could not make the other nodes replicas", ctl_answer_error(leader), NULL);
-			ctl_fail("somebody else has changed the membership meanwhile", NULL, "Run the command again.");
+			ctl_fail("somebody else has changed the membership meanwhile", NULL, ctl_hint(HINT_RETRY));
 		}
 		PQfinish(leader);
 	}

@@ -15,6 +15,7 @@
 #include "bin/node/held_wal.h"
 #include "bin/node/rules.h"
 #include "bin/node/setup.h"
+#include "bin/output/hint.h"
 #include "bin/output/say.h"
 #include "bin/server/local.h"
 #include "bin/server/postmaster.h"
@@ -22,9 +23,6 @@
 #include "bin/server/superuser.h"
 #include "common/server_files.h"
 #include "common/timeline_history.h"
-
-#define EXTENSION_HINT \
-"Run CREATE EXTENSION pg_leader, or ALTER EXTENSION pg_leader UPDATE, in database \"postgres\" of the primary."
 
 /*
  * Records that the server that leaves the cluster is a witness, and fails if the cluster
@@ -46,8 +44,8 @@ prepare_witness(Leave *leave, PGconn *own, const PGresult *status)
 										 leave->ctl->is_confirmed);
 	if (refusal != LEAVE_ALLOWED)
 		ctl_fail("the cluster may still need this witness", NULL,
-				 refusal == LEAVE_WITNESS_UNSURE ? "If the primary has left already, add --yes." :
-				 "Run \"pg_leaderctl leave\" on a node with data first, or \"pg_leaderctl remove\" for this one.");
+				 ctl_hint(refusal == LEAVE_WITNESS_UNSURE ? HINT_CONFIRM_PRIMARY_LEFT :
+						  HINT_LEAVE_WITNESS_LAST));
 }
 
 /*
@@ -119,7 +117,7 @@ check_is_heard(const Leave *leave, PGconn *own, PGconn *leader)
 		if (!ctl_wait_for(&wait, "this server to hear the primary"))
 			ctl_fail(psprintf("this server does not hear the primary, %s", leave->primary->name),
 					 "It may run on a copy of a node's disk, and would end failover for the original cluster.",
-					 "Repair the network, or run \"pg_leaderctl leave\" on the primary first.");
+					 ctl_hint(HINT_REPAIR_OR_LEAVE_PRIMARY));
 	}
 	return true;
 }
@@ -154,7 +152,7 @@ consult_primary(Leave *leave, PGconn *own, PGconn *leader)
 	if (!ctl_leave_has_ended_elsewhere(leave))
 		ctl_fail("this standby cannot leave before the primary",
 				 "The role of primary_conninfo may not change the membership.",
-				 psprintf("Run \"pg_leaderctl leave\" on the host of the primary, %s, first.", leave->primary->name));
+				 ctl_hint_with(HINT_LEAVE_PRIMARY_FIRST, leave->primary->name));
 	return true;
 }
 
@@ -185,12 +183,12 @@ prepare_standby(Leave *leave, PGconn *own, const PGresult *status, char **proble
 		return false;
 	if (error)
 		ctl_fail(psprintf("this server could not stream from the primary, %s", primary->name), error,
-				 "Run \"pg_leaderctl reinit\" first.");
+				 ctl_hint(HINT_REINIT_FIRST));
 	if (primary->node_id < 0 || ctl_sql_equals(status, "node_role", "removed") || ctl_leave_has_only_one_voter(own))
 		return true;
 
 	if (!status)
-		ctl_fail("the command needs version 0.3 of the extension", NULL, EXTENSION_HINT);
+		ctl_fail("the command needs version 0.3 of the extension", NULL, ctl_hint(HINT_CREATE_OR_UPDATE_EXTENSION));
 	connection = ctl_primary_connect(leave->local, primary);
 	has_answered = (connection || LOGIN_FAILURE_IS_LASTING(ctl_sql_login_failure())) &&
 		consult_primary(leave, own, connection);
@@ -237,7 +235,7 @@ try_to_prepare(Leave *leave, PGconn *own, const CtlWait *wait, char **problems)
 	if (!ctl_local_is_standby(leave->local))
 	{
 		if (!status)
-			ctl_fail("the command needs version 0.3 of the extension", NULL, EXTENSION_HINT);
+			ctl_fail("the command needs version 0.3 of the extension", NULL, ctl_hint(HINT_CREATE_OR_UPDATE_EXTENSION));
 		return false;
 	}
 
@@ -287,8 +285,8 @@ ctl_leave_choose_role(Leave *leave)
 			continue;
 		if (leave->primary)
 			ctl_fail(psprintf("could not get an answer from the primary, %s", leave->primary->name), problems,
-					 "Run the command again.");
+					 ctl_hint(HINT_RETRY));
 		ctl_fail("this server does not accept writes, and no other primary was found", problems,
-				 "Start enough nodes to elect one.  If the primary has left already, name it with -h and -p.");
+				 ctl_hint(HINT_ELECT_OR_NAME_PRIMARY));
 	}
 }

@@ -19,6 +19,7 @@
 #include "bin/lib/files.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/word_list.h"
+#include "bin/output/hint.h"
 
 #define NETWORK_CHARACTERS	"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.:/-"
 
@@ -361,8 +362,7 @@ ctl_address_bind(const char *host, int port, bool is_udp)
 	fd = try_to_bind(address, is_udp ? SOCK_DGRAM : SOCK_STREAM);
 	if (fd < 0)
 		ctl_fail(psprintf("cannot use %s port %d of %s: %m", is_udp ? "UDP" : "TCP", port, host), NULL,
-				 psprintf("Stop the program that has it.  You can also choose another one with --%s-port.  "
-						  "You can also give this host another port in --nodes, on all hosts.", is_udp ? "udp" : "pg"));
+				 ctl_hint(is_udp ? HINT_FREE_UDP_PORT : HINT_FREE_TCP_PORT));
 	return fd;
 }
 

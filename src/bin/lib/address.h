@@ -8,9 +8,6 @@
 #ifndef CTL_ADDRESS_H
 #define CTL_ADDRESS_H
 
-/* What "setup" adds to a hint that suggests another --address. */
-#define CTL_LISTED_ADDRESS_HINT	"Use that address in --nodes too, on all hosts."
-
 /* Returns HOST:PORT, with brackets around an IPv6 address. */
 extern char *ctl_address_join(const char *host, int port);
 

@@ -19,6 +19,7 @@
 #include "bin/lib/user.h"
 #include "bin/lib/word_list.h"
 #include "bin/lib/wait.h"
+#include "bin/output/hint.h"
 #include "bin/process/child.h"
 #include "common/command.h"
 #include "common/string.h"
@@ -45,7 +46,7 @@ ctl_program_become_user(uid_t user)
 		return;
 	entry = ctl_user_find(user);
 	if (entry->pw_gid == 0)
-		ctl_fail(psprintf("the group of user \"%s\" is root", entry->pw_name), NULL, "Run the command as that user.");
+		ctl_fail(psprintf("the group of user \"%s\" is root", entry->pw_name), NULL, ctl_hint(HINT_RUN_AS_USER));
 	setenv("HOME", entry->pw_dir, 1);
 	setenv("USER", entry->pw_name, 1);
 	setenv("LOGNAME", entry->pw_name, 1);

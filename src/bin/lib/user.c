@@ -16,6 +16,7 @@
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/user.h"
+#include "bin/output/hint.h"
 #include "common/string.h"
 #include "pqexpbuffer.h"
 
@@ -132,7 +133,7 @@ make_private_directory(void)
 			return path;
 	}
 	ctl_fail(psprintf("could not create a file that gives user ID %lu a name", (unsigned long) geteuid()), NULL,
-			 "Set TMPDIR to a directory that this user can write to.");
+			 ctl_hint(HINT_SET_TMPDIR));
 }
 
 /* Appends a user's line in the format of /etc/passwd. */
@@ -181,8 +182,7 @@ ctl_user_lend_name(void)
 	if (!library)
 		ctl_fail(psprintf("user ID %lu has no name", (unsigned long) geteuid()),
 				 psprintf("PostgreSQL needs a name, and the library that would provide one cannot be loaded: %s.",
-						  dlerror()),
-				 "Install nss_wrapper, which is Debian's package libnss-wrapper, or add the ID to /etc/passwd.");
+						  dlerror()), ctl_hint(HINT_INSTALL_NSS_WRAPPER));
 	(void) dlclose(library);
 	passwd_file = write_passwd_file();
 }

@@ -18,6 +18,7 @@
 #include "bin/node/former_data.h"
 #include "bin/node/held_wal.h"
 #include "bin/node/rules.h"
+#include "bin/output/hint.h"
 #include "bin/output/say.h"
 #include "bin/server/postmaster.h"
 #include "common/database_walk.h"
@@ -68,9 +69,7 @@ verify_layout(const CtlLocal *local)
 	if (!finding && !ctl_file_read_link(wal))
 		finding = database_walk_part(wal, PART_WAL, ODD_FOREIGN | ODD_UNREADABLE);
 	if (finding)
-		ctl_fail(psprintf("cannot replace the data, as %s", finding), others,
-				 "Move it out of the data directory, and run the command again.  For a member, \"pg_leaderctl reinit\" "
-				 "leaves other files where they are.");
+		ctl_fail(psprintf("cannot replace the data, as %s", finding), others, ctl_hint(HINT_MOVE_OUT_OF_DATA));
 }
 
 CtlFormerData *
@@ -87,8 +86,7 @@ ctl_former_data_plan(const CtlLocal *local, const char *state_directory)
 								 ctl_path_within(local->data_directory, local->node_directory) != NULL))
 		ctl_fail(psprintf("cannot rename data directory \"%s\"", local->data_directory),
 				 "It or its pg_wal is a mount point, or it holds the node directory, or its parent is not writable.",
-				 "For a member, use \"pg_leaderctl reinit\".  "
-				 "Otherwise stop the server, move the directory's contents away, and run the command again.");
+				 ctl_hint(HINT_REINIT_OR_EMPTY));
 	verify_layout(local);
 	ctl_held_wal_warn_of_queue(local);
 	strftime(suffix, sizeof(suffix), ".old.%Y%m%dT%H%M%SZ", gmtime_r(&now, &parts));
@@ -178,7 +176,7 @@ ctl_former_data_vacate(CtlFormerData *former, const char *link)
 		return NULL;
 	if (access(target, W_OK) != 0)
 		ctl_fail(psprintf("cannot use \"%s\", to which \"%s\" leads: %m", target, ctl_local_data_file(local, link)),
-				 NULL, "Mount its volume, or remove the link.");
+				 NULL, ctl_hint(HINT_MOUNT_OR_UNLINK));
 	for (char **name = ctl_directory_list(target); *name; name++)
 	{
 		const char *path = ctl_path(target, *name);
@@ -191,7 +189,7 @@ ctl_former_data_vacate(CtlFormerData *former, const char *link)
 	}
 	if (tablespaces > 1)
 		ctl_fail(psprintf("\"%s\" holds tablespaces of several versions of PostgreSQL", target), NULL,
-				 "Choose another directory with --tablespace-mapping.");
+				 ctl_hint(HINT_MAP_TABLESPACE));
 	place = ctl_rules_may_rename(examine(target)) && !has_other_files ?
 		target : ctl_path(target, strrchr(link, '/') ? strrchr(link, '/') + 1 : link);
 	if (place != target && ctl_directory_list(place)[0])
@@ -266,7 +264,7 @@ ctl_former_data_check_volumes(const CtlFormerData *former)
 		if (ctl_file_exists(ctl_former_data_path(former)) && !ctl_file_exists(aside_of(former, link)))
 			ctl_fail(psprintf("directory \"%s\" is missing", aside_of(former, link)),
 					 psprintf("An interrupted run has moved %s there.", link->val),
-					 psprintf("Mount its volume.  If that is lost, delete \"%s\".", ctl_former_data_path(former)));
+					 ctl_hint_with(HINT_MOUNT_OR_DELETE, ctl_former_data_path(former)));
 	}
 }
 
@@ -316,8 +314,7 @@ refuse_server(const CtlFormerData *former)
 
 	renamed.data_directory = ctl_former_data_path(former);
 	if (ctl_postmaster_is_running(&renamed))
-		ctl_fail("the server was started while its data was being replaced", NULL,
-				 "Stop whatever has started it, and run the command again.");
+		ctl_fail("the server was started while its data was being replaced", NULL, ctl_hint(HINT_STOP_STARTER));
 }
 
 void

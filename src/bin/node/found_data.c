@@ -17,6 +17,7 @@
 #include "bin/node/found_data.h"
 #include "bin/node/held_replay.h"
 #include "bin/node/new_data.h"
+#include "bin/output/hint.h"
 #include "bin/server/control_file.h"
 #include "bin/server/identity.h"
 #include "bin/server/postmaster.h"
@@ -28,8 +29,6 @@
  * Whether the data has been used, and whether it can follow the primary
  * ----------
  */
-
-#define REPLACE_HINT	"With --replace-data, the directory is renamed, and the node begins with new data."
 
 /* Returns whether a query certainly has no rows in that database of the running server. */
 static bool
@@ -182,13 +181,12 @@ check_standby(const CtlLocal *local, const CtlPrimary *primary)
 
 	if (refusal == JOIN_NO_STANDBY)
 		ctl_fail(psprintf("\"%s\" holds a copy of this database that is not a standby", local->data_directory),
-				 "It may have commits that the cluster lacks.", REPLACE_HINT);
+				 "It may have commits that the cluster lacks.", ctl_hint(HINT_REPLACE_DATA));
 	if (refusal == JOIN_DIVERGED)
 		ctl_fail(psprintf("the standby in \"%s\" has diverged from the cluster", local->data_directory),
 				 forked.commits == 0 ? "It has WAL that is not in the primary's history." :
 				 psprintf("It has at least " UINT64_FORMAT " commit%s that the primary lacks.",
-						  forked.commits, forked.commits == 1 ? "" : "s"),
-				 REPLACE_HINT);
+						  forked.commits, forked.commits == 1 ? "" : "s"), ctl_hint(HINT_REPLACE_DATA));
 }
 
 /* ----------
@@ -294,15 +292,15 @@ check_former_node(const CtlSetup *setup, const CtlPrimary *primary, bool is_memb
 	if (refusal == JOIN_OTHER_FORCE)
 		ctl_fail(psprintf("the data in \"%s\" may be from another forced cluster", local->data_directory),
 				 "Its cluster is neither the primary's, nor one that the primary has recorded as replaced.",
-				 REPLACE_HINT);
+				 ctl_hint(HINT_REPLACE_DATA));
 	if (refusal == JOIN_FORMER_CLUSTER)
 		ctl_fail(psprintf("the data in \"%s\" has gone on in a former cluster", local->data_directory),
 				 psprintf("It has reached timeline %u, whose WAL is not the primary's.", facts.own.timeline),
-				 REPLACE_HINT);
+				 ctl_hint(HINT_REPLACE_DATA));
 	if (refusal == JOIN_OTHER_SECRET)
 		ctl_fail(psprintf("the data in \"%s\" may be from another cluster", local->data_directory),
 				 "Its secret is not that of the join file, and it may have commits that this cluster lacks.",
-				 REPLACE_HINT);
+				 ctl_hint(HINT_REPLACE_DATA));
 	if (refusal == JOIN_ONLY_AS_STANDBY)
 		check_standby(local, primary);
 }
@@ -331,14 +329,13 @@ ctl_found_data(const CtlSetup *setup, const CtlPrimary *primary, bool is_member)
 	if (data == DATA_NO_DATABASE)
 		ctl_fail(psprintf("directory \"%s\" is neither empty nor a data directory", local->data_directory),
 				 psprintf("It has no PG_VERSION, but holds \"%s\".", ctl_directory_list(local->data_directory)[0]),
-				 "If its contents are not needed, stop any server that uses it, and empty it.  "
-				 "Otherwise name another directory with -D.");
+				 ctl_hint(HINT_EMPTY_OR_NAME_DIRECTORY));
 	if (data == DATA_UNFIT)
 		ctl_fail(psprintf(facts.is_same_database ? "\"%s\" holds the cluster's data, which a witness does not have" :
 						  "\"%s\" holds another database", local->data_directory),
 				 facts.is_same_database || ctl_postmaster_is_running(local) || !ctl_found_is_plain_primary(local) ?
 				 NULL : "If it has never been used, start its server, which can tell that, and run the command again.",
-				 REPLACE_HINT);
+				 ctl_hint(HINT_REPLACE_DATA));
 	if (data == DATA_NODE && !setup->is_witness)
 		check_former_node(setup, primary, is_member);
 	if (data == DATA_STANDBY)

@@ -15,6 +15,7 @@
 #include "bin/node/forked_wal.h"
 #include "bin/node/held_replay.h"
 #include "bin/node/rules.h"
+#include "bin/output/hint.h"
 #include "bin/server/control_file.h"
 #include "bin/server/identity.h"
 #include "bin/server/postmaster.h"
@@ -25,7 +26,6 @@
 #define END_MARK		"pg_leaderctl recovers this standby to the end of its WAL.\n"
 
 #define NODE_DETAIL		"A node replays all WAL at once."
-#define TARGET_HINT		"To stop before a mistake, set a recovery target, such as recovery_target_time.  "
 
 static const char *const targets[] = {
 	"recovery_target", "recovery_target_lsn", "recovery_target_name", "recovery_target_time", "recovery_target_xid",
@@ -110,23 +110,26 @@ collect_facts(const CtlLocal *local)
 	return facts;
 }
 
-/* Fails if the verdict is a refusal.  "advice" precedes the hint for a standby without a target. */
+/* Returns the hint for a standby without a target.  "may_stop" says that the command could recover it to one. */
+static const char *
+advise(FindingAction to_replay_all, bool may_stop)
+{
+	return may_stop ? ctl_hint_with(HINT_SET_TARGET, ctl_hint(to_replay_all)) : ctl_hint(to_replay_all);
+}
+
+/* Fails if the verdict is a refusal. */
 static void
-refuse(HeldReplay verdict, const char *advice)
+refuse(HeldReplay verdict, bool may_stop)
 {
 	if (verdict == REPLAY_DELAYED)
-		ctl_fail("this standby is delayed", NODE_DETAIL,
-				 psprintf("%sTo replay everything, remove recovery_min_apply_delay first, and restart.", advice));
+		ctl_fail("this standby is delayed", NODE_DETAIL, advise(HINT_REMOVE_DELAY, may_stop));
 	if (verdict == REPLAY_PAUSED)
-		ctl_fail("replay is paused on this standby", NODE_DETAIL,
-				 psprintf("%sTo replay everything, call pg_wal_replay_resume() first.", advice));
+		ctl_fail("replay is paused on this standby", NODE_DETAIL, advise(HINT_RESUME_REPLAY, may_stop));
 	if (verdict == REPLAY_HAS_TARGET)
-		ctl_fail("this standby has a recovery target", NODE_DETAIL,
-				 "To replay everything, remove the target first, and restart the server if it has loaded it.");
+		ctl_fail("this standby has a recovery target", NODE_DETAIL, ctl_hint(HINT_REMOVE_TARGET));
 	if (verdict == REPLAY_TARGET_NOT_IN_FILES)
 		ctl_fail("this standby was started with a recovery target that is not from its configuration files",
-				 "The command restarts the server, which would then pass that target.",
-				 "Put the target into the files, and stop the server.");
+				 "The command restarts the server, which would then pass that target.", ctl_hint(HINT_WRITE_TARGET));
 }
 
 void
@@ -137,7 +140,7 @@ ctl_held_replay_check_join(const CtlLocal *local)
 	if (!ctl_local_is_standby(local))
 		return;
 	facts = collect_facts(local);
-	refuse(ctl_rules_join_replay(&facts), "");
+	refuse(ctl_rules_join_replay(&facts), false);
 }
 
 /* Returns whether a recovery to that time would replay all transactions in pg_wal, and there are some. */
@@ -150,7 +153,7 @@ is_after_all_transactions(const CtlLocal *local, const CtlControl *control, cons
 	if (!ctl_iso_time_parse(stamp, ctl_editor_get(ctl_local_editor(local), "timezone", "GMT"), &target_us))
 	{
 		pg_log_warning("could not check that recovery target \"%s\" precedes the end of the WAL", stamp);
-		pg_log_warning_hint("Write it with an offset from UTC, as in \"2027-01-31 12:00:00+01\".");
+		pg_log_warning_hint("%s", ctl_hint(HINT_WRITE_UTC_OFFSET));
 		return false;
 	}
 	return last_us != 0 && target_us > last_us;
@@ -184,8 +187,8 @@ check_target_is_ahead(const CtlLocal *local)
 		return;
 	if (ctl_editor_get(editor, "restore_command", "")[0] == '\0')
 		ctl_fail(message, "The recovery would fail, and might replay everything first.",
-				 stamp[0] != '\0' ? "Correct the time, and give it an offset from UTC." :
-				 "Correct the target, or use recovery_target_time.");
+				 ctl_hint(stamp[0] != '\0' ? HINT_CORRECT_TARGET_TIME :
+						  HINT_CORRECT_TARGET));
 	pg_log_warning("%s", message);
 	pg_log_warning_detail("Unless it is in the archive, the recovery fails, and may replay everything first.");
 }
@@ -205,9 +208,8 @@ ctl_held_replay_check_force(const CtlLocal *local)
 	facts = signal_text ? read_files(local) : collect_facts(local);
 	verdict = ctl_rules_force_replay(&facts);
 	if (had_target && verdict != REPLAY_TO_TARGET)
-		ctl_fail("the recovery of this standby no longer has a target", NULL,
-				 TARGET_HINT "To replay everything, empty the file recovery.signal, and set restore_command.");
-	refuse(verdict, facts.runs_as_node ? "" : TARGET_HINT);
+		ctl_fail("the recovery of this standby no longer has a target", NULL, ctl_hint(HINT_RESTORE_TARGET));
+	refuse(verdict, !facts.runs_as_node);
 	if (verdict == REPLAY_ALL)
 		return signal_text || ctl_identity_node_id(local) < 0 ? STANDBY_TO_END : STANDBY_NOT_RECOVERED;
 	check_target_is_ahead(local);

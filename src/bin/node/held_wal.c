@@ -14,6 +14,7 @@
 #include "bin/lib/directory.h"
 #include "bin/lib/steps.h"
 #include "bin/node/held_wal.h"
+#include "bin/output/hint.h"
 #include "common/timeline_history.h"
 
 /* The primary and its size of segments, from ctl_held_wal_follow(); NULL if all segments count. */
@@ -89,8 +90,7 @@ ctl_held_wal_check(const CtlLocal *local)
 	if (directory)
 		ctl_fail(psprintf("\"%s\" holds WAL segments that the archive may lack", directory),
 				 "There may be no other copy, and nothing would archive them afterwards.",
-				 "Repair the archive, and let this node run until it has archived them.  "
-				 "Or move them out of that directory, and then archive them by hand or take a new base backup.");
+				 ctl_hint(HINT_ARCHIVE_HELD_WAL));
 }
 
 void
@@ -101,5 +101,5 @@ ctl_held_wal_warn_of_queue(const CtlLocal *local)
 	if (!first)
 		return;
 	pg_log_warning("this server has not archived its WAL from segment %s on", first);
-	pg_log_warning_hint("Keep the former data directory until the archive has that WAL, or take a new base backup.");
+	pg_log_warning_hint("%s", ctl_hint(HINT_KEEP_FORMER_DATA));
 }

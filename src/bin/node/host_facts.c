@@ -22,6 +22,7 @@
 #include "bin/node/found_data.h"
 #include "bin/node/host_facts.h"
 #include "bin/node/new_data.h"
+#include "bin/output/hint.h"
 #include "bin/output/say.h"
 #include "bin/server/identity.h"
 #include "bin/server/lock_files.h"
@@ -86,7 +87,7 @@ may_hide_database(const char *directory, int depth)
 			return false;
 	}
 	pg_log_warning("could not look for a database in \"%s\": %s", directory, strerror(error));
-	pg_log_warning_hint("Let this user read that directory, or move it out of the volume.");
+	pg_log_warning_hint("%s", ctl_hint(HINT_OPEN_OR_MOVE_DIRECTORY));
 	return true;
 }
 
@@ -187,7 +188,10 @@ ctl_host_facts_read(const CtlLocal *local, HostLook look)
  * ----------
  */
 
-/* To empty the data directory and run "join" is a usual repair, but "setup" is repeated without anybody looking. */
+/*
+ * To empty the data directory and name a join file is a usual repair.  The other forms of "setup" are repeated without
+ * anybody looking.
+ */
 void
 ctl_host_facts_check_loss(const CtlSetup *setup, const HostFacts *facts)
 {
@@ -197,14 +201,13 @@ ctl_host_facts_check_loss(const CtlSetup *setup, const HostFacts *facts)
 
 	if (loss == HOST_LACKS_NOTHING || options->replace_data || options->replaced_id >= 0 || options->replaced_name)
 		return;
-	if (loss == HOST_LACKS_VOLUME || setup->is_listed)
+	if (loss == HOST_LACKS_VOLUME || setup->is_listed || (setup->is_setup && !options->secret_file))
 		ctl_fail(psprintf("this host has been part of a cluster, but its data is missing from \"%s\"",
 						  local->data_directory),
 				 loss == HOST_LACKS_VOLUME ?
 				 psprintf("The configuration in \"%s\" is that of a node.", local->config_directory) :
 				 psprintf("Node directory \"%s\" belongs to a member.", local->node_directory),
-				 "Mount the volume with its data.  If that data is lost, run the command once with --replace-data.  "
-				 "If the whole cluster is permanently lost, remove the node directory and pg_leader's settings.");
+				 ctl_hint(HINT_MOUNT_REPLACE_OR_START_OVER));
 	ctl_say("this host has been part of a cluster, but its data is missing from \"%s\"", local->data_directory);
 }
 
@@ -243,7 +246,6 @@ ctl_host_facts_check_port(const CtlSetup *setup, const char *host, int port)
 		if (CTL_ROSTER_RUNS(*ping))
 			ctl_fail(psprintf("another server of this host runs at %s", cell->val),
 					 psprintf("Its data directory is not \"%s\".", local->data_directory),
-					 "If that server is meant, name it with -D or --cluster.  Otherwise give this host another port "
-					 "in --nodes, on all hosts.");
+					 ctl_hint(HINT_NAME_SERVER_AT_PORT));
 	}
 }

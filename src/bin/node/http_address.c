@@ -10,6 +10,7 @@
 #include "bin/lib/address.h"
 #include "bin/lib/steps.h"
 #include "bin/node/http_address.h"
+#include "bin/output/hint.h"
 #include "bin/server/identity.h"
 #include "bin/server/postmaster.h"
 
@@ -142,10 +143,11 @@ ctl_http_choose_address(CtlSetup *setup, const CtlPrimary *primary)
 
 	if (!HAS_HTTP)
 		ctl_fail("this build of pg_leader has no HTTP endpoint", "It was made without libmicrohttpd.",
-				 "Build it again with that library, or use --http-address=off.");
+				 ctl_hint(HINT_BUILD_WITH_HTTP));
 	host = split_http_address(value, &port);
 	if (port == 0)
-		ctl_fail(psprintf("invalid value \"%s\" for setting %s", value, HTTP_SETTING), NULL, "Write it as HOST:PORT.");
+		ctl_fail(psprintf("invalid value \"%s\" for setting %s", value, HTTP_SETTING), NULL,
+				 ctl_hint(HINT_WRITE_HOST_AND_PORT));
 	if (is_inherited && host)
 	{
 		host = inherit_http_host(setup, host);
@@ -159,10 +161,9 @@ ctl_http_choose_address(CtlSetup *setup, const CtlPrimary *primary)
 	if (!host)
 		host = ctl_address_is_loopback(setup->host) ? setup->host : ANY_HOST;
 	if (!is_wildcard(host) && !ctl_address_is_local(host))
-		ctl_fail(psprintf("\"%s\" is not an address of this host", host), NULL,
-				 "Name an address of this host, or \"*\", with --http-address.");
+		ctl_fail(psprintf("\"%s\" is not an address of this host", host), NULL, ctl_hint(HINT_NAME_HTTP_HOST));
 	if (!is_http_port_usable(setup, host, port))
 		ctl_fail(psprintf("cannot use TCP port %d of %s for HTTP: %m", port, host), NULL,
-				 "Choose another one with --http-address.");
+				 ctl_hint(HINT_CHOOSE_HTTP_PORT));
 	setup->http_address = ctl_address_join(host, port);
 }

@@ -13,6 +13,7 @@
 #include "bin/cluster/members.h"
 #include "bin/lib/steps.h"
 #include "bin/node/name.h"
+#include "bin/output/hint.h"
 #include "bin/output/message.h"
 #include "bin/output/result.h"
 #include "bin/output/say.h"
@@ -81,8 +82,7 @@ ctl_name_check(const CtlSetup *setup, PGconn *connection)
 	if (!name)
 		return;
 	if (PQntuples(ctl_sql(connection, CTL_SQL(may_rename), NULL)) == 0)
-		ctl_fail("option --name needs version 0.4 of the extension", NULL,
-				 "On the primary, run ALTER EXTENSION pg_leader UPDATE, and then \"pg_leaderctl init\".");
+		ctl_fail("option --name needs version 0.4 of the extension", NULL, ctl_hint(HINT_UPDATE_AND_SET_UP));
 	holder = ctl_name_lookup(connection, name);
 	if (holder >= 0 && holder != setup->node_id && !setup->options->force)
 		pg_fatal("node %d is named \"%s\" already", holder, name);
@@ -145,7 +145,7 @@ ctl_name_store(const CtlSetup *setup, PGconn *connection, PGconn *other, bool ha
 		PQfinish(primary);
 	if (error && setup->options->name)
 		ctl_fail(psprintf("node %d runs, but could not be named", setup->node_id), error,
-				 "Run the command again when the primary accepts writes.");
+				 ctl_hint(HINT_RETRY_WHEN_WRITABLE));
 	if (error && !setup->is_update)
 		ctl_say("node %d has not been named; use \"pg_leaderctl alter %d --name\" when the primary accepts writes",
 				setup->node_id, setup->node_id);

@@ -26,6 +26,7 @@
 #include "bin/node/base_backup.h"
 #include "bin/node/fates.h"
 #include "bin/node/new_data.h"
+#include "bin/output/hint.h"
 #include "bin/output/say.h"
 #include "bin/server/installation.h"
 #include "bin/server/plan.h"
@@ -364,7 +365,7 @@ place_wal(CtlNewData *data, const char *given, const CtlPrimary *primary)
 	{
 		pg_log_warning("pg_wal will be in the data directory, as the primary's \"%s\" %s on this host", place,
 					   obstacle);
-		pg_log_warning_hint("Option --waldir names another directory.");
+		pg_log_warning_hint("%s", ctl_hint(HINT_CHOOSE_WAL_DIRECTORY));
 	}
 	else if (place)
 	{
@@ -391,7 +392,7 @@ place_tablespace(CtlNewData *data, const char *oid, const char *path, const char
 		place = ctl_local_data_file(data->local, stand_in + 1);
 	if (!place && (obstacle = find_obstacle(data, place = given ? given : path)) != NULL)
 		ctl_fail(psprintf("tablespace directory \"%s\" %s", place, obstacle), NULL,
-				 "Correct that, or choose another directory with --tablespace-mapping.");
+				 ctl_hint(HINT_CORRECT_OR_MAP_TABLESPACE));
 	ctl_say_detail("put tablespace %s into \"%s\"", oid, place);
 	simple_string_list_append(&data->layout.tablespaces, oid);
 	simple_string_list_append(&data->layout.tablespaces, place);
@@ -453,7 +454,7 @@ void
 ctl_new_data_check_places(const CtlLocal *local, const CtlLocalOptions *options)
 {
 	const char *links = ctl_local_data_file(local, "pg_tblspc");
-	const char *hint = "With --replace-data, a node with data is cloned again.";
+	const char *hint = ctl_hint(HINT_CLONE_AGAIN);
 
 	if (options->wal_directory && !leads_into(ctl_local_data_file(local, "pg_wal"), options->wal_directory))
 		ctl_fail("option --waldir cannot take effect without a clone", NULL, hint);
@@ -697,7 +698,7 @@ copy_primary(const CtlNewData *data, const CtlPrimary *primary, const char *tls)
 		while (ctl_wait_for(&wait, NULL))
 			;
 	}
-	ctl_fail("could not clone the primary", stall, stall ? CTL_SILENCE_HINT : NULL);
+	ctl_fail("could not clone the primary", stall, stall ? ctl_hint(HINT_CHECK_MTU) : NULL);
 }
 
 void

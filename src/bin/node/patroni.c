@@ -15,6 +15,7 @@
 #include "bin/lib/steps.h"
 #include "bin/lib/word_list.h"
 #include "bin/node/patroni.h"
+#include "bin/output/hint.h"
 #include "bin/output/say.h"
 #include "bin/server/plan.h"
 #include "common/string.h"
@@ -54,12 +55,12 @@ ctl_patroni_start_at_boot(const CtlLocal *local)
 	else if (is_manual)
 	{
 		pg_log_warning("cluster %s does not start when the host boots", local->cluster);
-		pg_log_warning_hint("Write \"auto\" into \"%s\".", path);
+		pg_log_warning_hint("%s", ctl_hint_with(HINT_START_AT_BOOT, path));
 	}
 	else if (was_managed && !local->cluster && !local->unit)
 	{
 		pg_log_warning("Patroni no longer starts this server when the host boots");
-		pg_log_warning_hint("Have a service of the host start it.  Option --unit names a systemd unit.");
+		pg_log_warning_hint("%s", ctl_hint(HINT_START_BY_SERVICE));
 	}
 }
 
@@ -159,9 +160,7 @@ ctl_patroni_check_gone(const CtlLocal *local, PGconn *connection)
 	for (char **process = ctl_directory_list("/proc"); *process && !runs; process++)
 		runs = isdigit((unsigned char) **process) && is_patroni_of(local, *process);
 	if (runs)
-		ctl_fail("Patroni still manages this server", NULL,
-				 "Run \"patronictl pause --wait\", then stop and disable Patroni on all hosts.  "
-				 "PostgreSQL keeps running.");
+		ctl_fail("Patroni still manages this server", NULL, ctl_hint(HINT_STOP_PATRONI));
 }
 
 /*

@@ -10,6 +10,7 @@
 #include "bin/client/sql.h"
 #include "bin/lib/steps.h"
 #include "bin/node/room_check.h"
+#include "bin/output/hint.h"
 #include "common/clone_room.h"
 #include "common/logging.h"
 
@@ -24,7 +25,7 @@ report_unmeasured(PGconn *source)
 
 	if (strcmp(sqlstate, INSUFFICIENT_PRIVILEGE) != 0 && strcmp(sqlstate, QUERY_CANCELED) != 0)
 		ctl_fail("could not check whether there is room for the clone", ctl_answer_error(source),
-				 "Run the command again.  To clone without that check, turn pg_leader.clone_check_room off.");
+				 ctl_hint(HINT_RETRY_ROOM_CHECK));
 	pg_log_warning("could not check whether there is room for the clone: %s", ctl_answer_error(source));
 }
 
@@ -57,8 +58,7 @@ void
 ctl_room_refuse(const CloneShortage *shortage)
 {
 	ctl_fail("there is no room for a clone", psprintf("%s.", clone_rules_describe_shortage(shortage)),
-			 "Enlarge that volume, or free space on it; any old data stays until the clone is complete.  "
-			 "If the file system compresses the data, turn pg_leader.clone_check_room off.");
+			 ctl_hint(HINT_MAKE_ROOM_FOR_CLONE));
 }
 
 void

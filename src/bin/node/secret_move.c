@@ -18,6 +18,7 @@
 #include "bin/lib/wait.h"
 #include "bin/lib/word_list.h"
 #include "bin/node/secret_move.h"
+#include "bin/output/hint.h"
 #include "bin/output/result.h"
 #include "bin/output/say.h"
 #include "bin/server/container.h"
@@ -32,8 +33,6 @@
 
 #define EXPOSURE_DETAIL \
 "Role \"" NODE_ROLE "\" or a base backup could read the secret there, which allows running commands on all hosts."
-
-#define OPTION_HINT			"Name a directory elsewhere with --node-directory."
 
 /* The secrets of a node directory.  The password file is last, as server/node_directory.c relies on that. */
 static const char *const secrets[] = {NODE_SECRET_FILE, NODE_JOIN_FILE, NODE_PASSWORD_FILE, NULL};
@@ -83,7 +82,7 @@ choose_destination(const CtlLocal *local, const CtlLocalOptions *options)
 	const char *obstacle = place ? find_obstacle(local, place) : NULL;
 
 	if (obstacle && given && !ctl_path_is_same(given, local->node_directory))
-		ctl_fail(psprintf("node directory \"%s\" %s", given, obstacle), NULL, OPTION_HINT);
+		ctl_fail(psprintf("node directory \"%s\" %s", given, obstacle), NULL, ctl_hint(HINT_MOVE_NODE_DIRECTORY));
 	return obstacle ? NULL : place;
 }
 
@@ -107,7 +106,8 @@ ctl_secret_move_plan(const CtlLocal *local, const CtlLocalOptions *options, bool
 		  (is_update || ctl_file_exists(ctl_local_node_file(local, NODE_PASSWORD_FILE)))) &&
 		!(is_inner && ctl_container_is_supervised(local->node_directory)))
 		ctl_fail(exposure, EXPOSURE_DETAIL, is_inner && ctl_user_is_in_container() ?
-				 OPTION_HINT "  Or move the data into its subdirectory \"" NESTED_DATA_DIRECTORY "\"." : OPTION_HINT);
+				 ctl_hint_with(HINT_MOVE_NODE_DIRECTORY_OR_DATA, NESTED_DATA_DIRECTORY) :
+				 ctl_hint(HINT_MOVE_NODE_DIRECTORY));
 
 	/* "run" keeps its lock in the node directory. */
 	if (ctl_container_is_supervised(local->node_directory))
@@ -233,7 +233,7 @@ use_copies(const CtlLocal *local, SimpleStringList *originals, PGconn *connectio
 		if (!ctl_wait_for(&wait, "the server to reload its configuration"))
 			ctl_fail(psprintf("the server does not use the secrets in \"%s\" yet", local->node_directory),
 					 "Its configuration may have an error, or its command line may override it.",
-					 "Correct that, and restart the server.");
+					 ctl_hint(HINT_CORRECT_AND_RESTART));
 	}
 }
 
@@ -260,8 +260,9 @@ ctl_secret_move(CtlLocal *local, const char *safe_directory, PGconn *connection)
 
 	if (exposure && (!safe_directory || !can_reload_secret(connection)))
 	{
-		warn_of_exposure(exposure, safe_directory ? "Restart the server, and run the command again." :
-						 ctl_user_is_in_container() ? "Start this container with an empty volume." : OPTION_HINT);
+		warn_of_exposure(exposure,
+						 ctl_hint(safe_directory ? HINT_RESTART_AND_RETRY : ctl_user_is_in_container() ?
+								  HINT_START_WITH_EMPTY_VOLUME : HINT_MOVE_NODE_DIRECTORY));
 		return;
 	}
 	if (!exposure && !list_originals(local).head)
@@ -285,11 +286,10 @@ ctl_secret_move(CtlLocal *local, const char *safe_directory, PGconn *connection)
 			pg_log_warning("could not remove file \"%s\": %m", cell->val);
 	}
 	if ((exposure = find_exposure(local)) != NULL)
-		warn_of_exposure(exposure, "Remove that link.");
+		warn_of_exposure(exposure, ctl_hint(HINT_REMOVE_LINK));
 	ctl_say("the secrets are now in \"%s\"", local->node_directory);
 	pg_log_warning("earlier base backups may contain the secret, and role \"%s\" may have read it", NODE_ROLE);
-	pg_log_warning_hint("When no node exposes it any longer, change the password of that role, and then the secret "
-						"with \"pg_leaderctl secret\", as the manual's page \"Security\" describes.");
+	pg_log_warning_hint("%s", ctl_hint(HINT_CHANGE_EXPOSED_SECRET));
 	ctl_file_remove(ctl_local_node_file(local, ORIGINALS_FILE));
 	ctl_steps_set_unfinished(NULL);
 }

@@ -21,6 +21,7 @@
 #include "bin/node/new_data.h"
 #include "bin/node/secret_move.h"
 #include "bin/node/setup.h"
+#include "bin/output/hint.h"
 #include "bin/output/result.h"
 #include "bin/server/access.h"
 #include "bin/server/changes.h"
@@ -62,7 +63,7 @@ check_lost_inclusion(const CtlLocal *local)
 		return;
 	if (flock(fd, LOCK_SH | LOCK_NB) != 0)
 		ctl_fail("this server runs as a node, but its postgresql.conf has lost pg_leader", NULL,
-				 "Put the line \"include '" OWN_CONFIG_FILE "'\" back at its end, and reload.");
+				 ctl_hint(HINT_RESTORE_INCLUDE));
 	close(fd);
 }
 
@@ -79,7 +80,7 @@ ctl_setup_begin(const Ctl *ctl)
 	{
 		if (ctl->dry_run)
 			ctl_fail(psprintf("an interrupted run has left \"%s\" half replaced", local->data_directory), NULL,
-					 "Run the command without --dry-run.");
+					 ctl_hint(HINT_RETRY_WITHOUT_DRY_RUN));
 		ctl_changes_lock(local);
 		ctl_result_mark_changed();
 		ctl_new_data_resume(local);
@@ -125,8 +126,7 @@ ctl_setup_check_cluster_name(const CtlSetup *setup, const char *settled)
 				 "It must have " CLUSTER_NAME_RULE ".", NULL);
 	if (settled && strcmp(name, settled) != 0)
 		ctl_fail(psprintf("cannot change pg_leader.cluster_name from \"%s\" to \"%s\"", settled, name),
-				 "Nodes with different names cannot reach each other.",
-				 "For another name, run \"pg_leaderctl leave\" on all nodes, and set the cluster up again.");
+				 "Nodes with different names cannot reach each other.", ctl_hint(HINT_RENAME_CLUSTER));
 }
 
 void
@@ -155,8 +155,7 @@ ctl_setup_choose_address(CtlSetup *setup, const char *default_host)
 	 */
 	if (!ctl_address_is_local(setup->host) && !ctl_setup_given(setup, "pg_leader.listen_addresses") &&
 		!ctl_editor_get(ctl_local_editor(setup->local), "pg_leader.listen_addresses", NULL))
-		ctl_fail(psprintf("\"%s\" is not an address of this host", setup->host), NULL,
-				 "Name an address of this host with --address.  " CTL_LISTED_ADDRESS_HINT);
+		ctl_fail(psprintf("\"%s\" is not an address of this host", setup->host), NULL, ctl_hint(HINT_NAME_OWN_ADDRESS));
 	if (setup->pg_port != present_port || !ctl_postmaster_is_running(setup->local))
 		close(ctl_address_bind(setup->host, setup->pg_port, false));
 }
@@ -249,7 +248,7 @@ configure_listening(const CtlSetup *setup, CtlEditor *editor)
 		ctl_editor_set(editor, "listen_addresses", "*");
 		pg_log_warning("listen_addresses becomes '*', which opens port %d on all addresses of this host",
 					   setup->pg_port);
-		pg_log_warning_hint("To open only some, list them with --set=listen_addresses=...");
+		pg_log_warning_hint("%s", ctl_hint(HINT_LIMIT_LISTEN_ADDRESSES));
 	}
 	else if (ctl_address_is_reached(setup->host))
 		pg_fatal("listen_addresses does not include \"%s\", the address of this node", setup->host);
@@ -546,9 +545,7 @@ ctl_setup_raise_limits(CtlLocal *local, const CtlPrimary *primary, CtlEditor *ed
 static void
 refuse_change(const char *what)
 {
-	ctl_fail(psprintf("cannot change the %s of a node that is set up", what), NULL,
-			 "Change its configuration, and restart it.  "
-			 "\"pg_leaderctl alter\" tells the cluster of a new UDP address.");
+	ctl_fail(psprintf("cannot change the %s of a node that is set up", what), NULL, ctl_hint(HINT_CHANGE_PORT_BY_HAND));
 }
 
 static bool
@@ -739,7 +736,7 @@ plan_auto_restart(const CtlSetup *setup)
 	const char *value = given ? given : ctl_plan_read(path, NULL);
 
 	if (!setup->local->unit && given && strcmp(given, "on") == 0)
-		ctl_fail("option --auto-restart needs a systemd unit", NULL, "Name it with --unit.");
+		ctl_fail("option --auto-restart needs a systemd unit", NULL, ctl_hint(HINT_NAME_UNIT));
 	if (setup->local->unit && given)
 		ctl_plan_write(path, given);
 	ctl_unit_plan_restart(!value || strcmp(value, "off") != 0);
@@ -783,8 +780,7 @@ check_other_turns(const CtlSetup *setup)
 		if (is_of_other_cluster(setup, cell->val))
 			ctl_fail("option --stop-in-turn can be used for only one cluster on a host",
 					 psprintf("The server in \"%s\" has it.  When hosts stop all their servers, two clusters could "
-							  "wait for each other.", cell->val),
-					 "Leave it out here, or give that server --stop-in-turn=0 first.");
+							  "wait for each other.", cell->val), ctl_hint(HINT_STOP_ONE_IN_TURN));
 	}
 }
 
@@ -795,7 +791,7 @@ plan_stop_in_turn(const CtlSetup *setup)
 	const char *given = setup->options->stop_in_turn;
 
 	if (!setup->local->unit && given && strtol(given, NULL, 10) > 0)
-		ctl_fail("option --stop-in-turn needs a systemd unit", NULL, "Name it with --unit.");
+		ctl_fail("option --stop-in-turn needs a systemd unit", NULL, ctl_hint(HINT_NAME_UNIT));
 	if (given && strtol(given, NULL, 10) > 0)
 		check_other_turns(setup);
 	if (given)
@@ -841,8 +837,7 @@ ctl_setup_verify(CtlSetup *setup, const char *control)
 	if (checks_tls && ctl_tls_demands(setup->file->tls, "require") &&
 		!ctl_editor_get_boolean(ctl_local_editor(local), "ssl", false))
 		ctl_fail("the nodes demand TLS of each other, but ssl is off on this server", NULL,
-				 "Give this host a certificate and a key, and name them with --set=ssl=on, --set=ssl_cert_file and "
-				 "--set=ssl_key_file.");
+				 ctl_hint(HINT_GIVE_CERTIFICATE));
 	if (setup->is_witness && ctl_tls_demands(setup->file->tls, "require") &&
 		!ctl_editor_get_boolean(ctl_local_editor(local), "ssl", false))
 		pg_log_warning("the nodes demand TLS, so pg_leaderctl on their hosts cannot log in at this witness until it "

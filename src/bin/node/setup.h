@@ -62,8 +62,9 @@ typedef struct CtlSetup
 	const CtlLocalOptions *options_if_removed;	/* replaces "options" if the
 												 * node is no longer a member;
 												 * or NULL */
-	bool		is_listed;		/* the command is "setup", whose hosts all
-								 * have the secret */
+	bool		is_setup;		/* the command is "setup" */
+	bool		is_listed;		/* it has a list of hosts, which all have the
+								 * secret */
 	bool		is_recover;		/* the command is "recover", which refuses
 								 * more than "init --force" */
 	int			listed_id;		/* the ID that it wishes for a new node; 0
@@ -87,7 +88,7 @@ extern CtlSetup *ctl_setup_begin(const Ctl *ctl);
 static inline const char *
 ctl_setup_command(const CtlSetup *setup, const char *step)
 {
-	return setup->is_listed ? "setup" : setup->options->force ? "recover" : step;
+	return setup->is_setup ? "setup" : setup->options->force ? "recover" : step;
 }
 
 /* Returns the value that option --set gives to a setting, or NULL. */

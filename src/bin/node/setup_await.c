@@ -16,6 +16,7 @@
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
 #include "bin/node/setup.h"
+#include "bin/output/hint.h"
 #include "bin/server/local.h"
 #include "bin/server/local_node.h"
 #include "bin/server/login_error.h"
@@ -160,9 +161,7 @@ check_refusal(const CtlLocal *local, PGconn *connection, const char *note)
 	 */
 	status = ctl_sql_try(connection, "SELECT note FROM pg_leader_status", NULL);
 	ctl_fail("this server keeps its data so as not to lose commits",
-			 status ? ctl_sql_text(status, "note") : note,
-			 "Save what you need.  To discard what only this server has, run the command with --replace-data, "
-			 "or with --set if a setting is named above.");
+			 status ? ctl_sql_text(status, "note") : note, ctl_hint(HINT_SAVE_AND_REPLACE_DATA));
 }
 
 /* Does the same for data that lacks the nodes' role, as it is older than the cluster. */
@@ -173,8 +172,7 @@ check_refusal_without_login(const CtlLocal *local, LoginFailure failure)
 	ctl_local_node_kept_data(local) : NULL;
 
 	if (reason)
-		ctl_fail(psprintf("this server keeps its data because %s", reason), NULL,
-				 "Save what you need.  To discard what only this server has, run \"pg_leaderctl reinit\".");
+		ctl_fail(psprintf("this server keeps its data because %s", reason), NULL, ctl_hint(HINT_SAVE_AND_REINIT));
 }
 
 PGconn *
@@ -217,7 +215,7 @@ ctl_setup_await(const CtlSetup *setup, bool as_node, const char *goal, CtlReache
 		progress.wait.detail = progress.note;
 		if (!ctl_wait_for(&progress.wait, awaited))
 			ctl_fail(psprintf("the node does not %s", goal), progress.note,
-					 psprintf("See \"%s\".", setup->local->log_file));
+					 ctl_hint_with(HINT_SEE_LOG_FILE, setup->local->log_file));
 	}
 }
 

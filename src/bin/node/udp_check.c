@@ -17,6 +17,7 @@
 #include "bin/lib/wait.h"
 #include "bin/node/setup.h"
 #include "bin/node/udp_check.h"
+#include "bin/output/hint.h"
 #include "bin/server/primary.h"
 #include "common/udp_probe.h"
 
@@ -47,8 +48,7 @@ ctl_udp_check_sending(const CtlPrimary *primary, const CtlSetup *setup, int fd)
 		ctl_address_send(fd, address, UDP_PROBE);
 		if (!ctl_wait_for(&wait, "a datagram of this host to arrive at the primary"))
 			ctl_fail(psprintf("UDP port %s of the primary is closed", address),
-					 "Datagrams from this host do not arrive there.",
-					 "Open the UDP ports of all nodes in the firewalls between them.");
+					 "Datagrams from this host do not arrive there.", ctl_hint(HINT_OPEN_UDP_PORTS));
 	} while (strcmp(before, ctl_sql_text(ctl_sql(primary->connection, DROPS_QUERY, NULL), "dropped")) == 0);
 }
 
@@ -63,8 +63,7 @@ ctl_udp_check_receiving(const CtlPrimary *primary, const CtlSetup *setup, int fd
 		if (!ctl_wait_for(&wait, "a datagram of the primary"))
 			ctl_fail(psprintf("UDP port %s of this host is closed", ctl_address_join(setup->host, setup->udp_port)),
 					 psprintf("No datagram of server %s arrives here.", primary->name),
-					 "Open the UDP ports of all nodes in the firewalls between them, or name another address with "
-					 "--address.  " CTL_LISTED_ADDRESS_HINT);
+					 ctl_hint(HINT_OPEN_UDP_PORTS_OR_READDRESS));
 	}
 }
 
@@ -96,8 +95,7 @@ check_datagram(const CtlSetup *setup, int fd)
 	(void) getnameinfo((struct sockaddr *) &source, length, sender, sizeof(sender), NULL, 0, NI_NUMERICHOST);
 	ctl_fail(psprintf("a running cluster has a member at %s", ctl_address_join(setup->host, setup->udp_port)),
 			 psprintf("Its node at %s sends to that port.  Clients would take a new primary here for that cluster's.",
-					  sender),
-			 "To take the place of that member, run \"pg_leaderctl join\" with the join file of a running node.");
+					  sender), ctl_hint(HINT_TAKE_PLACE_OF_MEMBER));
 }
 
 void

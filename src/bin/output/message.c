@@ -12,13 +12,7 @@
 #include "common/logging.h"
 #include "common/named_text.h"
 
-#define OPTION_CHARACTERS	"-abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
-
-/* What separates the sentences of a message. */
-#define SENTENCE_END		".  "
-
 static NodeNames names;
-static bool (*is_lacking_option) (const char *option) = NULL;
 
 /* The lines that are printed at the exit, after ctl_message_keep_to_reason(); otherwise NULL. */
 static const char *reason = NULL;
@@ -85,50 +79,6 @@ ctl_message_print(const char *format,...)
 	va_end(arguments);
 }
 
-void
-ctl_message_limit_hints(bool (*is_lacking) (const char *option))
-{
-	is_lacking_option = is_lacking;
-}
-
-static bool
-suggests_lacking_option(const char *sentence)
-{
-	if (strstr(sentence, "\"pg_"))
-		return false;
-	for (const char *blank = sentence; (blank = strstr(blank, " -")) != NULL; blank++)
-	{
-		if (is_lacking_option(pnstrdup(blank + 1, strspn(blank + 1, OPTION_CHARACTERS))))
-			return true;
-	}
-	return false;
-}
-
-/* Removes the sentences of a hint that the user could not follow, in place. */
-static void
-limit_hint(char *hint)
-{
-	size_t		kept = 0;
-
-	for (const char *rest = hint; *rest != '\0';)
-	{
-		const char *end = strstr(rest, SENTENCE_END);
-		size_t		length = end ? end - rest + strlen(SENTENCE_END) : strlen(rest);
-		char	   *sentence = pnstrdup(rest, length);
-
-		if (!suggests_lacking_option(sentence))
-		{
-			memcpy(hint + kept, sentence, length);
-			kept += length;
-		}
-		pg_free(sentence);
-		rest += length;
-	}
-	while (kept > 0 && hint[kept - 1] == ' ')
-		kept--;
-	hint[kept] = '\0';
-}
-
 static void
 print_reason(void)
 {
@@ -167,8 +117,6 @@ ctl_message_log(enum pg_log_level level, enum pg_log_part part, const char *pg_r
 	va_start(arguments, format);
 	text = format_named(format, arguments);
 	va_end(arguments);
-	if (part == PG_LOG_HINT && is_lacking_option)
-		limit_hint(text);
 	if (reason)
 	{
 		if (level == PG_LOG_ERROR && part != PG_LOG_HINT)

@@ -18,13 +18,6 @@ extern void ctl_message_set_name(int node_id, const char *name);
 extern const char *ctl_message_server(const char *address, int node_id);
 
 /*
- * Several commands share their code, and so their hints, but not all of their options.  From this call on, a hint
- * loses each sentence that suggests an option for which "is_lacking" returns true.  That gets a word such as "-h" or
- * "--address".  A sentence that names a command in quotes is kept, as the option may be that command's.
- */
-extern void ctl_message_limit_hints(bool (*is_lacking) (const char *option));
-
-/*
  * For a run whose output another program puts into a message of its own.  From this call on, nothing is logged but the
  * reason for a failure, at the exit and without any label.  That is the detail of the error, or else its text.
  */

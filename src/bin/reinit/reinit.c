@@ -22,6 +22,7 @@
 #include "bin/node/room_check.h"
 #include "bin/node/rules.h"
 #include "bin/node/setup.h"
+#include "bin/output/hint.h"
 #include "bin/output/result.h"
 #include "bin/output/say.h"
 #include "bin/reinit/commands.h"
@@ -88,14 +89,11 @@ refuse_primary(const CtlLocal *local)
 	status = own ? ctl_sql_try(own, CTL_SQL(is_promoted), NULL) : NULL;
 	if (!status)
 		ctl_fail("this server has been the primary, and does not tell whether it still is", NULL,
-				 psprintf("If \"pg_leaderctl list\" shows another primary, stop this server, and run the command "
-						  "again.  If it hangs, kill its postmaster, process %d, and the children of that.",
-						  (int) ctl_postmaster_pid(local)));
+				 ctl_hint_with(HINT_STOP_HANGING_PRIMARY, psprintf("%d", (int) ctl_postmaster_pid(local))));
 	if (ctl_sql_equals(status, "is_promoted", "f"))
 		ctl_fail("this server has been the primary, and has not become a standby yet", NULL,
-				 "Run the command again when it has.  If \"pg_leaderctl list\" shows another primary, you can also "
-				 "stop this server first.");
-	ctl_fail("this server is the primary", NULL, "Run \"pg_leaderctl switchover\" first.");
+				 ctl_hint(HINT_RETRY_OR_STOP_PRIMARY));
+	ctl_fail("this server is the primary", NULL, ctl_hint(HINT_SWITCH_OVER_FIRST));
 }
 
 /*
@@ -140,7 +138,7 @@ find_primary(const Ctl *ctl, const CtlLocal *local, PGconn *own)
 		if (!ctl_wait_for(&wait, "a primary"))
 			ctl_fail("could not find a primary to clone",
 					 psprintf("This node may have the only copy of acknowledged commits.\n%s", problems),
-					 "If there is one, name it with -h and -p.");
+					 ctl_hint(HINT_NAME_PRIMARY));
 	}
 }
 
@@ -189,7 +187,7 @@ check_primary(const Ctl *ctl, const CtlLocal *local, CloneQueue *queue)
 		if (!await_others(ctl, local, primary, queue))
 			ctl_fail("the primary needs this node",
 					 "Too few other nodes run, so writes would stop until the clone is complete.",
-					 "Start the other nodes, or add --yes.");
+					 ctl_hint(HINT_START_NODES_OR_CONFIRM));
 	}
 }
 
@@ -212,7 +210,7 @@ await_grant(const Ctl *ctl, const CtlLocal *local, const CtlPrimary *primary, Cl
 		{
 			if (is_refused || was_lost)
 				ctl_fail(is_refused ? "the primary needs this node" : "could not ask for permission to stop this node",
-						 ctl_answer_error(own), "Run the command again when the other nodes are ready, or add --yes.");
+						 ctl_answer_error(own), ctl_hint(HINT_AWAIT_NODES_OR_CONFIRM));
 
 			/* The next login shows whether the server is gone. */
 			was_lost = true;
@@ -256,9 +254,7 @@ check_slot(const CtlLocal *local, PGconn *primary)
 {
 	if (ctl_editor_get(ctl_local_editor(local), "pg_leader.tags", "")[0] == '\0' &&
 		ctl_sql_is(ctl_sql(primary, CTL_SQL(slots_are_taken), NULL), "are_taken"))
-		ctl_fail("the primary has no free replication slot for a clone", NULL,
-				 "Drop a replication slot that no consumer needs, or raise max_replication_slots on all nodes and "
-				 "restart them.");
+		ctl_fail("the primary has no free replication slot for a clone", NULL, ctl_hint(HINT_FREE_SLOT));
 }
 
 /* The server checks this again, but by then it has been stopped, and may be unable to start. */
@@ -270,8 +266,7 @@ check_layout(const CtlLocal *local)
 										   ODD_FOR_CLONE | ODD_UNREADABLE, &others);
 
 	if (finding)
-		ctl_fail(psprintf("cannot replace the data, as %s", finding), others,
-				 "Correct that, and run the command again.");
+		ctl_fail(psprintf("cannot replace the data, as %s", finding), others, ctl_hint(HINT_CORRECT_AND_RETRY));
 }
 
 /*
@@ -371,8 +366,7 @@ await_clone(const CtlLocal *local, CloneReport *report)
 	if ((failure = ctl_file_read(ctl_local_data_file(local, REINIT_FAILURE_FILE), NULL)) == NULL)
 		return;
 	ctl_file_remove(ctl_local_data_file(local, REINIT_FAILURE_FILE));
-	ctl_fail("could not clone the primary", failure,
-			 psprintf("The server keeps its data.  See \"%s\".", local->log_file));
+	ctl_fail("could not clone the primary", failure, ctl_hint_with(HINT_DATA_KEPT, local->log_file));
 }
 
 static bool
@@ -433,7 +427,7 @@ ctl_commands_reinit(Ctl *ctl)
 	if (ctl_identity_node_id(local) < 0 ||
 		!ctl_editor_get_boolean(ctl_local_editor(local), "pg_leader.failover", false))
 		ctl_fail(psprintf("the server in \"%s\" is not a node with pg_leader.failover", local->data_directory), NULL,
-				 "To make a new node, use \"pg_leaderctl join\".");
+				 ctl_hint(HINT_MAKE_NEW_NODE));
 	ctl_installation_find(local, local->version);
 	ctl_changes_prepare(local, ctl->dry_run);
 	local->start_options = local->former_options;

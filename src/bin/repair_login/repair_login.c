@@ -23,6 +23,7 @@
 #include "bin/lib/files.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
+#include "bin/output/hint.h"
 #include "bin/output/result.h"
 #include "bin/output/say.h"
 #include "bin/repair_login/commands.h"
@@ -122,8 +123,7 @@ try_from_standby(Repair *repair, const PGresult *status, const CtlWait *wait)
 	}
 	if (ctl_sql_login_failure() >= LOGIN_FAILURE_REFUSED)
 		ctl_fail(psprintf("this node is not the leader, and cannot log in at node %d, which is", leader_id), error,
-				 psprintf("Run the command on host %s.  If only this node fails, run \"pg_leaderctl join FILE\" here, "
-						  "with the leader's join file.", host));
+				 ctl_hint_with(HINT_REPAIR_ON_LEADER_OR_RENEW, host));
 	repair->obstacle = error;
 	return false;
 }
@@ -144,7 +144,7 @@ repair_role(Repair *repair, const PGresult *status)
 
 	if (!repair->is_witness && ctl_sql_is(status, "is_old") && !ctl_sql_is(status, "can_commit"))
 		ctl_fail("the server runs a version of pg_leader that cannot make the repair without a quorum", NULL,
-				 "Restart the server, so that it loads the installed version.");
+				 ctl_hint(HINT_RESTART_FOR_VERSION));
 	if (!repair->former && PQntuples(former) > 0)
 		repair->former = ctl_sql_text(former, "verifier");
 	if (former && ctl_access_repair_role(repair->connection, repair->password))
@@ -156,9 +156,7 @@ repair_role(Repair *repair, const PGresult *status)
 	sqlstate = ctl_sql_error_field(PG_DIAG_SQLSTATE);
 	if (PQstatus(repair->connection) == CONNECTION_OK && strcmp(sqlstate, READ_ONLY) != 0)
 		ctl_fail("could not repair role \"" NODE_ROLE "\"", repair->obstacle,
-				 strcmp(sqlstate, LOCK_NOT_AVAILABLE) != 0 ? NULL :
-				 "Another transaction has changed the role.  End it.  If its commit is waiting for the standbys, "
-				 "restart this server, and run the command on the host of the next leader.");
+				 strcmp(sqlstate, LOCK_NOT_AVAILABLE) != 0 ? NULL : ctl_hint(HINT_END_CHANGE_OF_ROLE));
 	return false;
 }
 
@@ -200,7 +198,7 @@ verify_standbys(const Repair *repair)
 
 	if (!standbys && !lacks_extension())
 		ctl_fail("the repair is committed, but the logins of the standbys could not be tested",
-				 ctl_answer_error(repair->connection), "Run the command again.");
+				 ctl_answer_error(repair->connection), ctl_hint(HINT_RETRY));
 	for (int i = 0; i < PQntuples(standbys); i++)
 		simple_string_list_append(&servers, ctl_address_join(PQgetvalue(standbys, i, 1),
 															 (int) strtol(PQgetvalue(standbys, i, 2), NULL, 10)));
@@ -241,10 +239,9 @@ verify_standbys(const Repair *repair)
 	if (refused == PQntuples(standbys) && repair->former &&
 		ctl_sql_try(repair->connection, psprintf("ALTER ROLE " NODE_ROLE " PASSWORD %s", repair->former), NULL))
 		ctl_fail("no standby could log in here after the repair, so the role has its former password again", reason,
-				 "If the standbys have the right password, run \"pg_leaderctl join FILE\" here, with the join file of "
-				 "one of them.");
+				 ctl_hint(HINT_TAKE_PASSWORD_OF_STANDBY));
 	ctl_fail(psprintf("node %s is streaming, but could not log in here again", refused_id), reason,
-			 "Run \"pg_leaderctl join FILE\" on that node, with this node's join file.");
+			 ctl_hint(HINT_GIVE_PASSWORD_TO_NODE));
 }
 
 /*
@@ -265,7 +262,7 @@ advance(Repair *repair, const CtlWait *wait)
 		return false;
 	}
 	if (ctl_sql_is(server, "is_standby") && !status)
-		ctl_fail("this node is not the primary", NULL, "Run the command on the host of the leader.");
+		ctl_fail("this node is not the primary", NULL, ctl_hint(HINT_RUN_ON_LEADER));
 	if (ctl_sql_is(server, "is_standby"))
 		return try_from_standby(repair, status, wait);
 
@@ -322,13 +319,12 @@ ctl_commands_repair_login(Ctl *ctl)
 	if (ctl_identity_node_id(local) < 0 || !repair.password || repair.password[0] == '\0' ||
 		(!repair.is_witness && strcmp(ctl_conninfo_get(repair.conninfo, "user"), NODE_ROLE) != 0))
 		ctl_fail(psprintf("the server in \"%s\" is not a node that logs in as \"" NODE_ROLE "\" with a password",
-						  local->data_directory), NULL,
-				 "\"pg_leaderctl join FILE\" sets up a node, and renews its password file.");
+						  local->data_directory), NULL, ctl_hint(HINT_SET_UP_OR_RENEW_PASSWORD));
 	if (has_other_password_file(&repair))
 		ctl_fail("primary_conninfo does not name the password file of this node", NULL,
-				 "\"pg_leaderctl join FILE\" sets up a node, and renews its password file.");
+				 ctl_hint(HINT_SET_UP_OR_RENEW_PASSWORD));
 	if (!ctl_postmaster_is_running(local))
-		ctl_fail("the server is not running", NULL, "Start it, and run the command on the host of the leader.");
+		ctl_fail("the server is not running", NULL, ctl_hint(HINT_START_AND_RUN_ON_LEADER));
 
 	for (;;)
 	{
@@ -342,9 +338,7 @@ ctl_commands_repair_login(Ctl *ctl)
 			break;
 		if (!ctl_wait_for(&wait, repair.is_made ? "a quorum to confirm the repair" : "a leader"))
 			ctl_fail(repair.is_made ? "the repair is made here, but no quorum has confirmed it" :
-					 "could not repair the login in time", repair.obstacle,
-					 "\"pg_leaderctl list\" on the other hosts shows what their nodes lack.  One that has another "
-					 "password needs \"pg_leaderctl join FILE\", with the leader's join file.");
+					 "could not repair the login in time", repair.obstacle, ctl_hint(HINT_SEE_NODES_OR_RENEW_PASSWORD));
 	}
 	PQfinish(repair.connection);
 	return CTL_YES;

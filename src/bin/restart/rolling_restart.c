@@ -26,6 +26,7 @@
 #include "bin/lib/clock.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
+#include "bin/output/hint.h"
 #include "bin/output/json_error.h"
 #include "bin/output/result.h"
 #include "bin/output/say.h"
@@ -310,8 +311,7 @@ prepare_parting(const char *name)
 	is_restarting = name != NULL;
 	parting_json = make_json(false);
 	parting_message = psprintf("pg_leaderctl: error: interrupted; no further node is restarted\n%s"
-							   "pg_leaderctl: hint: Run the command again.  "
-							   "After a change of settings, --pending leaves out what is done.\n", detail);
+							   "pg_leaderctl: hint: %s\n", detail, ctl_hint(HINT_RESUME_RESTART));
 }
 
 /*
@@ -354,10 +354,10 @@ await_dispensable(Ctl *ctl, const CtlNode *node)
 			ctl_wait_renew(&wait);
 		if (objection == OBJECTION_MIN_COPIES && !is_one_restarting(ctl))
 			ctl_fail(psprintf("cannot restart %s, as %s", name, objection_texts[objection]), NULL,
-					 "Add a voter, or run \"pg_leaderctl min-copies\" with a lower number, first.");
+					 ctl_hint(HINT_ADD_VOTER_OR_LOWER_COPIES));
 		if (!ask_again(ctl, ctl_wait_is_over(&extension) ? &extension : &wait, awaited))
 			ctl_fail(psprintf("cannot restart %s, as %s", name, objection_texts[objection]), NULL,
-					 "Start or repair the nodes that are not ready first; \"pg_leaderctl list\" shows them.");
+					 ctl_hint(HINT_REPAIR_UNREADY_NODES));
 	}
 	ctl_wait_note_progress();
 }
@@ -422,7 +422,7 @@ call_restart(Ctl *ctl, const CtlNode *node, const char *former_start, bool is_pr
 		ctl_wait_give_up(&wait, awaited);
 	if (answer->has_timed_out && answer->sent)
 		ctl_fail(psprintf("the restart of %s has not begun in time", ctl_survey_name(ctl, node)),
-				 ctl_view_text(node, "note"), "Allow more time with --timeout.");
+				 ctl_view_text(node, "note"), ctl_hint(HINT_ALLOW_MORE_TIME));
 	exit(ctl_survey_fail(ctl, answer));
 }
 
@@ -506,7 +506,7 @@ await_return(Ctl *ctl, const CtlNode *node, const char *former_start, bool was_v
 			ctl_fail(psprintf("%s has not returned", name),
 					 node->state != CTL_ANSWERED ? node->message :
 					 psprintf("Its state is \"%s\".  %s", ctl_view_text(node, "server_state"),
-							  ctl_view_text(node, "note")), "See its server log.  No further node is restarted.");
+							  ctl_view_text(node, "note")), ctl_hint(HINT_RESTART_ENDS_AT_NODE));
 		measure_pause(ctl, &pause);
 	}
 	ctl_wait_note_progress();
@@ -549,7 +549,7 @@ restart(Ctl *ctl, const CtlNode *node)
 		return false;
 	if (!was_refusing && ctl_view_text(node, "refuses")[0] != '\0')
 		ctl_fail(psprintf("%s refuses the shared configuration: %s", name, ctl_view_text(node, "refuses")), NULL,
-				 "Correct the value with \"pg_leaderctl config\".  No further node is restarted.");
+				 ctl_hint(HINT_RESTART_ENDS_AT_VALUE));
 	return true;
 }
 
@@ -579,8 +579,7 @@ choose_nodes(const Ctl *ctl)
 		 */
 		if (ctl->node_id < 0 && ctl_view_text(node, "refuses")[0] != '\0')
 			ctl_fail(psprintf("%s refuses the shared configuration: %s", ctl_survey_name(ctl, node),
-							  ctl_view_text(node, "refuses")), NULL,
-					 "Correct the value with \"pg_leaderctl config\", or name the node that is to restart.");
+							  ctl_view_text(node, "refuses")), NULL, ctl_hint(HINT_CORRECT_VALUE_OR_NAME_NODE));
 		is_found |= ctl_survey_has_data(ctl, node) && ctl_survey_node_id(node) == ctl->node_id;
 		if (!is_wanted(ctl, node))
 			continue;
@@ -590,7 +589,7 @@ choose_nodes(const Ctl *ctl)
 	}
 	if (!is_found)
 		ctl_fail(psprintf("node %d does not answer as a node with data", ctl->node_id), NULL,
-				 "A witness, or a node that is down, has to be restarted on its host.");
+				 ctl_hint(HINT_RESTART_ON_HOST));
 	return is_due;
 }
 
@@ -680,8 +679,7 @@ take_over(Ctl *ctl, const bool *is_due)
 	{
 		if (ctl_survey_is_missing(ctl, node) && ctl->node_id < 0)
 			ctl_fail(psprintf("%s does not answer, and another run of the command may have restarted it",
-							  ctl_survey_name(ctl, node)), node->message,
-					 "See its server log, and run the command again.");
+							  ctl_survey_name(ctl, node)), node->message, ctl_hint(HINT_READ_LOG_AND_RETRY));
 		if (ctl_survey_has_data(ctl, node) && has_restarted(node))
 			(void) await_return(ctl, node, "", false, true);
 	}
@@ -710,7 +708,7 @@ ctl_commands_restart(Ctl *ctl)
 	have_all_answered = await_missing(ctl);
 	have_verdicts = ctl_survey_await_verdicts(ctl, SETTLE_LIMIT_US);
 	if (!have_verdicts && ctl->node_id < 0)
-		ctl_fail("not all nodes have fetched the shared configuration", NULL, "See \"pg_leaderctl config show\".");
+		ctl_fail("not all nodes have fetched the shared configuration", NULL, ctl_hint(HINT_SEE_SHARED_CONFIG));
 	is_due = choose_nodes(ctl);
 
 	/*

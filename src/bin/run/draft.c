@@ -21,6 +21,7 @@
 #include "bin/lib/program.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/word_list.h"
+#include "bin/output/hint.h"
 #include "bin/output/say.h"
 #include "bin/run/run.h"
 #include "bin/server/installation.h"
@@ -83,7 +84,7 @@ check_variables(void)
 	if (strcmp(variable("POSTGRES_HOST_AUTH_METHOD", ""), "trust") == 0)
 		pg_log_warning("with POSTGRES_HOST_AUTH_METHOD=trust, anyone who reaches a node can log in as any role");
 	else if (!variable("POSTGRES_PASSWORD", NULL))
-		ctl_fail("the superuser needs a password", NULL, "Set POSTGRES_PASSWORD or POSTGRES_PASSWORD_FILE.");
+		ctl_fail("the superuser needs a password", NULL, ctl_hint(HINT_SET_POSTGRES_PASSWORD));
 	if (strpbrk(variable("POSTGRES_PASSWORD", ""), "\r\n"))
 		pg_fatal("POSTGRES_PASSWORD must be one line");
 	if (strcmp(variable("POSTGRES_USER", ""), NODE_ROLE) == 0)
@@ -221,7 +222,7 @@ ctl_draft_discard(Run *run)
 		return;
 	if (!ctl_run_rules_may_discard(ctl_file_read(ctl_local_data_file(local, "postmaster.opts"), NULL)))
 		ctl_fail(psprintf("the unfinished database in \"%s\" has been started by other means", local->data_directory),
-				 "It may have data that is needed.", "Save that, and empty the volume.");
+				 "It may have data that is needed.", ctl_hint(HINT_SAVE_AND_EMPTY_VOLUME));
 	ctl_say("removing the unfinished database");
 	ctl_installation_find(local, 0);
 	ctl_postmaster_stop(local);

@@ -22,6 +22,7 @@
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
 #include "bin/node/new_data.h"
+#include "bin/output/hint.h"
 #include "bin/output/say.h"
 #include "bin/run/commands.h"
 #include "bin/run/run.h"
@@ -70,7 +71,7 @@
 static void
 read_nodes(Run *run, const char *list)
 {
-	const char *hint = "List all nodes, as HOST or HOST:PORT, with commas between them, and in the same order on each.";
+	const char *hint = ctl_hint(HINT_LIST_ALL_NODES);
 	char	   *rest = pg_strdup(list ? list : "");
 
 	run->nodes = pg_malloc0((strlen(rest) + 1) * sizeof(RunNode));
@@ -152,13 +153,12 @@ find_self(Run *run, const char *address)
 	if (matches == 0 && run->is_on_host && !address)
 		matches = find_self_by_address(run);
 	if (matches != 1)
-		refuse(psprintf("List every node.  If the host name does not tell which entry is this node, %s.",
-						run->is_on_host ? "name it with --address" : "set PG_LEADER_ADDRESS"),
+		refuse(ctl_hint(HINT_LIST_OWN_ENTRY),
 			   "%s has %s entry for \"%s\"", LIST_NAME(run), matches == 0 ? "no" : "more than one", name);
 	run->self->token = ctl_hex_random();
 	run->self->role = pg_strdup(run->options.role ? run->options.role : "voter");
 	if (run->self == run->nodes && strcmp(run->self->role, "voter") != 0)
-		refuse("Put another node first.", "the first node of %s must be a voter", LIST_NAME(run));
+		refuse(ctl_hint(HINT_LIST_VOTER_FIRST), "the first node of %s must be a voter", LIST_NAME(run));
 	run->options.address = run->self->host;
 	run->options.pg_port = run->self->port;
 }
@@ -169,11 +169,11 @@ check_settings(const Run *run)
 	const CtlSetup setup = {.options = &run->options};
 
 	if (ctl_setup_given(&setup, "port") || ctl_setup_given(&setup, "pg_leader.port"))
-		refuse(psprintf("Use PGPORT, or HOST:PORT in %s.", LIST_NAME(run)), "option --set cannot choose a port");
+		refuse(ctl_hint(HINT_LIST_PORT), "option --set cannot choose a port");
 	for (const SimpleStringListCell *cell = run->options.settings.head; cell; cell = cell->next)
 	{
 		if (strchr(cell->val, '\n'))
-			refuse("Write it in one line.", "a value of option --set has a line break");
+			refuse(ctl_hint(HINT_WRITE_ONE_LINE), "a value of option --set has a line break");
 	}
 }
 
@@ -185,7 +185,7 @@ check_settings(const Run *run)
 static void
 read_secret(Run *run, const char *path)
 {
-	const char *hint = "Give all nodes the same file, such as the output of \"openssl rand -hex 32\".";
+	const char *hint = ctl_hint(HINT_GIVE_SECRET);
 	const CtlSetup setup = {.options = &run->options};
 	const char *name = ctl_setup_given(&setup, "pg_leader.cluster_name");
 	char	   *text = path ? ctl_file_read_input(path) : NULL;
@@ -409,7 +409,7 @@ make_draft(Run *run)
 	if (ctl_run_process_work(run, ctl_draft_make) != EXIT_SUCCESS)
 	{
 		require(run, ctl_draft_discard);
-		ctl_fail("no cluster was created", NULL, "Correct the cause.  The next start tries again.");
+		ctl_fail("no cluster was created", NULL, ctl_hint(HINT_CORRECT_FOR_NEXT_START));
 	}
 	ctl_file_write(ctl_local_node_file(run->local, RUN_PLEDGE_FILE), run->creation);
 	run->has_draft = true;
@@ -471,7 +471,7 @@ check_identity(const Run *run)
 
 	if (own->servers.head && pg_strcasecmp(own->servers.head->val, run->self->name) != 0)
 		ctl_fail(psprintf("the volume is that of %s, but this node is %s", own->servers.head->val, run->self->name),
-				 NULL, "Mount the node's own volume or an empty one, or correct its name and port.");
+				 NULL, ctl_hint(HINT_MOUNT_OWN_VOLUME));
 	if (ctl_run_has_other_secret(run, own))
 	{
 		pg_log_warning("this node keeps its secret, which is not that of PG_LEADER_SECRET_FILE");
@@ -504,7 +504,7 @@ ctl_commands_run(Ctl *ctl)
 	ctl_local_examine(run.local, &run.options);
 	if (ctl_postmaster_is_running(run.local))
 		ctl_fail(psprintf("a server already runs in data directory \"%s\"", run.local->data_directory), NULL,
-				 "Stop it first.");
+				 ctl_hint(HINT_STOP_IT_FIRST));
 	observe_membership(&run);
 	check_identity(&run);
 	ctl_installation_find(run.local, run.local->version);

@@ -26,6 +26,7 @@
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
 #include "bin/node/new_data.h"
+#include "bin/output/hint.h"
 #include "bin/output/say.h"
 #include "bin/run/run.h"
 #include "bin/server/container.h"
@@ -180,8 +181,7 @@ nest_data(const CtlLocal *local)
 	if (!ctl_new_data_has_room(local))
 		ctl_fail(psprintf("the volume has files in \"%s\", and no place for the secret outside of that",
 						  local->data_directory), "In the data directory, a base backup would contain the secret.",
-				 "Mount the volume one level above PGDATA, or move the files into its subdirectory \""
-				 NESTED_DATA_DIRECTORY "\".");
+				 ctl_hint_with(HINT_NEST_DATA, NESTED_DATA_DIRECTORY));
 	ctl_directory_make(ctl_local_data_file(local, NESTED_DATA_DIRECTORY));
 	return true;
 }
@@ -212,7 +212,7 @@ ctl_run_volume_take(Run *run)
 	if (strcmp(local->config_directory, local->data_directory) != 0)
 	{
 		pg_log_error("command \"run\" needs the configuration in the data directory");
-		pg_log_error_hint("Set PGDATA to a directory in the volume.");
+		pg_log_error_hint("%s", ctl_hint(HINT_SET_PGDATA));
 		exit(CTL_USAGE);
 	}
 	if (access(psprintf("%s/.", local->data_directory), R_OK | W_OK) != 0 && errno != ENOENT)

@@ -23,6 +23,7 @@
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/user.h"
+#include "bin/output/hint.h"
 #include "bin/output/say.h"
 #include "bin/run/run.h"
 #include "bin/server/node_directory.h"
@@ -39,9 +40,6 @@
 
 /* The ID of the user "postgres" in the container image, for a system that has no such user. */
 #define USUAL_USER_ID		999
-
-#define OWNER_HINT \
-"Go back to the former user ID, give the files to the new one with \"chown -R\", or in Kubernetes change fsGroup too."
 
 /* ----------
  * Root
@@ -83,7 +81,7 @@ hand_over(char *directory)
 	if (pg_mkdir_p(directory, S_IRWXU | S_IRGRP | S_IXGRP | S_IROTH | S_IXOTH) != 0 || chmod(directory, S_IRWXU) != 0 ||
 		lchown(directory, usual ? usual->pw_uid : USUAL_USER_ID, usual ? usual->pw_gid : (gid_t) -1) != 0)
 		ctl_fail(psprintf("could not give directory \"%s\" to an ordinary user: %m", directory),
-				 "PostgreSQL does not run as root.", "Start the container under any other user ID.");
+				 "PostgreSQL does not run as root.", ctl_hint(HINT_USE_OTHER_USER));
 }
 
 /*
@@ -145,7 +143,7 @@ check_access(const char *path, const struct stat *found, int kind, struct FTW *p
 {
 	if (kind != FTW_SL && !strstr(path, "/lost+found") && access(path, R_OK | W_OK | (kind == FTW_F ? 0 : X_OK)) != 0)
 		ctl_fail(psprintf("user ID %ld cannot use \"%s\", which belongs to user ID %ld", (long) geteuid(), path,
-						  (long) found->st_uid), NULL, OWNER_HINT);
+						  (long) found->st_uid), NULL, ctl_hint(HINT_RESTORE_OWNER));
 	return 0;
 }
 
@@ -167,7 +165,7 @@ check_replaceable(const char *directory)
 	if (mount_point_is(directory) || access(parent, W_OK) != 0 || stat(parent, &of_parent) != 0 ||
 		((of_parent.st_mode & S_ISVTX) != 0 && is_foreign(parent)))
 		ctl_fail(psprintf("directory \"%s\" belongs to another user, and cannot be replaced", directory), NULL,
-				 "Give it to this user with \"chown -R\", or mount a writable volume one level above it.");
+				 ctl_hint(HINT_GIVE_TO_USER));
 }
 
 /*
@@ -189,8 +187,7 @@ make_successor(const char *directory)
 	{
 		(void) rmdir(successor);
 		ctl_fail(psprintf("directory \"%s\" belongs to another user, and cannot be replaced", directory),
-				 "Its file system does not give new files to the user who creates them.",
-				 "Start the container under the user ID that owns the directory.");
+				 "Its file system does not give new files to the user who creates them.", ctl_hint(HINT_USE_OWNER));
 	}
 }
 

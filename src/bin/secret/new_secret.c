@@ -18,6 +18,7 @@
 #include "bin/cluster/ticket.h"
 #include "bin/lib/clock.h"
 #include "bin/lib/hex.h"
+#include "bin/output/hint.h"
 #include "bin/output/result.h"
 #include "bin/output/say.h"
 #include "bin/secret/commands.h"
@@ -89,7 +90,7 @@ make_secret(const char *path, char *const *secrets, int count)
 	if (2 * ctl_ticket_end(ticket) <= ctl.member_count)
 	{
 		pg_log_warning("too few servers could be told of the new secret, so other hosts may add another one");
-		pg_log_warning_hint("Copy this file to all other nodes.");
+		pg_log_warning_hint("%s", ctl_hint(HINT_COPY_SECRET));
 	}
 	return secret;
 }

@@ -11,6 +11,7 @@
 
 #include <limits.h>
 
+#include "bin/output/hint.h"
 #include "bin/output/result.h"
 #include "bin/secret/secret.h"
 #include "common/atomic_file.h"
@@ -34,7 +35,7 @@ typedef struct SecretFile
 static void
 hint_at_replacing(void)
 {
-	pg_log_error_hint("Create the new secret in another file, replace this file on every node, and restart the nodes.");
+	pg_log_error_hint("%s", ctl_hint(HINT_REPLACE_SECRET_FILE));
 }
 
 /*
@@ -154,7 +155,7 @@ add_secret(SecretFile *file, const char *given_path, CtlNewSecret make_secret)
 	{
 		pg_log_error("secret file \"%s\" already contains the maximum of %d secrets",
 					 file->path, AUTH_SECRETS_MAX);
-		pg_log_error_hint("Use \"secret drop\" first.");
+		pg_log_error_hint("%s", ctl_hint(HINT_DROP_SECRET_FIRST));
 		return false;
 	}
 	file->lines[file->count] = make_secret(given_path, file->lines, file->count);
@@ -174,7 +175,7 @@ use_newest(SecretFile *file)
 	if (file->count < 2)
 	{
 		pg_log_error("secret file \"%s\" has no second secret to use", file->path);
-		pg_log_error_hint("Use \"secret add\" first, and reload all nodes with that file.");
+		pg_log_error_hint("%s", ctl_hint(HINT_ADD_SECRET_FIRST));
 		return false;
 	}
 	newest = file->lines[file->count - 1];
@@ -184,7 +185,7 @@ use_newest(SecretFile *file)
 	{
 		pg_log_error("cannot reorder secret file \"%s\" because servers would read it as a single secret",
 					 file->path);
-		pg_log_error_hint("Use \"secret add\" first, and reload all nodes with that file.");
+		pg_log_error_hint("%s", ctl_hint(HINT_ADD_SECRET_FIRST));
 		return false;
 	}
 	return true;
@@ -201,7 +202,7 @@ ctl_secret_change(const char *step, const char *path, CtlNewSecret make_secret, 
 	if (strcmp(step, "add") != 0 && strcmp(step, "use") != 0 && strcmp(step, "drop") != 0)
 	{
 		pg_log_error("unrecognized step \"%s\"", step);
-		pg_log_error_hint("The steps are add, use and drop.");
+		pg_log_error_hint("%s", ctl_hint(HINT_STEPS_OF_SECRET));
 		return CTL_USAGE;
 	}
 	if (!read_secrets(file, path))

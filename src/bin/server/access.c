@@ -11,6 +11,7 @@
 #include "bin/lib/conninfo.h"
 #include "bin/lib/hex.h"
 #include "bin/lib/steps.h"
+#include "bin/output/hint.h"
 #include "bin/output/say.h"
 #include "bin/server/access.h"
 #include "bin/server/plan.h"
@@ -277,16 +278,14 @@ ctl_access_plan(const CtlLocal *local, const CtlJoinFile *file, const CtlLocalOp
 	summary.demands_tls |= keeps_tls;
 	if (keeps_tls && !has_tls)
 		ctl_fail(psprintf("\"%s\" admits other nodes only with TLS, which this server would not have", path), NULL,
-				 "Give this host a certificate and a key, and name them with --set=ssl=on, --set=ssl_cert_file and "
-				 "--set=ssl_key_file.");
+				 ctl_hint(HINT_GIVE_CERTIFICATE));
 	if (summary.role_lines > own_lines && replaces_networks)
 		ctl_fail(psprintf("option --allow cannot take effect, as \"%s\" has other lines for role \"%s\"", path,
-						  NODE_ROLE), NULL, "Change those lines, or remove them.");
+						  NODE_ROLE), NULL, ctl_hint(HINT_CHANGE_LINES));
 	if (summary.role_lines > own_lines)
 		return NULL;
 	if (has_tls && summary.demands_tls && !ctl_tls_demands(file->tls, "allow"))
-		ctl_fail(psprintf("sslmode is \"disable\", but \"%s\" demands TLS", path), NULL,
-				 "Use --sslmode=require, or write the line for role \"" NODE_ROLE "\" yourself.");
+		ctl_fail(psprintf("sslmode is \"disable\", but \"%s\" demands TLS", path), NULL, ctl_hint(HINT_REQUIRE_TLS));
 
 	if (!networks.head || replaces_networks)
 		networks = file->networks;

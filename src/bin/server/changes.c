@@ -14,6 +14,7 @@
 #include "bin/lib/directory.h"
 #include "bin/lib/files.h"
 #include "bin/lib/steps.h"
+#include "bin/output/hint.h"
 #include "bin/server/changes.h"
 #include "bin/server/local.h"
 #include "bin/server/postmaster.h"
@@ -67,7 +68,7 @@ check_path(const CtlLocal *local, const char *path)
 {
 	if (!local->unit && (strpbrk(path, SHELL_CHARACTERS) || strstr(path, "\\\\")))
 		ctl_fail(psprintf("pg_ctl cannot start a server with \"%s\"", path), "It passes the path to a shell.",
-				 "Use a path without dollar signs, double quotes, backquotes and double backslashes.");
+				 ctl_hint(HINT_USE_PLAIN_PATH));
 }
 
 /*
@@ -93,7 +94,7 @@ ctl_changes_refuse_upgrade(const CtlLocal *local)
 	if (ctl_file_exists(ctl_local_data_file(local, UPGRADE_RECORD_FILE)) &&
 		!ctl_file_exists(ctl_local_data_file(local, "global")))
 		ctl_fail(psprintf("the database in \"%s\" is in the middle of a major upgrade", local->data_directory), NULL,
-				 "Run \"pg_leaderctl upgrade\" to finish it, or \"pg_leaderctl upgrade --undo\" to go back.");
+				 ctl_hint(HINT_FINISH_OR_UNDO_UPGRADE));
 }
 
 void
@@ -107,12 +108,12 @@ ctl_changes_prepare(CtlLocal *local, bool dry_run)
 		pg_log_warning("without --dry-run, the command needs root, for systemd unit \"%s\"", local->unit);
 	else if (local->unit)
 		ctl_fail(psprintf("only root can start and stop systemd unit \"%s\"", local->unit), NULL,
-				 "Run the command as root.  It changes files as the server's user.");
+				 ctl_hint(HINT_RUN_AS_ROOT));
 	if (ctl_node_directory_is_foreign(owner, local->data_directory))
 		pg_fatal("node directory \"%s\" belongs to the server in \"%s\"", local->node_directory, owner);
 	if (!ctl_directory_is_writable(local->node_directory))
 		ctl_fail(psprintf("cannot use node directory \"%s\": %m", local->node_directory), NULL,
-				 "If a volume belongs there, mount it.  Otherwise let the server's user write there.");
+				 ctl_hint(HINT_MOUNT_OR_PERMIT));
 	if (!ctl_directory_is_writable(local->data_directory))
 		pg_fatal("cannot use data directory \"%s\": %m", local->data_directory);
 	if (!local->cluster)

@@ -16,6 +16,7 @@
 #include "bin/lib/program.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/user.h"
+#include "bin/output/hint.h"
 #include "bin/server/installation.h"
 #include "bin/server/local.h"
 
@@ -46,7 +47,7 @@ ctl_installation_find(CtlLocal *local, int version)
 	{
 		if (!places)
 			ctl_fail(psprintf("could not find the programs of PostgreSQL%s", version ? psprintf(" %d", version) : ""),
-					 NULL, "Install them, or add their directory to PATH.");
+					 NULL, ctl_hint(HINT_INSTALL_PROGRAMS));
 		local->bin_directory = strsep(&places, ":");
 		local->version = version_of_programs(local->bin_directory);
 	} while (local->version == 0 || (version != 0 && local->version != version));
@@ -57,8 +58,7 @@ ctl_installation_find(CtlLocal *local, int version)
 	 */
 	if (!ctl_file_exists(ctl_installation_program(local, "pg_leaderctl")))
 		ctl_fail(psprintf("pg_leader is not installed for the PostgreSQL in \"%s\"", local->bin_directory), NULL,
-				 psprintf("Install it for PostgreSQL %d.  Its package for Debian is postgresql-%d-pg-leader.",
-						  local->version, local->version));
+				 ctl_hint_with(HINT_INSTALL_EXTENSION, psprintf("%d", local->version)));
 	ctl_user_lend_name();
 }
 

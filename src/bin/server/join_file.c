@@ -11,6 +11,7 @@
 #include "bin/lib/files.h"
 #include "bin/lib/hex.h"
 #include "bin/lib/steps.h"
+#include "bin/output/hint.h"
 #include "bin/server/join_file.h"
 #include "common/connstr.h"
 #include "common/hashfn.h"
@@ -116,8 +117,7 @@ ctl_join_file_read(const char *path)
 	if (!text)
 		pg_fatal("join file \"%s\" does not exist", path);
 	if (!ctl_join_file_parse(text, file))
-		ctl_fail(psprintf("\"%s\" is not a join file, or is damaged", path), NULL,
-				 "Copy the file \"" NODE_JOIN_FILE "\" from the node directory of any node.");
+		ctl_fail(psprintf("\"%s\" is not a join file, or is damaged", path), NULL, ctl_hint(HINT_COPY_JOIN_FILE));
 	return file;
 }
 

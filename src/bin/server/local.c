@@ -14,6 +14,7 @@
 #include "bin/lib/directory.h"
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
+#include "bin/output/hint.h"
 #include "bin/server/local.h"
 #include "bin/server/node_directory.h"
 #include "bin/server/owner.h"
@@ -98,8 +99,7 @@ static void
 refuse_choice(const char *message)
 {
 	pg_log_error("%s", message);
-	pg_log_error_hint("Name a data directory with -D, or a Debian cluster with --cluster, such as %s/main.",
-					  PG_MAJORVERSION);
+	pg_log_error_hint("%s", ctl_hint(HINT_NAME_LOCAL_SERVER));
 	exit(CTL_USAGE);
 }
 

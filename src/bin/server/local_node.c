@@ -24,6 +24,7 @@
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/user.h"
+#include "bin/output/hint.h"
 #include "bin/output/json_error.h"
 #include "bin/process/child.h"
 #include "bin/server/identity.h"
@@ -212,7 +213,7 @@ describe(const CtlLocalOptions *options, bool is_named, HostNode *node)
 		node->state = CTL_LOCAL_LEAVING;
 	if (is_named && node->state == CTL_LOCAL_LEAVING)
 		ctl_fail(psprintf("the server in \"%s\" has begun to leave its cluster", local->data_directory), NULL,
-				 "Run \"pg_leaderctl leave\" again to finish, unless that is still running.");
+				 ctl_hint(HINT_FINISH_LEAVE));
 	if (node->node_id < 0 && lacks_data(local, file))
 	{
 		if (is_named)
@@ -231,7 +232,7 @@ describe(const CtlLocalOptions *options, bool is_named, HostNode *node)
 		return;
 	}
 	if (node->node_id < 0 || !file->password || !file->servers.head)
-		pg_fatal("the server in \"%s\" has not been set up by \"init\" or \"join\", or has left its cluster",
+		pg_fatal("the server in \"%s\" has not been set up as a node, or has left its cluster",
 				 local->data_directory);
 	tls = ctl_tls_resolve(ctl_tls_override("", tls ? tls : ""), local->data_directory, local->data_directory);
 
@@ -412,7 +413,7 @@ find_only_node(Ctl *ctl)
 		if (node && found && !ctl_path_leads_to(node->data_directory, found->data_directory))
 		{
 			pg_log_warning("this host has several nodes");
-			pg_log_warning_hint("Choose one with -D, --cluster or -p.");
+			pg_log_warning_hint("%s", ctl_hint(HINT_CHOOSE_LOCAL_SERVER));
 			ctl->plain_data = NULL;
 			return NULL;
 		}

@@ -15,6 +15,7 @@
 #include "bin/lib/files.h"
 #include "bin/lib/program.h"
 #include "bin/lib/steps.h"
+#include "bin/output/hint.h"
 #include "bin/server/config_editor.h"
 #include "bin/server/owner.h"
 #include "bin/server/unit.h"
@@ -50,8 +51,7 @@ ctl_owner_become(const char *data_directory, const char *config_directory, const
 	}
 	if (found.st_uid == 0)
 		ctl_fail(psprintf("a server cannot run as root in directory \"%s\"", directory), NULL,
-				 "If a volume belongs there, mount it.  "
-				 "Otherwise create the directory, and give it to the user that is to run the server.");
+				 ctl_hint(HINT_MOUNT_OR_CREATE));
 	if (geteuid() == 0)
 	{
 		SimpleStringList paths = ctl_editor_paths(ctl_editor_open(config_directory, config_directory));
@@ -65,5 +65,5 @@ ctl_owner_become(const char *data_directory, const char *config_directory, const
 	ctl_program_become_user(found.st_uid);
 	if (geteuid() != found.st_uid)
 		ctl_fail(psprintf("directory \"%s\" belongs to another user", directory), NULL,
-				 "Run the command as that user, or as root.");
+				 ctl_hint(HINT_RUN_AS_USER_OR_ROOT));
 }

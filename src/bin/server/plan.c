@@ -16,6 +16,7 @@
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
+#include "bin/output/hint.h"
 #include "bin/server/plan.h"
 #include "common/file_perm.h"
 
@@ -301,7 +302,7 @@ ctl_plan_check_writable(const char *path)
 	if (!ctl_directory_is_writable(ctl_path_parent(exists ? resolved : path)) ||
 		(exists && access(resolved, W_OK) != 0))
 		ctl_fail(psprintf("cannot change file \"%s\": %m", exists ? resolved : path), NULL,
-				 "The server's user must be able to write the file and its directory.");
+				 ctl_hint(HINT_PERMIT_WRITING));
 }
 
 /*
@@ -425,7 +426,7 @@ ctl_plan_apply(const char *directory)
 	{
 		if (!change->is_directory && !has_same_bytes(read_present(change->path), change->former))
 			ctl_fail(psprintf("somebody else has changed file \"%s\" meanwhile", change->path), NULL,
-					 "Run the command again.");
+					 ctl_hint(HINT_RETRY));
 		ctl_steps_on_failure(undo_change, change);
 		make_change(change, change->path);
 	}

@@ -20,6 +20,7 @@
 #include "bin/lib/program.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
+#include "bin/output/hint.h"
 #include "bin/output/result.h"
 #include "bin/output/say.h"
 #include "bin/server/container.h"
@@ -169,7 +170,7 @@ ctl_postmaster_refuse_hidden_server(const CtlLocal *local)
 		if (!ctl_wait_for(&wait, NULL))
 			ctl_fail(psprintf("data directory \"%s\" is in use by a server", local->data_directory),
 					 "Its processes hold a lock, but its postmaster has ended or is in another container.",
-					 "Run the command in the server's container, or stop that server.");
+					 ctl_hint(HINT_RUN_IN_CONTAINER));
 	}
 }
 
@@ -194,7 +195,7 @@ void
 ctl_postmaster_check_running(const CtlLocal *local)
 {
 	if (!ctl_postmaster_is_running(local))
-		ctl_fail("the server has ended", read_log_tail(local), "Correct the cause, and run the command again.");
+		ctl_fail("the server has ended", read_log_tail(local), ctl_hint(HINT_CORRECT_CAUSE_AND_RETRY));
 }
 
 /* Returns the server's start options, quoted for option -o of pg_ctl; NULL if there are none. */
@@ -290,7 +291,7 @@ ctl_postmaster_start(const CtlLocal *local)
 	if (!ctl_postmaster_is_running(local))
 		ctl_fail("could not start the server",
 				 local->cluster && !local->unit ? output : psprintf("%s\n%s", output, read_log_tail(local)),
-				 "Correct the cause, and run the command again.");
+				 ctl_hint(HINT_CORRECT_CAUSE_AND_RETRY));
 }
 
 void
@@ -298,7 +299,7 @@ ctl_postmaster_start_member(const CtlLocal *local, bool dry_run)
 {
 	if (dry_run && !ctl_postmaster_is_running(local))
 		ctl_fail("the server does not run, so its cluster cannot be checked", NULL,
-				 "Start it, or leave out --dry-run.");
+				 ctl_hint(HINT_START_OR_RUN_FOR_REAL));
 	if (dry_run)
 		return;
 	if (!ctl_postmaster_is_running(local))
@@ -311,7 +312,7 @@ ctl_postmaster_check_stop(const CtlLocal *local)
 {
 	if (ctl_container_ends_with_server(local->node_directory, ctl_postmaster_pid(local)))
 		ctl_fail("cannot stop the server of a container", "The container would end, and this command with it.",
-				 "To clone a node of \"pg_leaderctl run\" again, start it with an empty volume.");
+				 ctl_hint(HINT_CLONE_CONTAINER));
 }
 
 void

@@ -28,6 +28,7 @@
 #include "bin/lib/hex.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
+#include "bin/output/hint.h"
 #include "bin/server/control_file.h"
 #include "bin/server/identity.h"
 #include "bin/server/login_error.h"
@@ -300,7 +301,7 @@ refuse_several_clusters(const Search *search, Ctl *roster)
 			first = cell->val;
 		if (cluster_of(node->result) != cluster_of(node_of(roster, first)->result))
 			ctl_fail(psprintf("servers %s and %s belong to different clusters", first, cell->val), NULL,
-					 "Name only servers of the intended cluster with -h and -p.");
+					 ctl_hint(HINT_NAME_INTENDED_CLUSTER));
 	}
 }
 
@@ -401,9 +402,7 @@ check_secret(const CtlJoinFile *file, const CtlPrimary *primary)
 	if (ctl_primary_has_secret(primary, file))
 		return;
 	ctl_fail(psprintf("the secret in the join file is not that of server %s", primary->name),
-			 "It may have been rotated since the file was written.",
-			 "Run \"pg_leaderctl init\" on a node to renew its join file, and copy that.  "
-			 "Name the copy with --secret-file.");
+			 "It may have been rotated since the file was written.", ctl_hint(HINT_RENEW_SECRET));
 }
 
 const char *
@@ -545,7 +544,7 @@ compare_cluster(const Search *search, CtlPrimary *candidate)
 	else if ((status = ctl_sql_try(connection, CTL_SQL(cluster_id), NULL)) == NULL)
 		problem = ctl_answer_error(connection);
 	else if (cluster_of(status) != 0 && cluster_of(status) != own_id)
-		problem = "it is of another cluster; to enter that, use \"pg_leaderctl join\"";
+		problem = "it is of another cluster; to enter that, use \"pg_leaderctl setup\"";
 	candidate->may_be_foreign = !status || cluster_of(status) != own_id;
 	PQfinish(connection);
 	return problem;
@@ -620,7 +619,7 @@ choose(CtlPrimary *one, CtlPrimary *other)
 	if ((one->node_id < 0 || other->node_id < 0 || one->may_be_foreign != other->may_be_foreign) &&
 		(one->port != other->port || strcmp(PQhostaddr(one->connection), PQhostaddr(other->connection)) != 0))
 		ctl_fail(psprintf("servers %s and %s are both primaries of this database", one->name, other->name), NULL,
-				 "Stop all but one.  If both names mean one server, give one of them with -h and -p.");
+				 ctl_hint(HINT_STOP_OTHER_PRIMARIES));
 	PQfinish(later == one ? other->connection : one->connection);
 	return later;
 }
@@ -731,7 +730,7 @@ ctl_primary_find_for_join(const Ctl *ctl, const CtlJoinFile *file, const char *t
 			ctl_login_error_report(search.failed_server, search.failure, search.error);
 		ctl_fail("could not find a primary",
 				 search.error ? psprintf("%s\n%s", search.note, search.error) : search.note,
-				 "Option -h names another node.");
+				 ctl_hint(HINT_NAME_OTHER_NODE));
 	}
 	read_history(&search, primary);
 
@@ -740,7 +739,7 @@ ctl_primary_find_for_join(const Ctl *ctl, const CtlJoinFile *file, const char *t
 	primary->owner = ctl_primary_read(primary, OWNER_FILE, NULL);
 	if (!primary->owner)
 		ctl_fail(psprintf("server %s has not recorded the ID of its cluster", primary->name), NULL,
-				 "Its log says why.  It tries again at its next start.");
+				 ctl_hint(HINT_RETRIED_AT_START));
 	check_secret(file, primary);
 	return primary;
 }

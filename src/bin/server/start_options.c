@@ -13,6 +13,7 @@
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
+#include "bin/output/hint.h"
 #include "bin/server/local.h"
 #include "bin/server/postmaster.h"
 #include "bin/server/start_options.h"
@@ -24,10 +25,8 @@ refuse_other_file(const char *setting, const char *used, const char *expected)
 	if (!ctl_path_leads_to(used, expected))
 		ctl_fail(psprintf("the server was started with %s \"%s\"", setting, used),
 				 psprintf("The command would edit \"%s\", and start the server with that.", expected),
-				 strcmp(setting, "config_file") == 0 ?
-				 "Name the directory of that file with -D, if it is a postgresql.conf that sets data_directory.  "
-				 "Otherwise make it the only content of postgresql.conf, by \"include\", and start the server once "
-				 "without the option." : "Put that setting into postgresql.conf.");
+				 ctl_hint(strcmp(setting, "config_file") == 0 ?
+						  HINT_NAME_CONFIG_DIRECTORY : HINT_MOVE_OPTION_TO_FILE));
 }
 
 /*

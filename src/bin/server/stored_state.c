@@ -10,13 +10,14 @@
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
+#include "bin/output/hint.h"
 #include "bin/server/stored_state.h"
 
 static void
 refuse_damaged(const char *path)
 {
 	ctl_fail(psprintf("file \"%s\" is damaged", path), "It tells to which cluster this server belongs.",
-			 "Make sure that the command is meant for this host.  Then remove the file, and run the command again.");
+			 ctl_hint(HINT_REMOVE_DAMAGED_FILE));
 }
 
 static bool
@@ -43,7 +44,7 @@ ctl_stored_state_read(const char *directory)
 	choice = state_record_choose(&slots[0], &slots[1]);
 	if (choice == STATE_CHOICE_NEWER)
 		ctl_fail(psprintf("file \"%s\" was written by a later version of pg_leader", path), NULL,
-				 "Install that version.");
+				 ctl_hint(HINT_INSTALL_VERSION));
 	if (choice != STATE_CHOICE_FIRST && choice != STATE_CHOICE_SECOND)
 		refuse_damaged(path);
 

@@ -13,6 +13,7 @@
 #include "bin/lib/conninfo.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
+#include "bin/output/hint.h"
 #include "bin/output/result.h"
 #include "bin/server/local.h"
 #include "bin/server/postmaster.h"
@@ -85,12 +86,11 @@ ctl_superuser_connect(const CtlLocal *local)
 		refusals = PQpingParams(keywords, values, false) == PQPING_OK ? refusals + 1 : 0;
 		if (refusals == 2 || !ctl_wait_for(&wait, "the local server to accept connections"))
 			ctl_fail("could not connect to the local server", error,
-					 ctl_sql_login_failure() == LOGIN_FAILURE_FULL ? CTL_FULL_HINT :
-					 "The command needs a superuser in the database \"postgres\".  "
-					 "Name one with -U, and put any password in a password file.");
+					 ctl_hint(ctl_sql_login_failure() == LOGIN_FAILURE_FULL ?
+							  HINT_FREE_CONNECTION : HINT_NEEDS_SUPERUSER));
 	}
 	if (!PQparameterStatus(connection, "is_superuser") ||
 		strcmp(PQparameterStatus(connection, "is_superuser"), "on") != 0)
-		ctl_fail(psprintf("role \"%s\" is not a superuser", PQuser(connection)), NULL, "Name one with -U.");
+		ctl_fail(psprintf("role \"%s\" is not a superuser", PQuser(connection)), NULL, ctl_hint(HINT_NAME_SUPERUSER));
 	return connection;
 }

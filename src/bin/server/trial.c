@@ -23,6 +23,7 @@
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
 #include "bin/lib/word_list.h"
+#include "bin/output/hint.h"
 #include "bin/output/message.h"
 #include "bin/server/installation.h"
 #include "bin/server/plan.h"
@@ -70,7 +71,7 @@ scratch_file(const char *name)
 			atexit(ctl_trial_end);
 	}
 	if (!scratch)
-		ctl_fail(psprintf("could not create a temporary directory: %m"), NULL, "Set TMPDIR to a writable directory.");
+		ctl_fail(psprintf("could not create a temporary directory: %m"), NULL, ctl_hint(HINT_SET_TMPDIR));
 	return psprintf("%s/%s", scratch, name);
 }
 
@@ -385,7 +386,7 @@ ctl_trial_run(const CtlLocal *local, const char *control, const SimpleStringList
 	ctl_program_set_variable(TRIAL_VARIABLE, list_own_names(settings));
 	if (!ctl_program_run(ctl_program_arguments(&arguments), 0, &output))
 		ctl_fail("the server would not start, as its configuration contains errors", with_real_paths(output),
-				 "Correct that, and run the command again.  Line numbers count the lines that the command would add.");
+				 ctl_hint(HINT_CORRECT_CONFIGURATION));
 }
 
 /*
@@ -417,7 +418,7 @@ try_settings(const CtlLocal *local, const SimpleStringList *settings, bool is_ow
 		ctl_program_set_variable(TRIAL_VARIABLE, list_own_names(settings));
 	}
 	if (!ctl_program_run(ctl_program_arguments(&arguments), 0, &output))
-		ctl_fail("the server would not accept option --set", output, "Correct that, and run the command again.");
+		ctl_fail("the server would not accept option --set", output, ctl_hint(HINT_CORRECT_AND_RETRY));
 }
 
 void
@@ -583,6 +584,5 @@ ctl_trial_tls(const CtlLocal *local, const char *host, const char *tls)
 	if (error)
 		ctl_fail(psprintf("other nodes would not accept the certificate of this server at \"%s\"", host),
 				 strstr(error, "failed: ") ? strstr(error, "failed: ") + strlen("failed: ") : error,
-				 "Give a name that is in the certificate with --address, and its authority with --sslrootcert.  "
-				 CTL_LISTED_ADDRESS_HINT);
+				 ctl_hint(HINT_MATCH_CERTIFICATE));
 }

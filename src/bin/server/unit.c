@@ -17,6 +17,7 @@
 #include "bin/lib/path.h"
 #include "bin/lib/program.h"
 #include "bin/lib/steps.h"
+#include "bin/output/hint.h"
 #include "bin/output/say.h"
 #include "bin/process/child.h"
 #include "bin/server/unit.h"
@@ -619,8 +620,7 @@ ctl_unit_check(void)
 	const char *output = ask(UNIT_SHOW)->output;
 
 	if (!strstr(output, "LoadState=loaded"))
-		ctl_fail(psprintf("cannot use systemd unit \"%s\"", name), output,
-				 "Name the unit that runs this server with --unit.");
+		ctl_fail(psprintf("cannot use systemd unit \"%s\"", name), output, ctl_hint(HINT_NAME_UNIT));
 }
 
 char *
@@ -657,8 +657,7 @@ plan_cleanup(void)
 	if (!ask(UNIT_MAY_CHANGE)->is_done)
 	{
 		pg_log_warning("cannot change file \"%s\"", drop_in);
-		pg_log_warning_hint("To start the server after any power failure, add this line to its unit: %s",
-							pnstrdup(cleanup, strlen(cleanup) - 1));
+		pg_log_warning_hint("%s", ctl_hint_with(HINT_CLEAN_UP_IN_UNIT, pnstrdup(cleanup, strlen(cleanup) - 1)));
 		return;
 	}
 	planned = UNIT_ADD_CLEANUP;
@@ -679,7 +678,7 @@ ctl_unit_plan_restart(bool is_wanted)
 	}
 	if (!ask(UNIT_MAY_CHANGE)->is_done)
 		ctl_fail(psprintf("cannot change file \"%s\"", drop_in), NULL,
-				 is_wanted ? "With --auto-restart=off, the unit is left as it is." : NULL);
+				 is_wanted ? ctl_hint(HINT_LEAVE_UNIT_ALONE) : NULL);
 	planned = is_wanted ? UNIT_ADD_DROP_IN : UNIT_REMOVE_DROP_IN;
 	ctl_say_detail("%s \"%s\", by which systemd restarts a server that was killed and removes empty lock files",
 				   is_wanted ? "write" : "remove", drop_in);
@@ -692,7 +691,7 @@ ctl_unit_plan_turn(bool is_wanted)
 		return;
 	if (!ask(UNIT_MAY_CHANGE_TURN)->is_done)
 		ctl_fail(psprintf("cannot change file \"%s\"", turn_file(name)), NULL,
-				 is_wanted ? "Leave out --stop-in-turn." : NULL);
+				 is_wanted ? ctl_hint(HINT_OMIT_STOP_IN_TURN) : NULL);
 	planned_turn = is_wanted ? UNIT_ADD_TURN : UNIT_REMOVE_TURN;
 	ctl_say_detail("%s \"%s\", by which a stop by systemd waits for its turn", is_wanted ? "write" : "remove",
 				   turn_file(name));

@@ -8,6 +8,7 @@
 #include "postgres_fe.h"
 
 #include "bin/lib/files.h"
+#include "bin/output/hint.h"
 #include "bin/setup/dead_end.h"
 
 #define NO_CLUSTER	"no listed host has a cluster to join, and this host cannot take part in a new one"
@@ -57,31 +58,24 @@ ctl_dead_end_find(const Run *run, RunStep step)
 	if (step == STEP_LACK_PRIMARY)
 		return dead_end("no listed host has the primary of the standbys",
 						psprintf("There are standbys on %s, and this command never promotes one.",
-								 list_standbys(run, 0)),
-						"List the primary's host too, and start its server.  If that primary is lost or given up, "
-						"run \"pg_leaderctl recover\" on the newest standby.");
+								 list_standbys(run, 0)), ctl_hint(HINT_LIST_PRIMARY_OR_RECOVER));
 	if (step == STEP_REFUSE_STANDBY)
 		return dead_end("a listed host has a standby of another database",
 						psprintf("The database that is in use is this host's, and not that of %s.",
-								 list_standbys(run, run->database)),
-						"Correct the list.  If that standby is not needed, stop it, and move its data away.");
+								 list_standbys(run, run->database)), ctl_hint(HINT_CORRECT_LIST_OF_STANDBYS));
 	if (run->is_addressed || !is_nobody_else_awaited(run))
 		return NULL;
 	if (run->is_stray_standby)
 		return dead_end("this standby does not stream from a listed host",
 						"It may have commits that the listed hosts lack, and this command never promotes a standby.",
-						"List its primary as its primary_conninfo names it, and start both servers.  If that primary "
-						"is lost or given up, run \"pg_leaderctl recover\" on the newest standby.");
+						ctl_hint(HINT_LIST_SOURCE_OR_RECOVER));
 	if (run->self->answer == ANSWER_HAS_DATA)
 		return dead_end(NO_CLUSTER,
 						psprintf("Directory \"%s\" has the data of a former node, or files that are not a database.",
-								 local->data_directory),
-						"To make a new cluster from that data, run \"pg_leaderctl recover\".  "
-						"If it is not needed, stop its server, and move it away.");
+								 local->data_directory), ctl_hint(HINT_RECOVER_OR_MOVE_AWAY));
 	if (run->self->answer == ANSWER_BOUND && ctl_file_exists(local->node_directory))
 		return dead_end(NO_CLUSTER,
 						psprintf("Node directory \"%s\" is left from a former cluster.", local->node_directory),
-						"If a volume with that cluster's data is missing, mount it.  To start over, remove the node "
-						"directory on each host, and run \"pg_leaderctl setup\" again.");
+						ctl_hint(HINT_MOUNT_OR_START_OVER));
 	return NULL;
 }

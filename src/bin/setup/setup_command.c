@@ -24,6 +24,8 @@
  * No host is to wait for a creation that cannot succeed.  So each checks its own --set before it waits,
  * and a host that keeps the cluster from being created for any other reason tells the others.
  *
+ * without_list.h has the forms of the command that lack a list of hosts.
+ *
  *-------------------------------------------------------------------------
  */
 #include "postgres_fe.h"
@@ -43,6 +45,7 @@
 #include "bin/node/host_facts.h"
 #include "bin/node/lost_extension.h"
 #include "bin/node/patroni.h"
+#include "bin/output/hint.h"
 #include "bin/output/json.h"
 #include "bin/output/result.h"
 #include "bin/output/say.h"
@@ -55,6 +58,7 @@
 #include "bin/setup/commands.h"
 #include "bin/setup/dead_end.h"
 #include "bin/setup/sighting.h"
+#include "bin/setup/without_list.h"
 
 /* How long the command waits for a primary or for the other hosts, and how long a dry run does. */
 #define LIMIT_US			(600 * US_PER_S)
@@ -143,9 +147,7 @@ refuse_several_databases(Run *run)
 	ctl_fail("more than one host has a database in use",
 			 psprintf("These are %s.  A database also counts if its server has crashed or refuses the superuser, "
 					  "and may count while it is stopped.",
-					  used),
-			 "A cluster has one database.  Start the servers that have never been used.  On other hosts whose data is "
-			 "not needed, stop the server, and move the data away.");
+					  used), ctl_hint(HINT_KEEP_ONE_DATABASE));
 }
 
 /* Ends the command at a dead end, and tells the other hosts.  A dry run only warns, and returns. */
@@ -178,11 +180,10 @@ check_creator(const Run *run)
 	creator = getpid();
 	if (strcmp(run->self->role, "voter") != 0)
 		ctl_fail(psprintf("this host has the database that is in use, and so cannot be a %s", run->self->role), NULL,
-				 "Leave out --role here.");
+				 ctl_hint(HINT_OMIT_ROLE));
 	if (run->volume == ANSWER_IN_USE && ctl_postmaster_port(run->local) != run->self->port)
 		ctl_fail(psprintf("the database that is in use has port %d, but is listed as %s",
-						  ctl_postmaster_port(run->local), run->self->name), NULL,
-				 "Write its entry of --nodes as HOST:PORT, on all hosts.");
+						  ctl_postmaster_port(run->local), run->self->name), NULL, ctl_hint(HINT_LIST_WITH_PORT));
 	creator = 0;
 }
 
@@ -254,6 +255,16 @@ decide(Run *run, CtlSetup *setup)
 		RunStep		step = STEP_WAIT;
 		const DeadEnd *end = NULL;
 
+		/*
+		 * No primary is found without the extension, and this server may be
+		 * elected at any time.
+		 */
+		if (is_member && !run->options.replace_data && !ctl_lost_extension_restore(setup))
+		{
+			ctl_result_set_text("step", "join");
+			return STEP_WAIT;
+		}
+
 		/* If a cluster refuses the login, "join" explains that. */
 		seen = ctl_sighting_look(run, setup, &wait);
 		setup->listed_primary = seen.primary;
@@ -261,7 +272,7 @@ decide(Run *run, CtlSetup *setup)
 			return STEP_FOLLOW;
 		if (run->failed_creator)
 			ctl_fail(psprintf("%s could not create the cluster", run->failed_creator), NULL,
-					 "Correct what the command reports on that host, and run it again on all hosts.");
+					 ctl_hint(HINT_CORRECT_CREATOR));
 
 		/* Once, before the first wait. */
 		if (!awaited)
@@ -317,11 +328,8 @@ decide(Run *run, CtlSetup *setup)
 	if (!is_member && !only_joins(run, &seen) && find_pledge(run) == PLEDGE_OTHER)
 		ctl_fail(psprintf("gave up waiting for %s", awaited),
 				 psprintf("This host has agreed to that in file \"%s\".",
-						  ctl_local_node_file(run->local, RUN_PLEDGE_FILE)),
-				 "Run the command on all hosts with the list that they had then, in the same order, and see what that "
-				 "host reports.");
-	ctl_fail(psprintf("gave up waiting for %s", awaited), seen.refusal,
-			 "Run the command on all listed hosts, with the same list and secret, and open their ports to each other.");
+						  ctl_local_node_file(run->local, RUN_PLEDGE_FILE)), ctl_hint(HINT_REPEAT_WITH_FORMER_LIST));
+	ctl_fail(psprintf("gave up waiting for %s", awaited), seen.refusal, ctl_hint(HINT_RUN_ON_ALL_HOSTS));
 }
 
 /* ----------
@@ -358,13 +366,10 @@ compare_secret(const Run *run, const CtlSetup *setup)
 {
 	if (ctl_run_has_other_secret(run, setup->file))
 		report_difference("--secret-file", "this node keeps its secret, which is not that of option --secret-file",
-						  psprintf("With that file, a rebuilt host cannot join.  Name a copy of \"%s\" instead, or "
-								   "change the cluster's secret with \"pg_leaderctl secret\".",
-								   ctl_local_node_file(run->local, NODE_JOIN_FILE)));
+						  ctl_hint_with(HINT_NAME_OR_CHANGE_SECRET, ctl_local_node_file(run->local, NODE_JOIN_FILE)));
 	else if (strcmp(setup->file->password, run->file->password) != 0)
 		report_difference("--secret-file", "this node keeps its password, which is not that of option --secret-file",
-						  psprintf("With that file, a rebuilt host cannot join.  Name a copy of \"%s\" instead.",
-								   ctl_local_node_file(run->local, NODE_JOIN_FILE)));
+						  ctl_hint_with(HINT_NAME_JOIN_FILE, ctl_local_node_file(run->local, NODE_JOIN_FILE)));
 }
 
 /* Reports where the node that "join" has found or made is not as declared.  "role" is NULL if none was given. */
@@ -378,19 +383,18 @@ compare_identity(const Run *run, const CtlSetup *setup, const char *role)
 		report_difference("--role", psprintf("node %d stays a %s, although option --role says %s", id, setup->role,
 											 role),
 						  setup->is_witness || strcmp(role, "witness") == 0 ?
-						  psprintf("To change that, and its data, run \"pg_leaderctl join --replace-data --role=%s "
-								   "%s\" here.", role, ctl_local_node_file(run->local, NODE_JOIN_FILE)) :
-						  psprintf("To change that, run \"pg_leaderctl alter %d --role=%s\".", id, role));
+						  ctl_hint_with(HINT_CHANGE_ROLE_AND_DATA, role) :
+						  ctl_hint_with(HINT_ALTER_AS_DECLARED, psprintf("%d --role=%s", id, role)));
 	if (!ctl_lost_node_has_address(setup, self->host))
 		report_difference("--nodes", psprintf("node %d keeps its address %s, although it is listed as %s", id,
 											  setup->host, self->name),
-						  psprintf("To change that, run \"pg_leaderctl alter %d --address=%s\".", id,
-								   ctl_address_join(self->host, setup->udp_port)));
+						  ctl_hint_with(HINT_ALTER_AS_DECLARED,
+										psprintf("%d --address=%s", id,
+												 ctl_address_join(self->host, setup->udp_port))));
 	if (setup->pg_port != self->port)
 		report_difference("--nodes", psprintf("node %d keeps its port %d, although it is listed as %s", id,
 											  setup->pg_port, self->name),
-						  psprintf("Correct the list, or run \"ALTER SYSTEM SET port = %d\" on this server, and "
-								   "restart it.", self->port));
+						  ctl_hint_with(HINT_CHANGE_PORT, psprintf("%d", self->port)));
 }
 
 /* ----------
@@ -448,14 +452,9 @@ choose_step(Run *run, CtlSetup *setup)
 		if (find_pledge(run) == PLEDGE_OWN)
 			return STEP_CREATE;
 		if (facts.is_creating)
-			ctl_fail("an earlier \"pg_leaderctl init\" is unfinished", NULL, "Run that command again.");
+			ctl_fail("an earlier \"pg_leaderctl init\" is unfinished", NULL, ctl_hint(HINT_FINISH_SETUP));
 		if (starts)
 			ctl_postmaster_start_member(local, run->is_dry);
-		if (starts && !ctl_lost_extension_restore(setup))
-		{
-			ctl_result_set_text("step", "join");
-			return STEP_WAIT;
-		}
 	}
 	ctl_setup_choose_tls(setup, setup->file->tls);
 	return decide(run, setup);
@@ -469,11 +468,13 @@ ctl_commands_setup(Ctl *ctl)
 	CtlSetup   *setup;
 	RunStep		step;
 
+	if (!ctl->local->nodes)
+		return ctl_without_list_set_up(ctl);
 	ctl_run_read_arguments(run, ctl, ctl->local->nodes, ctl->local->secret_file, ctl->local->address);
 	run->is_dry = ctl->dry_run;
 	setup = ctl_setup_begin(ctl);
 	setup->file = run->file;
-	setup->is_listed = true;
+	setup->is_setup = setup->is_listed = true;
 	run->local = setup->local;
 	ctl_changes_refuse_upgrade(run->local);
 	if (!run->options.replace_data)

@@ -15,6 +15,7 @@
 #include "bin/lib/files.h"
 #include "bin/lib/steps.h"
 #include "bin/node/found_data.h"
+#include "bin/output/hint.h"
 #include "bin/server/identity.h"
 #include "bin/setup/sighting.h"
 #include "common/connstr.h"
@@ -81,8 +82,7 @@ observe_primary(Sighting *seen, const char *primary, const char *cluster_id)
 	if (seen->primary && seen->cluster_id[0] != '\0' && cluster_id[0] != '\0' &&
 		strcmp(seen->cluster_id, cluster_id) != 0)
 		ctl_fail("the hosts of option --nodes belong to different clusters",
-				 psprintf("Their primaries are %s and %s.", seen->primary, primary),
-				 "List the hosts of only one cluster.  If a node is to move, first remove it from its cluster.");
+				 psprintf("Their primaries are %s and %s.", seen->primary, primary), ctl_hint(HINT_LIST_ONE_CLUSTER));
 	seen->primary = primary;
 	seen->cluster_id = cluster_id;
 }

@@ -21,6 +21,7 @@
 #include "bin/lib/clock.h"
 #include "bin/lib/program.h"
 #include "bin/lib/wait.h"
+#include "bin/output/hint.h"
 #include "bin/switchover/pgbouncer.h"
 #include "common/connstr.h"
 #include "pqexpbuffer.h"
@@ -406,9 +407,9 @@ may_pause(CtlPooler *pooler)
 	if (order(pooler, "PAUSE pgbouncer") || error_has(pooler, "cannot pause admin"))
 		return true;
 	if (error_has(pooler, "already suspended/paused"))
-		pooler->hint = "Somebody else has paused it.  Run RESUME on its console when that is over.";
+		pooler->hint = ctl_hint(HINT_RESUME_POOLER_LATER);
 	else if (error_has(pooler, "admin access needed"))
-		pooler->hint = "The user must be in PgBouncer's admin_users.";
+		pooler->hint = ctl_hint(HINT_ADMIT_POOLER_ADMIN);
 	return false;
 }
 
@@ -436,7 +437,7 @@ is_for_primary(CtlPooler *pooler, const CtlPoolerFile *file, const CtlPoolerTarg
 	(void) set_error(pooler, psprintf("file \"%s\" points at %s:%s, but the primary is at %s:%s",
 									  file->path, file->target.host, file->target.port,
 									  primary->host, primary->port));
-	pooler->hint = "If it points at a former primary, repoint it: give the current primary as NODE.";
+	pooler->hint = ctl_hint(HINT_REPOINT_POOLER);
 	return false;
 }
 
@@ -464,7 +465,7 @@ probe_file(CtlPooler *pooler, const CtlPoolerFile *file)
 		else if (find_database(databases, name) < 0)
 		{
 			done = set_error(pooler, psprintf("a change of file \"%s\" has no effect", file->path));
-			pooler->hint = "Its configuration must have an %include of the file, and no errors: see its log.";
+			pooler->hint = ctl_hint(HINT_INCLUDE_POOLER_FILE);
 		}
 		PQclear(databases);
 	}
@@ -630,7 +631,7 @@ ctl_pgbouncer_pause(CtlPooler *poolers, int count, int64 limit_us, bool (*is_int
 			if (pooler->pauser && ctl_wait_is_over(&wait))
 			{
 				(void) set_error(pooler, psprintf("PAUSE did not complete within %g s", limit_us / 1e6));
-				pooler->hint = "It waits for all transactions to end, and with pool_mode = session for all sessions.";
+				pooler->hint = ctl_hint(HINT_POOLER_AWAITS_SESSIONS);
 				return pooler;
 			}
 		}

@@ -33,6 +33,7 @@
 #include "bin/cluster/ticket.h"
 #include "bin/lib/clock.h"
 #include "bin/lib/wait.h"
+#include "bin/output/hint.h"
 #include "bin/output/json_error.h"
 #include "bin/output/result.h"
 #include "bin/switchover/commands.h"
@@ -184,9 +185,8 @@ change_zone(Switchover *run)
 		(void) ctl_switchover_fail(run, CTL_NO, pg_strdup("the move of the voters is not finished"),
 								   "While nodes of both zones vote, commits may wait for both, and the loss of either "
 								   "may stop the cluster.",
-								   move.can_store_memo ?
-								   "Run the command again, with the same zone or the former one." :
-								   "Run the command again with --yes, and with the same zone or the former one.");
+								   ctl_hint(move.can_store_memo ? HINT_FINISH_ZONE_MOVE :
+											HINT_CONFIRM_ZONE_MOVE));
 }
 
 /*
@@ -226,7 +226,7 @@ clean_up(Switchover *run)
 		ctl_wait_give_up(&wait, "the outcome of the switchover");
 	ctl_switchover_resume_poolers(run);
 	(void) ctl_switchover_fail(run, CTL_CANNOT_TELL, pg_strdup("the process that ran the switchover has died"),
-							   NULL, "Check \"status\".");
+							   NULL, ctl_hint(HINT_SEE_STATUS));
 }
 
 /*

@@ -11,6 +11,7 @@
 #include "bin/cluster/print.h"
 #include "bin/cluster/roster.h"
 #include "bin/lib/wait.h"
+#include "bin/output/hint.h"
 #include "bin/switchover/pgbouncer.h"
 #include "bin/switchover/supervisor.h"
 #include "bin/switchover/switchover.h"
@@ -75,9 +76,9 @@ is_one_cluster(Switchover *run, const CtlNode *primary, const CtlNode *rival)
 
 	if (rival)
 		return ctl_switchover_fail(run, CTL_NO, pg_strdup("more than one server accepts writes"), NULL,
-								   CTL_ONE_CLUSTER_HINT);
+								   ctl_hint(HINT_NAME_ONE_CLUSTER));
 	if ((message = ctl_view_find_second_cluster(ctl, primary)) != NULL)
-		return ctl_switchover_fail(run, CTL_NO, message, NULL, CTL_ONE_CLUSTER_HINT);
+		return ctl_switchover_fail(run, CTL_NO, message, NULL, ctl_hint(HINT_NAME_ONE_CLUSTER));
 	ctl_view_exclude_foreign(ctl->nodes, ctl->count, ctl_switchover_cluster_id(run));
 	return true;
 }
@@ -137,7 +138,7 @@ ctl_switchover_find_primary(Switchover *run)
 		answered++;
 		if (!ctl_view_has_failover(node))
 			return ctl_switchover_fail(run, CTL_NO, psprintf("%s: pg_leader.failover is off", ctl_print_server(node)),
-									   NULL, "Use \"transfer\" or \"step-down\" to change the leader.");
+									   NULL, ctl_hint(HINT_CHANGE_LEADER));
 	}
 	primary = ctl_view_find_primary(ctl->nodes, ctl->count, &rival);
 	if (primary && ctl_switchover_is_primary(primary))
@@ -147,7 +148,7 @@ ctl_switchover_find_primary(Switchover *run)
 			return ctl_switchover_fail(run, CTL_NO,
 									   pg_strdup("no switchover was made, as there was no leader at first"),
 									   psprintf("Server %s is the primary now.", ctl_print_server(primary)),
-									   "Run the command again if that server is to hand over.");
+									   ctl_hint(HINT_RETRY_HANDOVER));
 		run->former = ctl_switchover_target_of(primary);
 		run->former_index = (int) (primary - ctl->nodes);
 		run->former_started_at = strtoll(ctl_view_text(primary, "started_at"), NULL, 10);
@@ -160,6 +161,6 @@ ctl_switchover_find_primary(Switchover *run)
 		ctl_print_failure(&ctl->nodes[i]);
 	return ctl_switchover_fail(run, answered == ctl->count ? CTL_NO : CTL_CANNOT_TELL,
 							   pg_strdup("no server has reported that it accepts writes"), NULL,
-							   ctl->member_count > 0 ? "\"pg_leaderctl list\" shows why there is no primary." :
-							   "Name the servers of all nodes.  \"status\" shows whether there is a primary.");
+							   ctl_hint(ctl->member_count > 0 ? HINT_SEE_WHY_NO_PRIMARY :
+										HINT_NAME_ALL_SERVERS_FOR_PRIMARY));
 }

@@ -11,6 +11,7 @@
 #include "bin/ctl.h"
 #include "bin/lib/clock.h"
 #include "bin/lib/wait.h"
+#include "bin/output/hint.h"
 #include "bin/switchover/pgbouncer.h"
 #include "bin/switchover/supervisor.h"
 #include "bin/switchover/switchover.h"
@@ -114,7 +115,7 @@ ctl_switchover_resume_poolers(Switchover *run)
 	{
 		if (!*ctl->poolers[i].paused)
 			continue;
-		ctl->poolers[i].hint = "It may still be paused.  Run RESUME on its console.";
+		ctl->poolers[i].hint = ctl_hint(HINT_RESUME_POOLER);
 		(void) fail_at_pooler(run, &ctl->poolers[i], "resume");
 	}
 }

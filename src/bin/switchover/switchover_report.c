@@ -10,6 +10,7 @@
 #include "bin/client/extension.h"
 #include "bin/cluster/print.h"
 #include "bin/lib/clock.h"
+#include "bin/output/hint.h"
 #include "bin/output/json.h"
 #include "bin/output/message.h"
 #include "bin/output/result.h"
@@ -86,7 +87,7 @@ ctl_switchover_judge(Switchover *run)
 								   psprintf("%s: no server has reported that it accepts writes",
 											run->canceled ? run->canceled : "timed out"),
 								   "The switchover may be carried out nevertheless.",
-								   run->ctl->pooler_count > 0 ? "Check \"status\", and where PgBouncer points." : NULL);
+								   run->ctl->pooler_count > 0 ? ctl_hint(HINT_SEE_STATUS_AND_POOLER) : NULL);
 	else if (primary_id == run->former.node_id)
 		(void) ctl_switchover_fail(run, CTL_NO, psprintf(unchanged ? "node %d is still the primary" :
 														 "node %d was elected again", primary_id), NULL, NULL);

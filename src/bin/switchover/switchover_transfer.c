@@ -12,6 +12,7 @@
 #include "bin/cluster/view.h"
 #include "bin/lib/clock.h"
 #include "bin/lib/wait.h"
+#include "bin/output/hint.h"
 #include "bin/switchover/pgbouncer.h"
 #include "bin/switchover/supervisor.h"
 #include "bin/switchover/switchover.h"
@@ -121,8 +122,8 @@ await_successor(Switchover *run, int node_id, bool is_backdated)
 	return has_answered(ctl, node_id) ||
 		ctl_switchover_fail(run, CTL_NO, psprintf("node %d is not among the servers that answer", node_id),
 							failure_of(ctl, node_id),
-							failure_of(ctl, node_id) ? "Try again when it accepts this login." :
-							"Name the servers of all nodes.");
+							ctl_hint(failure_of(ctl, node_id) ? HINT_RETRY_WHEN_ADMITTED :
+									 HINT_NAME_ALL_SERVERS));
 }
 
 bool
@@ -138,7 +139,7 @@ ctl_switchover_prepare(Switchover *run)
 	if (!can_prepare && ctl->dry_run)
 		return ctl_switchover_fail(run, CTL_CANNOT_TELL,
 								   pg_strdup("--dry-run needs version 0.3 of the extension in this database"),
-								   NULL, "Run ALTER EXTENSION pg_leader UPDATE.");
+								   NULL, ctl_hint(HINT_ALTER_EXTENSION));
 	if (!ctl_switchover_may_go_on(run))
 		return false;
 
@@ -161,13 +162,12 @@ ctl_switchover_prepare(Switchover *run)
 		ctl_wait_give_up(&wait, "the primary to check its successor");
 	if (former->state != CTL_UNREACHABLE && ctl_wait_is_over(&wait))
 		return ctl_switchover_fail(run, CTL_NO, pg_strdup("timed out before the switchover began"), NULL,
-								   "Allow more time with --timeout.");
+								   ctl_hint(HINT_ALLOW_MORE_TIME));
 	if (former->state != CTL_ANSWERED)
 		return ctl_switchover_fail_at_node(run, former->state == CTL_REFUSED ? CTL_NO : CTL_CANNOT_TELL, former);
 	run->successor_id = (int) ctl_view_number(former, 0, -1);
 	if (run->successor_id < 0)
-		return ctl_switchover_fail(run, CTL_NO, pg_strdup("no node can take over"), NULL,
-								   "\"peers\" shows what the primary knows about the others.");
+		return ctl_switchover_fail(run, CTL_NO, pg_strdup("no node can take over"), NULL, ctl_hint(HINT_SEE_PEERS));
 
 	/*
 	 * Pass on the primary's warning, such as that the successor takes over

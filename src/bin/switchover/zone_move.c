@@ -13,6 +13,7 @@
 #include "bin/cluster/roster.h"
 #include "bin/cluster/view.h"
 #include "bin/lib/wait.h"
+#include "bin/output/hint.h"
 #include "bin/switchover/zone_move.h"
 #include "common/logging.h"
 #include "common/tags.h"
@@ -164,7 +165,7 @@ take_answers(CtlZoneMove *move)
 	if (message)
 	{
 		is_final = true;
-		return refuse(move, NULL, CTL_ONE_CLUSTER_HINT, "%s", message);
+		return refuse(move, NULL, ctl_hint(HINT_NAME_ONE_CLUSTER), "%s", message);
 	}
 	if (cluster_id[0] == '\0')
 		cluster_id = pg_strdup(ctl_view_text(primary, "cluster_id"));
@@ -177,7 +178,7 @@ take_answers(CtlZoneMove *move)
 		if (id < 0 || id >= RAFT_MAX_NODES)
 			continue;
 		if (nodes[id].answer && ctl_view_differs(node, nodes[id].answer, OWN_STARTED_AT))
-			return refuse(move, NULL, CTL_ONE_CLUSTER_HINT, "more than one server is node %d", (int) id);
+			return refuse(move, NULL, ctl_hint(HINT_NAME_ONE_CLUSTER), "more than one server is node %d", (int) id);
 		nodes[id].answer = node;
 		(void) tags_parse(ctl_view_field(node, OWN_TAGS), &tags);
 		strlcpy(nodes[id].zone, tags_get(&tags, TAG_ZONE), sizeof(nodes[id].zone));
@@ -215,11 +216,11 @@ look(CtlZoneMove *move, CtlSettled settled)
 		 * a failover, so a retry helps then.
 		 */
 		is_final = ctl_view_differs(rival, primary, OWN_CLUSTER_ID);
-		return refuse(move, NULL, CTL_ONE_CLUSTER_HINT, "more than one server accepts writes");
+		return refuse(move, NULL, ctl_hint(HINT_NAME_ONE_CLUSTER), "more than one server accepts writes");
 	}
 	if (!primary)
 	{
-		(void) refuse(move, failure, "\"status\" shows whether there is a primary.",
+		(void) refuse(move, failure, ctl_hint(HINT_SEE_STATUS_FOR_PRIMARY),
 					  "no server has reported that it accepts writes");
 		move->status = failure ? CTL_CANNOT_TELL : CTL_NO;
 		return false;
@@ -454,9 +455,7 @@ check_nodes(CtlZoneMove *move)
 		if (move->after[id] < RAFT_NODE_WITNESS)
 			continue;
 		if (!nodes[id].answer)
-			return refuse(move, NULL,
-						  "Start it, and see that this user can log in there.  "
-						  "To go on without it, make it a replica with \"pg_leaderctl alter\".",
+			return refuse(move, NULL, ctl_hint(HINT_START_OR_MAKE_REPLICA),
 						  "the zone of node %d is not known, as it does not answer", id);
 		if (ctl_view_field(nodes[id].answer, OWN_OBSTACLE))
 			return refuse(move, NULL, NULL, "node %d is not ready: %s", id,
@@ -534,7 +533,7 @@ check_numbers(CtlZoneMove *move)
 		meanwhile += Max(move->before[id], move->after[id]) >= RAFT_NODE_WITNESS;
 	}
 	if (voters < membership.min_copies)
-		return refuse(move, NULL, "Add nodes to the zone, or lower that with \"pg_leaderctl min-copies\".",
+		return refuse(move, NULL, ctl_hint(HINT_EXTEND_ZONE_OR_LOWER_COPIES),
 					  "the zone would have fewer voters than min_copies, which is %d", membership.min_copies);
 
 	/*
@@ -543,9 +542,9 @@ check_numbers(CtlZoneMove *move)
 	 * raft/membership_plan.c.
 	 */
 	if (meanwhile == 2 && move->has_new_voters && membership.min_copies == 1)
-		return refuse(move, NULL, "Add a node to the zone.", "a second node gets its vote only along with a third");
+		return refuse(move, NULL, ctl_hint(HINT_EXTEND_ZONE), "a second node gets its vote only along with a third");
 	return voting >= 3 || move->ctl->is_confirmed || memcmp(move->before, move->after, sizeof(move->after)) == 0 ||
-		refuse(move, NULL, "Start or add further nodes of the zone, or accept that with --yes.",
+		refuse(move, NULL, ctl_hint(HINT_EXTEND_ZONE_OR_CONFIRM),
 			   "only %d of the nodes would vote, so there would be no failover", voting);
 }
 
@@ -615,10 +614,10 @@ check_strength(CtlZoneMove *move)
 	if (move->is_resumed || move->ctl->is_confirmed)
 		return true;
 	if (needed && !find_needed_zone(move->before))
-		return refuse(move, "It survives the loss of any zone now.", "Name further zones, or accept that with --yes.",
+		return refuse(move, "It survives the loss of any zone now.", ctl_hint(HINT_NAME_ZONES_OR_CONFIRM),
 					  "the cluster would no longer survive the loss of zone \"%s\"", needed);
 	return count_spare_nodes(move->after) >= count_spare_nodes(move->before) ||
-		refuse(move, NULL, "Start or add further nodes of the zone, or accept that with --yes.",
+		refuse(move, NULL, ctl_hint(HINT_EXTEND_ZONE_OR_CONFIRM),
 			   "only %d of the nodes could fail afterwards, instead of %d",
 			   count_spare_nodes(move->after), count_spare_nodes(move->before));
 }
@@ -656,7 +655,7 @@ try_plan(CtlZoneMove *move)
 	for (const SimpleStringListCell *cell = move->ctl->zones.head; cell; cell = cell->next)
 	{
 		if (!zone_has(cell->val, RAFT_NODE_REPLICA))
-			return refuse(move, NULL, "\"pg_leaderctl list\" shows the tags.", "no node that answers is in zone \"%s\"",
+			return refuse(move, NULL, ctl_hint(HINT_SEE_TAGS), "no node that answers is in zone \"%s\"",
 						  cell->val);
 	}
 	return plan_successor(move) && (!move->moves_votes || (check_numbers(move) && check_strength(move)));

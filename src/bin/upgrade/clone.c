@@ -18,6 +18,7 @@
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
 #include "bin/node/base_backup.h"
+#include "bin/output/hint.h"
 #include "bin/output/say.h"
 #include "bin/server/installation.h"
 #include "bin/upgrade/upgrade.h"
@@ -41,7 +42,7 @@ place_tablespace(const Upgrade *upgrade, CloneRequest *request, const char *oid,
 
 	if (!location && upgrade->record.old_data[0] != '\0')
 		ctl_fail(psprintf("this node lacks the primary's tablespace \"%s\"", primarys_location), NULL,
-				 "Remove this node's Debian cluster, and use \"pg_leaderctl join\" of the new version.");
+				 ctl_hint(HINT_DROP_CLUSTER_AND_CLONE));
 	if (!location)
 		location = ctl_local_data_file(upgrade->local, ctl_path(TABLESPACE_STAND_INS, oid));
 	clone_command_add_tablespace(request, atooid(oid), primarys_location, location, ctl_path(location, VOLUME_WORK));
@@ -100,7 +101,7 @@ take_backup_apart(const Upgrade *upgrade, const char *backup)
 		const char *location = ctl_path(links, *oid);
 
 		if (!ctl_file_exists(location))
-			ctl_fail("a tablespace was created during the clone", NULL, "Run the command again.");
+			ctl_fail("a tablespace was created during the clone", NULL, ctl_hint(HINT_RETRY));
 		ctl_file_rename(psprintf("%s/" VOLUME_WORK "/%s", location, upgrade->record.new_space),
 						ctl_path(location, upgrade->record.new_space));
 		ctl_file_remove(ctl_path(location, VOLUME_WORK));
@@ -128,7 +129,7 @@ ctl_upgrade_clone(Upgrade *upgrade, const UpgradeMember *primary)
 	link_tablespaces(upgrade, &request);
 	ctl_directory_make(ctl_upgrade_path(upgrade, WORK_SCRATCH));
 	if (!ctl_base_backup_run(program, &command, primary->connection, &stall))
-		ctl_fail("could not clone the primary", stall, stall ? CTL_SILENCE_HINT : NULL);
+		ctl_fail("could not clone the primary", stall, stall ? ctl_hint(HINT_CHECK_MTU) : NULL);
 	take_backup_apart(upgrade, request.data.target);
 	ctl_upgrade_stop_server(upgrade);
 	ctl_upgrade_exchange_begin(upgrade);

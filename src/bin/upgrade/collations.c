@@ -11,6 +11,7 @@
 #include "postgres_fe.h"
 
 #include "bin/lib/steps.h"
+#include "bin/output/hint.h"
 #include "bin/server/superuser.h"
 #include "bin/upgrade/upgrade.h"
 
@@ -35,7 +36,7 @@ read_collations(PGconn *connection, const char *database)
 	{
 		pg_log_warning("could not compare the collations of database \"%s\": %s", database,
 					   ctl_answer_error(connection));
-		pg_log_warning_hint("If their versions change, rebuild the indexes that use them after the upgrade.");
+		pg_log_warning_hint("%s", ctl_hint(HINT_REINDEX_IF_CHANGED));
 	}
 	PQfinish(connection);
 	return rows;
@@ -66,8 +67,7 @@ compare_database(const Upgrade *upgrade, const char *database)
 				continue;
 			pg_log_warning("collation %s of database \"%s\" changes from version %s to %s",
 						   PQgetvalue(before, i, 0), database, PQgetvalue(before, i, 1), PQgetvalue(after, n, 1));
-			pg_log_warning_hint("Rebuild the indexes that use it after the upgrade.  "
-								"Until then, they may give wrong results.");
+			pg_log_warning_hint("%s", ctl_hint(HINT_REINDEX));
 		}
 	}
 	PQclear(before);

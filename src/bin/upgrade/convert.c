@@ -14,6 +14,7 @@
 #include "bin/lib/path.h"
 #include "bin/lib/program.h"
 #include "bin/lib/steps.h"
+#include "bin/output/hint.h"
 #include "bin/output/say.h"
 #include "bin/server/installation.h"
 #include "bin/server/trial.h"
@@ -127,8 +128,7 @@ report_failure(const Upgrade *upgrade, const CtlLocal *converted)
 		output = strstr(output, " ok\n") + strlen(" ok\n");
 	collect_errors(ctl_local_data_file(converted, "pg_upgrade_output.d"), excerpts);
 	ctl_fail("pg_upgrade has failed on a copy of the catalogs", psprintf("%s%s", output ? output : "", excerpts->data),
-			 "Correct that in the old version, and run the command again.  Use the latest minor release of the new "
-			 "version, since an earlier one may not know all that the old version stores.");
+			 ctl_hint(HINT_CORRECT_IN_OLD_VERSION));
 }
 
 /* Passes on the warnings of a pg_upgrade that has succeeded, such as that of indexes which depend on Unicode. */

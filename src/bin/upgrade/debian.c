@@ -20,6 +20,7 @@
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
+#include "bin/output/hint.h"
 #include "bin/output/say.h"
 #include "bin/server/plan.h"
 #include "bin/server/trial.h"
@@ -226,8 +227,7 @@ refuse_existing(const char *path, const char *cluster)
 {
 	if (ctl_file_exists(path))
 		ctl_fail(psprintf("directory \"%s\" exists already", path), NULL,
-				 psprintf("If Debian has created an empty cluster, remove it with \"pg_dropcluster --stop %d %s\".",
-						  NEW_VERSION, strchr(cluster, '/') + 1));
+				 ctl_hint_with(HINT_DROP_EMPTY_CLUSTER, psprintf("%d %s", NEW_VERSION, strchr(cluster, '/') + 1)));
 }
 
 /* Adds the files among "paths" that mention a renamed path to the record, and fails if one cannot be changed. */
@@ -242,7 +242,7 @@ plan_files(UpgradeRecord *record, SimpleStringList paths)
 
 		if (shared && strcmp(shared, translate(record, shared, true)) != 0)
 			ctl_fail(psprintf("the shared configuration in \"%s\" has a path that the upgrade changes", cell->val),
-					 NULL, "Use a path without PostgreSQL's version, and set it with \"pg_leaderctl config\".");
+					 NULL, ctl_hint(HINT_USE_PATH_WITHOUT_VERSION));
 		if (text && strcmp(text, translate(record, text, true)) != 0)
 		{
 			ctl_plan_check_writable(cell->val);
@@ -268,8 +268,7 @@ ctl_upgrade_debian_plan(Upgrade *upgrade)
 		return;
 	if (!simple_string_list_member(&clusters, local->config_directory) || !can_move(local->config_directory))
 		ctl_fail(psprintf("cannot rename directory \"%s\" for the new version", local->config_directory), NULL,
-				 "It must be reached without symbolic links, and the server's user must be able to write to the two "
-				 "directories above it.");
+				 ctl_hint(HINT_FREE_DEBIAN_DIRECTORY));
 	record->old_config = local->config_directory;
 	refuse_existing(with_version(record->old_config, NEW_VERSION), local->cluster);
 	if (pg_str_endswith(data, usual_end) && strcmp(data, ctl_editor_get(editor, "data_directory", "")) == 0 &&

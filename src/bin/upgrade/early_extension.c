@@ -13,6 +13,7 @@
 #include "postgres_fe.h"
 
 #include "bin/lib/steps.h"
+#include "bin/output/hint.h"
 #include "bin/upgrade/upgrade.h"
 #include "common/shared_config.h"
 
@@ -68,7 +69,7 @@ run(PGconn *connection, const char *statement)
 
 	if (PQresultStatus(result) != PGRES_TUPLES_OK && PQresultStatus(result) != PGRES_COMMAND_OK)
 		ctl_fail("could not carry extension \"pg_leader\" over to the new version", ctl_answer_error(connection),
-				 "If objects of your own depend on it, drop them, and create them again after the upgrade.");
+				 ctl_hint(HINT_DROP_DEPENDENT_OBJECTS));
 	return result;
 }
 

@@ -20,6 +20,7 @@
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
+#include "bin/output/hint.h"
 #include "bin/upgrade/upgrade.h"
 #include "common/database_names.h"
 #include "common/database_walk.h"
@@ -239,7 +240,7 @@ discard_part(const char *path, DatabasePart part)
 	if (!finding)
 		return ctl_upgrade_discard(path);
 	pg_log_warning("not removing \"%s\", as %s", path, finding);
-	pg_log_warning_hint("Move that elsewhere, and then remove the directory yourself.");
+	pg_log_warning_hint("%s", ctl_hint(HINT_MOVE_AND_REMOVE));
 	return false;
 }
 

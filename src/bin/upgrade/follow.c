@@ -11,6 +11,7 @@
 #include "postgres_fe.h"
 
 #include "bin/lib/steps.h"
+#include "bin/output/hint.h"
 #include "bin/output/say.h"
 #include "bin/upgrade/upgrade.h"
 
@@ -56,9 +57,9 @@ verify_position(const Upgrade *upgrade)
 	UpgradeMatch match = ctl_upgrade_rules_match(record, &position);
 
 	if (match == UPGRADE_NOT_STOPPED_CLEANLY)
-		ctl_fail("the server has not stopped cleanly", NULL, "See its log, and run the command again.");
+		ctl_fail("the server has not stopped cleanly", NULL, ctl_hint(HINT_READ_LOG_AND_RETRY));
 	if (match == UPGRADE_OTHER_CHECKSUMS)
-		ctl_fail("data checksums were turned on or off during the upgrade", NULL, "Run the command again.");
+		ctl_fail("data checksums were turned on or off during the upgrade", NULL, ctl_hint(HINT_RETRY));
 	if (match != UPGRADE_MATCHES)
 		ctl_fail("this node does not have the data on which pg_upgrade has run",
 				 psprintf("That ends with the checkpoint at %s on timeline " INT64_FORMAT ".  This node has one "
@@ -129,11 +130,10 @@ verify_way(UpgradeWay way, const UpgradeMember *source)
 {
 	if (way == WAY_OTHER_DATABASE)
 		ctl_fail("this node has another database than that on which pg_upgrade has run", NULL,
-				 "Restore its own data directory.  Or empty this one, and use \"pg_leaderctl join\".");
+				 ctl_hint(HINT_RESTORE_OR_CLONE));
 	if (way == WAY_LATER_DATA)
 		ctl_fail("this node has later data than that on which pg_upgrade has run",
-				 "The old version has had another primary since.",
-				 "Save what you need of it.  Then empty the data directory, and use \"pg_leaderctl join\".");
+				 "The old version has had another primary since.", ctl_hint(HINT_SAVE_AND_CLONE));
 	if (way == WAY_OTHER_BUILD)
 		ctl_fail(psprintf("node %d has another build of PostgreSQL %d", source->id, NEW_VERSION),
 				 "The catalog versions differ.", NULL);

@@ -11,6 +11,7 @@
 #include "bin/lib/directory.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
+#include "bin/output/hint.h"
 #include "bin/output/say.h"
 #include "bin/upgrade/upgrade.h"
 #include "common/string.h"
@@ -96,7 +97,7 @@ verify_archived(const Upgrade *upgrade)
 	{
 		if (pg_str_endswith(*name, ".ready"))
 			ctl_fail(psprintf("file \"%.*s\" is not archived", (int) (strlen(*name) - strlen(".ready")), *name),
-					 NULL, "Repair the archive, or turn archive_mode off.");
+					 NULL, ctl_hint(HINT_REPAIR_ARCHIVE));
 	}
 }
 
@@ -116,7 +117,7 @@ convert_own_data(Upgrade *upgrade)
 	ctl_upgrade_stop_server(upgrade);
 	control = ctl_upgrade_control(local);
 	if (strcmp(control.state, "shut down") != 0)
-		ctl_fail("the server has not stopped cleanly as the primary", NULL, "See its log, and run the command again.");
+		ctl_fail("the server has not stopped cleanly as the primary", NULL, ctl_hint(HINT_READ_LOG_AND_RETRY));
 	record->system_identifier = control.system_identifier;
 	record->checkpoint = ctl_control_checkpoint_text(&control);
 	record->timeline = control.checkpoint_timeline;
@@ -170,7 +171,7 @@ ctl_upgrade_lead_witness(Upgrade *upgrade)
 		if (row && ctl_sql_is(row, "may_stop"))
 			break;
 		ctl_upgrade_wait(upgrade, &wait, "the cluster to be able to do without this witness",
-						 "Start the other nodes, and run the command again.");
+						 ctl_hint(HINT_START_NODES_AND_RETRY));
 
 		/*
 		 * A survey can outlast the request, so it is made only after an

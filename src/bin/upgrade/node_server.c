@@ -14,6 +14,7 @@
 #include "bin/lib/files.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
+#include "bin/output/hint.h"
 #include "bin/output/say.h"
 #include "bin/server/container.h"
 #include "bin/server/postmaster.h"
@@ -54,8 +55,7 @@ seal(const Upgrade *upgrade)
 	if (ctl_postmaster_is_running(upgrade->local))
 	{
 		ctl_upgrade_unseal(upgrade);
-		ctl_fail("the server was started again as soon as it had stopped", NULL,
-				 "Turn off whatever starts it, and run the command again.");
+		ctl_fail("the server was started again as soon as it had stopped", NULL, ctl_hint(HINT_DISABLE_STARTER));
 	}
 }
 
@@ -80,7 +80,7 @@ ctl_upgrade_start_server(Upgrade *upgrade)
 		   ctl_wait_for(&wait, NULL))
 		;
 	if (!ctl_postmaster_is_running(upgrade->local))
-		ctl_fail("could not start the server", NULL, "See the log of the container.");
+		ctl_fail("could not start the server", NULL, ctl_hint(HINT_READ_CONTAINER_LOG));
 }
 
 /* Stops the server of "pg_leaderctl run", which then waits instead of ending the container. */
@@ -103,7 +103,7 @@ stop_supervised(Upgrade *upgrade)
 			(void) kill(signaled = postmaster, SIGINT);
 		}
 		if (!ctl_wait_for(&wait, NULL))
-			ctl_fail("could not stop the server", NULL, "See the log of the container.");
+			ctl_fail("could not stop the server", NULL, ctl_hint(HINT_READ_CONTAINER_LOG));
 	}
 }
 

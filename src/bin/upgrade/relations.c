@@ -12,6 +12,7 @@
 #include "bin/lib/directory.h"
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
+#include "bin/output/hint.h"
 #include "bin/server/superuser.h"
 #include "bin/upgrade/upgrade.h"
 
@@ -143,6 +144,6 @@ ctl_upgrade_link_relations(const Upgrade *upgrade, char *const *relations, size_
 			end++;
 		if (link_directory(upgrade, directory, relations + first, end - first) != end - first)
 			ctl_fail(psprintf("this node lacks files of tables that belong into \"%s\"", directory), NULL,
-					 "Clone it with \"pg_leaderctl reinit\" of the old version, and run the command again.");
+					 ctl_hint(HINT_REINIT_IN_OLD_VERSION));
 	}
 }

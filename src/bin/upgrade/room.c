@@ -22,6 +22,7 @@
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
+#include "bin/output/hint.h"
 #include "bin/upgrade/upgrade.h"
 #include "common/file_perm.h"
 
@@ -160,6 +161,6 @@ ctl_upgrade_discard(const char *path)
 	if (ctl_file_try_remove(path))
 		return true;
 	pg_log_warning("could not remove \"%s\": %m", path);
-	pg_log_warning_hint("Nothing needs it any more.  Remove it yourself.");
+	pg_log_warning_hint("%s", ctl_hint(HINT_REMOVE_LEFTOVER));
 	return false;
 }

@@ -16,6 +16,7 @@
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
+#include "bin/output/hint.h"
 #include "bin/server/superuser.h"
 #include "bin/upgrade/upgrade.h"
 
@@ -45,7 +46,8 @@ ctl_upgrade_slots_list(PGconn *connection)
 	{
 		if (field(slots, i, "is_invalid")[0] == 't')
 			ctl_fail(psprintf("logical slot \"%s\" is invalid", field(slots, i, "slot_name")),
-					 "If it were created again, its consumer would not notice that it has missed changes.", "Drop it.");
+					 "If it were created again, its consumer would not notice that it has missed changes.",
+					 ctl_hint(HINT_DROP_IT));
 	}
 	return slots;
 }
@@ -84,7 +86,7 @@ refuse_undrained(const char *name)
 {
 	ctl_fail(psprintf("logical slot \"%s\" is not drained", name),
 			 "It has changes that its consumer has not confirmed, and that the new version could not send.",
-			 "Let the consumer catch up, if need be with the applications stopped, or drop the slot.");
+			 ctl_hint(HINT_LET_CONSUMER_CATCH_UP));
 }
 
 void

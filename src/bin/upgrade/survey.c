@@ -16,6 +16,7 @@
 #include "bin/lib/clock.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
+#include "bin/output/hint.h"
 #include "bin/output/message.h"
 #include "bin/output/say.h"
 #include "bin/server/postmaster.h"
@@ -195,9 +196,7 @@ ask_own_server(Upgrade *upgrade)
 		}
 		rows = ctl_sql_try(own, MEMBERS_QUERY, NULL);
 		if (!rows && strncmp(ctl_sql_error_field(PG_DIAG_SQLSTATE), "42", 2) == 0 && PQstatus(own) == CONNECTION_OK)
-			ctl_fail("could not read the members of the cluster", ctl_answer_error(own),
-					 "The database \"postgres\" needs version 0.4 or later of the extension.  "
-					 "Run \"ALTER EXTENSION pg_leader UPDATE\" there.");
+			ctl_fail("could not read the members of the cluster", ctl_answer_error(own), ctl_hint(HINT_UPDATE_TO_0_4));
 		if (PQntuples(rows) > 0)
 		{
 			read_members(upgrade, rows);
@@ -205,7 +204,7 @@ ask_own_server(Upgrade *upgrade)
 			if (upgrade->self)
 				return own;
 		}
-		ctl_upgrade_wait(upgrade, &wait, "this node to know its cluster", "See \"pg_leaderctl list\".");
+		ctl_upgrade_wait(upgrade, &wait, "this node to know its cluster", ctl_hint(HINT_SEE_LIST));
 	}
 }
 

@@ -16,6 +16,7 @@
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
+#include "bin/output/hint.h"
 #include "bin/output/result.h"
 #include "bin/output/say.h"
 #include "bin/server/changes.h"
@@ -31,9 +32,6 @@
 
 #define BOTH_WAYS \
 "Run \"pg_leaderctl upgrade\" again to finish, or \"pg_leaderctl upgrade --undo\" on each host to keep the old version."
-
-#define INSTALL_HINT \
-"Install the new version of PostgreSQL on this host, with pg_leader built for it, and run that pg_leaderctl."
 
 /* ----------
  * Beginning
@@ -52,15 +50,15 @@ admit(const Upgrade *upgrade)
 
 	if (admission == UPGRADE_OTHER_IS_UNFINISHED)
 		ctl_fail(psprintf("an upgrade of this node to PostgreSQL " INT64_FORMAT " is unfinished", record->new_version),
-				 NULL, "Use the pg_leaderctl of that version.");
+				 NULL, ctl_hint(HINT_USE_THAT_VERSION));
 	if (record->phase == UPGRADE_NONE && !ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")))
 		pg_fatal("\"%s\" is not a data directory", local->data_directory);
 	if (admission == UPGRADE_NOT_A_NODE)
 		ctl_fail(psprintf("the server in \"%s\" is not a node with pg_leader.failover", local->data_directory), NULL,
-				 "Use pg_upgrade for it.");
+				 ctl_hint(HINT_USE_PG_UPGRADE));
 	if (admission != UPGRADE_ADMITTED)
 		ctl_fail(psprintf("this node has PostgreSQL %d, and this pg_leaderctl is for %d", local->version, NEW_VERSION),
-				 NULL, "Use the pg_leaderctl of the version that the node is to get.");
+				 NULL, ctl_hint(HINT_USE_NEW_VERSION));
 }
 
 /* Finds the server and the programs of both versions, and reads how far an earlier run has come. */
@@ -117,7 +115,7 @@ remove_work(Upgrade *upgrade, bool keeps_rest)
 
 	if (ctl_upgrade_is_sealed(upgrade->local))
 		ctl_fail(psprintf("cannot remove directory \"%s\"", directory), "It has the database's directory \"global\".",
-				 "Move that into the data directory, and run the command again.");
+				 ctl_hint(HINT_MOVE_INTO_DATA));
 	(void) ctl_upgrade_private_discard(upgrade);
 	ctl_file_remove(ctl_local_data_file(upgrade->local, UPGRADE_RECORD_FILE));
 	upgrade->record.phase = UPGRADE_NONE;
@@ -145,7 +143,7 @@ static void
 refuse_undo(void)
 {
 	ctl_fail(psprintf("cannot undo the upgrade, because PostgreSQL %d has elected a primary", NEW_VERSION), NULL,
-			 "Run \"pg_leaderctl upgrade\" to finish.");
+			 ctl_hint(HINT_FINISH_UPGRADE));
 }
 
 /*
@@ -179,7 +177,7 @@ resume_old_version(Upgrade *upgrade)
 						"or until \"pg_leaderctl resume\"");
 			return;
 		}
-		ctl_upgrade_wait(upgrade, &wait, "the old version to elect a primary", "See \"pg_leaderctl list\".");
+		ctl_upgrade_wait(upgrade, &wait, "the old version to elect a primary", ctl_hint(HINT_SEE_LIST));
 	}
 	if (may_be_paused(primary))
 		ctl_upgrade_resume(upgrade, primary);
@@ -416,8 +414,7 @@ prepare(Upgrade *upgrade)
 				ctl_upgrade_clear_way(upgrade);
 		}
 		if (awaited)
-			ctl_upgrade_wait(upgrade, &wait, awaited, "Run the command on all hosts at the same time.  "
-							 "Each needs PostgreSQL " PG_MAJORVERSION ", and pg_leader built for it.");
+			ctl_upgrade_wait(upgrade, &wait, awaited, ctl_hint(HINT_UPGRADE_ALL_HOSTS));
 	}
 }
 
@@ -434,9 +431,9 @@ await_election(Upgrade *upgrade)
 	for (ctl_upgrade_survey(upgrade); !ctl_upgrade_primary(upgrade, NEW_VERSION); ctl_upgrade_survey(upgrade))
 	{
 		if (ctl_upgrade_primary(upgrade, (int) upgrade->record.old_version) && !upgrade->is_witness)
-			ctl_fail("the old version has a primary again", NULL, may_have_written(upgrade) ?
-					 "This node cannot go back.  Empty its data directory, and use \"pg_leaderctl join\"." :
-					 "Run \"pg_leaderctl upgrade --undo\" on this host, and then begin anew on all.");
+			ctl_fail("the old version has a primary again", NULL, ctl_hint(may_have_written(upgrade) ?
+																		   HINT_CLONE_AFTER_UPGRADE :
+																		   HINT_UNDO_AND_BEGIN_ANEW));
 		for (const UpgradeMember *member = upgrade->members; member; member = member->next)
 		{
 			if (member->id == upgrade->record.maker && (member->version != 0 || member->is_heard))
@@ -449,8 +446,7 @@ await_election(Upgrade *upgrade)
 			heard_us = ctl_clock_now_us();
 		}
 		ctl_upgrade_room_make(upgrade);
-		ctl_upgrade_wait(upgrade, &wait, "the new version to elect a primary",
-						 "That takes a majority of the voters.  \"pg_leaderctl list\" shows their state.");
+		ctl_upgrade_wait(upgrade, &wait, "the new version to elect a primary", ctl_hint(HINT_NEEDS_MAJORITY));
 	}
 }
 
@@ -472,12 +468,12 @@ verify_same_database(Upgrade *upgrade)
 		if (strcmp(ctl_sql_error_field(PG_DIAG_SQLSTATE), INSUFFICIENT_PRIVILEGE) == 0)
 			return;
 		ctl_upgrade_wait(upgrade, &wait, "the system identifiers of this server and the primary",
-						 "See the logs of both, and run the command again.");
+						 ctl_hint(HINT_READ_BOTH_LOGS));
 		await_election(upgrade);
 	}
 	if (!ctl_sql_equals(other, "id", ctl_sql_text(own, "id")))
 		ctl_fail("this node has the result of an upgrade that the other nodes have undone", NULL,
-				 "Stop its server, run \"pg_leaderctl upgrade --undo\", and then \"pg_leaderctl upgrade\".");
+				 ctl_hint(HINT_UNDO_AND_UPGRADE));
 }
 
 /* Says how the tables of the local server, which is the primary, get their statistics. */
@@ -495,7 +491,7 @@ report_statistics(const Upgrade *upgrade)
 	else
 	{
 		pg_log_warning("the databases are not analyzed, because \"%s\" is off", ctl_sql_text(off, "name"));
-		pg_log_warning_hint("Run \"vacuumdb --all --analyze-only\" on the primary.");
+		pg_log_warning_hint("%s", ctl_hint(HINT_ANALYZE));
 	}
 	PQclear(off);
 }
@@ -539,7 +535,7 @@ finish(Upgrade *upgrade)
 	wait = ctl_upgrade_begin_wait();
 	while (!upgrade->is_witness && !upgrade->self->is_primary && !upgrade->self->is_streaming)
 	{
-		ctl_upgrade_wait(upgrade, &wait, "this node to stream from the primary", "See \"pg_leaderctl list\".");
+		ctl_upgrade_wait(upgrade, &wait, "this node to stream from the primary", ctl_hint(HINT_SEE_LIST));
 		ctl_upgrade_survey(upgrade);
 	}
 	if (upgrade->self->is_primary)
@@ -569,10 +565,10 @@ tidy_up(Upgrade *upgrade)
 
 	if (later != 0)
 		ctl_fail(psprintf("other nodes have PostgreSQL %d or are getting it, but this pg_leaderctl is for %d",
-						  later, NEW_VERSION), NULL, INSTALL_HINT);
+						  later, NEW_VERSION), NULL, ctl_hint(HINT_INSTALL_NEW_VERSION));
 	if (upgrade->ctl->dry_run)
 		ctl_fail(psprintf("nothing to rehearse: this node has PostgreSQL %d, which this pg_leaderctl is for",
-						  NEW_VERSION), NULL, INSTALL_HINT);
+						  NEW_VERSION), NULL, ctl_hint(HINT_INSTALL_NEW_VERSION));
 	if (ctl_file_exists(work) && is_running && !find_straggler(upgrade))
 	{
 		ctl_result_mark_changed();

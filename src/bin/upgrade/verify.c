@@ -16,6 +16,7 @@
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
 #include "bin/node/held_wal.h"
+#include "bin/output/hint.h"
 #include "bin/output/say.h"
 #include "bin/server/postmaster.h"
 #include "bin/server/trial.h"
@@ -46,7 +47,7 @@ refuse_other_volume(const char *path)
 	 */
 	if (ctl_file_read_link(path) || (ctl_directory_exists(path) && mount_point_is(path)))
 		ctl_fail(psprintf("cannot upgrade a database in which \"%s\" is a symbolic link or a mount point", path), NULL,
-				 "Only pg_wal and the tablespaces can lie outside the data directory.  Move its contents there.");
+				 ctl_hint(HINT_MOVE_CONTENTS_INTO_DATA));
 }
 
 /* Fails if a directory cannot be written.  It could not be moved into another one either. */
@@ -90,15 +91,13 @@ ctl_upgrade_verify_layout(Upgrade *upgrade)
 
 	if (upgrade->ctl->local->unit)
 		ctl_fail("cannot upgrade a server under a systemd unit of your own", "The unit names the old programs.",
-				 "Start the server with pg_ctl, run the command without --unit, and then adapt the unit.");
+				 ctl_hint(HINT_UPGRADE_WITHOUT_UNIT));
 	if (!upgrade->is_supervised)
 		ctl_postmaster_check_stop(local);
 	for (size_t i = 0; i < lengthof(unfinished); i++)
 	{
 		if (ctl_file_exists(ctl_local_data_file(local, unfinished[i])))
-			ctl_fail("this node is being rewound or cloned", NULL,
-					 "Wait until that is done.  If the cluster has the new version already, empty the data "
-					 "directory, and use \"pg_leaderctl join\".");
+			ctl_fail("this node is being rewound or cloned", NULL, ctl_hint(HINT_AWAIT_OR_CLONE));
 	}
 	for (const char *const *entry = database_names_of_version(); *entry; entry++)
 	{
@@ -113,9 +112,7 @@ ctl_upgrade_verify_layout(Upgrade *upgrade)
 	/* The directories of the old version are moved and deleted as a whole. */
 	finding = database_walk_on(local->data_directory, psprintf("PG_%d_", local->version), ODD_FOR_UPGRADE, &others);
 	if (finding)
-		ctl_fail(psprintf("cannot upgrade, as %s", finding), others,
-				 "Move it out of the database.  Only pg_wal and the tablespaces can lie elsewhere, and have other "
-				 "files beside them.");
+		ctl_fail(psprintf("cannot upgrade, as %s", finding), others, ctl_hint(HINT_MOVE_OUT_OF_DATABASE));
 	ctl_upgrade_debian_plan(upgrade);
 }
 
@@ -164,7 +161,7 @@ verify_placeholders(const char *directory)
 	ctl_upgrade_tree_close(ctl_upgrade_tree_create(path, 0), path);
 	if (stat(path, &found) != 0 || (found.st_mode & ACCESSPERMS) != 0)
 		ctl_fail(psprintf("the file system of \"%s\" does not keep the permissions of files", directory), NULL,
-				 "Move the data directory, or upgrade without this command.");
+				 ctl_hint(HINT_MOVE_DATA_DIRECTORY));
 }
 
 /*
@@ -184,7 +181,7 @@ verify_spaces(Upgrade *upgrade, const CtlLocal *converted)
 
 		if (ctl_file_exists(ctl_path(place, new_space)))
 			ctl_fail(psprintf("directory \"%s\" exists already", ctl_path(place, new_space)), NULL,
-					 "Remove it, unless another server uses it.");
+					 ctl_hint(HINT_REMOVE_UNLESS_USED));
 		verify_hard_links(place);
 	}
 	upgrade->record.old_space = space_of(upgrade->local);
@@ -205,7 +202,7 @@ verify_libraries(const Upgrade *upgrade, const CtlLocal *converted)
 
 		if (PQresultStatus(result) != PGRES_COMMAND_OK)
 			ctl_fail(psprintf("PostgreSQL %d cannot load library \"%s\"", NEW_VERSION, cell->val),
-					 ctl_answer_error(connection), "Install it for that version, or drop what uses it.");
+					 ctl_answer_error(connection), ctl_hint(HINT_INSTALL_OR_DROP));
 		PQclear(result);
 	}
 	PQfinish(connection);
@@ -224,7 +221,7 @@ refuse_own_slots(const Upgrade *upgrade)
 		if (!ctl_file_exists(ctl_local_data_file(upgrade->local,
 												 psprintf("pg_replslot/%s/" SLOT_LABEL_FILE, PQgetvalue(rows, i, 0)))))
 			ctl_fail(psprintf("logical slot \"%s\" of this standby would be lost", PQgetvalue(rows, i, 0)), NULL,
-					 "Drop it, and create it again after the upgrade.");
+					 ctl_hint(HINT_DROP_FOR_UPGRADE));
 	}
 	PQclear(rows);
 }
@@ -252,8 +249,7 @@ ctl_upgrade_verify_host(Upgrade *upgrade)
 							  " FROM pg_leader_status", NULL);
 
 	if (ctl_sql_is(row, "is_fixed"))
-		ctl_fail("cannot upgrade a cluster with a fixed list of nodes", NULL,
-				 "Run \"pg_leaderctl store-membership\" first.");
+		ctl_fail("cannot upgrade a cluster with a fixed list of nodes", NULL, ctl_hint(HINT_STORE_MEMBERSHIP));
 	upgrade->record.is_only_voter = upgrade->self->is_voter && ctl_sql_integer(row, "voters") == 1;
 	plan_origins(upgrade);
 	refuse_own_slots(upgrade);
@@ -291,7 +287,7 @@ verify_archive(const Upgrade *upgrade)
 	const CtlLocal *local = upgrade->local;
 	const char *statuses = ctl_local_data_file(local, "pg_wal/archive_status");
 	CtlWait		wait = ctl_wait_begin(ARCHIVE_LIMIT_US);
-	const char *hint = "Repair the archive, or turn archive_mode off.  \"pg_leaderctl check\" says more.";
+	const char *hint = ctl_hint(HINT_REPAIR_ARCHIVE_BY_CHECK);
 
 	if (ctl_sql_equals(ctl_sql(upgrade->self->connection, "SHOW archive_mode", NULL), "archive_mode", "off"))
 		return;
@@ -317,14 +313,12 @@ ctl_upgrade_verify_primary(const Upgrade *upgrade)
 	if (PQntuples(rows) > 0 && upgrade->record.old_version < SUBSCRIPTIONS_VERSION)
 		ctl_fail(psprintf("subscription \"%s\" would lose its position", ctl_sql_text(rows, "subname")),
 				 psprintf("pg_upgrade keeps it only from PostgreSQL %d on.", SUBSCRIPTIONS_VERSION),
-				 "Let it catch up, and drop it without its slot.  After the upgrade, create it with that slot and "
-				 "copy_data = false.");
+				 ctl_hint(HINT_DETACH_SUBSCRIPTION));
 	PQclear(rows);
 	rows = ctl_sql(own, "SELECT roname FROM pg_replication_origin WHERE roname !~ '^pg_[0-9]'", NULL);
 	if (PQntuples(rows) > 0)
 		ctl_fail(psprintf("replication origin \"%s\" would be lost", ctl_sql_text(rows, "roname")),
-				 "pg_upgrade keeps only the origins of subscriptions.",
-				 "Stop what uses it, note its position, and drop it.  Create and advance it again after the upgrade.");
+				 "pg_upgrade keeps only the origins of subscriptions.", ctl_hint(HINT_RECREATE_SLOT));
 	PQclear(rows);
 	verify_archive(upgrade);
 	ctl_upgrade_slots_await(upgrade, ctl_upgrade_slots_list(own));

@@ -14,8 +14,8 @@
 #include "bin/client/sql.h"
 #include "bin/lib/address.h"
 #include "bin/node/http_address.h"
+#include "bin/output/hint.h"
 #include "bin/output/json_error.h"
-#include "bin/output/message.h"
 #include "bin/server/tls.h"
 #include "bin/switchover/pgbouncer.h"
 #include "bin/usage/arguments.h"
@@ -40,8 +40,7 @@ static bool wants_all_help = false;
 void
 ctl_arguments_refuse(void)
 {
-	pg_log_error_hint("Try \"pg_leaderctl %s--help\" for more information.",
-					  parsed.command ? psprintf("%s ", parsed.command->name) : "");
+	pg_log_error_hint("%s", ctl_hint_with(HINT_SEE_HELP, parsed.command ? psprintf("%s ", parsed.command->name) : ""));
 	exit(CTL_USAGE);
 }
 
@@ -139,8 +138,7 @@ read_goal(const char *text, Ctl *ctl)
 	{
 		pg_log_error("invalid value \"%s\" for option --for", text);
 		pg_log_error_detail("It must be leader, no-leader, writable, or node= followed by a node ID or name.");
-		pg_log_error_hint("To wait for a leader, omit --for.  "
-						  "To wait for a server that accepts writes, use --for=writable.");
+		pg_log_error_hint("%s", ctl_hint(HINT_CHOOSE_GOAL));
 		exit(CTL_USAGE);
 	}
 }
@@ -465,6 +463,18 @@ read_options(int argc, char **argv, CtlArguments *arguments)
 	return given;
 }
 
+/* Returns whether the option with this long name can be added to the command as it was called. */
+static bool
+takes_option(const char *name)
+{
+	for (const CtlOption *option = ctl_syntax_options; option->name; option++)
+	{
+		if (strcmp(name, option->name) == 0)
+			return ctl_syntax_takes(parsed.command, option) && ctl_syntax_fits_list(option, parsed.local.nodes != NULL);
+	}
+	return false;
+}
+
 /*
  * Exits if the command does not accept one of the given options, or lacks a
  * --yes that it always needs, as "forget-state" does.
@@ -481,9 +491,11 @@ check_options(const CtlArguments *arguments, SimpleStringList *given)
 	}
 	for (const CtlOption *option = ctl_syntax_options; option->name; option++)
 	{
-		if (!simple_string_list_member(given, option->name) || ctl_syntax_takes(command, option))
+		if (!simple_string_list_member(given, option->name) || takes_option(option->name))
 			continue;
-		if (option->code == 'h' || option->code == 'p')
+		if (ctl_syntax_takes(command, option))
+			pg_log_error("options --nodes and --%s cannot be used together", option->name);
+		else if (option->code == 'h' || option->code == 'p')
 			pg_log_error("command \"%s\" has no option -h or -p", command->name);
 		else
 			pg_log_error("command \"%s\" has no option %s--%s", command->name, option->code == 'q' ? "-q/" : "",
@@ -494,7 +506,7 @@ check_options(const CtlArguments *arguments, SimpleStringList *given)
 	{
 		pg_log_error("a node that is readmitted without its state file may vote a second time in a term");
 		pg_log_error_detail("Usually the node is readmitted automatically: \"status\" shows what it is waiting for.");
-		pg_log_error_hint("To accept that risk, add --yes.");
+		pg_log_error_hint("%s", ctl_hint(HINT_ACCEPT_RISK));
 		exit(CTL_USAGE);
 	}
 }
@@ -550,7 +562,7 @@ take_operand(char ***words, CtlArguments *arguments)
 			break;
 		case CTL_OPERAND_JOIN_FILE:
 			if (!word)
-				return "the file that \"init\" has written";
+				return "the join file of a node";
 			arguments->local.join_file = word;
 			break;
 		case CTL_OPERAND_WORDS:
@@ -583,18 +595,6 @@ read_words(char **words, CtlArguments *arguments)
 		pg_log_error("too many command-line arguments (first is \"%s\")", *words);
 		ctl_arguments_refuse();
 	}
-}
-
-/* Returns whether a word such as "-h" or "--address" is an option of this program that the command does not take. */
-static bool
-is_lacking_option(const char *word)
-{
-	for (const CtlOption *option = ctl_syntax_options; option->name; option++)
-	{
-		if (word[1] == '-' ? strcmp(word + 2, option->name) == 0 : word[1] == option->code && word[2] == '\0')
-			return !ctl_syntax_takes(parsed.command, option);
-	}
-	return false;
 }
 
 /* Exits because no command has this name, which is NULL if none was given. */
@@ -643,6 +643,7 @@ ctl_arguments_read(int argc, char **argv)
 {
 	SimpleStringList given = read_options(argc, argv, &parsed);
 	const char *name = optind < argc ? argv[optind] : NULL;
+	RemedyPlace place = {.takes_option = takes_option};
 
 	if (name && strcmp(name, "help") == 0)
 		give_help_on(argv[optind + 1]);
@@ -660,8 +661,8 @@ ctl_arguments_read(int argc, char **argv)
 	if (parsed.command->scope != CTL_SCOPE_FILE)
 		check_options(&parsed, &given);
 	parsed.connection.is_local = parsed.local.directory || parsed.local.cluster;
-	if (parsed.command->scope == CTL_SCOPE_HOST || parsed.command->scope == CTL_SCOPE_CONTAINER)
-		ctl_message_limit_hints(is_lacking_option);
+	place.is_container = parsed.command->scope == CTL_SCOPE_CONTAINER;
+	ctl_hint_set_place(&place);
 	check_poolers(&parsed.ctl);
 	if (parsed.ctl.pause_timeout_us == 0)
 		parsed.ctl.pause_timeout_us = to_us(PAUSE_DEFAULT_S);

@@ -13,6 +13,7 @@
 #include "bin/init/commands.h"
 #include "bin/join/commands.h"
 #include "bin/leave/commands.h"
+#include "bin/output/hint.h"
 #include "bin/reinit/commands.h"
 #include "bin/repair_login/commands.h"
 #include "bin/restart/commands.h"
@@ -30,6 +31,9 @@
 #define OF_NODES \
 "name address http-address node-directory set allow sslmode sslrootcert sslcert sslkey auto-restart stop-in-turn"
 #define OF_SETUP		OF_NODES " pg-port udp-port"
+
+/* The options of "setup" for what its list of nodes would say. */
+#define OF_UNLISTED		"pg-port udp-port host port"
 
 static const char *const of_scope[] = {
 	[CTL_SCOPE_CLUSTER] = OF_CONNECTIONS,
@@ -111,15 +115,17 @@ const CtlCommand ctl_syntax_commands[] = {
 		"join", ctl_commands_join, CTL_SCOPE_HOST, CTL_OPERAND_JOIN_FILE, "FILE",
 		OF_SETUP " role replace replace-data tablespace-mapping waldir host port",
 		"make a server of this host a further node",
-		"FILE is the join file that \"init\" has written.  "
+		"FILE is the join file of a node.  "
 		"If its servers do not answer, name another node with -h and -p."
 	},
 	{
 		"setup", ctl_commands_setup, CTL_SCOPE_HOST, CTL_OPERAND_NONE, "",
-		OF_NODES " nodes secret-file role discard-unlogged replace replace-data tablespace-mapping waldir",
-		"on each host alike: create a cluster, join it, or do nothing",
-		"It needs --nodes and --secret-file.  It creates a cluster only when all listed hosts have answered, "
-		"from the database that is in use, if there is one."
+		OF_NODES " nodes secret-file role discard-unlogged replace replace-data tablespace-mapping waldir " OF_UNLISTED,
+		"create a cluster, or add, change or repair a node",
+		"With --nodes and --secret-file, the command is the same on each host.  It creates a cluster only when all "
+		"listed hosts have answered, from the database that is in use, if there is one.  "
+		"Without --nodes, it makes this host a node of the cluster whose join file --secret-file names.  "
+		"Without both, it repairs the node of this host, applies the options, and renews its join file."
 	},
 	{
 		"recover", ctl_commands_recover, CTL_SCOPE_HOST, CTL_OPERAND_NONE, "", OF_SETUP " discard-unlogged yes",
@@ -239,7 +245,7 @@ const CtlOption ctl_syntax_options[] = {
 	{"pause-timeout", OPTION_PAUSE_TIMEOUT, "=SECS",
 	"time limit for PAUSE (default: " CppAsString2(PAUSE_DEFAULT_S) ")"},
 	{"nodes", OPTION_NODES, "=HOSTS", "all nodes, as HOST or HOST:PORT, separated by commas"},
-	{"secret-file", OPTION_SECRET_FILE, "=FILE", "file with the secret of all nodes"},
+	{"secret-file", OPTION_SECRET_FILE, "=FILE", "file with the secret of all nodes, or the join file of one"},
 	{"name", OPTION_NAME, "=NAME", "name of the node (default for a new one: that of its host)"},
 	{"role", OPTION_ROLE, "=voter|witness|replica", "role of the node (default for a new one: voter)"},
 	{"address", OPTION_ADDRESS, "=HOST[:PORT]",
@@ -307,24 +313,20 @@ static const struct
 static const struct
 {
 	const char *name;
-	const char *hint;
+	FindingAction hint;
 }			of_patroni[] = {
 
-	{"demote-cluster", "There are no standby clusters.  To move the primary to another site, use "
-	"\"pg_leaderctl switchover --zone\"."},
-	{"dsn", "To print a connection string for the primary, use \"pg_leaderctl leader\"."},
-	{"edit-config", "Use \"pg_leaderctl config edit\", or \"pg_leaderctl config set\"."},
-	{"failover", "Failover is automatic.  To move the primary, use \"pg_leaderctl switchover\".  "
-	"If there is none, \"pg_leaderctl check\" tells whether it takes \"pg_leaderctl recover\"."},
-	{"flush", "Nothing is scheduled, since \"pg_leaderctl restart\" and \"pg_leaderctl switchover\" act at once."},
-	{"promote-cluster", "To make a cluster from plain standbys, use \"pg_leaderctl recover\" on one of them, and then "
-	"\"pg_leaderctl setup\" on the others."},
-	{"query", "Use psql, with the connection string that \"pg_leaderctl leader\" prints."},
-	{"reload", "\"pg_leaderctl config\" reloads all nodes by itself.  "
-	"After a change of one node's own files, call pg_reload_conf() there."},
-	{"show-config", "Use \"pg_leaderctl config show\", or \"pg_leaderctl config export\"."},
-	{"topology", "Use \"pg_leaderctl list\"."},
-	{"version", "Use \"pg_leaderctl --version\"."}
+	{"demote-cluster", HINT_FOR_DEMOTE_CLUSTER},
+	{"dsn", HINT_FOR_DSN},
+	{"edit-config", HINT_FOR_EDIT_CONFIG},
+	{"failover", HINT_FOR_FAILOVER},
+	{"flush", HINT_FOR_FLUSH},
+	{"promote-cluster", HINT_FOR_PROMOTE_CLUSTER},
+	{"query", HINT_FOR_QUERY},
+	{"reload", HINT_FOR_RELOAD},
+	{"show-config", HINT_FOR_SHOW_CONFIG},
+	{"topology", HINT_FOR_TOPOLOGY},
+	{"version", HINT_FOR_VERSION}
 };
 
 const char *
@@ -333,7 +335,7 @@ ctl_syntax_find_pointer(const char *name)
 	for (size_t i = 0; i < lengthof(of_patroni); i++)
 	{
 		if (strcmp(of_patroni[i].name, name) == 0)
-			return of_patroni[i].hint;
+			return ctl_hint(of_patroni[i].hint);
 	}
 	return NULL;
 }
@@ -360,11 +362,22 @@ ctl_syntax_find_option(int code)
 	return NULL;
 }
 
+static bool
+is_among(const char *name, const char *words)
+{
+	return strstr(psprintf(" %s ", words), psprintf(" %s ", name)) != NULL;
+}
+
 bool
 ctl_syntax_takes(const CtlCommand *command, const CtlOption *option)
 {
-	return strstr(psprintf(" %s %s version help ", command->options, of_scope[command->scope]),
-				  psprintf(" %s ", option->name)) != NULL;
+	return is_among(option->name, psprintf("%s %s version help", command->options, of_scope[command->scope]));
+}
+
+bool
+ctl_syntax_fits_list(const CtlOption *option, bool has_list)
+{
+	return !is_among(option->name, has_list ? OF_UNLISTED : "nodes");
 }
 
 static struct option

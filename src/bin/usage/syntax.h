@@ -100,6 +100,9 @@ extern const char *ctl_syntax_find_pointer(const char *name);
 /* Does the command accept this option? */
 extern bool ctl_syntax_takes(const CtlCommand *command, const CtlOption *option);
 
+/* Does the option go with a call that has --nodes, or with one that lacks it? */
+extern bool ctl_syntax_fits_list(const CtlOption *option, bool has_list);
+
 /* Returns the table of all long options for getopt_long(), allocated. */
 extern struct option *ctl_syntax_long_options(void);
 

@@ -202,7 +202,7 @@ await_source(RejoinPlan *plan, uint64 patience_ns, RejoinSource *source)
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("node %d has no usable data, and knows no node to take it from", guc_node_id),
 				 errdetail("Its state directory was lost or copied during a rejoin."),
-				 errhint("Run \"pg_leaderctl join --replace=%d --replace-data\".", guc_node_id)));
+				 errhint("Run \"pg_leaderctl setup --replace=%d --replace-data\".", guc_node_id)));
 	for (;;)
 	{
 		uint64		now_ns = clock_now_ns();

@@ -227,7 +227,7 @@ config_rules_check(const char *hba, bool check_only)
 	if (shared != NULL && has_foreign_rule_of_nodes(hba, present, role))
 		ereport(WARNING,
 				(errmsg("the rules for role \"%s\" are left out, as each node has its own,"
-						" which \"pg_leaderctl init\" can change", role)));
+						" which \"pg_leaderctl setup\" can change", role)));
 	return shared;
 }
 

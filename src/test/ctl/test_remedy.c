@@ -15,6 +15,7 @@
 
 #include <cmocka.h>
 
+#include "bin/usage/syntax.h"
 #include "common/remedy.h"
 
 static const RemedyPlace debian = {
@@ -39,12 +40,12 @@ assert_words(FindingAction action, const RemedyPlace *place, const char *part, b
 static void
 test_each_action_suits_each_place(void **state)
 {
-	static const char *const of_hosts[] = {"sudo", "pg_ctl", "pg_leaderctl join", "reinit", "pg_leaderctl leave"};
+	static const char *const of_hosts[] = {"sudo", "pg_ctl", "pg_leaderctl setup", "reinit", "pg_leaderctl leave"};
 	static const char *const unfilled[] = {"{", "}", "pg_ctl", "THIS_", "OTHER_", " NODE", "=NODE"};
 
 	for (FindingAction action = 0; action < FINDING_ACTIONS; action++)
 	{
-		if (action == ACTION_NONE)
+		if (!remedy_action_name(action))
 			continue;
 		assert_int_equal(remedy_action_named(remedy_action_name(action)), action);
 		for (size_t i = 0; i < lengthof(of_hosts); i++)
@@ -85,6 +86,103 @@ test_only_its_own_host_has_the_command_of_a_server(void **state)
 	assert_words(ACTION_START_SERVER, &place, "\"C\"", false);
 	place.other.start_command = "C";
 	assert_words(ACTION_START_SERVER, &place, "Start its server, with \"C\" on its host.", true);
+}
+
+static const CtlCommand *reader;
+
+static bool
+takes(const CtlCommand *command, const char *name)
+{
+	for (const CtlOption *option = ctl_syntax_options; option->name; option++)
+	{
+		if (strcmp(option->name, name) == 0 || (name[1] == '\0' && option->code == name[0]))
+			return ctl_syntax_takes(command, option);
+	}
+	return false;
+}
+
+static bool
+reader_takes(const char *name)
+{
+	return takes(reader, name);
+}
+
+static char *
+words_for(FindingAction action, const char *command)
+{
+	Finding		finding = {.action = action,.next_action = ACTION_NONE};
+	RemedyPlace place = {.is_container = strcmp(command, "run") == 0,.takes_option = reader_takes};
+
+	reader = ctl_syntax_find_command(command);
+	return remedy_text(&finding, &place);
+}
+
+/* Fails if the text has an option that the command does not take. */
+static void
+assert_options(const char *text, const CtlCommand *command, const char *words)
+{
+	for (const char *blank = text; (blank = strstr(blank, " -")) != NULL; blank++)
+	{
+		const char *name = blank + strspn(blank, " -");
+
+		if (!takes(command, pnstrdup(name, strspn(name, "abcdefghijklmnopqrstuvwxyzDU-"))))
+			fail_msg("\"%s\" lacks an option of: %s", command->name, words);
+	}
+}
+
+static void
+test_each_quoted_command_exists_with_its_options(void **state)
+{
+	static const char opening[] = "\"pg_leaderctl ";
+
+	for (FindingAction action = 0; action < FINDING_ACTIONS; action++)
+	{
+		const char *words = action == ACTION_NONE || action == HINT_SEE_HELP ? "" : words_for(action, "setup");
+
+		for (const char *quote = words; (quote = strstr(quote, opening)) != NULL; quote++)
+		{
+			const char *line = quote + strlen(opening);
+			const CtlCommand *command = ctl_syntax_find_command(pnstrdup(line, strcspn(line, " \"")));
+
+			if (command && strcmp(command->name, "init") != 0 && strcmp(command->name, "join") != 0)
+				assert_options(pnstrdup(line, strcspn(line, "\"")), command, words);
+			else if (strncmp(line, "--version", strlen("--version")) != 0)
+				fail_msg("no such command should be taught: %s", words);
+		}
+	}
+}
+
+/* The code that prints these is shared, and each has once lost its advice with a command that lacked an option. */
+static void
+test_a_hint_suits_the_command(void **state)
+{
+	static const struct
+	{
+		FindingAction hint;
+		const char *command;
+		const char *advice;
+	}			rows[] = {
+
+		{HINT_OPEN_UDP_PORTS_OR_READDRESS, "run", "Open the UDP ports"},
+		{HINT_OPEN_UDP_PORTS_OR_READDRESS, "join", "with --address."},
+		{HINT_OPEN_UDP_PORTS_OR_READDRESS, "setup", "in --nodes too"},
+		{HINT_MATCH_CERTIFICATE, "run", "--sslrootcert"},
+		{HINT_REPLACE_DATA, "run", "empty volume"},
+		{HINT_REPLACE_DATA, "setup", "--replace-data"},
+		{HINT_FREE_UDP_PORT, "run", "Stop the program that has it."},
+		{HINT_FREE_UDP_PORT, "recover", "choose another one with --udp-port."},
+		{HINT_REACH_OR_NAME_OTHER_NODE, "upgrade", "its TCP port is open."},
+		{HINT_REACH_OR_NAME_OTHER_NODE, "leave", "Option -h"}
+	};
+
+	for (size_t i = 0; i < lengthof(rows); i++)
+	{
+		const char *words = words_for(rows[i].hint, rows[i].command);
+
+		if (!strstr(words, rows[i].advice))
+			fail_msg("no \"%s\" for \"%s\": %s", rows[i].advice, rows[i].command, words);
+		assert_options(words, reader, words);
+	}
 }
 
 static void
@@ -144,6 +242,8 @@ main(void)
 		cmocka_unit_test(test_each_action_suits_each_place),
 		cmocka_unit_test(test_words_follow_the_place),
 		cmocka_unit_test(test_only_its_own_host_has_the_command_of_a_server),
+		cmocka_unit_test(test_each_quoted_command_exists_with_its_options),
+		cmocka_unit_test(test_a_hint_suits_the_command),
 		cmocka_unit_test(test_a_risky_step_is_conditional),
 		cmocka_unit_test(test_an_argument_is_not_notation),
 		cmocka_unit_test(test_each_failure_has_a_class_and_actions),

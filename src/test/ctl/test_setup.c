@@ -56,6 +56,8 @@ void
 ctl_roster_ask(Ctl *roster, const char *query, const CtlWait *wait, CtlSettled settled)
 {
 	assert_ptr_equal(query, CTL_SQL(status_for_setup));
+	if (holds("trace logins"))
+		event("login");
 	for (CtlNode *server = roster->nodes; server < roster->nodes + roster->count; server++)
 	{
 		const char *login = fact(psprintf("login at %s", server->server->host), "down");
@@ -120,7 +122,7 @@ ctl_access_role_statements(PGconn *connection, const char *password)
 static const char *
 whose(const CtlJoinFile *file)
 {
-	return after(file->secret, SECRET) ? "the given" : "its own";
+	return file && after(file->secret, SECRET) ? "the given" : "its own";
 }
 
 void
@@ -166,8 +168,8 @@ ctl_commands_set_up(Ctl *ctl)
 	CtlLocalOptions options = *ctl->local;
 	CtlExit		status;
 
-	options.nodes = fact("--nodes", "h1:5432,h2:5432");
-	options.secret_file = on_host("secret");
+	options.nodes = holds("no list") ? NULL : fact("--nodes", "h1:5432,h2:5432");
+	options.secret_file = holds("no file") ? NULL : on_host("secret");
 	ctl->local = &options;
 	status = ctl_commands_setup(ctl);
 	puts(ctl_result_has_changed() ? "changed" : "as before");
@@ -402,6 +404,10 @@ test_member_stays_what_it_is(void **state)
 		CASE("a primary that has lost the extension gets it back first",
 			 "done: *<create>*<privileges>*<join with its own secret>\nchanged",
 			 "answer primary_lacks_extension with a row", "report create_extension as create"),
+		CASE("so does a server that is elected only during the wait",
+			 "done: *<create>*<join with its own", "no login at h2", "trace logins",
+			 "report create_extension as create", "at login: answer primary_lacks_extension with a row",
+			 "at create: " LEADS("h2", "t")),
 		CASE("a dry run only says so",
 			 "done: *would first create the extension*changed", "answer primary_lacks_extension with a row",
 			 "--dry-run", "expect no output <join"),
@@ -529,9 +535,9 @@ test_differences_are_reported(void **state)
 		CASE("another role is reported with the command that changes it",
 			 DIFFERS("--role", "alter 1 --role=replica"), "--role=replica"),
 		CASE("becoming a witness is said to need new data",
-			 DIFFERS("--role", "join --replace-data --role=witness /"), "--role=witness"),
+			 DIFFERS("--role", "setup --replace-data --role=witness"), "--role=witness"),
 		CASE("a witness is said to need new data to become a voter",
-			 DIFFERS("--role", "join --replace-data --role=voter /"), "--role=voter", "role of the node=witness"),
+			 DIFFERS("--role", "setup --replace-data --role=voter"), "--role=voter", "role of the node=witness"),
 		CASE("another address is reported with the command that changes it",
 			 DIFFERS("--nodes", "alter 1 --address=h1:5433"), "host of the node=10.0.0.1"),
 		CASE("another spelling of the address is no difference",
@@ -552,6 +558,54 @@ test_differences_are_reported(void **state)
 	RUN_CASES(ctl_commands_set_up, member, command, of_member);
 }
 
+#define JOIN_FILE \
+	"create secret with text format=1\ncluster_name=c\npassword=p\nserver=h2:5432\nsecret=" \
+	"3031323334353637383961626364656630313233343536373839616263646566"
+#define BY_INIT		"done: <init with its own secret>"
+#define BY_JOIN		"done: <join with its own secret>"
+
+static void
+test_without_a_list(void **state)
+{
+	static const char *const empty[] = {"create data/", "no list", NULL};
+	static const char *const member[] = {A_NODE, "create node/" NODE_JOIN_FILE, "no list", "no file", NULL};
+	static const Case cases[] = {
+		CASE("a join file is enough for a new node",
+			 "done: <join with the given secret>*\"step\":\"join\"", JOIN_FILE),
+		CASE("a bare secret is not",
+			 "*: *is not a join file*hint: List all nodes", "expect no output <"),
+		CASE("without any file, a host that is no node creates no cluster",
+			 "*: *needs option --secret-file*setup --nodes=HOSTS", "no file", "expect no output <"),
+		CASE("nor does one with a plain database",
+			 "*: *needs option --secret-file", "no file", UNUSED, USED, "expect no output <"),
+		CASE("a host whose first join was interrupted goes on with its own file",
+			 BY_JOIN, "no file", "create node/" NODE_JOIN_FILE, "create node/" JOINING_FILE),
+		CASE("an interrupted first node goes on",
+			 BY_INIT "*\"step\":\"create\"", "no file", "create node/" CREATING_FILE),
+		CASE("but not without the list by which it has begun",
+			 "*: *needs option --nodes", "no file", "create node/" CREATING_FILE,
+			 "create " PLEDGE " with text h1:5432/1", "expect no output <"),
+		CASE("a volume that may be missing is not cloned over",
+			 "refused: *data is missing", "no file", "create node/" NODE_JOIN_FILE,
+			 "create node/state/members.0", "expect no output <")
+	};
+	static const Case of_member[] = {
+		CASE("a node is repaired without asking for a primary",
+			 BY_INIT "*\"step\":\"join\""),
+		CASE("a witness asks the primary",
+			 BY_JOIN, "configure pg_leader.witness = on"),
+		CASE("so does a node whose join is unfinished",
+			 BY_JOIN, "create node/" JOINING_FILE),
+		CASE("or whose data is to be replaced",
+			 BY_JOIN, "--replace-data"),
+		CASE("or whose role is given",
+			 BY_JOIN, "--role=replica")
+	};
+
+	RUN_CASES(ctl_commands_set_up, empty, command, cases);
+	RUN_CASES(ctl_commands_set_up, member, command, of_member);
+}
+
 int
 main(void)
 {
@@ -563,6 +617,7 @@ main(void)
 		TEST(test_member_stays_what_it_is),
 		TEST(test_host_that_only_looks_empty),
 		TEST(test_only_the_listed_cluster_counts),
+		TEST(test_without_a_list),
 		TEST(test_differences_are_reported),
 	};
 

@@ -88,6 +88,12 @@ ctl_steps_fail(const char *detail, const char *hint)
 	abort();
 }
 
+char *
+ctl_hint(FindingAction action)
+{
+	abort();
+}
+
 void
 ctl_say(const char *format,...)
 {

@@ -65,7 +65,11 @@ static bool lacks_fallocate(void);
 #include "bin/lib/presence.c"
 #include "bin/lib/steps.c"
 #include "bin/lib/wait.c"
+#include "bin/output/hint.c"
 #include "bin/server/control_file.c"
+#define put_control put_server_control
+#include "common/remedy.c"
+#undef put_control
 
 /* A write may take fewer bytes than it is given. */
 #define write(fd, bytes, length)	(is_broken(fd, "write") ? -1 : write(fd, bytes, Min(length, 50000)))

@@ -1,0 +1,126 @@
+/*-------------------------------------------------------------------------
+ *
+ * without_list.c
+ *		"pg_leaderctl setup" without --nodes, which acts on this host alone.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/init/commands.h"
+#include "bin/join/commands.h"
+#include "bin/lib/files.h"
+#include "bin/lib/steps.h"
+#include "bin/node/host_facts.h"
+#include "bin/output/hint.h"
+#include "bin/output/result.h"
+#include "bin/run/run.h"
+#include "bin/server/node_secrets.h"
+#include "bin/setup/without_list.h"
+
+/* What the command does without a join file. */
+typedef enum Repair
+{
+	REPAIR_NO_NODE,
+	REPAIR_NEEDS_LIST,			/* the hosts have not finished a creation */
+	REPAIR_BY_INIT,				/* which needs no primary */
+	REPAIR_BY_JOIN				/* with the node's own join file */
+} Repair;
+
+static void
+refuse(const char *message, FindingAction hint)
+{
+	pg_log_error("%s", message);
+	pg_log_error_hint("%s", ctl_hint(hint));
+	exit(CTL_USAGE);
+}
+
+static CtlJoinFile *
+read_given_file(const char *path)
+{
+	CtlJoinFile *file = pg_malloc0(sizeof(CtlJoinFile));
+	char	   *text = ctl_file_read_input(path);
+
+	if (!text)
+		refuse(psprintf("file \"%s\" of option --secret-file does not exist", path), HINT_COPY_JOIN_FILE);
+	if (!ctl_join_file_parse(text, file))
+		refuse(psprintf("file \"%s\" is not a join file, so option --nodes must list at least two nodes", path),
+			   HINT_LIST_NODES_OR_COPY_JOIN_FILE);
+	return file;
+}
+
+/* The secrets that a node uses are newer than those of its join file if they have been changed since. */
+static CtlJoinFile *
+read_own_file(const CtlLocal *local)
+{
+	CtlJoinFile *own = ctl_node_secrets_read(local);
+
+	return own->secret && own->password ? own : ctl_join_file_read(ctl_local_node_file(local, NODE_JOIN_FILE));
+}
+
+/* Do the options concern the node's data, its role or its primary, with which only "join" deals? */
+static bool
+has_options_of_join(const CtlLocalOptions *options)
+{
+	return options->replace_data || options->replaced_id >= 0 || options->replaced_name || options->role ||
+		options->wal_directory || options->tablespace_mappings.head || options->hosts || options->ports;
+}
+
+/* "needs_join" says that the node is a witness, or has such options. */
+static Repair
+choose_repair(const HostFacts *facts, bool has_pledge, bool needs_join)
+{
+	bool		is_whole = facts->is_configured && facts->has_files && !facts->is_joining;
+
+	if (has_pledge && (facts->is_creating || !facts->has_join_file))
+		return REPAIR_NEEDS_LIST;
+	if (!needs_join && (facts->is_creating || is_whole))
+		return REPAIR_BY_INIT;
+	return facts->has_join_file ? REPAIR_BY_JOIN : REPAIR_NO_NODE;
+}
+
+static Repair
+examine_host(const CtlSetup *setup)
+{
+	const CtlLocal *local = setup->local;
+	const HostFacts facts = ctl_host_facts_read(local, HOST_LOOK_AT_FILES);
+
+	ctl_host_facts_check_loss(setup, &facts);
+	return choose_repair(&facts, ctl_file_exists(ctl_local_node_file(local, RUN_PLEDGE_FILE)),
+						 has_options_of_join(setup->options) ||
+						 (facts.is_configured &&
+						  ctl_editor_get_boolean(ctl_local_editor(local), "pg_leader.witness", false)));
+}
+
+CtlExit
+ctl_without_list_set_up(Ctl *ctl)
+{
+	static CtlLocalOptions options;
+
+	/* The file is read before the program changes its user and its directory. */
+	CtlJoinFile *given = ctl->local->secret_file ? read_given_file(ctl->local->secret_file) : NULL;
+	CtlSetup   *setup;
+	Repair		repair;
+
+	options = *ctl->local;
+	ctl->local = &options;
+	setup = ctl_setup_begin(ctl);
+	setup->is_setup = true;
+	repair = given ? REPAIR_BY_JOIN : examine_host(setup);
+	if (repair == REPAIR_NO_NODE)
+		refuse("this host has no join file of its own, so the command needs option --secret-file", HINT_CREATE_OR_JOIN);
+	if (repair == REPAIR_NEEDS_LIST)
+		refuse("the hosts have not finished creating their cluster, so the command needs option --nodes",
+			   HINT_RUN_ON_ALL_HOSTS);
+	ctl_result_set_json("differences", "[]");
+	ctl_result_set_text("step", !given && ctl_file_exists(ctl_local_node_file(setup->local, CREATING_FILE)) ?
+						"create" : "join");
+	if (repair == REPAIR_BY_INIT)
+		ctl_commands_init_with(setup, NULL);
+	else
+	{
+		options.join_file = given ? options.secret_file : ctl_local_node_file(setup->local, NODE_JOIN_FILE);
+		ctl_commands_join_with(setup, given ? given : read_own_file(setup->local));
+	}
+	return CTL_YES;
+}
