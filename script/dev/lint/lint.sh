@@ -486,6 +486,7 @@ run "cppcheck" check_cppcheck
 run "types of the applications that try drivers" check_drivers
 run "banned functions" check_banned
 run "no search in the words of findings" check_finding_words
+run "hints are rows of the table of actions" script/dev/lint/hints.pl
 run "a mutant for each rule, and all apply" check_mutants
 run "a test in CI for each internal of PostgreSQL" check_tests_of_internals
 run "map and subjects of the TAP tests" check_test_map
