@@ -500,7 +500,8 @@ FINDING(FINDING_SETTING_DIFFERS, "setting_differs", "settings", SEVERITY_WARNING
 		"Set the same value on all nodes, as with \"pg_leaderctl config set\".  "
 		"If a node overrides it, run ALTER SYSTEM RESET there.")
 FINDING(FINDING_RESTART_PENDING, "restart_pending", "settings", SEVERITY_WARNING,
-		"Restart the server, or undo the change.  Otherwise it takes effect unattended, at the next restart.")
+		"Run \"pg_leaderctl restart --pending\" if failover is on, or else restart the server.  Or undo the change, "
+		"which would otherwise take effect unattended, at the next restart.")
 FINDING(FINDING_PARAMETER_LOST, "parameter_lost", "configuration", SEVERITY_CRITICAL,
 		"Restore that parameter, or the line that includes pg_leader.conf, and run \"SELECT pg_reload_conf()\".")
 FINDING(FINDING_CONFIGURATION_ERROR, "configuration_error", "configuration", SEVERITY_WARNING,
