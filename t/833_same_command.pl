@@ -349,4 +349,22 @@ like(
 unlike($site->run([$removed], 'cat "$PGDATA.pg_leader/cluster.join"'),
 	qr/server=db2/, '... and its join file does not lead to the former one');
 
+# --- Two of its three hosts are rebuilt
+
+my @three    = (3, 4, $removed);
+my $of_three = "$setup --nodes=db3,db4,db$removed";
+
+$site->replace_hosts(4, $removed);
+give_secret(4, $removed);
+like(
+	$_,
+	qr/^1 .*lost its majority.*run "pg_leaderctl recover"/s,
+	'each host names a lost majority, without waiting for the timeout'
+) foreach attempt(\@three, $of_three);
+$site->run([3], 'pg_leaderctl recover --yes');
+like($_, qr/^0 /, '... after which the same command works')
+  foreach attempt(\@three, $of_three);
+is_now($site->value(3, 'SELECT count(*) FROM pg_leader_nodes'),
+	3, '... and makes the cluster whole');
+
 done_testing();

@@ -416,6 +416,17 @@ HINT(HINT_REPLACE_REMOVE_OR_RENAME,
 	 "[--replace:If this host takes its place, add --replace={=NODE}.  Otherwise remove|Remove] it with "
 	 "\"pg_leaderctl remove {=NODE}\"[--name:, or give this node another name with --name|].")
 
+/* "setup", while it finds no primary */
+HINT(HINT_MOUNT_OR_RECOVER,
+	 "If volumes are missing on those hosts, mount them, and run the command again.  If their data is permanently "
+	 "lost, first run \"pg_leaderctl recover\" on the remaining node with the newest data, or on a restored backup.")
+HINT(HINT_START_NODES_OR_RECOVER,
+	 "Start the other nodes; \"pg_leaderctl list\" on a node shows what they lack.  Only if a majority of them is "
+	 "permanently lost, run \"pg_leaderctl recover\" on the remaining node with the newest data.")
+HINT(HINT_RUN_ON_ALL_HOSTS_OR_NAME_JOIN_FILE,
+	 "If that server is a node, give --secret-file a copy of its join file.  Otherwise run the command on all listed "
+	 "hosts, with the same list and secret, and open their ports to each other.")
+
 /* "setup" */
 HINT(HINT_CREATE_OR_JOIN,
 	 "To create a cluster, run \"pg_leaderctl setup --nodes=HOSTS --secret-file=FILE\" on all its hosts.  To add this "

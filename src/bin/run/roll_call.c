@@ -187,7 +187,7 @@ ctl_roll_call_ask(const Run *run)
 	for (const RunNode *node = run->nodes; node < run->nodes + run->count; node++)
 	{
 		compose(run, text, QUESTION, run->round, run->has_draft ? node->token : NOTHING, own_creation(run));
-		if (node != run->self)
+		if (node != run->self && !node->is_node)
 			ctl_address_send(run->socket, ctl_address_join(node->host, node->port + 1), text);
 	}
 }

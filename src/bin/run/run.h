@@ -61,6 +61,8 @@ typedef struct RunNode
 	RunAnswer	answer;			/* its answer in the current roll call */
 	uint64		standby_of;		/* with that answer: its system identifier if
 								 * it is a plain standby, or else 0 */
+	bool		is_node;		/* its server runs pg_leader, and would
+								 * complain of a question */
 	char	   *role;
 	char	   *token;			/* a random text that the node renews at each
 								 * start */
@@ -228,7 +230,7 @@ extern void ctl_roll_call_open(Run *run);
 extern void ctl_roll_call_begin(Run *run);
 
 /*
- * Sends the question to all other nodes.  This may block on name resolution,
+ * Sends the question to all other hosts that are not known to be nodes.  This may block on name resolution,
  * so call it in a child.
  */
 extern void ctl_roll_call_ask(const Run *run);

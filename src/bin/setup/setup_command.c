@@ -57,6 +57,7 @@
 #include "bin/server/postmaster.h"
 #include "bin/setup/commands.h"
 #include "bin/setup/dead_end.h"
+#include "bin/setup/lost_majority.h"
 #include "bin/setup/sighting.h"
 #include "bin/setup/without_list.h"
 
@@ -124,6 +125,35 @@ call_roll(Run *run)
 	return run->is_addressed ? STEP_WAIT : step;
 }
 
+/*
+ * Asks the hosts whether they are still nodes of a cluster that has no leader, and returns the dead end if too few are.
+ * A node's own port is its server's, so it asks from another.
+ */
+static const DeadEnd *
+count_survivors(Run *run, Sighting *seen)
+{
+	bool		has_socket = run->socket >= 0;
+
+	for (RunNode *node = run->nodes; node < run->nodes + run->count; node++)
+		node->is_node = simple_string_list_member(&seen->nodes, node->name);
+	run->has_draft = false;
+	if (!has_socket)
+	{
+		run->self->answer = ANSWER_NONE;
+		run->socket = ctl_address_bind(run->self->host, 0, true);
+	}
+	ctl_roll_call_ask(run);
+	answer_for(run, ROLL_CALL_US);
+	for (RunNode *node = run->nodes; node < run->nodes + run->count; node++)
+		node->is_node = false;
+	if (!has_socket)
+	{
+		close(run->socket);
+		run->socket = -1;
+	}
+	return ctl_lost_majority_find(run, &seen->leaderless);
+}
+
 /* Returns the hosts that have answered that their databases are in use, with commas between them, or NULL. */
 static const char *
 list_used(const Run *run)
@@ -150,12 +180,12 @@ refuse_several_databases(Run *run)
 					  used), ctl_hint(HINT_KEEP_ONE_DATABASE));
 }
 
-/* Ends the command at a dead end, and tells the other hosts.  A dry run only warns, and returns. */
+/* Ends the command at a dead end, and tells the hosts that await a creation.  A dry run only warns, and returns. */
 static void
-report_dead_end(Run *run, const DeadEnd *end)
+report_dead_end(Run *run, const DeadEnd *end, bool has_cluster)
 {
 	answer_for(run, FAREWELL_US);
-	creator = run->is_dry ? 0 : getpid();
+	creator = run->is_dry || has_cluster ? 0 : getpid();
 	if (!run->is_dry)
 		ctl_fail(end->message, end->detail, end->hint);
 	pg_log_warning("%s", end->message);
@@ -226,6 +256,17 @@ describe_wait(const Run *run, RunStep step)
 					obstacles);
 }
 
+/* Returns a sentence on why the cluster has no leader, or NULL unless all nodes that have answered know none. */
+static const char *
+describe_leaderless(const Sighting *seen)
+{
+	const Leaderless *node = &seen->leaderless;
+
+	if (!node->name || seen->has_leader)
+		return NULL;
+	return psprintf("The node at %s knows no leader%s%s.", node->name, node->note[0] != '\0' ? ": " : "", node->note);
+}
+
 /* Fails for what would keep this host from becoming a node of any cluster. */
 static void
 check_own_part(const Run *run, const CtlSetup *setup)
@@ -284,7 +325,11 @@ decide(Run *run, CtlSetup *setup)
 		if (only_joins(run, &seen))
 			run->volume = Min(run->volume, ANSWER_BOUND);
 		ctl_roll_call_begin(run);
-		if ((awaited = find_awaited(run, &seen)) != NULL)
+		awaited = find_awaited(run, &seen);
+		wait.detail = describe_leaderless(&seen);
+		if (wait.detail)
+			end = count_survivors(run, &seen);
+		else if (awaited)
 			answer_for(run, ROLL_CALL_US);
 		else
 		{
@@ -295,7 +340,7 @@ decide(Run *run, CtlSetup *setup)
 
 		if (end)
 		{
-			report_dead_end(run, end);
+			report_dead_end(run, end, seen.has_cluster);
 			return STEP_WAIT;
 		}
 		if (step == STEP_REFUSE)
@@ -329,7 +374,10 @@ decide(Run *run, CtlSetup *setup)
 		ctl_fail(psprintf("gave up waiting for %s", awaited),
 				 psprintf("This host has agreed to that in file \"%s\".",
 						  ctl_local_node_file(run->local, RUN_PLEDGE_FILE)), ctl_hint(HINT_REPEAT_WITH_FORMER_LIST));
-	ctl_fail(psprintf("gave up waiting for %s", awaited), seen.refusal, ctl_hint(HINT_RUN_ON_ALL_HOSTS));
+	if (wait.detail)
+		ctl_fail(psprintf("gave up waiting for %s", awaited), wait.detail, ctl_hint(HINT_START_NODES_OR_RECOVER));
+	ctl_fail(psprintf("gave up waiting for %s", awaited), seen.refusal,
+			 ctl_hint(seen.refusal ? HINT_RUN_ON_ALL_HOSTS_OR_NAME_JOIN_FILE : HINT_RUN_ON_ALL_HOSTS));
 }
 
 /* ----------

@@ -87,6 +87,24 @@ observe_primary(Sighting *seen, const char *primary, const char *cluster_id)
 	seen->cluster_id = cluster_id;
 }
 
+/* Records what a node that has answered knows of a leader. */
+static void
+observe_node(Sighting *seen, const CtlNode *server)
+{
+	const PGresult *status = server->result;
+
+	seen->has_cluster = true;
+	if (ctl_sql_integer(status, "leader_port") != 0)
+		seen->has_leader = true;
+	else if (ctl_sql_text(status, "voters")[0] != '\0' && !ctl_sql_equals(status, "node_role", "removed"))
+	{
+		seen->leaderless.name = name_of(server);
+		seen->leaderless.note = ctl_sql_text(status, "note");
+		seen->leaderless.voters = ctl_sql_text(status, "voters");
+		seen->leaderless.quorum = ctl_sql_integer(status, "quorum");
+	}
+}
+
 /*
  * Tries the login of "file" at the listed servers.  A host that has answered the last roll call is left out, since it
  * has no node, and its plain server would log each attempt.
@@ -118,7 +136,11 @@ try_login(const Run *run, const CtlSetup *setup, const CtlJoinFile *file, const 
 
 		if (primary)
 			observe_primary(&seen, primary, ctl_sql_text(server->result, "cluster_id"));
-		seen.has_cluster |= server->state == CTL_ANSWERED;
+		if (server->state == CTL_ANSWERED)
+		{
+			observe_node(&seen, server);
+			simple_string_list_append(&seen.nodes, name_of(server));
+		}
 		if (failure >= LOGIN_FAILURE_REFUSED)
 			seen.refusal = psprintf("The server at %s, which may be a plain one, refuses the nodes' login.",
 									name_of(server));

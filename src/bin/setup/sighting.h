@@ -11,14 +11,28 @@
 #include "bin/lib/wait.h"
 #include "bin/run/run.h"
 
+/* A node that has admitted this host, and knows no leader. */
+typedef struct Leaderless
+{
+	const char *name;			/* as HOST:PORT; NULL if there is no such node */
+	const char *note;
+	const char *voters;			/* the UDP addresses of its voters and
+								 * witnesses, with blanks between them */
+	int			quorum;
+} Leaderless;
+
 /* What the logins at the listed servers have shown. */
 typedef struct Sighting
 {
 	const char *primary;		/* as HOST:PORT, or NULL */
 	const char *cluster_id;		/* of the primary; empty if it is not known */
 	bool		has_cluster;	/* a node has admitted this host */
+	SimpleStringList nodes;		/* those that have, as HOST:PORT */
 	bool		has_busy_server;	/* a login may succeed later */
 	const char *refusal;		/* a sentence on one that will not, or NULL */
+	Leaderless	leaderless;
+	bool		has_leader;		/* some node knows one, which need not be
+								 * promoted yet */
 } Sighting;
 
 /*

@@ -42,6 +42,8 @@ ctl_roll_call_ask(const Run *run)
 
 	unconstify(Run *, run)->failed_creator = fact("failed creator", NULL);
 	event(run->has_draft ? "ask for pledges" : "roll call");
+	if (run->nodes[run->self == run->nodes].is_node)
+		return;
 	run->nodes[run->self == run->nodes].answer = strcmp(word, "pledged") == 0 ? ANSWER_PLEDGED :
 		strcmp(word, "empty") == 0 ? ANSWER_EMPTY : strcmp(word, "used") == 0 ? ANSWER_IN_USE :
 		strcmp(word, "bound") == 0 ? ANSWER_BOUND : ANSWER_NONE;
@@ -65,7 +67,8 @@ ctl_roster_ask(Ctl *roster, const char *query, const CtlWait *wait, CtlSettled s
 		if (strcmp(ctl_conninfo_get(roster->node_login, "password"), "word") == 0)
 			login = fact(psprintf("own login at %s", server->server->host), login);
 		server->state = strchr(login, '=') ? CTL_ANSWERED : CTL_UNREACHABLE;
-		server->result = strchr(login, '=') ? make_rows(psprintf("%s,node_role=voter,cluster_id=", login)) : NULL;
+		server->result = strchr(login, '=') ?
+			make_rows(psprintf("%s,node_role=voter,cluster_id=,voters=,quorum=2,note=", login)) : NULL;
 		server->failure = strcmp(login, "refused") == 0 ? LOGIN_FAILURE_PASSWORD :
 			strcmp(login, "starting") == 0 ? LOGIN_FAILURE_NOT_READY : LOGIN_FAILURE_NOT_LISTENING;
 	}
@@ -558,6 +561,43 @@ test_differences_are_reported(void **state)
 	RUN_CASES(ctl_commands_set_up, member, command, of_member);
 }
 
+#define LEADERLESS(host, voters) \
+	"login at " host "=leader_port=0,is_promoted=f,note=no majority,voters=" voters
+#define LOST		"refused: *has lost its majority*"
+#define IN_VAIN		WAITS "a primary*knows no leader: no majority*Only if a majority*pg_leaderctl recover"
+
+static void
+test_lost_majority(void **state)
+{
+	static const char *const rebuilt[] = {"create data/", NULL};
+	static const char *const survivor[] = {A_NODE, RUNNING, LEADERLESS("h1", "h1:5433 h2:5433"), NULL};
+	static const Case of_rebuilt[] = {
+		CASE("a rebuilt host without which there is no majority fails at once",
+			 LOST "no longer a node at h1:5432*pg_leaderctl recover", LEADERLESS("h2", "h1:5433 h2:5433"),
+			 "expect no output <report"),
+		CASE("it waits if a voter that is down could make one",
+			 IN_VAIN, LEADERLESS("h2", "h1:5433 h2:5433 h3:5433")),
+		CASE("or if the voter is another server of this host",
+			 IN_VAIN, LEADERLESS("h2", "h1:6433 h2:5433")),
+		CASE("the members of a node that was removed do not count",
+			 WAITS "a primary", LEADERLESS("h2", "h1:5433 h2:5433,node_role=removed"), "expect no output no leader"),
+		CASE("a refused login leads to the join file",
+			 WAITS "*refuses the nodes' login*copy of its join file", "login at h2=refused", "answer=none")
+	};
+	static const Case of_survivor[] = {
+		CASE("a survivor fails at once when the rebuilt hosts answer",
+			 LOST "no longer a node at h2:5432", "answer=bound"),
+		CASE("it waits for hosts that are silent",
+			 IN_VAIN, "answer=none"),
+		CASE("it asks nobody while another node knows a leader",
+			 WAITS "a primary", "login at h2=leader_host=h2,leader_port=5432,is_promoted=f",
+			 "expect no output <roll call")
+	};
+
+	RUN_CASES(ctl_commands_set_up, rebuilt, command, of_rebuilt);
+	RUN_CASES(ctl_commands_set_up, survivor, command, of_survivor);
+}
+
 #define JOIN_FILE \
 	"create secret with text format=1\ncluster_name=c\npassword=p\nserver=h2:5432\nsecret=" \
 	"3031323334353637383961626364656630313233343536373839616263646566"
@@ -617,6 +657,7 @@ main(void)
 		TEST(test_member_stays_what_it_is),
 		TEST(test_host_that_only_looks_empty),
 		TEST(test_only_the_listed_cluster_counts),
+		TEST(test_lost_majority),
 		TEST(test_without_a_list),
 		TEST(test_differences_are_reported),
 	};
