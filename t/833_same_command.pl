@@ -270,6 +270,8 @@ $site->settle;
 like($site->run([0], "$_ --json"),
 	qr/"changed":false/, "another primary is no change for $_")
   foreach "$setup --nodes=$list",
+  'pg_leaderctl setup',
+  'pg_leaderctl setup --secret-file="$PGDATA.pg_leader/cluster.join"',
   'pg_leaderctl join "$PGDATA.pg_leader/cluster.join"';
 
 # --- Hints name only what the command has
@@ -283,6 +285,14 @@ like(
 	qr/has joined as a voter/,
 	'... which setup takes');
 $site->settle;
+
+like(
+	(   attempt(
+			[2],
+			'chmod 0 "$PGDATA.pg_leader/pgpass"; pg_leaderctl setup || chmod 600 "$PGDATA.pg_leader/pgpass"'
+		))[0],
+	qr/pgpass": Permission denied.*hint: Give the server's user access/s,
+	'a file that cannot be read has a hint');
 
 # --- A node that was removed comes back as the options say
 
@@ -356,6 +366,7 @@ my $of_three = "$setup --nodes=db3,db4,db$removed";
 
 $site->replace_hosts(4, $removed);
 give_secret(4, $removed);
+$site->wait_for_value(3, 'SELECT pg_leader_leader_id() IS NULL', 't');
 like(
 	$_,
 	qr/^1 .*lost its majority.*run "pg_leaderctl recover"/s,

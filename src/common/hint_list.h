@@ -169,6 +169,8 @@ HINT(HINT_ADD_SECRET_FIRST, "Use \"secret add\" first, and reload all nodes with
 HINT(HINT_STEPS_OF_SECRET, "The steps are add, use and drop.")
 
 /* A server of this host */
+HINT(HINT_GIVE_ACCESS,
+	 "Give the server's user access to it, and to the directories above it.  Run the command as that user, or as root.")
 HINT(HINT_FREE_UDP_PORT,
 	 "Stop the program that has it[--udp-port:, or choose another one with --udp-port|][--nodes:, or give this host "
 	 "another port in --nodes, on all hosts|].")
@@ -422,7 +424,8 @@ HINT(HINT_MOUNT_OR_RECOVER,
 	 "lost, first run \"pg_leaderctl recover\" on the remaining node with the newest data, or on a restored backup.")
 HINT(HINT_START_NODES_OR_RECOVER,
 	 "Start the other nodes; \"pg_leaderctl list\" on a node shows what they lack.  Only if a majority of them is "
-	 "permanently lost, run \"pg_leaderctl recover\" on the remaining node with the newest data.")
+	 "permanently lost, run \"pg_leaderctl recover\" on the remaining node with the newest data."
+	 "[--host:  Option -h names another node.|]")
 HINT(HINT_RUN_ON_ALL_HOSTS_OR_NAME_JOIN_FILE,
 	 "If that server is a node, give --secret-file a copy of its join file.  Otherwise run the command on all listed "
 	 "hosts, with the same list and secret, and open their ports to each other.")

@@ -17,7 +17,7 @@ my $before   = qr/ctl_fail\($argument,$argument,|_hint\((?:"%s",)?+|\bhint =/;
 my %unused =
   map { $_ => 1 } slurp('src/common/hint_list.h') =~ /^HINT\((\w+)/mg;
 
-foreach my $path (glob 'src/bin/*.c src/bin/*/*.c')
+foreach my $path (glob 'src/bin/*.[ch] src/bin/*/*.[ch]')
 {
 	my $source = slurp($path);
 

@@ -15,6 +15,7 @@
 #include "bin/lib/directory.h"
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
+#include "bin/lib/steps.h"
 #include "bin/lib/word_list.h"
 #include "common/file_perm.h"
 #include "common/file_utils.h"
@@ -43,7 +44,7 @@ ctl_directory_make(const char *path)
 	char	   *copy = pg_strdup(path);
 
 	if (pg_mkdir_p(copy, pg_dir_create_mode) != 0)
-		pg_fatal("could not create directory \"%s\": %m", path);
+		ctl_fail_at_file("could not create directory \"%s\": %m", path);
 
 	/*
 	 * Sync every writable directory above the new one, since any of them may
@@ -93,7 +94,7 @@ ctl_directory_list(const char *path)
 
 	/* Only root can read this directory, which belongs to the file system. */
 	if (errno != EACCES || !pg_str_endswith(path, "/lost+found"))
-		pg_fatal("could not read directory \"%s\": %m", path);
+		ctl_fail_at_file("could not read directory \"%s\": %m", path);
 	return pg_malloc0(sizeof(char *));
 }
 

@@ -32,7 +32,7 @@ ctl_file_open(const char *path, int flags)
 	int			fd = open(path, flags | O_CLOEXEC);
 
 	if (fd < 0 && !ctl_file_error_is_absence())
-		pg_fatal("could not open file \"%s\": %m", path);
+		ctl_fail_at_file("could not open file \"%s\": %m", path);
 	return fd;
 }
 
@@ -43,7 +43,7 @@ ctl_file_read_link(const char *path)
 	int			length = (int) readlink(path, target, sizeof(target) - 1);
 
 	if (length < 0 && errno != EINVAL && !ctl_file_error_is_absence())
-		pg_fatal("could not read symbolic link \"%s\": %m", path);
+		ctl_fail_at_file("could not read symbolic link \"%s\": %m", path);
 	return length >= 0 ? ctl_path(ctl_path_parent(path), target) : NULL;
 }
 
@@ -54,7 +54,7 @@ ctl_file_write_link(const char *path, const char *target)
 
 	(void) unlink(temporary);
 	if (symlink(target, temporary) != 0)
-		pg_fatal("could not create symbolic link \"%s\": %m", temporary);
+		ctl_fail_at_file("could not create symbolic link \"%s\": %m", temporary);
 	ctl_file_rename(temporary, path);
 }
 
@@ -73,7 +73,7 @@ read_at_most(const char *path, int limit, size_t *length)
 	if (fd < 0 && ctl_file_error_is_absence())
 		return NULL;
 	if (fd < 0)
-		pg_fatal("could not open file \"%s\": %m", path);
+		ctl_fail_at_file("could not open file \"%s\": %m", path);
 	initPQExpBuffer(&text);
 	while ((count = read(fd, block, sizeof(block))) > 0 && !PQExpBufferDataBroken(text))
 	{
@@ -82,7 +82,7 @@ read_at_most(const char *path, int limit, size_t *length)
 		appendBinaryPQExpBuffer(&text, block, count);
 	}
 	if (count != 0)
-		pg_fatal("could not read file \"%s\": %m", path);
+		ctl_fail_at_file("could not read file \"%s\": %m", path);
 	close(fd);
 	if (length)
 		*length = text.len;
@@ -125,7 +125,7 @@ ctl_file_write_bytes(const char *path, const char *bytes, size_t length, mode_t 
 		failed = "set permissions of";
 	}
 	if (failed || (failed = atomic_file_finish(&file, bytes, length)) != NULL)
-		pg_fatal("could not %s file \"%s\": %m", failed, path);
+		ctl_fail_at_file("could not %s file \"%s\": %m", failed, path);
 	free(resolved);
 	free(temporary);
 }
@@ -142,7 +142,7 @@ ctl_file_lock(const char *path)
 	int			fd = open(path, O_RDONLY | O_CLOEXEC);
 
 	if (fd < 0)
-		pg_fatal("could not open \"%s\": %m", path);
+		ctl_fail_at_file("could not open \"%s\": %m", path);
 	ctl_file_lock_open(fd, path);
 }
 
@@ -162,7 +162,7 @@ void
 ctl_file_rename(const char *from, const char *to)
 {
 	if (rename(from, to) != 0)
-		pg_fatal("could not rename \"%s\" to \"%s\": %m", from, to);
+		ctl_fail_at_file("could not rename \"%s\" to \"%s\": %m", from, to);
 	(void) fsync_parent_path(to);
 	(void) fsync_parent_path(from);
 }
@@ -184,5 +184,5 @@ void
 ctl_file_remove(const char *path)
 {
 	if (!ctl_file_try_remove(path))
-		pg_fatal("could not remove \"%s\": %m", path);
+		ctl_fail_at_file("could not remove \"%s\": %m", path);
 }

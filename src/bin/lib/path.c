@@ -12,6 +12,7 @@
 
 #include "bin/lib/path.h"
 #include "bin/lib/presence.h"
+#include "bin/lib/steps.h"
 #include "common/logging.h"
 
 char *
@@ -51,7 +52,7 @@ ctl_path_resolve(const char *path)
 
 	/* A path that is closed to this user fails when it is used. */
 	if (!ctl_file_error_is_absence() && (errno != EACCES || access(absolute, F_OK) == 0))
-		pg_fatal("could not resolve path \"%s\": %m", absolute);
+		ctl_fail_at_file("could not resolve path \"%s\": %m", absolute);
 	resolved = ctl_path_resolve(ctl_path_parent(absolute));
 	return ctl_path(resolved, last_dir_separator(absolute) + 1);
 }

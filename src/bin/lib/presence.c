@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "bin/lib/presence.h"
+#include "bin/lib/steps.h"
 #include "common/logging.h"
 
 bool
@@ -33,7 +34,7 @@ static bool
 is_found(int result, const char *path)
 {
 	if (result < 0 && !ctl_file_error_is_absence())
-		pg_fatal("could not access \"%s\": %m", path);
+		ctl_fail_at_file("could not access \"%s\": %m", path);
 	return result >= 0;
 }
 
@@ -80,7 +81,7 @@ ctl_file_is_in_reach(const char *path)
 	if (presence == CTL_UNSEEN && errno == EACCES)
 		presence = ctl_file_look(path);
 	if (presence == CTL_UNSEEN && !ctl_file_error_is_privacy(path))
-		pg_fatal("could not access \"%s\": %m", path);
+		ctl_fail_at_file("could not access \"%s\": %m", path);
 	return presence == CTL_PRESENT;
 }
 
@@ -90,6 +91,6 @@ ctl_file_is_readable(const char *path)
 	if (access(path, R_OK) == 0)
 		return true;
 	if (!ctl_file_error_is_absence() && !ctl_file_error_is_privacy(path))
-		pg_fatal("could not access \"%s\": %m", path);
+		ctl_fail_at_file("could not access \"%s\": %m", path);
 	return false;
 }

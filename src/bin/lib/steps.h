@@ -13,6 +13,7 @@
 #ifndef CTL_STEPS_H
 #define CTL_STEPS_H
 
+#include "bin/output/hint.h"
 #include "common/logging.h"
 
 /*
@@ -23,6 +24,15 @@
 	do { \
 		pg_log_error("%s", message); \
 		ctl_steps_fail(detail, hint); \
+		pg_unreachable(); \
+	} while (0)
+
+/* Like pg_fatal(), for a message with "%m" about a file.  It adds a hint if the permission was denied. */
+#define ctl_fail_at_file(...) \
+	do { \
+		bool		is_denied_ = errno == EACCES; \
+		pg_log_error(__VA_ARGS__); \
+		ctl_steps_fail(NULL, is_denied_ ? ctl_hint(HINT_GIVE_ACCESS) : NULL); \
 		pg_unreachable(); \
 	} while (0)
 extern void ctl_steps_fail(const char *detail, const char *hint);

@@ -115,11 +115,11 @@ ctl_changes_prepare(CtlLocal *local, bool dry_run)
 		ctl_fail(psprintf("cannot use node directory \"%s\": %m", local->node_directory), NULL,
 				 ctl_hint(HINT_MOUNT_OR_PERMIT));
 	if (!ctl_directory_is_writable(local->data_directory))
-		pg_fatal("cannot use data directory \"%s\": %m", local->data_directory);
+		ctl_fail_at_file("cannot use data directory \"%s\": %m", local->data_directory);
 	if (!local->cluster)
 		find_log_file(local);
 	if (!local->unit && access(local->log_file, W_OK) != 0 && errno != ENOENT)
-		pg_fatal("cannot write log file \"%s\": %m", local->log_file);
+		ctl_fail_at_file("cannot write log file \"%s\": %m", local->log_file);
 	check_path(local, local->data_directory);
 	check_path(local, local->config_directory);
 	check_path(local, local->log_file);

@@ -13,6 +13,7 @@
 #include "bin/lib/directory.h"
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
+#include "bin/lib/steps.h"
 #include "bin/output/say.h"
 #include "bin/server/container.h"
 #include "bin/server/lock_files.h"
@@ -84,7 +85,7 @@ refuse_server(const CtlLocal *local)
 	struct stat of_data;
 
 	if (stat(local->data_directory, &of_data) != 0 || !ctl_file_exists("/proc/self"))
-		pg_fatal("could not look for a server in directory \"%s\": %m", local->data_directory);
+		ctl_fail_at_file("could not look for a server in directory \"%s\": %m", local->data_directory);
 	for (char **name = names; *name; name++)
 	{
 		if (may_use_directory((pid_t) strtol(*name, NULL, 10), &of_data))
@@ -109,7 +110,7 @@ remove_if_abandoned(const CtlLocal *local, const char *path)
 	if (!is_empty(path))
 		return;
 	if (unlink(path) != 0)
-		pg_fatal("could not remove file \"%s\": %m", path);
+		ctl_fail_at_file("could not remove file \"%s\": %m", path);
 	ctl_say("removed empty lock file \"%s\"", path);
 }
 

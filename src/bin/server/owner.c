@@ -46,7 +46,7 @@ ctl_owner_become(const char *data_directory, const char *config_directory, const
 	if (stat(directory, &found) != 0)
 	{
 		if (errno != ENOENT)
-			pg_fatal("could not access directory \"%s\": %m", directory);
+			ctl_fail_at_file("could not access directory \"%s\": %m", directory);
 		found.st_uid = geteuid() == 0 && usual ? usual->pw_uid : geteuid();
 	}
 	if (found.st_uid == 0)

@@ -730,7 +730,7 @@ ctl_primary_find_for_join(const Ctl *ctl, const CtlJoinFile *file, const char *t
 			ctl_login_error_report(search.failed_server, search.failure, search.error);
 		ctl_fail("could not find a primary",
 				 search.error ? psprintf("%s\n%s", search.note, search.error) : search.note,
-				 ctl_hint(HINT_NAME_OTHER_NODE));
+				 ctl_hint(HINT_START_NODES_OR_RECOVER));
 	}
 	read_history(&search, primary);
 
