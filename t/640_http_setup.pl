@@ -181,7 +181,38 @@ like(
 	'but not a node without one');
 like(
 	findings(),
-	qr/http_address differs.*\n *Remedy: This setting cannot be shared/,
-	'... and does not advise "config set", which refuses this setting');
+	qr/http_address differs.*\n *Remedy: .*"pg_leaderctl config set"/,
+	'... and advises "config set"');
+
+#
+# A shared address
+#
+
+sub config
+{
+	delete local @ENV{qw(PGHOST PGPORT PGDATABASE)};
+	return join ' ', ctl('config', @_, -D => $first->data_dir);
+}
+
+like(
+	config(set => "pg_leader.http_address=127.0.0.2:$port"),
+	qr/^1 .*address of one host.*Give only a port/s,
+	'the address of one host cannot be shared');
+like(
+	config(set => "pg_leader.http_address=$port", '--dry-run'),
+	qr/^0 .*witness \S+ has its own configuration/s,
+	'a port can, but not with a witness');
+like(
+	config(set => "pg_leader.http_address=127.0.0.1:$port"),
+	qr/^0 .*pending restart.*restart --pending/s,
+	'a node that gets an address has to be restarted');
+
+# Both nodes are on this host, so only one can have the port.
+system_or_bail(qw(pg_ctl stop -s -D), $first->data_dir);
+system_or_bail(qw(pg_ctl restart -s -l),
+	$second->logfile, '-D', $second->data_dir);
+is(address_of($second), "127.0.0.1:$port",
+	"the shared address replaces a node's earlier \"off\"");
+ok(await($second, '/liveness', 200), '... and the node listens there');
 
 done_testing();

@@ -120,7 +120,7 @@ sub follow
 		{
 			my $node = $database->node($id);
 			my $commands =
-			  $block->{text} =~ s/\*:8008/$endpoints[$id]/r =~
+			  $block->{text} =~ s/=8008/=$endpoints[$id]/r =~
 			  s/^sudo pg_leaderctl/pg_leaderctl -D "\$1"/mgr =~
 			  s/^sudo -iu postgres psql/psql -Xd "\$2"/mgr;
 
@@ -139,6 +139,10 @@ sub follow
 	return $output;
 }
 
+# The nodes are on one host, where only one of them can have the shared port.
+$database->ask($_,
+	"ALTER SYSTEM SET pg_leader.http_address = '$endpoints[$_]'")
+  foreach 1 .. $#endpoints;
 follow('clients.md', $_) foreach 'Turn on the HTTP endpoint', 'Stale reads';
 foreach my $endpoint (@endpoints)
 {

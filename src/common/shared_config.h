@@ -78,7 +78,6 @@
 	"synchronous_standby_names", "pg_leader.node_id", "pg_leader.port", "pg_leader.cluster", \
 	"pg_leader.listen_addresses", "pg_leader.secret_file", "pg_leader.state_directory", "pg_leader.initial_state", \
 	"pg_leader.priority", "pg_leader.failover", "pg_leader.witness", "pg_leader.log_file", \
-	"pg_leader.http_address", "pg_leader.tags", "synchronized_standby_slots", "sync_replication_slots", \
-	"pg_leaderctl.awaited_sslmode"
+	"pg_leader.tags", "synchronized_standby_slots", "sync_replication_slots", "pg_leaderctl.awaited_sslmode"
 
 #endif							/* PG_LEADER_SHARED_CONFIG_H */

@@ -39,6 +39,7 @@
 #include "common/logging.h"
 #include "common/refusal.h"
 #include "common/shared_config.h"
+#include "common/shared_config_http.h"
 
 /*
  * The default time limits for each step, and for waiting while the changes of
@@ -293,22 +294,21 @@ verify(const Ctl *ctl, const ConfigChange *change, SimpleStringList *warnings)
 }
 
 /*
- * Warns if a setting of the election's timing changes, since witnesses, which
- * vote but have no data, do not get the configuration that the other nodes
- * share.
+ * Warns if a setting changes that witnesses need too, since these, which vote
+ * but have no data, do not get the configuration that the other nodes share.
  */
 static void
 warn_of_witnesses(const Ctl *ctl, const SimpleStringList *names)
 {
-	static const char *const timing[] = {
-		"pg_leader.election_*", "pg_leader.heartbeat_interval", "pg_leader.max_clock_drift", NULL
+	static const char *const needed[] = {
+		"pg_leader.election_*", "pg_leader.heartbeat_interval", "pg_leader.max_clock_drift", SHARED_HTTP_SETTING, NULL
 	};
 
 	for (const SimpleStringListCell *name = names->head; name; name = name->next)
 	{
 		for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count; node++)
 		{
-			if (ctl_word_list_contains(name->val, timing) && node->state == CTL_ANSWERED &&
+			if (ctl_word_list_contains(name->val, needed) && node->state == CTL_ANSWERED &&
 				!ctl_survey_is(node, "has_data"))
 				pg_log_warning("witness %s has its own configuration, so change %s there too",
 							   ctl_survey_name(ctl, node), name->val);

@@ -12,6 +12,7 @@
 #include "bin/server/config_editor.h"
 #include "common/hba_rules.h"
 #include "common/shared_config.h"
+#include "common/shared_config_http.h"
 #include "lib/stringinfo.h"
 #include "mb/pg_wchar.h"
 
@@ -369,5 +370,7 @@ ctl_config_text_is_stored_as(const char *name, const char *value, const char *st
 		return value == stored;
 	if (pg_strcasecmp(name, "shared_preload_libraries") == 0)
 		return strcmp(order_libraries(value), order_libraries(stored)) == 0;
+	if (pg_strcasecmp(name, SHARED_HTTP_SETTING) == 0)
+		value = shared_config_http_spell(value);
 	return strcmp(value, stored) == 0;
 }

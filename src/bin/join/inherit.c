@@ -24,7 +24,8 @@
 #include "common/logging.h"
 #include "common/shared_config.h"
 
-static const char *const per_node[] = {PER_NODE_SETTINGS, NULL};
+/* The settings that are not copied.  ctl_http_choose_address() derives this node's HTTP address from the primary's. */
+static const char *const per_node[] = {PER_NODE_SETTINGS, HTTP_SETTING, NULL};
 
 /*
  * Settings that are usually changed only temporarily, on one node, for a repair, with their usual values.  They

@@ -11,8 +11,11 @@
 #include "bin/lib/steps.h"
 #include "bin/node/http_address.h"
 #include "bin/output/hint.h"
+#include "bin/output/say.h"
 #include "bin/server/identity.h"
+#include "bin/server/plan.h"
 #include "bin/server/postmaster.h"
+#include "common/shared_config.h"
 
 #define ANY_HOST		"*"
 
@@ -104,6 +107,37 @@ inherit_http_port(const CtlSetup *setup, const CtlPrimary *primary, const char *
 	return port;
 }
 
+static const char *
+note_address(const char *name, const char *value, void *address)
+{
+	if (pg_strcasecmp(name, HTTP_SETTING) == 0)
+		*(const char **) address = pg_strdup(value);
+	return value;
+}
+
+/* Returns the HTTP address in the text of a configuration file, or NULL.  "text" may be NULL. */
+static const char *
+find_address(const char *text)
+{
+	const char *address = NULL;
+
+	if (text)
+		(void) ctl_editor_rewrite(text, note_address, &address);
+	return address;
+}
+
+/*
+ * Returns the address that the node has already, or NULL.  "shared" is the address that it is about to get with the
+ * shared configuration, or NULL.  Only postgresql.auto.conf overrides that.
+ */
+static const char *
+find_own_address(const CtlLocal *local, const char *shared)
+{
+	if (shared)
+		return find_address(ctl_plan_read(ctl_local_data_file(local, "postgresql.auto.conf"), NULL));
+	return ctl_editor_get(ctl_local_editor(local), HTTP_SETTING, NULL);
+}
+
 void
 ctl_http_move_to_host(CtlSetup *setup)
 {
@@ -120,6 +154,7 @@ ctl_http_choose_address(CtlSetup *setup, const CtlPrimary *primary)
 	const char *given = setup->options->http_address ?
 	setup->options->http_address : ctl_setup_given(setup, HTTP_SETTING);
 	const char *value = given;
+	const char *shared = primary ? find_address(ctl_primary_read(primary, SHARED_CONFIG_FILE, NULL)) : NULL;
 	bool		is_inherited;
 	const char *host;
 	int			port;
@@ -130,13 +165,15 @@ ctl_http_choose_address(CtlSetup *setup, const CtlPrimary *primary)
 	/*
 	 * If no option gives an address, use the configured one, unless a joining
 	 * server is not a node of its own yet.  Its files may then be a copy of
-	 * the primary's, with the primary's address.
+	 * the primary's, with the primary's address.  Failing that, a shared
+	 * address comes before the primary's, which may be an exception, or be
+	 * about to change at its next restart.
 	 */
 	if (!value && (!primary || ctl_identity_node_id(setup->local) >= 0))
-		value = ctl_editor_get(ctl_local_editor(setup->local), HTTP_SETTING, NULL);
+		value = find_own_address(setup->local, setup->is_witness ? NULL : shared);
 	is_inherited = !value && primary;
 	if (is_inherited)
-		value = ctl_primary_get(primary, "setting", HTTP_SETTING);
+		value = shared ? shared : ctl_primary_get(primary, "setting", HTTP_SETTING);
 	setup->http_address = value && strcmp(value, "off") != 0 ? value : "";
 	if (setup->http_address[0] == '\0' || (!given && !is_inherited))
 		return;
@@ -150,8 +187,15 @@ ctl_http_choose_address(CtlSetup *setup, const CtlPrimary *primary)
 				 ctl_hint(HINT_WRITE_HOST_AND_PORT));
 	if (is_inherited && host)
 	{
-		host = inherit_http_host(setup, host);
+		int			wanted = port;
+
+		if (!shared)
+			host = inherit_http_host(setup, host);
 		port = inherit_http_port(setup, primary, host, port);
+		if (shared && port != wanted)
+			ctl_say("the shared HTTP port %d is in use on this host, so this node gets port %d", wanted, port);
+		else if (shared && is_http_port_usable(setup, host, port))
+			return;				/* another spelling would override it */
 	}
 
 	/*

@@ -368,11 +368,18 @@ configure_replication(const CtlSetup *setup, CtlEditor *editor)
 	configure_slots(setup, editor);
 }
 
+/* Writes the HTTP address.  An empty one would override a shared address, so it is written only if it was asked for. */
 static void
 configure_http(const CtlSetup *setup, CtlEditor *editor)
 {
-	if (strcmp(ctl_editor_get(editor, HTTP_SETTING, ""), setup->http_address) != 0)
+	const char *option = setup->options->http_address;
+
+	if (strcmp(ctl_editor_get(editor, HTTP_SETTING, ""), setup->http_address) == 0)
+		return;
+	if (setup->http_address[0] != '\0' || (option && option[0] != '\0') || ctl_setup_given(setup, HTTP_SETTING))
 		ctl_editor_set(editor, HTTP_SETTING, setup->http_address);
+	else
+		ctl_editor_unset(editor, HTTP_SETTING);
 }
 
 static char *

@@ -19,6 +19,7 @@
 
 #include "common/hba_rules.h"
 #include "common/server_files.h"
+#include "common/shared_config_http.h"
 #include "executor/spi.h"
 #include "failover/archive/archive_command.h"
 #include "failover/commit/server_needs.h"
@@ -251,10 +252,26 @@ order_libraries(const char *value)
 	return psprintf("%s%s%s", before, own, after);
 }
 
+/*
+ * Raises an error if a valid HTTP address is that of one host.  A trial start would not find this, since a node that
+ * cannot listen there runs without the endpoint.
+ */
+static void
+check_http_host(const char *value)
+{
+	if (!shared_config_http_suits_all(value))
+		ereport(ERROR,
+				(errcode(ERRCODE_CANT_CHANGE_RUNTIME_PARAM),
+				 errmsg("parameter \"%s\" cannot be shared with the address of one host", SHARED_HTTP_SETTING),
+				 errhint("Give only a port, such as 8008.  For an address of one node, run \"pg_leaderctl setup\" "
+						 "with --http-address on its host.")));
+}
+
 const char *
 config_check_setting(const char *name, const char *value)
 {
 	SettingInfo setting = setting_info_find(name);
+	bool		is_http = strcmp(name, SHARED_HTTP_SETTING) == 0;
 	const char *shortage;
 	int			number;
 
@@ -264,7 +281,11 @@ config_check_setting(const char *name, const char *value)
 	if (!setting.exists || setting.is_placeholder)
 		return value;
 
+	if (is_http)
+		value = shared_config_http_spell(value);
 	(void) set_config_option(name, value, PGC_POSTMASTER, PGC_S_FILE, GUC_ACTION_SET, false, ERROR, false);
+	if (is_http)
+		check_http_host(value);
 	if (setting.is_integer && parse_int(value, &number, setting.flags, NULL))
 		check_floor(name, value, number);
 	if ((shortage = find_shortage(name, value)) != NULL)

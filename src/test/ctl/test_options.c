@@ -435,12 +435,20 @@ test_join_file_has_to_be_whole(void **state)
 	RUN_CASES(read_join_file, node, NULL, cases);
 }
 
+char *
+ctl_primary_read(const CtlPrimary *primary, const char *name, size_t *length)
+{
+	return holds("shared") ? psprintf("a = 1\n" HTTP_SETTING " = '%s'\n", fact("shared", NULL)) : NULL;
+}
+
 static CtlExit
 inherit_http_address(Ctl *ctl)
 {
 	CtlSetup	setup = {.options = ctl->local,.local = ctl_local_find(ctl->local),.host = "h1"};
 	CtlPrimary	primary = {.host = "h0",.configuration = make_rows("kind=setting,name=" HTTP_SETTING ",value=h0:8008")};
 
+	setup.is_witness = holds("witness");
+	primary.host = fact("primary", "h0");
 	ctl_http_choose_address(&setup, &primary);
 	printf("<%s>", setup.http_address);
 	return CTL_YES;
@@ -453,10 +461,62 @@ test_inherited_address_for_http_is_checked(void **state)
 		CASE("the primary's port is taken over, with this host's address",
 			 "done: <h1:8008>"),
 		CASE("an inherited port that is in use is refused",
-			 "refused: *cannot use TCP port 8008", "port in use=8008")
+			 "refused: *cannot use TCP port 8008", "port in use=8008"),
+		CASE("a shared address comes before the primary's, and keeps its spelling",
+			 "done: <:9000>", "shared=:9000"),
+		CASE("so does a shared address that is empty",
+			 "done: <>", "shared="),
+		CASE("a shared port that is in use is refused",
+			 "refused: *cannot use TCP port 9000", "shared=*:9000", "port in use=9000"),
+		CASE("on the primary's host, it is replaced by the next one",
+			 "done: *<0.0.0.0:9001>", "shared=0.0.0.0:9000", "port in use=9000", "primary=h1"),
+		CASE("an option comes before a shared address",
+			 "done: <h1:7000>", "shared=*:9000", "--http-address=h1:7000"),
+		CASE("a member's own address yields to a shared one",
+			 "done: <:9000>", "shared=:9000", "configure " HTTP_SETTING " = ''"),
+		CASE("it does not if ALTER SYSTEM has set it",
+			 "done: <h1:7000>", "shared=:9000",
+			 "create data/postgresql.auto.conf with text " HTTP_SETTING "='h1:7000'"),
+		CASE("nor on a witness",
+			 "done: <h1:7000>", "shared=:9000", "configure " HTTP_SETTING " = 'h1:7000'", "witness")
 	};
 
 	RUN_CASES(inherit_http_address, node, NULL, cases);
+}
+
+/* Configures a node that gets a shared address only after it has chosen its own, as a restored backup does. */
+static CtlExit
+configure_with_shared_address(Ctl *ctl)
+{
+	static CtlJoinFile file = {.cluster_name = "pg_leader"};
+	CtlSetup   *setup = ctl_setup_begin(ctl);
+	CtlEditor  *editor = ctl_local_editor(setup->local);
+
+	setup->file = &file;
+	ctl_setup_choose_tls(setup, NULL);
+	ctl_setup_choose_address(setup, "h1");
+	ctl_http_choose_address(setup, NULL);
+	ctl_editor_share(editor, HTTP_SETTING " = ':9000'\n");
+	ctl_setup_configure(setup, editor);
+	printf("<%s>", ctl_editor_get(editor, HTTP_SETTING, ""));
+	return CTL_YES;
+}
+
+static void
+test_only_an_option_overrides_a_shared_address(void **state)
+{
+	static const Case cases[] = {
+		CASE("a node without an address gets the shared one",
+			 "done: *<:9000>"),
+		CASE("--http-address turns it off",
+			 "done: *<>", "--http-address=off"),
+		CASE("so does --set",
+			 "done: *<>", "--set=" HTTP_SETTING "="),
+		CASE("another address replaces it",
+			 "done: *<h1:7000>", "--http-address=h1:7000")
+	};
+
+	RUN_CASES(configure_with_shared_address, node, NULL, cases);
 }
 
 #define OF_OTHER_CLUSTER	"refused: *only one cluster on a host*/other"
@@ -543,6 +603,7 @@ main(void)
 		TEST(test_running_node_is_not_taken_for_a_plain_server),
 		TEST(test_join_file_has_to_be_whole),
 		TEST(test_inherited_address_for_http_is_checked),
+		TEST(test_only_an_option_overrides_a_shared_address),
 		TEST(test_only_one_cluster_stops_in_turn),
 		TEST(test_settings_are_checked_without_a_cluster),
 	};

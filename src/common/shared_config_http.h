@@ -1,0 +1,22 @@
+/*-------------------------------------------------------------------------
+ *
+ * shared_config_http.h
+ *		Which addresses of the HTTP endpoint all nodes can share, and how they are stored.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef PG_LEADER_SHARED_CONFIG_HTTP_H
+#define PG_LEADER_SHARED_CONFIG_HTTP_H
+
+#define SHARED_HTTP_SETTING		"pg_leader.http_address"
+
+/*
+ * Returns the value that is stored for "value".  As in the option --http-address, that may be a port alone, or "off".
+ * The stored value has neither form, since a node of version 0.6 could not start with them.
+ */
+extern const char *shared_config_http_spell(const char *value);
+
+/* Returns whether an address, in its stored form, names no particular host, and so suits every node. */
+extern bool shared_config_http_suits_all(const char *address);
+
+#endif							/* PG_LEADER_SHARED_CONFIG_HTTP_H */
