@@ -123,7 +123,10 @@ like(
 is_now($first->safe_psql('postgres', 'SELECT count(*) FROM pg_leader_nodes'),
 	2, 'and the node is not added');
 
-set_up_ok($witness, @join, '--http-address=off');
+like(
+	join(' ', set_up($witness, @join, '--http-address=off')),
+	qr/^0 (?!.*turns off)/s,
+	'a new node has no endpoint to lose');
 is(address_of($witness), '', 'a node can do without');
 like(
 	join(' ', set_up($witness, @join, "--http-address=$witness_port")),
@@ -170,7 +173,11 @@ unlike(
 	findings(),
 	qr/http_address|max_worker_processes/,
 	'check accepts an address for each node');
-set_up_ok($second, 'join', join_file($first), '--http-address=off');
+like(
+	join(' ',
+		set_up($second, 'join', join_file($first), '--http-address=off')),
+	qr/^0 .*turns off this node's HTTP endpoint.*lose the primary/s,
+	'a node is told what it costs to do without');
 system_or_bail(qw(pg_ctl restart -s -l),
 	$second->logfile, '-D', $second->data_dir);
 wait_until($second,
@@ -202,6 +209,10 @@ like(
 	config(set => "pg_leader.http_address=$port", '--dry-run'),
 	qr/^0 .*witness \S+ has its own configuration/s,
 	'a port can, but not with a witness');
+like(
+	config(qw(set pg_leader.http_address=off --dry-run)),
+	qr/^0 .*would turn off a node's HTTP endpoint.*lose the primary/s,
+	'a dry run says what it costs to turn the endpoints off');
 like(
 	config(set => "pg_leader.http_address=127.0.0.1:$port"),
 	qr/^0 .*pending restart.*restart --pending/s,

@@ -14,12 +14,14 @@
 #include "common/logging.h"
 #include "common/server_files.h"
 #include "common/shared_config.h"
+#include "common/shared_config_http.h"
 
 #define MODE		"archive_mode"
 #define COMMAND		"archive_command"
 #define LIBRARY		"archive_library"
 #define QUORUM		"pg_leader.commit_quorum"
 #define HOOK		"pg_leader.on_leader_change"
+#define HTTP		SHARED_HTTP_SETTING
 
 /*
  * A query for a node's own values of those settings, in the order in which they replace each other.  The last column
@@ -32,9 +34,10 @@
 "  seqno > (SELECT max(seqno) FROM line WHERE is_shared OR sourcefile LIKE '%/" OWN_CONFIG_FILE "') AS overrides" \
 "  FROM line WHERE NOT is_shared" \
 "  UNION ALL SELECT name, reset_val, NULL, true FROM pg_settings WHERE source = 'command line') AS own" \
-" WHERE lower(name) IN ('" MODE "', '" COMMAND "', '" LIBRARY "', '" QUORUM "', '" HOOK "') ORDER BY seqno"
+" WHERE lower(name) IN ('" MODE "', '" COMMAND "', '" LIBRARY "', '" QUORUM "', '" HOOK "', '" HTTP "')" \
+" ORDER BY seqno"
 
-static const char *const watched[] = {MODE, COMMAND, LIBRARY, QUORUM, HOOK, NULL};
+static const char *const watched[] = {MODE, COMMAND, LIBRARY, QUORUM, HOOK, HTTP, NULL};
 
 /* ----------
  * Judging
@@ -93,10 +96,23 @@ find_services(const CtlOwnSettings *own, CtlSetting *present, CtlSetting *change
 	return services;
 }
 
+/* Returns the flag for what the changes do to a node's HTTP endpoint, or 0. */
+static int
+judge_endpoint(const CtlOwnSettings *own, CtlSetting *present, CtlSetting *changes)
+{
+	const char *before = value_of(own, present, NULL, HTTP, "");
+	const char *after = shared_config_http_spell(value_of(own, present, changes, HTTP, ""));
+
+	if (before[0] == '\0' || strcmp(before, after) == 0)
+		return 0;
+	return after[0] == '\0' ? CONFIG_COST_HTTP : CONFIG_COST_ADDRESS;
+}
+
 int
 ctl_config_cost_judge(const CtlOwnSettings *own, CtlSetting *present, CtlSetting *changes)
 {
-	return find_services(own, present, NULL) & ~find_services(own, present, changes);
+	return (find_services(own, present, NULL) & ~find_services(own, present, changes)) |
+		judge_endpoint(own, present, changes);
 }
 
 /* ----------
@@ -177,5 +193,18 @@ ctl_config_cost_warn(const Ctl *ctl, int cost)
 		pg_log_warning("the change %s the runs of " HOOK, ends);
 		pg_log_warning_detail("A proxy or a virtual address that depends on it loses the primary at the next "
 							  "failover or switchover.");
+	}
+	if (cost & CONFIG_COST_HTTP)
+	{
+		pg_log_warning("the change %s a node's HTTP endpoint", ctl->dry_run ? "would turn off" : "turns off");
+		pg_log_warning_detail("Once the nodes have restarted, proxies that check the endpoint lose the primary, "
+							  "and its metrics end.");
+	}
+	if (cost & CONFIG_COST_ADDRESS)
+	{
+		pg_log_warning("the change %s the address of a node's HTTP endpoint",
+					   ctl->dry_run ? "would replace" : "replaces");
+		pg_log_warning_detail("Once the nodes have restarted, proxies lose the primary unless they reach the "
+							  "new address.");
 	}
 }

@@ -19,6 +19,8 @@
 #define CONFIG_COST_ARCHIVE		0x01	/* to archive WAL */
 #define CONFIG_COST_QUORUM		0x02	/* to let commits wait for standbys */
 #define CONFIG_COST_HOOK		0x04	/* to run a command for a new leader */
+#define CONFIG_COST_HTTP		0x08	/* to answer by HTTP */
+#define CONFIG_COST_ADDRESS		0x10	/* to do so at its present address */
 
 /* A node's settings that are not shared. */
 typedef struct CtlOwnSettings

@@ -138,6 +138,21 @@ find_own_address(const CtlLocal *local, const char *shared)
 	return ctl_editor_get(ctl_local_editor(local), HTTP_SETTING, NULL);
 }
 
+/* Warns of what it costs to do without the endpoint, if the node has one. */
+static void
+warn_of_end(const CtlSetup *setup)
+{
+	if (ctl_identity_node_id(setup->local) < 0 ||
+		ctl_editor_get(ctl_local_editor(setup->local), HTTP_SETTING, "")[0] == '\0')
+		return;
+	pg_log_warning("the change %s this node's HTTP endpoint", setup->ctl->dry_run ? "would turn off" : "turns off");
+	if (setup->is_witness)
+		pg_log_warning_detail("Once the witness has restarted, its health checks fail, and its metrics end.");
+	else
+		pg_log_warning_detail("Once the node has restarted, proxies that check the endpoint lose the primary "
+							  "whenever this node has that role, and its metrics end.");
+}
+
 void
 ctl_http_move_to_host(CtlSetup *setup)
 {
@@ -175,6 +190,8 @@ ctl_http_choose_address(CtlSetup *setup, const CtlPrimary *primary)
 	if (is_inherited)
 		value = shared ? shared : ctl_primary_get(primary, "setting", HTTP_SETTING);
 	setup->http_address = value && strcmp(value, "off") != 0 ? value : "";
+	if (given && setup->http_address[0] == '\0')
+		warn_of_end(setup);
 	if (setup->http_address[0] == '\0' || (!given && !is_inherited))
 		return;
 

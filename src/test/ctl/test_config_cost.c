@@ -14,6 +14,7 @@
 
 #define ARCHIVES	"archive_mode=on,archive_command=push"
 #define HOOK		"pg_leader.on_leader_change"
+#define HTTP		"pg_leader.http_address"
 
 /* Converts a list such as "a=1,b", in which b is removed. */
 static CtlSetting *
@@ -73,6 +74,20 @@ test_costs(void **state)
 			HOOK "=move", HOOK, CONFIG_COST_HOOK),
 		ROW("the hook is replaced",
 			HOOK "=move", HOOK "=point"),
+		ROW("the removal of the HTTP address ends the endpoint",
+			HTTP "=*:8008", HTTP, CONFIG_COST_HTTP),
+		ROW("it does not if the node has the same address of its own",
+			HTTP "=*:8008", HTTP, 0, HTTP "=*:8008"),
+		ROW("a shared \"off\" ends the node's own endpoint",
+			NULL, HTTP "=off", CONFIG_COST_HTTP, HTTP "=h1:8008"),
+		ROW("a shared port replaces the node's own address",
+			NULL, HTTP "=8008", CONFIG_COST_ADDRESS, HTTP "=h1:8008"),
+		ROW("it does not if the node overrides the port",
+			NULL, HTTP "=8008", 0, NULL, HTTP "=h1:8008"),
+		ROW("another spelling of the address costs nothing",
+			NULL, HTTP "=8008", 0, HTTP "=*:8008"),
+		ROW("nor does a first endpoint",
+			NULL, HTTP "=8008"),
 		ROW("one change can end several things",
 			ARCHIVES "," HOOK "=move", "archive_mode," HOOK "=", CONFIG_COST_ARCHIVE | CONFIG_COST_HOOK)
 	};
