@@ -234,6 +234,47 @@ edit_ok(
 	qr/- temp_buffers = '10MB'\n\+ temp_buffers = '11MB'.*removed: local all writer/s,
 	'the merged edit is applied');
 
+# --- A change by SQL is committed after the edit's last comparison
+
+# Returns the status and the output of an edit of temp_buffers, whose change has to wait for that transaction.
+sub edit_behind
+{
+	my ($name, $value, $edited) = @_;
+	my $id      = $cluster->wait_until_healthy;
+	my $primary = $cluster->node($id);
+	my $output  = '';
+
+	$cluster->ask($id, 'BEGIN');
+	$cluster->ask($id, "SELECT pg_leader_set_config('$name', '$value')");
+	delete local @ENV{qw(PGHOST PGPORT PGDATABASE)};
+	local $ENV{TMPDIR} = $temporary;
+	local $ENV{EDITOR} =
+	  editor(qq{sed -i 's/^temp_buffers.*/temp_buffers = $edited/' "\$1"});
+	my $run = IPC::Run::start(
+		[ qw(pg_leaderctl config edit --yes -D), $primary->data_dir ],
+		'<', \undef, '>&', \$output);
+
+	$primary->poll_query_until('postgres',
+		'SELECT count(*) > 0 FROM pg_locks WHERE NOT granted')
+	  or die 'the edit does not wait';
+	$cluster->ask($id, 'COMMIT');
+	$run->finish;
+	return ($? >> 8) . ": $output";
+}
+
+like(
+	edit_behind(temp_buffers => '12MB', '13MB'),
+	qr/\A1: .*somebody else has changed temp_buffers meanwhile/s,
+	'a change at the last moment is a conflict too');
+like(shared(), qr/temp_buffers = '12MB'/, '... and is not overwritten');
+rmtree(dirname $_) foreach kept();
+like(edit_behind(work_mem => '12MB', '13MB'),
+	qr/\A0: /, 'that of another setting is none');
+like(
+	shared(),
+	qr/temp_buffers = '13MB'\nwork_mem = '12MB'/,
+	'... and both changes stay');
+
 # --- Removals
 
 {

@@ -35,7 +35,8 @@ typedef struct CtlConfigEdit
 
 	/*
 	 * If not NULL, this gets the primary's configuration before each attempt
-	 * at the change, and may end the program.
+	 * at the change, and may end the program.  The change is then made only
+	 * to that version of the configuration.
 	 */
 	void		(*check) (CtlSetting *present, const void *argument);
 	const void *argument;

@@ -56,6 +56,15 @@
 #define PATIENCE_S		20
 
 #define SQLSTATE_CHANGED_MEANWHILE	"40001"
+#define SQLSTATE_NOT_A_NUMBER		"22P02"
+
+/*
+ * The result of a change that is to make a certain version at most.  For a later one, the cast fails, which rolls the
+ * change back; plain SQL has no other way to raise an error.  This is a format string, whose argument is that version.
+ */
+#define VERSION_UP_TO \
+"CASE WHEN made <= " INT64_FORMAT " THEN made" \
+" ELSE ('version ' || made || ' could overwrite another change, so it is tried again')::bigint END"
 
 /* A role that may only call pg_leader_alter_config() makes its change without a trial. */
 #define CAN_PROPOSE_QUERY \
@@ -74,6 +83,7 @@ typedef struct ConfigChange
 	const char *signature;
 	bool		has_rules;		/* it changes pg_hba.conf */
 	bool		is_proposal;
+	int64		compared;		/* the version from which it was derived */
 	int64		version;		/* the configuration's version, once the
 								 * change is committed */
 	bool	   *was_superuser;	/* for each of Ctl.nodes: was our login a
@@ -222,15 +232,21 @@ sign(const Ctl *ctl, const char *changes, int64 version)
  * configuration, "arguments" and a superuser's signature of the changes, in
  * this order, and returns the answer.  The changes are concealed from the
  * server's log.
+ *
+ * If is_conditional is true, the call fails if another change has come after
+ * the compared version.  The signature would not ensure that, since a
+ * superuser needs none.
  */
 static const CtlNode *
 send_change(const Ctl *ctl, const CtlNode *node, const ConfigChange *change, const char *function,
-			const char *arguments, int limit_s)
+			const char *arguments, bool is_conditional, int limit_s)
 {
+	const char *result = is_conditional ? psprintf(VERSION_UP_TO, change->compared + 1) : "made";
 	CtlWait		wait = ctl_wait_begin(limit_s * US_PER_S);
 	const CtlNode *answer = ctl_concealed_call(ctl, node,
-											   psprintf("SELECT %s(" CTL_CONCEALED "::json, %s, %s) AS version",
-														function, arguments, quote(change->signature)),
+											   psprintf("SELECT %s AS version"
+														" FROM %s(" CTL_CONCEALED "::json, %s, %s) AS made",
+														result, function, arguments, quote(change->signature)),
 											   change->changes, ctl_wait_end_us(&wait));
 
 	if (answer->has_timed_out)
@@ -267,7 +283,7 @@ verify(const Ctl *ctl, const ConfigChange *change, SimpleStringList *warnings)
 		const CtlNode *answer = node;
 
 		if (ctl_survey_has_data(ctl, node))
-			answer = send_change(ctl, node, change, "pg_leader_alter_config", "true", STEP_LIMIT_S);
+			answer = send_change(ctl, node, change, "pg_leader_alter_config", "true", false, STEP_LIMIT_S);
 		else if (!ctl_survey_is_missing(ctl, node))
 			continue;
 
@@ -355,6 +371,7 @@ commit(const Ctl *ctl, ConfigChange *change)
 {
 	const CtlNode *primary = ctl_survey_primary(ctl);
 	const CtlNode *answer = ctl_survey_read(ctl, primary, CAN_PROPOSE_QUERY);
+	bool		is_conditional = change->edit->check != NULL;
 
 	if (answer->state != CTL_ANSWERED)
 		return answer;
@@ -363,10 +380,18 @@ commit(const Ctl *ctl, ConfigChange *change)
 	change->is_proposal = ctl_survey_is(answer, "can_propose");
 	catch_interrupts();
 	if (!change->is_proposal)
-		return send_change(ctl, primary, change, "pg_leader_alter_config", "false", STEP_LIMIT_S);
+		return send_change(ctl, primary, change, "pg_leader_alter_config", "false", is_conditional, STEP_LIMIT_S);
 	return send_change(ctl, primary, change, "pg_leader_propose_config",
 					   psprintf("'%d s'::interval, %s", LIFETIME_S, is_refused(ctl) ? "true" : "false"),
-					   QUEUE_LIMIT_S);
+					   is_conditional, QUEUE_LIMIT_S);
+}
+
+/* Has the change failed only because another one has come first? */
+static bool
+is_overtaken(const ConfigChange *change, const CtlNode *answer, bool is_sent)
+{
+	return strcmp(answer->sqlstate, SQLSTATE_CHANGED_MEANWHILE) == 0 ||
+		(is_sent && change->edit->check && strcmp(answer->sqlstate, SQLSTATE_NOT_A_NUMBER) == 0);
 }
 
 /*
@@ -388,19 +413,18 @@ verify_and_commit(Ctl *ctl, ConfigChange *change)
 
 	do
 	{
-		int64		version = ctl_survey_number(ctl_survey_begin(ctl), "version");
-
+		change->compared = ctl_survey_number(ctl_survey_begin(ctl), "version");
 		compose(ctl, change);
 		if (!change->names.head)
 			return;
 		differs = change->differences.head || is_refused(ctl);
 		memset(&warnings, 0, sizeof(warnings));
-		change->signature = sign(ctl, change->changes, version);
+		change->signature = sign(ctl, change->changes, change->compared);
 		answer = verify(ctl, change, &warnings);
 		is_sent = !answer && !ctl->dry_run;
 		if (is_sent)
 			answer = commit(ctl, change);
-	} while (answer && strcmp(answer->sqlstate, SQLSTATE_CHANGED_MEANWHILE) == 0 && !is_interrupted &&
+	} while (answer && is_overtaken(change, answer, is_sent) && !is_interrupted &&
 			 ctl_wait_for(&wait, "other changes of the configuration"));
 
 	if (answer && answer->state != CTL_ANSWERED)
