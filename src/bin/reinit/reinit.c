@@ -324,7 +324,7 @@ is_requested(const CtlLocal *local)
 
 /*
  * Prints the progress of the clone from time to time, once the server runs.  This is also called during the start,
- * which systemd may not regard as complete before the clone is.
+ * which systemd or pg_ctlcluster may not regard as complete before the clone is.
  */
 static void
 follow_clone(void *argument)

@@ -9,8 +9,10 @@
 #include "postgres_fe.h"
 
 #include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "bin/lib/clock.h"
@@ -29,6 +31,7 @@
 #include "bin/server/postmaster.h"
 #include "bin/server/unit.h"
 #include "common/start_lock.h"
+#include "common/string.h"
 #include "fe_utils/string_utils.h"
 #include "pqexpbuffer.h"
 #include "utils/pidfile.h"
@@ -45,6 +48,9 @@
 
 /* How long a start waits for the server to accept connections. */
 #define START_WAIT_S	10
+
+/* The interval at which CtlLocal.while_starting is called. */
+#define WHILE_STARTING_MS	200
 
 /* How long a start waits for postmaster.pid.  A slow host may take longer than START_WAIT_S to write it. */
 #define APPEAR_LIMIT_US		INT64CONST(120000000)
@@ -231,6 +237,38 @@ start_unit(const CtlLocal *local)
 }
 
 /*
+ * Runs the program that starts the server, and returns what it has printed.  Calls local->while_starting meanwhile,
+ * since pg_ctlcluster waits for a minute or more if the server accepts no connections, as during a clone.
+ */
+static char *
+start_and_watch(const CtlLocal *local, const char *const *arguments)
+{
+	PQExpBuffer output = createPQExpBuffer();
+	struct pollfd source = {.events = POLLIN};
+	char		block[1024];
+	ssize_t		count;
+	int			ends[2];
+	pid_t		child;
+
+	if (pipe2(ends, O_CLOEXEC) != 0)
+		pg_fatal("could not create pipe: %m");
+	child = ctl_program_begin(arguments, ends[1]);
+	close(ends[1]);
+	source.fd = ends[0];
+	do
+	{
+		while (poll(&source, 1, WHILE_STARTING_MS) == 0)
+			local->while_starting(local->while_starting_argument);
+		if ((count = read(ends[0], block, sizeof(block))) > 0)
+			appendBinaryPQExpBuffer(output, block, count);
+	} while (count > 0);
+	close(ends[0]);
+	(void) waitpid(child, NULL, 0);
+	pg_strip_crlf(output->data);
+	return output->data;
+}
+
+/*
  * Waits for a postmaster that has not written postmaster.pid yet, if the wait for its start, which began at
  * began_us, has timed out.  That wait ends at once if the postmaster exits, so a timeout means that it is slow.
  * To take it for dead would be to undo the command's changes under a server that is about to run.
@@ -282,6 +320,8 @@ ctl_postmaster_start(const CtlLocal *local)
 	began_us = ctl_clock_now_us();
 	if (local->unit)
 		output = start_unit(local);
+	else if (local->while_starting)
+		output = start_and_watch(local, local->cluster ? debian : plain);
 	else
 		(void) ctl_program_run(local->cluster ? debian : plain, 0, &output);
 

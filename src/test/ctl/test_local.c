@@ -299,6 +299,25 @@ ctl_program_run(const char *const *arguments, int flags, char **output)
 	return true;
 }
 
+/* The output of the program that starts the server, which is held open until the start has been watched. */
+static int	start_output = -1;
+
+pid_t
+ctl_program_begin(const char *const *arguments, int output_fd)
+{
+	start_output = dup(output_fd);
+	return PG_INT32_MAX;
+}
+
+static void
+watch_start(void *argument)
+{
+	puts("watched");
+	start_server();
+	dprintf(start_output, "its last words\n");
+	close(start_output);
+}
+
 char *
 ctl_unit_start(void (*meanwhile) (void *), void *argument)
 {
@@ -331,6 +350,8 @@ call(CtlLocal *local, const char *name)
 		ctl_postmaster_allow_start();
 	else if (strcmp(name, "start") == 0)
 		ctl_postmaster_start(local);
+	else if (strcmp(name, "watch") == 0)
+		local->while_starting = watch_start;
 	else if (strcmp(name, "member") == 0)
 		ctl_postmaster_start_member(local, holds("--dry-run"));
 	else if (strcmp(name, "restore") == 0)
@@ -468,6 +489,10 @@ test_server_is_started(void **state)
 			 "done: *<unit>\n<start>", "calls=start", "no process", "unit"),
 		CASE("a server that does not appear is a failure, whatever pg_ctl says",
 			 "refused: *could not start", "calls=start", "no process", "start fails"),
+		CASE("a start is watched while its program runs",
+			 "done: *watched\n<start>\nfree", "calls=watch start", "no process"),
+		CASE("a watched start that fails shows the program's output",
+			 "refused: *could not start*its last words", "calls=watch start", "no process", "start fails"),
 		CASE("a server that appears late is awaited",
 			 "done: *to appear\nfree", "calls=start", "no process", "slow"),
 		CASE("a server that its unit starts late is awaited",
