@@ -213,16 +213,29 @@ like(
 	config(qw(set pg_leader.http_address=off --dry-run)),
 	qr/^0 .*would turn off a node's HTTP endpoint.*lose the primary/s,
 	'a dry run says what it costs to turn the endpoints off');
+
+my $shared = '127.0.0.1:' . PostgreSQL::Test::Cluster::get_free_port();
 like(
-	config(set => "pg_leader.http_address=127.0.0.1:$port"),
+	config(set => "pg_leader.http_address=$shared"),
 	qr/^0 .*pending restart.*restart --pending/s,
 	'a node that gets an address has to be restarted');
 
-# Both nodes are on this host, so only one can have the port.
-system_or_bail(qw(pg_ctl stop -s -D), $first->data_dir);
+my $third = server('third');
+set_up_ok($third, 'join', join_file($first));
+is(address_of($third), $shared,
+	'a new node has the shared address before the primary');
+is( $third->safe_psql(
+		'postgres',
+		q{SELECT count(*) FROM pg_file_settings WHERE name = 'pg_leader.http_address'}
+	),
+	1,
+	'... and no copy of it that would outlast a reset');
+
+# All nodes are on this host, so only one can have the port.
+system_or_bail(qw(pg_ctl stop -s -D), $third->data_dir);
 system_or_bail(qw(pg_ctl restart -s -l),
 	$second->logfile, '-D', $second->data_dir);
-is(address_of($second), "127.0.0.1:$port",
+is(address_of($second), $shared,
 	"the shared address replaces a node's earlier \"off\"");
 ok(await($second, '/liveness', 200), '... and the node listens there');
 
