@@ -132,6 +132,18 @@ like(
 	'a repetition claims no change');
 is(set_up_changes($witness, 'join', $file, '--dry-run'),
 	0, 'nor does its dry run');
+is( join(' ',
+		map { set_up_changes($witness, 'setup', '--set=work_mem=6MB') } 1, 2),
+	'1 0',
+	'setup changes a witness once, without any file');
+
+my $closed = join_file($witness);
+chmod 0, $closed or die "could not close $closed: $!";
+like(
+	(set_up($witness, 'setup'))[2],
+	qr/Permission denied.*hint: Give the server's user access/s,
+	'a file that cannot be read has a hint');
+chmod 0600, $closed or die "could not open $closed: $!";
 is( join(
 		' ',
 		map {

@@ -291,7 +291,7 @@ my @table = (
 	[ 'status_for_join', $standby, "*,leader_port=$port[0],*is_promoted=f", 'a standby names the primary' ],
 	[ 'status_for_setup', "$primary user=pgleader",
 		"*,leader_port=$port[0],node_role=voter,is_promoted=t,cluster_id=$cluster_id", 'the primary' ],
-	[ 'status_for_setup', $standby, "note=*,quorum=2,voters=@address[0, 1, 2],leader_host=*", 'a replica is no voter' ],
+	[ 'status_for_setup', $standby, "is_leader=f,note=*,quorum=2,voters=@address[0, 1, 2],*", 'a replica is no voter' ],
 	[ 'status_for_setup', $standby,
 		"*,leader_port=$port[0],node_role=voter,is_promoted=f,cluster_id=$cluster_id", 'a standby names the primary' ],
 	[ 'status_for_setup', $visitor, 'no rows', 'a role that could not join' ],

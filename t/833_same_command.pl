@@ -286,14 +286,6 @@ like(
 	'... which setup takes');
 $site->settle;
 
-like(
-	(   attempt(
-			[2],
-			'chmod 0 "$PGDATA.pg_leader/pgpass"; pg_leaderctl setup || chmod 600 "$PGDATA.pg_leader/pgpass"'
-		))[0],
-	qr/pgpass": Permission denied.*hint: Give the server's user access/s,
-	'a file that cannot be read has a hint');
-
 # --- A node that was removed comes back as the options say
 
 # It must not be db2, which is the first of the list.
@@ -366,7 +358,7 @@ my $of_three = "$setup --nodes=db3,db4,db$removed";
 
 $site->replace_hosts(4, $removed);
 give_secret(4, $removed);
-$site->wait_for_value(3, 'SELECT pg_leader_leader_id() IS NULL', 't');
+$site->wait_for_value(3, 'SELECT pg_leader_is_leader()', 'f');
 like(
 	$_,
 	qr/^1 .*lost its majority.*run "pg_leaderctl recover"/s,

@@ -128,7 +128,7 @@ GUARD(status_for_join, "SELECT " CTL_CLUSTER_ID " AS cluster_id, s.*, " CTL_IS_P
 
 /* This has no row until "init" has given the nodes' role its last privileges. */
 GUARD(status_for_setup,
-	  "SELECT note, quorum,"
+	  "SELECT is_leader, note, quorum,"
 	  " (SELECT string_agg(address, ' ' ORDER BY node_id) FROM pg_leader_nodes WHERE role <> 'replica') AS voters,"
 	  " leader_host, leader_port, node_role, " CTL_IS_PROMOTED ", " CTL_CLUSTER_ID " AS cluster_id"
 	  " FROM pg_leader_status AS s WHERE " CTL_MAY_CALL("pg_leader_get_configuration()"))

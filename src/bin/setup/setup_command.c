@@ -256,7 +256,7 @@ describe_wait(const Run *run, RunStep step)
 					obstacles);
 }
 
-/* Returns a sentence on why the cluster has no leader, or NULL unless all nodes that have answered know none. */
+/* Returns a sentence on why there is no primary, or NULL unless nodes have answered, and none holds the lease. */
 static const char *
 describe_leaderless(const Sighting *seen)
 {
@@ -264,7 +264,8 @@ describe_leaderless(const Sighting *seen)
 
 	if (!node->name || seen->has_leader)
 		return NULL;
-	return psprintf("The node at %s knows no leader%s%s.", node->name, node->note[0] != '\0' ? ": " : "", node->note);
+	return node->note[0] != '\0' ? psprintf("The node at %s reports: %s.", node->name, node->note) :
+		psprintf("The node at %s is not the primary.", node->name);
 }
 
 /* Fails for what would keep this host from becoming a node of any cluster. */

@@ -27,8 +27,9 @@ name_of(const CtlNode *server)
 }
 
 /*
- * Returns the primary that an answer shows, or NULL.  The word of another member counts only for a leader that is not
- * listed, and so was not asked.  It may still name this very host, as it was before it was rebuilt.
+ * Returns the primary that an answer shows, or NULL.  One without its lease may have lost its majority.  The word of
+ * another member counts only for a leader that is not listed, and so was not asked.  It may still name this very host,
+ * as it was before it was rebuilt.
  */
 static const char *
 find_shown_primary(const Run *run, const CtlNode *server)
@@ -38,7 +39,7 @@ find_shown_primary(const Run *run, const CtlNode *server)
 	if (port == 0)
 		return NULL;
 	if (ctl_sql_is(server->result, "is_promoted"))
-		return name_of(server);
+		return ctl_sql_is(server->result, "is_leader") ? name_of(server) : NULL;
 	if (strcmp(name_of(server), run->self->name) == 0 || ctl_sql_equals(server->result, "node_role", "removed"))
 		return NULL;
 	for (const RunNode *node = run->nodes; node < run->nodes + run->count; node++)
@@ -87,14 +88,14 @@ observe_primary(Sighting *seen, const char *primary, const char *cluster_id)
 	seen->cluster_id = cluster_id;
 }
 
-/* Records what a node that has answered knows of a leader. */
+/* Records whether a node that has answered holds the lease. */
 static void
 observe_node(Sighting *seen, const CtlNode *server)
 {
 	const PGresult *status = server->result;
 
 	seen->has_cluster = true;
-	if (ctl_sql_integer(status, "leader_port") != 0)
+	if (ctl_sql_is(status, "is_leader"))
 		seen->has_leader = true;
 	else if (ctl_sql_text(status, "voters")[0] != '\0' && !ctl_sql_equals(status, "node_role", "removed"))
 	{

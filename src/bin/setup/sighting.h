@@ -11,7 +11,7 @@
 #include "bin/lib/wait.h"
 #include "bin/run/run.h"
 
-/* A node that has admitted this host, and knows no leader. */
+/* A node that has admitted this host, and does not hold the lease. */
 typedef struct Leaderless
 {
 	const char *name;			/* as HOST:PORT; NULL if there is no such node */
@@ -31,8 +31,7 @@ typedef struct Sighting
 	bool		has_busy_server;	/* a login may succeed later */
 	const char *refusal;		/* a sentence on one that will not, or NULL */
 	Leaderless	leaderless;
-	bool		has_leader;		/* some node knows one, which need not be
-								 * promoted yet */
+	bool		has_leader;		/* some node holds the lease */
 } Sighting;
 
 /*

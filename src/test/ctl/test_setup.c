@@ -68,7 +68,7 @@ ctl_roster_ask(Ctl *roster, const char *query, const CtlWait *wait, CtlSettled s
 			login = fact(psprintf("own login at %s", server->server->host), login);
 		server->state = strchr(login, '=') ? CTL_ANSWERED : CTL_UNREACHABLE;
 		server->result = strchr(login, '=') ?
-			make_rows(psprintf("%s,node_role=voter,cluster_id=,voters=,quorum=2,note=", login)) : NULL;
+			make_rows(psprintf("%s,node_role=voter,cluster_id=,voters=,quorum=2,note=,is_leader=t", login)) : NULL;
 		server->failure = strcmp(login, "refused") == 0 ? LOGIN_FAILURE_PASSWORD :
 			strcmp(login, "starting") == 0 ? LOGIN_FAILURE_NOT_READY : LOGIN_FAILURE_NOT_LISTENING;
 	}
@@ -562,9 +562,9 @@ test_differences_are_reported(void **state)
 }
 
 #define LEADERLESS(host, voters) \
-	"login at " host "=leader_port=0,is_promoted=f,note=no majority,voters=" voters
+	"login at " host "=leader_port=5432,is_promoted=t,is_leader=f,note=no majority,voters=" voters
 #define LOST		"refused: *has lost its majority*"
-#define IN_VAIN		WAITS "a primary*knows no leader: no majority*Only if a majority*pg_leaderctl recover"
+#define IN_VAIN		WAITS "a primary*reports: no majority*Only if a majority*pg_leaderctl recover"
 
 static void
 test_lost_majority(void **state)
@@ -575,12 +575,15 @@ test_lost_majority(void **state)
 		CASE("a rebuilt host without which there is no majority fails at once",
 			 LOST "no longer a node at h1:5432*pg_leaderctl recover", LEADERLESS("h2", "h1:5433 h2:5433"),
 			 "expect no output <report"),
+		CASE("so does one that finds only a standby",
+			 LOST, "login at h2=leader_port=0,is_promoted=f,is_leader=f,voters=h1:5433 h2:5433"),
 		CASE("it waits if a voter that is down could make one",
 			 IN_VAIN, LEADERLESS("h2", "h1:5433 h2:5433 h3:5433")),
 		CASE("or if the voter is another server of this host",
 			 IN_VAIN, LEADERLESS("h2", "h1:6433 h2:5433")),
 		CASE("the members of a node that was removed do not count",
-			 WAITS "a primary", LEADERLESS("h2", "h1:5433 h2:5433,node_role=removed"), "expect no output no leader"),
+			 WAITS "a primary", "expect no output reports:",
+			 "login at h2=leader_port=0,is_promoted=f,is_leader=f,voters=h1:5433 h2:5433,node_role=removed"),
 		CASE("a refused login leads to the join file",
 			 WAITS "*refuses the nodes' login*copy of its join file", "login at h2=refused", "answer=none")
 	};
@@ -589,7 +592,7 @@ test_lost_majority(void **state)
 			 LOST "no longer a node at h2:5432", "answer=bound"),
 		CASE("it waits for hosts that are silent",
 			 IN_VAIN, "answer=none"),
-		CASE("it asks nobody while another node knows a leader",
+		CASE("it asks nobody while another node holds the lease",
 			 WAITS "a primary", "login at h2=leader_host=h2,leader_port=5432,is_promoted=f",
 			 "expect no output <roll call")
 	};
