@@ -48,7 +48,7 @@
 #:                        tries the programs of another commit
 #:   make check-operator  a careless operator runs commands at random, on hosts whose volumes go
 #:                        missing, move or are copied; SECONDS=120, SEED=n is the first episode,
-#:                        and COMMIT=name tries the programs of another commit
+#:                        STEPS=n cuts each short, and COMMIT=name tries the programs of another commit
 #:   make check-memory    a failover and a rewind while AddressSanitizer, and then valgrind,
 #:                        watch the servers; TOOL=asan or TOOL=valgrind for one of them
 #:   make check-stand     test stand of five nodes in network namespaces: every scenario
@@ -353,7 +353,7 @@ check-data:
 check-operator:
 	@$(DEV)/install_packages.sh check $$([ "$$(id -u)" -ne 0 ] || echo stand)
 	@$(DEV)/test/with_commit.sh "$(COMMIT)" \
-		$(DEV)/test/as_test_user.sh $(DEV)/test/check_operator.sh $(or $(SECONDS),120) "$(SEED)"
+		$(DEV)/test/as_test_user.sh $(DEV)/test/check_operator.sh $(or $(SECONDS),120) "$(SEED)" "$(STEPS)"
 
 check-deb: deb
 	@$(DEV)/install_packages.sh check-deb

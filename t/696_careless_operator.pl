@@ -1,7 +1,7 @@
 # Commands at random, on hosts whose volumes go missing, move, or are copied.
 #
 # If this broke, a mistake that nobody has thought of would cost an operator the last copy
-# of a row, or leave two primaries or an empty one.
+# of a row, or leave two primaries or an empty one, or no hint that leads back to a cluster.
 #
 # "make check-operator" runs it with other seeds and for longer; the environment then says how.
 
@@ -15,23 +15,45 @@ use PgLeader::Nemesis::Operator;
 use Test::More;
 use Time::HiRes qw(clock_gettime CLOCK_MONOTONIC);
 
-my $first = $ENV{OPERATOR_SEED} || 1;
-my $end   = clock_gettime(CLOCK_MONOTONIC) + ($ENV{OPERATOR_SECONDS} || 120);
+my $is_sample = !$ENV{OPERATOR_SEED};
+my $first     = $ENV{OPERATOR_SEED} || 1;
+my $end = clock_gettime(CLOCK_MONOTONIC) + ($ENV{OPERATOR_SECONDS} || 120);
 
 my $operator = PgLeader::Nemesis::Operator->new;
-my $seed     = $first;
+
+sub episode_ok
+{
+	my ($seed, $is_over, %options) = @_;
+	my @broken = $operator->play($seed, $is_over, %options);
+
+	return ok(!@broken, "seed $seed: all promises are kept")
+	  || diag join "\n", @broken,
+	  "To repeat it: make check-operator SEED=$seed SECONDS=1"
+	  . ($options{steps} ? " STEPS=$options{steps}" : ''),
+	  $operator->steps;
+}
+
+my $seed = $first;
 
 # The first episode is always played to its end.
 my $is_over = sub { $seed > $first && clock_gettime(CLOCK_MONOTONIC) > $end };
 
 for (; !$is_over->(); $seed++)
 {
-	my @broken = $operator->play($seed, $is_over);
+	episode_ok(
+		$seed, $is_over,
+		follows => !$is_sample,
+		steps   => $ENV{OPERATOR_STEPS});
+}
 
-	ok(!@broken, "seed $seed: all promises are kept")
-	  or diag join "\n", @broken,
-	  "To repeat it: make check-operator SEED=$seed SECONDS=1",
-	  $operator->steps;
+# To follow hints takes long, so the sample does it only once: for a cluster whose volumes are all missing.
+if ($is_sample)
+{
+	episode_ok(11, sub { 0 }, follows => 1, steps => 1);
+	like(
+		join("\n", $operator->steps),
+		qr/the hints say/,
+		'... with the help of hints');
 }
 
 my %checks = $operator->checks;

@@ -22,6 +22,7 @@ each on rebuilt hosts, and no command has to succeed.  This file carries the ste
   PgLeader::Operator::Site      has the hosts, disks and servers
   PgLeader::Operator::Observer  gathers the facts after each step
   PgLeader::Operator::Judge     says which promises they break
+  PgLeader::Operator::Follower  follows the hints afterwards, until the cluster is whole
 
 =cut
 
@@ -36,6 +37,7 @@ use Digest::MD5 qw(md5);
 use List::Util  qw(all any);
 use PgLeader::Build;
 use PgLeader::Limits;
+use PgLeader::Operator::Follower;
 use PgLeader::Operator::Judge;
 use PgLeader::Operator::Observer;
 use PgLeader::Operator::Plan;
@@ -117,10 +119,11 @@ my %preparations = (
 
 Makes the hosts.
 
-=item $operator->play($seed, $is_over)
+=item $operator->play($seed, $is_over, follows => 1, steps => 2)
 
 Plays the episode of that seed, and returns the promises that were broken.  It ends early at the
-first step that breaks any, or when the function returns true.
+first step that breaks any, or when the function returns true.  With C<follows>, the follower of hints
+takes over at its end.  C<steps> cuts it short.
 
 =item $operator->steps
 
@@ -148,16 +151,26 @@ sub new
 
 sub play
 {
-	my ($self, $seed, $is_over) = @_;
+	my ($self, $seed, $is_over, %options) = @_;
 
 	# Neighboring seeds would begin with similar numbers.
 	$self->{chance}{common} = unpack('N', md5($seed)) >> 1;
 	my $plan = PgLeader::Operator::Plan::draw(sub { $self->_draw });
 
+	# The follower is also to meet the faults that a plan repairs in its last step.
+	pop @{ $plan->{steps} }
+	  if $options{follows} && $plan->{steps}[-1]{event} && $self->_draw < 0.5;
+	splice @{ $plan->{steps} }, $options{steps}
+	  if $options{steps} && $options{steps} < @{ $plan->{steps} };
+
 	$self->{$_} = [] foreach qw(steps findings gives_up join_files);
 	$self->announce("seed $seed: " . PgLeader::Operator::Plan::title($plan));
-	eval { $self->_play_plan($plan, $is_over); 1 }
-	  or push @{ $self->{findings} }, "the episode could not go on: $@";
+	eval {
+		$self->_play_plan($plan, $is_over);
+		$self->_follow_hints
+		  if $options{follows} && !$self->findings && !$is_over->();
+		1;
+	} or push @{ $self->{findings} }, "the episode could not go on: $@";
 	$self->{site}->keep_logs("operator_$seed") if $self->findings;
 	return $self->findings;
 }
@@ -229,6 +242,18 @@ sub _play_plan
 	return;
 }
 
+sub _follow_hints
+{
+	my ($self) = @_;
+	my $follower =
+	  PgLeader::Operator::Follower->new($self, @$self{qw(site observer)})
+	  or return;
+
+	$self->{checks}{hints}++;
+	push @{ $self->{findings} }, $follower->follow;
+	return;
+}
+
 sub _judge
 {
 	my ($self, $deed, $may_have_acted) = @_;
@@ -295,26 +320,13 @@ sub _accept_drop
 # Commands
 #
 
-sub _private_file
-{
-	my ($self, $name, $contents) = @_;
-	my $path = $self->{site}->TOP . "/$name";
-
-	unlink $path;
-	append_to_file($path, $contents);
-	chmod 0600, $path;
-	return $path;
-}
-
 # If the host has none any more, the operator uses the copy that was fetched last.
 sub _fetch_join_file
 {
 	my ($self, $host) = @_;
-	my $path =
-	  $self->{site}->disk($host) . '/srv/data.pg_leader/cluster.join';
 
-	$self->{join_files}[$host] = slurp_file($path) if -f $path;
-	return $self->{join_files}[$host] // '';
+	return $self->{join_files}[$host] = $self->{site}->join_file($host)
+	  // $self->{join_files}[$host] // '';
 }
 
 # Returns the arguments of a command, and what the judge has to know of their meaning.
@@ -334,14 +346,14 @@ sub _spell_out
 
 		push @arguments, '--nodes=' . join(',', map { "10.9.0.1$_" } @$list),
 		  '--secret-file='
-		  . $self->_private_file('secret', sprintf "%064d\n", $secret);
+		  . $self->{site}->private_file('secret', sprintf "%064d\n", $secret);
 		$meaning{founds} = $meaning{told} = $list;
 	}
 	if ($command =~ /^join/)
 	{
 		my $text = $self->_fetch_join_file($step->{other});
 
-		push @arguments, $self->_private_file('cluster.join', $text);
+		push @arguments, $self->{site}->private_file('cluster.join', $text);
 		$meaning{told} = [ $text =~ /10\.9\.0\.1(\d)/g ];
 	}
 	return (\@arguments, \%meaning);

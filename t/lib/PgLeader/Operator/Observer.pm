@@ -180,6 +180,17 @@ sub _databases
 		map { _databases($_) } glob "$top/*");
 }
 
+# A server can run on a whole data directory that is in its place, or on a volume that only has to be mounted.
+sub _is_usable
+{
+	my ($self, $id, $place) = @_;
+
+	return -e "$place/global/pg_control"
+	  && ( $place =~ m{/disk/srv/(data|moved)$}
+		|| $place =~ m{/hidden(/data|/moved)?$}
+		&& $self->{site}->is_missing($id));
+}
+
 sub _find_rows
 {
 	my ($self, $id, $facts) = @_;
@@ -188,6 +199,7 @@ sub _find_rows
 	my %is_listed = map { $_ => 1 } @{ $facts->{tables} // [] };
 
 	$facts->{copies}   = [];
+	$facts->{usable}   = [];
 	$facts->{in_sight} = [ keys %is_listed ];
 	foreach my $place (map { _databases($_) } $site->disk($id) . '/srv',
 		$site->hidden($id))
@@ -204,7 +216,8 @@ sub _find_rows
 		  && (!$facts->{is_standby}
 			|| ($facts->{state} // '') eq 'streaming');
 		push @{ $facts->{copies} }, @rows;
-		next if $place ne $data;
+		$facts->{usable} = \@rows if @rows && $self->_is_usable($id, $place);
+		next                      if $place ne $data;
 		push @{ $facts->{in_sight} }, @rows;
 		$facts->{tables} //= \@stored;
 	}
@@ -271,6 +284,22 @@ sub _has_clients
 	  || $state eq 'plain' && !$facts->{is_standby} && @{ $facts->{tables} };
 }
 
+=item $observer->examine($id)
+
+Returns the facts of one host, and writes nothing.  Among them, C<usable> has the rows of the copy from
+which its server runs, or would run with its volume.
+
+=cut
+
+sub examine
+{
+	my ($self, $id) = @_;
+	my $facts = $self->answer($id);
+
+	$self->_examine_host($id, $facts);
+	return $facts;
+}
+
 =item $observer->look
 
 Writes on every primary, and returns the facts of all hosts.
@@ -294,9 +323,8 @@ sub look
 	foreach my $id (@ids)
 	{
 		my $facts = $hosts[$id] =
-		  { %{ $hosts[$id] }, %{ $self->answer($id) } };
+		  { %{ $hosts[$id] }, %{ $self->examine($id) } };
 
-		$self->_examine_host($id, $facts);
 		print "# rows on host $id: @{ $facts->{copies} }\n";
 
 		# The files belong to an epoch only if they were read within it.

@@ -296,10 +296,8 @@ sub ask
 sub _pg_ctl
 {
 	my ($self, $id, @arguments) = @_;
-	my $srv = $self->disk($id) . '/srv';
 
-	push @arguments, '-D', HOME . '/srv/moved'
-	  if -e "$srv/moved/postgresql.conf" && !-l "$srv/data";
+	push @arguments, '-D', HOME . '/srv/moved' if $self->_is_misplaced($id);
 	return [ $id, qw(pg_ctl -s -t 10 -l), HOME . '/server.log', @arguments ];
 }
 
@@ -349,6 +347,15 @@ sub switch_off
 On a host that is off, takes the volume away; takes all permissions from a path of its disk; or
 undoes both.
 
+=item $site->restore_permissions($id), $site->mount($id)
+
+Each undoes one of these.  The second also brings back data that was moved without a trace, and stops
+any server first.
+
+=item $site->is_unreadable($id), $site->is_missing($id)
+
+Whether these two have anything to do.
+
 =cut
 
 sub _exchange_volume
@@ -363,7 +370,7 @@ sub _exchange_volume
 	return;
 }
 
-sub _restore_permissions
+sub restore_permissions
 {
 	my ($self, $id) = @_;
 
@@ -381,7 +388,7 @@ sub unmount
 	  && !-e $self->disk($id) . '/srv/moved';
 
 	return if $self->{is_unmounted}{$id}++;
-	$self->_restore_permissions($id);
+	$self->restore_permissions($id);
 	$self->_exchange_volume($id);
 	$self->_unpack_image($id) if $has_image_beneath;
 	return;
@@ -400,10 +407,61 @@ sub repair
 {
 	my ($self, $id) = @_;
 
-	$self->_restore_permissions($id);
+	$self->restore_permissions($id);
 	return 0 unless delete $self->{is_unmounted}{$id};
 	$self->_exchange_volume($id);
 	return 1;
+}
+
+sub _is_misplaced
+{
+	my ($self, $id) = @_;
+	my $srv = $self->disk($id) . '/srv';
+
+	return -e "$srv/moved/postgresql.conf" && !-l "$srv/data";
+}
+
+sub mount
+{
+	my ($self, $id) = @_;
+
+	$self->stop($id);
+	$self->repair($id);
+	$self->_shell($id, 'rm -rf srv/data; mv srv/moved srv/data')
+	  if $self->_is_misplaced($id);
+	return;
+}
+
+sub is_unreadable
+{
+	my ($self, $id) = @_;
+	return !!$self->{unreadable}{$id};
+}
+
+sub is_missing
+{
+	my ($self, $id) = @_;
+	return !!($self->{is_unmounted}{$id} || $self->_is_misplaced($id));
+}
+
+=item $site->move_away($id, $what)
+
+Removes the C<data>, the C<node directory> or pg_leader's C<settings> from a host.
+
+=cut
+
+sub move_away
+{
+	my ($self, $id, $what) = @_;
+	my %commands = (
+		'data' => 'find srv/data/ srv/moved/ -mindepth 1 -delete 2>&- || :',
+		'node directory' => 'rm -rf srv/*.pg_leader',
+		'settings'       =>
+		  'for file in etc/postgresql.conf srv/*/postgresql.conf; do'
+		  . ' [ ! -f $file ] || sed -i /pg_leader.conf/d $file; done;'
+		  . ' rm -f etc/pg_leader.conf srv/*/pg_leader.conf');
+
+	return $self->_shell($id, $commands{$what});
 }
 
 =item $site->move($id, $leaves_link)
@@ -430,7 +488,7 @@ sub move
 		 if $self->{is_unmounted}{$id}
 	  || -e "$disk/srv/moved"
 	  || !-e "$disk/srv/data/PG_VERSION";
-	$self->_restore_permissions($id);
+	$self->restore_permissions($id);
 	$self->_shell($id, 'mv srv/data srv/moved');
 	if ($leaves_link)
 	{
@@ -483,9 +541,13 @@ sub make_standby
 	return 1;
 }
 
-=item $site->configure($id, @lines)
+=item $site->configure($id, @lines), $site->unconfigure($id, $prefix)
 
-Appends to F<postgresql.auto.conf>.
+Appends to F<postgresql.auto.conf>, or removes the settings whose names begin like that.
+
+=item $site->private_file($name, $contents), $site->join_file($id)
+
+Writes a file that all hosts can read, and returns its path; and returns the text of a host's join file, or undef.
 
 =item $site->missing_settings($id)
 
@@ -507,6 +569,34 @@ sub configure
 	append_to_file($self->disk($id) . '/srv/data/postgresql.auto.conf',
 		join '', map { "$_\n" } @lines);
 	return;
+}
+
+sub unconfigure
+{
+	my ($self, $id, $prefix) = @_;
+
+	return $self->_shell($id,
+		"sed -i /^$prefix/d srv/*/postgresql.auto.conf");
+}
+
+sub private_file
+{
+	my ($self, $name, $contents) = @_;
+	my $path = TOP . "/$name";
+
+	unlink $path;
+	append_to_file($path, $contents);
+	chmod 0600, $path;
+	return $path;
+}
+
+sub join_file
+{
+	my ($self, $id) = @_;
+	my ($path) = grep { -f }
+	  glob $self->disk($id) . '/srv/{data,moved}.pg_leader/cluster.join';
+
+	return $path && slurp_file($path);
 }
 
 sub missing_settings

@@ -1,0 +1,90 @@
+# How the DBA who comes after the careless operator reads hints.
+#
+# If this broke, t/696 would repair a cluster by its own knowledge, and pass although a hint is
+# missing or leads astray.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use PgLeader::Operator::Hints;
+use Test::More;
+
+my %hosts = (
+	primary =>
+	  { is_node => 1, has_data => 1, is_running => 1, is_primary => 1 },
+	standby => { is_node    => 1, has_data   => 1, is_running => 1 },
+	stopped => { is_node    => 1, has_data   => 1 },
+	locked  => { is_node    => 1, has_data   => 1, is_unreadable => 1 },
+	plain   => { has_data   => 1, is_running => 1 },
+	missing => { is_missing => 1, rows       => [1] },
+	empty   => {});
+
+sub error { return "pg_leaderctl: error: $_[0]\npg_leaderctl: hint: $_[1]\n" }
+sub finding { return "CRITICAL [node] $_[0] [code]\n  Remedy: $_[1]\n" }
+
+my $no_data = error(
+	'its data is missing',
+	'Mount the volume with its data.  '
+	  . 'If that data is lost, run the command once with --replace-data.');
+my $former = error(
+	'it has the data of a former node',
+	'To make a new cluster from that data, run "pg_leaderctl recover".  '
+	  . 'If it is not needed, stop its server, and move it away.');
+my $down = finding(
+	'db2 is down',
+	'Start its server.  If that fails, see its server log.  '
+	  . 'If it is permanently lost, run "pg_leaderctl remove db2".');
+my $no_start = 'Correct the cause, and run the command again.';
+
+# Host 1 prints the output.  A row has a title, the output, the hosts with a star at the keeper, and the result.
+#<<<
+my @rows = (
+	[ 'the first sentence that applies counts', $no_data, '*primary missing', 'mount 1' ],
+	[ '... which may add an option', $no_data, '*primary empty', 'add 1 --replace-data' ],
+	[ 'a purpose is answered from the truth', $former, 'empty *plain', 'run 1 pg_leaderctl recover' ],
+	[ '... and so is a condition', $former, '*plain plain', 'stop 1; move away 1 data' ],
+	[ 'a remedy is for the host that its finding names', $down, 'standby *primary stopped', 'start 2' ],
+	[ '... and its command for this one', $down, 'standby *primary empty', 'run 1 pg_leaderctl remove db2' ],
+	[ 'a command may have a place', error('no primary', 'Run "pg_leaderctl recover" on the newest standby.'),
+		'*plain plain', 'run 0 pg_leaderctl recover' ],
+	[ 'a wrong command is not corrected', error('no primary', 'Run "pg_leaderctl pause".'),
+		'*plain plain', 'run 1 pg_leaderctl pause' ],
+	[ '"Otherwise" is for a condition that does not hold',
+		error('no', 'If it is not needed, empty it.  Otherwise run "pg_leaderctl recover".'),
+		'empty *plain', 'run 1 pg_leaderctl recover' ],
+	[ 'a cause is corrected if the message names it', error('Permission denied', $no_start),
+		'*primary locked', 'permit 1; repeat 1' ],
+	[ '... and not otherwise', error('could not start', $no_start), '*primary locked', 'repeat 1' ],
+	[ 'a finding whose remedy does not apply is passed over', finding('db0 is down', 'Start its server.') . $down,
+		'standby *primary stopped', 'start 2' ],
+	[ 'the truth alone repairs nothing', error('no', 'If it is not needed, empty it.'), 'empty *missing', '' ],
+	[ 'an error needs a hint', "pg_leaderctl: error: no\n", '*primary missing', 'there is no hint for: no' ],
+	[ '... of its own', "pg_leaderctl: warning: odd\npg_leaderctl: hint: Mount it.\npg_leaderctl: error: no\n",
+		'*primary missing', 'there is no hint for: no' ],
+	[ '... and a finding a remedy', "WARNING odd\n", '*primary missing', 'there is no hint for: odd' ],
+	[ 'an action has to be understood', error('no', 'Mount it, and pray.'),
+		'*primary missing', 'the words "pray" are not understood' ],
+	[ '... and a condition too', error('no', 'If it rains, mount it.'),
+		'*primary missing', 'the words "if it rains, mount it" are not understood' ]);
+#>>>
+
+foreach my $row (@rows)
+{
+	my ($title, $output, $hosts, $expected) = @$row;
+	my @names = split ' ', $hosts;
+	my %truth = (
+		hosts  => [ map { $hosts{s/\*//r} } @names ],
+		list   => [ keys @names ],
+		keeper => grep { $names[$_] =~ /\*/ } keys @names);
+	my $run    = { host => 1, status => 1, output => $output };
+	my $result = eval {
+		join '; ',
+		  map { "@$_" } PgLeader::Operator::Hints::steps($run, \%truth);
+	} // $@ =~ s/\n\z//r;
+
+	is($result, $expected, $title);
+}
+
+done_testing();

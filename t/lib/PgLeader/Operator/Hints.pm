@@ -1,0 +1,138 @@
+
+=head1 NAME
+
+PgLeader::Operator::Hints - reads the next steps from what pg_leaderctl has printed
+
+=head1 SYNOPSIS
+
+  my @steps = PgLeader::Operator::Hints::steps($run, $truth);
+
+=head1 DESCRIPTION
+
+This is pure, and knows no repair by itself: it only knows words, which are those of
+L<PgLeader::Operator::Phrases>.  It reads a hint sentence by sentence, and takes the first whose
+condition holds and whose actions have anything to do.  From the message it only takes what the
+hint refers to, such as a host.  A quoted command is taken as it is printed.
+
+=cut
+
+package PgLeader::Operator::Hints;
+
+use strict;
+use warnings;
+
+use List::Util qw(any pairs uniq);
+use PgLeader::Operator::Phrases;
+
+# Returns pairs of a message and a hint: for each finding, for the error that has ended a command, or for each
+# warning of a command that has succeeded.
+sub _advice
+{
+	my ($status, $output) = @_;
+
+	return pairs $output =~
+	  /^pg_leaderctl: warning: (.*)\n(?:pg_leaderctl: detail: .*\n)?pg_leaderctl: hint: (.*)/mg
+	  if $status eq '0';
+	my @findings =
+	  $output =~ /^(?:CRITICAL|WARNING|UNKNOWN) (.*)(?:\n  Remedy: (.*))?/mg;
+
+	return pairs @findings if @findings;
+	my ($error) = $output =~ /.*^pg_leaderctl: error: (.*)/ms
+	  or return [ $output =~ /(.*)\n*\z/, undef ];
+	my ($message, $hint) = split /^pg_leaderctl: hint: /m, $error;
+	return [ $message, defined $hint ? $hint =~ s/\n.*//sr : undef ];
+}
+
+# Removes the first phrase of a table with which the text begins, and returns its meaning, or else undef.
+sub _take
+{
+	my ($text, $case, @table) = @_;
+
+	foreach my $row (pairs @table)
+	{
+		my ($pattern, $meaning) = @$row;
+
+		next unless $$text =~ s/^(?:$pattern)(?=[ ,;:]|$)//;
+		return [ $meaning->($case, @{^CAPTURE}) ];
+	}
+	return;
+}
+
+# Returns the steps of a sentence.  "was_met" of the case tells "Otherwise" of the condition before it.
+sub _read_sentence
+{
+	my ($case, $sentence) = @_;
+	my $rest = lcfirst $sentence =~ s/\.$//r;
+	my @steps;
+
+	return if $rest =~ s/^otherwise,? // && $case->{was_met};
+	if (my $answer =
+		_take(\$rest, $case, PgLeader::Operator::Phrases::conditions()))
+	{
+		return unless $case->{was_met} = $answer->[0];
+	}
+	while ($rest =~ s/^[,;:]? ?(?:and )?(?:then )?(?=.)//)
+	{
+		my $is_alternative = $rest =~ s/^or (?:else )?//;
+
+		last if $is_alternative && @steps;
+		my $meaning =
+		  _take(\$rest, $case, PgLeader::Operator::Phrases::actions())
+		  // die "the words \"$rest\" are not understood\n";
+		push @steps, @$meaning;
+	}
+	return @steps;
+}
+
+=over
+
+=item PgLeader::Operator::Hints::steps($run, $truth)
+
+Returns the steps that the output of a run calls for, which are none if no sentence applies.
+Dies if a hint is missing, or has unknown words.  The run has C<host>, C<status> and C<output>.
+L<PgLeader::Operator::Phrases> describes the truth and the steps.
+
+=item PgLeader::Operator::Hints::is_idle($step)
+
+Whether a step is only to wait or to try again.  Such a step counts only if no later sentence applies.
+
+=back
+
+=cut
+
+sub steps
+{
+	my ($run, $truth) = @_;
+	my @idle;
+
+	foreach my $advice (_advice(@$run{qw(status output)}))
+	{
+		my ($message, $hint) = @$advice;
+		my @named = uniq $message =~ /\b(?:db|10\.9\.0\.1)(\d)\b/g;
+		my $case  = {
+			%$truth,
+			here    => $run->{host},
+			message => $message,
+			named   => \@named
+		};
+
+		die 'there is no hint for: ' . ($message =~ s/\n*\z/\n/r)
+		  unless defined $hint;
+		foreach my $sentence (split /(?<=\.)  /, $hint)
+		{
+			my @steps = _read_sentence($case, $sentence);
+
+			return @steps if any { !is_idle($_) } @steps;
+			push @idle, @steps;
+		}
+	}
+	return @idle;
+}
+
+sub is_idle
+{
+	my ($step) = @_;
+	return $step->[0] =~ /^(repeat|wait)$/;
+}
+
+1;
