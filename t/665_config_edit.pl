@@ -195,6 +195,25 @@ edit_ok(
 }
 setting_ok($cluster, 'work_mem', '9MB', '... all nodes have the value');
 is_deeply([ kept() ], [], '... and the file is removed');
+{
+	local $ENV{EDITOR} =
+	  editor(q{echo 'pg_leader.commit_quorum = off' >>"$1"; touch "$1.swp"});
+
+	like(
+		edit_at_terminal("n\n"),
+		qr/\A1: (?=.*would end the wait of commits).*not confirmed/s,
+		'the user learns the cost before the answer');
+}
+($file) = kept();
+edit_ok(
+	q{sed -i /commit_quorum/d "$1"},
+	[ '--yes', $file ],
+	0, $is_kept, 'an edit that is continued in vain keeps a swap file');
+edit_ok(
+	q{rm "$1.swp"}, [ '--yes', $file ],
+	0,
+	qr/\A(?!.*is kept)/s,
+	'... and is removed without one');
 
 # --- Somebody else makes a change while the editor is open
 

@@ -24,6 +24,7 @@
 #include "bin/cluster/print.h"
 #include "bin/cluster/survey.h"
 #include "bin/config/commands.h"
+#include "bin/config/config_cost.h"
 #include "bin/config/config_diff.h"
 #include "bin/lib/clock.h"
 #include "bin/lib/directory.h"
@@ -184,6 +185,28 @@ run_editor(const Editing *editing, bool is_new, FILE *screen)
 			 ctl_hint(HINT_CHOOSE_EDITOR));
 }
 
+/* The user's time does not count for --timeout. */
+static void
+restart_clock(Ctl *ctl)
+{
+	ctl->began_us = ctl_clock_now_us();
+	ctl_wait_note_progress();
+}
+
+/* Says what the change would end, while the user can still decline it. */
+static void
+warn_of_cost(Ctl *ctl, const Editing *editing)
+{
+	Ctl			trial;
+
+	restart_clock(ctl);
+	(void) ctl_survey_begin(ctl);
+	trial = *ctl;
+	trial.dry_run = true;
+	ctl_config_cost_warn(&trial, ctl_config_cost_ask(ctl, editing->original, editing->changes));
+	ctl_query_end(ctl->nodes, ctl->count);
+}
+
 /* Ends the program unless the user agrees. */
 static void
 ask(FILE *screen)
@@ -277,7 +300,8 @@ ctl_commands_edit_config(Ctl *ctl, const char *kept_path)
 	edit.settings = editing.changes = ctl_config_diff_find(editing.original, wanted);
 	if (!editing.changes)
 	{
-		end_edit(&editing);
+		if (!kept_path || !has_other_files(&editing))
+			end_edit(&editing);
 		return report_no_change(ctl);
 	}
 	ctl_commands_check_removals(ctl, wanted, editing.original);
@@ -285,11 +309,11 @@ ctl_commands_edit_config(Ctl *ctl, const char *kept_path)
 		fputs(ctl_config_diff_format(editing.original, editing.changes, true), screen);
 	fflush(screen);
 	if (asks)
+	{
+		warn_of_cost(ctl, &editing);
 		ask(screen);
-
-	/* The user's time does not count for --timeout. */
-	ctl->began_us = ctl_clock_now_us();
-	ctl_wait_note_progress();
+	}
+	restart_clock(ctl);
 	ctl_commands_await_turn(ctl);
 	status = ctl_commands_change_any(ctl, &edit);
 	if (status == CTL_YES && !ctl->dry_run)
