@@ -333,7 +333,7 @@ ctl_run_options_apply(Run *run)
 		remove_settings(&given, &removed);
 	if (!all.http_address && !ctl_setup_given(&given, HTTP_SETTING) &&
 		(find_value(&removed, HTTP_LINE) || find_value(&removed, HTTP_SETTING "=")))
-		run->options.http_address = "off";
+		run->options.http_address = "";
 	ctl_setup_check_cluster_name(setup, setup->file->cluster_name);
 	ctl_http_choose_address(setup, NULL);
 
