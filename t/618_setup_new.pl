@@ -144,6 +144,13 @@ like(
 	qr/Permission denied.*hint: Give the server's user access/s,
 	'a file that cannot be read has a hint');
 chmod 0600, $closed or die "could not open $closed: $!";
+
+my $pgpass   = join_file($first) =~ s/cluster\.join$/pgpass/r;
+my $password = slurp_file($pgpass);
+unlink $pgpass or die "could not remove $pgpass: $!";
+set_up_ok($first, 'setup');
+is(slurp_file($pgpass), $password,
+	'setup gives the primary a lost password back, and makes no new one');
 is( join(
 		' ',
 		map {

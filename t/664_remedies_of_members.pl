@@ -123,6 +123,10 @@ remedy_ok(
 	sub {
 		my (undef, @words) = split ' ',
 		  $_[0] =~ s/FILE/$cluster->join_file($one)/er;
+		like(
+			($cluster->try_set_up(2, 'setup'))[2],
+			qr/has been given up.*--secret-file=FILE/s,
+			'without a join file, setup leads there too');
 		is(($cluster->try_set_up(2, @words, '--role=witness'))[0],
 			0, "$_[0] works");
 	});

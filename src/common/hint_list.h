@@ -434,6 +434,8 @@ HINT(HINT_RUN_ON_ALL_HOSTS_OR_NAME_JOIN_FILE,
 HINT(HINT_CREATE_OR_JOIN,
 	 "To create a cluster, run \"pg_leaderctl setup --nodes=HOSTS --secret-file=FILE\" on all its hosts.  To add this "
 	 "host to one, give --secret-file the join file of a node.")
+HINT(HINT_JOIN_NEW_CLUSTER,
+	 "Run \"pg_leaderctl setup --secret-file=FILE\" with the new cluster's join file.")
 HINT(HINT_LIST_NODES_OR_COPY_JOIN_FILE,
 	 "List all nodes with --nodes, or copy the file \"" NODE_JOIN_FILE "\" from the node directory of any node.")
 HINT(HINT_LIST_PRIMARY_OR_RECOVER,

@@ -227,7 +227,7 @@ check_force(const Drive *drive, const RaftRequest *request)
 			hint = psprintf("Wait for the new cluster of node %d.", id);
 			break;
 		case RAFT_FORCE_REPLACED:
-			hint = psprintf("Join the cluster of node %d with \"pg_leaderctl setup\".  "
+			hint = psprintf("Join the cluster of node %d with \"pg_leaderctl setup --secret-file=FILE\".  "
 							"To go on without that cluster, stop all its nodes.", id);
 			break;
 	}

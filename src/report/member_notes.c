@@ -306,7 +306,7 @@ describe_given_up(Findings *findings, const MemberFacts *facts)
 	{
 		findings_add(findings, FINDING_CLUSTER_GIVEN_UP, FINDING_NO_NODE,
 					 psprintf("this cluster was given up when node %d forced a new one: "
-							  "join that one with \"pg_leaderctl setup\"",
+							  "join that one with \"pg_leaderctl setup --secret-file=FILE\"",
 							  facts->membership->stamp.author));
 		return;
 	}

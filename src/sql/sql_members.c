@@ -175,7 +175,8 @@ prepare_birth(const Change *change)
 	if (is_forced && membership_is_given_up(membership) && membership->stamp.author != guc_node_id &&
 		!membership_same_contents(&membership->stamp, &change->began_stamp))
 		refuse(change, REFUSAL_OTHER, "Another node has been forced meanwhile.",
-			   psprintf("Join the cluster of node %d with \"pg_leaderctl setup\".", membership->stamp.author));
+			   psprintf("Join the cluster of node %d with \"pg_leaderctl setup --secret-file=FILE\".",
+						membership->stamp.author));
 	if (!is_forced && !guc_witness && change->members.membership.count != 0)
 		refuse(change, REFUSAL_OTHER, "This node belongs to a cluster already.",
 			   membership_is_stored(&change->members.membership) ?

@@ -232,6 +232,7 @@ QUERY(shared_settings,
 	  "SELECT option_value AS settings FROM pg_user_mappings, pg_options_to_table(umoptions)"
 	  " WHERE srvname = 'pg_leader' AND umuser = 0 AND option_name = 'settings'")
 QUERY(any_finding, "SELECT FROM pg_leader_findings")
+QUERY(cluster_given_up, "SELECT FROM pg_leader_findings WHERE code = 'cluster_given_up'")
 QUERY(nodes_are_restored, "SELECT FROM pg_leader_findings WHERE code = 'nodes_restored'")
 GUARD(restore_state,
 	  "SELECT f.code IS NOT NULL AS needs_force, f.node_id AS newest, s.leader_id IS NOT NULL AS has_leader,"

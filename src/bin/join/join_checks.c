@@ -142,11 +142,12 @@ ctl_join_choose_node(Join *join, const PGresult *self)
 	join->node = node;
 	setup->node_id = facts.is_listed ? ctl_sql_integer(node, "node_id") : -1;
 	if (refusal == JOIN_UNKNOWN_NODE)
-		pg_fatal("the cluster has no node %d", replaced_id);
+		ctl_fail(psprintf("the cluster has no node %d", replaced_id), NULL, ctl_hint(HINT_SEE_MEMBERSHIP));
 	if (refusal == JOIN_OTHER_NODE)
 		pg_fatal("this server is node %d of the cluster already", ctl_sql_integer(self, "node_id"));
 	if (refusal == JOIN_OF_PRIMARY)
-		pg_fatal("node %d at %s is the primary", setup->node_id, ctl_sql_text(node, "address"));
+		ctl_fail(psprintf("node %d at %s is the primary", setup->node_id, ctl_sql_text(node, "address")), NULL,
+				 ctl_hint(HINT_SWITCH_OVER_FIRST));
 	if (refusal == JOIN_STILL_RUNNING)
 		ctl_fail(psprintf("node %d at %s is still running", setup->node_id, ctl_sql_text(node, "address")), NULL,
 				 ctl_hint(HINT_STOP_REPLACED_NODE));

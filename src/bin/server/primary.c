@@ -544,7 +544,7 @@ compare_cluster(const Search *search, CtlPrimary *candidate)
 	else if ((status = ctl_sql_try(connection, CTL_SQL(cluster_id), NULL)) == NULL)
 		problem = ctl_answer_error(connection);
 	else if (cluster_of(status) != 0 && cluster_of(status) != own_id)
-		problem = "it is of another cluster; to enter that, use \"pg_leaderctl setup\"";
+		problem = "it is of another cluster; to enter that, use \"pg_leaderctl setup --secret-file=FILE\"";
 	candidate->may_be_foreign = !status || cluster_of(status) != own_id;
 	PQfinish(connection);
 	return problem;

@@ -38,7 +38,8 @@ ctl_lost_majority_find(const Run *run, const Leaderless *node)
 		const RunNode *host = find_rebuilt(run, strsep(&rest, " "));
 
 		if (host)
-			rebuilt = rebuilt ? psprintf("%s, %s", rebuilt, host->name) : host->name;
+			rebuilt = psprintf("%s%s%s%s", rebuilt ? rebuilt : "", rebuilt ? ", " : "", host->name,
+							   host->answer == ANSWER_HAS_DATA ? " (whose files may have newer data)" : "");
 		else
 			left++;
 	}

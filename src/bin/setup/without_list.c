@@ -7,15 +7,24 @@
  */
 #include "postgres_fe.h"
 
+#include "bin/cluster/members.h"
 #include "bin/init/commands.h"
+#include "bin/init/recovery.h"
 #include "bin/join/commands.h"
+#include "bin/lib/address.h"
 #include "bin/lib/files.h"
 #include "bin/lib/steps.h"
 #include "bin/node/host_facts.h"
 #include "bin/output/hint.h"
 #include "bin/output/result.h"
 #include "bin/run/run.h"
+#include "bin/server/changes.h"
+#include "bin/server/identity.h"
+#include "bin/server/installation.h"
 #include "bin/server/node_secrets.h"
+#include "bin/server/postmaster.h"
+#include "bin/server/stored_state.h"
+#include "bin/server/superuser.h"
 #include "bin/setup/without_list.h"
 
 /* What the command does without a join file. */
@@ -49,13 +58,41 @@ read_given_file(const char *path)
 	return file;
 }
 
+/* Adds the servers of the members that the node has stored, as the first node's join file names no other. */
+static void
+add_members(CtlJoinFile *file, const CtlLocal *local, int number)
+{
+	const MemberList *list = ctl_stored_state_any_members(ctl_identity_state_directory(local), number);
+
+	for (int id = 0; list && id < list->membership.count; id++)
+	{
+		const PeerName *address = &list->addresses[id];
+		int			port = ctl_members_infer_port(address->port, ctl_identity_udp_port(local),
+												  ctl_postmaster_port(local));
+		const char *server = ctl_address_join(address->host, port > 0 ? port : address->port - 1);
+
+		if (list->membership.members[id].role != RAFT_NODE_NONE && !simple_string_list_member(&file->servers, server))
+			simple_string_list_append(&file->servers, server);
+	}
+}
+
 /* The secrets that a node uses are newer than those of its join file if they have been changed since. */
 static CtlJoinFile *
 read_own_file(const CtlLocal *local)
 {
-	CtlJoinFile *own = ctl_node_secrets_read(local);
+	CtlJoinFile *file = ctl_join_file_read(ctl_local_node_file(local, NODE_JOIN_FILE));
+	const CtlJoinFile *used = ctl_node_secrets_read(local);
 
-	return own->secret && own->password ? own : ctl_join_file_read(ctl_local_node_file(local, NODE_JOIN_FILE));
+	if (used->secret)
+	{
+		file->secret = used->secret;
+		file->secret_length = used->secret_length;
+	}
+	if (used->password)
+		file->password = used->password;
+	add_members(file, local, 0);
+	add_members(file, local, 1);
+	return file;
 }
 
 /* Do the options concern the node's data, its role or its primary, with which only "join" deals? */
@@ -66,7 +103,22 @@ has_options_of_join(const CtlLocalOptions *options)
 		options->wal_directory || options->tablespace_mappings.head || options->hosts || options->ports;
 }
 
-/* "needs_join" says that the node is a witness, or has such options. */
+/*
+ * Is the node one that "init" cannot repair?  That takes no witness, and would make up a password that is missing,
+ * which is right only for a node that was set up by hand.
+ */
+static bool
+is_beyond_init(const CtlLocal *local, const HostFacts *facts)
+{
+	const CtlJoinFile *used;
+
+	if (!facts->is_configured || facts->is_creating)
+		return false;
+	used = ctl_node_secrets_read(local);
+	return ctl_editor_get_boolean(ctl_local_editor(local), "pg_leader.witness", false) || !used->secret ||
+		(!used->password && facts->has_join_file);
+}
+
 static Repair
 choose_repair(const HostFacts *facts, bool has_pledge, bool needs_join)
 {
@@ -74,6 +126,10 @@ choose_repair(const HostFacts *facts, bool has_pledge, bool needs_join)
 
 	if (has_pledge && (facts->is_creating || !facts->has_join_file))
 		return REPAIR_NEEDS_LIST;
+
+	/* What was begun may have been the recovery of data that is gone. */
+	if (facts->is_creating && !facts->has_files)
+		return REPAIR_NO_NODE;
 	if (!needs_join && (facts->is_creating || is_whole))
 		return REPAIR_BY_INIT;
 	return facts->has_join_file ? REPAIR_BY_JOIN : REPAIR_NO_NODE;
@@ -87,9 +143,32 @@ examine_host(const CtlSetup *setup)
 
 	ctl_host_facts_check_loss(setup, &facts);
 	return choose_repair(&facts, ctl_file_exists(ctl_local_node_file(local, RUN_PLEDGE_FILE)),
-						 has_options_of_join(setup->options) ||
-						 (facts.is_configured &&
-						  ctl_editor_get_boolean(ctl_local_editor(local), "pg_leader.witness", false)));
+						 has_options_of_join(setup->options) || is_beyond_init(local, &facts));
+}
+
+/*
+ * Starts a node whose setup is complete, since the election of a primary may need its vote.  Fails if its cluster has
+ * been given up, as its own files do not lead to the new one.
+ */
+static void
+resume_node(const CtlSetup *setup)
+{
+	CtlLocal   *local = setup->local;
+	char	   *error;
+	PGconn	   *connection;
+
+	if (setup->options->replace_data || !ctl_run_is_set_up(local) ||
+		ctl_file_exists(ctl_local_node_file(local, CREATING_FILE)))
+		return;
+	ctl_changes_refuse_upgrade(local);
+	ctl_recovery_refuse(local);
+	ctl_installation_find(local, local->version);
+	if (!setup->ctl->dry_run)
+		ctl_postmaster_start_member(local, false);
+	connection = ctl_postmaster_is_running(local) ? ctl_superuser_try_connect(local, "postgres", &error) : NULL;
+	if (connection && PQntuples(ctl_sql_try(connection, CTL_SQL(cluster_given_up), NULL)) > 0)
+		ctl_fail("the cluster of this node has been given up for a new one", NULL, ctl_hint(HINT_JOIN_NEW_CLUSTER));
+	PQfinish(connection);
 }
 
 CtlExit
@@ -108,10 +187,13 @@ ctl_without_list_set_up(Ctl *ctl)
 	setup->is_setup = true;
 	repair = given ? REPAIR_BY_JOIN : examine_host(setup);
 	if (repair == REPAIR_NO_NODE)
-		refuse("this host has no join file of its own, so the command needs option --secret-file", HINT_CREATE_OR_JOIN);
+		refuse("this host has no node, or lacks its secrets, so the command needs option --secret-file",
+			   HINT_CREATE_OR_JOIN);
 	if (repair == REPAIR_NEEDS_LIST)
 		refuse("the hosts have not finished creating their cluster, so the command needs option --nodes",
 			   HINT_RUN_ON_ALL_HOSTS);
+	if (!given)
+		resume_node(setup);
 	ctl_result_set_json("differences", "[]");
 	ctl_result_set_text("step", !given && ctl_file_exists(ctl_local_node_file(setup->local, CREATING_FILE)) ?
 						"create" : "join");

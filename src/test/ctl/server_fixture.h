@@ -148,6 +148,8 @@ ctl_postmaster_start(const CtlLocal *local)
 void
 ctl_postmaster_start_member(const CtlLocal *local, bool dry_run)
 {
+	if (holds("trace start of member"))
+		event("start");
 }
 #endif
 

@@ -121,6 +121,7 @@ static const char *const usual_answers[] = {
 	"any_finding with no rows",
 	"any_member with no rows",
 	"begin_transaction with no rows",
+	"cluster_given_up with no rows",
 	"clone_rate with rate=0",
 	"clone_settings with is_off=f,rate=0",
 	"clone_sizes with no rows",

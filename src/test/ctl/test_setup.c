@@ -82,11 +82,15 @@ ctl_roster_end(Ctl *roster)
 CtlJoinFile *
 ctl_node_secrets_read(const CtlLocal *local)
 {
-	CtlJoinFile *own = ctl_join_file_read(NULL);
+	CtlJoinFile *own = memcpy(pg_malloc(sizeof(CtlJoinFile)), ctl_join_file_read(NULL), sizeof(CtlJoinFile));
 
 	simple_string_list_append(&own->servers, "former:5432");
 	if (holds("same password"))
 		own->password = ctl_hex_sign(SECRET, strlen(SECRET), "password");
+	if (holds("password is lost"))
+		own->password = NULL;
+	if (holds("secret is lost"))
+		own->secret = NULL;
 	if (holds("same secret"))
 	{
 		own->secret = SECRET "\n";
@@ -141,6 +145,8 @@ ctl_commands_join_with(CtlSetup *setup, CtlJoinFile *file)
 {
 	if (holds("trace servers"))
 		printf("<ask %s, record %s>", setup->listed_primary, file->servers.head->val);
+	for (const SimpleStringListCell *cell = file->servers.head; cell && holds("trace all servers"); cell = cell->next)
+		printf("<may ask %s>", cell->val);
 	event(psprintf("join with %s secret", whose(file)));
 	setup->node_id = 1;
 	setup->role = fact("role of the node", "voter");
@@ -611,7 +617,7 @@ static void
 test_without_a_list(void **state)
 {
 	static const char *const empty[] = {"create data/", "no list", NULL};
-	static const char *const member[] = {A_NODE, "create node/" NODE_JOIN_FILE, "no list", "no file", NULL};
+	static const char *const member[] = {A_NODE, RUNNING, "create node/" NODE_JOIN_FILE, "no list", "no file", NULL};
 	static const Case cases[] = {
 		CASE("a join file is enough for a new node",
 			 "done: <join with the given secret>*\"step\":\"join\"", JOIN_FILE),
@@ -624,8 +630,10 @@ test_without_a_list(void **state)
 		CASE("a host whose first join was interrupted goes on with its own file",
 			 BY_JOIN, "no file", "create node/" NODE_JOIN_FILE, "create node/" JOINING_FILE),
 		CASE("an interrupted first node goes on",
-			 BY_INIT "*\"step\":\"create\"", "no file", "create node/" CREATING_FILE),
-		CASE("but not without the list by which it has begun",
+			 BY_INIT "*\"step\":\"create\"", "no file", UNUSED, "create node/" CREATING_FILE),
+		CASE("but not without data, which may have been a backup",
+			 "*: *needs option --secret-file", "no file", "create node/" CREATING_FILE, "expect no output <"),
+		CASE("nor without the list by which it has begun",
 			 "*: *needs option --nodes", "no file", "create node/" CREATING_FILE,
 			 "create " PLEDGE " with text h1:5432/1", "expect no output <"),
 		CASE("a volume that may be missing is not cloned over",
@@ -637,11 +645,27 @@ test_without_a_list(void **state)
 			 BY_INIT "*\"step\":\"join\""),
 		CASE("a witness asks the primary",
 			 BY_JOIN, "configure pg_leader.witness = on"),
-		CASE("so does a node whose join is unfinished",
+		CASE("it is started first, as there may be no primary without it",
+			 "done: *<start>*<join with its own secret>", "configure pg_leader.witness = on", STOPPED,
+			 "trace start of member"),
+		CASE("a node whose cluster was given up is sent to the new one",
+			 "refused: *has been given up*--secret-file=FILE", "answer cluster_given_up with a row"),
+		CASE("a node that has lost its password takes that of its join file, and makes no new one",
+			 BY_JOIN, "password is lost"),
+		CASE("so does one that has lost its secret",
+			 BY_JOIN, "secret is lost"),
+		CASE("without a join file either, it needs that of another node",
+			 "*: *needs option --secret-file", "secret is lost", "remove node/" NODE_JOIN_FILE),
+		CASE("a node that was set up by hand has no password yet",
+			 BY_INIT, "password is lost", "remove node/" NODE_JOIN_FILE),
+		CASE("the primary is asked by a node whose join is unfinished",
 			 BY_JOIN, "create node/" JOINING_FILE),
 		CASE("or whose data is to be replaced",
 			 BY_JOIN, "--replace-data"),
-		CASE("or whose role is given",
+		CASE("it may then ask each member that it has stored",
+			 "done: *<may ask *1:5432>*<may ask *2:5432>", "--replace-data", "trace all servers",
+			 "write state of cluster 7, node 0, roles voter voter voter"),
+		CASE("a given role is compared with the primary's membership",
 			 BY_JOIN, "--role=replica")
 	};
 
