@@ -211,9 +211,9 @@ edit_ok(
 	0, $is_kept, 'an edit that is continued in vain keeps a swap file');
 edit_ok(
 	q{rm "$1.swp"}, [ '--yes', $file ],
-	0,
-	qr/\A(?!.*is kept)/s,
-	'... and is removed without one');
+	0,              qr/changes no setting/,
+	'without one');
+is_deeply([ kept() ], [], '... it is removed');
 
 # --- Somebody else makes a change while the editor is open
 

@@ -632,7 +632,8 @@ ctl_commands_join_with(CtlSetup *setup, CtlJoinFile *file)
 	find_primary(&join);
 	if (ctl->local->replaced_name &&
 		(join.replaced_id = ctl_name_lookup(join.primary->connection, ctl->local->replaced_name)) < 0)
-		pg_fatal("the cluster has no node \"%s\"", ctl->local->replaced_name);
+		ctl_fail(psprintf("the cluster has no node \"%s\"", ctl->local->replaced_name), NULL,
+				 ctl_hint(HINT_OMIT_REPLACE));
 	self = ctl_join_find_self(&join);
 	if (!self && setup->options_if_removed)
 		setup->options = setup->options_if_removed;

@@ -142,7 +142,7 @@ ctl_join_choose_node(Join *join, const PGresult *self)
 	join->node = node;
 	setup->node_id = facts.is_listed ? ctl_sql_integer(node, "node_id") : -1;
 	if (refusal == JOIN_UNKNOWN_NODE)
-		ctl_fail(psprintf("the cluster has no node %d", replaced_id), NULL, ctl_hint(HINT_SEE_MEMBERSHIP));
+		ctl_fail(psprintf("the cluster has no node %d", replaced_id), NULL, ctl_hint(HINT_OMIT_REPLACE));
 	if (refusal == JOIN_OTHER_NODE)
 		pg_fatal("this server is node %d of the cluster already", ctl_sql_integer(self, "node_id"));
 	if (refusal == JOIN_OF_PRIMARY)
