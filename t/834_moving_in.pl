@@ -72,7 +72,15 @@ foreach (1 .. 3)
 	$site->value(0, 'SELECT pg_switch_wal()');
 	$site->wait_for_rows;
 }
-my $output = $site->follow($page, 'Move a database in');
+my $output = $site->follow(
+	$page,
+	'Move a database in',
+	blocks => [0],
+	during => sub {
+		$site->wait_for_rows;
+		$site->follow($page, 'Move a database in', blocks => [1]);
+	});
+$output .= $site->follow($page, 'Move a database in', blocks => [2]);
 like($output, qr/ends with the shutdown/,
 	'recover says that nothing is lost');
 $site->members(1 .. 3);

@@ -46,6 +46,8 @@
 #include "bin/server/superuser.h"
 #include "common/shared_config.h"
 
+#define CREATING_MESSAGE	"creating the cluster, with node %d at %s"
+
 #define UNLOGGED_DETAIL	"Unlogged tables and sequences are emptied now, and whenever the primary restarts or changes."
 
 /* ----------
@@ -396,10 +398,32 @@ create_cluster(const CtlSetup *setup, PGconn *connection, bool force)
 {
 	const char *address = ctl_address_join(setup->host, setup->udp_port);
 
-	ctl_say("creating the cluster, with node %d at %s", setup->node_id, address);
+	ctl_say(CREATING_MESSAGE, setup->node_id, address);
 	if (!ctl_sql_try(connection, CTL_SQL(create_cluster), address, force ? "t" : "f", NULL) &&
 		PQstatus(connection) == CONNECTION_OK)
 		pg_fatal("could not create the cluster: %s", ctl_answer_error(connection));
+	PQfinish(connection);
+}
+
+/*
+ * A CtlLocal.while_starting that creates the cluster as soon as the server allows it.  Debian's tools return only two
+ * seconds after that, and the clients are waiting.  After any failure, the command goes on as if this had not run.
+ */
+static void
+create_cluster_early(void *argument)
+{
+	static bool is_created = false;
+	const CtlSetup *setup = argument;
+	const char *address = ctl_address_join(setup->host, setup->udp_port);
+	PGconn	   *connection;
+	char	   *error;
+
+	if (is_created || !ctl_postmaster_is_running(setup->local) || ctl_postmaster_is_starting(setup->local) ||
+		(connection = ctl_superuser_try_connect(setup->local, "postgres", &error)) == NULL)
+		return;
+	is_created = ctl_sql_try(connection, CTL_SQL(create_cluster), address, "f", NULL) != NULL;
+	if (is_created)
+		ctl_say(CREATING_MESSAGE, setup->node_id, address);
 	PQfinish(connection);
 }
 
@@ -595,14 +619,18 @@ plan_node(CtlSetup *setup, PGconn **connection)
 	return creates;
 }
 
-/* Does for a standby that is to be recovered what plan_server() does for one that is forced as it is. */
-static void
+/*
+ * Does for a standby that is to be recovered what plan_server() does for one that is forced as it is.  Returns
+ * whether the shutdown of its source has yet to be awaited.
+ */
+static bool
 plan_standby(const CtlSetup *setup, StandbyRecovery how)
 {
 	CtlLocal   *local = setup->local;
 	bool		is_untouched = ctl_recovery_stage(local) == RECOVERY_NONE;
 	CtlEditor  *editor = ctl_local_editor(local);
 	PGconn	   *connection = NULL;
+	bool		awaits_source;
 
 	if (ctl_identity_node_id(local) < 0 && !ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)))
 	{
@@ -614,8 +642,8 @@ plan_standby(const CtlSetup *setup, StandbyRecovery how)
 	}
 	if (is_untouched && ctl_postmaster_is_running(local) && !ctl_postmaster_is_starting(local))
 		connection = ctl_superuser_connect(local);
-	ctl_standby_source_check(setup, connection);
-	if (is_untouched && how == STANDBY_TO_END)
+	awaits_source = ctl_standby_source_check(setup, connection);
+	if (is_untouched && how == STANDBY_TO_END && !awaits_source)
 		ctl_standby_source_say_loss(local);
 	ctl_force_confirm_standby(setup);
 	if (connection)
@@ -628,6 +656,7 @@ plan_standby(const CtlSetup *setup, StandbyRecovery how)
 		examine_server(setup, connection);
 	PQfinish(connection);
 	ctl_patroni_start_at_boot(local);
+	return awaits_source;
 }
 
 /*
@@ -640,13 +669,13 @@ init_from_backup(CtlSetup *setup, StandbyRecovery of_standby, bool has_new_passw
 	CtlLocal   *local = setup->local;
 	CtlRecovery *recovery = ctl_recovery_begin(setup, of_standby);
 	PGconn	   *connection;
+	bool		awaits_source;
 
 	if (!ctl_postmaster_is_running(local))
 		close(ctl_address_bind(setup->host, setup->udp_port, true));
 	ctl_postmaster_check_stop(local);
 	ctl_patroni_check_gone(local, NULL);
-	if (of_standby != STANDBY_NOT_RECOVERED)
-		plan_standby(setup, of_standby);
+	awaits_source = of_standby != STANDBY_NOT_RECOVERED && plan_standby(setup, of_standby);
 	ctl_recovery_plan_settings(setup, recovery);
 	plan_files(setup, ctl_local_editor(local), recovery->keeps_state);
 	ctl_recovery_check(setup, recovery);
@@ -657,6 +686,8 @@ init_from_backup(CtlSetup *setup, StandbyRecovery of_standby, bool has_new_passw
 				"and make a new cluster from it");
 		return;
 	}
+	if (awaits_source)
+		ctl_standby_source_await(setup);
 
 	/* A recovery cannot be undone, so this is the point of no return. */
 	ctl_changes_begin(local, "recover");
@@ -668,7 +699,13 @@ init_from_backup(CtlSetup *setup, StandbyRecovery of_standby, bool has_new_passw
 		ctl_recovery_end(setup, recovery, connection);
 	}
 	ctl_postmaster_keep_stopped(local);
+	if (local->cluster && of_standby != STANDBY_NOT_RECOVERED && !recovery->keeps_state)
+	{
+		local->while_starting = create_cluster_early;
+		local->while_starting_argument = setup;
+	}
 	make_node(setup, NULL, recovery->keeps_state);
+	local->while_starting = NULL;
 	connection = ctl_setup_await_node(setup);
 	if (!ctl_sql_is(ctl_sql(connection, CTL_SQL(own_standing), NULL), "is_alone"))
 		create_cluster(setup, connection, PQntuples(ctl_sql(connection, CTL_SQL(any_member), NULL)) > 0);

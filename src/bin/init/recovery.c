@@ -247,6 +247,24 @@ describe_private_start(const CtlSetup *setup, const CtlRecovery *recovery)
 	return local;
 }
 
+/*
+ * Returns whether pg_ctl can start the server of a Debian cluster for its recovery.  pg_ctlcluster would add two
+ * seconds to the outage, as it probes a server three times.  But it also makes directories, which are there only if
+ * the server is running, and sets the variables of the file "environment", which a restore_command may need.
+ */
+static bool
+can_start_directly(const CtlLocal *local, const CtlRecovery *recovery)
+{
+	char	   *lines = ctl_file_read(ctl_path(local->config_directory, "environment"), NULL);
+
+	for (const char *line; (line = strsep(&lines, "\n")) != NULL;)
+	{
+		if (!strchr("#", line[strspn(line, " \t")]))
+			return false;
+	}
+	return recovery->of_standby != STANDBY_NOT_RECOVERED && ctl_postmaster_is_running(local);
+}
+
 /* Returns the name of the last segment that the recovery has taken from the archive, or an empty string. */
 static char *
 last_restored_segment(const CtlLocal *local)
@@ -300,6 +318,8 @@ ctl_recovery_replay(const CtlSetup *setup, const CtlRecovery *recovery)
 	const char *state;
 	const char *last;
 
+	if (local->cluster && can_start_directly(local, recovery))
+		started.cluster = NULL;
 	ctl_steps_set_unfinished(recovery->of_standby == STANDBY_TO_END ?
 							 "The server is no longer a standby.  Run the command again to go on.\n" :
 							 recovery->of_standby == STANDBY_TO_TARGET ?

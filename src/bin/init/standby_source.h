@@ -15,9 +15,16 @@
 
 /*
  * Fails if the source still streams to the standby; a dry run and "init --force" only warn.  "connection" is a
- * superuser's, or NULL if the standby is stopped or accepts no connections.
+ * superuser's, or NULL if the standby is stopped or accepts no connections.  With --timeout, "recover" does not fail
+ * either.  The result is true then, and the caller has to use ctl_standby_source_await() before its first change.
  */
-extern void ctl_standby_source_check(const CtlSetup *setup, PGconn *connection);
+extern bool ctl_standby_source_check(const CtlSetup *setup, PGconn *connection);
+
+/*
+ * Waits until the source has shut down, and fails if the stream ends in any other way.  In a planned move, the
+ * command can thus make its checks, which take seconds, while the database still serves.
+ */
+extern void ctl_standby_source_await(const CtlSetup *setup);
 
 /* Says which commits of the source the standby may lack, by the way in which its WAL ends. */
 extern void ctl_standby_source_say_loss(const CtlLocal *local);

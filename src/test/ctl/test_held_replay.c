@@ -142,12 +142,16 @@ check_source(Ctl *ctl)
 	CtlSetup   *setup = ctl_setup_begin(ctl);
 
 	setup->is_recover = !holds("init");
-	ctl_standby_source_check(setup, TO_OWN);
-	ctl_standby_source_say_loss(setup->local);
+	if (ctl_standby_source_check(setup, TO_OWN))
+		ctl_standby_source_await(setup);
+	else
+		ctl_standby_source_say_loss(setup->local);
 	return CTL_YES;
 }
 
 #define STREAMS		"answer streaming_source with host=h0,port=5432"
+#define AWAITED		RUNNING, STREAMS, "h0=running", "--timeout=30"
+#define STREAM_ENDS	"at pause: answer streaming_source with no rows"
 
 static void
 test_source_has_to_be_gone(void **state)
@@ -155,6 +159,14 @@ test_source_has_to_be_gone(void **state)
 	static const Case cases[] = {
 		CASE("a source that streams is refused", "refused: *h0:5432 still streams", STREAMS, "h0=running"),
 		CASE("init --force only warns of it", "done: *warning: *still streams", STREAMS, "h0=running", "init"),
+		CASE("with --timeout, its shutdown is awaited",
+			 "done: *waiting for the source*no commit is lost", AWAITED, STREAM_ENDS, "shutdown"),
+		CASE("the stream must not end in another way", "refused: *without a shutdown", AWAITED, STREAM_ENDS),
+		CASE("nor may it go on",
+			 "refused: *waited 30.0 s for the source of this standby to shut down*still streams", AWAITED, "shutdown"),
+		CASE("a timeout of 0 is no wait", "refused: *h0:5432 still streams", AWAITED, "--timeout=0"),
+		CASE("nor does a dry run wait", "done: *warning: *still streams", AWAITED, "--dry-run"),
+		CASE("nor does init --force", "done: *warning: *still streams", AWAITED, "init"),
 		CASE("a lost host does not stream, whatever the walreceiver says",
 			 "done: the WAL", STREAMS, "h0=silent"),
 		CASE("a failed query is no answer", "refused: ", "answer streaming_source with an error"),

@@ -690,6 +690,9 @@ test_backup_does_not_harm_its_cluster(void **state)
 		CASE("it refuses a standby whose source streams",
 			 "refused: *still streams", RUNNING, "answer streaming_source with host=h3,port=5432", "h3=running",
 			 "no --dry-run"),
+		CASE("it changes nothing while it waits for that source",
+			 "refused: *waited *still streams", RUNNING, "answer streaming_source with host=h3,port=5432",
+			 "h3=running", "--timeout=30", "--yes", "no --dry-run"),
 		CASE("its dry run only warns of that, so that it can precede the outage",
 			 "done: *still streams*would recover", RUNNING, "answer streaming_source with host=h3,port=5432",
 			 "h3=running")

@@ -527,6 +527,7 @@ primary() has found last, and join files are taken from there.  The options are:
   blocks   the positions of the blocks to run
   replace  a hash of texts in the commands, and what the reader would type instead
   first    a host that goes ahead of the others
+  during   a function that is called while the commands run, when they say that they wait
   until    a pattern; the commands are repeated until their output matches
 
 =cut
@@ -561,6 +562,19 @@ sub _repeat
 		"$pattern from $commands");
 }
 
+sub _accompany
+{
+	my ($self, $id, $commands, $function) = @_;
+	my $job = $self->start($id, $commands);
+
+	$self->wait_for(sub { slurp_file($job->{output}) =~ /^waiting for /m },
+		"db$id to wait");
+	$function->();
+	my ($status, $output) = $self->finish($job);
+	die "db$id failed: $commands\n$output" if $status != 0;
+	return $output;
+}
+
 sub follow
 {
 	my ($self, $page, $heading, %options) = @_;
@@ -583,6 +597,11 @@ sub follow
 		{
 			push @outputs,
 			  map { $self->_repeat($_, $commands, $options{until}) } @ids;
+		}
+		elsif ($options{during})
+		{
+			push @outputs,
+			  $self->_accompany($ids[0], $commands, $options{during});
 		}
 		else
 		{

@@ -86,6 +86,7 @@ check_is_heard                  ctl/test_leave             this server to hear t
 connect_to_current_primary      ctl/test_leave             a primary
 ctl_leave_end_failover          ctl/test_leave             the primary
 restore_failover                ctl/test_leave             enough voters for min_copies
+ctl_standby_source_await        ctl/test_held_replay       the source of this standby to shut down
 await_replay                    ctl/test_recovery          the next segment of WAL
 ctl_commands_reinit             ctl/test_reinit            another node to return
 ctl_commands_reinit             ctl/test_reinit            another node to return
