@@ -121,7 +121,17 @@ my ($checkpoint, $received) = $site->follow(
 ) =~ m{\b([0-9A-F]+/[0-9A-F]+)$}mg;
 is($site->value(0, "SELECT pg_lsn '$received' > '$checkpoint'"),
 	't', 'the standby gets the shutdown checkpoint');
-is(join('', $site->left_out($page)), '', 'all commands of the page have run');
+
+# 835_second_site.pl follows the other sections.
+is( join(
+		'',
+		$site->left_out(
+			$page,
+			'A second site',
+			'Take over at the second site',
+			'Return to the first site')),
+	'',
+	'all commands of the page have run');
 
 # --- db0 gets a cluster in place, with db4 as its standby
 

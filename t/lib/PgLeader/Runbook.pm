@@ -812,6 +812,10 @@ Those of the rows that a host lacks.
 Tests that writes go on, that the primary has every acknowledged row, and that the other
 members, or the given hosts, receive them.
 
+=item $site->give_up_rows(@kept)
+
+Of the rows that were acknowledged so far, only these count from now on.  Call it while there is no primary.
+
 =cut
 
 sub _acknowledged
@@ -819,7 +823,16 @@ sub _acknowledged
 	my ($self) = @_;
 	my @rows = slurp_file("$self->{folder}/acknowledged") =~ /^(\d+) .*\n/mg;
 
-	return @rows;
+	return grep { !$self->{given_up}{$_} } @rows;
+}
+
+sub give_up_rows
+{
+	my ($self, @kept) = @_;
+
+	$self->{given_up}{$_} = 1 foreach $self->_acknowledged;
+	delete @{ $self->{given_up} }{@kept};
+	return;
 }
 
 sub wait_for_rows
