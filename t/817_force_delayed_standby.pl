@@ -114,4 +114,17 @@ like(
 	qr/^0 .*"changed": *false/s,
 	'a repetition changes nothing');
 
+# --- A plain copy of that node, which has its configuration but no recovery.signal
+
+$site->run([1], 'server stop');
+$site->replace_hosts(0);
+system('cp', '-aT', map { $site->path($_, '$PGDATA') } 1, 0) == 0
+  or die 'could not copy the data';
+unlike(
+	$site->run([0], 'pg_leaderctl recover --yes'),
+	qr/will start voting in \d\d/,
+	'a copy waits for no promise that its host has not made');
+is($site->value(0, 'INSERT INTO orders VALUES (44) RETURNING *'),
+	44, '... and takes writes');
+
 done_testing();

@@ -157,6 +157,19 @@ skip_former_timelines(RaftDurable *durable)
 	fclose(file);
 }
 
+/*
+ * Spares a copy of a node's data, beside which there is no state file, the wait for the longest possible promise.
+ * It would delay only a force.  But whatever was promised from this data was promised by its original, which the
+ * operator of a force has given up, and neither a recovered backup nor a copy that has its state file waits for that.
+ * The node still abstains for one promise of its own settings, as its original would after a restart.
+ */
+static void
+shorten_wait_of_copy(StateFileStatus on_disk, RaftDurable *durable)
+{
+	if (on_disk == STATE_MISSING && lifecycle_read().is_copy)
+		durable->max_promise_ns = Min(durable->max_promise_ns, raft_promise_ns(&guc_start_timings));
+}
+
 StateFileStatus
 state_recovery_load(RaftDurable *durable, MemberList *list, char *note, size_t note_size)
 {
@@ -182,7 +195,10 @@ state_recovery_load(RaftDurable *durable, MemberList *list, char *note, size_t n
 		durable->membership = list->membership;
 	}
 	if (durable->membership.count == 0)
+	{
 		skip_former_timelines(durable);
+		shorten_wait_of_copy(on_disk, durable);
+	}
 
 	/*
 	 * Refuse to start if more than half of the nodes were removed.  A commit

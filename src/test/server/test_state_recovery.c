@@ -285,6 +285,33 @@ test_recovered_backup_skips_timelines(void **state)
 	assert_true(chdir("/") == 0 && rmdir(directory) == 0);
 }
 
+static uint64
+promise_after(StateFileStatus status, int node_count, bool is_copy)
+{
+	on_disk = status;
+	guc_peers.count = node_count;
+	shared_state->lifecycle.is_copy = is_copy;
+	(void) load();
+	guc_peers.count = NODE_COUNT;
+	return found.max_promise_ns;
+}
+
+static void
+test_only_a_copy_without_state_waits_less(void **state)
+{
+	disk.standing = RAFT_AMNESIAC;
+	disk.max_promise_ns = MINUTE_NS;
+	guc_start_timings.election_timeout_min_ns = 2 * CLOCK_NS_PER_S;
+	assert_in_range(promise_after(STATE_MISSING, 0, true), CLOCK_NS_PER_S, 2 * CLOCK_NS_PER_S);
+	assert_int_equal(promise_after(STATE_MISSING, 0, false), MINUTE_NS);
+	assert_int_equal(promise_after(STATE_DAMAGED, 0, true), MINUTE_NS);
+	assert_int_equal(promise_after(STATE_MISSING, NODE_COUNT, true), MINUTE_NS);
+
+	/* This very server has made promises. */
+	(void) remember();
+	assert_int_equal(promise_after(STATE_MISSING, 0, true), MINUTE_NS);
+}
+
 #define TEST(function) \
 	cmocka_unit_test_setup_teardown(function, set_up, tear_down)
 
@@ -296,6 +323,7 @@ main(void)
 		TEST(test_record_as_it_was_left),
 		TEST(test_older_record),
 		TEST(test_deleted_file),
+		TEST(test_only_a_copy_without_state_waits_less),
 		TEST(test_unwritten_loss),
 		TEST(test_generations_of_a_former_incarnation),
 		TEST(test_no_birth_after_a_stored_membership),
