@@ -72,9 +72,11 @@ $(foreach version,15 16 17 18, \
 $(foreach from,15 17,$(foreach file,$(sort $(wildcard t/major/*.pl)), \
 	$(call part,major-$(from)/$(basename $(notdir $(file))),$(if $(findstring interrupted,$(file)),25,3),manual, \
 		make check-major FROM=$(from) TO=18 MAJOR_TESTS=$(file))))
-deb_parts := life readme empty primary tls patroni recovery major
+deb_parts := life readme empty primary tls recovery major
 $(call part,deb,25,manual,make check-deb PARTS='$(deb_parts)')
 $(call part,deb-13,26,manual,make check-deb PARTS='$(deb_parts)' DEBIAN=13)
+$(call part,patroni,12,manual,make check-deb PARTS='patroni move')
+$(call part,patroni-13,13,manual,make check-deb PARTS='patroni move' DEBIAN=13)
 $(call part,ansible,20,manual,make check-deb PARTS=ansible)
 $(call part,ansible-13,21,manual,make check-deb PARTS=ansible DEBIAN=13)
 $(call part,containers,31,manual,make check-containers)

@@ -277,14 +277,25 @@ sub _shut_down
 Runs shell commands as root, until one fails.  Returns whether none did, and their
 output.
 
+=item $host->begin($commands [, $input [, $pattern]])
+
+Only starts them, and waits until their output matches the pattern, if there is one.  Returns a
+function that waits for their end, and returns the same.
+
 =cut
 
 sub attempt
 {
-	my ($self, $commands, $input) = @_;
+	my ($self, @arguments) = @_;
+	return $self->begin(@arguments)->();
+}
+
+sub begin
+{
+	my ($self, $commands, $input, $pattern) = @_;
 	my $output = '';
 
-	my $is_done = IPC::Run::run(
+	my $run = IPC::Run::start(
 		[
 			qw(nsenter --all --target),
 			$self->{init},
@@ -298,8 +309,13 @@ sub attempt
 		'>&',
 		\$output,
 		IPC::Run::timeout($patience));
-	chomp $output;
-	return ($is_done, $output);
+	$run->pump while $pattern && $output !~ $pattern && $run->pumpable;
+	return sub {
+		my $is_done = $run->finish;
+
+		chomp $output;
+		return ($is_done, $output);
+	};
 }
 
 =item $host->run($commands [, $input])

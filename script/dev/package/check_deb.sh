@@ -7,7 +7,7 @@
 # to do, upgrades the package and removes it.  Then check_hosts.pl boots it three
 # times, and sets up a cluster with failover on those hosts.
 #
-#	PARTS='...'		only some of: life readme empty primary tls patroni recovery major ansible
+#	PARTS='...'		only some of: life readme empty primary tls patroni move recovery major ansible
 #	SCENARIOS='...'	only some of those of the part "ansible", which check_ansible.pl lists
 #	TO=18			the version of PostgreSQL that the part "major" upgrades to, as for check_versions.sh
 #	DEBIAN=13		the release, which has to be that of the package (default: this machine's)
@@ -53,7 +53,7 @@ sed -i 's/^Version: .*/Version: 0.0-1/' "$scratch/old/DEBIAN/control"
 quietly dpkg-deb --build "$scratch/old" "$root/packages/old.deb"
 
 cp script/dev/package/package_life.sh "$root/packages/"
-for part in ${PARTS:-life readme empty primary tls patroni recovery major ansible}; do
+for part in ${PARTS:-life readme empty primary tls patroni move recovery major ansible}; do
 	heading "$part"
 	if [ "$part" = life ]; then
 		script/dev/package/boot.sh "$root" /packages/package_life.sh

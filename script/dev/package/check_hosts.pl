@@ -1,16 +1,19 @@
-# check_hosts.pl ROOT empty|primary|tls|patroni: run by check_deb.sh.
+# check_hosts.pl ROOT empty|primary|tls|patroni|move: run by check_deb.sh.
 #
 # Three Debian hosts with the package become a cluster, by one command on each.
 # They begin empty, with a primary that is in use, with certificates, or as a cluster of
 # Patroni's.  Then primaries fail and hosts reboot, while a client writes.  Patroni's
 # cluster goes back to it in the end.
+#
+# With "move", Patroni's database moves to three further hosts instead, and back again.  That and the
+# takeover may stop the client for 5 s at most, so these two need a quiet machine.
 
 use strict;
 use warnings;
 
 use HTTP::Tiny;
 use IPC::Run;
-use List::Util qw(first);
+use List::Util qw(first max);
 use PgLeaderDebian;
 use Test::More;
 
@@ -21,8 +24,9 @@ my %starts = (
 	empty   => \&start_empty,
 	primary => \&start_with_primary,
 	tls     => \&start_with_certificates,
-	patroni => \&start_with_patroni);
-die "usage: check_hosts.pl ROOT empty|primary|tls|patroni\n"
+	patroni => \&start_with_patroni,
+	move    => \&start_with_move);
+die "usage: check_hosts.pl ROOT empty|primary|tls|patroni|move\n"
   unless $starts{ $start // '' };
 
 my $version = (glob "$root/usr/lib/postgresql/*")[0] =~ s{.*/}{}r;
@@ -31,9 +35,13 @@ my $data    = "/var/lib/postgresql/$version/main";
 my $unit    = "postgresql\@$version-main";
 my $hba     = 'host shop,postgres shop 10.9.0.0/24 scram-sha-256';
 
+my $host_count = $start eq 'move' ? 6 : 3;
+
 # The string of docs/guide/clients.md
 my $conninfo =
-	'host=10.9.0.10,10.9.0.11,10.9.0.12 dbname=shop user=shop password=secret'
+	'host='
+  . join(',', map { "10.9.0.1$_" } 0 .. $host_count - 1)
+  . ' dbname=shop user=shop password=secret'
   . ' target_session_attrs=read-write connect_timeout=2 tcp_user_timeout=5000'
   . ' keepalives_idle=2 keepalives_interval=1 keepalives_count=3';
 
@@ -43,7 +51,11 @@ my $acknowledged = '/mnt/acknowledged';
 
 my $virtual_ip = '10.9.0.100';
 
-my (@hosts, $client);
+# In seconds
+my $max_pause = 5;
+
+# "hosts" are the three that serve the database at the time.
+my (@all_hosts, @hosts, $client);
 
 sub wait_for
 {
@@ -91,7 +103,7 @@ sub start_client
 		[ 'bash', '-c', <<'END', $psql, $conninfo, $acknowledged ]);
 : >"$2"
 for ((id = 1; ; id++)); do
-	"$0" -Xq "$1" -c "INSERT INTO orders VALUES ($id)" 2>"$2.error" && echo "$id" >>"$2"
+	"$0" -Xq "$1" -c "INSERT INTO orders VALUES ($id)" 2>"$2.error" && echo "$id ${EPOCHREALTIME/,/.}" >>"$2"
 	[ ! -e "$2.enough" ] || break
 	sleep 0.2
 done
@@ -100,10 +112,16 @@ END
 	return;
 }
 
-sub acknowledged_ids
+# Returns the ID and the time of each.
+sub acknowledgments
 {
 	open my $file, '<', $acknowledged or return ();
-	return map { /^(\d+)\n/ } readline $file;
+	return map { /^(\d+) (\S+)\n/ ? [ $1, $2 ] : () } readline $file;
+}
+
+sub acknowledged_ids
+{
+	return map { $_->[0] } acknowledgments();
 }
 
 # The first may have been committed earlier.
@@ -114,6 +132,38 @@ sub await_writes
 
 	wait_for("writes $when", sub { (() = acknowledged_ids()) >= $goal });
 	pass("the client writes $when");
+	return;
+}
+
+# Calls the function, and checks the longest time between two acknowledgments meanwhile.
+sub check_pause
+{
+	my ($what, $steps) = @_;
+	my $first = () = acknowledgments();
+
+	$steps->();
+	await_writes("after $what");
+	my @times = map     { $_->[1] } acknowledgments();
+	my $pause = max map { $times[$_] - $times[ $_ - 1 ] } $first .. $#times;
+	cmp_ok($pause, '<=', $max_pause,
+		sprintf('the longest pause in %s is %.1f s', $what, $pause));
+	return;
+}
+
+# Neither a clone nor a rewind keeps a file that only this host has.
+sub mark_data
+{
+	$_->run("runuser -u postgres touch $data/of_$_->{name}") foreach @_;
+	return;
+}
+
+sub check_marks
+{
+	my ($when) = @_;
+
+	is($_->run("cd $data; echo of_*"),
+		"of_$_->{name}", "$_->{name} was neither cloned nor rewound $when")
+	  foreach @hosts;
 	return;
 }
 
@@ -138,15 +188,25 @@ sub check_rows
 sub type_command
 {
 	my ($host, $command, $input) = @_;
-	my ($is_done, $output) = $host->attempt($command, $input);
+	return judge_command($host, $command, $host->attempt($command, $input));
+}
+
+sub judge_command
+{
+	my ($host, $command, $is_done, $output) = @_;
 
 	note("root\@$host->{name}:~# $command\n$output");
 	die "the command failed\n" unless $is_done;
 
-	# The joins of the standbys settle the first two, and the third only informs.
+	# The joins of the standbys settle the first two, and the others only inform.
+	my $expected = join '|', 'commits do not wait', 'these replication slots',
+	  'listen_addresses becomes',
+	  $command =~ /pg_leaderctl leave/   ? 'proxies that check'       : (),
+	  $command =~ /config reset/         ? 'the change ends the runs' : (),
+	  $command =~ /pg_leaderctl recover/ ? 'a new cluster lacks'      : ();
 	unlike(
 		$output,
-		qr/^pg_leaderctl: warning: (?!commits do not wait|these replication slots|listen_addresses becomes)/m,
+		qr/^pg_leaderctl: warning: (?!$expected)/m,
 		"$host->{name}: \"$command\" leaves nothing to do");
 	return $output;
 }
@@ -289,8 +349,26 @@ END
 	return;
 }
 
+# Does what the "ssh" and "scp" in a block of commands would do.  Returns the other commands, and their input.
+sub reach_other_hosts
+{
+	my ($commands, $definition) = @_;
+	my $input = '';
+
+	if (   $commands =~ s/^ssh db(\d) (.*?) \|\s+//m
+		|| $commands =~
+		s/^scp -p db(\d):(\S+) \.$/install -m 600 \/dev\/stdin $2/m)
+	{
+		my ($other, $remote) = ($all_hosts[$1], $2);
+		$input = $other->run(
+			$definition . ($remote =~ / / ? $remote : "cat $remote"))
+		  . "\n";
+	}
+	return ($commands, $input);
+}
+
 # Types the commands in a section of the guide, on the hosts that the sentence before each
-# block names, and on the primary last.  "after" is called with each host and block.
+# block names, and among "every node" on the primary last.  "after" is called with each host, block and output.
 sub follow
 {
 	my ($page, $heading, $primary, $after) = @_;
@@ -307,21 +385,40 @@ sub follow
 	my $definition = join '',
 	  map { "$_\n" } `cat docs/guide/setup.md` =~ /`(PG_MAJOR=.*?)`/;
 
-	while ($section =~ /(\w+ \w+):\n\n```sh\n(.*?)\n```$/msg)
-	{
-		my ($where, $commands) = ($1, $2);
-		my $input =
-			$commands =~ s/^ssh db0 (.*?) \|\s+//
-		  ? $hosts[0]->run("$definition$1") . "\n"
-		  : '';
+	# Ends a command that waits for the next block.
+	my $finish_waiting;
 
-		$commands =~ s/192\.0\.2\.10/$virtual_ip/g;
-		foreach my $host (
-			@{ $hosts_of{$where} // die "no host is named: $where\n" })
+	while ($section =~ /([^.]*):\n\n```sh\n(.*?)\n```$/msg)
+	{
+		my ($where, $block) = ($1, $2);
+		my $is_parallel = $where =~ s/, at the same time$//;
+		my @named       = map { $all_hosts[$_] } $where =~ /`db(\d)`/g;
+		my @typing =
+			@named
+		  ? @named
+		  : @{ $hosts_of{ ($where =~ /(\w+ \w+)$/)[0] }
+			  // die "no host is named: $where\n" };
+		my ($commands, $input) =
+		  reach_other_hosts($block =~ s/192\.0\.2\.10/$virtual_ip/gr,
+			$definition);
+		my @arguments = ($definition . $commands, $input);
+		my @jobs = $is_parallel ? map { $_->begin(@arguments) } @typing : ();
+		my $finish = sub {
+			my ($host, $job) = @_;
+			my $output = judge_command($host, $commands, $job->());
+			$after->($host, $commands, $output) if $after;
+		};
+
+		if ($commands =~ /pg_leaderctl recover .*--timeout/)
 		{
-			type_command($host, $definition . $commands, $input);
-			$after->($host, $commands) if $after;
+			my $job =
+			  $typing[0]->begin(@arguments, qr/^waiting for the source/m);
+			$finish_waiting = sub { $finish->($typing[0], $job) };
+			next;
 		}
+		$finish->($_, shift(@jobs) // $_->begin(@arguments)) foreach @typing;
+		$finish_waiting->() if $finish_waiting;
+		undef $finish_waiting;
 	}
 	return;
 }
@@ -367,12 +464,12 @@ pg_createconfig_patroni --hostip=$host->{address} --network=10.9.0.0/24 $version
 printf 'VIP_%s\\n' IP=$virtual_ip NETMASK=24 INTERFACE=eth0 DCS_TYPE=etcd \\
 	DCS_ENDPOINTS=http://$hosts[0]{address}:2379 \\
 	TRIGGER_KEY=/postgresql-common/$version-main/leader TRIGGER_VALUE=$host->{name} >/etc/patroni/$version-main.vip
-systemctl enable --now patroni\@$version-main vip-manager\@$version-main
+systemctl enable --now patroni\@$version-main
 END
 	return;
 }
 
-sub start_with_patroni
+sub create_patroni_cluster
 {
 	my ($primary, @standbys) = @hosts;
 	my $url = "http://$primary->{address}:2379";
@@ -397,22 +494,31 @@ END
 		});
 	create_application($primary);
 	start_client();
+	mark_data(@hosts);
+	return;
+}
 
-	# Neither a clone nor a rewind would keep it.
-	$_->run("runuser -u postgres touch $data/of_$_->{name}")
-	  foreach @standbys;
+sub start_with_patroni
+{
+	my ($primary) = @hosts;
 
+	create_patroni_cluster();
+	$_->run("systemctl enable --now vip-manager\@$version-main")
+	  foreach @hosts;
 	await_virtual_ip('under vip-manager');
-	follow('patroni.md', $_, $primary)
-	  foreach 'Stop vip-manager', 'Take over the cluster';
+	check_pause(
+		'the takeover',
+		sub {
+			follow('patroni.md', $_, $primary)
+			  foreach 'Stop vip-manager', 'Take over the cluster';
+		});
 	follow('clients.md', 'A virtual IP address', $primary);
 	await_virtual_ip('after the takeover');
 	like(
 		ask_endpoint($_, '/metrics')->{content},
 		qr/^patroni_primary\{scope="$version-main"/m,
 		"$_->{name} answers in Patroni's place") foreach @hosts;
-	ok( ($_->attempt("test -e $data/of_$_->{name}"))[0],
-		"$_->{name} was adopted without a copy") foreach @standbys;
+	check_marks('in the takeover');
 	$primary->run('systemctl stop etcd');
 	await_whole('after the setup');
 	comes_true(
@@ -422,31 +528,28 @@ END
 	return;
 }
 
-sub return_to_patroni
+sub await_patroni
 {
-	# Patroni remembers another primary.
-	type_command($hosts[0], 'pg_leaderctl switchover db2');
-	my $primary       = await_whole('after a switchover');
-	my $await_patroni = sub {
-		my ($host) = @_;
-		my $path = $host == $primary ? '/primary' : '/replica';
+	my ($host, $primary) = @_;
+	my $path = $host == $primary ? '/primary' : '/replica';
 
-		wait_for(
-			"Patroni to run the server of $host->{name}",
-			sub {
-				$host->answers('SELECT true')
-				  && ask_endpoint($host, $path)->{success};
-			});
-	};
+	wait_for(
+		"Patroni to run the server of $host->{name}",
+		sub {
+			$host->answers('SELECT true')
+			  && ask_endpoint($host, $path)->{success};
+		});
+	return;
+}
 
-	$hosts[0]->run('systemctl start etcd');
-	follow('patroni.md', 'Go back to Patroni', $primary,
-		sub { $await_patroni->(@_) if $_[1] =~ /now patroni|systemctl stop/ }
-	);
+sub check_patroni
+{
+	my ($primary) = @_;
+
 	await_writes('under Patroni again');
 	comes_true(
 		$primary,
-		"SELECT count(*) = 2 FROM pg_stat_replication WHERE usename = 'replicator'",
+		"SELECT count(*) = 2 AND bool_or(sync_state = 'sync') FROM pg_stat_replication WHERE usename = 'replicator'",
 		"has Patroni's standbys");
 
 	wait_for(
@@ -458,7 +561,110 @@ sub return_to_patroni
 			return !ask_endpoint($primary, '/primary')->{success};
 		});
 	await_writes('after a switchover by Patroni');
+	return;
+}
+
+sub return_to_patroni
+{
+	# Patroni remembers another primary.
+	type_command($hosts[0], 'pg_leaderctl switchover db2');
+	my $primary = await_whole('after a switchover');
+
+	$hosts[0]->run('systemctl start etcd');
+	follow(
+		'patroni.md',
+		'Go back to Patroni',
+		$primary,
+		sub {
+			await_patroni($_[0], $primary)
+			  if $_[1] =~ /now patroni|systemctl stop/;
+		});
+	check_patroni($primary);
 	await_virtual_ip('under vip-manager again');
+	return;
+}
+
+sub await_standby
+{
+	my ($host) = @_;
+
+	comes_true($host,
+		"SELECT status = 'streaming' FROM pg_stat_wal_receiver", 'streams');
+	return;
+}
+
+sub start_with_move
+{
+	my $said = '';
+
+	create_patroni_cluster();
+	@hosts = @all_hosts[ 3 .. 5 ];
+	create_default_clusters();
+	check_pause(
+		'the move',
+		sub {
+			follow(
+				'patroni.md',
+				'Move to new hosts',
+				$hosts[0],
+				sub {
+					my ($host, $commands, $output) = @_;
+
+					$said .= $output;
+					return if $commands !~ /pg_basebackup/;
+					$host->run("rm $data/of_*");
+					mark_data($host);
+					await_standby($host);
+				});
+		});
+	like(
+		$said,
+		qr/ends with the shutdown/,
+		'recover says that nothing is lost');
+	await_whole('after the move');
+	check_marks('in the move');
+	return;
+}
+
+sub move_back
+{
+	my @former = @all_hosts[ 0 .. 2 ];
+	my $said   = '';
+
+	# The former hosts have to follow a change of primary too.
+	await_standby($_) foreach @former;
+	type_command($hosts[0], 'pg_leaderctl switchover db5');
+	my $primary = await_whole('after a switchover');
+	await_writes('after a switchover');
+	my $last = (acknowledged_ids())[-1];
+	comes_true(
+		$_,
+		"\\connect shop\nSELECT max(id) >= $last FROM orders",
+		'follows the new cluster') foreach @former;
+
+	check_pause(
+		'the move back',
+		sub {
+			follow(
+				'patroni.md',
+				'Move back',
+				$primary,
+				sub {
+					$said .= "$_[2]\n";
+					await_patroni($_[0], $former[0])
+					  if $_[1] =~ /now patroni/;
+				});
+		});
+	my ($checkpoint, $received) = $said =~ m{\b([0-9A-F]+/[0-9A-F]+)$}mg;
+	is($former[0]->sql("SELECT pg_lsn '$received' > '$checkpoint'"),
+		't', 'db0 had the shutdown checkpoint');
+
+	$primary->reboot;
+	ok( !($primary->attempt("test -e $data/postmaster.pid"))[0],
+		'the former cluster stays down after a boot');
+	@hosts = @former;
+	check_marks('in the move back');
+	check_patroni($hosts[0]);
 	return;
 }
 
@@ -522,16 +728,19 @@ sub survive_failures
 }
 
 my $is_done = eval {
-	PgLeaderDebian::prepare($root, 3);
-	@hosts = map { PgLeaderDebian->new($_) } 0 .. 2;
-	$_->run('dpkg -i /packages/new.deb') foreach @hosts;
+	PgLeaderDebian::prepare($root, $host_count);
+	@all_hosts = map { PgLeaderDebian->new($_) } 0 .. $host_count - 1;
+	@hosts     = @all_hosts[ 0 .. 2 ];
+
+	# The hosts that a database moves from have no pg_leader.
+	$_->run('dpkg -i /packages/new.deb') foreach @all_hosts[ -3 .. -1 ];
 	$starts{$start}->();
-	survive_failures();
+	$start eq 'move' ? move_back() : survive_failures();
 	return_to_patroni() if $start eq 'patroni';
 	check_rows();
 	1;
 };
-ok($is_done, "three hosts, from the start \"$start\"") or diag($@);
+ok($is_done, "$host_count hosts, from the start \"$start\"") or diag($@);
 diag("== the client\n", `cat $acknowledged.error 2>&1`)
   unless Test::More->builder->is_passing;
 done_testing();
