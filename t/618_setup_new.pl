@@ -151,6 +151,14 @@ unlink $pgpass or die "could not remove $pgpass: $!";
 set_up_ok($first, 'setup');
 is(slurp_file($pgpass), $password,
 	'setup gives the primary a lost password back, and makes no new one');
+append_to_file("$pgpass.wrong", "*:*:*:pgleader:wrong\n");
+rename "$pgpass.wrong", $pgpass or die "could not replace $pgpass: $!";
+like(
+	(set_up($first, 'setup'))[2],
+	qr/is not that of role.*repair-login/s,
+	'... and notices a wrong one');
+set_up_ok($first, 'setup', '--secret-file=' . join_file($second));
+is(slurp_file($pgpass), $password, '... which another join file corrects');
 is( join(
 		' ',
 		map {

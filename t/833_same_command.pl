@@ -106,6 +106,10 @@ like(
 	'no cluster is created while a host does not answer'
 ) foreach attempt([ 0, 1 ], "$setup --nodes=$list --timeout=3");
 is(steps_of([ 0, 1 ], '--timeout=1'), 'wait wait', '... as a dry run tells');
+like(
+	(attempt([2], "$setup --nodes=$list --sslrootcert=/missing"))[0],
+	qr/^1 (?!.*waiting).*cannot read file "\/missing"/s,
+	'a missing file for TLS is named before any wait');
 
 like(
 	(attempt([1], "$setup --nodes=$list -D ~/other --timeout=1"))[0],
@@ -356,6 +360,7 @@ unlike($site->run([$removed], 'cat "$PGDATA.pg_leader/cluster.join"'),
 my @three    = (3, 4, $removed);
 my $of_three = "$setup --nodes=db3,db4,db$removed";
 
+my $lost_at = $site->value(3, 'SELECT now()');
 $site->replace_hosts(4, $removed);
 give_secret(4, $removed);
 $site->wait_for_value(3, 'SELECT pg_leader_is_leader()', 'f');
@@ -369,5 +374,11 @@ like($_, qr/^0 /, '... after which the same command works')
   foreach attempt(\@three, $of_three);
 is_now($site->value(3, 'SELECT count(*) FROM pg_leader_nodes'),
 	3, '... and makes the cluster whole');
+is_now(
+	$site->value(3,
+		<<"END"), 't', 'the history shows no longer outage than there was');
+SELECT coalesce(writes_stopped < changed_at - '$lost_at', true)
+FROM pg_leader_primary_changes WHERE reason = 'new cluster forced'
+END
 
 done_testing();

@@ -436,6 +436,7 @@ HINT(HINT_RUN_ON_ALL_HOSTS_OR_NAME_JOIN_FILE,
 HINT(HINT_CREATE_OR_JOIN,
 	 "To create a cluster, run \"pg_leaderctl setup --nodes=HOSTS --secret-file=FILE\" on all its hosts.  To add this "
 	 "host to one, give --secret-file the join file of a node.")
+HINT(HINT_NAME_POSTGRES_PORT, "Both name the port of PostgreSQL.  For that of pg_leader, use --udp-port.")
 HINT(HINT_JOIN_NEW_CLUSTER,
 	 "Run \"pg_leaderctl setup --secret-file=FILE\" with the new cluster's join file.")
 HINT(HINT_LIST_NODES_OR_COPY_JOIN_FILE,

@@ -26,6 +26,7 @@ create_extension(PGconn *connection)
 	for (const char **statement = ctl_access_role_statements(connection, NULL); *statement; statement++)
 		ctl_sql(connection, *statement, NULL);
 	ctl_sql(connection, CTL_SQL(commit_transaction), NULL);
+	ctl_say("the names of the nodes were lost with it; each gets one when the command is run on its host");
 }
 
 /* A server that cannot be asked is left to the rest of the command, which waits for it or says why it fails. */

@@ -490,11 +490,26 @@ rehearse_configuration(const CtlSetup *setup, const char *host, bool is_witness)
 	ctl_setup_configure(&draft, editor);
 }
 
+/* Fails if an option for TLS names a file that cannot be read. */
+static void
+check_tls_files(const CtlSetup *setup)
+{
+	for (const char *const *keyword = ctl_tls_parameters; *keyword; keyword++)
+	{
+		const char *path = ctl_conninfo_get(setup->options->tls, *keyword);
+
+		/* libpq would silently go on without a file that is missing. */
+		if (is_absolute_path(path) && access(path, R_OK) != 0)
+			pg_fatal("cannot read file \"%s\" of option --%s: %m", path, *keyword);
+	}
+}
+
 void
 ctl_setup_check_settings(const CtlSetup *setup, const char *host, bool is_witness)
 {
 	CtlLocal	local = *setup->local;
 
+	check_tls_files(setup);
 	if (!setup->options->settings.head)
 		return;
 	ctl_setup_check_cluster_name(setup, NULL);
@@ -821,14 +836,7 @@ check_given_places(const CtlSetup *setup)
 		pg_fatal("\"%s\" of pg_leader.listen_addresses is not an address of this host", listening);
 	if (ident_file && !ctl_plan_exists(ident_file))
 		pg_fatal("ident_file \"%s\" does not exist", ident_file);
-	for (const char *const *keyword = ctl_tls_parameters; *keyword; keyword++)
-	{
-		const char *path = ctl_conninfo_get(setup->options->tls, *keyword);
-
-		/* libpq would silently go on without a file that is missing. */
-		if (is_absolute_path(path) && access(path, R_OK) != 0)
-			pg_fatal("cannot read file \"%s\" of option --%s: %m", path, *keyword);
-	}
+	check_tls_files(setup);
 }
 
 void

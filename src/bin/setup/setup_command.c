@@ -268,6 +268,16 @@ describe_leaderless(const Sighting *seen)
 		psprintf("The node at %s is not the primary.", node->name);
 }
 
+/* Returns sentences on a node directory that keeps this host out of a new cluster, or NULL. */
+static const char *
+describe_remains(const Run *run)
+{
+	if (run->volume != ANSWER_BOUND || !ctl_file_exists(run->local->node_directory))
+		return NULL;
+	return psprintf("Node directory \"%s\" is left from a cluster.  %s", run->local->node_directory,
+					ctl_hint(HINT_MOUNT_OR_START_OVER));
+}
+
 /* Fails for what would keep this host from becoming a node of any cluster. */
 static void
 check_own_part(const Run *run, const CtlSetup *setup)
@@ -312,6 +322,9 @@ decide(Run *run, CtlSetup *setup)
 		setup->listed_primary = seen.primary;
 		if (seen.primary || (run->is_addressed && seen.refusal && !seen.has_cluster && !seen.has_busy_server))
 			return STEP_FOLLOW;
+		if (is_member && seen.refuses_self && !seen.has_cluster && !seen.has_busy_server)
+			ctl_fail("no node accepts the nodes' login, not even that of this host", seen.refusal,
+					 ctl_hint(ACTION_REPAIR_LOGIN));
 		if (run->failed_creator)
 			ctl_fail(psprintf("%s could not create the cluster", run->failed_creator), NULL,
 					 ctl_hint(HINT_CORRECT_CREATOR));
@@ -337,6 +350,7 @@ decide(Run *run, CtlSetup *setup)
 			step = call_roll(run);
 			awaited = describe_wait(run, step);
 			end = ctl_dead_end_find(run, step);
+			wait.detail = describe_remains(run);
 		}
 
 		if (end)
@@ -375,7 +389,7 @@ decide(Run *run, CtlSetup *setup)
 		ctl_fail(psprintf("gave up waiting for %s", awaited),
 				 psprintf("This host has agreed to that in file \"%s\".",
 						  ctl_local_node_file(run->local, RUN_PLEDGE_FILE)), ctl_hint(HINT_REPEAT_WITH_FORMER_LIST));
-	if (wait.detail)
+	if (describe_leaderless(&seen))
 		ctl_fail(psprintf("gave up waiting for %s", awaited), wait.detail, ctl_hint(HINT_START_NODES_OR_RECOVER));
 	ctl_fail(psprintf("gave up waiting for %s", awaited), seen.refusal,
 			 ctl_hint(seen.refusal ? HINT_RUN_ON_ALL_HOSTS_OR_NAME_JOIN_FILE : HINT_RUN_ON_ALL_HOSTS));

@@ -142,9 +142,12 @@ try_login(const Run *run, const CtlSetup *setup, const CtlJoinFile *file, const 
 			observe_node(&seen, server);
 			simple_string_list_append(&seen.nodes, name_of(server));
 		}
+		seen.refuses_self |= (failure == LOGIN_FAILURE_PASSWORD || failure == LOGIN_FAILURE_ROLE) &&
+			strcmp(name_of(server), run->self->name) == 0;
 		if (failure >= LOGIN_FAILURE_REFUSED)
-			seen.refusal = psprintf("The server at %s, which may be a plain one, refuses the nodes' login.",
-									name_of(server));
+			seen.refusal = psprintf("The server at %s, which may be a plain one, refuses the nodes' login%s%s",
+									name_of(server), server->message ? ": " : ".",
+									server->message ? server->message : "");
 		else if (!LOGIN_FAILURE_IS_ABSENCE(failure))
 			seen.has_busy_server = true;
 	}

@@ -30,6 +30,8 @@ typedef struct Sighting
 	SimpleStringList nodes;		/* those that have, as HOST:PORT */
 	bool		has_busy_server;	/* a login may succeed later */
 	const char *refusal;		/* a sentence on one that will not, or NULL */
+	bool		refuses_self;	/* this host's own node refuses the role or
+								 * its password */
 	Leaderless	leaderless;
 	bool		has_leader;		/* some node holds the lease */
 } Sighting;

@@ -95,6 +95,46 @@ read_own_file(const CtlLocal *local)
 	return file;
 }
 
+/* Makes the port of --address that of PostgreSQL, as it is in a list.  For "init" and "join", it is the UDP port. */
+static void
+take_port(CtlLocalOptions *options)
+{
+	int			port = 0;
+	const char *host = options->address ? ctl_address_split(options->address, &port) : NULL;
+
+	if (port == 0)
+		return;
+	if (options->pg_port != 0 && options->pg_port != port)
+		refuse("options --address and --pg-port name different ports", HINT_NAME_POSTGRES_PORT);
+	options->address = host;
+	options->pg_port = port;
+}
+
+/*
+ * Gives a node that has lost its configuration along with its data its former address, unless the options name one.
+ * The first server of its join file is the node itself.
+ */
+static void
+recall_address(const CtlSetup *setup, CtlLocalOptions *options)
+{
+	const CtlLocal *local = setup->local;
+	const char *path = ctl_local_node_file(local, NODE_JOIN_FILE);
+	char	   *text = ctl_identity_node_id(local) < 0 ? ctl_file_read(path, NULL) : NULL;
+	CtlJoinFile own = {0};
+	const char *host;
+	int			port;
+
+	if (!text || !ctl_join_file_parse(text, &own) || options->pg_port != 0 || ctl_setup_given(setup, "port") ||
+		ctl_postmaster_is_running(local))
+		return;
+	host = ctl_address_split(own.servers.head->val, &port);
+	if (!ctl_address_is_local(host))
+		return;
+	options->pg_port = port;
+	if (!options->address)
+		options->address = host;
+}
+
 /* Do the options concern the node's data, its role or its primary, with which only "join" deals? */
 static bool
 has_options_of_join(const CtlLocalOptions *options)
@@ -171,6 +211,20 @@ resume_node(const CtlSetup *setup)
 	PQfinish(connection);
 }
 
+/* Fails if the node's own server refuses its password, which "init" leaves as it is while other nodes may use it. */
+static void
+check_password(const CtlSetup *setup)
+{
+	char	   *error;
+	PGconn	   *connection = ctl_sql_connect(setup->host, setup->pg_port, NULL, NODE_ROLE, setup->file->password,
+											 ctl_setup_tls(setup), &error);
+
+	if (!connection && ctl_sql_login_failure() == LOGIN_FAILURE_PASSWORD)
+		ctl_fail("the password of this node is not that of role \"" NODE_ROLE "\"", error,
+				 ctl_hint(ACTION_REPAIR_LOGIN));
+	PQfinish(connection);
+}
+
 CtlExit
 ctl_without_list_set_up(Ctl *ctl)
 {
@@ -182,6 +236,7 @@ ctl_without_list_set_up(Ctl *ctl)
 	Repair		repair;
 
 	options = *ctl->local;
+	take_port(&options);
 	ctl->local = &options;
 	setup = ctl_setup_begin(ctl);
 	setup->is_setup = true;
@@ -198,10 +253,15 @@ ctl_without_list_set_up(Ctl *ctl)
 	ctl_result_set_text("step", !given && ctl_file_exists(ctl_local_node_file(setup->local, CREATING_FILE)) ?
 						"create" : "join");
 	if (repair == REPAIR_BY_INIT)
+	{
 		ctl_commands_init_with(setup, NULL);
+		if (!ctl->dry_run)
+			check_password(setup);
+	}
 	else
 	{
 		options.join_file = given ? options.secret_file : ctl_local_node_file(setup->local, NODE_JOIN_FILE);
+		recall_address(setup, &options);
 		ctl_commands_join_with(setup, given ? given : read_own_file(setup->local));
 	}
 	return CTL_YES;

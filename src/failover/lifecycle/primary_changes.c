@@ -741,7 +741,9 @@ primary_changes_add(const RaftView *view, uint32 term)
 	describe_end(&line, parent, view);
 	if (is_forced(list))
 		line.cause = CAUSE_FORCED;
-	if (line.stopped_ms < 0 && list->count > 0)
+
+	/* A force restarts the server, which may leave no sign of the last work. */
+	if (line.stopped_ms < 0 && list->count > 0 && (line.cause != CAUSE_FORCED || GetLatestXTime() != 0))
 		line.stopped_ms = estimate_stop(&list->lines[list->count - 1], GetLatestXTime(), line.changed_at);
 
 	/*

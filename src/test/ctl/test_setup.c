@@ -126,6 +126,13 @@ ctl_access_role_statements(PGconn *connection, const char *password)
 	return none;
 }
 
+PGconn *
+ctl_sql_connect(const char *host, int port, const char *database, const char *user,
+				const char *password, const char *tls, char **error)
+{
+	return (PGconn *) pg_strdup("own");
+}
+
 static const char *
 whose(const CtlJoinFile *file)
 {
@@ -136,6 +143,9 @@ void
 ctl_commands_init_with(CtlSetup *setup, const CtlJoinFile *secrets)
 {
 	event(psprintf("init with %s secret", whose(secrets)));
+	if (!secrets)
+		setup->file = ctl_node_secrets_read(setup->local);
+	setup->file->tls = "";
 	if (holds("init fails"))
 		exit(CTL_NO);
 }
@@ -143,6 +153,8 @@ ctl_commands_init_with(CtlSetup *setup, const CtlJoinFile *secrets)
 void
 ctl_commands_join_with(CtlSetup *setup, CtlJoinFile *file)
 {
+	if (holds("trace address"))
+		printf("<at %s, port %d>", setup->options->address, setup->options->pg_port);
 	if (holds("trace servers"))
 		printf("<ask %s, record %s>", setup->listed_primary, file->servers.head->val);
 	for (const SimpleStringListCell *cell = file->servers.head; cell && holds("trace all servers"); cell = cell->next)
@@ -239,6 +251,9 @@ test_creation(void **state)
 			 STUCK "Node directory", "create " PLEDGE " with text " PLEDGE_MEMBER),
 		CASE("such a host waits while a silent one may have its cluster",
 			 WAITS "*this node knows*does not answer", "create node/" NODE_JOIN_FILE, "answer=none"),
+		CASE("it says meanwhile how to start over",
+			 "refused: *waiting for*Node directory*To start over*gave up", "create node/" NODE_JOIN_FILE,
+			 "answer=none"),
 		CASE("it names its own obstacle when another host gives up first",
 			 STUCK "Node directory", "create node/" NODE_JOIN_FILE, "answer=none", "failed creator=h2:5432"),
 		CASE("a dry run only warns of that",
@@ -596,7 +611,9 @@ test_lost_majority(void **state)
 	static const Case of_survivor[] = {
 		CASE("a survivor fails at once when the rebuilt hosts answer",
 			 LOST "no longer a node at h2:5432", "answer=bound"),
-		CASE("it waits for hosts that are silent",
+		CASE("a node fails at once if even its own server refuses its password",
+			 "refused: *not even that of this host*repair-login", "login at h1=refused", "login at h2=refused"),
+		CASE("a survivor waits for hosts that are silent",
 			 IN_VAIN, "answer=none"),
 		CASE("it asks nobody while another node holds the lease",
 			 WAITS "a primary", "login at h2=leader_host=h2,leader_port=5432,is_promoted=f",
@@ -607,9 +624,11 @@ test_lost_majority(void **state)
 	RUN_CASES(ctl_commands_set_up, survivor, command, of_survivor);
 }
 
-#define JOIN_FILE \
-	"create secret with text format=1\ncluster_name=c\npassword=p\nserver=h2:5432\nsecret=" \
+#define JOIN_TEXT(server) \
+	" with text format=1\ncluster_name=c\npassword=p\nserver=" server "\nsecret=" \
 	"3031323334353637383961626364656630313233343536373839616263646566"
+#define JOIN_FILE		"create secret" JOIN_TEXT("h2:5432")
+#define OWN_JOIN_FILE	"create node/" NODE_JOIN_FILE JOIN_TEXT("h1:7432")
 #define BY_INIT		"done: <init with its own secret>"
 #define BY_JOIN		"done: <join with its own secret>"
 
@@ -621,7 +640,13 @@ test_without_a_list(void **state)
 	static const Case cases[] = {
 		CASE("a join file is enough for a new node",
 			 "done: <join with the given secret>*\"step\":\"join\"", JOIN_FILE),
-		CASE("a bare secret is not",
+		CASE("a port in its address is that of PostgreSQL",
+			 "done: <at h1, port 6432>", JOIN_FILE, "trace address", "--address=h1:6432"),
+		CASE("a node that has lost its configuration gets its former port",
+			 "done: <at h1, port 7432>", JOIN_FILE, "trace address", OWN_JOIN_FILE),
+		CASE("unless another is given",
+			 "done: <at h1, port 6432>", JOIN_FILE, "trace address", OWN_JOIN_FILE, "--address=h1:6432"),
+		CASE("a bare secret is not enough",
 			 "*: *is not a join file*hint: List all nodes", "expect no output <"),
 		CASE("without any file, a host that is no node creates no cluster",
 			 "*: *needs option --secret-file*setup --nodes=HOSTS", "no file", "expect no output <"),
