@@ -370,8 +370,12 @@ like(
 	'each host names a lost majority, without waiting for the timeout'
 ) foreach attempt(\@three, $of_three);
 $site->run([3], 'pg_leaderctl recover --yes');
-like($_, qr/^0 /, '... after which the same command works')
-  foreach attempt(\@three, $of_three);
+my @outputs = attempt(\@three, $of_three);
+like($_, qr/^0 /, '... after which the same command works') foreach @outputs;
+like(
+	$outputs[1],
+	qr/is named "db4".*cloning/s,
+	'... and takes the name of a former member from its ID before the clone');
 is_now($site->value(3, 'SELECT count(*) FROM pg_leader_nodes'),
 	3, '... and makes the cluster whole');
 is_now(

@@ -337,6 +337,8 @@ enter_membership(Join *join)
 	if (!ctl_join_is_entered(join))
 		ctl_steps_on_failure(leave_membership, join);
 	ctl_steps_set_unfinished(describe_membership(join));
+	if (PQntuples(join->node) == 0 && !join->new_data.is_unattended)
+		ctl_name_replace_stale(setup, join->primary->connection);
 	ctl_say("this server is node %d, at %s", setup->node_id, address);
 }
 

@@ -118,6 +118,13 @@ store(const CtlSetup *setup, PGconn *primary, bool has_moved)
 	return ctl_answer_error(primary);
 }
 
+void
+ctl_name_replace_stale(const CtlSetup *setup, PGconn *primary)
+{
+	if (PQntuples(ctl_sql_try(primary, CTL_SQL(is_unnamed), psprintf("%d", setup->node_id), NULL)) == 0)
+		(void) store(setup, primary, true);
+}
+
 /* Returns whether a connection is open, and to the leader that a row of pg_leader_status names. */
 static bool
 is_to_leader(PGconn *connection, const PGresult *status)

@@ -17,6 +17,12 @@ extern int	ctl_name_lookup(PGconn *connection, const char *name);
 extern void ctl_name_check(const CtlSetup *setup, PGconn *connection);
 
 /*
+ * Tries to name a node that has just been added, if its ID still has the name of a former member.  During the clone,
+ * that member's host would otherwise take the node for its former self.
+ */
+extern void ctl_name_replace_stale(const CtlSetup *setup, PGconn *primary);
+
+/*
  * Gives the node the name of --name, or else its host's name if it has no name yet or "has_moved" is set.
  * Storing the name takes a commit on the primary, so this is the command's last step.  The connection is to the
  * local node.  "other" may be NULL, or a further connection, which is used if it leads to the primary.

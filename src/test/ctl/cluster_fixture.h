@@ -221,6 +221,11 @@ ctl_name_check(const CtlSetup *setup, PGconn *connection)
 }
 
 void
+ctl_name_replace_stale(const CtlSetup *setup, PGconn *primary)
+{
+}
+
+void
 ctl_name_store(const CtlSetup *setup, PGconn *connection, PGconn *other, bool has_moved)
 {
 }
