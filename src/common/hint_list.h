@@ -390,8 +390,8 @@ HINT(HINT_RECOVER_BACKUP,
 	 "it as a standby, and run \"pg_leaderctl setup --secret-file=FILE\" with a node's join file.")
 HINT(HINT_CONFIRM_SERVERS_DOWN, "Make sure that its servers are down, then add --yes.")
 HINT(HINT_STOP_SOURCE,
-	 "Stop that server, or run \"pg_leaderctl recover\" there if it is a standby too.  For a drill, stop this standby "
-	 "first.")
+	 "Stop that server, or run \"pg_leaderctl recover\" there if it is a standby too.  For a planned move, add "
+	 "--timeout=SECS, and stop that server while the command waits.  For a drill, stop this standby first.")
 
 /* A further node */
 HINT(HINT_OMIT_REPLACE,

@@ -225,12 +225,12 @@ my @conditions = (
 	qr/if this host takes its place|to take the place of that member/    => \&_yes,
 	qr/to replay everything|to go on without it/                         => \&_yes,
 	qr/to stop before a mistake|to restore (?:a single|only this) node/  => \&_no,
-	qr/for a drill[^,]*/                                                 => \&_no,
+	qr/for a (?:drill[^,]*|planned move)/                                => \&_no,
 
 	# What does not happen in an episode.  The playbook has repeated any setup that was interrupted.
 	qr/if (?:that fails|this lasts|it does not start|it runs|they run)[^,]*/      => \&_no,
 	qr/if a command (?:is setting it up|such as .*? was interrupted on its host)/ => \&_no,
-	qr/if the role was changed by mistake/                                        => \&_no);
+	qr/if the role was changed by mistake|if role pgleader was changed/           => \&_no);
 
 my @actions = (
 	# Commands
