@@ -374,7 +374,7 @@ my @outputs = attempt(\@three, $of_three);
 like($_, qr/^0 /, '... after which the same command works') foreach @outputs;
 like(
 	$outputs[1],
-	qr/is named "db4".*cloning/s,
+	qr/this server is node \d \(db4.*cloning/s,
 	'... and takes the name of a former member from its ID before the clone');
 is_now($site->value(3, 'SELECT count(*) FROM pg_leader_nodes'),
 	3, '... and makes the cluster whole');

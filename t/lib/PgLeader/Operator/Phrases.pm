@@ -225,6 +225,7 @@ my @conditions = (
 	qr/if this host takes its place|to take the place of that member/    => \&_yes,
 	qr/to replay everything|to go on without it/                         => \&_yes,
 	qr/to stop before a mistake|to restore (?:a single|only this) node/  => \&_no,
+	qr/if a node is to move/                                             => \&_no,
 	qr/for a (?:drill[^,]*|planned move)/                                => \&_no,
 
 	# What does not happen in an episode.  The playbook has repeated any setup that was interrupted.
@@ -284,6 +285,7 @@ my @actions = (
 		qr/add a third node, which may be a witness|use at least three nodes|it takes two of them/,
 		qr/check that the join file is that of the right cluster/,
 		qr/correct the list|list the hosts of only one cluster/,
+		qr/a setting that is named above can be corrected with --set/,
 		qr/correct what the command reports on that host|option -h names another node/,
 		qr/make sure that .*? (?:cannot start again|are down)|save what you need/,
 		qr/with (?:a|another|the new) (?:node|cluster)'s join file|with the join file of a running node/));
