@@ -262,9 +262,12 @@ HINT(HINT_MAP_TABLESPACE,
 	 "away].")
 HINT(HINT_MOUNT_OR_DELETE, "Mount its volume.  If that is lost, delete \"{=DIRECTORY}\".")
 HINT(HINT_STOP_STARTER, "Stop whatever has started it, and run the command again.")
+#define OR_KEEP_THAT_DATA \
+"To make a new cluster from that data instead, give up the present one: stop the servers of all other nodes, move " \
+"their data away, and run \"pg_leaderctl recover\" here."
 HINT(HINT_REPLACE_DATA,
-	 "[--replace-data:With --replace-data, the directory is renamed, and the node begins with new data|If that data "
-	 "is not needed, start the container with an empty volume].")
+	 "[--replace-data:With --replace-data, the directory is renamed, and the node begins with new data.  "
+	 OR_KEEP_THAT_DATA "|If that data is not needed, start the container with an empty volume.]")
 HINT(HINT_EMPTY_OR_NAME_DIRECTORY,
 	 "If its contents are not needed, stop any server that uses it, and empty it.  Otherwise name another directory "
 	 "with -D.")
@@ -334,7 +337,8 @@ HINT(HINT_STOP_ONE_IN_TURN, "Leave it out here, or give that server --stop-in-tu
 HINT(HINT_SAVE_AND_REPLACE_DATA,
 	 "Save what you need.  To discard what only this server has, [--replace-data:run the command with "
 	 "--replace-data|run \"pg_leaderctl setup --replace-data\"].  A setting that is named above can be corrected with "
-	 "--set.")
+	 "--set.  "
+	 OR_KEEP_THAT_DATA)
 HINT(HINT_SAVE_AND_REINIT, "Save what you need.  To discard what only this server has, run \"pg_leaderctl reinit\".")
 HINT(HINT_OPEN_UDP_PORTS, "Open the UDP ports of all nodes in the firewalls between them.")
 HINT(HINT_OPEN_UDP_PORTS_OR_READDRESS,

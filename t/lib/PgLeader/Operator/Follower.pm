@@ -38,7 +38,7 @@ my %deeds = (
 	'add'       => \&_add_option,
 	'repeat'    => sub { return },
 	'wait'      => \&_wait,
-	'secret'    => sub { $_[0]{secret} = $_[0]->_join_file; return },
+	'secret'    => sub { $_[0]{secret} = $_[0]->_join_file($_[1]); return },
 	'unset'     => sub { return $_[0]{site}->unconfigure(@_[ 1, 2 ]) },
 	'call'      => sub { $_[0]{site}->ask($_[1], "SELECT $_[2]"); return },
 	'start'     => sub { return $_[0]{site}->start($_[1]) },
@@ -238,8 +238,8 @@ sub _wait
 
 sub _join_file
 {
-	my ($self) = @_;
-	return $self->{site}->join_file($self->{truth}->keeper) // '';
+	my ($self, $host) = @_;
+	return $self->{site}->join_file($host // $self->{truth}->keeper) // '';
 }
 
 # The hosts have no sudo, and need none.

@@ -29,7 +29,7 @@ package PgLeader::Operator::Phrases;
 use strict;
 use warnings;
 
-use List::Util qw(any max none uniq);
+use List::Util qw(any first max none uniq);
 
 #
 # The hosts that words refer to.  All functions from here on get the case first.
@@ -60,6 +60,21 @@ sub _all
 {
 	my ($case) = @_;
 	return uniq @{ $case->{list} }, @{ $case->{named} };
+}
+
+sub _other_nodes
+{
+	my ($case) = @_;
+	return grep { $_ != $case->{here} && $case->{hosts}[$_]{is_node} }
+	  keys @{ $case->{hosts} };
+}
+
+# The node at which a login is refused.  If there are several, the DBA prefers the one whose data is wanted.
+sub _refusing_node
+{
+	my ($case) = @_;
+	return first { $case->{hosts}[$_]{is_node} } $case->{keeper},
+	  _subjects($case);
 }
 
 sub _newcomers
@@ -215,7 +230,7 @@ my @conditions = (
 	qr/if a volume belongs there/                        => _any(\&_here, \&_is_missing),
 
 	# What is wanted
-	qr/to (?:recover it, and )?make a new cluster from (?:it|that data)/ => \&_is_wanted,
+	qr/to (?:recover it, and )?make a new cluster from (?:it|that data(?: instead)?)/ => \&_is_wanted,
 	qr/if (?:it is|its contents are) not needed/                         => \&_is_spare,
 	qr/on other hosts whose data is not needed/                          => \&_is_spare,
 	qr/to discard what only this (?:server|node) has/                    => \&_is_spare,
@@ -251,7 +266,7 @@ my @actions = (
 	qr/(?:add|run the command (?:once )?with) (--[-\w=]+)/ => _do('add', \&_here),
 	qr/with (--replace-data), the directory is renamed.*/  => _if(\&_is_spare, _do('add', \&_here)),
 	qr/name a copy of "[^"]*cluster\.join" instead/        => _if(\&_is_wanted, _do('secret', \&_here)),
-	qr/give --secret-file a copy of its join file/         => _do('secret', \&_keeper, \&_is_node),
+	qr/give --secret-file a copy of its join file/         => _do('secret', sub { _refusing_node(@_) // () }),
 
 	# Servers
 	qr/start its server(?:, with .* on its host)?/         => _do('start', \&_subjects, \&_is_down),
@@ -260,6 +275,7 @@ my @actions = (
 	qr/start the servers that have never been used/        => _do('start', \&_all, \&_is_unused),
 	qr/list (?:the|its) primary.*, and start \w+ servers?/ =>
 	  _if(_any(\&_keeper, \&_is_primary), _do('start', \&_keeper, \&_is_down), _do('start', \&_here, \&_is_down)),
+	qr/stop the servers of all other nodes/                          => _do('stop', \&_other_nodes),
 	qr/stop it(?!, and run)/                                         => _do('stop', \&_subjects),
 	qr/stop (?:its server|the server|it|any server that uses it)/    => _do('stop', \&_here),
 	qr/restart(?: the server(?: if it has loaded it)?| it)?(?=,|$)/  => \&_restart,
@@ -275,6 +291,7 @@ my @actions = (
 	qr/let the server's user write there/                   => $permit,
 	qr/let this user read that directory/                   => $permit,
 	qr/move (?:it|the data) away|empty it/                  => _remove(\&_here, 'data'),
+	qr/move their data away/                                => _remove(\&_other_nodes, 'data'),
 	qr/move its data away/                                  => _remove(\&_subjects, 'data'),
 	qr/remove the node directory and pg_leader's settings/  => _remove(\&_here, 'node directory', 'settings'),
 	qr/remove the node directory on each host/              => _remove(\&_all, 'node directory'),
@@ -285,7 +302,8 @@ my @actions = (
 		qr/add a third node, which may be a witness|use at least three nodes|it takes two of them/,
 		qr/check that the join file is that of the right cluster/,
 		qr/correct the list|list the hosts of only one cluster/,
-		qr/a setting that is named above can be corrected with --set/,
+		qr/a setting that is named above can be corrected with --set|give up the present one/,
+		qr/change the cluster's secret with "pg_leaderctl secret"/,
 		qr/correct what the command reports on that host|option -h names another node/,
 		qr/make sure that .*? (?:cannot start again|are down)|save what you need/,
 		qr/with (?:a|another|the new) (?:node|cluster)'s join file|with the join file of a running node/));
