@@ -714,6 +714,19 @@ init_from_backup(CtlSetup *setup, StandbyRecovery of_standby, bool has_new_passw
 	finish(setup, connection, has_new_password, true);
 }
 
+/*
+ * Has neither this host nor its plain primary been part of a cluster?  It has then promised no vote, and need not wait
+ * for that as a forced node does.
+ */
+static bool
+is_new_to_clusters(const CtlLocal *local)
+{
+	const HostFacts facts = ctl_host_facts_read(local, HOST_LOOK_AT_FILES);
+
+	return !ctl_host_rules_was_member(&facts) && !ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)) &&
+		!ctl_local_is_standby(local);
+}
+
 /* Does the work of "init".  "secrets" is NULL, except for the commands "run" and "setup", which supply them. */
 static CtlExit
 init(CtlSetup *setup, const CtlJoinFile *secrets)
@@ -731,6 +744,7 @@ init(CtlSetup *setup, const CtlJoinFile *secrets)
 	StandbyRecovery of_standby = STANDBY_NOT_RECOVERED;
 	bool		is_set_up;
 	bool		creates = true;
+	bool		is_forced;
 
 	ctl_changes_refuse_upgrade(local);
 	if (new_data && !ctl_new_data_has_room(local))
@@ -774,6 +788,7 @@ init(CtlSetup *setup, const CtlJoinFile *secrets)
 		return CTL_YES;
 	if (is_set_up && setup->options->force && ctl_force_restored(setup))
 		return CTL_YES;
+	is_forced = setup->options->force && !(is_plain && is_new_to_clusters(local));
 	if (is_set_up)
 		creates = plan_node(setup, &connection);
 	else
@@ -817,7 +832,7 @@ init(CtlSetup *setup, const CtlJoinFile *secrets)
 																		 NULL), "is_alone")));
 	}
 	if (creates)
-		create_cluster(setup, connection, setup->options->force);
+		create_cluster(setup, connection, is_forced);
 	ctl_steps_keep();
 	end_creation(local);
 	if (creates || PQntuples(ctl_sql(connection, CTL_SQL(any_member), NULL)) == 1)

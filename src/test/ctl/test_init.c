@@ -513,6 +513,8 @@ test_first_node_begins_without_an_old_vote(void **state)
 			 "refused: *would not start", "trial fails", "expect no output <stop"),
 		CASE("without --force, the server is not asked to force",
 			 "done: *<plain>", "report create_cluster(*, f) as plain"),
+		CASE("a primary that has never been a node needs no force, which would wait for its promises",
+			 "done: *<plain>", "--force", "--yes", "report create_cluster(*, f) as plain"),
 		CASE("an earlier cluster's shared settings are dropped, but not its extension",
 			 "done: *<sent drop_shared_config*<stop", "answer has_extension with a row",
 			 "expect no output <sent drop_extension"),
