@@ -40,7 +40,7 @@ remedy_action_named(const char *name)
 {
 	for (FindingAction action = 0; action < FINDING_ACTIONS; action++)
 	{
-		if (remedy_action_name(action) != NULL && strcmp(remedy_action_name(action), name) == 0)
+		if (action != ACTION_NONE && remedy_action_name(action) != NULL && strcmp(remedy_action_name(action), name) == 0)
 			return action;
 	}
 	return ACTION_NONE;

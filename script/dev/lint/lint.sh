@@ -304,6 +304,7 @@ check_cppcheck()
 		--enable=warning,performance,portability,style \
 		--suppress=variableScope --suppress=uninitvar:src/raft/quorum.c \
 		--suppress=unknownMacro:src/common/finding_list.h --suppress=unknownMacro:src/common/action_list.h \
+		--suppress=unknownMacro:src/common/hint_list.h \
 		--suppress=unknownMacro:src/bin/client/statement_list.h \
 		--suppress={varFuncNullUB,getpwnamCalled,getpwuidCalled,fgetpwentCalled}:'src/bin/*' \
 		--template='{file}:{line}: {id}: {message}' -Isrc "${product_files[@]}"

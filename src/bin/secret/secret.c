@@ -28,6 +28,16 @@ typedef struct SecretFile
 	int			count;
 } SecretFile;
 
+/* The errors of this file do not end the program, so their hints are freed. */
+static void
+give_hint(FindingAction action)
+{
+	char	   *words = ctl_hint(action);
+
+	pg_log_error_hint("%s", words);
+	pg_free(words);
+}
+
 /*
  * Prints the hint for a file that does not have one secret on each line.  Such a file cannot be rotated step by
  * step, and has to be replaced as a whole.
@@ -35,7 +45,7 @@ typedef struct SecretFile
 static void
 hint_at_replacing(void)
 {
-	pg_log_error_hint("%s", ctl_hint(HINT_REPLACE_SECRET_FILE));
+	give_hint(HINT_REPLACE_SECRET_FILE);
 }
 
 /*
@@ -155,7 +165,7 @@ add_secret(SecretFile *file, const char *given_path, CtlNewSecret make_secret)
 	{
 		pg_log_error("secret file \"%s\" already contains the maximum of %d secrets",
 					 file->path, AUTH_SECRETS_MAX);
-		pg_log_error_hint("%s", ctl_hint(HINT_DROP_SECRET_FIRST));
+		give_hint(HINT_DROP_SECRET_FIRST);
 		return false;
 	}
 	file->lines[file->count] = make_secret(given_path, file->lines, file->count);
@@ -175,7 +185,7 @@ use_newest(SecretFile *file)
 	if (file->count < 2)
 	{
 		pg_log_error("secret file \"%s\" has no second secret to use", file->path);
-		pg_log_error_hint("%s", ctl_hint(HINT_ADD_SECRET_FIRST));
+		give_hint(HINT_ADD_SECRET_FIRST);
 		return false;
 	}
 	newest = file->lines[file->count - 1];
@@ -185,7 +195,7 @@ use_newest(SecretFile *file)
 	{
 		pg_log_error("cannot reorder secret file \"%s\" because servers would read it as a single secret",
 					 file->path);
-		pg_log_error_hint("%s", ctl_hint(HINT_ADD_SECRET_FIRST));
+		give_hint(HINT_ADD_SECRET_FIRST);
 		return false;
 	}
 	return true;
@@ -202,7 +212,7 @@ ctl_secret_change(const char *step, const char *path, CtlNewSecret make_secret, 
 	if (strcmp(step, "add") != 0 && strcmp(step, "use") != 0 && strcmp(step, "drop") != 0)
 	{
 		pg_log_error("unrecognized step \"%s\"", step);
-		pg_log_error_hint("%s", ctl_hint(HINT_STEPS_OF_SECRET));
+		give_hint(HINT_STEPS_OF_SECRET);
 		return CTL_USAGE;
 	}
 	if (!read_secrets(file, path))
