@@ -372,9 +372,11 @@ like(
 $site->run([3], 'pg_leaderctl recover --yes');
 my @outputs = attempt(\@three, $of_three);
 like($_, qr/^0 /, '... after which the same command works') foreach @outputs;
+
+# Either host may get ID 1.  It can take its own former name from ID 2 before that is reused.
 like(
-	$outputs[1],
-	qr/this server is node \d \(db4.*cloning/s,
+	join('', @outputs),
+	qr/this server is node 1 \(db\d[^)]*\), .*\ncloning/,
 	'... and takes the name of a former member from its ID before the clone');
 is_now($site->value(3, 'SELECT count(*) FROM pg_leader_nodes'),
 	3, '... and makes the cluster whole');
