@@ -297,4 +297,20 @@ set_up_fails(
 	qr/^1 .*has lost its state/,
 	'init needs force there');
 
+# The files of a node meet a copy from before the setup, which lacks the extension.
+halt($_) foreach $first, $second, $witness, $spare;
+plain_server($witness);
+copy($spare->data_dir . "/$_", $witness->data_dir . "/$_")
+  or die "could not copy $_: $!"
+  foreach qw(postgresql.conf pg_leader.conf);
+my $data = $spare->data_dir;
+rename $data, "$data.former" or die "could not rename $data: $!";
+rename $witness->data_dir, $data or die "could not rename to $data: $!";
+like(
+	set_up_ok($spare, qw(recover --yes)),
+	qr/is the primary/,
+	'recover takes data that is older than the cluster');
+is($spare->psql('postgres', 'CREATE TABLE later ()'),
+	0, '... which then accepts writes');
+
 done_testing();

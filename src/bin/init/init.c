@@ -643,7 +643,7 @@ plan_standby(const CtlSetup *setup, StandbyRecovery how)
 	if (is_untouched && ctl_postmaster_is_running(local) && !ctl_postmaster_is_starting(local))
 		connection = ctl_superuser_connect(local);
 	awaits_source = ctl_standby_source_check(setup, connection);
-	if (is_untouched && how == STANDBY_TO_END && !awaits_source)
+	if (is_untouched && how == STANDBY_TO_END && !awaits_source && ctl_local_is_standby(local))
 		ctl_standby_source_say_loss(local);
 	ctl_force_confirm_standby(setup);
 	if (connection)
@@ -727,6 +727,19 @@ is_new_to_clusters(const CtlLocal *local)
 		!ctl_local_is_standby(local);
 }
 
+/*
+ * Does a node's configuration meet data that no cluster has accepted, such as a copy from before the setup?  That may
+ * lack the extension, which a node without a cluster cannot create, as it accepts no writes.  A recovery can.
+ */
+static bool
+is_plain_data_of_node(const CtlLocal *local)
+{
+	return ctl_identity_node_id(local) >= 0 &&
+		ctl_editor_get_boolean(ctl_local_editor(local), "pg_leader.failover", false) &&
+		!ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)) && !ctl_local_is_standby(local) &&
+		!ctl_new_data_is_fresh(local);
+}
+
 /* Does the work of "init".  "secrets" is NULL, except for the commands "run" and "setup", which supply them. */
 static CtlExit
 init(CtlSetup *setup, const CtlJoinFile *secrets)
@@ -769,6 +782,8 @@ init(CtlSetup *setup, const CtlJoinFile *secrets)
 	ctl_result_set_text("join_file", ctl_local_node_file(local, NODE_JOIN_FILE));
 	if (setup->options->force && !new_data && stage != RECOVERY_REPLAYED)
 		of_standby = ctl_held_replay_check_force(local);
+	if (setup->options->force && !new_data && stage == RECOVERY_NONE && is_plain_data_of_node(local))
+		of_standby = STANDBY_TO_END;
 	if (of_standby != STANDBY_NOT_RECOVERED ||
 		(!new_data && (stage == RECOVERY_REPLAYING || stage == RECOVERY_REPLAYED)))
 	{
