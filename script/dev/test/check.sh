@@ -20,6 +20,10 @@ quick_tests=(t/{802,400,500,634,110,202,310,140,100,300,302,108,608,014,102,122,
 # Leaks show only over many restarts or requests, and on a machine that does nothing else.
 long_tests=(t/{116,644}_*.pl)
 
+# Each of these has a twin that follows the same pages of the manual in the other layout.  Continuous
+# integration runs only the twins, and "make check-long" runs these.
+second_layouts=(t/{804,809,810}_*.pl)
+
 # These run as an ordinary user, on disks that root makes for them.
 disk_tests=(t/716_*.pl)
 on_disks=("$dev/test/with_disks.sh" "$dev/test/as_test_user.sh" "$dev/test/run_tests.sh" tap)
@@ -161,7 +165,7 @@ tier_serverless()
 # all_but_quick [EXCLUDED_TEST...]
 #
 # The tests that need root have networks of their own, so they can run beside the upgrade.  What
-# needs no server takes the time for which the other tests leave a processor idle.
+# needs no server takes the time for which the other tests leave a processor idle, until await_serverless.
 all_but_quick()
 {
 	local others as_root
@@ -176,6 +180,10 @@ all_but_quick()
 
 	begin_beside serverless nice $dev/test/check.sh serverless
 	server_tests '' "${others[@]}"
+}
+
+await_serverless()
+{
 	stage "the rest of the tests without servers, which ran beside these" await_beside serverless
 }
 
@@ -183,20 +191,23 @@ tier_rest()
 {
 	stage "simulator, the largest cluster" $dev/test/check_core.sh largest
 	SCENARIOS=all all_but_quick
+	await_serverless
 }
 
 # A test of PostgreSQL's internals says most on the newest version, so it runs there instead.
 # The major upgrade from the installed version uses the same build.  Most of its kills cost a run of
-# pg_upgrade, so they are farther apart.
+# pg_upgrade, so they are farther apart.  Of the releases that share a test of their upgrade, this
+# takes the oldest and the newest.
 tier_ci()
 {
 	local of_internals
 	of_internals=$($dev/test/internals_tests.sh)
 	local -x STEP_STRIDE=9
-	SEEDS=150 all_but_quick "$of_internals"
+	SEEDS=150 RELEASES='0.1 0.2 0.3 0.6' all_but_quick "$of_internals" "${second_layouts[@]}"
 	stage "tests of PostgreSQL's internals on version 18, and the major upgrade to it" \
 		env "PROVE_TESTS=${of_internals//$'\n'/ }" "THEN=STEP_STRIDE=23 $dev/test/check_major.sh" \
 		$dev/test/check_versions.sh 18
+	await_serverless
 }
 
 tier_leaks()
