@@ -198,12 +198,18 @@ is_login_right(const CtlCheck *check)
 	return false;
 }
 
-/* Does the server reject the nodes' login, although another member accepts it?  All members have the same roles. */
+/*
+ * Does the server reject the nodes' login, although another member accepts it?  All members have the same roles, and
+ * a rule for that login.
+ */
 static bool
-has_other_roles(const CtlCheck *check, int server)
+has_other_logins(const CtlCheck *check, int server)
 {
+	const CtlServer *address = check->ctl->nodes[server].server;
+	LoginFailure failure = check->servers[server].failure;
+
 	return is_login_right(check) &&
-		rejects_login_of_nodes(check->ctl->nodes[server].server, check->servers[server].failure);
+		(rejects_login_of_nodes(address, failure) || (has_login_of_nodes(address) && failure == LOGIN_FAILURE_NO_RULE));
 }
 
 static void
@@ -305,7 +311,7 @@ ctl_check_advise_on_absence(CtlCheck *check, Finding *down)
 	const Finding *drop = find_drop(check, down->node_id);
 	int			server = ctl_check_server_at(check, down->node_id);
 	const CtlCheckedServer *asked = server != CTL_NONE ? &check->servers[server] : &unasked;
-	bool		is_suspect = server != CTL_NONE && has_other_roles(check, server);
+	bool		is_suspect = server != CTL_NONE && has_other_logins(check, server);
 
 	down->other_id = down->node_id;
 	down->seen = asked->is_foreign ? LOGIN_FAILURE_OTHER_CLUSTER : asked->is_plain ? LOGIN_FAILURE_NONE :
@@ -329,7 +335,7 @@ ctl_check_advise_on_absence(CtlCheck *check, Finding *down)
 			down->next_action = ACTION_IDENTIFY_STRANGER;
 	}
 	else if (is_suspect)
-		advise_on_suspect(check, down, "the server at its address rejects the password that the others accept, "
+		advise_on_suspect(check, down, "the server at its address rejects the login that the others accept, "
 						  "so it may belong to another cluster",
 						  may_replace(check, down->node_id) ? ACTION_REPLACE_STRANGER : ACTION_NONE);
 	else if (asked->is_plain)

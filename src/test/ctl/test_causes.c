@@ -255,6 +255,8 @@ test_a_login_is_weighed_against_datagrams(void **state)
 			ACTION_SHARE_CLUSTER_NAME),
 		ROW("a server that refuses the password, and sends nothing, may have to be replaced",
 			LOGIN_FAILURE_PASSWORD, LOGIN_FAILURE_NONE, ACTION_IDENTIFY_STRANGER, ACTION_REPLACE_STRANGER),
+		ROW("so may one that has no rule for the nodes, whatever its UDP port does",
+			LOGIN_FAILURE_NO_RULE, LOGIN_FAILURE_NONE, ACTION_IDENTIFY_STRANGER, ACTION_REPLACE_STRANGER),
 		ROW("a server with another password and another secret needs the secret first",
 			LOGIN_FAILURE_PASSWORD, LOGIN_FAILURE_OTHER_SECRET, ACTION_SHARE_SECRET, ACTION_IDENTIFY_STRANGER),
 		ROW("datagrams from another address outweigh a refused password",

@@ -99,6 +99,7 @@ sub _is_fellow
 {
 	return $_->{is_node} && $_->{has_data} && !$_->{is_stranger};
 }
+
 sub _is_missing  { return $_->{is_missing} }
 sub _is_locked   { return $_->{is_unreadable} }
 sub _is_node     { return $_->{is_node} }
@@ -227,6 +228,8 @@ my @conditions = (
 	qr/if that server is a node/                         => _any(\&_subjects, \&_is_node),
 	qr/if a volume with that cluster's data is missing/  => _any(\&_here, \&_is_missing),
 	qr/if volumes are missing on those hosts/            => _any(\&_all, \&_hides_rows),
+	qr/if it has other data by now/                      => _none(\&_subjects, \&_is_node),
+	qr/only if that server is in another .*? to be \w+/  => _none(\&_subjects, \&_is_fellow),
 	qr/if a volume belongs there/                        => _any(\&_here, \&_is_missing),
 
 	# What is wanted
@@ -253,6 +256,7 @@ my @actions = (
 	qr/run "pg_leaderctl setup" again/                       => _do('repeat', \&_here),
 	qr/(?:run|repeat) (?:it|the command) (?:again|on all).*/ => _do('repeat', \&_here),
 	qr/wait\b.*/                                             => _do('wait', \&_here),
+	qr/$run there, to find out .*/                           => \&_nothing,
 	qr/$run on db(\d)/                                       => sub { [ 'run', $_[2], $_[1] ] },
 	qr/$run (?:there|on its host|on a new one)/              => _do('run', \&_subjects),
 	qr/$run on the (?:primary|leader)'s host/                => _do('run', \&_keeper),
@@ -270,13 +274,14 @@ my @actions = (
 
 	# Servers
 	qr/start its server(?:, with .* on its host)?/         => _do('start', \&_subjects, \&_is_down),
+	qr/start it, or check the host.*/                      => _do('start', \&_subjects, \&_is_down),
 	qr/start the (?:servers|nodes) that are down.*/        => _do('start', \&_all, \&_is_down_node),
 	qr/start the other nodes; .* shows what they lack/     => _do('start', \&_all, \&_is_down_node),
 	qr/start the servers that have never been used/        => _do('start', \&_all, \&_is_unused),
 	qr/list (?:the|its) primary.*, and start \w+ servers?/ =>
 	  _if(_any(\&_keeper, \&_is_primary), _do('start', \&_keeper, \&_is_down), _do('start', \&_here, \&_is_down)),
 	qr/stop the servers of all other nodes/                          => _do('stop', \&_other_nodes),
-	qr/stop it(?!, and run)/                                         => _do('stop', \&_subjects),
+	qr/stop it(?!, and run)|stop its server(?=, and $run there)/     => sub { _do('stop', \&_subjects)->($_[0]) },
 	qr/stop (?:its server|the server|it|any server that uses it)/    => _do('stop', \&_here),
 	qr/restart(?: the server(?: if it has loaded it)?| it)?(?=,|$)/  => \&_restart,
 	qr/call (\w+\(\)) first/                                         => _do('call', \&_here),
@@ -305,6 +310,8 @@ my @actions = (
 		qr/a setting that is named above can be corrected with --set|give up the present one/,
 		qr/change the cluster's secret with "pg_leaderctl secret"/,
 		qr/correct what the command reports on that host|option -h names another node/,
+		qr/make sure that .*? leads to the right host|keep the clients away .*? and discard its data/,
+		qr/restore the line that includes pg_leader\.conf, and restart that server|the server is not running.*/,
 		qr/make sure that .*? (?:cannot start again|are down)|save what you need/,
 		qr/with (?:a|another|the new) (?:node|cluster)'s join file|with the join file of a running node/));
 #>>>
