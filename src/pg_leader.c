@@ -45,7 +45,7 @@
 #include "utils/builtins.h"
 
 /* The version of the sources, as in pg_leader.control. */
-#define PG_LEADER_VERSION		"0.6"
+#define PG_LEADER_VERSION		"0.7"
 
 PG_MODULE_MAGIC_EXT(
 					.name = "pg_leader",
