@@ -3,26 +3,31 @@
 #
 #: pg_leader: high availability with automatic failover for PostgreSQL
 #:
-#: Build  (PG_CONFIG=/path/to/pg_config chooses the PostgreSQL)
+#: Most used  (PG_CONFIG=/path/to/pg_config chooses the PostgreSQL)
 #:   make                 build the extension; WERROR=1 turns warnings into errors,
 #:                        with_llvm=yes adds bitcode for JIT; with_http=yes demands
 #:                        libmicrohttpd, and with_http=no does without the HTTP endpoint
-#:   make install         install it into that PostgreSQL, with pg_leaderctl, scripts and
-#:                        documents; "make uninstall" removes them
+#:   make install         install it into that PostgreSQL, with pg_leaderctl, scripts and documents
+#:   make uninstall       remove what that has installed
 #:   make clean           remove all that was built
 #:   make deb             Debian packages for that PostgreSQL, checked by lintian;
 #:                        DEBIAN=13 builds for that release and its PostgreSQL instead (root)
-#:   make docs            the manual as a web site in build/site; fails on a broken link
-#:   make dist            what PGXN takes: a zip of the last commit, tried by a build
-#:
-#: See it work
 #:   make demo            three servers on loopback: kills the primary under load, and shows
 #:                        when writes resume; KEEP=1 leaves them running
-#:
-#: Test
 #:   make check           each main feature once, on a temporary installation (4 minutes);
 #:                        PROVE_TESTS='t/001_x.pl' or REGRESS=x runs only those,
 #:                        PROVE_FLAGS='-j 4 -v' are options for prove
+#:   make docs            the manual as a web site in build/site; fails on a broken link
+#:   make format          lay out C and Perl, renew typedefs.list and the generated pages
+#:   make lint            layout, layers, exports, static analysis, hygiene
+#:
+#: Publish
+#:   make apt-repository  the packages for Debian 12 and 13 as a repository for apt, signed with
+#:                        gpg's key KEY=fingerprint (root); it is in build/apt, or in REPOSITORY=dir,
+#:                        whose earlier versions stay
+#:   make dist            what PGXN takes: a zip of the last commit, tried by a build
+#:
+#: Test more
 #:   make check-all       that and all other deterministic tests; none may be skipped (root)
 #:   make check-long      upgrades, fresh random seeds, fuzzers, mutants, memory checkers, all
 #:                        versions of PostgreSQL, the package (root; many hours).  It runs
@@ -113,10 +118,6 @@
 #:                        PROVE_TESTS, REGRESS and MAJOR_TESTS choose tests, UNIT=0 leaves
 #:                        out the unit tests, ADD=1 adds to the results of earlier runs
 #:
-#: Change
-#:   make format          lay out C and Perl, renew typedefs.list and the generated pages
-#:   make lint            layout, layers, exports, static analysis, hygiene
-#:
 #: The demo, the tests and the lint share one build for each version of PostgreSQL, in
 #: build/pgVERSION, which is not optimized.  With OPTIMIZE=1 they use what "make" builds.
 #:
@@ -171,9 +172,9 @@ DEV = script/dev
 # redefining it draws a warning.  So: only goals of ours - PGXS is not needed,
 # and perhaps not installed yet; "check" among others - each goal gets a make
 # of its own, in order; anything else - PGXS.
-OUR_GOALS = bench check check-all check-containers check-core check-data check-deb check-long check-major \
-	check-memory check-operator check-stand check-systemd check-upgrade check-versions coverage deb demo dist docs \
-	explore failover format fuzz help idle lint mutants replay sim soak
+OUR_GOALS = apt-repository bench check check-all check-containers check-core check-data check-deb check-long \
+	check-major check-memory check-operator check-stand check-systemd check-upgrade check-versions coverage deb demo \
+	dist docs explore failover format fuzz help idle lint mutants replay sim soak
 GOALS := $(or $(MAKECMDGOALS),all)
 .DEFAULT_GOAL := all
 .PHONY: $(OUR_GOALS)
@@ -390,6 +391,10 @@ coverage:
 deb:
 	@$(DEV)/install_packages.sh $(if $(DEBIAN),chroot,deb)
 	@$(DEV)/package/$(if $(DEBIAN),build_deb_in_chroot.sh,build_deb.sh)
+
+apt-repository:
+	@$(DEV)/install_packages.sh repository
+	@$(DEV)/package/apt_repository.sh "$$KEY" "$$REPOSITORY"
 
 dist:
 	@$(DEV)/install_packages.sh dist

@@ -24,6 +24,7 @@
 #	chroot	make deb DEBIAN=13
 #	check-deb	make check-deb
 #	containers	make check-containers, except micromamba
+#	repository	make apt-repository
 #	dist	make dist
 #	versions	make check-versions, except micromamba, which is not installed from here
 #	cassert	make check-versions VERSIONS=cassert
@@ -135,6 +136,7 @@ need_set()
 			need mount "makes small file systems, in tests" has_command mount
 			need openssl "makes certificates, in tests" has_command openssl
 			need pgbackrest "backs up the database, in tests" has_command pgbackrest
+			need_set repository
 			;;
 		memory)
 			need_set check
@@ -274,6 +276,11 @@ need_set()
 			need zstd "packs an initialization script" has_command zstd
 			need openssl "makes secrets and keys" has_command openssl
 			need procps "looks at processes" has_command pgrep
+			;;
+		repository)
+			need apt-utils "makes the indexes of a repository" has_command apt-ftparchive
+			need gpg "signs them" has_command gpg
+			need gpg-agent "keeps the secret key" has_command gpg-agent
 			;;
 		dist)
 			need_set build
