@@ -27,7 +27,11 @@ $site->primary;
 $site->follow('nodes.md', 'Add a node', host => [ 1, 2 ]) if $ENV{WAY_BACK};
 $site->settle;
 
-$site->follow($page, 'A second site');
+# A busy machine can take longer for a login than the page allows.
+$site->follow(
+	$page,
+	'A second site',
+	replace => { 'connect_timeout=2' => 'connect_timeout=60' });
 $site->check_rows('the second site follows', @second);
 if ($ENV{WAY_BACK})
 {
