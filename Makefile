@@ -234,6 +234,15 @@ else
 $(error with_http must be "yes" or "no")
 endif
 
+# Its TLS also needs the header of GnuTLS 3.6.3 or later, which libmicrohttpd's usually brings along.
+with_gnutls := $(shell [ $(with_http) = yes ] && $(CC) $(CPPFLAGS) -E -include gnutls/gnutls.h -x c /dev/null \
+	2>/dev/null | grep -q gnutls_priority_init2 && echo yes || echo no)
+ifeq ($(with_gnutls),yes)
+SHLIB_LINK += -lgnutls
+else
+src/auth/tls_context.o: private override CPPFLAGS += -DWITHOUT_GNUTLS
+endif
+
 # Warnings that PostgreSQL's own headers draw; the core includes none of them.
 ifneq ($(filter-out 0,$(WERROR)),)
 $(SERVER_OBJS): private override CFLAGS += -Wno-unused-parameter -Wno-sign-compare \
@@ -249,9 +258,9 @@ $(OBJS): build/flags
 build/flags: FORCE
 	@mkdir -p build; echo "$(VERSION) $(CC) $(CFLAGS) $(CPPFLAGS)" > $@.new; \
 	cmp -s $@.new $@ && rm $@.new || mv $@.new $@
-src/http/server.o: build/with_http
+src/http/server.o src/auth/tls_context.o: build/with_http
 build/with_http: FORCE
-	@mkdir -p build; grep -qsx $(with_http) $@ || echo $(with_http) > $@
+	@mkdir -p build; grep -qsx $(with_http),$(with_gnutls) $@ || echo $(with_http),$(with_gnutls) > $@
 .PHONY: FORCE
 FORCE:
 

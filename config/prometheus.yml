@@ -10,6 +10,12 @@ rule_files:
 scrape_configs:
   # The alert rules need this job name, and a label "cluster" that differs for each cluster.
   - job_name: pg_leader
+    # With pg_leader.http_ssl, uncomment the first three lines.  With verify-ca, uncomment all five.
+    #scheme: https
+    #tls_config:
+    #  ca_file: /etc/prometheus/ca.crt
+    #  cert_file: /etc/prometheus/client.crt
+    #  key_file: /etc/prometheus/client.key
     static_configs:
       - targets: ['db0:8008', 'db1:8008', 'db2:8008']
         labels:

@@ -28,6 +28,7 @@ License:	PostgreSQL
 Source0:	%{sname}-%{version}.zip
 
 BuildRequires:	gcc
+BuildRequires:	gnutls-devel
 BuildRequires:	go-md2man
 BuildRequires:	libmicrohttpd-devel
 BuildRequires:	make

@@ -75,6 +75,19 @@ static const struct config_enum_entry enable_log_options[] = {
 	{NULL, 0, false}
 };
 
+static const struct config_enum_entry http_ssl_options[] = {
+	{"off", HTTP_SSL_OFF, false},
+	{"on", HTTP_SSL_ON, false},
+	{"verify-ca", HTTP_SSL_VERIFY_CA, false},
+	{"false", HTTP_SSL_OFF, true},
+	{"true", HTTP_SSL_ON, true},
+	{"no", HTTP_SSL_OFF, true},
+	{"yes", HTTP_SSL_ON, true},
+	{"0", HTTP_SSL_OFF, true},
+	{"1", HTTP_SSL_ON, true},
+	{NULL, 0, false}
+};
+
 /*
  * A setting, and the value that the configuration gave it before it was defined, or NULL if it had
  * none.  refuse_invalid_value() checks that value again.
@@ -93,6 +106,7 @@ static GivenValue given_values[] = {
 	{"pg_leader.listen_addresses", NULL},
 	{"pg_leader.port", NULL},
 	{"pg_leader.http_address", NULL},
+	{"pg_leader.http_ssl", NULL},
 	{"pg_leader.heartbeat_interval", NULL},
 	{"pg_leader.election_timeout_min", NULL},
 	{"pg_leader.election_timeout_max", NULL},
@@ -403,6 +417,12 @@ define_identity(void)
 							   "",
 							   PGC_POSTMASTER, 0,
 							   check_http_address, NULL, NULL);
+	DefineCustomEnumVariable("pg_leader.http_ssl",
+							 "Makes the HTTP endpoint use TLS, with the server's certificate.",
+							 "With \"verify-ca\", clients need a certificate of an authority in ssl_ca_file.",
+							 &guc_http_ssl,
+							 HTTP_SSL_OFF, http_ssl_options,
+							 PGC_SIGHUP, 0, NULL, NULL, NULL);
 	DefineCustomStringVariable("pg_leader.secret_file",
 							   "Sets the file with the secret that signs datagrams.",
 							   "If empty, datagrams are not signed.  "
@@ -657,6 +677,22 @@ define_failover(void)
 							PGC_SIGHUP, GUC_UNIT_MS, NULL, NULL, NULL);
 }
 
+/*
+ * Puts the strictest value in place of an invalid one of pg_leader.http_ssl.  The start is going to fail, but the
+ * endpoint answers while a restart in place waits for a correction, and must not do so in plain text.
+ */
+static void
+distrust_invalid_http_ssl(void)
+{
+	for (const GivenValue *given = given_values; given < given_values + lengthof(given_values); given++)
+	{
+		if (strcmp(given->name, "pg_leader.http_ssl") == 0 && given->value != NULL &&
+			set_config_option(given->name, given->value, PGC_POSTMASTER, PGC_S_ARGV, GUC_ACTION_SET,
+							  false, DEBUG1, false) == 0)
+			guc_http_ssl = HTTP_SSL_VERIFY_CA;
+	}
+}
+
 void
 guc_definitions_install(void)
 {
@@ -679,6 +715,7 @@ guc_definitions_install(void)
 	define_log();
 	define_failover();
 	MarkGUCPrefixReserved("pg_leader");
+	distrust_invalid_http_ssl();
 }
 
 /*

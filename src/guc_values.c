@@ -49,6 +49,7 @@ int			guc_max_replay_lag_ms = 0;
 int			guc_stall_timeout_ms = 10000;
 int			guc_drain_timeout_ms = 1000;
 char	   *guc_http_address = NULL;
+int			guc_http_ssl = HTTP_SSL_OFF;
 
 PeerList	guc_peers;
 PeerName	guc_http_name;

@@ -14,6 +14,14 @@
 #include "members/peers.h"
 #include "raft/raft.h"
 
+/* The values of pg_leader.http_ssl. */
+typedef enum HttpSsl
+{
+	HTTP_SSL_OFF,
+	HTTP_SSL_ON,
+	HTTP_SSL_VERIFY_CA			/* clients need a certificate too */
+} HttpSsl;
+
 /* The variables of the settings.  Read them, but never write them. */
 extern int	guc_node_id;		/* pg_leader.node_id; -1: pg_leader is
 								 * disabled */
@@ -62,6 +70,7 @@ extern int	guc_max_replay_lag_ms;	/* 0: no limit */
 extern int	guc_stall_timeout_ms;	/* 0: a stalled primary does not resign */
 extern int	guc_drain_timeout_ms;
 extern char *guc_http_address;	/* empty: no HTTP endpoint */
+extern int	guc_http_ssl;		/* an HttpSsl */
 
 /* The parsed pg_leader.cluster.  Set by guc_rules_check_at_start(). */
 extern PeerList guc_peers;

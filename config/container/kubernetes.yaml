@@ -1,5 +1,10 @@
 # Three nodes, and the Services db-write and db-read.  They need the Secret "db", and the image
 # in place of "pg_leader".  See docs/guide/containers.md.
+#
+# For TLS on port 8008, give the nodes a certificate as that page says, and the argument
+# --set=pg_leader.http_ssl=on.  Add "scheme: HTTPS" to each httpGet; the probes need no certificate
+# of their own, even with verify-ca.  Mount the authority in db-proxy, and name its file in the
+# variable CHECK_CA_FILE there; see haproxy.cfg.
 
 # The nodes have to find each other before any is ready.
 apiVersion: v1

@@ -129,6 +129,7 @@ need_set()
 			need_set core
 			need_set demo
 			need libmicrohttpd-dev "serves HTTP" has_header microhttpd.h
+			need libgnutls28-dev "serves it by TLS" has_header gnutls/gnutls.h
 			need libipc-run-perl "PostgreSQL's TAP test modules" has_perl IPC::Run
 			need libio-pty-perl "emulates a terminal, in tests" has_perl IO::Pty
 			need iproute2 "makes network namespaces, in tests" has_command ip
@@ -197,6 +198,7 @@ need_set()
 			need_set core
 			need_set build
 			need libmicrohttpd-dev "serves HTTP" has_header microhttpd.h
+			need libgnutls28-dev "serves it by TLS" has_header gnutls/gnutls.h
 			need pg-bsd-indent "lays out C" has_command pg_bsd_indent
 			need perltidy "lays out Perl" has_command perltidy
 			need shellcheck "checks shell scripts" has_command shellcheck
@@ -208,6 +210,7 @@ need_set()
 			;;
 		clients)
 			need haproxy "leads clients to the leader, in tests" has_command haproxy
+			need curl "asks the HTTP endpoint by TLS, in tests" has_command curl
 			need prometheus "scrapes the nodes and tries alert rules, in tests" has_command prometheus
 			need pgbouncer "pools connections, in tests" has_command pgbouncer
 			need barman "backs up the database, in tests" has_command barman
@@ -243,6 +246,7 @@ need_set()
 		deb)
 			need_set build
 			need libmicrohttpd-dev "serves HTTP" has_header microhttpd.h
+			need libgnutls28-dev "serves it by TLS" has_header gnutls/gnutls.h
 			need dpkg-dev "builds Debian packages" has_command dpkg-buildpackage
 			need debhelper "builds Debian packages" has_command dh
 			need postgresql-common "builds for each version of PostgreSQL" has_command pg_buildext

@@ -93,8 +93,9 @@ typedef enum NoteTopic
 	NOTE_UNUSED_SLOTS,			/* a slot that was left here, or forgotten */
 	NOTE_TABLESPACES,			/* tablespaces that are not at their locations */
 	NOTE_REJOIN,				/* what would make a rejoin fail */
-	NOTE_HTTP,					/* why the HTTP worker does not listen; also
-								 * used without failover */
+	NOTE_HTTP,					/* why the HTTP worker does not listen, or
+								 * keeps an old certificate; also used without
+								 * failover */
 	NOTE_STATISTICS,			/* an unfinished renewal of the statistics */
 	NOTE_HELD_WAL,
 	NOTE_ARCHIVE

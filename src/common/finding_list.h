@@ -33,6 +33,8 @@ FINDING(FINDING_RESULT_UNKNOWN, "result_unknown", "note", SEVERITY_WARNING,
 FINDING(FINDING_HTTP_NOT_LISTENING, "http_not_listening", "note", SEVERITY_WARNING,
 		"Correct pg_leader.http_address, or free the port.",
 		.topics = TOPIC(NOTE_HTTP))
+FINDING(FINDING_HTTP_SSL_FAILED, "http_ssl_failed", "note", SEVERITY_WARNING,
+		"Correct the file or the setting that the error names, and reload.")
 FINDING(FINDING_SETTINGS_CONFLICT, "settings_conflict", "note", SEVERITY_WARNING,
 		"Correct the settings, and reload.")
 FINDING(FINDING_CONFIGURATION_LOST, "configuration_lost", "note", SEVERITY_CRITICAL,

@@ -9,6 +9,7 @@
 #define PG_LEADER_SHARED_CONFIG_HTTP_H
 
 #define SHARED_HTTP_SETTING		"pg_leader.http_address"
+#define SHARED_HTTP_SSL_SETTING	"pg_leader.http_ssl"
 
 /*
  * Returns the value that is stored for "value".  As in the option --http-address, that may be a port alone, or "off".

@@ -391,7 +391,8 @@ add_api_url(StringInfo out, int id, const MemberStatus *member)
 	if (!is_at_own_host)
 		name = guc_http_name;
 	name.port = guc_http_name.port;
-	json_add_text(out, "api_url", psprintf("http://%s/patroni", peers_format_name(&name)));
+	json_add_text(out, "api_url", psprintf("%s://%s/patroni", guc_http_ssl != HTTP_SSL_OFF ? "https" : "http",
+										   peers_format_name(&name)));
 }
 
 /* Appends the keys PREFIXlsn and PREFIXlag, each with the value "unknown" if it is not known. */

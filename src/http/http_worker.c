@@ -42,11 +42,37 @@ report_failure(const char *problem)
 		server_log_failure(problem);
 }
 
+/*
+ * Puts the settings for TLS in force, and returns whether that has worked.  If not, publishes the reason.  A failure at
+ * a reload is always logged, and one of the attempts to listen at most once a minute.
+ */
+static bool
+configure(void)
+{
+	static LogLimit limit;
+	uint64		suppressed;
+	PostedNote	note = {.code = FINDING_HTTP_SSL_FAILED,.detail = server_configure()};
+	bool		is_listening = server_socket() != PGINVALID_SOCKET;
+
+	if (note.detail == NULL)
+		return true;
+	note.text = is_listening ? "Its HTTP endpoint keeps its previous certificate and settings for TLS" :
+		"It does not listen for HTTP, as it cannot set up TLS";
+	failover_note_post(NOTE_HTTP, note);
+	if (!is_listening)
+		peer_status_set_endpoint(&shared_state->failover.status_table, guc_node_id, false);
+	if (is_listening || worker_may_log(&limit, clock_now_ns(), &suppressed))
+		server_log_tls_failure(note.detail);
+	return false;
+}
+
 static void
 listen_at(const PeerAddress *address)
 {
 	char		text[PEER_HOST_MAX + 16];
 
+	if (!configure())
+		return;
 	if (!server_start(address))
 	{
 		report_failure(psprintf("%m"));
@@ -55,7 +81,7 @@ listen_at(const PeerAddress *address)
 	failover_note_set(NOTE_HTTP, "");
 	peer_status_set_endpoint(&shared_state->failover.status_table, guc_node_id, guc_failover);
 	ereport(LOG,
-			(errmsg("node %d listens for HTTP on \"%s\"", guc_node_id,
+			(errmsg("node %d listens for %s on \"%s\"", guc_node_id, guc_http_ssl != HTTP_SSL_OFF ? "HTTPS" : "HTTP",
 					peers_format_address(address, text, sizeof(text)))));
 }
 
@@ -141,6 +167,9 @@ pg_leader_http_main(Datum main_arg)
 			ConfigReloadPending = false;
 			ProcessConfigFile(PGC_SIGHUP);
 			node_status_observe_settings();
+			attempt_due_ns = 0;
+			if (server_socket() != PGINVALID_SOCKET && configure())
+				failover_note_set(NOTE_HTTP, "");
 		}
 		if (server_socket() == PGINVALID_SOCKET)
 			try_to_listen();

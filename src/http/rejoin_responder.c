@@ -40,8 +40,15 @@ try_to_listen(void)
 {
 	static bool is_logged = false;
 	PeerAddress address = {0};
-	const char *problem;
+	const char *problem = server_configure();
 
+	if (problem != NULL)
+	{
+		if (!is_logged)
+			server_log_tls_failure(problem);
+		is_logged = true;
+		return;
+	}
 	if (peers_resolve(&name, resolver_needed(&name) ? AF_INET : AF_UNSPEC, &address, &problem) ||
 		peers_resolve(&name, AF_INET6, &address, &problem))
 	{

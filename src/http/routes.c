@@ -31,7 +31,7 @@
 
 /*
  * One path: "holds" decides between status 200 and 503, and "write" produces the body, if there is
- * one.
+ * one.  A path without a body is a probe, which any client may ask.
  */
 typedef struct Route
 {
@@ -329,6 +329,12 @@ find_route(const char *path)
 			return &routes[i];
 	}
 	return &other_route;
+}
+
+bool
+routes_is_probe(const char *path)
+{
+	return find_route(path)->write == NULL;
 }
 
 void

@@ -42,6 +42,12 @@ typedef struct HttpAnswer
 extern void routes_add_parameter(HttpRequest *request, const char *name, const char *value);
 
 /*
+ * Returns whether a path is one of the probes.  These tell nothing but a status code, and so need no client's
+ * certificate, which Kubernetes could not present.
+ */
+extern bool routes_is_probe(const char *path);
+
+/*
  * Fills in the status code, content type and body for a request.  It allocates in the current memory
  * context.
  */

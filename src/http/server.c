@@ -17,9 +17,11 @@
 
 #include <microhttpd.h>
 #include <netinet/in.h>
+#include <sys/epoll.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "auth/tls_context.h"
 #include "http/routes.h"
 #include "lib/ilist.h"
 #include "utils/memutils.h"
@@ -54,9 +56,25 @@ typedef struct Client
 	dlist_node	link;			/* in the list "clients", unless is_dropped */
 	int			socket;
 	bool		is_dropped;
+
+	/* Only with TLS: */
+	TlsContext *tls;			/* what "current_tls" was when it connected */
+	uint32		awaited;		/* its events in "tls_epoll" */
 } Client;
 
 static struct MHD_Daemon *server = NULL;
+
+/* What new connections get.  It is NULL without TLS. */
+static TlsContext *current_tls = NULL;
+
+/*
+ * With TLS, the epoll set that server_socket() returns; otherwise -1.
+ *
+ * The library's own set cannot be used then.  With that, the library takes a connection for ready during all of its
+ * handshake (seen in 0.9.59 to 1.0.1), so one client that stalls would make this process spin.  Without it, the library
+ * tells by sets for select() what it waits for, and renew_events() copies these into this set.
+ */
+static int	tls_epoll = -1;
 
 /*
  * The open connections, ordered by the time of their last response, or of their arrival if they have
@@ -70,6 +88,64 @@ static int	client_limit;
  * Connections
  * ----------
  */
+
+static Client *
+client_of(struct MHD_Connection *connection)
+{
+	return MHD_get_connection_info(connection, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
+}
+
+static void *
+tls_session_of(struct MHD_Connection *connection)
+{
+	return MHD_get_connection_info(connection, MHD_CONNECTION_INFO_GNUTLS_SESSION)->tls_session;
+}
+
+/* Adds a socket to "tls_epoll", or changes its events there.  Closing the socket removes it. */
+static bool
+await_events(int operation, int socket, uint32 events)
+{
+	struct epoll_event event = {.events = events};
+
+	return epoll_ctl(tls_epoll, operation, socket, &event) == 0;
+}
+
+/* Prepares a new connection for its handshake, or else ends it. */
+static void
+begin_tls(Client *client, struct MHD_Connection *connection)
+{
+	if (await_events(EPOLL_CTL_ADD, client->socket, 0) && tls_context_attach(current_tls, tls_session_of(connection)))
+		client->tls = current_tls;
+	else
+		(void) shutdown(client->socket, SHUT_RDWR);
+}
+
+/*
+ * Makes "tls_epoll" wait for what the library waits for.  A dropped client needs no events, since epoll always reports
+ * a socket that was shut down.
+ */
+static void
+renew_events(void)
+{
+	fd_set		reading;
+	fd_set		writing;
+	fd_set		failing;
+	dlist_iter	place;
+
+	FD_ZERO(&reading);
+	FD_ZERO(&writing);
+	FD_ZERO(&failing);
+	(void) MHD_get_fdset2(server, &reading, &writing, &failing, NULL, FD_SETSIZE);
+	dlist_foreach(place, &clients)
+	{
+		Client	   *client = dlist_container(Client, link, place.cur);
+		uint32		events = (FD_ISSET(client->socket, &reading) ? EPOLLIN : 0) |
+		(FD_ISSET(client->socket, &writing) ? EPOLLOUT : 0);
+
+		if (events != client->awaited && await_events(EPOLL_CTL_MOD, client->socket, events))
+			client->awaited = events;
+	}
+}
 
 static void
 unlist(Client *client)
@@ -111,12 +187,15 @@ observe_connection(void *argument, struct MHD_Connection *connection, void **con
 	{
 		*context = client = MemoryContextAllocZero(TopMemoryContext, sizeof(*client));
 		client->socket = MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
+		if (current_tls != NULL)
+			begin_tls(client, connection);
 		admit(client);
 	}
 	else if (client != NULL)
 	{
 		if (!client->is_dropped)
 			unlist(client);
+		tls_context_release(client->tls);
 		pfree(client);
 	}
 }
@@ -124,7 +203,7 @@ observe_connection(void *argument, struct MHD_Connection *connection, void **con
 static void
 observe_answer(struct MHD_Connection *connection)
 {
-	Client	   *client = MHD_get_connection_info(connection, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
+	Client	   *client = client_of(connection);
 
 	if (!client->is_dropped)
 		dlist_move_tail(&clients, &client->link);
@@ -151,7 +230,10 @@ refuse_directly(struct MHD_Connection *connection, const char *refusal)
 {
 	int			fd = MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
 
-	(void) send(fd, refusal, strlen(refusal), MSG_DONTWAIT | MSG_NOSIGNAL);
+	if (current_tls != NULL)
+		tls_context_send(tls_session_of(connection), refusal);
+	else
+		(void) send(fd, refusal, strlen(refusal), MSG_DONTWAIT | MSG_NOSIGNAL);
 	(void) shutdown(fd, SHUT_RDWR);
 }
 
@@ -198,19 +280,37 @@ send_answer(struct MHD_Connection *connection, const HttpAnswer *answer, bool na
 	if (names_methods)
 		(void) MHD_add_response_header(response, MHD_HTTP_HEADER_ALLOW, METHODS);
 	(void) MHD_add_response_header(response, MHD_HTTP_HEADER_CACHE_CONTROL, "no-store");
+
+	/*
+	 * A client that never reconnects would go on with the files from before a
+	 * reload, even if its certificate has been revoked.
+	 */
+	if (client_of(connection)->tls != current_tls)
+		(void) MHD_add_response_header(response, MHD_HTTP_HEADER_CONNECTION, "close");
 	result = MHD_queue_response(connection, answer->code, response);
 	MHD_destroy_response(response);
 	return result;
 }
 
 static CallbackResult
-refuse_method(struct MHD_Connection *connection)
+refuse(struct MHD_Connection *connection, int code, const char *reason)
 {
-	HttpAnswer	answer = {.code = MHD_HTTP_METHOD_NOT_ALLOWED,.content_type = "text/plain"};
+	HttpAnswer	answer = {.code = code,.content_type = "text/plain"};
 
 	initStringInfo(&answer.body);
-	appendStringInfoString(&answer.body, "This endpoint is read-only.  Use pg_leaderctl to change the cluster.\n");
-	return send_answer(connection, &answer, true);
+	appendStringInfoString(&answer.body, reason);
+	return send_answer(connection, &answer, code == MHD_HTTP_METHOD_NOT_ALLOWED);
+}
+
+/*
+ * Returns whether the client may ask for that path.  This goes by the setting and not by what was loaded, so that
+ * nobody is admitted if "verify-ca" is set, but its files could not be loaded.
+ */
+static bool
+is_permitted(struct MHD_Connection *connection, const char *path)
+{
+	return guc_http_ssl != HTTP_SSL_VERIFY_CA || routes_is_probe(path) ||
+		tls_context_client_is_verified(tls_session_of(connection));
 }
 
 static CallbackResult
@@ -226,6 +326,8 @@ answer_request(struct MHD_Connection *connection, const char *path, bool is_opti
 	HttpRequest request = {.path = path,.wants_body = !is_options};
 	HttpAnswer	answer;
 
+	if (!is_permitted(connection, path))
+		return refuse(connection, MHD_HTTP_FORBIDDEN, "This endpoint requires a valid client certificate.\n");
 	(void) MHD_get_connection_values(connection, MHD_GET_ARGUMENT_KIND, add_parameter, &request);
 	routes_answer(&request, &answer);
 	observe_answer(connection);
@@ -255,7 +357,8 @@ handle_request(void *argument, struct MHD_Connection *connection, const char *pa
 	CallbackResult result = MHD_YES;
 
 	if (!is_options && strcmp(method, MHD_HTTP_METHOD_GET) != 0 && strcmp(method, MHD_HTTP_METHOD_HEAD) != 0)
-		result = refuse_method(connection);
+		result = refuse(connection, MHD_HTTP_METHOD_NOT_ALLOWED,
+						"This endpoint is read-only.  Use pg_leaderctl to change the cluster.\n");
 	else if (*context != NULL || has_body(connection))
 		result = answer_request(connection, path, is_options);
 	*context = connection;
@@ -321,22 +424,81 @@ find_client_limit(void)
 	return Max((int) files.rlim_cur - CONNECTIONS_CLOSING - OTHER_FILES, CONNECTIONS_CLOSING / 2);
 }
 
+/* Closes the listening socket and all connections. */
+static void
+stop(void)
+{
+	MHD_stop_daemon(server);
+	server = NULL;
+	if (tls_epoll >= 0)
+		close(tls_epoll);
+	tls_epoll = -1;
+}
+
+/*
+ * Returns a new context for TLS, or NULL with *problem set.  An expired certificate does not replace a valid one.  But
+ * it is better than none, since the probes of Kubernetes accept it.
+ */
+static TlsContext *
+load_tls(const char **problem)
+{
+	TlsSettings settings = tls_context_settings(guc_http_ssl == HTTP_SSL_VERIFY_CA);
+	TlsContext *next;
+
+	if (MHD_is_feature_supported(MHD_FEATURE_HTTPS_CERT_CALLBACK) != MHD_YES)
+	{
+		*problem = "libmicrohttpd was built without TLS";
+		return NULL;
+	}
+	next = tls_context_load(&settings, problem);
+	if (next == NULL || server == NULL || !tls_context_has_expired(next) || tls_context_has_expired(current_tls))
+		return next;
+	*problem = psprintf("the certificate in ssl_cert_file \"%s\" has expired", settings.cert_file);
+	tls_context_release(next);
+	return NULL;
+}
+
 bool
 server_is_built(void)
 {
 	return true;
 }
 
+const char *
+server_configure(void)
+{
+	bool		wants_tls = guc_http_ssl != HTTP_SSL_OFF;
+	TlsContext *next = NULL;
+	const char *problem = NULL;
+
+	if (server != NULL && wants_tls != (current_tls != NULL))
+		stop();
+	if (wants_tls && (next = load_tls(&problem)) == NULL)
+		return problem;
+	tls_context_release(current_tls);
+	current_tls = next;
+	return NULL;
+}
+
 bool
 server_start(const PeerAddress *address)
 {
+	bool		uses_tls = guc_http_ssl != HTTP_SSL_OFF;
 	int			listener = open_listener(address);
 
 	if (listener < 0)
 		return false;
+	if (uses_tls && ((tls_epoll = epoll_create1(EPOLL_CLOEXEC)) < 0 || !await_events(EPOLL_CTL_ADD, listener, EPOLLIN)))
+		elog(FATAL, "could not create an epoll set: %m");
 	client_limit = find_client_limit();
 	MHD_set_panic_func(give_up, NULL);
-	server = MHD_start_daemon(MHD_USE_EPOLL, 0, NULL, NULL, handle_request, NULL,
+
+	/*
+	 * The library cannot replace a certificate, so it gets none, and each
+	 * connection gets one from begin_tls().  Without TLS, the list of options
+	 * ends before that callback.
+	 */
+	server = MHD_start_daemon(uses_tls ? MHD_USE_TLS : MHD_USE_EPOLL, 0, NULL, NULL, handle_request, NULL,
 							  MHD_OPTION_LISTEN_SOCKET, listener,
 							  MHD_OPTION_CONNECTION_LIMIT, (unsigned int) (client_limit + CONNECTIONS_CLOSING),
 							  MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t) CONNECTION_BYTES,
@@ -344,6 +506,7 @@ server_start(const PeerAddress *address)
 							  MHD_OPTION_NOTIFY_CONNECTION, observe_connection, NULL,
 							  MHD_OPTION_URI_LOG_CALLBACK, check_uri, NULL,
 							  MHD_OPTION_NOTIFY_COMPLETED, end_request, NULL,
+							  uses_tls ? MHD_OPTION_HTTPS_CERT_CALLBACK : MHD_OPTION_END, tls_context_refusal(),
 							  MHD_OPTION_END);
 
 	/*
@@ -358,7 +521,9 @@ server_start(const PeerAddress *address)
 pgsocket
 server_socket(void)
 {
-	return server == NULL ? PGINVALID_SOCKET : MHD_get_daemon_info(server, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd;
+	if (server == NULL)
+		return PGINVALID_SOCKET;
+	return tls_epoll >= 0 ? tls_epoll : MHD_get_daemon_info(server, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd;
 }
 
 long
@@ -373,6 +538,8 @@ void
 server_run(void)
 {
 	(void) MHD_run(server);
+	if (tls_epoll >= 0)
+		renew_events();
 }
 
 #else							/* WITHOUT_HTTP */
@@ -381,6 +548,12 @@ bool
 server_is_built(void)
 {
 	return false;
+}
+
+const char *
+server_configure(void)
+{
+	return NULL;
 }
 
 bool
@@ -416,4 +589,14 @@ server_log_failure(const char *problem)
 			(errmsg("could not listen for HTTP on \"%s\": %s", guc_http_address, problem),
 			 errhint("Check pg_leader.http_address, and whether another program uses that port."
 					 "  The server keeps trying.")));
+}
+
+void
+server_log_tls_failure(const char *problem)
+{
+	ereport(WARNING,
+			(errmsg("could not set up TLS for the HTTP endpoint: %s", problem),
+			 server_socket() != PGINVALID_SOCKET ?
+			 errdetail("The endpoint keeps its previous certificate and settings.") :
+			 errdetail("The endpoint does not listen until this is corrected.")));
 }

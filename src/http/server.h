@@ -4,7 +4,7 @@
  *		Handles connections and the HTTP protocol, with libmicrohttpd and without threads.
  *
  * The caller waits until server_socket() is readable, for server_timeout_ms() at most, and then calls
- * server_run().  No function here blocks.  A process has at most one HTTP server.
+ * server_run().  No function here waits for a client.  A process has at most one HTTP server.
  *
  *-------------------------------------------------------------------------
  */
@@ -16,10 +16,22 @@
 /* Returns false if pg_leader was built without libmicrohttpd.  server_start() always fails then. */
 extern bool server_is_built(void);
 
-/* Starts to listen for HTTP at that address.  Returns false, with errno set, on failure. */
+/*
+ * Puts pg_leader.http_ssl, and the files that it needs, in force for new connections.  To be called before each
+ * server_start(), and after a reload.  Returns NULL, or why TLS cannot be used; a running server then keeps the files
+ * that it has.  If TLS was turned on or off, the server is stopped in any case, and has to be started again.
+ */
+extern const char *server_configure(void);
+
+/*
+ * Starts to listen for HTTP at that address, after server_configure() has succeeded.  Returns false, with errno set,
+ * on failure.
+ */
 extern bool server_start(const PeerAddress *address);
 
+/* These log a failure of server_start(), and one of server_configure(). */
 extern void server_log_failure(const char *problem);
+extern void server_log_tls_failure(const char *problem);
 
 /*
  * Returns the descriptor that becomes readable when server_run() has work, or PGINVALID_SOCKET if the

@@ -409,6 +409,19 @@ check_session(const ConfigFiles *files)
 				 errhint("To give only some sessions such a value, set it for a role or a database.")));
 }
 
+/* Raises an error if a change of pg_leader.http_ssl would leave this node without its HTTP endpoint. */
+static void
+check_http_ssl(const ConfigFiles *files, List *names)
+{
+	const char *reason = config_check_http_ssl(files, names);
+
+	if (reason != NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_CONFIG_FILE_ERROR),
+				 errmsg("node %d could not set up TLS for its HTTP endpoint", guc_node_id),
+				 errdetail_internal("%s", reason)));
+}
+
 /*
  * Raises an error if the nodes could not fetch the new configuration, or if this server could not
  * start or serve clients with it.
@@ -434,6 +447,7 @@ verify(const ConfigRequest *request, const SharedConfig *config, List *names)
 						 "Otherwise repair the login in that node's own files.")));
 	check_start(&files);
 	check_session(&files);
+	check_http_ssl(&files, names);
 	config_check_archive(&files, names);
 	check_overridden(&files, names, request->lifetime_us != 0 ? WARNING : ERROR);
 }

@@ -43,7 +43,7 @@ CTL_TESTS := $(call tests_in,src/test/ctl)
 # With the server's headers (-isystem: no warnings about these) and the
 # warnings of the extension's own build.  To optimise would take longer than the
 # tests, and could inline a function that a test replaces.
-SERVER_CFLAGS := -O0 -D_GNU_SOURCE -DWITHOUT_HTTP -isystem $(dir $(SERVER_INCLUDE)) \
+SERVER_CFLAGS := -O0 -D_GNU_SOURCE -DWITHOUT_HTTP -DWITHOUT_GNUTLS -isystem $(dir $(SERVER_INCLUDE)) \
 	-isystem $(shell $(PG_CONFIG) --includedir) -isystem $(shell $(PG_CONFIG) --pkgincludedir)/internal \
 	-Wno-unused-parameter -Wno-sign-compare -Wno-missing-field-initializers
 

@@ -317,7 +317,8 @@ static void
 warn_of_witnesses(const Ctl *ctl, const SimpleStringList *names)
 {
 	static const char *const needed[] = {
-		"pg_leader.election_*", "pg_leader.heartbeat_interval", "pg_leader.max_clock_drift", SHARED_HTTP_SETTING, NULL
+		"pg_leader.election_*", "pg_leader.heartbeat_interval", "pg_leader.max_clock_drift", SHARED_HTTP_SETTING,
+		SHARED_HTTP_SSL_SETTING, NULL
 	};
 
 	for (const SimpleStringListCell *name = names->head; name; name = name->next)

@@ -22,6 +22,7 @@
 #define QUORUM		"pg_leader.commit_quorum"
 #define HOOK		"pg_leader.on_leader_change"
 #define HTTP		SHARED_HTTP_SETTING
+#define HTTP_SSL	SHARED_HTTP_SSL_SETTING
 
 /*
  * A query for a node's own values of those settings, in the order in which they replace each other.  The last column
@@ -34,10 +35,10 @@
 "  seqno > (SELECT max(seqno) FROM line WHERE is_shared OR sourcefile LIKE '%/" OWN_CONFIG_FILE "') AS overrides" \
 "  FROM line WHERE NOT is_shared" \
 "  UNION ALL SELECT name, reset_val, NULL, true FROM pg_settings WHERE source = 'command line') AS own" \
-" WHERE lower(name) IN ('" MODE "', '" COMMAND "', '" LIBRARY "', '" QUORUM "', '" HOOK "', '" HTTP "')" \
-" ORDER BY seqno"
+" WHERE lower(name) IN ('" MODE "', '" COMMAND "', '" LIBRARY "', '" QUORUM "', '" HOOK "', '" HTTP "'," \
+" '" HTTP_SSL "') ORDER BY seqno"
 
-static const char *const watched[] = {MODE, COMMAND, LIBRARY, QUORUM, HOOK, HTTP, NULL};
+static const char *const watched[] = {MODE, COMMAND, LIBRARY, QUORUM, HOOK, HTTP, HTTP_SSL, NULL};
 
 /* ----------
  * Judging
@@ -108,11 +109,24 @@ judge_endpoint(const CtlOwnSettings *own, CtlSetting *present, CtlSetting *chang
 	return after[0] == '\0' ? CONFIG_COST_HTTP : CONFIG_COST_ADDRESS;
 }
 
+/* Returns the flag if a node's endpoint begins or ceases to use TLS, or begins to demand certificates, or else 0. */
+static int
+judge_tls(const CtlOwnSettings *own, CtlSetting *present, CtlSetting *changes)
+{
+	const char *before = value_of(own, present, NULL, HTTP_SSL, "off");
+	const char *after = value_of(own, present, changes, HTTP_SSL, "off");
+
+	if (value_of(own, present, NULL, HTTP, "")[0] == '\0')
+		return 0;
+	return is_off(before) != is_off(after) ||
+		(pg_strcasecmp(after, "verify-ca") == 0 && pg_strcasecmp(before, after) != 0) ? CONFIG_COST_SSL : 0;
+}
+
 int
 ctl_config_cost_judge(const CtlOwnSettings *own, CtlSetting *present, CtlSetting *changes)
 {
 	return (find_services(own, present, NULL) & ~find_services(own, present, changes)) |
-		judge_endpoint(own, present, changes);
+		judge_endpoint(own, present, changes) | judge_tls(own, present, changes);
 }
 
 /* ----------
@@ -206,5 +220,11 @@ ctl_config_cost_warn(const Ctl *ctl, int cost)
 					   ctl->dry_run ? "would replace" : "replaces");
 		pg_log_warning_detail("Once the nodes have restarted, proxies lose the primary unless they reach the "
 							  "new address.");
+	}
+	if (cost & CONFIG_COST_SSL)
+	{
+		pg_log_warning("the change %s how clients must connect to a node's HTTP endpoint",
+					   ctl->dry_run ? "would alter" : "alters");
+		pg_log_warning_detail("Proxies lose the primary, and its metrics end, until they are adapted to %s.", HTTP_SSL);
 	}
 }

@@ -21,6 +21,7 @@
 #define CONFIG_COST_HOOK		0x04	/* to run a command for a new leader */
 #define CONFIG_COST_HTTP		0x08	/* to answer by HTTP */
 #define CONFIG_COST_ADDRESS		0x10	/* to do so at its present address */
+#define CONFIG_COST_SSL			0x20	/* to do so for its present clients */
 
 /* A node's settings that are not shared. */
 typedef struct CtlOwnSettings

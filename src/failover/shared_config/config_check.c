@@ -17,6 +17,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "auth/tls_context.h"
 #include "common/hba_rules.h"
 #include "common/server_files.h"
 #include "common/shared_config_http.h"
@@ -354,6 +355,43 @@ config_check_archive(const ConfigFiles *files, List *names)
 	if (outcome != DUPLICATE_SETTLED)
 		ereport(WARNING,
 				(errmsg_internal("%s", archive_command_advice(outcome))));
+}
+
+/* Returns the shared value of a setting if it is among the changed ones, "names", and otherwise "present". */
+static const char *
+changed_value(const ConfigFiles *files, List *names, const char *name, const char *present)
+{
+	ListCell   *cell;
+
+	foreach(cell, names)
+	{
+		if (strcmp(lfirst(cell), name) == 0)
+			return value_with(files->settings, name);
+	}
+	return present;
+}
+
+const char *
+config_check_http_ssl(const ConfigFiles *files, List *names)
+{
+	const char *mode = changed_value(files, names, SHARED_HTTP_SSL_SETTING, "");
+	TlsSettings settings = tls_context_settings(pg_strcasecmp(mode, "verify-ca") == 0);
+	bool		is_on = false;
+	TlsContext *context;
+	const char *problem;
+
+	if (!settings.verifies_clients && !(parse_bool(mode, &is_on) && is_on))
+		return NULL;
+	settings.cert_file = changed_value(files, names, "ssl_cert_file", settings.cert_file);
+	settings.key_file = changed_value(files, names, "ssl_key_file", settings.key_file);
+	settings.ca_file = changed_value(files, names, "ssl_ca_file", settings.ca_file);
+	settings.crl_file = changed_value(files, names, "ssl_crl_file", settings.crl_file);
+	settings.crl_dir = changed_value(files, names, "ssl_crl_dir", settings.crl_dir);
+	context = tls_context_load(&settings, &problem);
+	if (context != NULL && tls_context_has_expired(context))
+		problem = psprintf("the certificate in ssl_cert_file \"%s\" has expired", settings.cert_file);
+	tls_context_release(context);
+	return problem;
 }
 
 /* ----------

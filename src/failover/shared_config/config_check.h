@@ -25,6 +25,13 @@ extern void config_check_reset(const char *name);
 extern void config_check_archive(const ConfigFiles *files, List *names);
 
 /*
+ * If pg_leader.http_ssl is among the changed settings, "names", returns why this node's HTTP endpoint could not use TLS
+ * with these files.  Otherwise, or if it could, returns NULL.  A trial start would not find this, since such a node
+ * runs without the endpoint.  For a backend.
+ */
+extern const char *config_check_http_ssl(const ConfigFiles *files, List *names);
+
+/*
  * Tests these files by a trial start, which is a run of "postgres -C".  Returns why this server would
  * not start with them, or NULL if it would.  In that case, "includes" also makes the server's
  * configuration include SHARED_CONFIG_FILE.  For a backend, or a child of a worker.

@@ -15,6 +15,7 @@
 #define ARCHIVES	"archive_mode=on,archive_command=push"
 #define HOOK		"pg_leader.on_leader_change"
 #define HTTP		"pg_leader.http_address"
+#define SSL			"pg_leader.http_ssl"
 
 /* Converts a list such as "a=1,b", in which b is removed. */
 static CtlSetting *
@@ -88,6 +89,16 @@ test_costs(void **state)
 			NULL, HTTP "=8008", 0, HTTP "=*:8008"),
 		ROW("nor does a first endpoint",
 			NULL, HTTP "=8008"),
+		ROW("TLS ends the endpoint for its present clients",
+			HTTP "=*:8008", SSL "=on", CONFIG_COST_SSL),
+		ROW("so does its removal",
+			HTTP "=*:8008," SSL "=on", SSL, CONFIG_COST_SSL),
+		ROW("and a demand for their certificates",
+			HTTP "=*:8008," SSL "=on", SSL "=verify-ca", CONFIG_COST_SSL),
+		ROW("the end of that demand costs nothing",
+			HTTP "=*:8008," SSL "=verify-ca", SSL "=on"),
+		ROW("nor does TLS for a first endpoint",
+			NULL, HTTP "=8008," SSL "=on"),
 		ROW("one change can end several things",
 			ARCHIVES "," HOOK "=move", "archive_mode," HOOK "=", CONFIG_COST_ARCHIVE | CONFIG_COST_HOOK)
 	};
