@@ -90,6 +90,8 @@
 #:   make bench BENCH=sick   how long clients suffer from a slow disk, a lossy link or a cut-off
 #:                        primary, beside Patroni; ROUNDS=3, FAULTS, SYSTEMS
 #:   make bench BENCH=proxy   the pause through HAProxy, beside that of the servers; ROUNDS=5
+#:   make bench BENCH=https   what HAProxy's checks cost with TLS and without, and beside
+#:                        clients that stall; ROUNDS=5
 #:   make bench BENCH=peers   "size" of an empty database beside all peers, for an hour
 #:   make failover        kill the leader of three nodes 50 times and measure how
 #:                        long it takes; KILLS=n, WHAT=power kills all at once,
@@ -325,13 +327,13 @@ PEER_SYSTEMS = pg_leader pg_leader_fastest floor patroni patroni_default=3 pg_au
 # Variables of the command line reach bench.sh through the environment.
 bench:
 	@$(DEV)/install_packages.sh $(if $(filter idle peers sick size,$(BENCH)),peers,check) \
-		$(if $(filter proxy sick,$(BENCH)),stand)
+		$(if $(filter proxy sick,$(BENCH)),stand) $(if $(filter https,$(BENCH)),clients)
 ifeq ($(BENCH),peers)
 	@CASES=empty FAULTS='kill host' SYSTEMS='$(PEER_SYSTEMS)' \
 		$(DEV)/test/bench.sh $(or $(ROUNDS),7) size
 else
 	@$(DEV)/test/bench.sh \
-		$(or $(ROUNDS),$(if $(filter sick upgrade,$(BENCH)),3),$(if $(filter proxy distance,$(BENCH)),5),$(if \
+		$(or $(ROUNDS),$(if $(filter sick upgrade,$(BENCH)),3),$(if $(filter proxy distance https,$(BENCH)),5),$(if \
 		$(filter size crowd rejoin,$(BENCH)),7,20)) $(BENCH)
 endif
 

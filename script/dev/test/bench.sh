@@ -2,8 +2,8 @@
 # bench.sh [ROUNDS [NAME...]]
 #
 # The benchmarks bench/NAME.pl, with ROUNDS (20) rounds each; without a name, all but
-# the long ones, "size", "crowd", "rejoin", "sick", "upgrade" and "distance".  If BASE names a commit, "size",
-# "rejoin", "pgbench" and "idle" compare with it.  Without a name, that comparison is then made for
+# the long ones, "size", "crowd", "rejoin", "sick", "upgrade", "distance" and "https".  If BASE names a commit,
+# "size", "rejoin", "pgbench" and "idle" compare with it.  Without a name, that comparison is then made for
 # a crash and a switchover of an empty database, for pgbench, and for idle nodes.
 # The head of each file says which other variables it reads.
 set -euo pipefail
@@ -25,6 +25,7 @@ elif [ ${#names[@]} -eq 0 ]; then
 	for file in bench/*.pl; do
 		case $file in
 			bench/size.pl | bench/crowd.pl | bench/rejoin.pl | bench/sick.pl | bench/upgrade.pl | bench/distance.pl) ;;
+			bench/https.pl) ;;
 			*) names+=("$(basename "$file" .pl)") ;;
 		esac
 	done
