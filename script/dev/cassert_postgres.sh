@@ -29,12 +29,10 @@ list_sources()
 
 fetch_source()
 {
-	local apt=(apt-get -qq -o Dir::Etc::SourceList=/dev/null -o "Dir::Etc::SourceParts=$work/sources"
-		-o "Dir::State::Lists=$work/lists" -o "Dir::Cache=$work/cache")
-	mkdir -p sources lists/partial cache source
+	mkdir sources source
 	list_sources sources
-	"${apt[@]}" update || echo "apt-get update failed; going on with the lists that it has got" >&2
-	"${apt[@]}" source --download-only "postgresql-$version" &&
+	own_apt "$work" update || echo "apt-get update failed; going on with the lists that it has got" >&2
+	own_apt "$work" source --download-only "postgresql-$version" &&
 		tar -C source --strip-components=1 --no-same-owner -xf postgresql-*.orig.tar.bz2
 }
 

@@ -25,21 +25,6 @@ pgxs_source()
 	dirname "$(dirname "$("$1" --pgxs)")"
 }
 
-# Makefile.global names conda's own toolchain, and warnings that an older gcc
-# does not know.
-use_local_toolchain()
-{
-	local makefile=$1 flag flags
-	sed -i -E -e 's/^CC\s*=.*/CC = gcc/' -e 's/^CPP\s*=.*/CPP = gcc -E/' \
-		-e 's/^AWK\s*=.*/AWK = awk/' -e 's/\w+-conda-linux-gnu-//' "$makefile"
-	read -ra flags < <(sed -n 's/^CFLAGS = //p' "$makefile")
-	for flag in "${flags[@]}"; do
-		if [[ $flag == -W* ]] && ! gcc "$flag" -fsyntax-only -x c /dev/null 2>/dev/null; then
-			sed -i "/^CFLAGS = /s/ $flag / /" "$makefile"
-		fi
-	done
-}
-
 [ ! -e "$complete" ] || exit 0
 [ ! -e "$prefix" ] || die "$prefix exists, but is not a complete installation of PostgreSQL $version; remove it"
 check_may_install "PostgreSQL $version from conda-forge"
@@ -68,7 +53,10 @@ micromamba create --quiet --yes --always-copy --prefix "$padded" --override-chan
 ln -s "$padded/bin" "$prefix/bin"
 
 pgxs=$(pgxs_source "$prefix/bin/pg_config")
-use_local_toolchain "$pgxs/Makefile.global"
+
+# Makefile.global names conda's own toolchain.
+sed -i -E -e 's/^AWK\s*=.*/AWK = awk/' -e 's/\w+-conda-linux-gnu-//' "$pgxs/Makefile.global"
+use_compiler gcc "$pgxs/Makefile.global"
 [ -d "$pgxs/test/perl" ] || cp -rL "$test_modules" "$pgxs/test/perl"
 
 # conda-forge builds against an old glibc; xlocale.h was removed in 2.26.

@@ -49,6 +49,41 @@ pg_version()
 	echo "${BASH_REMATCH[1]}"
 }
 
+# Where this machine's apt gets Debian from, unless MIRROR says otherwise.
+debian_mirror()
+{
+	local mirror
+	# shellcheck disable=SC2016 # a field of apt's
+	mirror=${MIRROR:-$(apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' 'Origin: Debian' \
+		"Codename: $(. /etc/os-release && echo "${VERSION_CODENAME-}")" | sed -n 1p)}
+	[ -n "$mirror" ] || die "apt on this machine knows no mirror of Debian; say MIRROR=..."
+	echo "$mirror"
+}
+
+# own_apt FOLDER ARGUMENT...: apt-get with the files of FOLDER/sources, and with FOLDER/preferences if that
+# exists.  It keeps its lists and downloads in FOLDER and regards nothing as installed, so it needs no root.
+own_apt()
+{
+	mkdir -p "$1/lists/partial" "$1/cache"
+	apt-get -qq -o Dir::Etc::SourceList=/dev/null -o "Dir::Etc::SourceParts=$1/sources" \
+		-o "Dir::Etc::Preferences=$1/preferences" -o Dir::State::Status=/dev/null -o Debug::NoLocking=1 \
+		-o "Dir::State::Lists=$1/lists" -o "Dir::Cache=$1/cache" "${@:2}"
+}
+
+# use_compiler COMPILER MAKEFILE: makes the Makefile.global of a PostgreSQL that was built elsewhere name
+# that compiler, and none of the warnings that it does not know.
+use_compiler()
+{
+	local compiler=$1 makefile=$2 flag flags
+	sed -i -E -e "s|^CC\s*=.*|CC = $compiler|" -e "s|^CPP\s*=.*|CPP = $compiler -E|" "$makefile"
+	read -ra flags < <(sed -n 's/^CFLAGS = //p' "$makefile")
+	for flag in "${flags[@]}"; do
+		if [[ $flag == -W* ]] && ! "$compiler" "$flag" -fsyntax-only -x c /dev/null 2>/dev/null; then
+			sed -i "/^CFLAGS = /s/ $flag / /" "$makefile"
+		fi
+	done
+}
+
 # The files of the tree, without what is built.
 tree_files()
 {

@@ -43,10 +43,7 @@ make_root()
 {
 	local root=$1 codename=${2:-$own_codename} mirror
 	check_may_install "a Debian in $root"
-	# shellcheck disable=SC2016 # a field of apt's
-	mirror=${MIRROR:-$(apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' \
-		'Origin: Debian' "Codename: $own_codename" | sed -n 1p)}
-	[ -n "$mirror" ] || die "apt on this machine knows no mirror of Debian; say MIRROR=..."
+	mirror=$(debian_mirror) || exit
 	heading "Debian $codename, in $root"
 	rm -rf "$root.new"
 	quietly debootstrap --variant=minbase "$codename" "$root.new" "$mirror"
