@@ -73,7 +73,8 @@
 #:   make check-versions  make check on PostgreSQL 15 to 18, or on VERSIONS='17 18'; those
 #:                        not installed come from conda-forge (needs micromamba);
 #:                        CHROOTS=dir says where (build/postgres, 200 MB each);
-#:                        VERSIONS=cassert builds Debian's source with assertions
+#:                        VERSIONS=cassert builds Debian's source with assertions, and
+#:                        VERSIONS=19 unpacks Debian's newest packages of that version
 #:   make check-major     "pg_leaderctl upgrade" from PostgreSQL FROM=15 to TO=18, which come
 #:                        as for check-versions; STEP_STRIDE=23 kills it at fewer steps
 #:   make soak            TAP tests over and over, for HOURS=1 or until one fails
@@ -200,7 +201,7 @@ ifneq ($(filter-out $(OUR_GOALS),$(GOALS)),)
 PGXS := $(shell $(PG_CONFIG) --pgxs 2>/dev/null)
 SERVER_H := $(shell $(PG_CONFIG) --includedir-server 2>/dev/null)/postgres.h
 ifeq ($(and $(wildcard $(PGXS)),$(wildcard $(SERVER_H))),)
-$(error no server headers found by "$(PG_CONFIG)": install postgresql-server-dev-NN (15 to 18, \
+$(error no server headers found by "$(PG_CONFIG)": install postgresql-server-dev-NN (15 to 19, \
 the version of your server), or say PG_CONFIG=...; "make demo" and "make check" install what they need)
 endif
 
@@ -372,7 +373,7 @@ check-deb: deb
 	@$(DEV)/package/check_deb.sh
 
 check-major:
-	@$(DEV)/install_packages.sh versions
+	@$(DEV)/install_packages.sh versions $(filter 19,$(TO))
 	@$(DEV)/test/check_major.sh $(or $(FROM),15) $(or $(TO),18)
 
 check-memory:
@@ -392,7 +393,7 @@ check-upgrade:
 	@$(DEV)/upgrade/check_upgrade.sh
 
 check-versions:
-	@$(DEV)/install_packages.sh versions $(filter cassert,$(VERSIONS))
+	@$(DEV)/install_packages.sh versions $(filter cassert 19,$(VERSIONS))
 	@$(DEV)/test/check_versions.sh $(VERSIONS)
 
 coverage:

@@ -73,7 +73,7 @@ foreach my $case (
 }
 is_now(refusal(), 'it has started', 'the right headers are accepted');
 
-foreach my $version (140012, 190000)
+foreach my $version (140012, 200000)
 {
 	my $program = qq{#include "postgres.h"\n#undef PG_VERSION_NUM\n}
 	  . qq{#define PG_VERSION_NUM $version\n#include "internals/compat.h"\n};
@@ -90,7 +90,7 @@ foreach my $version (140012, 190000)
 		\$errors);
 	like(
 		$errors,
-		qr/error: .*pg_leader needs PostgreSQL 15, 16, 17 or 18/,
+		qr/error: .*pg_leader needs PostgreSQL 15, 16, 17, 18 or 19/,
 		"version $version does not compile");
 }
 

@@ -2,7 +2,7 @@
  *
  * compat.h
  *		What differs between the versions of PostgreSQL that pg_leader runs
- *		in: 15 to 18.
+ *		in: 15 to 19.
  *
  * This header is for what any file may need.  A difference in one of the server's
  * private structures is handled in the file of this folder that reads the structure.
@@ -17,8 +17,8 @@
  * Refuse other versions.  They might compile, and yet differ in the internals
  * that README.md lists.
  */
-#if PG_VERSION_NUM < 150000 || PG_VERSION_NUM >= 190000
-#error "pg_leader needs PostgreSQL 15, 16, 17 or 18"
+#if PG_VERSION_NUM < 150000 || PG_VERSION_NUM >= 200000
+#error "pg_leader needs PostgreSQL 15, 16, 17, 18 or 19"
 #endif
 
 #include "fmgr.h"
@@ -110,6 +110,24 @@ compat_create_wait_event_set(int event_count)
 
 #if PG_VERSION_NUM < 180000
 #define ProcessStartupProcInterrupts()	HandleStartupProcInterrupts()
+#endif
+
+#if PG_VERSION_NUM < 190000
+#define CHECKPOINT_FAST		CHECKPOINT_IMMEDIATE
+#endif
+
+/* Passes on the parameters that SIGNAL_ARGS declares. */
+#if PG_VERSION_NUM >= 190000
+#define COMPAT_SIGNAL_ARGUMENTS		postgres_signal_arg, pg_siginfo
+#else
+#define COMPAT_SIGNAL_ARGUMENTS		postgres_signal_arg
+#endif
+
+/* XLogFindNextRecord(), without the message that it returns from 19 on. */
+#if PG_VERSION_NUM >= 190000
+#define compat_find_next_record(reader, position)	XLogFindNextRecord(reader, position, &(char *) {NULL})
+#else
+#define compat_find_next_record(reader, position)	XLogFindNextRecord(reader, position)
 #endif
 
 /* Returns a wait event with that name.  Before 17, all waits of extensions have the same event. */

@@ -10,9 +10,9 @@
 #include "access/xlog_internal.h"
 #include "common/controldata_utils.h"
 #include "internals/control_file.h"
+#include "internals/shmem_area.h"
 #include "miscadmin.h"
 #include "storage/lwlock.h"
-#include "storage/shmem.h"
 
 /* ----------
  * The file
@@ -64,6 +64,9 @@ static const ControlField data_format[] = {
 	CONTROL_FIELD(float8ByVal, "the passing of float8 values"),
 	CONTROL_FIELD(blcksz, "the block size"),
 	CONTROL_FIELD(relseg_size, "the segment size of relations"),
+#if PG_VERSION_NUM >= 190000
+	CONTROL_FIELD(slru_pages_per_segment, "the segment size of transaction data"),
+#endif
 	CONTROL_FIELD(xlog_blcksz, "the block size of WAL"),
 	CONTROL_FIELD(xlog_seg_size, "the segment size of WAL"),
 	CONTROL_FIELD(nameDataLen, "the length of identifiers"),
@@ -115,10 +118,8 @@ control_file_try_redo_point(XLogRecPtr *redo)
 void
 control_file_attach(void)
 {
-	bool		found;
-
-	shared_copy = ShmemInitStruct("Control File", sizeof(ControlFileData), &found);
-	if (!found)
+	shared_copy = shmem_area_find("Control File", sizeof(ControlFileData));
+	if (shared_copy == NULL)
 		elog(FATAL, "could not find the control file in shared memory");
 }
 

@@ -18,7 +18,13 @@ dirty_buffers_reach(int count)
 
 	for (int i = 0; i < NBuffers && left > 0; i++)
 	{
-		if ((pg_atomic_read_u32(&GetBufferDescriptor(i)->state) & BM_DIRTY) != 0)
+#if PG_VERSION_NUM >= 190000
+		uint64		state = pg_atomic_read_u64(&GetBufferDescriptor(i)->state);
+#else
+		uint32		state = pg_atomic_read_u32(&GetBufferDescriptor(i)->state);
+#endif
+
+		if ((state & BM_DIRTY) != 0)
 			left--;
 	}
 	return left == 0;

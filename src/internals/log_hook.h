@@ -35,6 +35,9 @@ extern void log_hook_add_observer(LogObserver observer);
  */
 extern void log_hook_see_all_warnings(void);
 
+/* Sets the least level of the messages that this process passes to the hook, and returns the former one. */
+extern int	log_hook_replace_level(int level);
+
 /*
  * Puts "handler", which may be NULL, in the place of all callbacks of this
  * process, those of other libraries included.  Returns the previous handler;

@@ -12,7 +12,9 @@
 #include "internals/recovery_conflict.h"
 #include "storage/lock.h"
 #include "storage/proc.h"
+#include "storage/procarray.h"
 #include "storage/procsignal.h"
+#include "storage/standby.h"
 #include "utils/wait_event.h"
 
 /*
@@ -92,6 +94,18 @@ recovery_conflict_list_lock_holders(void)
 void
 recovery_conflict_cancel(pid_t pid, ConflictKind kind)
 {
+#if PG_VERSION_NUM >= 190000
+	static const RecoveryConflictReason reasons[] = {
+		[CONFLICT_WITH_LOCK] = RECOVERY_CONFLICT_LOCK,
+		[CONFLICT_WITH_SNAPSHOT] = RECOVERY_CONFLICT_SNAPSHOT,
+		[CONFLICT_WITH_TABLESPACE] = RECOVERY_CONFLICT_TABLESPACE,
+		[CONFLICT_WITH_BUFFER_PIN] = RECOVERY_CONFLICT_BUFFERPIN
+	};
+	PGPROC	   *backend = BackendPidGetProc(pid);
+
+	if (backend != NULL)
+		(void) SignalRecoveryConflict(backend, pid, reasons[kind]);
+#else
 	static const ProcSignalReason reasons[] = {
 		[CONFLICT_WITH_LOCK] = PROCSIG_RECOVERY_CONFLICT_LOCK,
 		[CONFLICT_WITH_SNAPSHOT] = PROCSIG_RECOVERY_CONFLICT_SNAPSHOT,
@@ -101,4 +115,5 @@ recovery_conflict_cancel(pid_t pid, ConflictKind kind)
 
 	/* With -1 for the backend's number, PostgreSQL searches by process ID. */
 	(void) SendProcSignal(pid, reasons[kind], -1);
+#endif
 }

@@ -23,6 +23,15 @@ StaticAssertDecl(RS_INVAL_NONE == 0 && RS_INVAL_WAL_REMOVED == SLOT_WAL_REMOVED,
 				 "the causes of an invalidation have other numbers");
 #endif
 
+/* The field of a slot that names the process which has acquired it, and its value if there is none. */
+#if PG_VERSION_NUM >= 190000
+#define OWNER(slot)		((slot)->active_proc)
+#define NO_OWNER		INVALID_PROC_NUMBER
+#else
+#define OWNER(slot)		((slot)->active_pid)
+#define NO_OWNER		0
+#endif
+
 /*
  * Runs "action", and returns its error, or NULL.  The setting exit_on_error would turn the error into FATAL, so
  * it is off meanwhile.  An error also resets the count of held interrupts, which is restored for the caller.
@@ -69,7 +78,7 @@ read_slot(ReplicationSlot *slot)
 
 	SpinLockAcquire(&slot->mutex);
 	data = slot->data;
-	copy.is_active = slot->active_pid != 0;
+	copy.is_active = OWNER(slot) != NO_OWNER;
 	SpinLockRelease(&slot->mutex);
 
 	copy.name = data.name;
@@ -157,7 +166,7 @@ server_slot_any_is_available(void)
 	{
 		const ReplicationSlot *slot = &ReplicationSlotCtl->replication_slots[i];
 
-		if (!slot->in_use || (slot->data.persistency == RS_TEMPORARY && slot->active_pid != 0))
+		if (!slot->in_use || (slot->data.persistency == RS_TEMPORARY && OWNER(slot) != NO_OWNER))
 			return true;
 	}
 	return false;
@@ -215,7 +224,11 @@ server_slot_find(const char *name, ServerSlot *copy)
 bool
 server_slot_name_is_valid(const char *name)
 {
+#if PG_VERSION_NUM >= 190000
+	return ReplicationSlotValidateName(name, true, DEBUG5);
+#else
 	return ReplicationSlotValidateName(name, DEBUG5);
+#endif
 }
 
 int
@@ -252,7 +265,9 @@ server_slot_is_syncing(void)
 static void
 create_slot(const char *name, ReplicationSlotPersistency persistency)
 {
-#if PG_VERSION_NUM >= 170000
+#if PG_VERSION_NUM >= 190000
+	ReplicationSlotCreate(name, false, persistency, false, false, false, false);
+#elif PG_VERSION_NUM >= 170000
 	ReplicationSlotCreate(name, false, persistency, false, false, false);
 #else
 	ReplicationSlotCreate(name, false, persistency, false);
@@ -287,8 +302,7 @@ server_slot_create(const ServerSlot *wanted, void (*prepare) (const char *name))
 
 /*
  * Creates a temporary physical slot without an owner.  Such a slot stays
- * marked with its creator's process ID after it is released, so the ID is
- * cleared here.
+ * marked as its creator's after it is released, so that mark is cleared here.
  */
 void
 server_slot_create_unowned(const char *name)
@@ -299,7 +313,7 @@ server_slot_create_unowned(const char *name)
 	slot = MyReplicationSlot;
 	ReplicationSlotRelease();
 	SpinLockAcquire(&slot->mutex);
-	slot->active_pid = 0;
+	OWNER(slot) = NO_OWNER;
 	SpinLockRelease(&slot->mutex);
 }
 
@@ -352,7 +366,7 @@ server_slot_touch(const char *name)
 	if (slot != NULL)
 	{
 		SpinLockAcquire(&slot->mutex);
-		if (slot->active_pid == 0)
+		if (OWNER(slot) == NO_OWNER)
 			slot->inactive_since = now;
 		SpinLockRelease(&slot->mutex);
 	}
@@ -389,11 +403,11 @@ server_slot_keep_wal(const char *name, XLogRecPtr position)
 		SpinLockAcquire(&slot->mutex);
 #if PG_VERSION_NUM >= 160000
 		if (slot->data.invalidated != RS_INVAL_NONE)
-			slot->active_pid = 0;
+			OWNER(slot) = NO_OWNER;
 		slot->data.invalidated = RS_INVAL_NONE;
 #else
 		if (!XLogRecPtrIsInvalid(slot->data.invalidated_at))
-			slot->active_pid = 0;
+			OWNER(slot) = NO_OWNER;
 		slot->data.invalidated_at = InvalidXLogRecPtr;
 #endif
 #if PG_VERSION_NUM >= 170000

@@ -59,14 +59,26 @@ static CALLBACK_LIST(PlanCallback) plan_callbacks;
 static planner_hook_type next_planner;
 
 static PlannedStmt *
-plan_query(Query *query, const char *text, int options, ParamListInfo parameters)
+announce_plan(PlannedStmt *plan)
 {
-	PlannedStmt *plan = next_planner(query, text, options, parameters);
-
 	for (int i = 0; i < plan_callbacks.count; i++)
 		plan_callbacks.items[i] (plan);
 	return plan;
 }
+
+#if PG_VERSION_NUM >= 190000
+static PlannedStmt *
+plan_query(Query *query, const char *text, int options, ParamListInfo parameters, struct ExplainState *explain)
+{
+	return announce_plan(next_planner(query, text, options, parameters, explain));
+}
+#else
+static PlannedStmt *
+plan_query(Query *query, const char *text, int options, ParamListInfo parameters)
+{
+	return announce_plan(next_planner(query, text, options, parameters));
+}
+#endif
 
 void
 session_hook_after_planning(PlanCallback callback)

@@ -46,47 +46,52 @@ setting_record_look_up(const char *name)
 	return NULL;
 }
 
-/* Returns the address of the structure that holds "record" at that offset, after checking the setting's type. */
-static void *
-find_container(struct config_generic *record, enum config_type type, size_t offset)
+/* Returns "record", after checking the setting's type. */
+static struct config_generic *
+of_type(struct config_generic *record, enum config_type type)
 {
 	if (record->vartype != type)
 		elog(FATAL, "setting %s does not have the expected type", record->name);
-	return (char *) record - offset;
+	return record;
 }
 
 /*
- * Up to PostgreSQL 18, the structure of each type holds the generic record as its field "gen".  Version 19 has it the
- * other way round, and no such field, so there this macro fails to compile instead of giving a wrong address.
+ * Up to PostgreSQL 18, the structure of each type holds the generic record as its field "gen".  From 19 on it is the
+ * other way round.
  */
-#define TYPED_PART(record, type, structure)	find_container(record, type, offsetof(struct structure, gen))
+#if PG_VERSION_NUM >= 190000
+#define TYPED_PART(record, type, name)	(&of_type(record, type)->_##name)
+#else
+#define TYPED_PART(record, type, name) \
+	((struct config_##name *) ((char *) of_type(record, type) - offsetof(struct config_##name, gen)))
+#endif
 
 struct config_bool *
 setting_as_bool(struct config_generic *record)
 {
-	return TYPED_PART(record, PGC_BOOL, config_bool);
+	return TYPED_PART(record, PGC_BOOL, bool);
 }
 
 struct config_int *
 setting_as_int(struct config_generic *record)
 {
-	return TYPED_PART(record, PGC_INT, config_int);
+	return TYPED_PART(record, PGC_INT, int);
 }
 
 struct config_real *
 setting_as_real(struct config_generic *record)
 {
-	return TYPED_PART(record, PGC_REAL, config_real);
+	return TYPED_PART(record, PGC_REAL, real);
 }
 
 struct config_enum *
 setting_as_enum(struct config_generic *record)
 {
-	return TYPED_PART(record, PGC_ENUM, config_enum);
+	return TYPED_PART(record, PGC_ENUM, enum);
 }
 
 struct config_string *
 setting_as_string(struct config_generic *record)
 {
-	return TYPED_PART(record, PGC_STRING, config_string);
+	return TYPED_PART(record, PGC_STRING, string);
 }

@@ -33,6 +33,11 @@ static WalReceiverConn *upstream = NULL;
 /* What the walreceiver has asked for, while the driver's start() runs. */
 static WalRcvStreamOptions requested;
 
+#if PG_VERSION_NUM >= 190000
+/* Where the walreceiver wants the upstream's WAL position, while the driver's identify() runs; otherwise NULL. */
+static XLogRecPtr *upstream_position = NULL;
+#endif
+
 /* ----------
  * From the driver to the upstream
  * ----------
@@ -70,18 +75,24 @@ upstream_get_address(char **host, int *port)
 char *
 upstream_identify(TimeLineID *timeline)
 {
+#if PG_VERSION_NUM >= 190000
+	return (server_functions.walrcv_identify_system) (upstream, timeline, upstream_position);
+#else
 	return (server_functions.walrcv_identify_system) (upstream, timeline);
+#endif
 }
 
 /*
  * Forgets the WAL position that the upstream server has reported in IDENTIFY_SYSTEM, so that the walreceiver
- * does not wait for that server to catch up.  Older releases of PostgreSQL lack that variable, so it is found by
- * name.
+ * does not wait for that server to catch up.  Up to 18 that position is a variable of the server.  It is found by
+ * name, because older minor releases have neither the variable nor the wait.
  */
 void
 upstream_skip_wait(void)
 {
+#if PG_VERSION_NUM < 190000
 	XLogRecPtr *upstream_position = dlsym(RTLD_DEFAULT, "WalRcvIdentifySystemLsn");
+#endif
 
 	if (upstream_position != NULL)
 		*upstream_position = InvalidXLogRecPtr;
@@ -151,6 +162,20 @@ route_describe(WalReceiverConn *connection)
 	return own_driver->describe();
 }
 
+#if PG_VERSION_NUM >= 190000
+static char *
+route_identify(WalReceiverConn *connection, TimeLineID *timeline, XLogRecPtr *position)
+{
+	char	   *identifier;
+
+	if (!AmWalReceiverProcess())
+		return (server_functions.walrcv_identify_system) (connection, timeline, position);
+	upstream_position = position;
+	identifier = own_driver->identify(timeline);
+	upstream_position = NULL;
+	return identifier;
+}
+#else
 static char *
 route_identify(WalReceiverConn *connection, TimeLineID *timeline)
 {
@@ -158,6 +183,7 @@ route_identify(WalReceiverConn *connection, TimeLineID *timeline)
 		return (server_functions.walrcv_identify_system) (connection, timeline);
 	return own_driver->identify(timeline);
 }
+#endif
 
 static void
 route_read_history(WalReceiverConn *connection, TimeLineID timeline, char **name, char **content, int *size)

@@ -35,7 +35,11 @@ wal_receiver_flushed(XLogRecPtr *last_chunk, TimeLineID *timeline)
 void
 wal_receiver_request_report(void)
 {
+#if PG_VERSION_NUM >= 190000
+	WalRcvRequestApplyReply();
+#else
 	WalRcvForceReply();
+#endif
 }
 
 int

@@ -13,7 +13,6 @@
 #include "internals/log_hook.h"
 #include "internals/worker_slots.h"
 #include "miscadmin.h"
-#include "utils/guc.h"
 
 /* No server preloads more workers than this, which is the greatest exit status. */
 #define MOST_COUNTED_SLOTS	255
@@ -41,12 +40,11 @@ bool
 worker_slots_register(BackgroundWorker *worker)
 {
 	LogHandler	previous = log_hook_replace(observe_refusal);
-	int			level = log_min_messages;
+	int			level = log_hook_replace_level(LOG);
 
 	is_refused = false;
-	log_min_messages = LOG;
 	RegisterBackgroundWorker(worker);
-	log_min_messages = level;
+	(void) log_hook_replace_level(level);
 	(void) log_hook_replace(previous);
 	return !is_refused;
 }

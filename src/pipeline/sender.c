@@ -32,6 +32,7 @@
 #include "auth/auth.h"
 #include "failover/server/shutdown.h"
 #include "guc_values.h"
+#include "internals/compat.h"
 #include "internals/signal_hook.h"
 #include "miscadmin.h"
 #include "net/udp.h"
@@ -161,7 +162,7 @@ handle_sigterm(SIGNAL_ARGS)
 	if (!shutdown_is_deferred())
 		send_exit_resignation();
 	errno = saved_errno;
-	SignalHandlerForShutdownRequest(postgres_signal_arg);
+	SignalHandlerForShutdownRequest(COMPAT_SIGNAL_ARGUMENTS);
 }
 
 /*

@@ -33,6 +33,7 @@
 #include "failover/stream/stream.h"
 #include "failover/wal/position.h"
 #include "guc_values.h"
+#include "internals/compat.h"
 #include "log/event_log.h"
 #include "miscadmin.h"
 #include "pgstat.h"
@@ -162,7 +163,7 @@ handle_shutdown_request(SIGNAL_ARGS)
 {
 	if (state_process_is_waiting() && !proc_exit_inprogress && shutdown_may_exit())
 		proc_exit(0);
-	SignalHandlerForShutdownRequest(postgres_signal_arg);
+	SignalHandlerForShutdownRequest(COMPAT_SIGNAL_ARGUMENTS);
 }
 
 /* Waits for the latch or the timeout, and exits if the postmaster has died. */

@@ -43,7 +43,7 @@ pg_noreturn static void run_child(const ChildPlan *plan, int socket,
 
 /* The child's handler for SIGTERM: exits at once, with status 0. */
 static void
-end_well(SIGNAL_ARGS)
+end_well(int signal_number)
 {
 	_exit(0);
 }
@@ -54,7 +54,7 @@ end_well(SIGNAL_ARGS)
  * signal, the postmaster would restart the server.
  */
 static void
-end_badly(SIGNAL_ARGS)
+end_badly(int signal_number)
 {
 	_exit(1);
 }

@@ -17,6 +17,7 @@
 #include "failover/restart/restart_grant.h"
 #include "fmgr.h"
 #include "guc_values.h"
+#include "internals/compat.h"
 #include "miscadmin.h"
 #include "postmaster/bgwriter.h"
 #include "shared/shared_state.h"
@@ -59,7 +60,7 @@ static void
 await_go_ahead(bool is_standby)
 {
 	refuse_replaceable_primary(is_standby);
-	RequestCheckpoint(CHECKPOINT_IMMEDIATE | CHECKPOINT_WAIT);
+	RequestCheckpoint(CHECKPOINT_FAST | CHECKPOINT_WAIT);
 	restart_grant_await(is_standby);
 }
 
@@ -95,7 +96,7 @@ prepare_stop(FunctionCallInfo fcinfo, bool is_in_turn)
 	if (members_role(guc_node_id) == RAFT_NODE_NONE)
 		PG_RETURN_NULL();
 	if (is_first)
-		RequestCheckpoint(CHECKPOINT_IMMEDIATE | CHECKPOINT_WAIT);
+		RequestCheckpoint(CHECKPOINT_FAST | CHECKPOINT_WAIT);
 	reason = restart_grant_ask_to_stop(is_first, is_in_turn);
 	if (reason == NULL)
 		PG_RETURN_NULL();

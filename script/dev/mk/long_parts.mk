@@ -40,10 +40,11 @@ $(call part,data-slow,22,code,$(data) FAULTS=slow SECONDS=1200)
 $(call part,data-busy,12,code,$(data) FAULTS=busy SECONDS=600)
 $(call part,data-calm,28,code,$(data) FAULTS=calm SECONDS=1200)
 
-# PostgreSQL is built for these, with assertions.
-with_assertions = ONLY_BUILD=1 THEN='$(1) PG_CONFIG=$$$$NEW_PG_CONFIG' make check-versions VERSIONS=cassert
-$(call part,data-cassert,25,code,$(call with_assertions,$(data)))
-$(call part,data-cassert-impatient,28,code,$(call with_assertions,$(data) IMPATIENT=1))
+# $(call on_server,VERSION,COMMAND): with a PostgreSQL that check-versions provides.
+on_server = ONLY_BUILD=1 THEN='$(2) PG_CONFIG=$$$$NEW_PG_CONFIG' make check-versions VERSIONS=$(1)
+$(call part,data-cassert,25,code,$(call on_server,cassert,$(data)))
+$(call part,data-cassert-impatient,28,code,$(call on_server,cassert,$(data) IMPATIENT=1))
+$(call part,data-19,16,code,$(call on_server,19,$(data) CONSUMERS=1))
 
 # This run has to fail, and for that reason.
 $(call part,data-unsynced,3,code,! $(data) POWER=unsynced >build/long/unsynced.out 2>&1 && \
@@ -71,9 +72,10 @@ $(call part,memory/commands,4,code,script/dev/install_packages.sh check && \
 $(call part,memory/valgrind,12,code,make check-memory TOOL=valgrind)
 $(foreach version,15 16 17 18, \
 	$(call part,versions/$(version),6,manual,make check-versions VERSIONS=$(version)))
-$(foreach from,15 17,$(foreach file,$(sort $(wildcard t/major/*.pl)), \
+$(call part,versions/19,30,manual,make check-versions VERSIONS=19)
+$(foreach from,15 17 18,$(foreach file,$(sort $(wildcard t/major/*.pl)), \
 	$(call part,major-$(from)/$(basename $(notdir $(file))),$(if $(findstring interrupted,$(file)),25,3),manual, \
-		make check-major FROM=$(from) TO=18 MAJOR_TESTS=$(file))))
+		make check-major FROM=$(from) TO=$(if $(filter 18,$(from)),19,18) MAJOR_TESTS=$(file))))
 deb_parts := life readme empty primary tls recovery major
 $(call part,deb,25,manual,make check-deb PARTS='$(deb_parts)')
 $(call part,deb-13,26,manual,make check-deb PARTS='$(deb_parts)' DEBIAN=13)

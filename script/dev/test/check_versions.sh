@@ -1,12 +1,14 @@
 #!/bin/bash
 # check_versions.sh [VERSION...]
 #
-# Runs "make check", with warnings as errors, on every supported major version
-# of PostgreSQL, or on those named, and ends with a table.  PROVE_TESTS, REGRESS
+# Runs "make check", with warnings as errors, on PostgreSQL 15 to 18,
+# or on the major versions named, and ends with a table.  PROVE_TESTS, REGRESS
 # and PROVE_FLAGS choose tests, and OPTIMIZE=1 the build, as for make check.
 #
 # A version that PG_CONFIG names, or that is installed from Debian packages, is
 # used as it is.  The others come from conda-forge, which needs micromamba.
+# Version 19 comes from Debian's unreleased suites instead, by debian_postgres.sh.  Unless tests are chosen,
+# it also gets the tests of PostgreSQL's internals, and those in t/newest.
 # The version "cassert" is that of PG_CONFIG, built with assertions by cassert_postgres.sh.
 #
 #	CHROOTS=dir		keep these installations there, 200 MB each.  The default is build/postgres,
@@ -23,6 +25,7 @@ set -euo pipefail
 umask 022
 
 logs=build/versions
+preview=19
 
 versions=("$@")
 [ $# -gt 0 ] || versions=(15 16 17 18)
@@ -72,7 +75,9 @@ find_server()
 		fi
 	done
 	pg_config=$installations/pg$1/bin/pg_config
-	flock "$installations" script/dev/conda_postgres.sh "$1" "$installations/pg$1"
+	local source=conda
+	[ "$1" != "$preview" ] || source=debian
+	flock "$installations" "script/dev/${source}_postgres.sh" "$1" "$installations/pg$1"
 }
 
 # Runs THEN for the server of pg_config.
@@ -84,23 +89,32 @@ go_on()
 		"NEW_PG_CONFIG=$pg_config" "CHROOTS=$installations" bash -c "$THEN"
 }
 
+# make_check FOLDER ARGUMENT...: after a failure, the logs are kept in that folder below "logs".
+make_check()
+{
+	! make --no-print-directory check "${@:2}" || return 0
+	if [ -d tmp_check ]; then
+		mkdir -p "$logs/$1"
+		cp -r tmp_check/. "$logs/$1"
+		echo "The logs are in $logs/$1."
+	fi
+	return 1
+}
+
 # check_version VERSION: with the server of pg_config.
 check_version()
 {
-	local status=0 name
+	local status=0 name tests
 	local arguments=("PG_CONFIG=$pg_config" WERROR=1 "NO_SKIP=${NO_SKIP-1}")
 	for name in PROVE_TESTS REGRESS PROVE_FLAGS; do
 		[ -z "${!name-}" ] || arguments+=("$name=${!name}")
 	done
 
 	PG_CONFIG=$pg_config WERROR=1 script/dev/build.sh || return
-	if [ -z "${ONLY_BUILD-}" ] && ! make --no-print-directory check "${arguments[@]}"; then
-		status=1
-		if [ -d tmp_check ]; then
-			mkdir -p "$logs"
-			cp -r tmp_check "$logs/$1"
-			echo "The logs are in $logs/$1."
-		fi
+	[ -n "${ONLY_BUILD-}" ] || make_check "$1" "${arguments[@]}" || status=1
+	if [ "$1" = "$preview" ] && [ -z "${ONLY_BUILD-}${PROVE_TESTS-}${REGRESS-}" ]; then
+		tests=$(script/dev/test/internals_tests.sh && echo t/newest/*.pl) &&
+			make_check "$1/internals" "${arguments[@]}" "PROVE_TESTS=${tests//$'\n'/ }" || status=1
 	fi
 	go_on || status=1
 	return "$status"

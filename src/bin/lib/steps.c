@@ -48,7 +48,7 @@ print_unfinished(void)
 
 /* Handler for SIGINT and SIGTERM: terminates the children, and exits without undoing the command's changes. */
 static void
-handle_interrupt(int number)
+handle_interrupt(SIGNAL_ARGS)
 {
 	if (interrupted)
 		unfinished = interrupted;
@@ -79,7 +79,7 @@ undo_steps(void)
  * reader of its output exits, or it might leave a server stopped.
  */
 static void
-handle_lost_output(int number)
+handle_lost_output(SIGNAL_ARGS)
 {
 }
 

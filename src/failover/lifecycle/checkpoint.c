@@ -12,6 +12,7 @@
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
 #include "failover/lifecycle/checkpoint.h"
+#include "internals/compat.h"
 #include "internals/dirty_buffers.h"
 #include "postmaster/bgwriter.h"
 
@@ -34,7 +35,7 @@ checkpoint_request(void)
 {
 	XLogRecPtr	request = GetXLogInsertRecPtr();
 
-	RequestCheckpoint(CHECKPOINT_IMMEDIATE | CHECKPOINT_FORCE);
+	RequestCheckpoint(CHECKPOINT_FAST | CHECKPOINT_FORCE);
 	return request;
 }
 

@@ -33,6 +33,7 @@
 #include "failover/wal/wal_scan.h"
 #include "failover/wal/wal_tail.h"
 #include "guc_values.h"
+#include "internals/compat.h"
 #include "internals/process_table.h"
 #include "internals/redo_hook.h"
 #include "internals/summarizer.h"
@@ -235,7 +236,7 @@ promote_install(void)
 static void
 request_checkpoint(void)
 {
-	RequestCheckpoint(CHECKPOINT_IMMEDIATE | CHECKPOINT_FORCE);
+	RequestCheckpoint(CHECKPOINT_FAST | CHECKPOINT_FORCE);
 }
 
 /*

@@ -27,6 +27,7 @@
 #include "failover/slots/slots.h"
 #include "failover/wal/wal_end.h"
 #include "guc_values.h"
+#include "internals/compat.h"
 #include "internals/server_slot.h"
 #include "internals/wal_locks.h"
 #include "miscadmin.h"
@@ -418,7 +419,7 @@ switchover_at_shutdown(void)
 	if (!make_short_checkpoint())
 	{
 		hand_over_at_shutdown();
-		RequestCheckpoint(CHECKPOINT_IMMEDIATE | CHECKPOINT_FORCE | CHECKPOINT_WAIT);
+		RequestCheckpoint(CHECKPOINT_FAST | CHECKPOINT_FORCE | CHECKPOINT_WAIT);
 	}
 	archive_report();
 

@@ -14,6 +14,7 @@
 #include "access/xlog_internal.h"
 #include "failover/wal/wal_files.h"
 #include "failover/wal/wal_reader.h"
+#include "internals/compat.h"
 #include "storage/fd.h"
 
 /*
@@ -165,7 +166,7 @@ wal_reader_begin(WalReader *reader, XLogRecPtr position)
 bool
 wal_reader_find(WalReader *reader, XLogRecPtr position)
 {
-	XLogRecPtr	found = XLogFindNextRecord(prepare_read(reader), position);
+	XLogRecPtr	found = compat_find_next_record(prepare_read(reader), position);
 
 	return finish_read(reader, !XLogRecPtrIsInvalid(found), NULL);
 }
