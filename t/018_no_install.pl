@@ -69,7 +69,8 @@ foreach my $case (
 	[ 'make demo',  qr/apt-get .* install .*postgresql-server-dev-16/ ],
 	[ $conda,       qr/^micromamba create .*postgresql=17/ ],
 	[ $debootstrap, qr/^debootstrap / ],
-	[   "MIRROR=none script/dev/debian_postgres.sh 19 '$folder/19'",
+	[
+		"MIRROR=none script/dev/debian_postgres.sh 19 '$folder/19'",
 		qr/ install --download-only .*postgresql-19/
 	])
 {

@@ -18,7 +18,8 @@ use Test::More;
 use Time::HiRes qw(time);
 
 my ($version)      = run_command([ 'postgres', '--version' ]);
-my $has_summarizer = ($version =~ /(\d+)/)[0] >= 17;
+my ($major)        = $version =~ /(\d+)/;
+my $has_summarizer = $major >= 17;
 my $database       = PgLeader::Cluster->new(
 	conf => <<'END' . ($has_summarizer ? "summarize_wal = on\n" : ''));
 max_standby_streaming_delay = -1
@@ -43,11 +44,12 @@ sub wait_for_process
 
 sub fail_over
 {
-	my ($row, $title) = @_;
+	my ($row, $title, $meanwhile) = @_;
 	my $former = $primary;
 
 	$database->ask_primary("INSERT INTO written VALUES ($row)");
 	$database->power_off($former);
+	$meanwhile->() if $meanwhile;
 	$primary = $database->wait_for_primary(not => $former);
 	is( scalar
 		  @{ $database->ask_primary("SELECT FROM written WHERE id = $row") },
@@ -94,8 +96,9 @@ foreach my $id ($database->standbys($primary))
 $database->ask_primary($_)
   foreach 'VACUUM pinned', 'TRUNCATE locked', 'TRUNCATE copied',
   'DELETE FROM old', 'VACUUM (TRUNCATE false) old';
-wait_for_process($_, q{backend_type = 'startup' AND wait_event = 'BufferPin'})
-  foreach $database->standbys($primary);
+wait_for_process($_,
+	q{backend_type = 'startup' AND wait_event IN ('BufferPin', 'BufferCleanup')}
+) foreach $database->standbys($primary);
 my $former =
   fail_over(1, 'sessions that hold up replay do not stop a failover');
 is($_->query('SHOW work_mem')->[0][0], '777kB', '... and others are spared')
@@ -132,11 +135,24 @@ if ($has_summarizer)
 	  map { wait_for_process($_, q{backend_type = 'walsummarizer'}) }
 	  $database->standbys($primary);
 	PgLeader::Process::suspend($_) foreach @summarizers;
-	$former = fail_over(-1, '... nor for one that is stuck');
-	$database->log_ok(
-		$primary,
-		qr/is promoted although its WAL summarizer is stuck/,
-		'... and the log says so');
+
+	# From 19 on, PostgreSQL then waits for a reaction of each process.  A
+	# summarizer that is stuck at a file reacts, but a suspended one cannot.
+	my $warning  = qr/is promoted although its WAL summarizer is stuck/;
+	my @standbys = $database->standbys($primary);
+	$former = fail_over(
+		-1,
+		'... nor for one that is stuck',
+		sub {
+			return if $major < 19;
+			$database->wait_for(
+				sub {
+					grep { $database->log_of($_) =~ $warning } @standbys;
+				},
+				'a promotion to go on without the summarizer');
+			kill 'CONT', @summarizers;
+		});
+	$database->log_ok($primary, $warning, '... and the log says so');
 	kill 'CONT', @summarizers;
 	$primary = $database->rejoin($former);
 }

@@ -40,21 +40,41 @@ recovery_conflict_find_sleeper(ConflictKind *kind)
 	return 0;
 }
 
-/*
- * Does the startup process wait for a lock on a relation?  Of the processes
- * without a database, it is the only one that ever does.
- */
-bool
-recovery_conflict_awaits_lock(void)
+/* Does the startup process wait for that event?  It has to be one that no other process without a database has. */
+static bool
+startup_awaits(uint32 wait_event)
 {
 	for (int i = 0; i < process_table_size(); i++)
 	{
 		ServerProcess process = process_table_read(i);
 
-		if (!OidIsValid(process.database) && process.wait_event == (PG_WAIT_LOCK | LOCKTAG_RELATION))
+		if (!OidIsValid(process.database) && process.wait_event == wait_event)
 			return true;
 	}
 	return false;
+}
+
+bool
+recovery_conflict_awaits_lock(void)
+{
+	return startup_awaits(PG_WAIT_LOCK | LOCKTAG_RELATION);
+}
+
+bool
+recovery_conflict_awaits_barrier(void)
+{
+	return startup_awaits(WAIT_EVENT_PROC_SIGNAL_BARRIER);
+}
+
+/*
+ * A process accepts a barrier while it waits for a command, but not while it sends, nor while it waits for a password.
+ * A login is in a transaction, and has no database yet.
+ */
+bool
+recovery_conflict_defers_barrier(const ServerProcess *process)
+{
+	return process->wait_event == WAIT_EVENT_CLIENT_WRITE ||
+		(process->wait_event == WAIT_EVENT_CLIENT_READ && !OidIsValid(process->database) && process->transaction != 0);
 }
 
 bool

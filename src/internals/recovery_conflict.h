@@ -9,6 +9,7 @@
 #ifndef PG_LEADER_RECOVERY_CONFLICT_H
 #define PG_LEADER_RECOVERY_CONFLICT_H
 
+#include "internals/process_table.h"
 #include "nodes/pg_list.h"
 
 typedef enum ConflictKind
@@ -35,6 +36,15 @@ extern bool recovery_conflict_awaits_pin(void);
 
 /* Returns a list of integers: the IDs of the processes that hold a lock for which the startup process waits. */
 extern List *recovery_conflict_list_lock_holders(void);
+
+/*
+ * Does the startup process wait until each process has accepted a barrier?  It does so when it replays the removal of
+ * a database or a tablespace, and from 19 on at the end of recovery.  Like the next function, this takes no lock.
+ */
+extern bool recovery_conflict_awaits_barrier(void);
+
+/* Is that process in a wait for its client during which it accepts no barrier? */
+extern bool recovery_conflict_defers_barrier(const ServerProcess *process);
 
 /* Signals a backend as the startup process does when max_standby_streaming_delay has passed. */
 extern void recovery_conflict_cancel(pid_t pid, ConflictKind kind);

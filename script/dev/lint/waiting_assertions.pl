@@ -120,7 +120,7 @@ foreach my $path (
 	  @ARGV
 	? @ARGV
 	: glob
-	't/*.pl t/major/*.pl t/lib/*/*.pm t/lib/*/*/*.pm script/dev/upgrade/*.p[lm]'
+	't/*.pl t/{major,newest}/*.pl t/lib/*/*.pm t/lib/*/*/*.pm script/dev/upgrade/*.p[lm]'
   )
 {
 	open my $file, '<', $path or die "could not open \"$path\": $!\n";

@@ -36,7 +36,7 @@
 "  WHEN replay.wait_event_type = 'Lock' THEN s.pid IN (SELECT held.pid FROM pg_locks AS held" \
 "   JOIN pg_locks AS wanted USING (database, relation) WHERE held.granted AND NOT wanted.granted" \
 "   AND wanted.pid = replay.pid)" \
-"  WHEN replay.wait_event_type = 'BufferPin' OR replay.wait_event ~ '^RecoveryConflict' THEN age(s.backend_xmin) =" \
+"  WHEN replay.wait_event ~ '^(BufferPin|BufferCleanup|RecoveryConflict)' THEN age(s.backend_xmin) =" \
 "   (SELECT max(age(backend_xmin)) FROM pg_stat_activity WHERE backend_type = 'client backend'" \
 "    AND pid <> pg_backend_pid()) END"
 

@@ -342,6 +342,8 @@ promote_await_end(void)
 	while (!process_table_has_wal_writer() && !standby_limits_need_restart() && !ShutdownRequestPending &&
 		   clock_now_ns() < deadline_ns)
 	{
+		if (RecoveryInProgress())
+			replay_unblock();
 		replay_wake();
 		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH,
 						 TURN_URGENT_MS, PG_WAIT_EXTENSION);

@@ -40,14 +40,21 @@
 
 #define LOG_INTERVAL_NS		(60 * CLOCK_NS_PER_S)
 
+static void
+terminate(pid_t pid)
+{
+	if (process_table_find_backend(pid) >= 0)
+		(void) kill(pid, SIGTERM);
+}
+
 /* Cancels a backend's query, or terminates the backend if replay has been blocked for too long. */
 static void
 cancel(pid_t pid, ConflictKind kind, uint64 blocked_ns)
 {
 	if (blocked_ns < TERMINATE_NS)
 		recovery_conflict_cancel(pid, kind);
-	else if (process_table_find_backend(pid) >= 0)
-		(void) kill(pid, SIGTERM);
+	else
+		terminate(pid);
 }
 
 static void
@@ -68,7 +75,7 @@ replay_is_blocked(void)
 	ConflictKind kind;
 
 	return recovery_conflict_awaits_lock() || recovery_conflict_find_sleeper(&kind) != 0 ||
-		recovery_conflict_awaits_pin();
+		recovery_conflict_awaits_pin() || recovery_conflict_awaits_barrier();
 }
 
 /* Returns the oldest xmin among the processes that have a database, or an invalid ID if none has a snapshot. */
@@ -110,15 +117,41 @@ cancel_readers(ConflictKind kind, uint64 blocked_ns, bool is_sparing)
 }
 
 /*
+ * Terminates the sessions that wait for their clients and accept no barrier meanwhile.  A cancellation would not reach
+ * them.  PostgreSQL does not tell which of them it is still waiting for, so all are taken.
+ */
+static void
+terminate_stalled(void)
+{
+	bool		has_logged = false;
+
+	for (int i = 0; i < process_table_size(); i++)
+	{
+		ServerProcess process = process_table_read(i);
+
+		if (!recovery_conflict_defers_barrier(&process))
+			continue;
+		if (!has_logged)
+			ereport(LOG,
+					(errmsg("terminating sessions that hold up recovery while they wait for their clients")));
+		has_logged = true;
+		terminate(process.pid);
+	}
+}
+
+/*
  * Cancels the queries that hold up replay, if replay has not advanced for GRACE_NS, without waiting
  * for max_standby_streaming_delay.  The caller repeats this until replay moves on.  With "is_sparing",
  * the queries with the oldest snapshot are tried first.
+ *
+ * The wait for a barrier is timed by itself, since replay stands still before each promotion.
  */
 static void
 end_conflicts(bool is_sparing)
 {
 	static XLogRecPtr replayed = InvalidXLogRecPtr;
 	static uint64 still_since_ns = 0;
+	static uint64 barrier_since_ns = 0;
 	static uint64 looked_ns = 0;
 	uint64		now_ns = clock_now_ns();
 	ConflictKind kind = CONFLICT_WITH_BUFFER_PIN;
@@ -127,7 +160,7 @@ end_conflicts(bool is_sparing)
 	if (GetXLogReplayRecPtr(NULL) != replayed || now_ns - looked_ns > TERMINATE_NS)
 	{
 		replayed = GetXLogReplayRecPtr(NULL);
-		still_since_ns = looked_ns = now_ns;
+		still_since_ns = barrier_since_ns = looked_ns = now_ns;
 	}
 	if (now_ns - looked_ns >= GRACE_NS && HotStandbyActive())
 	{
@@ -135,6 +168,13 @@ end_conflicts(bool is_sparing)
 		cancel_lock_holders(now_ns - still_since_ns);
 		if (sleeper_pid != 0 || recovery_conflict_awaits_pin())
 			cancel_readers(kind, now_ns - still_since_ns, is_sparing);
+		if (!recovery_conflict_awaits_barrier())
+			barrier_since_ns = now_ns;
+		else if (now_ns - barrier_since_ns >= TERMINATE_NS)
+		{
+			terminate_stalled();
+			barrier_since_ns = now_ns;
+		}
 	}
 
 	/*
