@@ -51,7 +51,7 @@ typedef struct NeedFacts
 {
 	bool		is_witness;		/* it needs nothing but its workers */
 	bool		has_checksums;
-	bool		has_logical_slot;
+	bool		has_logical_slot;	/* one that needs wal_level = logical */
 	int			senders;
 	int			slots;
 	int			workers;		/* of all libraries */

@@ -183,6 +183,9 @@ compat_create_wait_event_set(int event_count)
 #define COMPAT_RULE_FILE(setting)	"current_setting('" setting "')"
 #endif
 
+/* Does a logical slot need wal_level = logical?  From 19 on, the slot itself makes the server write such WAL. */
+#define COMPAT_SLOTS_NEED_LOGICAL_LEVEL		(PG_VERSION_NUM < 190000)
+
 /* Does recovery invalidate a logical slot when it removes catalog rows that the slot needs? */
 #define COMPAT_RECOVERY_INVALIDATES_SLOTS	(PG_VERSION_NUM >= 160000)
 

@@ -10,12 +10,14 @@
 #include "access/xact.h"
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
+#include "access/xlogutils.h"
 #include "catalog/pg_control.h"
 #include "commands/dbcommands_xlog.h"
 #include "commands/tablespace.h"
 #include "internals/callback_list.h"
 #include "internals/expectation.h"
 #include "internals/redo_hook.h"
+#include "internals/server_slot.h"
 #include "replication/message.h"
 
 /* How a record of one kind is recognized. */
@@ -32,6 +34,10 @@ static const RecordType record_types[] = {
 	{REDO_CHECKPOINT, RM_XLOG_ID, XLR_RMGR_INFO_MASK, XLOG_CHECKPOINT_ONLINE, "CHECKPOINT_ONLINE"},
 	{REDO_CHECKPOINT, RM_XLOG_ID, XLR_RMGR_INFO_MASK, XLOG_CHECKPOINT_SHUTDOWN, "CHECKPOINT_SHUTDOWN"},
 	{REDO_PARAMETER_CHANGE, RM_XLOG_ID, XLR_RMGR_INFO_MASK, XLOG_PARAMETER_CHANGE, "PARAMETER_CHANGE"},
+#if PG_VERSION_NUM >= 190000
+	{REDO_DECODING_STATUS, RM_XLOG_ID, XLR_RMGR_INFO_MASK, XLOG_LOGICAL_DECODING_STATUS_CHANGE,
+	"LOGICAL_DECODING_STATUS_CHANGE"},
+#endif
 	{REDO_PREPARE, RM_XACT_ID, XLOG_XACT_OPMASK, XLOG_XACT_PREPARE, "PREPARE"},
 	{REDO_LOGICAL_MESSAGE, RM_LOGICALMSG_ID, XLR_RMGR_INFO_MASK, XLOG_LOGICAL_MESSAGE, "MESSAGE"},
 	{REDO_CREATE_TABLESPACE, RM_TBLSPC_ID, XLR_RMGR_INFO_MASK, XLOG_TBLSPC_CREATE, "CREATE"},
@@ -179,6 +185,59 @@ void
 redo_hook_accept_higher_limits(void)
 {
 	redo_hook_instead(REDO_PARAMETER_CHANGE, redo_without_comparison);
+}
+
+#if PG_VERSION_NUM >= 190000
+/*
+ * Are there valid logical slots, and do they all begin at or after "end"?  A new copy of a slot is first saved without
+ * a restart_lsn.
+ */
+static bool
+has_only_later_slots(XLogRecPtr end)
+{
+	ServerSlots slots = server_slot_read_all();
+	bool		has_earlier = false;
+	bool		has_later = false;
+
+	for (int i = 0; i < slots.count; i++)
+	{
+		const ServerSlot *slot = &slots.items[i];
+
+		if (!OidIsValid(slot->database) || slot->invalidated != 0)
+			continue;
+		if ((XLogRecPtrIsInvalid(slot->restart_lsn) ? slot->confirmed_flush : slot->restart_lsn) < end)
+			has_earlier = true;
+		else
+			has_later = true;
+	}
+	pfree(slots.items);
+	return has_later && !has_earlier;
+}
+
+/*
+ * Replays a change of logical decoding as crash recovery does, which invalidates no slot, if all slots are younger than
+ * the change.  Any older one was invalidated when the record was first replayed.
+ */
+static bool
+redo_without_invalidation(XLogReaderState *record)
+{
+	HotStandbyState state = standbyState;
+
+	if (!has_only_later_slots(record->EndRecPtr))
+		return false;
+	standbyState = STANDBY_DISABLED;
+	server_redo[RM_XLOG_ID] (record);
+	standbyState = state;
+	return true;
+}
+#endif
+
+void
+redo_hook_spare_later_slots(void)
+{
+#if PG_VERSION_NUM >= 190000
+	redo_hook_instead(REDO_DECODING_STATUS, redo_without_invalidation);
+#endif
 }
 
 /* ----------

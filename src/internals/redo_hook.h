@@ -22,6 +22,7 @@ typedef enum RedoKind
 	REDO_LOGICAL_MESSAGE,
 	REDO_CREATE_TABLESPACE,
 	REDO_DROP_DATABASE,			/* also ALTER DATABASE SET TABLESPACE */
+	REDO_DECODING_STATUS,		/* logical decoding is turned on or off */
 	REDO_KINDS
 } RedoKind;
 
@@ -44,6 +45,13 @@ extern void redo_hook_instead(RedoKind kind, RedoSubstitute substitute);
  * This takes the substitute of REDO_PARAMETER_CHANGE.
  */
 extern void redo_hook_accept_higher_limits(void);
+
+/*
+ * From 19 on, a standby invalidates all logical slots when it replays that the primary has turned logical decoding off.
+ * This spares those that were created later, which a restart finds on disk.  It takes the substitute of
+ * REDO_DECODING_STATUS.
+ */
+extern void redo_hook_spare_later_slots(void);
 
 /*
  * Calls "callback" before the first record is replayed, when the signal files and the replication slots have been

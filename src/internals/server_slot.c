@@ -172,7 +172,10 @@ server_slot_any_is_available(void)
 	return false;
 }
 
-/* Returns copies of all slots that exist.  The caller holds ReplicationSlotControlLock. */
+/*
+ * Returns copies of all slots that exist.  The caller holds ReplicationSlotControlLock.  The temporary slots of REPACK
+ * are left out: they follow the others in the array, and have a limit of their own.
+ */
 static ServerSlots
 read_slots(void)
 {
@@ -266,7 +269,19 @@ static void
 create_slot(const char *name, ReplicationSlotPersistency persistency)
 {
 #if PG_VERSION_NUM >= 190000
-	ReplicationSlotCreate(name, false, persistency, false, false, false, false);
+	bool		is_upgrade = IsBinaryUpgrade;
+
+	/* Apart from its launcher, only pg_upgrade may use the name of this slot. */
+	IsBinaryUpgrade |= strcmp(name, CONFLICT_DETECTION_SLOT) == 0;
+	PG_TRY();
+	{
+		ReplicationSlotCreate(name, false, persistency, false, false, false, false);
+	}
+	PG_FINALLY();
+	{
+		IsBinaryUpgrade = is_upgrade;
+	}
+	PG_END_TRY();
 #elif PG_VERSION_NUM >= 170000
 	ReplicationSlotCreate(name, false, persistency, false, false, false);
 #else

@@ -3,7 +3,8 @@
 #
 # Prints the TAP files that would notice a change of PostgreSQL's internals, as the tables of
 # src/internals/README.md name them in their last column.  Continuous integration runs these files
-# on the newest PostgreSQL.  Fails if an internal has no test, or names one that does not exist.
+# on PostgreSQL 18, so those in t/newest are left out.  Fails if an internal has no test, or names one
+# that does not exist.
 set -euo pipefail
 . "$(dirname "$0")/../environment.sh"
 
@@ -16,6 +17,7 @@ perl -we '
 		$is_in_table = 0 unless /^\|/;
 		$is_in_table = 1, next if /^\|.*\| tests? \|$/;
 		next if !$is_in_table || /^\|[-| :]+$/;
+		next if m!\| .(t/newest/\w+\.pl). \|$! && -f $1;
 
 		my @numbers = (/([^|]*)\|$/)[0] =~ m!\bt/(\d{3})!g;
 		my @found = map { glob "t/${_}_*.pl" } @numbers;

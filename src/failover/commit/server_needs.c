@@ -28,6 +28,7 @@
 #include "failover/slots/slot_store.h"
 #include "failover/slots/slot_table.h"
 #include "guc_values.h"
+#include "internals/compat.h"
 #include "internals/server_slot.h"
 #include "internals/session_hook.h"
 #include "internals/setting_info.h"
@@ -92,7 +93,7 @@ count_stored_slots(void *argument)
 		for (int i = 0; i < listed.count; i++)
 		{
 			if (strcmp(NameStr(listed.slots[i].entry.name), name) == 0)
-				facts->has_logical_slot |= slot_is_logical(&listed.slots[i].entry);
+				facts->has_logical_slot |= COMPAT_SLOTS_NEED_LOGICAL_LEVEL && slot_is_logical(&listed.slots[i].entry);
 		}
 	}
 }
@@ -111,7 +112,8 @@ present_facts(void)
 	for (int i = 0; i < slots.count; i++)
 	{
 		facts.slots += slots.items[i].is_persistent;
-		facts.has_logical_slot |= slots.items[i].is_persistent && OidIsValid(slots.items[i].database);
+		facts.has_logical_slot |= COMPAT_SLOTS_NEED_LOGICAL_LEVEL &&
+			slots.items[i].is_persistent && OidIsValid(slots.items[i].database);
 	}
 	return facts;
 }

@@ -209,7 +209,7 @@ find_shortage(const char *name, const char *value)
 	int			needed = 0;
 	int			number;
 
-	if (strcmp(name, "wal_level") == 0 && pg_strcasecmp(value, "logical") != 0 &&
+	if (COMPAT_SLOTS_NEED_LOGICAL_LEVEL && strcmp(name, "wal_level") == 0 && pg_strcasecmp(value, "logical") != 0 &&
 		count_rows("SELECT FROM pg_get_replication_slots() WHERE slot_type = 'logical'") > 0)
 		return "The server has logical replication slots.";
 

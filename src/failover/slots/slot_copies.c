@@ -20,6 +20,7 @@
 #include "failover/slots/slot_plugins.h"
 #include "failover/slots/slot_store.h"
 #include "failover/slots/slot_table.h"
+#include "internals/compat.h"
 #include "internals/redo_hook.h"
 #include "internals/server_slot.h"
 #include "shared/shared_state.h"
@@ -104,11 +105,13 @@ exceeds_wal_limit(const SlotEntry *entry)
 static void
 create_copy(const ListedSlot *slot)
 {
+	bool		needs_logical = COMPAT_SLOTS_NEED_LOGICAL_LEVEL && slot_is_logical(&slot->entry);
+
 	/*
 	 * With a slot that wal_level does not allow, the server would refuse its
 	 * next start.
 	 */
-	if (wal_level < (slot_is_logical(&slot->entry) ? WAL_LEVEL_LOGICAL : WAL_LEVEL_REPLICA))
+	if (wal_level < (needs_logical ? WAL_LEVEL_LOGICAL : WAL_LEVEL_REPLICA))
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("wal_level is lower than on the primary")));
@@ -558,6 +561,7 @@ begin_replay(void)
 void
 slot_copies_install(void)
 {
+	redo_hook_spare_later_slots();
 	redo_hook_at_start(begin_replay);
 	redo_hook_after(REDO_LOGICAL_MESSAGE, redo_message);
 	redo_hook_before(REDO_DROP_DATABASE, begin_database_drop);
