@@ -51,6 +51,33 @@ hba_files_has_word(const char *line, const char *wanted)
 	return word != NULL;
 }
 
+char	  **
+hba_files_list_certificates(const char *text, bool wants_authorities)
+{
+	char	  **files = palloc0((strlen(text) + 1) * sizeof(char *));
+	int			count = 0;
+
+	for (char *rest = pstrdup(text); rest != NULL;)
+	{
+		const char *line = strsep(&rest, "\n");
+		char	   *word = hba_files_next_word(&line);
+
+		if (word == NULL || strcmp(word, "include") == 0 || strcmp(word, "include_if_exists") == 0 ||
+			strcmp(word, "include_dir") == 0)
+			continue;
+
+		/* Skip the rest of a list of host names. */
+		while (word != NULL && line[0] == ',')
+			word = hba_files_next_word(&line);
+		for (int i = 0; i < (wants_authorities ? 3 : 2) && (word = hba_files_next_word(&line)) != NULL; i++)
+		{
+			if (word[0] != '\0')
+				files[count++] = word;
+		}
+	}
+	return files;
+}
+
 /*
  * Returns the path of the file that the file at "path" refers to as "name", which may be relative to its
  * directory.

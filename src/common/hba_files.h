@@ -28,6 +28,12 @@ extern void hba_files_walk(const char *path, HbaVisitor visit, void *context);
  */
 extern char *hba_files_next_word(const char **line);
 
+/*
+ * Returns the files that the lines of pg_hosts.conf name, followed by NULL: each certificate and key, and with
+ * "wants_authorities" each file of certificate authorities.  hba_files_walk() finds the parts of that file too.
+ */
+extern char **hba_files_list_certificates(const char *text, bool wants_authorities);
+
 /* Returns whether any word or list item of the line, outside its comment, equals "wanted". */
 extern bool hba_files_has_word(const char *line, const char *wanted);
 

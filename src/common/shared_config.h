@@ -73,8 +73,8 @@
 
 /* The settings that describe a single node.  They cannot be shared, and "join" does not copy them. */
 #define PER_NODE_SETTINGS \
-	"data_directory", "config_file", "hba_file", "ident_file", "external_pid_file", "cluster_name", "port", \
-	"listen_addresses", "primary_slot_name", "recovery_target*", "recovery_min_apply_delay", \
+	"data_directory", "config_file", "hba_file", "ident_file", "hosts_file", "external_pid_file", "cluster_name", \
+	"port", "listen_addresses", "primary_slot_name", "recovery_target*", "recovery_min_apply_delay", \
 	"synchronous_standby_names", "pg_leader.node_id", "pg_leader.port", "pg_leader.cluster", \
 	"pg_leader.listen_addresses", "pg_leader.secret_file", "pg_leader.state_directory", "pg_leader.initial_state", \
 	"pg_leader.priority", "pg_leader.failover", "pg_leader.witness", "pg_leader.log_file", \

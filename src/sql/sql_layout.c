@@ -14,6 +14,7 @@
  * hba_file,	a part of that file		likewise; NULL for a directory
  * ident_file
  * mode		any of these files		in octal, without the rights that a directory denies
+ * 			a part of hosts_file, or a certificate or key that it names
  *
  *-------------------------------------------------------------------------
  */
@@ -57,9 +58,9 @@ add_row(LayoutRows *rows, const char *kind, const char *name, const char *value)
 	sql_row_put(&rows->row);
 }
 
-/* Adds the row for a directory of included files, and returns the names in it, one on each line. */
+/* Returns the names in a directory, one on each line. */
 static const char *
-add_directory(LayoutRows *rows, const char *path)
+list_directory(const char *path)
 {
 	DIR		   *directory = AllocateDir(path);
 	const struct dirent *entry;
@@ -69,32 +70,30 @@ add_directory(LayoutRows *rows, const char *path)
 	while ((entry = ReadDirExtended(directory, path, DEBUG1)) != NULL)
 		appendStringInfo(&names, "%s\n", entry->d_name);
 	FreeDir(directory);
-	add_row(rows, rows->kind, path, NULL);
 	return names.data;
 }
 
-/*
- * Adds the rows with a file's contents and its mode, and returns the contents, or NULL if there is
- * no such regular file.  A directory is passed to add_directory().  This is the callback for
- * hba_files_walk().
- */
-static const char *
-add_file(const char *path, bool is_directory, void *context)
+/* Adds the row with a file's mode, or returns false if there is no such regular file. */
+static bool
+add_mode(LayoutRows *rows, const char *path)
 {
-	LayoutRows *rows = context;
-	StringInfoData text;
 	struct stat found;
+
+	if (stat(path, &found) != 0 || !S_ISREG(found.st_mode))
+		return false;
+	add_row(rows, "mode", path, psprintf("%o", (unsigned) file_modes_effective(path, found.st_mode)));
+	return true;
+}
+
+static StringInfoData
+read_file(const char *path)
+{
+	FILE	   *file = AllocateFile(path, PG_BINARY_R);
+	StringInfoData text;
 	char		block[BLCKSZ];
 	size_t		count;
-	FILE	   *file;
-	char	   *encoded;
 
-	if (is_directory)
-		return add_directory(rows, path);
-	if (stat(path, &found) != 0 || !S_ISREG(found.st_mode))
-		return NULL;
 	initStringInfo(&text);
-	file = AllocateFile(path, PG_BINARY_R);
 	while (file != NULL && (count = fread(block, 1, sizeof(block), file)) > 0)
 		appendBinaryStringInfo(&text, block, (int) count);
 	if (file == NULL || ferror(file))
@@ -102,11 +101,52 @@ add_file(const char *path, bool is_directory, void *context)
 				(errcode_for_file_access(),
 				 errmsg("could not read file \"%s\": %m", path)));
 	FreeFile(file);
+	return text;
+}
+
+/*
+ * Adds the rows with a file's contents and its mode, and returns the contents, or NULL if there is
+ * no such regular file.  Of a directory, it returns the names.  This is the callback for
+ * hba_files_walk().
+ */
+static const char *
+add_file(const char *path, bool is_directory, void *context)
+{
+	LayoutRows *rows = context;
+	StringInfoData text;
+	char	   *encoded;
+
+	if (is_directory)
+	{
+		add_row(rows, rows->kind, path, NULL);
+		return list_directory(path);
+	}
+	if (!add_mode(rows, path))
+		return NULL;
+	text = read_file(path);
 	encoded = palloc0(2 * (size_t) text.len + 1);
 	(void) hex_encode(text.data, text.len, encoded);
 	add_row(rows, rows->kind, path, encoded);
-	add_row(rows, "mode", path, psprintf("%o", (unsigned) file_modes_effective(path, found.st_mode)));
 	return text.data;
+}
+
+/*
+ * The callback for the parts of pg_hosts.conf.  They and their certificates belong to this host, so a node that joins
+ * needs only their names, to remove them from its clone.
+ */
+static const char *
+add_hosts_file(const char *path, bool is_directory, void *context)
+{
+	const char *text;
+
+	if (is_directory)
+		return list_directory(path);
+	if (!add_mode(context, path) || access(path, R_OK) != 0)
+		return NULL;
+	text = read_file(path).data;
+	for (char **name = hba_files_list_certificates(text, false); *name != NULL; name++)
+		(void) add_mode(context, is_absolute_path(*name) ? *name : psprintf("%s/%s", DataDir, *name));
+	return text;
 }
 
 /*
@@ -162,6 +202,7 @@ add_settings(LayoutRows *rows)
 Datum
 pg_leader_get_layout(PG_FUNCTION_ARGS)
 {
+	const char *hosts_file = GetConfigOption("hosts_file", true, false);
 	LayoutRows	rows;
 	char		wal[PATH_MAX];
 	struct stat found;
@@ -178,5 +219,7 @@ pg_leader_get_layout(PG_FUNCTION_ARGS)
 	hba_files_walk(HbaFileName, add_file, &rows);
 	rows.kind = "ident_file";
 	hba_files_walk(IdentFileName, add_file, &rows);
+	if (hosts_file != NULL)
+		hba_files_walk(hosts_file, add_hosts_file, &rows);
 	return (Datum) 0;
 }

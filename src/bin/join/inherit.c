@@ -20,6 +20,7 @@
 #include "bin/output/say.h"
 #include "bin/server/plan.h"
 #include "bin/server/tls.h"
+#include "bin/server/trial.h"
 #include "common/hba_sharing.h"
 #include "common/logging.h"
 #include "common/shared_config.h"
@@ -359,7 +360,10 @@ choose_tls_file(Joiner *joiner, const char *name, bool uses_tls)
 	return given || (own && ctl_plan_exists(own));
 }
 
-/* Chooses all files for TLS.  If this host will have no key, the primary's "ssl = on" is not copied. */
+/*
+ * Chooses all files for TLS.  If this host will have no key, the primary's "ssl = on" is not copied.  Neither is
+ * "ssl_sni = on", unless this host has certificates in a pg_hosts.conf of its own.
+ */
 static void
 choose_tls_files(Joiner *joiner)
 {
@@ -371,6 +375,10 @@ choose_tls_files(Joiner *joiner)
 			strcmp(*name, "ssl_key_file") == 0 && uses_tls)
 			decline_with_warning(joiner, "ssl");
 	}
+	if (ctl_primary_get(joiner->primary, "setting", "ssl_sni") &&
+		strcmp(ctl_primary_show(joiner->primary, "ssl_sni"), "on") == 0 &&
+		!ctl_trial_hosts_certificates(joiner->local).head)
+		decline_with_warning(joiner, "ssl_sni");
 }
 
 /*

@@ -246,6 +246,8 @@ ctl_new_data_plan_host_files(const CtlNewData *data, const char *tls)
 		ctl_trial_hba_paths(ctl_local_config_file(local, "hba_file", "pg_hba.conf")),
 		ctl_trial_hba_paths(ctl_local_config_file(local, "ident_file", "pg_ident.conf"))
 	};
+	const SimpleStringList hosts_paths = ctl_trial_hosts_paths(local);
+	const SimpleStringList certificates = ctl_trial_hosts_certificates(local);
 
 	ctl_plan_empty(local->data_directory);
 	for (size_t i = 0; i < lengthof(lists) && data->keeps_files; i++)
@@ -253,6 +255,10 @@ ctl_new_data_plan_host_files(const CtlNewData *data, const char *tls)
 		for (const SimpleStringListCell *cell = lists[i].head; cell; cell = cell->next)
 			carry_over(local, cell->val, false);
 	}
+	for (const SimpleStringListCell *cell = hosts_paths.head; cell; cell = cell->next)
+		carry_over(local, cell->val, false);
+	for (const SimpleStringListCell *cell = certificates.head; cell; cell = cell->next)
+		carry_over(local, cell->val, true);
 	for (const char *const *name = ctl_tls_settings; *name; name++)
 		carry_over(local, ctl_tls_path(*name, ctl_editor_get(editor, *name, NULL), local->data_directory), true);
 	for (const char *const *keyword = ctl_tls_parameters; *keyword; keyword++)

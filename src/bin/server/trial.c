@@ -199,6 +199,30 @@ ctl_trial_hba_paths(const char *path)
 	return paths;
 }
 
+SimpleStringList
+ctl_trial_hosts_paths(const CtlLocal *local)
+{
+	return ctl_trial_hba_paths(ctl_local_config_file(local, "hosts_file", "pg_hosts.conf"));
+}
+
+SimpleStringList
+ctl_trial_hosts_certificates(const CtlLocal *local)
+{
+	SimpleStringList paths = {0};
+
+	for (const SimpleStringListCell *cell = ctl_trial_hosts_paths(local).head; cell; cell = cell->next)
+	{
+		const char *text = pg_str_endswith(cell->val, "/") ? NULL : ctl_plan_read(cell->val, NULL);
+
+		for (char **name = hba_files_list_certificates(text ? text : "", true); *name; name++)
+		{
+			if (!ctl_directory_exists(ctl_local_data_file(local, *name)))
+				simple_string_list_append(&paths, ctl_local_data_file(local, *name));
+		}
+	}
+	return paths;
+}
+
 /*
  * Returns an ssl_passphrase_command that first changes to the real data directory, where the real server would
  * run it.  An empty command stays empty.

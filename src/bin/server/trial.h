@@ -59,4 +59,10 @@ extern void ctl_trial_end(void);
  */
 extern SimpleStringList ctl_trial_hba_paths(const char *path);
 
+/* Likewise for the server's pg_hosts.conf, which exists from PostgreSQL 19 on. */
+extern SimpleStringList ctl_trial_hosts_paths(const CtlLocal *local);
+
+/* Returns the paths of the certificates and keys that this pg_hosts.conf names. */
+extern SimpleStringList ctl_trial_hosts_certificates(const CtlLocal *local);
+
 #endif							/* PG_LEADER_TRIAL_H */

@@ -292,6 +292,7 @@ ctl_upgrade_debian_plan(Upgrade *upgrade)
 	plan_files(record, ctl_editor_paths(editor));
 	plan_files(record, ctl_trial_hba_paths(ctl_local_config_file(local, "hba_file", "pg_hba.conf")));
 	plan_files(record, ctl_trial_hba_paths(ctl_local_config_file(local, "ident_file", "pg_ident.conf")));
+	plan_files(record, ctl_trial_hosts_paths(local));
 	plan_files(record, others);
 }
 

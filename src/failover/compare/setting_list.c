@@ -43,15 +43,15 @@ static const char *const host_settings[] = {
 
 	/* Paths */
 	"config_file", "data_directory", "dynamic_library_path", "extension_control_path", "extension_destdir",
-	"external_pid_file", "hba_file", "ident_file", "krb_server_keyfile", "promote_trigger_file", "ssl_ca_file",
-	"ssl_cert_file", "ssl_crl_dir", "ssl_crl_file", "ssl_dh_params_file", "ssl_key_file",
+	"external_pid_file", "hba_file", "hosts_file", "ident_file", "krb_server_keyfile", "promote_trigger_file",
+	"ssl_ca_file", "ssl_cert_file", "ssl_crl_dir", "ssl_crl_file", "ssl_dh_params_file", "ssl_key_file",
 
 	/* The place and the labels of the server log */
 	"event_source", "log_directory", "log_filename", "log_line_prefix", "syslog_ident",
 
 	/* What the server reports about itself */
-	"data_directory_mode", "huge_pages_status", "in_hot_standby", "num_os_semaphores", "shared_memory_size",
-	"shared_memory_size_in_huge_pages",
+	"data_directory_mode", "effective_wal_level", "huge_pages_status", "in_hot_standby", "num_os_semaphores",
+	"shared_memory_size", "shared_memory_size_in_huge_pages", "timing_clock_source",
 
 	/* The node's place in the cluster */
 	"primary_conninfo", "synchronous_standby_names", "pg_leader.allow_discard", "pg_leader.enable_log",

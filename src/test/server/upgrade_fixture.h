@@ -990,6 +990,15 @@ ctl_trial_directory(void)
 }
 
 SimpleStringList
+ctl_trial_hosts_paths(const CtlLocal *local)
+{
+	return (SimpleStringList)
+	{
+		0
+	};
+}
+
+SimpleStringList
 ctl_trial_hba_paths(const char *path)
 {
 	return (SimpleStringList)
