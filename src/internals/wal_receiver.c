@@ -18,7 +18,10 @@ wal_receiver_status(void)
 
 	SpinLockAcquire(&WalRcv->mutex);
 	status.pid = WalRcv->pid;
-	status.is_displayed = WalRcv->ready_to_display;
+	status.is_connected = WalRcv->ready_to_display;
+#if PG_VERSION_NUM >= 190000
+	status.is_connected &= WalRcv->walRcvState != WALRCV_CONNECTING;
+#endif
 	status.is_waiting = WalRcv->walRcvState == WALRCV_WAITING;
 	status.requested_lsn = WalRcv->receiveStart;
 	status.sender_end = WalRcv->latestWalEnd;

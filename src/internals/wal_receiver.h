@@ -17,7 +17,7 @@
 typedef struct WalReceiverStatus
 {
 	pid_t		pid;			/* 0: no walreceiver runs */
-	bool		is_displayed;	/* pg_stat_wal_receiver has a row for it */
+	bool		is_connected;	/* pg_stat_wal_receiver shows its sender */
 	bool		is_waiting;		/* it idles until the startup process asks for
 								 * a stream */
 	XLogRecPtr	requested_lsn;	/* where recovery wants a stream to begin */

@@ -91,7 +91,7 @@ sql_database_standby(const PublishedState *state)
 	uint64		lag;
 
 	is_streaming = status.pid != 0 && status.pid == receiver.pid &&
-		status.is_displayed && receiver.idle_pid != status.pid;
+		status.is_connected && receiver.idle_pid != status.pid;
 	facts.source = is_streaming ? receiver.source : RAFT_NO_NODE;
 
 	/*
