@@ -76,10 +76,8 @@ WHERE h.number = (SELECT max(number) FROM pg_leader_history);
 -- Who asked is told, without control characters, and so that no name can pass
 -- for another part.
 SET application_name = 'a "quoted", name';
-CREATE ROLE "regress_pg_leader ""operator""
-" SUPERUSER;
-SET ROLE "regress_pg_leader ""operator""
-";
+CREATE ROLE U&"regress_pg_leader ""operator""\0009" SUPERUSER;
+SET ROLE U&"regress_pg_leader ""operator""\0009";
 SELECT pg_leader_step_down();
 SELECT pg_leader_wait('60 s');
 RESET ROLE;
@@ -89,8 +87,7 @@ SELECT h.old_role, h.new_role, h.old_leader_id, h.leader_id, h.reason,
 FROM pg_leader_history h
 WHERE h.number = (SELECT max(number) FROM pg_leader_history
 				  WHERE requested_by IS NOT NULL);
-DROP ROLE "regress_pg_leader ""operator""
-";
+DROP ROLE U&"regress_pg_leader ""operator""\0009";
 RESET application_name;
 
 -- Columns and their types: others build on them.

@@ -47,14 +47,13 @@ use_own_libraries()
 	done
 }
 
-# What links with this libpq needs those libraries too.  The tests compile their programs with "cc", and
-# have the server's programs first in their PATH.
+# What links with this server's libraries needs that C library too, so PGXS gets a compiler that uses it.
 use_own_compiler()
 {
 	printf '#!/bin/bash\nexec gcc %s"$@"\n' "$(printf '%q ' "--sysroot=$prefix" "-B$libraries" "-L$libraries" \
-		"-Wl,--dynamic-linker=$loader,--disable-new-dtags,-rpath,$libraries")" >"$home/bin/cc"
-	chmod 755 "$home/bin/cc"
-	use_compiler "$home/bin/cc" "$home/lib/pgxs/src/Makefile.global"
+		"-Wl,--dynamic-linker=$loader,--disable-new-dtags,-rpath,$libraries")" >"$prefix/cc"
+	chmod 755 "$prefix/cc"
+	use_compiler "$prefix/cc" "$home/lib/pgxs/src/Makefile.global"
 }
 
 [ ! -e "$complete" ] || exit 0

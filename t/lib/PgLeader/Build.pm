@@ -34,13 +34,22 @@ sub _directory
 	die 'there is no pg_config with the headers of libpq';
 }
 
+# What links with libpq needs the compiler of PGXS, which may bring a C library of its own.
+sub _server_compiler
+{
+	my $makefile = dirname(_directory('pgxs')) . '/../Makefile.global';
+
+	return split ' ', (slurp_file($makefile) =~ /^CC = (.*)/m)[0];
+}
+
 sub _compile
 {
 	my ($name, @options) = @_;
+	my @compiler = $ENV{CC}
+	  // ((grep { $_ eq '-lpq' } @options) ? _server_compiler() : 'cc');
 	my $path = PostgreSQL::Test::Utils::tempdir() . "/$name";
 
-	system_or_bail($ENV{CC} // 'cc',
-		'-o', $path, "$sources/$name.c",
+	system_or_bail(@compiler, '-o', $path, "$sources/$name.c",
 		'-I' . _directory('includedir'), @options);
 	return $path;
 }
