@@ -533,7 +533,7 @@ ctl_setup_raise_limits(CtlLocal *local, const CtlPrimary *primary, CtlEditor *ed
 		{"max_worker_processes", control.max_worker_processes, DEFAULT_WORKERS},
 		{"max_wal_senders", control.max_wal_senders, DEFAULT_SENDERS},
 		{"max_prepared_transactions", control.max_prepared_transactions, 0},
-		{"max_locks_per_transaction", control.max_locks_per_transaction, 64}
+		{"max_locks_per_transaction", control.max_locks_per_transaction, local->version >= 19 ? 128 : 64}
 	};
 	bool		is_raised = false;
 
