@@ -118,11 +118,20 @@ is(admitting('app'), '0 1 2', 'an admission stays before its rejection');
 # An edit between the marks
 my $shared = slurp_file(path_of(1));
 like($shared, qr/reverts any edit.*\n.*config\.edited/, 'the marks warn');
-my $radius =
-  'host all guest all radius radiusservers=127.0.0.1 radiussecrets=';
-edit(1, sub { s/^(?=host all app )/${radius}sesame\n/m });
+
+# Version 19 has no RADIUS.  In place of an LDAP server, node 0 itself refuses the request.
+my ($method, $options) =
+  $cluster->value(0, 'SHOW server_version_num') < 190000
+  ? ('radius', 'radiusservers=127.0.0.1 radiussecrets=')
+  : (
+	'ldap',
+	'ldapserver=127.0.0.1 ldapport='
+	  . $cluster->node(0)->port
+	  . ' ldapbasedn=a ldapbinddn=b ldapbindpasswd=');
+my $with_secret = "host all guest all $method $options";
+edit(1, sub { s/^(?=host all app )/${with_secret}sesame\n/m });
 $cluster->wait_for_log(1,
-	qr/reverting an edit.*\n.*loses line \d+, "host all guest all radius \.\.\.".*\n.*config\.edited\.1"/
+	qr/reverting an edit.*\n.*loses line \d+, "host all guest all $method \.\.\.".*\n.*config\.edited\.1"/
 );
 $cluster->wait_for(sub { slurp_file(path_of(1)) eq $shared }, 'the reversal');
 like(slurp_file($cluster->state_directory(1) . '/config.edited.1'),
@@ -179,12 +188,13 @@ auto_explain.log_verbose = on
 END
 }
 share_ok(
-	"$rules${radius}open sesame\n",
+	"$rules${with_secret}open sesame\n",
 	[], 1,
 	qr/name=value format: \*+;/,
 	'an error does not quote a password');
 share_ok(
-	"${radius}sesame\n$rules", [], 0,
+	"${with_secret}sesame\n$rules",
+	[], 0,
 	qr/pg_read_all_data can read/,
 	'the command says who can read one');
 like(slurp_file(path_of($_)), qr/=sesame$/m, "node $_ has the rule")
@@ -192,10 +202,10 @@ like(slurp_file(path_of($_)), qr/=sesame$/m, "node $_ has the rule")
 
 # RADIUS takes no password of this length, so no server is asked.
 admitting('guest password=' . 'x' x 200);
-$cluster->wait_for_log(0, qr/Connection matched .*radiusservers=127/);
+$cluster->wait_for_log(0, qr/Connection matched .*${method}servers?=127/);
 share_ok(
 	$rules, [], 0,
-	qr/removed: host all guest all radius \.\.\.\n(?!.*pg_read_all_data)/s,
+	qr/removed: host all guest all $method \.\.\.\n(?!.*pg_read_all_data)/s,
 	'and does not print it');
 my $hex = unpack 'H*', 'sesame';
 

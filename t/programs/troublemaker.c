@@ -63,8 +63,13 @@ make_trouble(Datum argument)
 	if (number_of("trouble.crash_at") == max_worker_processes)
 		_exit(2);
 	BackgroundWorkerUnblockSignals();
+
+	/* From 19 on, the default handler of SIGTERM only sets a flag. */
 	for (;;)
-		pause();
+	{
+		sleep(1);
+		CHECK_FOR_INTERRUPTS();
+	}
 }
 
 void
