@@ -184,7 +184,8 @@ $database->note_ok(
 		qr/max_locks_per_transaction is [^;]*70 on node $other/
 	],
 	"a difference is named, on node $_") foreach $database->ids;
-restart_with($other, 100, 64);
+restart_with($other, 100,
+	$database->value($primary, 'SHOW max_locks_per_transaction'));
 $database->note_ok($_, $healthy, "... and forgotten, on node $_")
   foreach $database->ids;
 

@@ -61,6 +61,9 @@ value_of("UPDATE pg_class SET relminmxid = '@{[ $multixact + 1000 ]}',"
 my $oldest =
   value_of('SELECT min(datfrozenxid::text::bigint) FROM pg_database');
 my $xid = $oldest + $range - 3000;
+
+# From version 19 on, the offset of a multixact has 8 bytes.
+my $is_wide = value_of('SHOW server_version_num') >= 190000;
 $primary->stop;
 $primary->append_conf('postgresql.conf',
 	"autovacuum = on\nautovacuum_naptime = 1");
@@ -69,7 +72,7 @@ system_or_bail('pg_resetwal', '-x', $xid, '-u', $oldest, '-m', "$multixact,1",
 	$data);
 append_to_file(sprintf('%s/%s/%04X', $data, @$_), "\0" x (256 * 1024))
   foreach [ 'pg_xact', $xid / 2**20 ],
-  [ 'pg_multixact/offsets', $multixact / 2**16 ];
+  [ 'pg_multixact/offsets', $multixact / 2**($is_wide ? 15 : 16) ];
 
 set_up_ok($primary, 'init');
 set_up_ok($_, 'join', join_file($primary)) foreach @servers[ 1, 2 ];

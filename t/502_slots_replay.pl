@@ -103,17 +103,27 @@ $node->append_conf('postgresql.conf',
 
 # A standby that has no use for a copy
 
-restart_with("wal_level = replica\npg_leader.priority = 1000");
-create_slot('logical', 'test_decoding');
-replay_goes_on('wal_level is too low');
-$database->note_ok(
-	$standby,
-	qr/slot "logical" would not survive a failover to this node: wal_level/,
-	'... which shows');
-ok( $database->wait_for(
-		sub { $database->status($standby)->{rank} // 0 },
-		'the standby to rank last'),
-	'... and makes it the last choice as a successor');
+if ($database->value($primary, 'SHOW server_version_num') < 190000)
+{
+	restart_with("wal_level = replica\npg_leader.priority = 1000");
+	create_slot('logical', 'test_decoding');
+	replay_goes_on('wal_level is too low');
+	$database->note_ok(
+		$standby,
+		qr/slot "logical" would not survive a failover to this node: wal_level/,
+		'... which shows');
+	ok( $database->wait_for(
+			sub { $database->status($standby)->{rank} // 0 },
+			'the standby to rank last'),
+		'... and makes it the last choice as a successor');
+}
+else
+{
+	restart_with('wal_level = replica');
+	create_slot('logical', 'test_decoding');
+	ok(wait_for_copies($database, $primary),
+		'from version 19 on, a lower wal_level is no obstacle');
+}
 
 restart_with(
 	"wal_level = logical\npg_leader.priority = 100\nmax_replication_slots = 4"

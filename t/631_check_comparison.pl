@@ -405,6 +405,10 @@ delete $changes{huge_page_size}
 		qw(postgres -C huge_page_size -c huge_page_size=1 -D),
 		$database->node($one)->data_dir
 	]);
+
+# From version 19 on, this setting cannot be turned off.
+delete $changes{standard_conforming_strings}
+  if $database->value($primary, 'SHOW server_version_num') >= 190000;
 cmp_ok(scalar keys %changes, '>', 280, 'nearly all settings are changed');
 
 # These conflict with others, or slow everything down.  A reload changes them for new sessions.

@@ -267,8 +267,10 @@ sub _read_message
 		}
 
 		my $left = $give_up - clock_gettime(CLOCK_MONOTONIC);
-		return $self->_fail('the server does not answer')
-		  unless $left > 0 && $self->_readable($left);
+		return $self->_fail('the server does not answer') if $left <= 0;
+
+		# A signal, such as that of a child which has stopped, ends the wait early.
+		next unless $self->_readable($left);
 
 		my $count = sysread $self->{socket}, $self->{buffer}, 65536,
 		  length $self->{buffer};

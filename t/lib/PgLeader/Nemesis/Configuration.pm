@@ -42,7 +42,7 @@ use constant OWN => 'not shared';
 use constant RULES => 'pg_hba.conf';
 
 # The range of each setting, in the unit of pg_settings.  Backups are restored with
-# max_locks_per_transaction = 64, which must be enough for all WAL.
+# max_locks_per_transaction = 128, the default of version 19, which must be enough for all WAL.
 my %by_reload =
   (work_mem => [ 1000, 9000 ], deadlock_timeout => [ 500, 2000 ]);
 my %by_restart = (

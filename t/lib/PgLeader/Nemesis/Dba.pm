@@ -92,7 +92,7 @@ sub new
 	# The WAL summarizer would only delay the promotions of ordinary servers.
 	# They need the highest limit that a primary has had.
 	$self->{ordinary} = [
-		max_locks_per_transaction => 64,
+		max_locks_per_transaction => 128,
 		$database->node(0)->pg_version >= 17
 		? (summarize_wal => 'off')
 		: ()
