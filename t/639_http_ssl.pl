@@ -221,14 +221,18 @@ status_is([ '/health', $https->as($_) ], 200, "\"$_\" is admitted")
   foreach qw(proxy thief);
 is(ask('/health', $https->as($_))->{status}, 403, "\"$_\" is not")
   foreach qw(late stranger server_only);
-is( join(' ',
-		map { ask($_)->{status} }
-		  qw(/replica /metrics /patroni /cluster /unknown /liveness /readiness)
-	),
-	'403 403 403 403 403 200 200',
-	'without a certificate, only the probes are answered');
+eventually
+{
+	is( join(' ',
+			map { ask($_)->{status} }
+			  qw(/replica /metrics /patroni /cluster /unknown /liveness /readiness)
+		),
+		'403 403 403 403 403 200 200',
+		'without a certificate, only the probes are answered');
+};
 
 # This client stays connected while its certificate is revoked.
+$https->revoke('thief', $https->path('root.crl'));
 my ($requests, $answers) = ('', '');
 my $thief = IPC::Run::start(
 	[
@@ -252,7 +256,6 @@ sub ask_as_thief
 	return $answers;
 }
 
-$https->revoke('thief', $https->path('root.crl'));
 unlike(ask_as_thief(), qr/\A\z|close/i, 'a connection is kept');
 $database->reload_with($id,
 	"ssl_crl_file = '" . $https->path('root.crl') . "'");

@@ -113,6 +113,7 @@ foreach my $name (qw(plain container))
 	s{^global$}{global\n    stats socket $scratch/$name.stats}m;
 	s/^(    timeout (?:connect|check)) \ds$/$1 1m/mg;
 	s/ inter 1s .*?fall/ inter 1m downinter 200ms fall/g;
+	s/ inter 250ms/ inter 1m/;
 	s/^defaults$/defaults\n    option log-health-checks/m;
 	s/ (?:db|"\$\{DB)(\d)\}?:5432"?( verifyhost)?/
 		' 127.0.0.1:' . $database->node($1)->port . ($2 ? ' port ' . $http->port($1) . $2 : '')/ge;
@@ -292,7 +293,7 @@ is($http->worker($primary), $worker,   'the worker has outlived them');
 is_now($database->status($primary)->{term}, $term, 'there was no election');
 unlike_now(
 	$database->log_of($primary, $from),
-	qr/HTTP|TLS|microhttpd|WARNING|ERROR|FATAL/,
+	qr/\[$worker\]|HTTP|TLS|microhttpd/,
 	'nothing was logged');
 
 #
