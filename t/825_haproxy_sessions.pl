@@ -135,6 +135,7 @@ sub new_case
 	local $_ = $texts{$file};
 
 	s/(?:db|\$\{DB)(\d)\}?:5432/address($case, $1) . ':5432'/ge;
+	s/\$\{DB(\d)\}/db$1/g;
 	s/\*:5000/127.0.0.1:$case->{port}/;
 	s/\*:5001/127.0.0.2:$case->{port}/;
 	s/abns\@\w+/$&$number/g;
