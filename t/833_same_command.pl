@@ -364,11 +364,22 @@ my $lost_at = $site->value(3, 'SELECT now()');
 $site->replace_hosts(4, $removed);
 give_secret(4, $removed);
 $site->wait_for_value(3, 'SELECT pg_leader_is_leader()', 'f');
+
+# The survivor knows of the rebuilt hosts only while they run the command, so a slow one needs a repetition.
+my $survivor = $site->start(3, $of_three);
+my @refusals;
+$site->wait_for(
+	sub {
+		@refusals = attempt([ 4, $removed ], $of_three);
+		return slurp_file($survivor->{output}) =~ /error:/;
+	},
+	'the survivor to fail');
+my ($survivor_status, $survivor_output) = $site->finish($survivor);
 like(
 	$_,
 	qr/^1 .*lost its majority.*run "pg_leaderctl recover"/s,
 	'each host names a lost majority, without waiting for the timeout'
-) foreach attempt(\@three, $of_three);
+) foreach ($survivor_status >> 8) . " $survivor_output", @refusals;
 $site->run([3], 'pg_leaderctl recover --yes');
 my @outputs = attempt(\@three, $of_three);
 like($_, qr/^0 /, '... after which the same command works') foreach @outputs;
