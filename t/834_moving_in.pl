@@ -57,6 +57,12 @@ like(
 	(attempt([1], 'pg_leaderctl recover --yes'))[0],
 	qr/^1 .*server db0:5432 still streams/s,
 	'recover refuses a standby whose source runs');
+$site->run([4], "server stop\nconfigure hot_standby off\nserver start");
+like(
+	(attempt([4], 'pg_leaderctl recover --yes --timeout=600'))[0],
+	qr/^1 .*server db0:5432 is the source of this standby/s,
+	'... also if it cannot see the stream');
+$site->run([4], "server stop\nconfigure hot_standby on\nserver start");
 like(
 	$_,
 	qr/^1 .*does not stream from a listed host/s,

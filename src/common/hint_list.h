@@ -396,6 +396,9 @@ HINT(HINT_CONFIRM_SERVERS_DOWN, "Make sure that its servers are down, then add -
 HINT(HINT_STOP_SOURCE,
 	 "Stop that server, or run \"pg_leaderctl recover\" there if it is a standby too.  For a planned move, add "
 	 "--timeout=SECS, and stop that server while the command waits.  For a drill, stop this standby first.")
+HINT(HINT_STOP_IDLE_SOURCE,
+	 "Stop that server, and run the command again.  For a planned move, wait until this standby streams, and turn on "
+	 "its hot_standby.  For a drill, stop this standby first.")
 
 /* A further node */
 HINT(HINT_OMIT_REPLACE,

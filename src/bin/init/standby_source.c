@@ -19,6 +19,8 @@
 #include "bin/node/forked_wal.h"
 #include "bin/output/hint.h"
 #include "bin/output/say.h"
+#include "bin/server/postmaster.h"
+#include "bin/server/primary.h"
 #include "bin/server/superuser.h"
 
 #define STREAMS_DETAIL	"A new cluster would be a second primary, and would lack all later commits."
@@ -26,6 +28,20 @@
 #define NO_LOSS_MESSAGE \
 "the WAL of this standby ends with the shutdown of its source, " \
 "so no commit is lost unless there has been a primary since"
+
+/*
+ * Returns the source of a running standby that shows no stream, as HOST:PORT, if that would admit its walreceiver.  The
+ * standby may be reconnecting or replaying its own WAL, or may accept no sessions.
+ */
+static const char *
+find_idle_source(const CtlLocal *local)
+{
+	PGconn	   *source = ctl_postmaster_is_running(local) ? ctl_primary_connect_as_receiver(local) : NULL;
+	const char *name = source ? ctl_address_join(PQhost(source), (int) strtol(PQport(source), NULL, 10)) : NULL;
+
+	PQfinish(source);
+	return name;
+}
 
 /*
  * A walreceiver goes on "streaming" for wal_receiver_timeout after its source's host is lost, so the source has to
@@ -36,21 +52,28 @@ ctl_standby_source_check(const CtlSetup *setup, PGconn *connection)
 {
 	const PGresult *source = connection ? ctl_sql(connection, CTL_SQL(streaming_source), NULL) : NULL;
 	SimpleStringList servers = {0};
-	LoginFailure ping;
+	const char *idle;
 	const char *message;
 
-	if (PQntuples(source) == 0)
+	if (PQntuples(source) > 0)
+	{
+		LoginFailure ping;
+
+		simple_string_list_append(&servers,
+								  ctl_address_join(ctl_sql_text(source, "host"), ctl_sql_integer(source, "port")));
+		ping = *ctl_former_servers_ping(&servers, ctl_roster_default_limit_us());
+		if (!CTL_ROSTER_RUNS(ping))
+			return false;
+		if (setup->is_recover && !setup->ctl->dry_run && ctl_wait_limit_us(0) > 0)
+			return true;
+		message = psprintf("server %s still streams to this standby", servers.head->val);
+	}
+	else if ((idle = find_idle_source(setup->local)) != NULL)
+		message = psprintf("server %s is the source of this standby and still runs, but no stream can be seen", idle);
+	else
 		return false;
-	simple_string_list_append(&servers,
-							  ctl_address_join(ctl_sql_text(source, "host"), ctl_sql_integer(source, "port")));
-	ping = *ctl_former_servers_ping(&servers, ctl_roster_default_limit_us());
-	if (!CTL_ROSTER_RUNS(ping))
-		return false;
-	if (setup->is_recover && !setup->ctl->dry_run && ctl_wait_limit_us(0) > 0)
-		return true;
-	message = psprintf("server %s still streams to this standby", servers.head->val);
 	if (setup->is_recover && !setup->ctl->dry_run)
-		ctl_fail(message, STREAMS_DETAIL, ctl_hint(HINT_STOP_SOURCE));
+		ctl_fail(message, STREAMS_DETAIL, ctl_hint(servers.head ? HINT_STOP_SOURCE : HINT_STOP_IDLE_SOURCE));
 	pg_log_warning("%s", message);
 	pg_log_warning_detail(STREAMS_DETAIL);
 	return false;

@@ -14,9 +14,10 @@
 #include "bin/node/setup.h"
 
 /*
- * Fails if the source still streams to the standby; a dry run and "init --force" only warn.  "connection" is a
- * superuser's, or NULL if the standby is stopped or accepts no connections.  With --timeout, "recover" does not fail
- * either.  The result is true then, and the caller has to use ctl_standby_source_await() before its first change.
+ * Fails if the source still streams to the running standby, or would; a dry run and "init --force" only warn.
+ * "connection" is a superuser's, or NULL if the standby is stopped or accepts no connections.  With --timeout,
+ * "recover" does not fail for a stream that it can see.  The result is true then, and the caller has to use
+ * ctl_standby_source_await() before its first change.
  */
 extern bool ctl_standby_source_check(const CtlSetup *setup, PGconn *connection);
 

@@ -487,6 +487,23 @@ ctl_primary_connect(const CtlLocal *local, const CtlPrimary *primary)
 	return NULL;
 }
 
+PGconn *
+ctl_primary_connect_as_receiver(const CtlLocal *local)
+{
+	static const char *const of_server[] = {"host*", "port", "target_session_attrs", NULL};
+	const char *own = ctl_editor_get(ctl_local_editor(local), "primary_conninfo", "");
+	PGconn	   *connection;
+
+	if (ctl_conninfo_get(own, "host")[0] == '\0' && ctl_conninfo_get(own, "hostaddr")[0] == '\0')
+		return NULL;
+	connection = ctl_sql_open(psprintf(TIME_LIMITS " %s %s replication=true", ctl_conninfo_select(own, of_server, true),
+									   ctl_primary_login(local)));
+	if (PQstatus(connection) == CONNECTION_OK)
+		return connection;
+	PQfinish(connection);
+	return NULL;
+}
+
 /* The SQLSTATE for a setting that the server does not have. */
 #define UNDEFINED_OBJECT	"42704"
 

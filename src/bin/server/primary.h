@@ -89,4 +89,7 @@ extern char *ctl_primary_conninfo(const CtlLocal *local, const CtlPrimary *prima
 /* Connects to the primary's database "postgres" with the local primary_conninfo.  Returns NULL if that fails. */
 extern PGconn *ctl_primary_connect(const CtlLocal *local, const CtlPrimary *primary);
 
+/* Makes a replication connection to the server that primary_conninfo names.  Returns NULL if there is none. */
+extern PGconn *ctl_primary_connect_as_receiver(const CtlLocal *local);
+
 #endif							/* CTL_PRIMARY_H */
