@@ -7,6 +7,7 @@ use strict;
 use warnings;
 
 use File::Copy qw(copy);
+use File::Path qw(remove_tree);
 use FindBin;
 use JSON::PP;
 use lib "$FindBin::RealBin/lib";
@@ -297,20 +298,45 @@ set_up_fails(
 	qr/^1 .*has lost its state/,
 	'init needs force there');
 
-# The files of a node meet a copy from before the setup, which lacks the extension.
-halt($_) foreach $first, $second, $witness, $spare;
-plain_server($witness);
-copy($spare->data_dir . "/$_", $witness->data_dir . "/$_")
-  or die "could not copy $_: $!"
-  foreach qw(postgresql.conf pg_leader.conf);
-my $data = $spare->data_dir;
-rename $data, "$data.former" or die "could not rename $data: $!";
-rename $witness->data_dir, $data or die "could not rename to $data: $!";
-like(
-	set_up_ok($spare, qw(recover --yes)),
-	qr/is the primary/,
-	'recover takes data that is older than the cluster');
-is($spare->psql('postgres', 'CREATE TABLE later ()'),
-	0, '... which then accepts writes');
+# --- The files of a node meet data that is older than the cluster, and lacks the extension
+
+sub put_back_plain_data
+{
+	my ($statement) = @_;
+	my $data = $spare->data_dir;
+
+	halt($spare);
+	plain_server($witness);
+	if ($statement)
+	{
+		$witness->start;
+		$witness->safe_psql('postgres', $statement);
+		$witness->stop;
+	}
+	copy("$data/$_", $witness->data_dir . "/$_")
+	  or die "could not copy $_: $!"
+	  foreach qw(postgresql.conf pg_leader.conf);
+	remove_tree($data);
+	rename $witness->data_dir, $data or die "could not rename to $data: $!";
+	return;
+}
+
+halt($_) foreach $first, $second, $witness;
+put_back_plain_data('');
+set_up_fails(
+	$spare, [qw(recover --yes)],
+	qr/^1 .*never been used.*Mount/s,
+	'recover makes no cluster from what lies beneath a missing volume');
+foreach my $has_started (0, 1)
+{
+	put_back_plain_data('CREATE TABLE old ()');
+	$spare->start if $has_started;
+	like(
+		set_up_ok($spare, qw(recover --yes)),
+		qr/is the primary/,
+		'but from used data' . ($has_started ? ', also after a boot' : ''));
+	is($spare->psql('postgres', 'INSERT INTO old DEFAULT VALUES'),
+		0, '... which then accepts writes');
+}
 
 done_testing();

@@ -11,6 +11,7 @@
 
 #include <unistd.h>
 
+#include "access/transam.h"
 #include "bin/init/commands.h"
 #include "bin/init/force.h"
 #include "bin/init/recovery.h"
@@ -36,6 +37,7 @@
 #include "bin/output/say.h"
 #include "bin/server/access.h"
 #include "bin/server/changes.h"
+#include "bin/server/control_file.h"
 #include "bin/server/identity.h"
 #include "bin/server/installation.h"
 #include "bin/server/login_error.h"
@@ -632,7 +634,8 @@ plan_standby(const CtlSetup *setup, StandbyRecovery how)
 	PGconn	   *connection = NULL;
 	bool		awaits_source;
 
-	if (ctl_identity_node_id(local) < 0 && !ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)))
+	if ((ctl_identity_node_id(local) < 0 || !ctl_postmaster_is_running(local)) &&
+		!ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)))
 	{
 		int			udp_socket = ctl_address_bind(setup->host, setup->udp_port, true);
 		CtlWait		listening = ctl_udp_check_begin_listening();
@@ -643,7 +646,7 @@ plan_standby(const CtlSetup *setup, StandbyRecovery how)
 	if (is_untouched && ctl_postmaster_is_running(local) && !ctl_postmaster_is_starting(local))
 		connection = ctl_superuser_connect(local);
 	awaits_source = ctl_standby_source_check(setup, connection);
-	if (is_untouched && how == STANDBY_TO_END && !awaits_source && ctl_local_is_standby(local))
+	if (is_untouched && how == STANDBY_TO_END && !awaits_source && ctl_identity_node_id(local) < 0)
 		ctl_standby_source_say_loss(local);
 	ctl_force_confirm_standby(setup);
 	if (connection)
@@ -727,6 +730,16 @@ is_new_to_clusters(const CtlLocal *local)
 		!ctl_local_is_standby(local);
 }
 
+/* Is the server configured as a node with data, and with a stored membership? */
+static bool
+is_database_node(const CtlLocal *local)
+{
+	const CtlEditor *editor = ctl_local_editor(local);
+
+	return ctl_identity_node_id(local) >= 0 && ctl_editor_get_boolean(editor, "pg_leader.failover", false) &&
+		ctl_editor_get(editor, "pg_leader.cluster", "")[0] == '\0';
+}
+
 /*
  * Does a node's configuration meet data that no cluster has accepted, such as a copy from before the setup?  That may
  * lack the extension, which a node without a cluster cannot create, as it accepts no writes.  A recovery can.
@@ -734,10 +747,36 @@ is_new_to_clusters(const CtlLocal *local)
 static bool
 is_plain_data_of_node(const CtlLocal *local)
 {
-	return ctl_identity_node_id(local) >= 0 &&
-		ctl_editor_get_boolean(ctl_local_editor(local), "pg_leader.failover", false) &&
-		!ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)) && !ctl_local_is_standby(local) &&
-		!ctl_new_data_is_fresh(local);
+	return is_database_node(local) && !ctl_new_data_is_fresh(local) &&
+		!ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)) &&
+		!ctl_file_exists(ctl_local_data_file(local, "backup_label")) &&
+		!ctl_file_exists(ctl_local_node_file(local, JOINING_FILE));
+}
+
+/* Is a node that is set up a standby without the extension?  It may have accepted such a copy when it started. */
+static bool
+is_standby_without_extension(const CtlSetup *setup)
+{
+	PGconn	   *connection;
+	bool		is_so;
+
+	if (!is_database_node(setup->local))
+		return false;
+	ctl_postmaster_start_member(setup->local, setup->ctl->dry_run);
+	connection = ctl_superuser_connect(setup->local);
+	is_so = !ctl_sql_is(ctl_sql(connection, CTL_SQL(has_recent_extension), NULL), "is_there") &&
+		ctl_sql_is(ctl_sql(connection, CTL_SQL(is_standby), NULL), "is_standby");
+	PQfinish(connection);
+	return is_so;
+}
+
+/* Is the data as initdb has left it, like that which a package has made beneath the mount point of a missing volume? */
+static bool
+is_unused(const CtlLocal *local)
+{
+	const CtlControl control = ctl_control_read(local);
+
+	return control.next_oid <= FirstNormalObjectId && strcmp(control.state, "in production") != 0;
 }
 
 /* Does the work of "init".  "secrets" is NULL, except for the commands "run" and "setup", which supply them. */
@@ -782,8 +821,14 @@ init(CtlSetup *setup, const CtlJoinFile *secrets)
 	ctl_result_set_text("join_file", ctl_local_node_file(local, NODE_JOIN_FILE));
 	if (setup->options->force && !new_data && stage != RECOVERY_REPLAYED)
 		of_standby = ctl_held_replay_check_force(local);
-	if (setup->options->force && !new_data && stage == RECOVERY_NONE && is_plain_data_of_node(local))
+	if (setup->options->force && !new_data && stage == RECOVERY_NONE && of_standby == STANDBY_NOT_RECOVERED &&
+		is_plain_data_of_node(local))
+	{
+		if (is_unused(local))
+			ctl_fail(psprintf("the database in \"%s\" has never been used", local->data_directory), NULL,
+					 ctl_hint(HINT_MOUNT_OR_RESTORE));
 		of_standby = STANDBY_TO_END;
+	}
 	if (of_standby != STANDBY_NOT_RECOVERED ||
 		(!new_data && (stage == RECOVERY_REPLAYING || stage == RECOVERY_REPLAYED)))
 	{
@@ -803,6 +848,11 @@ init(CtlSetup *setup, const CtlJoinFile *secrets)
 		return CTL_YES;
 	if (is_set_up && setup->options->force && ctl_force_restored(setup))
 		return CTL_YES;
+	if (is_set_up && setup->options->force && is_standby_without_extension(setup))
+	{
+		init_from_backup(setup, STANDBY_TO_END, has_new_password);
+		return CTL_YES;
+	}
 	is_forced = setup->options->force && !(is_plain && is_new_to_clusters(local));
 	if (is_set_up)
 		creates = plan_node(setup, &connection);

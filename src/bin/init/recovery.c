@@ -327,7 +327,9 @@ ctl_recovery_replay(const CtlSetup *setup, const CtlRecovery *recovery)
 							 "another target, which cannot lie before what has been replayed.\n" :
 							 "The recovery has archived nothing, and the former cluster can still be started.\n"
 							 "Run the command again to go on.  For another target, first restore the backup again.\n");
-	if (recovery->of_standby != STANDBY_NOT_RECOVERED)
+
+	/* The data of a primary must not be rolled forward from an archive. */
+	if (recovery->of_standby != STANDBY_NOT_RECOVERED && (ctl_local_is_standby(local) || ctl_file_exists(signal_file)))
 		ctl_held_replay_request_recovery(local, recovery->of_standby);
 	ctl_file_write(ctl_local_data_file(local, RECOVERY_FILE), "");
 	ctl_postmaster_keep_stopped(local);
@@ -367,7 +369,7 @@ drop_names(PGconn *connection, int kept)
  * the node's configuration again with them.
  */
 static void
-renew_shared_settings(const CtlSetup *setup, const CtlRecovery *recovery)
+renew_shared_settings(CtlSetup *setup, const CtlRecovery *recovery)
 {
 	const char *shared = ctl_force_shared_settings(setup->local);
 	CtlEditor  *editor;
@@ -376,13 +378,15 @@ renew_shared_settings(const CtlSetup *setup, const CtlRecovery *recovery)
 		return;
 	ctl_file_write(ctl_local_data_file(setup->local, SHARED_CONFIG_FILE), shared);
 	ctl_recovery_plan_settings(setup, recovery);
+	ctl_http_choose_address(setup, NULL);
+	ctl_http_move_to_host(setup);
 	editor = ctl_local_editor(setup->local);
 	ctl_setup_configure(setup, editor);
 	ctl_editor_save(editor);
 }
 
 void
-ctl_recovery_end(const CtlSetup *setup, CtlRecovery *recovery, PGconn *connection)
+ctl_recovery_end(CtlSetup *setup, CtlRecovery *recovery, PGconn *connection)
 {
 	const CtlLocal *local = setup->local;
 

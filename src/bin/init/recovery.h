@@ -64,6 +64,6 @@ extern void ctl_recovery_check(const CtlSetup *setup, const CtlRecovery *recover
  * ready for a new cluster.
  */
 extern PGconn *ctl_recovery_replay(const CtlSetup *setup, const CtlRecovery *recovery);
-extern void ctl_recovery_end(const CtlSetup *setup, CtlRecovery *recovery, PGconn *connection);
+extern void ctl_recovery_end(CtlSetup *setup, CtlRecovery *recovery, PGconn *connection);
 
 #endif							/* CTL_RECOVERY_H */
