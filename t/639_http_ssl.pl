@@ -211,7 +211,7 @@ append_to_file($mode, "pg_leader.http_ssl = 'verify-ca'\n");
 $database->reload_with($id, "include '$mode'");
 $database->note_ok(
 	$id,
-	qr/ssl_ca_file is not set/,
+	qr/refuses all .*ssl_ca_file is not set/,
 	'verify-ca needs an authority');
 status_is([ '/health', $https->as('proxy') ],
 	403, '... and admits nobody without one');
@@ -271,6 +271,17 @@ is(ask('/health', $https->as('first'))->{status}, 200, 'a node is admitted');
 $database->reload_with($id, "ssl_crl_file = ''\nssl_crl_dir = '$lists'");
 status_is([ '/health', $https->as('first') ], 403, 'ssl_crl_dir revokes');
 is(ask('/health', $https->as('proxy'))->{status}, 200, '... but not others');
+
+$https->issue('below', $PgLeader::Https::for_clients, by => 'middle');
+append_to_file($https->path('both.crt'),
+	join '', map { slurp_file($https->path("$_.crt")) } qw(root middle));
+$database->reload_with($id,
+	"ssl_ca_file = '" . $https->path('both.crt') . "'");
+status_is([ '/health', $https->as('below') ],
+	200, 'an intermediate authority counts');
+$https->revoke('middle', "$lists/root.crl");
+$database->reload($id);
+status_is([ '/health', $https->as('below') ], 403, '... until it is revoked');
 
 #
 # A start with a bad key

@@ -51,6 +51,8 @@ struct TlsContext
 	time_t		ends_at;		/* of the server's own certificate */
 	gnutls_certificate_credentials_t credentials;
 	gnutls_priority_t priority;
+	gnutls_x509_crt_t *authorities; /* those of ssl_ca_file */
+	unsigned int authority_count;
 };
 
 /* ----------
@@ -152,22 +154,60 @@ load_identity(TlsContext *context, const TlsSettings *settings)
 	return problem;
 }
 
-/* Loads a file of authorities, or of revocation lists.  It must have at least one. */
+/* Loads the authorities of ssl_ca_file.  It must have at least one. */
 static const char *
-load_trust(TlsContext *context, const char *setting, const char *path, bool is_revocation)
+load_trust(TlsContext *context, const char *path)
 {
 	gnutls_datum_t text = {0};
-	const char *problem = read_file(setting, path, false, &text);
-	int			count;
+	const char *problem = read_file("ssl_ca_file", path, false, &text);
+	gnutls_x509_crt_t *authorities;
+	unsigned int count;
+	int			result;
 
 	if (problem != NULL)
 		return problem;
-	count = is_revocation ? gnutls_certificate_set_x509_crl_mem(context->credentials, &text, GNUTLS_X509_FMT_PEM) :
-		gnutls_certificate_set_x509_trust_mem(context->credentials, &text, GNUTLS_X509_FMT_PEM);
+	result = gnutls_x509_crt_list_import2(&authorities, &count, &text, GNUTLS_X509_FMT_PEM, 0);
 	forget(&text);
-	if (count <= 0)
-		return describe(setting, path, count < 0 ? gnutls_strerror(count) : "it has nothing that can be used");
-	return NULL;
+	if (result >= 0)
+	{
+		context->authorities = authorities;
+		context->authority_count = count;
+		result = gnutls_certificate_set_x509_trust(context->credentials, authorities, (int) count);
+	}
+	return result < 0 ? describe("ssl_ca_file", path, gnutls_strerror(result)) : NULL;
+}
+
+/*
+ * Loads a file of revocation lists, and ends the trust in each authority that they revoke.  GnuTLS would go on trusting
+ * an intermediate one, as it looks up only the certificates that a client sends.
+ */
+static const char *
+load_revocations(TlsContext *context, const char *setting, const char *path)
+{
+	gnutls_datum_t text = {0};
+	const char *problem = read_file(setting, path, false, &text);
+	gnutls_x509_trust_list_t trust;
+	gnutls_x509_crl_t *lists;
+	unsigned int count;
+	int			result;
+
+	if (problem != NULL)
+		return problem;
+	result = gnutls_x509_crl_list_import2(&lists, &count, &text, GNUTLS_X509_FMT_PEM, 0);
+	forget(&text);
+	if (result < 0)
+		return describe(setting, path, gnutls_strerror(result));
+	gnutls_certificate_get_trust_list(context->credentials, &trust);
+	for (unsigned int i = 0; i < context->authority_count; i++)
+	{
+		if (gnutls_x509_crt_check_revocation(context->authorities[i], lists, count) > 0)
+			(void) gnutls_x509_trust_list_remove_cas(trust, &context->authorities[i], 1);
+	}
+
+	/* It takes the lists over, and without flags keeps all of one issuer. */
+	result = gnutls_x509_trust_list_add_crls(trust, lists, count, 0, 0);
+	gnutls_free(lists);
+	return result <= 0 || result != (int) count ? describe(setting, path, "its lists could not be used") : NULL;
 }
 
 /* Loads all revocation lists of a directory.  Without any, PostgreSQL would refuse every client. */
@@ -180,7 +220,7 @@ load_revocation_directory(TlsContext *context, const char *path)
 	if (glob(psprintf("%s/" CRL_PATTERN, path), GLOB_NOESCAPE, NULL, &found) != 0)
 		problem = describe("ssl_crl_dir", path, "no revocation list was found in it");
 	for (size_t i = 0; problem == NULL && i < found.gl_pathc; i++)
-		problem = load_trust(context, "ssl_crl_dir", found.gl_pathv[i], true);
+		problem = load_revocations(context, "ssl_crl_dir", found.gl_pathv[i]);
 	globfree(&found);
 	return problem;
 }
@@ -189,10 +229,10 @@ load_revocation_directory(TlsContext *context, const char *path)
 static const char *
 load_authorities(TlsContext *context, const TlsSettings *settings)
 {
-	const char *problem = load_trust(context, "ssl_ca_file", settings->ca_file, false);
+	const char *problem = load_trust(context, settings->ca_file);
 
 	if (problem == NULL && settings->crl_file[0] != '\0')
-		problem = load_trust(context, "ssl_crl_file", settings->crl_file, true);
+		problem = load_revocations(context, "ssl_crl_file", settings->crl_file);
 	if (problem == NULL && settings->crl_dir[0] != '\0')
 		problem = load_revocation_directory(context, settings->crl_dir);
 	return problem;
@@ -267,6 +307,9 @@ tls_context_release(TlsContext *context)
 		gnutls_priority_deinit(context->priority);
 	if (context->credentials != NULL)
 		gnutls_certificate_free_credentials(context->credentials);
+	for (unsigned int i = 0; i < context->authority_count; i++)
+		gnutls_x509_crt_deinit(context->authorities[i]);
+	gnutls_free(context->authorities);
 	pfree(context);
 }
 
@@ -274,6 +317,12 @@ bool
 tls_context_has_expired(const TlsContext *context)
 {
 	return context->ends_at < time(NULL);
+}
+
+bool
+tls_context_verifies_clients(const TlsContext *context)
+{
+	return context->verifies_clients;
 }
 
 /* ----------
@@ -342,6 +391,12 @@ bool
 tls_context_has_expired(const TlsContext *context)
 {
 	return true;
+}
+
+bool
+tls_context_verifies_clients(const TlsContext *context)
+{
+	return false;
 }
 
 bool

@@ -43,6 +43,9 @@ extern void tls_context_release(TlsContext *context);
 /* Returns whether the context's own certificate has expired. */
 extern bool tls_context_has_expired(const TlsContext *context);
 
+/* Returns whether it was loaded with what is needed to verify clients. */
+extern bool tls_context_verifies_clients(const TlsContext *context);
+
 /*
  * Makes a session use the context; to be called before its handshake.  On success, the caller has one more reference,
  * which it keeps for as long as the session is in use.

@@ -58,12 +58,21 @@ configure(void)
 		return true;
 	note.text = is_listening ? "Its HTTP endpoint keeps its previous certificate and settings for TLS" :
 		"It does not listen for HTTP, as it cannot set up TLS";
+	if (server_refuses_all())
+		note.text = "Its HTTP endpoint refuses all requests except the probes, as it cannot verify clients";
 	failover_note_post(NOTE_HTTP, note);
-	if (!is_listening)
-		peer_status_set_endpoint(&shared_state->failover.status_table, guc_node_id, false);
+	peer_status_set_endpoint(&shared_state->failover.status_table, guc_node_id,
+							 guc_failover && is_listening && !server_refuses_all());
 	if (is_listening || worker_may_log(&limit, clock_now_ns(), &suppressed))
 		server_log_tls_failure(note.detail);
 	return false;
+}
+
+static void
+report_success(void)
+{
+	failover_note_set(NOTE_HTTP, "");
+	peer_status_set_endpoint(&shared_state->failover.status_table, guc_node_id, guc_failover);
 }
 
 static void
@@ -78,8 +87,7 @@ listen_at(const PeerAddress *address)
 		report_failure(psprintf("%m"));
 		return;
 	}
-	failover_note_set(NOTE_HTTP, "");
-	peer_status_set_endpoint(&shared_state->failover.status_table, guc_node_id, guc_failover);
+	report_success();
 	ereport(LOG,
 			(errmsg("node %d listens for %s on \"%s\"", guc_node_id, guc_http_ssl != HTTP_SSL_OFF ? "HTTPS" : "HTTP",
 					peers_format_address(address, text, sizeof(text)))));
@@ -169,7 +177,7 @@ pg_leader_http_main(Datum main_arg)
 			node_status_observe_settings();
 			attempt_due_ns = 0;
 			if (server_socket() != PGINVALID_SOCKET && configure())
-				failover_note_set(NOTE_HTTP, "");
+				report_success();
 		}
 		if (server_socket() == PGINVALID_SOCKET)
 			try_to_listen();

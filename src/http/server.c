@@ -481,6 +481,12 @@ server_configure(void)
 }
 
 bool
+server_refuses_all(void)
+{
+	return server != NULL && guc_http_ssl == HTTP_SSL_VERIFY_CA && !tls_context_verifies_clients(current_tls);
+}
+
+bool
 server_start(const PeerAddress *address)
 {
 	bool		uses_tls = guc_http_ssl != HTTP_SSL_OFF;
@@ -557,6 +563,12 @@ server_configure(void)
 }
 
 bool
+server_refuses_all(void)
+{
+	return false;
+}
+
+bool
 server_start(const PeerAddress *address)
 {
 	errno = ENOTSUP;
@@ -596,6 +608,7 @@ server_log_tls_failure(const char *problem)
 {
 	ereport(WARNING,
 			(errmsg("could not set up TLS for the HTTP endpoint: %s", problem),
+			 server_refuses_all() ? errdetail("The endpoint refuses all requests except the probes.") :
 			 server_socket() != PGINVALID_SOCKET ?
 			 errdetail("The endpoint keeps its previous certificate and settings.") :
 			 errdetail("The endpoint does not listen until this is corrected.")));

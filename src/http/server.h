@@ -29,6 +29,9 @@ extern const char *server_configure(void);
  */
 extern bool server_start(const PeerAddress *address);
 
+/* Returns whether a running server refuses all but the probes, since it could not load the files for "verify-ca". */
+extern bool server_refuses_all(void);
+
 /* These log a failure of server_start(), and one of server_configure(). */
 extern void server_log_failure(const char *problem);
 extern void server_log_tls_failure(const char *problem);

@@ -387,6 +387,12 @@ config_check_http_ssl(const ConfigFiles *files, List *names)
 	settings.ca_file = changed_value(files, names, "ssl_ca_file", settings.ca_file);
 	settings.crl_file = changed_value(files, names, "ssl_crl_file", settings.crl_file);
 	settings.crl_dir = changed_value(files, names, "ssl_crl_dir", settings.crl_dir);
+
+	/* A setting that is removed gets PostgreSQL's default. */
+	if (settings.cert_file[0] == '\0')
+		settings.cert_file = "server.crt";
+	if (settings.key_file[0] == '\0')
+		settings.key_file = "server.key";
 	context = tls_context_load(&settings, &problem);
 	if (context != NULL && tls_context_has_expired(context))
 		problem = psprintf("the certificate in ssl_cert_file \"%s\" has expired", settings.cert_file);
