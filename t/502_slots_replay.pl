@@ -175,7 +175,7 @@ $meddler->query('SELECT stop_logging_slots()');
 $database->wait_for_standbys($primary);
 my $snapshot = $node->data_dir
   . $database->value($primary,
-	q{SELECT '/pg_logical/snapshots/' || replace(restart_lsn::text, '/', '-') || '.snap'}
+	q{SELECT '/pg_logical/snapshots/' || regexp_replace(restart_lsn::text, '/0*(?=.)', '-') || '.snap'}
 	  . q{ FROM pg_replication_slots WHERE slot_name = 'logical'});
 unlink $snapshot or die "could not remove $snapshot: $!";
 ok( $database->wait_for(sub { -f $snapshot }, 'the snapshot'),

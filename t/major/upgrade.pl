@@ -183,7 +183,7 @@ else
 	# Version 18 has a new limit on subscriptions, which is ten by default.
 	sql('shop',
 		"CREATE SUBSCRIPTION idle$_ CONNECTION '' PUBLICATION feed WITH (connect = false, slot_name = NONE)"
-	) foreach 1 .. 10;
+	) foreach $from == 17 ? 1 .. 10 : ();
 }
 
 # From version 17 on, a slot also has the option "failover".

@@ -32,7 +32,7 @@ use Time::Local qw(timegm);
 # A backend that is terminated while it waits for standbys prints the prompt of single-user mode,
 # without a newline, so any line can follow that.
 my $log_line =
-  qr/^(?:backend> )*(\d+)-(\d+)-(\d+) (\d+):(\d+):(\d+)(\.\d+) UTC \[\d+\] LOG:  /;
+  qr/^(?:backend> )*(\d+)-(\d+)-(\d+) (\d+):(\d+):(\d+)(\.\d+) UTC [\w ]*\[\d+\] LOG:  /;
 my $change =
   qr/server state of node \d+ (?:\(\S+\) )?changes from "[^"]+" to "([^"]+)"/;
 my $crash = qr/terminating any other active server processes/;
