@@ -55,9 +55,18 @@ char	  **
 hba_files_list_certificates(const char *text, bool wants_authorities)
 {
 	char	  **files = palloc0((strlen(text) + 1) * sizeof(char *));
+	char	   *joined = palloc0(strlen(text) + 1);
 	int			count = 0;
 
-	for (char *rest = pstrdup(text); rest != NULL;)
+	/* A backslash at its end continues a line. */
+	for (char *end = joined; *text != '\0'; text++)
+	{
+		if (*text == '\\' && text[1 + strspn(text + 1, "\r")] == '\n')
+			text = strchr(text, '\n');
+		else
+			*end++ = *text;
+	}
+	for (char *rest = joined; rest != NULL;)
 	{
 		const char *line = strsep(&rest, "\n");
 		char	   *word = hba_files_next_word(&line);

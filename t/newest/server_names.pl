@@ -41,7 +41,7 @@ sub give_certificate
 	append_to_file("$data/pg_hosts.conf",
 		"* $usual/server.crt $usual/server.key\ninclude names.conf\n");
 	append_to_file("$data/names.conf",
-		"global,service service.crt service.key\n");
+		"global,service service.crt \\\n service.key\n");
 	return;
 }
 
@@ -69,9 +69,14 @@ foreach my $id ($database->ids)
 {
 	give_certificate($id);
 	$database->prepend_hba($id, 'hostssl postgres all 127.0.0.1/32 trust');
-	$database->reload_with($id, 'ssl_sni = on');
+	$database->reload_with($id, "ssl_sni = on\nwork_mem = " . (100 + $id));
 }
-my (undef, @findings) = check('-d', $database->connstr($database->ids));
+my @findings;
+eventually
+{
+	(undef, @findings) = check('-d', $database->connstr($database->ids));
+	like("@findings", qr/work_mem differs/, 'check compares the settings');
+};
 is_now(join("\n", grep { /hosts_file/ } @findings),
 	'', 'each node may have a file of its own');
 
