@@ -234,6 +234,16 @@ server_slot_name_is_valid(const char *name)
 #endif
 }
 
+bool
+server_slot_is_reserved(const char *name)
+{
+#if PG_VERSION_NUM >= 190000
+	return strcmp(name, CONFLICT_DETECTION_SLOT) == 0;
+#else
+	return false;
+#endif
+}
+
 int
 server_slot_own_index(void)
 {
@@ -272,7 +282,7 @@ create_slot(const char *name, ReplicationSlotPersistency persistency)
 	bool		is_upgrade = IsBinaryUpgrade;
 
 	/* Apart from its launcher, only pg_upgrade may use the name of this slot. */
-	IsBinaryUpgrade |= strcmp(name, CONFLICT_DETECTION_SLOT) == 0;
+	IsBinaryUpgrade |= server_slot_is_reserved(name);
 	PG_TRY();
 	{
 		ReplicationSlotCreate(name, false, persistency, false, false, false, false);
@@ -335,6 +345,30 @@ server_slot_create_unowned(const char *name)
 void
 server_slot_drop(const char *name)
 {
+#if PG_VERSION_NUM >= 190000
+	/* ReplicationSlotAcquire() gives the reserved slot only to the launcher. */
+	if (server_slot_is_reserved(name))
+	{
+		ReplicationSlot *slot = lock_slot(name);
+
+		if (slot != NULL)
+		{
+			SpinLockAcquire(&slot->mutex);
+			if (OWNER(slot) == NO_OWNER)
+			{
+				OWNER(slot) = MyProcNumber;
+				MyReplicationSlot = slot;
+			}
+			SpinLockRelease(&slot->mutex);
+		}
+		LWLockRelease(ReplicationSlotControlLock);
+		if (MyReplicationSlot != NULL)
+		{
+			ReplicationSlotDropAcquired(false);
+			return;
+		}
+	}
+#endif
 	ReplicationSlotDrop(name, true);
 }
 

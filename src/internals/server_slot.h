@@ -71,6 +71,9 @@ extern bool server_slot_find(const char *name, ServerSlot *copy);
 
 extern bool server_slot_name_is_valid(const char *name);
 
+/* Is that the slot which PostgreSQL keeps for retain_dead_tuples, from 19 on?  No user can create or drop it. */
+extern bool server_slot_is_reserved(const char *name);
+
 /* Returns the place in the server's array of the slot that this process has acquired, or -1.  It takes no lock. */
 extern int	server_slot_own_index(void);
 

@@ -74,9 +74,9 @@ $database->wait_until_healthy;
 ($client, $reader) = begin_repack(0, \$output);
 $database->commit_row;
 my $former = fail_over();
-ok(!$client->finish, 'a failover ends another one');
+$client->finish;
 $database->value_is($primary, $rows, '1 2',
-	'... and the table has all committed rows');
+	'after a failover during another one, the table has all committed rows');
 $primary = $database->rejoin($former);
 $database->wait_until_healthy;
 

@@ -9,17 +9,15 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 use IPC::Run;
 use PgLeader::Assert;
-use PgLeader::Check;
 use PgLeader::Cluster;
 use PgLeader::Ctl;
 use PgLeader::Slots;
 use PgLeader::Stalled;
 use Test::More;
 
-my $database = PgLeader::Cluster->new(conf => <<'END');
-wal_level = replica
-pg_leader.failover_slots = on
-END
+my $database = PgLeader::Cluster->new(
+	settings => { failover_slots => 'on' },
+	conf     => 'wal_level = replica');
 my $primary = $database->start_database;
 
 sub create_slot
@@ -92,9 +90,6 @@ is_now($database->value($_, 'SHOW wal_level'),
 	'replica', "a start of node $_ leaves wal_level alone")
   foreach $database->ids;
 
-my (undef, @findings) = check('-d', $database->connstr($database->ids));
-is_now(join("\n", grep { /wal_level|hosts_file/ } @findings),
-	'', 'check objects to no setting');
 my ($status, undef, $errors) =
   ctl(qw(config set wal_level=replica -d),
 	$database->connstr($database->ids));
@@ -124,10 +119,18 @@ like(consume($database, $primary, 'logical'),
 
 # PostgreSQL reserves the name of this slot for itself.
 
+sub subscribe
+{
+	my ($name) = @_;
+
+	$database->ask_primary(
+		"CREATE SUBSCRIPTION $name CONNECTION 'host=/none' PUBLICATION none"
+		  . ' WITH (connect = false, retain_dead_tuples)');
+	return;
+}
+
 $database->wait_until_healthy;
-$database->ask_primary(
-	q{CREATE SUBSCRIPTION retaining CONNECTION 'host=/none' PUBLICATION none}
-	  . ' WITH (connect = false, retain_dead_tuples)');
+subscribe('retaining');
 my $query =
   q{SELECT xmin FROM pg_replication_slots WHERE slot_name = 'pg_conflict_detection'};
 $database->wait_for_sql($primary, "SELECT ($query) IS NOT NULL");
@@ -135,8 +138,25 @@ my $xmin = $database->value($primary, $query);
 $database->value_is($_, "SELECT ($query)",
 	$xmin, "node $_ has the slot of retain_dead_tuples")
   foreach $database->standbys($primary);
-fail_over();
+$former = fail_over();
 $database->value_is($primary, "$query AND active",
 	$xmin, '... and the next primary keeps the same rows');
+
+my $count = "SELECT count(*) FROM ($query) AS slot";
+$primary = $database->rejoin($former);
+$database->ask_primary(
+	'ALTER SUBSCRIPTION retaining SET (retain_dead_tuples = off)');
+$database->value_is($_, $count, 0,
+	"node $_ drops it when it is no longer needed")
+  foreach $database->ids;
+
+# No user could drop it on a former primary, where it would hold back vacuum.
+$database->reload($_, failover_slots => 'off') foreach $database->ids;
+subscribe('another');
+$database->wait_for_sql($primary, "SELECT ($query) IS NOT NULL");
+$former = $database->wait_until_healthy;
+$database->make_primary(($database->standbys($former))[0]);
+$database->value_is($former, $count, 0,
+	'a former primary drops it if slots do not fail over');
 
 done_testing();

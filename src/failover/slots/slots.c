@@ -114,6 +114,8 @@ find_unused_slots(void *argument)
  * Drops the slots that PostgreSQL's sync_replication_slots has created on this standby before it became a
  * member.  Nothing advances them any more, so they would hold up vacuum on the primary, and their names would
  * conflict with pg_leader's copies of the primary's slots.  PostgreSQL lets no user drop them.
+ *
+ * The same goes for the slot of retain_dead_tuples on a former primary, unless it has become a copy.
  */
 static void
 drop_synced_slots(void *argument)
@@ -124,6 +126,8 @@ drop_synced_slots(void *argument)
 	{
 		const char *name = NameStr(list.slots[i].entry.name);
 
+		if (server_slot_is_reserved(name) && slot_label_get(name) == SLOT_LEFT)
+			slot_table_drop(name);
 		if (!slot_table_is_synced(name) || slot_label_get(name) != SLOT_OWN)
 			continue;
 		slot_table_drop(name);
