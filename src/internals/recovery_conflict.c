@@ -71,10 +71,21 @@ recovery_conflict_awaits_barrier(void)
  * A login is in a transaction, and has no database yet.
  */
 bool
-recovery_conflict_defers_barrier(const ServerProcess *process)
+recovery_conflict_awaits_client(const ServerProcess *process)
 {
 	return process->wait_event == WAIT_EVENT_CLIENT_WRITE ||
 		(process->wait_event == WAIT_EVENT_CLIENT_READ && !OidIsValid(process->database) && process->transaction != 0);
+}
+
+/* Before 19, COPY has no wait events. */
+bool
+recovery_conflict_awaits_program(const ServerProcess *process)
+{
+#if PG_VERSION_NUM >= 190000
+	if (process->wait_event == WAIT_EVENT_COPY_TO_WRITE || process->wait_event == WAIT_EVENT_COPY_FROM_READ)
+		return true;
+#endif
+	return process->wait_event == WAIT_EVENT_ARCHIVE_COMMAND;
 }
 
 bool

@@ -39,12 +39,14 @@ extern List *recovery_conflict_list_lock_holders(void);
 
 /*
  * Does the startup process wait until each process has accepted a barrier?  It does so when it replays the removal of
- * a database or a tablespace, and from 19 on at the end of recovery.  Like the next function, this takes no lock.
+ * a database or a tablespace.  From 19 on it also does when logical decoding is turned on, and at the end of recovery.
+ * This takes no lock.
  */
 extern bool recovery_conflict_awaits_barrier(void);
 
-/* Is that process in a wait for its client during which it accepts no barrier? */
-extern bool recovery_conflict_defers_barrier(const ServerProcess *process);
+/* Is that process in a wait for its client, or for a program, during which it accepts no barrier? */
+extern bool recovery_conflict_awaits_client(const ServerProcess *process);
+extern bool recovery_conflict_awaits_program(const ServerProcess *process);
 
 /* Signals a backend as the startup process does when max_standby_streaming_delay has passed. */
 extern void recovery_conflict_cancel(pid_t pid, ConflictKind kind);

@@ -38,6 +38,9 @@
  */
 #define TERMINATE_NS		CLOCK_NS_PER_S
 
+/* Programs get longer than clients, because a healthy archive_command can take some seconds. */
+#define PROGRAM_NS			(10 * CLOCK_NS_PER_S)
+
 #define LOG_INTERVAL_NS		(60 * CLOCK_NS_PER_S)
 
 static void
@@ -129,13 +132,33 @@ terminate_stalled(void)
 	{
 		ServerProcess process = process_table_read(i);
 
-		if (!recovery_conflict_defers_barrier(&process))
+		if (!recovery_conflict_awaits_client(&process))
 			continue;
 		if (!has_logged)
 			ereport(LOG,
 					(errmsg("terminating sessions that hold up recovery while they wait for their clients")));
 		has_logged = true;
 		terminate(process.pid);
+	}
+}
+
+/*
+ * Terminates the programs of COPY and archive_command, along with the processes that wait for them.  Each of those
+ * leads a process group.  The postmaster starts another archiver, which repeats the command.
+ */
+static void
+terminate_programs(void)
+{
+	for (int i = 0; i < process_table_size(); i++)
+	{
+		ServerProcess process = process_table_read(i);
+
+		if (!recovery_conflict_awaits_program(&process))
+			continue;
+		ereport(LOG,
+				(errmsg("terminating process %d, which holds up recovery while it waits for a program",
+						(int) process.pid)));
+		(void) kill(-process.pid, SIGTERM);
 	}
 }
 
@@ -152,6 +175,7 @@ end_conflicts(bool is_sparing)
 	static XLogRecPtr replayed = InvalidXLogRecPtr;
 	static uint64 still_since_ns = 0;
 	static uint64 barrier_since_ns = 0;
+	static uint64 terminated_ns = 0;
 	static uint64 looked_ns = 0;
 	uint64		now_ns = clock_now_ns();
 	ConflictKind kind = CONFLICT_WITH_BUFFER_PIN;
@@ -170,10 +194,12 @@ end_conflicts(bool is_sparing)
 			cancel_readers(kind, now_ns - still_since_ns, is_sparing);
 		if (!recovery_conflict_awaits_barrier())
 			barrier_since_ns = now_ns;
-		else if (now_ns - barrier_since_ns >= TERMINATE_NS)
+		else if (now_ns - Max(barrier_since_ns, terminated_ns) >= TERMINATE_NS)
 		{
+			terminated_ns = now_ns;
 			terminate_stalled();
-			barrier_since_ns = now_ns;
+			if (now_ns - barrier_since_ns >= PROGRAM_NS)
+				terminate_programs();
 		}
 	}
 
