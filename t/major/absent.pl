@@ -31,10 +31,11 @@ $cluster->ask($primary, $_)
 my $major    = PgLeader::Major->new($cluster);
 my @standbys = $cluster->others($primary, $behind, $stale);
 
-# Restarts the first standby, and runs pg_checksums with that option meanwhile.
-sub set_checksums
+# Restarts the first standby with the other setting of data checksums.
+sub toggle_checksums
 {
-	my ($option) = @_;
+	my $are_on = $cluster->value($standbys[0], 'SHOW data_checksums') eq 'on';
+	my $option = $are_on ? '--disable' : '--enable';
 
 	$cluster->stop('fast', $standbys[0]);
 	system_or_bail('pg_checksums', $option,
@@ -70,7 +71,7 @@ $major->await($stale, qr/waiting for the new version to elect/);
 $major->end($stale, 'KILL');
 $cluster->stop('fast', $stale);
 
-set_checksums('--enable');
+toggle_checksums();
 $major->begin($standbys[0]);
 $major->await($standbys[0], qr/this node differs in data checksums/);
 is($major->version($standbys[0]),
@@ -95,7 +96,7 @@ $major->await($primary,
 	qr/waiting for node $standbys[0] to have the primary's setting of data_checksums/
 );
 $major->end($standbys[0], 'KILL');
-set_checksums('--disable');
+toggle_checksums();
 $major->begin($standbys[0]);
 $major->await($primary,
 	qr/waiting for "pg_leaderctl upgrade" on node $standbys[1]/);

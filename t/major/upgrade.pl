@@ -274,7 +274,7 @@ my $table  = $cluster->node(0)->data_dir . '/'
 my $inode = (stat $table)[1];
 
 my $position =
-  q{SELECT subname, subenabled, srrelid::regclass, srsubstate, remote_lsn FROM pg_subscription AS s
+  q{SELECT subname, subenabled, srrelid::regclass, srsubstate, remote_lsn - '0/0' FROM pg_subscription AS s
 	JOIN pg_subscription_rel ON srsubid = s.oid JOIN pg_replication_origin_status ON external_id = 'pg_' || s.oid};
 my $subscribed = sql('shop', $position);
 
