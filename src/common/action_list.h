@@ -233,8 +233,8 @@ ACTION(ACTION_NAME_NODE, "name_node",
 	   "Run the command on the host of a node, or name a node with -h.[  To make this server a node, run "
 	   "\"pg_leaderctl setup\".|]")
 ACTION(ACTION_RESTORE_EXTENSION, "restore_extension",
-	   "If a restore has dropped the extension, [run \"pg_leaderctl setup\" on the primary's host|run \"CREATE "
-	   "EXTENSION pg_leader\" on the primary].")
+	   "If a restore has dropped the extension, run [\"pg_leaderctl setup\" on the primary's host, or |]\"CREATE "
+	   "EXTENSION pg_leader\" on the primary.")
 ACTION(ACTION_MONITOR_OR_UPDATE, "monitor_or_update",
 	   "Connect as a member of pg_monitor.  If an upgrade is under way, finish it on all nodes, and run ALTER "
 	   "EXTENSION pg_leader UPDATE.")
