@@ -103,6 +103,11 @@ ctl_answers(
 	qr/applied.*alters how clients must connect/s,
 	'it turns TLS on without a restart, and warns');
 serves('first', 'curl verifies the certificate');
+ctl_answers(
+	[ @all, qw(config set ssl_key_file=absent.key) ],
+	1,
+	qr/could not set up TLS.*"absent.key"/s,
+	'a file that the endpoint needs cannot be taken from it');
 is($http->code($id, '/liveness'), 599, 'plain text gets no answer');
 like(decode_json(ask('/cluster')->{content})->{members}[$id]{api_url},
 	qr{^https://}, 'api_url has the scheme');
@@ -370,5 +375,22 @@ serves('second', '... and the node has its own certificate still');
 replace($mode, "pg_leader.http_ssl = off\n");
 $database->reload($id);
 ok($http->wait_for_code($id, '/replica', 200), 'a reload turns TLS off');
+
+#
+# A start that returns to the shared values of the last good one, which had no TLS
+#
+
+my ($other) =
+  grep { $_ != $id } $database->others($database->wait_until_healthy);
+ctl_answers([ @all, qw(config set ssl=on) ],
+	0, qr/applied/, 'the servers use the certificate too');
+$database->stop('fast', $other);
+unlink $database->node($other)->data_dir . '/server.key'
+  or die "could not remove the key: $!";
+$database->start_without_waiting($other);
+$database->value_is($other, 'SHOW ssl', 'off',
+	'one without its key returns to earlier values');
+is_now($database->value($other, 'SHOW pg_leader.http_ssl'),
+	'on', '... but not to plain text for HTTP');
 
 done_testing();

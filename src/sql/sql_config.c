@@ -409,7 +409,7 @@ check_session(const ConfigFiles *files)
 				 errhint("To give only some sessions such a value, set it for a role or a database.")));
 }
 
-/* Raises an error if a change of pg_leader.http_ssl would leave this node without its HTTP endpoint. */
+/* Raises an error if a change of pg_leader.http_ssl or of its files would leave this node without its HTTP endpoint. */
 static void
 check_http_ssl(const ConfigFiles *files, List *names)
 {

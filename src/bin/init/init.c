@@ -508,7 +508,9 @@ finish(const CtlSetup *setup, PGconn *connection, bool has_new_password, bool ke
 	if (!setup->is_update)
 		ctl_say("UDP port %d is open for messages that are signed with the cluster's secret", setup->udp_port);
 	if (!setup->is_update && setup->http_address[0] != '\0')
-		ctl_say("%s answers health checks and metrics by HTTP, without a login", setup->http_address);
+		ctl_say("%s answers health checks and metrics by HTTP%s", setup->http_address,
+				pg_strcasecmp(ctl_editor_get(ctl_local_editor(local), "pg_leader.http_ssl", ""), "verify-ca") == 0 ?
+				"" : ", without a login");
 	ctl_say("node %d at %s %s", setup->node_id, ctl_address_join(setup->host, setup->udp_port),
 			ctl_sql_is(status, "is_primary") ? "is the primary" : "belongs to a cluster");
 	ctl_secret_move(setup->local, setup->safe_directory, connection);

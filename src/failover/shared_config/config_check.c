@@ -374,13 +374,21 @@ changed_value(const ConfigFiles *files, List *names, const char *name, const cha
 const char *
 config_check_http_ssl(const ConfigFiles *files, List *names)
 {
-	const char *mode = changed_value(files, names, SHARED_HTTP_SSL_SETTING, "");
+	static const char *const of_endpoint[] = {
+		SHARED_HTTP_SSL_SETTING, "ssl_cert_file", "ssl_key_file", "ssl_ca_file", "ssl_crl_file", "ssl_crl_dir", NULL
+	};
+	const char *mode = changed_value(files, names, SHARED_HTTP_SSL_SETTING,
+									 GetConfigOption(SHARED_HTTP_SSL_SETTING, false, false));
 	TlsSettings settings = tls_context_settings(pg_strcasecmp(mode, "verify-ca") == 0);
 	bool		is_on = false;
+	bool		is_concerned = false;
 	TlsContext *context;
 	const char *problem;
+	ListCell   *cell;
 
-	if (!settings.verifies_clients && !(parse_bool(mode, &is_on) && is_on))
+	foreach(cell, names)
+		is_concerned |= matches_any(lfirst(cell), of_endpoint);
+	if (!is_concerned || (!settings.verifies_clients && !(parse_bool(mode, &is_on) && is_on)))
 		return NULL;
 	settings.cert_file = changed_value(files, names, "ssl_cert_file", settings.cert_file);
 	settings.key_file = changed_value(files, names, "ssl_key_file", settings.key_file);

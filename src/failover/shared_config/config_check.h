@@ -25,9 +25,9 @@ extern void config_check_reset(const char *name);
 extern void config_check_archive(const ConfigFiles *files, List *names);
 
 /*
- * If pg_leader.http_ssl is among the changed settings, "names", returns why this node's HTTP endpoint could not use TLS
- * with these files.  Otherwise, or if it could, returns NULL.  A trial start would not find this, since such a node
- * runs without the endpoint.  For a backend.
+ * If pg_leader.http_ssl or one of its files is among the changed settings, "names", returns why this node's HTTP
+ * endpoint could not use TLS.  Otherwise, or if it could, returns NULL.  A trial start would not find this, since such
+ * a node runs without the endpoint.  For a backend.
  */
 extern const char *config_check_http_ssl(const ConfigFiles *files, List *names);
 

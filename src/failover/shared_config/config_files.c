@@ -25,6 +25,7 @@
 
 #include "common/atomic_file.h"
 #include "common/server_files.h"
+#include "common/shared_config_http.h"
 #include "common/string.h"
 #include "failover/guard/config_lines.h"
 #include "failover/shared_config/config_files.h"
@@ -385,12 +386,15 @@ has_fallen_back(void)
  * at the last good start.  That start may be months ago, so it keeps what reloads have changed since.
  * The second resets all settings.  If that fails too, the shared configuration is not the cause, and
  * the settings that first failed are put back.
+ *
+ * pg_leader.http_ssl keeps its value.  It prevents no start, and an earlier one could admit anybody.
  */
 static bool
 fall_back(void)
 {
 	ConfigFiles present = {.settings = config_store_read(SHARED_CONFIG_FILE)};
-	const char *started = config_files_set(config_store_read(STARTED_FILE), "", NULL);
+	const char *started = config_files_set(config_store_read(STARTED_FILE), SHARED_HTTP_SSL_SETTING,
+										   config_files_get(present.settings, SHARED_HTTP_SSL_SETTING));
 	const char *next = with_values_for_start(present.settings, started);
 	const char *failed = read_failed_settings();
 
