@@ -2,7 +2,7 @@
 #
 # If this broke, a node with the last copy of acknowledged commits would replace it by
 # the data of a leader that lacks them, or the operator could not decide as
-# docs/guide/disaster.md says.
+# docs/guide/troubleshooting.md says.
 
 use strict;
 use warnings;
@@ -33,7 +33,7 @@ sub follow_manual
 {
 	my ($heading, %values) = @_;
 	my $commands =
-	  (PgLeader::Runbook::blocks('disaster.md', $heading))[0]{text};
+	  (PgLeader::Runbook::blocks('troubleshooting.md', $heading))[0]{text};
 
 	$commands =~ s/\Q$_\E\K[^\s')]+/$values{$_}/ foreach keys %values;
 	$commands =~ s{sudo (?:-iu postgres |/\S+/bin/)?}{}g;

@@ -42,7 +42,9 @@ $database->reload($_,
   foreach $database->ids;
 
 # The manual's command.  Like the real ssh, this one passes on no environment.
-my ($example) = PgLeader::Runbook::examples('pgbouncer.md', 'sh');
+my ($example) = map { $_->{text} }
+  grep { $_->{language} eq 'sh' }
+  PgLeader::Runbook::blocks('clients.md', 'PgBouncer');
 my $servers =
   'host=127.0.0.1,127.0.0.1,127.0.0.1 port='
   . join(',', map { $database->node($_)->port } $database->ids);

@@ -173,7 +173,8 @@ check_metrics(
 PgLeader::Metrics::check_format($addresses[3], 'such a node');
 $cluster->stop_all;
 
-my $table = slurp_file("$FindBin::RealBin/../docs/reference/metrics.md");
+my $table = slurp_file("$FindBin::RealBin/../docs/reference/http.md");
+$table =~ s/\A.*^## Metrics\n//ms or die 'the page has no metrics';
 is( join("\n", sort map { /`(pg_leader_\w+)/g } $table =~ /^\|(.*?)\|/mg),
 	join("\n", sort grep { /^pg_leader_/ } keys %seen),
 	'the manual lists the metrics');

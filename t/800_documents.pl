@@ -226,7 +226,7 @@ foreach my $command (@commands)
 	my $own = $manual{$command} // '';
 
 	$own .= $manual{'Commands that set up a server'} if $takes{'--unit'};
-	$own .= $manual{'Options of init and join'}      if $takes{'--udp-port'};
+	$own .= $manual{'Options for a node'}            if $takes{'--udp-port'};
 	my %named =
 	  map { $_ => 1 } "$own$manual{'Common options'}" =~ /(--[a-z-]+)/g;
 
@@ -250,19 +250,14 @@ my %exists =
 # t/642_metrics.pl compares these with what a server answers.
 $exists{$_} = 1
   foreach map { $_->[0] =~ /(pg_leader_\w+)/g }
-  table_rows('docs/reference/metrics.md');
+  table_rows('docs/reference/http.md', 'Metrics');
 
 # The variables of the role for Ansible
 my @variables =
   slurp_file("$top/config/ansible/roles/pg_leader/defaults/main.yml") =~
   /^(\w+):/mg;
-same_lines(
-	[
-		map { $_->[0] }
-		  table_rows('docs/guide/configuration_management.md', 'Variables')
-	],
-	\@variables,
-	'variables of the role');
+same_lines([ map { $_->[0] } table_rows('docs/guide/setup.md', 'Ansible') ],
+	\@variables, 'variables of the role');
 $exists{$_} = 1 foreach @variables;
 
 my @texts =
@@ -331,11 +326,8 @@ sub setup_commands
 	return $text =~ /^sudo (pg_leaderctl setup .*--secret-file)=\S+$/mg;
 }
 same_lines(
-	[ setup_commands('README.md', 'Quick start') ],
-	[
-		setup_commands(
-			'docs/guide/nodes.md', 'The same command on every host')
-	],
+	[ setup_commands('README.md',           'Quick start') ],
+	[ setup_commands('docs/guide/setup.md', 'A cluster for a trial') ],
 	'the README makes a cluster as the guide does');
 
 # A duration or a ratio is no version.

@@ -20,7 +20,7 @@ my $site = PgLeader::Runbook->new('Debian');
 
 $site->create_archive;
 $site->create_database;
-$site->follow('setup.md', 'Create the cluster');
+$site->follow('variants.md', 'Create a cluster by init');
 
 my $primary = $site->settle;
 my $moved   = ($primary + 1) % 3;
@@ -53,20 +53,20 @@ sub check_server
 # /mnt is another file system.
 my $other = ($primary + 2) % 3;
 $site->follow(
-	'moving.md', 'Move the WAL',
+	'operation.md', 'Move the WAL',
 	host    => $other,
 	replace => { '/srv/postgresql' => '/mnt' });
 is_now(readlink $site->path($other, '$PGDATA/pg_wal'),
 	'/mnt/wal', 'the WAL has moved');
 $site->follow(
-	'moving.md', 'Before the next node',
+	'monitoring.md', 'Check a cluster',
 	host  => $primary,
 	until => qr/A failover would take/);
 $site->check_rows('moved WAL');
 
 # A move that has failed leaves a partial copy, which the server must not be started on.
 my ($recipe) =
-  PgLeader::Runbook::blocks('moving.md', 'Move the data directory');
+  PgLeader::Runbook::blocks('operation.md', 'Move the data directory');
 my ($move) = $recipe->{text} =~ /^(sudo mv .*) &&$/m;
 $site->run([$moved], 'mkdir -p /mnt/main/base');
 like(
@@ -78,7 +78,7 @@ like(
 $site->run([$moved], 'rmdir /mnt/main/base /mnt/main');
 
 $site->follow(
-	'moving.md', 'Move the data directory',
+	'operation.md', 'Move the data directory',
 	host    => $moved,
 	replace => { '/srv/postgresql' => '/mnt' });
 check_server('/mnt/main', 1, 'a moved server');

@@ -20,7 +20,7 @@ sub stop_cluster
 {
 	$site->primary;
 	$site->follow(
-		'nodes.md',
+		'operation.md',
 		'Stop and start the cluster',
 		blocks => [ 0, 1 ]);
 	return;
@@ -40,14 +40,14 @@ my $start = "server start && ready && configure pg_leader.initial_state\n";
 # A fixed list of nodes, from a primary and its standbys
 #
 my $settings =
-  PgLeader::Runbook::example('fixed_list.md', 'ini') =~
+  PgLeader::Runbook::example('variants.md', 'ini') =~
   s/node_id = 0/node_id = \$NODE/r;
 
 $site->create_database;
 $site->create_standbys(1, 2);
-is($site->value(0, PgLeader::Runbook::example('fixed_list.md', 'sql')),
+is($site->value(0, PgLeader::Runbook::example('variants.md', 'sql')),
 	'', 'the role is created');
-$site->follow('fixed_list.md', 'Set up the cluster');
+$site->follow('variants.md', 'A fixed list with failover');
 $site->run([ 1, 2 ],   'scp -p db0:leader.secret ~');
 $site->run([ 0 .. 2 ], <<"END");
 configure 'shared_preload_libraries'
@@ -152,7 +152,7 @@ $site->check_rows('... and with a third node');
 # The membership is stored.
 #
 $site->settle;
-$site->follow('fixed_list.md', 'Store the membership');
+$site->follow('election_only.md', 'Store the membership');
 $site->check_rows('a stored membership');
 is($site->value($_, 'SHOW pg_leader.cluster'),
 	'', "... db$_ runs without the list")

@@ -14,7 +14,7 @@ use PgLeader::Runbook;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $page      = 'pgbackrest.md';
+my $page      = 'backup.md';
 my $config    = '/etc/pgbackrest.conf';
 my ($program) = grep { -x } map { "$_/pgbackrest" } split /:/, $ENV{PATH};
 plan skip_all => 'pgbackrest is not installed from a package'
@@ -61,7 +61,7 @@ sub check_passes
 
 $site->create_archive;
 $site->create_database(3);
-$site->follow('setup.md', 'Create the cluster');
+$site->follow('variants.md', 'Create a cluster by init');
 $site->settle;
 
 # The hosts share /tmp and /var/log.
@@ -87,6 +87,15 @@ $site->run(
 	q{sh -c "$(sed -n 's/.* 1-6 postgres //p' ~/pgbackrest)" || [ $NODE != ${PRIMARY#db} ]}
 );
 is(backups(), 2, 'the schedule takes one more, on the next primary');
+
+my @archived = $site->wait_for_rows;
+$site->follow($page, 'Turn on archiving', blocks => [1]);
+$site->follow($page, 'Restore a copy',    host   => 3);
+$site->wait_for_value(3, 'SELECT pg_is_in_recovery()', 'f');
+is(join(' ', $site->missing(3, @archived)),
+	'', 'a restored copy has all archived rows');
+is($site->value(3, 'SHOW archive_mode'), 'off', '... and does not archive');
+$site->replace_hosts(3);
 
 my $standby = ($site->primary + 1) % 3;
 $site->follow($page, 'Restore one node', host => $standby);

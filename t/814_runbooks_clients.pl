@@ -174,7 +174,7 @@ my $master = start(
 	'-f',
 	write_file('leader.cfg', 'backend postgresql_leader'));
 
-my ($settings, $entries) = PgLeader::Runbook::examples('pgbouncer.md', 'ini');
+my ($settings, $entries) = PgLeader::Runbook::examples('clients.md', 'ini');
 write_file('leader.ini', $entries);
 start(
 	'PgBouncer',
@@ -294,8 +294,8 @@ $site->run([0],
 		q{psql -c 'CREATE ROLE leader_check LOGIN'}
 	  . q{ -c 'ALTER TABLE written ALTER pause SET DEFAULT pg_sleep(0.1)'});
 $site->follow(
-	'setup.md',
-	'Create the cluster',
+	'variants.md',
+	'Create a cluster by init',
 	replace => { 'pg_leaderctl init' => "pg_leaderctl init @ctl_options" });
 
 # The numbers of the workers of each application.  A row's millions are such a number.

@@ -50,9 +50,9 @@ sub timelines_in_archive
 
 $site->create_archive;
 $site->create_database(3);
-$site->follow('setup.md', 'Create the cluster');
+$site->follow('variants.md', 'Create a cluster by init');
 $site->settle;
-$site->follow('backup.md', 'Archiving');
+$site->follow('variants.md', 'Archiving');
 
 # The backup is of a standby, which is not the host that will be restored.
 my $source = $site->settle == 1 ? 2 : 1;

@@ -37,8 +37,8 @@ push @{ $blocks{ $_->{language} } }, $_->{text}
   foreach PgLeader::Runbook::blocks('election_only.md');
 is_deeply(
 	{ map { $_ => scalar @{ $blocks{$_} } } grep { $_ ne '' } keys %blocks },
-	{ sql => 1, crontab => 1, bash => 1 },
-	'what the document shows is tested here');
+	{ sql => 1, crontab => 1, bash => 1, sh => 4 },
+	'what the document shows is tested here, or in 812_runbooks_mistakes.pl');
 my $configuration  = slurp_file("$top/config/haproxy_external_check.cfg");
 my ($create_fence) = @{ $blocks{sql} };
 my ($crontab)      = @{ $blocks{crontab} };
@@ -51,7 +51,10 @@ my ($application)  = @{ $blocks{bash} };
 
 my ($tried) = PgLeader::Runbook::example('clients.md', 'conninfo') =~
   /\A.*?(connect_timeout.*)/;
-my @files   = ("$top/README.md", glob "$top/docs/*/*.md");
+my @files = (
+	"$top/README.md",
+	"$top/t/lib/PgLeader/Runbook/variants.md",
+	glob "$top/docs/*/*.md");
 my $strings = 0;
 find(sub { push @files, $File::Find::name if /\.sh$/ }, "$top/script");
 foreach my $file (grep { !m{/(?:pg_leaderctl|clients)\.md$} } @files)

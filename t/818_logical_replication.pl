@@ -1,6 +1,6 @@
 # The manual's subscriptions, pg_recvlogical, pg_receivewal and outside standbys, through failovers.
 #
-# If this broke, a consumer that is set up as docs/guide/logical_replication.md says would stop
+# If this broke, a consumer that is set up as docs/guide/slots.md says would stop
 # at a failover or switchover, miss rows, or keep some that the cluster has lost.
 
 use strict;
@@ -17,12 +17,12 @@ use PgLeaderSession;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $page = 'logical_replication.md';
+my $page = 'slots.md';
 
 # t/820_database_alerts.pl runs the commands that make these settings.
 my @settings =
-  map { PgLeader::Runbook::example($_, 'sh') =~ /(\S+=\S+)/g } $page,
-  'slots.md';
+  map { (PgLeader::Runbook::blocks($page, $_))[0]{text} =~ /(\S+=\S+)/g }
+  'Prepare the cluster', 'Let slots fail over';
 my $database = PgLeader::Cluster->new(
 	settings => { stall_timeout => 0 },
 	conf     => join("\n", @settings)
@@ -34,10 +34,10 @@ my $folder     = PostgreSQL::Test::Utils::tempdir();
 
 sub examples
 {
-	my ($heading) = @_;
+	my ($heading, $other_page) = @_;
 	return map { $_->{text} =~ s{/var/lib/postgresql/\S+/main}{"\$PGDATA"}gr }
 	  grep     { $_->{language} ne 'text' }
-	  PgLeader::Runbook::blocks($page, $heading);
+	  PgLeader::Runbook::blocks($other_page // $page, $heading);
 }
 
 my ($servers)   = $database->connection =~ /(host=.*)/;
@@ -127,7 +127,7 @@ foreach my $name (sort keys %programs)
 }
 
 my $outside = PostgreSQL::Test::Cluster->new('outside');
-shell($outside, examples('Standbys outside the cluster'));
+shell($outside, examples('Standbys outside the cluster', 'variants.md'));
 start_copy($outside);
 
 my $restored = PostgreSQL::Test::Cluster->new('restored');

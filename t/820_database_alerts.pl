@@ -2,7 +2,7 @@
 #
 # If this broke, the alerts of docs/guide/monitoring.md would stay silent about a lost or
 # lagging standby or a failed hook, or never end; or a node whose state directory is
-# moved as docs/guide/backup.md says would lose its vote.  Or the commands with which
+# moved as docs/reference/files.md says would lose its vote.  Or the commands with which
 # the guide prepares a cluster for its clients would fail.
 
 use strict;
@@ -154,10 +154,11 @@ foreach my $endpoint (@endpoints)
 setting_ok($database, 'pg_leader.stale_reads', 'off', 'stale reads are off');
 follow('slots.md', 'Let slots fail over');
 setting_ok($database, 'pg_leader.failover_slots', 'on', 'slots fail over');
-follow('logical_replication.md', 'Prepare the cluster');
+follow('slots.md', 'Prepare the cluster');
 setting_ok($database, 'wal_level', 'logical', '... and can be logical');
 
-like(follow('troubleshooting.md'), qr/^ID +Name/m, 'the nodes are listed');
+like(follow('troubleshooting.md', 'Find the cause'),
+	qr/^ID +Name/m, 'the nodes are listed');
 like(
 	follow('monitoring.md', 'Check a cluster'),
 	qr/^The cluster .* failover/m,

@@ -53,7 +53,7 @@ $install =~ s{/usr/share/pg_leader}{$FindBin::RealBin/..};
 $install =~ s{/etc/haproxy}{$scratch}g;
 ok(run_log([ 'bash', '-ec', $install ]), "the manual's commands work");
 
-my $for_patroni = PgLeader::Runbook::example('patroni.md', 'haproxy');
+my $for_patroni = PgLeader::Runbook::example('variants.md', 'haproxy');
 my %proxies     = (
 	shipped => {
 		port => 5000,

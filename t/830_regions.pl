@@ -1,7 +1,7 @@
 # The manual's procedures for a cluster in two regions.
 #
 # If this broke, a DBA with three nodes in each of two regions, 40 ms apart, who follows
-# regions.md would lose commits in a swap, or keep two primaries after a disaster.
+# nodes.md would lose commits in a swap, or keep two primaries after a disaster.
 
 use strict;
 use warnings;
@@ -38,10 +38,10 @@ sub note_commit_time
 PgLeader::Runbook::Link::start(0.04, 3 .. 5);
 $site->create_database;
 $site->run([0], q{psql -c 'CREATE TABLE timed ()'});
-$site->follow('setup.md',   'Create the cluster');
-$site->follow('regions.md', 'Tags');
+$site->follow('variants.md', 'Create a cluster by init');
+$site->follow('nodes.md',    'Tags');
 $site->primary;
-$site->follow('regions.md', 'Add a second region');
+$site->follow('nodes.md', 'Add a second region', blocks => [0]);
 $site->members(0 .. 5);
 $site->check_rows('two regions');
 $site->wait_for_value(
@@ -54,14 +54,13 @@ note_commit_time();
 
 # --- There and back
 
-$site->follow('regions.md', 'Switch over to the other region');
+$site->follow('nodes.md', 'Switch over to the other region');
 is_now(voters(), '345', 'the voters are in the second region');
 $site->check_rows('a swap');
 note_commit_time();
-note $site->run(
-	[0],
-	PgLeader::Runbook::quoted(
-		'regions.md', 'pg_leaderctl switchover --zone=a'));
+note $site->run([0],
+	PgLeader::Runbook::quoted('nodes.md', 'pg_leaderctl switchover --zone=a')
+);
 is_now(voters(), '012', 'the voters are back');
 $site->check_rows('a swap back');
 
@@ -94,11 +93,11 @@ my %received =
 my ($forced) = sort { $received{$b} <=> $received{$a} } 3 .. 5;
 $site->members(3 .. 5);
 $site->follow(
-	'regions.md', 'Give up a region',
+	'nodes.md', 'Give up a region',
 	blocks => [0],
 	host   => $forced);
 $site->primary;
-$site->follow('regions.md', 'Give up a region', blocks => [1]);
+$site->follow('nodes.md', 'Give up a region', blocks => [1]);
 is(join(' ', $site->missing($site->primary, @crossed)),
 	'', 'the new cluster has what had crossed the link');
 
@@ -148,18 +147,17 @@ like(
 	$site->run([3], "! $as_node -h db0,db3,db4,db5 restart --dry-run"),
 	qr/do not belong to one cluster/,
 	'... nor in a restart');
-$site->follow('regions.md', 'Take a region back');
+$site->follow('nodes.md', 'Take a region back');
 $site->members(0 .. 5);
-$site->run(
-	[0],
-	PgLeader::Runbook::quoted(
-		'regions.md', 'pg_leaderctl switchover --zone=a'));
+$site->run([0],
+	PgLeader::Runbook::quoted('nodes.md', 'pg_leaderctl switchover --zone=a')
+);
 is_now(voters(), '012', 'the first region has the voters again');
 is( join(' ',
 		$site->missing($site->primary, @crossed, ($site->wait_for_rows)[-1])),
 	'',
 	'... and accepts writes');
-is(join('', $site->left_out('regions.md')),
-	'', 'all commands of regions.md were run');
+is(join('', $site->left_out_of('nodes.md', 'Tags', 'Add a second region')),
+	'', 'all commands for regions were run');
 
 done_testing();

@@ -62,14 +62,14 @@ $site->primary;
 $site->follow('nodes.md', 'Add a node', host => 1);
 is($site->value(1, 'SHOW pg_leader.tags'),
 	'', 'a clone does not inherit tags');
-$site->run([1], (PgLeader::Runbook::blocks('regions.md', 'Tags'))[0]{text});
-$site->follow('nodes.md', 'Join from a standby', host => 2);
+$site->run([1], (PgLeader::Runbook::blocks('nodes.md', 'Tags'))[0]{text});
+$site->follow('variants.md', 'Join from a standby', host => 2);
 joined_ok(2, qr/BACKUP FROM: standby/, 'a node joins from a standby');
 
 # --- A delayed standby and a preferred primary, through a failover
 
 $site->primary;
-$site->follow('nodes.md', 'A delayed standby', host => 3);
+$site->follow('variants.md', 'A delayed standby', host => 3);
 my $late = ($site->wait_for_rows)[-1];
 $site->wait_for_value(
 	3,
@@ -84,7 +84,7 @@ $site->run([3],
 my $preferred = ($site->primary + 1) % 3;
 $site->run([0], 'pg_leaderctl pause');
 $site->wait_for_value($preferred, 'SELECT paused FROM pg_leader_status', 't');
-$site->follow('switchover.md', 'A preferred primary', host => $preferred);
+$site->follow('operation.md', 'A preferred primary', host => $preferred);
 my $hook = $site->value($preferred, 'SHOW pg_leader.on_leader_change');
 $site->wait_for_value($preferred, 'SHOW pg_leader.tags', 'preferred=true');
 is($site->run([$preferred], $hook =~ s/%n/$preferred/r),
@@ -117,7 +117,7 @@ $site->wait_for(
 		return !-e $site->path($primary, "\$PGDATA/pg_wal/$oldest");
 	},
 	"$oldest to be removed");
-$site->follow('nodes.md', 'Join from a backup', host => 4);
+$site->follow('variants.md', 'Join from a backup', host => 4);
 joined_ok(4, qr/LABEL: pgBackRest/, 'a node joins from a backup');
 
 done_testing();

@@ -42,8 +42,8 @@ sub follow_manual
 
 	$site->members(@ids);
 	my $output = $site->follow(
-		'nodes.md',
-		'The same command on every host',
+		'setup.md',
+		'A cluster for a trial',
 		replace => { 'db0,db1,db2' => $list });
 	$site->members(@all);
 	return $output;

@@ -1,4 +1,4 @@
-# The page "Moving in, and a second site", and "setup" on a primary with its standbys.
+# The page "Moving in", and "setup" on a primary with its standbys.
 #
 # If this broke, a move would lose commits or clone a database, or there would be two primaries.
 
@@ -13,7 +13,7 @@ use PgLeader::Runbook;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $page = 'moving_in.md';
+my $page = 'migration.md';
 my $site = PgLeader::Runbook->new('plain');
 
 # Returns exit status and output for each host.
@@ -103,14 +103,14 @@ $site->check_rows('the database has moved in');
 $site->run([4],
 	"server stop\nconfigure max_worker_processes 32\nserver start");
 $site->follow(
-	'nodes.md', 'A cascading standby',
+	'variants.md', 'A cascading standby',
 	host    => 4,
 	replace => { delayed => 'postgres' });
 $site->follow($page, 'Keep a way back', blocks => [0]);
 $site->check_rows('plain standbys reach the new timeline', 0, 4);
 await_source(4, 3);
 $site->follow(
-	'switchover.md',
+	'operation.md',
 	'A scheduled switchover',
 	replace => { q{systemd-run --on-calendar='2027-01-31 02:00' } => '' });
 is($site->settle, 2, 'the timers of all hosts move the primary');
@@ -128,14 +128,14 @@ my ($checkpoint, $received) = $site->follow(
 is($site->value(0, "SELECT pg_lsn '$received' > '$checkpoint'"),
 	't', 'the standby gets the shutdown checkpoint');
 
-# 835_second_site.pl follows the other sections.
+# "make check-deb" follows the sections about Patroni.
 is( join(
 		'',
 		$site->left_out(
 			$page,
-			'A second site',
-			'Take over at the second site',
-			'Return to the first site')),
+			'Stop vip-manager',
+			'Take over the cluster',
+			'Go back to Patroni')),
 	'',
 	'all commands of the page have run');
 

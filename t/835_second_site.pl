@@ -15,7 +15,7 @@ use PgLeader::Runbook;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $page   = 'moving_in.md';
+my $page   = 'nodes.md';
 my $site   = PgLeader::Runbook->new('Debian', hosts => 6);
 my @first  = $ENV{WAY_BACK} ? (0 .. 2) : (0);
 my @second = (3 .. 5);
@@ -31,6 +31,7 @@ $site->settle;
 $site->follow(
 	$page,
 	'A second site',
+	blocks  => [ 0, 1 ],
 	replace => { 'connect_timeout=2' => 'connect_timeout=60' });
 $site->check_rows('the second site follows', @second);
 if ($ENV{WAY_BACK})
@@ -84,10 +85,10 @@ $site->wait_for_value($site->primary,
 
 if ($ENV{WAY_BACK})
 {
-	$site->follow($page, 'Return to the first site', blocks => [0]);
+	$site->follow('variants.md', 'Return to the first site', blocks => [0]);
 	$site->members(@first, @second);
 	$site->settle;
-	$site->follow($page, 'Return to the first site', blocks => [1]);
+	$site->follow('variants.md', 'Return to the first site', blocks => [1]);
 	$site->members(@first);
 	is($site->settle, 0, 'the primary is back');
 	$site->check_rows('the database has returned');

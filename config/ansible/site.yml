@@ -1,4 +1,4 @@
-# Sets up a cluster, and keeps it as declared; see docs/guide/configuration_management.md.
+# Sets up a cluster, and keeps it as declared; see docs/guide/setup.md.
 #
 #   ansible-playbook -i inventory.yml site.yml
 ---

@@ -4,7 +4,7 @@
  *		Writes the response to /metrics, in the text format of Prometheus.
  *
  * A value that is unknown, or does not apply to this node, gets no series, because a zero would look
- * healthy. docs/reference/metrics.md lists the metrics, and a test compares that list with the output.
+ * healthy. docs/reference/http.md lists the metrics, and a test compares that list with the output.
  *
  *-------------------------------------------------------------------------
  */

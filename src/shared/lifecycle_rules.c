@@ -36,14 +36,14 @@ const ServerStateRules lifecycle_states[SERVER_STATES] = {
 		.name = "rewinding",
 		.waits_for = "pg_rewind",
 		.progress = "data is copied",
-		.limit = "see [Rejoin](../concepts/rejoin.md)",
+		.limit = "see [Rejoin](../reference/automatic.md#rewinds-and-clones)",
 		.at_limit = ON_CLONE
 	},
 	[SERVER_CLONING] = {
 		.name = "cloning",
 		.waits_for = "pg_basebackup",
 		.progress = "data is copied",
-		.limit = "see [Rejoin](../concepts/rejoin.md)",
+		.limit = "see [Rejoin](../reference/automatic.md#rewinds-and-clones)",
 		.at_limit = ON_REJOIN_END
 	},
 	[SERVER_RECOVERING] = {

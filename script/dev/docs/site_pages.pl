@@ -17,8 +17,7 @@ while (<>)
 	# A block of text is not to be typed.  The class lets site.css show that.
 	s/^( *```)(?:text|layers.*)$/$1\{.text .output\}/mg;
 
-	# The code of a finding links to its own anchor, and its remedy begins a line.
+	# The code of a finding links to its own anchor.
 	s/(<a id="(\w+)"><\/a>)\*\*`\2`\*\*/$1**[`$2`](#$2)**/g;
-	s/\n(?=  \*Remedy:\*)/<br>\n/g;
 	print;
 }

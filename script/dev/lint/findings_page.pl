@@ -1,8 +1,8 @@
 # findings_page.pl PAGE: prints PAGE, which is docs/reference/findings.md, with its lists
 # generated from src/common/finding_list.h.  Run it at the top of the tree.
 #
-# Each code is an anchor.  An entry keeps its description from the page, and also the links and code spans of a
-# remedy whose words have not changed.
+# Each code is an anchor.  An entry keeps its description from the page.  The remedies are left out, as
+# the programs print them.
 
 use strict;
 use warnings;
@@ -19,32 +19,20 @@ sub read_file
 my $path = $ARGV[0] // die "usage: findings_page.pl PAGE\n";
 my $page = read_file($path);
 my (undef, %groups) = split m{^/\* (.*) \*/$}m,
-  read_file('src/common/finding_list.h') =~ s/"\n\t\t"//gr;
-
-sub words_of
-{
-	my ($text) = @_;
-	return $text =~ s/\[(.*?)\]\(.*?\)/$1/gr =~ tr/`"//dr;
-}
+  read_file('src/common/finding_list.h');
 
 sub entry_of
 {
 	my ($definition) = @_;
-	my ($code, $check, $severity, $remedy) =
-	  $definition =~ /\A\w+, "(\w+)", "(\w+)", SEVERITY_(\w+),\s+"(.*)"[,)]$/m
+	my ($code, $check, $severity) =
+	  $definition =~ /\A\w+, "(\w+)", "(\w+)", SEVERITY_(\w+),/
 	  or die "cannot read the finding $definition\n";
-	my ($description, $marked) =
-	  $page =~
-	  /^\* (?:<a id="\w+"><\/a>)?\*\*`$code`\*\* \(.*?\)\.(.*)\n  \*Remedy:\* (.*)$/m;
+	my ($description) =
+	  $page =~ /^\* (?:<a id="\w+"><\/a>)?\*\*`$code`\*\* \(.*?\)\.(.*)$/m;
 
-	# The words for a host, of which nothing is known; see src/common/remedy.h.
-	$remedy = $remedy =~ s/\[(.*?)\|.*?\]/$1/gr =~ s/\{=?(.*?)\}/$1/gr;
-	$remedy = $remedy =~ s/  / /gr              =~ s/\\"/"/gr;
-	$remedy =~ s/"(.*?)"/`$1`/g;
-	$remedy = $marked if words_of($marked // '') eq words_of($remedy);
-	return sprintf qq{* <a id="%s"></a>**`%s`** (%s%s).%s\n  *Remedy:* %s\n},
+	return sprintf qq{* <a id="%s"></a>**`%s`** (%s%s).%s\n},
 	  $code, $code, lc $severity, $check eq 'note' ? '' : ", check `$check`",
-	  $description // '', $remedy;
+	  $description // '';
 }
 
 my $result = $page;

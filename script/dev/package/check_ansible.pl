@@ -38,8 +38,9 @@ my $log     = "/var/log/postgresql/postgresql-$version-main.log";
 my $package = "postgresql-$version-pg-leader";
 
 # The commands of the manual
+my ($section) = `cat docs/guide/setup.md` =~ /^## Ansible\n(.*)/ms;
 my ($copy_example, $run_play, $run_check) =
-  `cat docs/guide/configuration_management.md` =~ /^```sh\n(.*?)\n```$/msg;
+  $section =~ /^```sh\n(.*?)\n```$/msg;
 
 # The string of docs/guide/clients.md
 my $conninfo =

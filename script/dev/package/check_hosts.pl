@@ -378,7 +378,7 @@ sub follow
 		'each standby' => \@standbys,
 		'the primary'  => [$primary],
 		'every node'   => [ @standbys, $primary ]);
-	my ($section) = `cat docs/guide/$page` =~ /^## \Q$heading\E\n(.*?)^## /ms
+	my ($section) = `cat $page` =~ /^## \Q$heading\E\n(.*?)(?:^## |\z)/ms
 	  or die "$page has no section \"$heading\"\n";
 
 	# The page on setup tells the reader to set this variable.
@@ -509,10 +509,10 @@ sub start_with_patroni
 	check_pause(
 		'the takeover',
 		sub {
-			follow('patroni.md', $_, $primary)
+			follow('docs/guide/migration.md', $_, $primary)
 			  foreach 'Stop vip-manager', 'Take over the cluster';
 		});
-	follow('clients.md', 'A virtual IP address', $primary);
+	follow('docs/guide/clients.md', 'A virtual IP address', $primary);
 	await_virtual_ip('after the takeover');
 	like(
 		ask_endpoint($_, '/metrics')->{content},
@@ -572,7 +572,7 @@ sub return_to_patroni
 
 	$hosts[0]->run('systemctl start etcd');
 	follow(
-		'patroni.md',
+		'docs/guide/migration.md',
 		'Go back to Patroni',
 		$primary,
 		sub {
@@ -604,7 +604,7 @@ sub start_with_move
 		'the move',
 		sub {
 			follow(
-				'patroni.md',
+				't/lib/PgLeader/Runbook/variants.md',
 				'Move to new hosts',
 				$hosts[0],
 				sub {
@@ -646,7 +646,7 @@ sub move_back
 		'the move back',
 		sub {
 			follow(
-				'patroni.md',
+				't/lib/PgLeader/Runbook/variants.md',
 				'Move back',
 				$primary,
 				sub {

@@ -82,8 +82,7 @@ sub hosts_of
 sub follow
 {
 	my ($page, $heading, $time) = @_;
-	my ($section) =
-	  `cat docs/guide/$page` =~ /^## \Q$heading\E\n(.*?)(?:^## |\z)/ms
+	my ($section) = `cat $page` =~ /^## \Q$heading\E\n(.*?)(?:^## |\z)/ms
 	  or die "$page has no section \"$heading\"\n";
 	my @blocks = $section =~ /([^.]*):\n\n```sh\n(.*?)^```$/msg
 	  or die "\"$heading\" has no commands\n";
@@ -112,7 +111,7 @@ sub recover
 	$primary->sql('DROP TABLE orders');
 	type($hosts[0], 'sudo pg_leaderctl switchover');
 
-	unlike(follow('pgbackrest.md', 'Point-in-time recovery', $time),
+	unlike(follow('docs/guide/backup.md', 'Point-in-time recovery', $time),
 		qr/warning/i, 'the recovery warns of nothing');
 	await_cluster();
 	foreach my $host (@hosts)
@@ -124,7 +123,7 @@ sub recover
 	PgLeaderDebian::wait_for('check to pass',
 		sub { ($hosts[0]->attempt('pg_leaderctl check'))[0] });
 	like(
-		follow('pgbackrest.md', 'Take backups'),
+		follow('docs/guide/backup.md', 'Take backups'),
 		qr/full backup.*full backup/s,
 		'the new cluster takes backups');
 	return;
@@ -145,8 +144,8 @@ chown postgres: /srv/shared
 ln -s /srv/shared /mnt/archive
 mkdir -p /etc/cron.d
 END
-	follow('setup.md',      'Create the cluster');
-	follow('pgbackrest.md', $_)
+	follow('t/lib/PgLeader/Runbook/variants.md', 'Create a cluster by init');
+	follow('docs/guide/backup.md',               $_)
 	  foreach 'Configure pgBackRest', 'Turn on archiving', 'Take backups',
 	  'Restore one node';
 	recover();

@@ -7,7 +7,7 @@
  * A *trouble* is a step of a client's work that makes no progress; see health.h.  A change of primary
  * ends all sessions, so the primary gives way only if that is likely to help.  While it still commits,
  * it does so by a switchover, which waits until the successor is ready.  give_way_decide() is the whole
- * rule, and docs/reference/failover_rules.md has its reasons.  The rule affects only when a leader
+ * rule, and docs/reference/automatic.md has its reasons.  The rule affects only when a leader
  * resigns, which is safe at any time.
  *
  * This code is pure: health_watch.h collects the facts, and acts on the verdict.

@@ -3,7 +3,7 @@
  * room_rules.h
  *		Decides from measurements whether a volume, and a node, has enough free space and inodes.
  *
- * The functions depend on their arguments alone. docs/reference/server.md lists the limits for users.
+ * The functions depend on their arguments alone. docs/reference/findings.md lists the limits for users.
  *
  *-------------------------------------------------------------------------
  */

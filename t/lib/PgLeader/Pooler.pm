@@ -11,7 +11,7 @@ PgLeader::Pooler - a PgBouncer in front of a replicated database, for tests
 
 =head1 DESCRIPTION
 
-It is configured as docs/guide/pgbouncer.md says, and listens on a Unix socket only.
+It is configured as docs/guide/clients.md says, and listens on a Unix socket only.
 
 =cut
 
@@ -58,7 +58,7 @@ sub new
 	my $self      = bless { database => $database, directory => $directory },
 	  $class;
 	my ($settings, $entries) =
-	  PgLeader::Runbook::examples('pgbouncer.md', 'ini');
+	  PgLeader::Runbook::examples('clients.md', 'ini');
 	my $port = $database->node($primary)->port;
 	my $user = getpwuid $>;
 

@@ -10,7 +10,7 @@ PgLeader::Runbook - runs the commands of the manual's pages, as they stand there
 
   my $site = PgLeader::Runbook->new('Debian');
   $site->create_database;
-  $site->follow('setup.md', 'Create the cluster');
+  $site->follow('setup.md', $_) foreach 'Make the secret', 'A cluster for a trial';
   $site->check_rows('a new cluster');
 
 =head1 DESCRIPTION
@@ -28,6 +28,9 @@ Of the test's environment, only C<PATH> and the time limit of L<PgLeader::Limits
 
 A page says where a block of commands runs in the sentence before it, such as "On
 `db1` and `db2`:" or "On each standby:".
+
+The procedures that the manual does not show, but that have to keep working, are in
+F<Runbook/variants.md>, which is read like any page.
 
 =cut
 
@@ -127,8 +130,12 @@ A command that stands within a sentence, and begins with that pattern.
 sub _page
 {
 	my ($page) = @_;
-	return slurp_file(
-		$page eq 'README.md' ? "$docs/../$page" : (glob "$docs/*/$page")[0]);
+	my %elsewhere = (
+		'README.md'   => '..',
+		'variants.md' => '../t/lib/PgLeader/Runbook');
+
+	return slurp_file("$docs/$elsewhere{$page}/$page") if $elsewhere{$page};
+	return slurp_file((glob "$docs/*/$page")[0]);
 }
 
 sub blocks
@@ -620,7 +627,20 @@ sub follow
 
 The blocks of a page that follow() has not run, except those of the given sections.
 
+=item $site->left_out_of($page, @headings)
+
+The blocks of the given sections that it has not run.
+
 =cut
+
+sub left_out_of
+{
+	my ($self, $page, @headings) = @_;
+
+	return map { $_->{text} }
+	  grep     { !$self->{followed}{$page}{ $_->{where} . $_->{text} } }
+	  map      { blocks($page, $_) } @headings;
+}
 
 sub left_out
 {

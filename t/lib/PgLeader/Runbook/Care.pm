@@ -5,9 +5,9 @@ PgLeader::Runbook::Care - the routine maintenance of a cluster, by the manual
 
 =head1 DESCRIPTION
 
-PgLeader::Runbook::Care::run($layout) takes one database through F<configuration.md>,
-F<security.md>, F<upgrade.md> and F<backup.md> under a writing client.  It is the same
-for both layouts.  The major upgrade goes from this version to itself.
+PgLeader::Runbook::Care::run($layout) takes one database through F<setup.md>, the
+configuration in F<operation.md>, F<security.md>, F<upgrade.md> and a restore, under a
+writing client.  It is the same for both layouts.
 
 =cut
 
@@ -19,6 +19,14 @@ use warnings;
 use PgLeader::Runbook;
 use PostgreSQL::Test::Utils;
 use Test::More;
+
+# The sections of operation.md that this module follows
+our @configuration = (
+	'Settings that need a reload',
+	'Settings that need a restart',
+	'Rules for logins',
+	'The whole configuration in a file',
+	'A setting for one node');
 
 sub _standbys
 {
@@ -60,16 +68,19 @@ sub _turn_tls_on
 {
 	my ($site) = @_;
 
-	$site->follow('tls.md', $_)
+	$site->follow('setup.md', $_)
 	  foreach 'Make the certificates', 'Install the certificates';
 	my $primary = $site->settle;
 	$site->follow(
-		'tls.md',
+		'security.md',
 		'Use host names',
 		replace => { db0 => "db$primary", "db$primary" => 'db0' });
-	$site->follow('tls.md', 'Turn TLS on', first => $site->settle);
+	$site->follow('security.md', 'Turn TLS on', first => $site->settle);
 	$site->primary;
-	$site->follow('tls.md', 'Verify the result', until => qr/verify-full/);
+	$site->follow(
+		'security.md',
+		'Verify the result',
+		until => qr/verify-full/);
 	pass('the standbys verify the primary');
 	return;
 }
@@ -78,11 +89,11 @@ sub _turn_tls_on
 sub _configure
 {
 	my ($site) = @_;
-	my @restart = ('configuration.md', 'Settings that need a restart');
+	my @restart = ('operation.md', 'Settings that need a restart');
 
-	$site->follow('configuration.md', 'Settings that need a reload');
+	$site->follow('operation.md', 'Settings that need a reload');
 	$site->wait_for_value($_, 'SHOW work_mem', '16MB') foreach 0 .. 2;
-	$site->follow('configuration.md', 'A setting for one node', host => 1);
+	$site->follow('operation.md', 'A setting for one node', host => 1);
 	$site->wait_for_value(1, 'SHOW work_mem', '8MB');
 	$site->primary;
 	$site->follow('security.md', $_)
@@ -93,14 +104,14 @@ sub _configure
 		@restart,
 		blocks  => [0],
 		replace => { 'shared_buffers=256MB' => 'max_connections=50' });
-	$site->follow('backup.md', 'Archiving');
-	$site->follow(@restart,    blocks => [1]);
+	$site->follow('variants.md', 'Archiving');
+	$site->follow(@restart,      blocks => [1]);
 	$site->check_rows('new settings, a new password, and TLS');
 	is($site->value($_, 'SHOW max_connections'),
 		'50', "... db$_ has the lower value")
 	  foreach 0 .. 2;
 
-	$site->follow('configuration.md', 'Rules for logins');
+	$site->follow('operation.md', 'Rules for logins');
 	is( $site->value(
 			$_,
 			q{SELECT count(*) FROM pg_hba_file_rules WHERE user_name = '{app}'}
@@ -108,8 +119,7 @@ sub _configure
 		'1',
 		"db$_ has the new rule") foreach 0 .. 2;
 	like(
-		$site->follow(
-			'configuration.md', 'The whole configuration in a file'),
+		$site->follow('operation.md', 'The whole configuration in a file'),
 		qr/^would set lock_timeout$/m,
 		'an exported configuration can be edited and applied');
 	return;
@@ -143,7 +153,7 @@ sub _restore
 
 	# In the plain layout, the backup has the settings for TLS.
 	$site->run([3], 'scp -rp db0:ssl ~');
-	$site->follow('backup.md', 'Restoring a copy', host => 3);
+	$site->follow('variants.md', 'Restoring a copy', host => 3);
 	$site->wait_for_value(3, 'SELECT pg_is_in_recovery()', 'f');
 	is(join(' ', $site->missing(3, @rows)),
 		'', 'a restored copy has all archived rows');
@@ -154,7 +164,7 @@ sub _restore
 	# The join file has the new secret and the new password.
 	my ($standby) = _standbys($site);
 	my $node      = $site->node_of($standby);
-	my @section   = ('backup.md', 'Restoring one node', host => $standby);
+	my @section   = ('variants.md', 'Restoring one node', host => $standby);
 	$site->follow(@section, blocks => [0]);
 	$site->await_silence($node);
 	$site->follow(@section, blocks => [1]);
@@ -170,11 +180,12 @@ sub run
 	$site->create_archive;
 	$site->create_database(3);
 
-	# By IP addresses, as after a takeover from Patroni.
+	# By IP addresses, which have to be replaced for TLS.
+	$site->follow('setup.md', 'Make the secret');
 	$site->follow(
 		'setup.md',
-		'Create the cluster',
-		replace => { '--address=$(hostname)' => '' });
+		'A cluster for a trial',
+		replace => { 'db0,db1,db2' => '10.9.0.10,10.9.0.11,10.9.0.12' });
 	$site->check_rows('setup');
 	$site->follow(
 		'setup.md',
@@ -186,21 +197,25 @@ sub run
 
 	# The upgrade leaves the backup on an earlier timeline.
 	$site->primary;
-	$site->follow('backup.md', 'Take a base backup');
+	$site->follow('variants.md', 'Take a base backup');
 	_upgrade_minor($site);
 	_restore($site);
 	$site->follow('upgrade.md', 'Downgrade pg_leader');
 
-	# PgLeader::Runbook::Recovery follows these, and "make check-deb" the major upgrade.
+	# PgLeader::Runbook::Recovery and PgLeader::Runbook::Tour follow these, and "make check-deb" those
+	# for Ansible and for the major upgrade.
 	my %others = (
-		'backup.md'  => ['Barman'],
-		'tls.md'     => ['A new cluster'],
-		'upgrade.md' =>
+		'setup.md'    => [ 'Create the cluster', 'Ansible' ],
+		'security.md' => ['Create a role'],
+		'upgrade.md'  =>
 		  [ 'Prepare', 'Upgrade', 'If the upgrade is interrupted' ]);
 	is(join('', $site->left_out($_, @{ $others{$_} // [] })),
 		'', "all commands of $_ were run")
-	  foreach
-	  qw(setup.md tls.md security.md configuration.md backup.md upgrade.md);
+	  foreach qw(setup.md security.md upgrade.md);
+
+	# PgLeader::Runbook::Tour checks the rest of this page.
+	is(join('', $site->left_out_of('operation.md', @configuration)),
+		'', 'all commands for the configuration were run');
 	return;
 }
 

@@ -1,12 +1,13 @@
 
 =head1 NAME
 
-PgLeader::Runbook::Recovery - point-in-time recovery and Barman, by the manual
+PgLeader::Runbook::Recovery - point-in-time recovery and Barman, in a cluster with TLS
 
 =head1 DESCRIPTION
 
 PgLeader::Runbook::Recovery::run($layout) makes a cluster with TLS, restores a backup of
-Barman's, and takes the cluster back to a point in time.  It is the same for both layouts.
+Barman's, and takes the cluster back to a point in time.  With Debian's layout, the cluster is
+the manual's example for production.  With the plain one, the other nodes take TLS from the first.
 
 =cut
 
@@ -24,7 +25,7 @@ sub _change_primary
 	my ($site) = @_;
 
 	$site->settle;
-	$site->follow('switchover.md', 'Switch over', blocks => [1]);
+	$site->follow('operation.md', 'Switch over', blocks => [1]);
 	$site->settle;
 	return;
 }
@@ -50,7 +51,7 @@ sub _barman
 	my ($site)  = @_;
 	my $home    = $site->{home};
 	my @section = (
-		'backup.md', 'Barman',
+		'variants.md', 'Barman',
 		host    => 3,
 		replace => { '/etc/barman.d' => $home, '/var/lib/barman' => $home });
 
@@ -79,7 +80,7 @@ END
 	$site->follow(@section, blocks => [3]);
 	$site->run([3], 'scp -rp db0:ssl ~');
 	$site->follow(
-		'backup.md', 'Restoring a copy',
+		'variants.md', 'Restoring a copy',
 		host    => 3,
 		replace =>
 		  { '/mnt/archive/base/first' => 'restored', restore_command => '#' }
@@ -102,17 +103,17 @@ sub _recover
 	_change_primary($site);
 
 	my ($segment) =
-	  $site->follow('disaster.md', 'Stop the cluster', blocks => [0]) =~
+	  $site->follow('variants.md', 'Stop the cluster', blocks => [0]) =~
 	  /([0-9A-F]{24})/;
 	$site->wait_for(sub { -e "/mnt/archive/$segment" },
 		"$segment to be archived");
-	$site->follow('disaster.md', 'Stop the cluster', blocks => [1]);
+	$site->follow('variants.md', 'Stop the cluster', blocks => [1]);
 	my $output = $site->follow(
-		'disaster.md',
+		'variants.md',
 		'Recover one server',
 		replace => { '2026-12-27 12:00:00+00' => $time });
 	$site->primary;
-	$output .= $site->follow('disaster.md', 'Add the other hosts');
+	$output .= $site->follow('variants.md', 'Add the other hosts');
 	unlike($output, qr/warning/, 'the recovery warns of nothing');
 	_change_primary($site);
 
@@ -128,7 +129,7 @@ sub _recover
 
 	my $newest = ($site->archive_rows)[-1];
 	$site->run([4], 'scp -rp db0:ssl ~');
-	$site->follow('backup.md', 'Restoring a copy', host => 4);
+	$site->follow('variants.md', 'Restoring a copy', host => 4);
 	$site->wait_for_value(4, 'SELECT pg_is_in_recovery()', 'f');
 	is(join(' ', $site->missing(4, @rows, $newest)),
 		'', 'the archive leads from the old backup into the new cluster');
@@ -147,13 +148,25 @@ sub run
 
 	$site->create_archive;
 	$site->create_database(3);
-	$site->follow('tls.md', $_)
-	  foreach 'Make the certificates', 'Install the certificates',
-	  'A new cluster';
+	$site->follow('setup.md', $_)
+	  foreach 'Make the secret', 'Make the certificates',
+	  'Install the certificates';
+	if ($layout eq 'Debian')
+	{
+		# These hosts have no systemd.
+		$site->follow(
+			'setup.md',
+			'Create the cluster',
+			replace => { '--stop-in-turn=900' => '' });
+	}
+	else
+	{
+		$site->follow('variants.md', 'Create a cluster by init, with TLS');
+	}
 	$site->check_rows('a new cluster with TLS');
-	$site->follow('backup.md', 'Archiving');
+	$site->follow('variants.md', 'Archiving');
 	$site->primary;
-	$site->follow('backup.md', 'Take a base backup');
+	$site->follow('variants.md', 'Take a base backup');
 	_barman($site);
 	_recover($site);
 	return;

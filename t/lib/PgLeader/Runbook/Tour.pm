@@ -5,9 +5,8 @@ PgLeader::Runbook::Tour - the life of a cluster, by the manual
 
 =head1 DESCRIPTION
 
-PgLeader::Runbook::Tour::run($site) takes one database through F<setup.md>, F<nodes.md>,
-F<patching.md>, F<reporting.md>, F<witnesses.md> and F<disaster.md> under a writing client.  It is the
-same for both layouts.
+PgLeader::Runbook::Tour::run($site) takes one database through F<operation.md>, F<nodes.md>
+and F<troubleshooting.md> under a writing client.  It is the same for both layouts.
 
 =cut
 
@@ -17,6 +16,7 @@ use strict;
 use warnings;
 
 use PgLeader::Assert;
+use PgLeader::Runbook::Care;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -31,7 +31,7 @@ sub _set_up
 	$site->create_standbys(1);
 	$site->run([1], 'pg_ctl -D "$CONF" stop');
 	my $inode = (stat $control)[1];
-	$site->follow('setup.md', 'Create the cluster');
+	$site->follow('variants.md', 'Create a cluster by init');
 	$site->check_rows('setup');
 	is((stat $control)[1], $inode, '... a standby keeps its data');
 	is( $site->value($_, 'SHOW shared_preload_libraries'),
@@ -63,23 +63,23 @@ sub _maintain
 	my $primary = $site->primary;
 
 	$site->follow(
-		'nodes.md',
+		'operation.md',
 		'Stop and start the cluster',
 		blocks => [ 0, 1 ]);
 	$site->follow(
-		'nodes.md', 'Stop and start the cluster',
+		'operation.md', 'Stop and start the cluster',
 		blocks => [2],
 		first  => $primary);
 	$site->check_rows('stop and start');
 
 	$primary = $site->settle;
-	$site->follow('switchover.md', 'Create a role', host => 3);
-	$site->follow('switchover.md', 'Switch over');
+	$site->follow('security.md',  'Create a role', host   => 3);
+	$site->follow('operation.md', 'Switch over',   blocks => [ 0, 1 ]);
 	$site->check_rows('a switchover');
 	isnt($site->primary, $primary, '... has changed the primary');
 
 	$primary = $site->settle;
-	$site->follow('nodes.md', 'Restart without a failover');
+	$site->follow('operation.md', 'Restart without a failover');
 	$site->check_rows('a restart during a pause');
 	is($site->primary, $primary, '... has kept the primary');
 
@@ -115,7 +115,7 @@ sub _patch
 	my $primary = $site->settle;
 	my $host    = ($primary + 1) % 3;
 	my $node    = $site->node_of($host);
-	my @section = ('patching.md', 'Patch the hosts in turn');
+	my @section = ('operation.md', 'Patch the hosts in turn');
 
 	$site->follow(
 		'monitoring.md',
@@ -139,7 +139,7 @@ sub _patch
 		qr/^2 CRITICAL/,
 		'... and raises one when a node is down');
 
-	$site->follow('reporting.md', 'Collect the facts');
+	$site->follow('troubleshooting.md', 'Collect the facts');
 	my ($of_primary, $of_host) =
 	  map { slurp_file($site->path($_, "~/report-db$_.txt")) } $primary,
 	  $host;
@@ -224,7 +224,7 @@ cp -a "$PGDATA.former" "$PGDATA.pg_leader"
 rm -r "$PGDATA.former"
 server start
 END
-	$site->follow('disaster.md', 'All nodes were restored or moved');
+	$site->follow('troubleshooting.md', 'All nodes were restored or moved');
 	$site->check_rows('all nodes were moved');
 	_await_roles($site, 'voter voter voter');
 	return;
@@ -246,14 +246,14 @@ END
 	$site->wait_for_rows;
 	$site->replace_hosts(0);
 	$site->run([2], 'server restart');
-	$site->follow('disaster.md', 'A new cluster from one server');
+	$site->follow('troubleshooting.md', 'A new cluster from one server');
 	$site->check_rows('one survivor', 2);
 
 	# The client tries the witness first.
-	$site->follow('nodes.md',     'Add a node',                host => 1);
-	$site->follow('witnesses.md', 'Two servers and a witness', host => 0);
+	$site->follow('nodes.md', 'Add a node',                host => 1);
+	$site->follow('nodes.md', 'Two servers and a witness', host => 0);
 	_await_roles($site, 'voter voter witness');
-	$site->follow('witnesses.md', 'Always keep two copies');
+	$site->follow('nodes.md', 'Always keep two copies');
 	$site->run([0], 'ready');
 	$site->check_rows('two servers and a witness', 1, 2);
 	$site->members(1, 2);
@@ -265,9 +265,9 @@ sub _restore
 	my ($site, @rows) = @_;
 
 	$site->replace_hosts(0 .. 2);
-	$site->follow('disaster.md', 'Restore a backup');
+	$site->follow('variants.md', 'Restore a backup');
 	$site->follow(
-		'disaster.md',
+		'variants.md',
 		'Recover one server',
 		replace => { recovery_target_time => '#' });
 	is(join(' ', $site->missing(0, @rows)),
@@ -316,31 +316,27 @@ sub run
 	_move($site);
 	_recover($site);
 	$site->primary;
-	$site->follow('backup.md', 'Take a base backup');
+	$site->follow('variants.md', 'Take a base backup');
 	my @rows = $site->archive_rows;
 	_remove($site);
 	_restore($site, @rows);
 
-	# 404_discard_commits.pl, 807_moved_data.pl, 832_standby_recipes.pl, 834_moving_in.pl and
-	# PgLeader::Runbook::Recovery follow these.
+	# 404_discard_commits.pl, 807_moved_data.pl, 820_database_alerts.pl, 830_regions.pl,
+	# 832_standby_recipes.pl, 834_moving_in.pl, 835_second_site.pl and PgLeader::Runbook::Care follow these.
 	my %recipes = (
-		'disaster.md' => [
-			'Point-in-time recovery',
-			'A node has commits that the primary lacks'
+		'troubleshooting.md' =>
+		  [ 'Find the cause', 'A node has commits that the primary lacks' ],
+		'operation.md' => [
+			@PgLeader::Runbook::Care::configuration,
+			'A preferred primary',
+			'A scheduled switchover',
+			'Move the data directory',
+			'Move the WAL'
 		],
-		'switchover.md' =>
-		  [ 'A preferred primary', 'A scheduled switchover' ],
-		'nodes.md' => [
-			'Join from a standby',
-			'Join from a backup',
-			'A delayed standby',
-			'A cascading standby',
-			'The same command on every host'
-		]);
-	is(join('', $site->left_out($_, @{ $recipes{$_} // [] })),
+		'nodes.md' => [ 'Tags', 'Add a second region', 'A second site' ]);
+	is(join('', $site->left_out($_, @{ $recipes{$_} })),
 		'', "all commands of $_ were run")
-	  foreach qw(switchover.md nodes.md witnesses.md disaster.md patching.md
-	  reporting.md);
+	  foreach sort keys %recipes;
 	return;
 }
 

@@ -1,4 +1,4 @@
-# The variables of the role; docs/guide/configuration_management.md describes them.
+# The variables of the role; docs/guide/setup.md describes them.
 ---
 pg_leader_package: ""
 pg_leader_secret: ""
