@@ -74,10 +74,10 @@ own_apt()
 # that compiler, and none of the warnings that it does not know.
 use_compiler()
 {
-	local compiler=$1 makefile=$2 flag flags
+	local compiler=$1 makefile=$2 flag cflags
 	sed -i -E -e "s|^CC\s*=.*|CC = $compiler|" -e "s|^CPP\s*=.*|CPP = $compiler -E|" "$makefile"
-	read -ra flags < <(sed -n 's/^CFLAGS = //p' "$makefile")
-	for flag in "${flags[@]}"; do
+	read -ra cflags < <(sed -n 's/^CFLAGS = //p' "$makefile")
+	for flag in "${cflags[@]}"; do
 		if [[ $flag == -W* ]] && ! "$compiler" "$flag" -fsyntax-only -x c /dev/null 2>/dev/null; then
 			sed -i "/^CFLAGS = /s/ $flag / /" "$makefile"
 		fi
