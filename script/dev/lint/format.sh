@@ -18,7 +18,7 @@ if [ "${1-}" = --check ]; then
 fi
 
 # perltidy takes minutes for the whole tree.  In this commit, all Perl files have passed the check.
-checked_in=53ce3a960994f6fcf2e0fe00b7e6ebe503e83552
+checked_in=b243bc7081502a0d56b3ef3e493675052dbd4354
 
 # Prints those that are still the same.  Without that commit, or with other options, there are none.
 checked_perl_files()
