@@ -40,9 +40,8 @@ remedy_action_named(const char *name)
 {
 	for (FindingAction action = 0; action < FINDING_ACTIONS; action++)
 	{
-		const char *known = action == ACTION_NONE ? NULL : remedy_action_name(action);
-
-		if (known != NULL && strcmp(known, name) == 0)
+		if (action != ACTION_NONE && remedy_action_name(action) != NULL &&
+			strcmp(remedy_action_name(action), name) == 0)
 			return action;
 	}
 	return ACTION_NONE;
