@@ -4,7 +4,7 @@
 #	quick	make check; with PROVE_TESTS or REGRESS, only the tests that these name
 #	rest	what make check-all adds to that
 #	serverless	the part of "rest" that needs no server
-#	ci		"rest" with fewer seeds and steps, and partly on the newest PostgreSQL, for .ci/run
+#	ci		a sample of "rest", which runs partly on the newest PostgreSQL, for .ci/run
 #	leaks	the tests for leaks, a part of make check-long
 #
 # A stage that fails does not end the run, unless it is a build that the others
