@@ -61,6 +61,13 @@ GetCurrentTimestamp(void)
 	return wall_clock;
 }
 
+/* With the real clock, a pause of this process would look like a step of the wall clock. */
+uint64_t
+clock_now_ns(void)
+{
+	return at_ns;
+}
+
 static void
 begin(void)
 {
@@ -80,7 +87,7 @@ set_up(void **state)
 	history_init(history);
 	wall_clock = 1000000000;
 	term = 1;
-	at_ns = clock_now_ns();
+	at_ns = CLOCK_NS_PER_S;
 	begin();
 	return 0;
 }
