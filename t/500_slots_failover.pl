@@ -34,6 +34,23 @@ sub fail_over
 	return $former;
 }
 
+# Consumes changes until the slot "logical" meets that condition.
+sub consume_until
+{
+	my ($condition) = @_;
+
+	$database->wait_for(
+		sub {
+			$database->ask($primary, 'CHECKPOINT');
+			consume($database, $primary, 'logical');
+			return $database->value($primary,
+				"SELECT $condition FROM pg_replication_slots WHERE slot_name = 'logical'"
+			) eq 't';
+		},
+		"the slot to have $condition");
+	return;
+}
+
 # A change of slots is acknowledged like a commit.
 
 foreach my $case (
@@ -148,21 +165,21 @@ $database->ask_primary($_)
   foreach 'CREATE TABLE brief (id int)', 'INSERT INTO brief VALUES (7)',
   'DROP TABLE brief';
 $xid = $database->ask_primary('SELECT pg_current_xact_id()')->[0][0];
-$database->wait_for(
-	sub {
-		$database->ask($primary, 'CHECKPOINT');
-		consume($database, $primary, 'logical');
-		return $database->value($primary,
-			"SELECT catalog_xmin::text::bigint > $xid FROM pg_replication_slots WHERE slot_name = 'logical'"
-		) eq 't';
-	},
-	'the slot to release the catalog rows');
+consume_until("catalog_xmin::text::bigint > $xid");
+my $lsn = $database->value($primary, 'SELECT pg_current_wal_insert_lsn()');
+consume_until("restart_lsn >= '$lsn'");
 $database->ask($primary, 'VACUUM pg_class, pg_attribute');
 $database->ask_primary('INSERT INTO written VALUES (8)');
 $former = fail_over();
 like(consume($database, $primary, 'logical'),
 	qr/\b7 8$/, 'the catalog rows for the logged position were kept');
 $primary = $database->rejoin($former);
+
+# The former primary keeps its slot's progress, so its copy is ahead until the consumer passes that.
+$lsn = $database->value($primary, 'SELECT pg_current_wal_insert_lsn()');
+consume_until("restart_lsn >= '$lsn'");
+ok(wait_for_copies($database, $primary),
+	'a copy that was ahead follows the slot again');
 
 # A rewind empties pg_replslot.
 

@@ -70,13 +70,18 @@ sub wait_for_copies
 
 	foreach my $id (@ids ? @ids : $database->running)
 	{
-		$database->wait_for(
-			sub {
-				my $copies = eval { slots($database, $id, $columns) };
-				return defined $copies
-				  && $copies eq slots($database, $primary, $columns);
-			},
-			"node $id to have the slots of node $primary");
+		my $originals;
+		my $copies;
+
+		eval {
+			$database->wait_for(
+				sub {
+					$copies = eval { slots($database, $id, $columns) } // '?';
+					$originals = slots($database, $primary, $columns);
+					return $copies eq $originals;
+				},
+				"node $id to have the slots of node $primary");
+		} or die "$@node $id has \"$copies\", and not \"$originals\"\n";
 	}
 	return 1;
 }
