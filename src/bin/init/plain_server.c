@@ -1,0 +1,191 @@
+/*-------------------------------------------------------------------------
+ *
+ * plain_server.c
+ *		Examines a server that has a user's data and does not run pg_leader, and gives it the extension.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/init/plain_server.h"
+#include "bin/lib/directory.h"
+#include "bin/lib/path.h"
+#include "bin/lib/steps.h"
+#include "bin/node/patroni.h"
+#include "bin/node/setup.h"
+#include "bin/output/hint.h"
+#include "bin/output/say.h"
+#include "bin/server/plan.h"
+#include "bin/server/postmaster.h"
+#include "bin/server/start_options.h"
+#include "bin/server/superuser.h"
+
+#define UNLOGGED_DETAIL	"Unlogged tables and sequences are emptied now, and whenever the primary restarts or changes."
+
+/* Fails if any database of the running server has unlogged relations, unless --discard-unlogged was given. */
+static void
+check_unlogged(const CtlSetup *setup, PGconn *connection)
+{
+	PGresult   *databases = ctl_sql(connection, CTL_SQL(databases), NULL);
+
+	for (int row = 0; row < PQntuples(databases) && !setup->options->discard_unlogged; row++)
+	{
+		const char *name = PQgetvalue(databases, row, 0);
+		char	   *error;
+		PGconn	   *database = ctl_superuser_try_connect(setup->local, name, &error);
+		const char *first;
+
+		if (!database)
+			ctl_fail(psprintf("could not check database \"%s\" for unlogged tables", name), error,
+					 ctl_hint(HINT_SKIP_UNLOGGED_CHECK));
+		first = ctl_sql_text(ctl_sql(database, CTL_SQL(unlogged_relation), NULL), "name");
+		if (first[0] != '\0')
+			ctl_fail(psprintf("database \"%s\" has unlogged relations, such as %s", name, first), UNLOGGED_DETAIL,
+					 ctl_hint(HINT_KEEP_OR_DISCARD_UNLOGGED));
+		PQfinish(database);
+	}
+}
+
+/*
+ * Fails if a stopped server has unlogged relations, which it recognizes by their init forks.  "depth" is the
+ * number of directory levels between "directory" and the files of the databases.
+ */
+static void
+check_unlogged_files(const char *directory, int depth)
+{
+	for (char **name = ctl_directory_list_in_reach(directory); *name; name++)
+	{
+		if (depth > 0)
+			check_unlogged_files(ctl_path(directory, *name), depth - 1);
+		else if (strcmp(*name + strspn(*name, "0123456789"), "_init") == 0)
+			ctl_fail(psprintf("the server has unlogged relations, such as that of file \"%s/%s\"", directory, *name),
+					 UNLOGGED_DETAIL, ctl_hint(HINT_KEEP_OR_DISCARD_UNLOGGED));
+	}
+}
+
+void
+ctl_plain_server_check_unlogged_files(const CtlSetup *setup)
+{
+	if (setup->options->discard_unlogged)
+		return;
+	check_unlogged_files(ctl_local_data_file(setup->local, "base"), 1);
+	check_unlogged_files(ctl_local_data_file(setup->local, "pg_tblspc"), 3);
+}
+
+/*
+ * Plans what happens to the server's replication slots.  Patroni's unused slots are to be dropped.  If any slot
+ * uses PostgreSQL's own failover of slots, pg_leader.failover_slots is turned on, so that it goes on failing
+ * over.  Otherwise the remaining slots get a warning, except for those from which a standby streams: "join"
+ * drops these, and "check" reports any that are left.  A standby reports a replay position, unlike pg_receivewal.
+ */
+static void
+plan_slots(const CtlSetup *setup, PGconn *connection)
+{
+	const char *unused = ctl_patroni_find_slots(setup->local, connection);
+	const PGresult *slots = ctl_sql(connection, CTL_SQL(remaining_slots), unused ? unused : "", NULL);
+	CtlEditor  *editor = ctl_local_editor(setup->local);
+
+	if (unused)
+		ctl_plan_write(ctl_local_node_file(setup->local, UNUSED_SLOTS_FILE), unused);
+	if (ctl_sql_is(slots, "fail_over") && !ctl_editor_get(editor, "pg_leader.failover_slots", NULL))
+	{
+		ctl_say("pg_leader.failover_slots takes the place of sync_replication_slots, for all slots");
+		ctl_editor_set(editor, "pg_leader.failover_slots", "on");
+		ctl_editor_save(editor);
+	}
+	if (ctl_sql_text(slots, "names")[0] != '\0' && !ctl_editor_get_boolean(editor, "pg_leader.failover_slots", false))
+	{
+		pg_log_warning("these replication slots retain WAL, and do not fail over: %s", ctl_sql_text(slots, "names"));
+		pg_log_warning_hint("%s", ctl_hint(HINT_DROP_OR_FAIL_OVER_SLOTS));
+	}
+}
+
+void
+ctl_plain_server_examine(const CtlSetup *setup, PGconn *connection)
+{
+	ctl_start_options_check_config_file(setup->local,
+										ctl_sql_text(ctl_sql(connection, CTL_SQL(config_file), NULL), "config_file"));
+	ctl_patroni_check_gone(setup->local, connection);
+	check_unlogged(setup, connection);
+	plan_slots(setup, connection);
+	if (PQntuples(ctl_sql(connection, CTL_SQL(synchronous_standbys), NULL)) > 0)
+		pg_log_warning("commits do not wait for the standbys of this server until they have joined");
+	if (PQntuples(ctl_sql(connection, CTL_SQL(replaying_standbys), NULL)) > 0)
+		ctl_say("until it has joined, a standby with a lower max_worker_processes pauses its replay");
+}
+
+PGconn *
+ctl_plain_server_check(const CtlSetup *setup)
+{
+	const CtlLocal *local = setup->local;
+
+	if (!setup->options->force && ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)))
+		ctl_fail("this data has been part of a cluster", NULL, ctl_hint(HINT_JOIN_OR_RECOVER));
+	if (!setup->options->force && ctl_local_is_standby(local))
+		ctl_fail("this server is a standby", NULL, ctl_hint(HINT_SET_UP_WITH_PRIMARY));
+	ctl_patroni_check_gone(local, NULL);
+	if (ctl_postmaster_is_running(local))
+		return ctl_superuser_connect(local);
+	ctl_plain_server_check_unlogged_files(setup);
+	if (setup->ctl->dry_run)
+		ctl_say("the server does not run, so the login of its superuser is not checked");
+	return NULL;
+}
+
+PGconn *
+ctl_plain_server_start(const CtlSetup *setup)
+{
+	CtlLocal   *local = setup->local;
+	const char *sockets = ctl_editor_get(ctl_local_editor(local), "unix_socket_directories", DEFAULT_PGSOCKET_DIR);
+	PGconn	   *connection;
+
+	if (!local->cluster)
+	{
+		simple_string_list_append(&local->start_options, psprintf("--port=%d", setup->pg_port));
+		simple_string_list_append(&local->start_options, psprintf("--unix_socket_directories=%s", sockets));
+	}
+	local->former_options = local->start_options;
+	ctl_postmaster_restore_on_failure(local);
+	ctl_postmaster_start(local);
+	connection = ctl_superuser_connect(local);
+	ctl_plain_server_examine(setup, connection);
+	return connection;
+}
+
+static void
+drop_extension(void *local)
+{
+	PGconn	   *connection = ctl_superuser_connect(local);
+
+	ctl_sql(connection, CTL_SQL(commit_locally), NULL);
+	ctl_sql(connection, CTL_SQL(drop_extension), NULL);
+	PQfinish(connection);
+}
+
+void
+ctl_plain_server_create_extension(const CtlSetup *setup, PGconn *connection)
+{
+	if (ctl_sql_is(ctl_sql(connection, CTL_SQL(is_standby), NULL), "is_standby"))
+		return;
+	ctl_sql(connection, CTL_SQL(commit_locally), NULL);
+	if (PQntuples(ctl_sql(connection, CTL_SQL(has_extension), NULL)) > 0)
+	{
+		ctl_sql(connection, CTL_SQL(update_extension), NULL);
+
+		/*
+		 * Drop the settings that an earlier cluster has stored in this
+		 * database for all its nodes, except under --force.  "pg_leaderctl
+		 * leave" has copied them into the configuration files, which may have
+		 * been edited since.
+		 */
+		ctl_sql(connection, CTL_SQL(hide_notices), NULL);
+		if (!setup->options->force)
+			ctl_sql(connection, CTL_SQL(drop_shared_config), NULL);
+	}
+	else
+	{
+		ctl_sql(connection, CTL_SQL(create_schema), NULL);
+		ctl_sql(connection, CTL_SQL(create_extension), NULL);
+		ctl_steps_on_failure(drop_extension, setup->local);
+	}
+}

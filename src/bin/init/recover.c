@@ -1,0 +1,185 @@
+/*-------------------------------------------------------------------------
+ *
+ * recover.c
+ *		Makes a new cluster from a copy that has to replay its WAL first.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <unistd.h>
+
+#include "access/transam.h"
+#include "bin/init/creation.h"
+#include "bin/init/force.h"
+#include "bin/init/plain_server.h"
+#include "bin/init/recover.h"
+#include "bin/init/recovery.h"
+#include "bin/init/standby_source.h"
+#include "bin/lib/address.h"
+#include "bin/lib/steps.h"
+#include "bin/node/held_replay.h"
+#include "bin/node/new_data.h"
+#include "bin/node/patroni.h"
+#include "bin/node/setup.h"
+#include "bin/node/udp_check.h"
+#include "bin/output/hint.h"
+#include "bin/output/say.h"
+#include "bin/server/changes.h"
+#include "bin/server/control_file.h"
+#include "bin/server/identity.h"
+#include "bin/server/postmaster.h"
+#include "bin/server/superuser.h"
+
+/*
+ * Does for a standby that is to be recovered what plan_server() does for one that is forced as it is.  Returns
+ * whether the shutdown of its source has yet to be awaited.
+ */
+static bool
+plan_standby(const CtlSetup *setup, StandbyRecovery how)
+{
+	CtlLocal   *local = setup->local;
+	bool		is_untouched = ctl_recovery_stage(local) == RECOVERY_NONE;
+	CtlEditor  *editor = ctl_local_editor(local);
+	PGconn	   *connection = NULL;
+	bool		awaits_source;
+
+	if ((ctl_identity_node_id(local) < 0 || !ctl_postmaster_is_running(local)) &&
+		!ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)))
+	{
+		int			udp_socket = ctl_address_bind(setup->host, setup->udp_port, true);
+		CtlWait		listening = ctl_udp_check_begin_listening();
+
+		ctl_udp_check_unaddressed(setup, udp_socket, &listening);
+		close(udp_socket);
+	}
+	if (is_untouched && ctl_postmaster_is_running(local) && !ctl_postmaster_is_starting(local))
+		connection = ctl_superuser_connect(local);
+	awaits_source = ctl_standby_source_check(setup, connection);
+	if (is_untouched && how == STANDBY_TO_END && !awaits_source && ctl_identity_node_id(local) < 0)
+		ctl_standby_source_say_loss(local);
+	ctl_force_confirm_standby(setup);
+	if (connection)
+		ctl_setup_keep_command_line(local, editor, connection);
+	else if (is_untouched && how == STANDBY_TO_END)
+		ctl_plain_server_check_unlogged_files(setup);
+	ctl_patroni_configure(local, editor);
+	ctl_editor_save(editor);
+	if (connection)
+		ctl_plain_server_examine(setup, connection);
+	PQfinish(connection);
+	ctl_patroni_start_at_boot(local);
+	return awaits_source;
+}
+
+void
+ctl_recover_by_replay(CtlSetup *setup, StandbyRecovery of_standby, bool has_new_password)
+{
+	CtlLocal   *local = setup->local;
+	CtlRecovery *recovery = ctl_recovery_begin(setup, of_standby);
+	PGconn	   *connection;
+	bool		awaits_source;
+
+	if (!ctl_postmaster_is_running(local))
+		close(ctl_address_bind(setup->host, setup->udp_port, true));
+	ctl_postmaster_check_stop(local);
+	ctl_patroni_check_gone(local, NULL);
+	awaits_source = of_standby != STANDBY_NOT_RECOVERED && plan_standby(setup, of_standby);
+	ctl_recovery_plan_settings(setup, recovery);
+	ctl_creation_plan_files(setup, ctl_local_editor(local), recovery->keeps_state);
+	ctl_recovery_check(setup, recovery);
+	ctl_setup_verify(setup, NULL);
+	if (setup->ctl->dry_run)
+	{
+		ctl_say("nothing was changed; without --dry-run, the command would recover the database, "
+				"and make a new cluster from it");
+		return;
+	}
+	if (awaits_source)
+		ctl_standby_source_await(setup);
+
+	/* A recovery cannot be undone, so this is the point of no return. */
+	ctl_changes_begin(local, "recover");
+	ctl_steps_keep();
+	if (recovery->stage == RECOVERY_REPLAYING)
+	{
+		connection = ctl_recovery_replay(setup, recovery);
+		ctl_plain_server_create_extension(setup, connection);
+		ctl_recovery_end(setup, recovery, connection);
+	}
+	ctl_postmaster_keep_stopped(local);
+	if (local->cluster && of_standby != STANDBY_NOT_RECOVERED && !recovery->keeps_state)
+	{
+		local->while_starting = ctl_creation_create_cluster_early;
+		local->while_starting_argument = setup;
+	}
+	ctl_creation_make_node(setup, NULL, recovery->keeps_state);
+	local->while_starting = NULL;
+	connection = ctl_setup_await_node(setup);
+	if (!ctl_sql_is(ctl_sql(connection, CTL_SQL(own_standing), NULL), "is_alone"))
+		ctl_creation_create_cluster(setup, connection, PQntuples(ctl_sql(connection, CTL_SQL(any_member), NULL)) > 0);
+	connection = ctl_setup_await(setup, false, "accept writes", ctl_setup_is_primary, NULL);
+	ctl_creation_end(local);
+	ctl_creation_finish(setup, connection, has_new_password, true);
+}
+
+/* Is the server configured as a node with data, and with a stored membership? */
+static bool
+is_database_node(const CtlLocal *local)
+{
+	const CtlEditor *editor = ctl_local_editor(local);
+
+	return ctl_identity_node_id(local) >= 0 && ctl_editor_get_boolean(editor, "pg_leader.failover", false) &&
+		ctl_editor_get(editor, "pg_leader.cluster", "")[0] == '\0';
+}
+
+/*
+ * Does a node's configuration meet data that no cluster has accepted, such as a copy from before the setup?  That may
+ * lack the extension, which a node without a cluster cannot create, as it accepts no writes.  A recovery can.
+ */
+static bool
+is_plain_data_of_node(const CtlLocal *local)
+{
+	return is_database_node(local) && !ctl_new_data_is_fresh(local) &&
+		!ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)) &&
+		!ctl_file_exists(ctl_local_data_file(local, "backup_label")) &&
+		!ctl_file_exists(ctl_local_node_file(local, JOINING_FILE));
+}
+
+bool
+ctl_recover_is_standby_without_extension(const CtlSetup *setup)
+{
+	PGconn	   *connection;
+	bool		is_so;
+
+	if (!is_database_node(setup->local))
+		return false;
+	ctl_postmaster_start_member(setup->local, setup->ctl->dry_run);
+	connection = ctl_superuser_connect(setup->local);
+	is_so = !ctl_sql_is(ctl_sql(connection, CTL_SQL(has_recent_extension), NULL), "is_there") &&
+		ctl_sql_is(ctl_sql(connection, CTL_SQL(is_standby), NULL), "is_standby");
+	PQfinish(connection);
+	return is_so;
+}
+
+/* Is the data as initdb has left it, like that which a package has made beneath the mount point of a missing volume? */
+static bool
+is_unused(const CtlLocal *local)
+{
+	const CtlControl control = ctl_control_read(local);
+
+	return control.next_oid <= FirstNormalObjectId && strcmp(control.state, "in production") != 0;
+}
+
+StandbyRecovery
+ctl_recover_choose_replay(const CtlLocal *local, CtlRecoveryStage stage)
+{
+	StandbyRecovery how = ctl_held_replay_check_force(local);
+
+	if (stage != RECOVERY_NONE || how != STANDBY_NOT_RECOVERED || !is_plain_data_of_node(local))
+		return how;
+	if (is_unused(local))
+		ctl_fail(psprintf("the database in \"%s\" has never been used", local->data_directory), NULL,
+				 ctl_hint(HINT_MOUNT_OR_RESTORE));
+	return STANDBY_TO_END;
+}
