@@ -14,6 +14,7 @@
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/formatting.h"
+#include "utils/tuplestore.h"
 
 /*
  * Converts a JSON object of settings to a list of SharedSetting, with the names in lower case.  It
