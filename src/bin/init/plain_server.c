@@ -10,6 +10,7 @@
 #include "bin/init/plain_server.h"
 #include "bin/lib/directory.h"
 #include "bin/lib/path.h"
+#include "bin/lib/presence.h"
 #include "bin/lib/steps.h"
 #include "bin/node/patroni.h"
 #include "bin/node/setup.h"

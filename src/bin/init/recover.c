@@ -17,6 +17,7 @@
 #include "bin/init/recovery.h"
 #include "bin/init/standby_source.h"
 #include "bin/lib/address.h"
+#include "bin/lib/presence.h"
 #include "bin/lib/steps.h"
 #include "bin/node/held_replay.h"
 #include "bin/node/new_data.h"
