@@ -388,7 +388,7 @@ sub follow
 	# Ends a command that waits for the next block.
 	my $finish_waiting;
 
-	while ($section =~ /([^.]*):\n\n```sh\n(.*?)\n```$/msg)
+	while ($section =~ /([^.]*?):\n\n```sh\n(.*?)\n```$/msg)
 	{
 		my ($where, $block) = ($1, $2);
 		my $is_parallel = $where =~ s/, at the same time$//;
