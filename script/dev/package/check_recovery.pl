@@ -84,7 +84,7 @@ sub follow
 	my ($page, $heading, $time) = @_;
 	my ($section) = `cat $page` =~ /^## \Q$heading\E\n(.*?)(?:^## |\z)/ms
 	  or die "$page has no section \"$heading\"\n";
-	my @blocks = $section =~ /([^.]*):\n\n```sh\n(.*?)^```$/msg
+	my @blocks = $section =~ /([^.]*?):\n\n```sh\n(.*?)^```$/msg
 	  or die "\"$heading\" has no commands\n";
 	my $output = '';
 
