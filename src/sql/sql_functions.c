@@ -24,6 +24,7 @@
 #include "utils/guc.h"
 #include "utils/rel.h"
 #include "utils/timestamp.h"
+#include "utils/wait_event.h"
 
 /*
  * How often a session that waits for a leader checks for one.  Polling is needed because a ticker
