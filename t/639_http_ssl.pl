@@ -190,6 +190,11 @@ foreach my $fault (@faults)
 		"$about is reported");
 	serves('chained', '... and the old certificate stays');
 }
+ctl_answers(
+	[ @all, 'restart' ],
+	1,
+	qr/would have no HTTP endpoint after a restart.*has expired/s,
+	'restart refuses to take it away');
 unlike(ask('/patroni')->{content},
 	qr/server\.crt/, 'the endpoint itself does not tell the details');
 $https->install('second', $data);
@@ -293,7 +298,13 @@ status_is([ '/health', $https->as('below') ], 403, '... until it is revoked');
 #
 
 encrypt();
-my $from = $database->restart($id);
+my $from = $database->log_size($id);
+ctl_answers(
+	[ @all, 'restart' ],
+	1,
+	qr/has returned without its HTTP endpoint.*passphrase/s,
+	'restart ends at the first node that loses its endpoint');
+is($database->wait_for_primary, $primary, '... and spares the primary');
 $database->wait_for_standbys($primary);
 expect_check('check reports a key with a passphrase at the start',
 	\@all, 1,

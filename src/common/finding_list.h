@@ -34,7 +34,8 @@ FINDING(FINDING_HTTP_NOT_LISTENING, "http_not_listening", "note", SEVERITY_WARNI
 		"Correct pg_leader.http_address, or free the port.",
 		.topics = TOPIC(NOTE_HTTP))
 FINDING(FINDING_HTTP_SSL_FAILED, "http_ssl_failed", "note", SEVERITY_WARNING,
-		"Correct the file or the setting that the error names, and reload.")
+		"Correct the file or the setting that the error names, and reload.  "
+		"If ssl is on, the server itself may be unable to start until then.")
 FINDING(FINDING_SETTINGS_CONFLICT, "settings_conflict", "note", SEVERITY_WARNING,
 		"Correct the settings, and reload.")
 FINDING(FINDING_CONFIGURATION_LOST, "configuration_lost", "note", SEVERITY_CRITICAL,

@@ -134,6 +134,13 @@ has_finding(const CtlNode *node, FindingCode code)
 	return strstr(ctl_view_text(node, "findings"), finding_kinds[code].name) != NULL;
 }
 
+/* Does the node report that its HTTP endpoint does not work as it is configured? */
+static bool
+has_bad_endpoint(const CtlNode *node)
+{
+	return has_finding(node, FINDING_HTTP_NOT_LISTENING) || has_finding(node, FINDING_HTTP_SSL_FAILED);
+}
+
 /* Is the primary waiting for some node to return from a restart? */
 static bool
 is_one_restarting(const Ctl *ctl)
@@ -516,6 +523,23 @@ await_return(Ctl *ctl, const CtlNode *node, const char *former_start, bool was_v
 }
 
 /*
+ * Ends the program if a node has returned without its HTTP endpoint.  The others might lose theirs in the same way,
+ * and the proxies would then find no primary.  A port may be in use for a moment, so the node gets some time.
+ */
+static void
+await_endpoint(Ctl *ctl, const CtlNode *node)
+{
+	CtlWait		wait = ctl_wait_begin_optional(NEWS_LIMIT_US);
+
+	while (has_bad_endpoint(node))
+	{
+		if (!ask_again(ctl, &wait, NULL) && has_bad_endpoint(node))
+			ctl_fail(psprintf("%s has returned without its HTTP endpoint", ctl_survey_name(ctl, node)),
+					 ctl_view_text(node, "note"), ctl_hint(HINT_RESTART_ENDS_AT_NODE));
+	}
+}
+
+/*
  * Restarts one node, and waits for its return.  Returns false if the node
  * became the primary before it could restart, so that it still has to be
  * restarted.
@@ -526,6 +550,7 @@ restart(Ctl *ctl, const CtlNode *node)
 	const char *former_start;
 	const char *name = ctl_survey_name(ctl, node);
 	bool		was_refusing = ctl_view_text(node, "refuses")[0] != '\0';
+	bool		had_bad_endpoint = has_bad_endpoint(node);
 	bool		was_voter;
 	bool		is_primary;
 
@@ -550,6 +575,8 @@ restart(Ctl *ctl, const CtlNode *node)
 	if (!was_refusing && ctl_view_text(node, "refuses")[0] != '\0')
 		ctl_fail(psprintf("%s refuses the shared configuration: %s", name, ctl_view_text(node, "refuses")), NULL,
 				 ctl_hint(HINT_RESTART_ENDS_AT_VALUE));
+	if (!had_bad_endpoint)
+		await_endpoint(ctl, node);
 	return true;
 }
 
@@ -583,6 +610,11 @@ choose_nodes(const Ctl *ctl)
 		is_found |= ctl_survey_has_data(ctl, node) && ctl_survey_node_id(node) == ctl->node_id;
 		if (!is_wanted(ctl, node))
 			continue;
+
+		/* An endpoint keeps its previous certificate only until a restart. */
+		if (ctl->node_id < 0 && has_finding(node, FINDING_HTTP_SSL_FAILED))
+			ctl_fail(psprintf("%s would have no HTTP endpoint after a restart", ctl_survey_name(ctl, node)),
+					 ctl_view_text(node, "note"), ctl_hint(HINT_CORRECT_TLS_OR_NAME_NODE));
 		if (!has_restarted(node))
 			try_start(ctl, node);
 		is_due[i] = true;
