@@ -22,12 +22,15 @@ unset PGDATA PGDATABASE PGHOST PGHOSTADDR PGOPTIONS PGPASSFILE PGPORT PGSERVICE 
 folder=$(mktemp -d "${TMPDIR:-/tmp}/pg_leader-demo.XXXXXX")
 kept=
 writer=
+setups=()
 
 clean_up()
 {
 	local status=$? node
 	trap '' INT TERM HUP
 	[ -z "$writer" ] || kill "$writer" 2>/dev/null || true
+	[ ${#setups[@]} -eq 0 ] || kill "${setups[@]}" 2>/dev/null || true
+	[ ${#setups[@]} -eq 0 ] || wait "${setups[@]}" || true
 	[ -z "$kept" ] || exit "$status"
 	for node in "${nodes[@]}"; do
 		if [ "$status" -ne 0 ] && [ -f "$folder/node$node.pg_leader/server.log" ]; then
@@ -63,14 +66,14 @@ wait_until()
 	done
 }
 
-# set_up_node NODE COMMAND...: pg_leaderctl's init or join.
+# set_up_node NODE: starts "pg_leaderctl setup" in the background.  It waits for those of the other nodes.
 set_up_node()
 {
-	local node=$1
-	shift
-	echo "   pg_leaderctl ${*/#$folder\//} -D node$node --pg-port=${ports[node]} --udp-port=${udp_ports[node]}"
-	"$STAGE_BINDIR/pg_leaderctl" "$@" -q -D "$folder/node$node" --address=127.0.0.1 \
-		--pg-port="${ports[node]}" --udp-port="${udp_ports[node]}" --set=unix_socket_directories="$folder"
+	local options=(-D "node$1" "--address=127.0.0.1:${ports[$1]}")
+	echo "   pg_leaderctl setup --nodes=\$NODES --secret-file=secret ${options[*]}"
+	env -C "$folder" "$STAGE_BINDIR/pg_leaderctl" setup -q "--nodes=$node_list" --secret-file=secret "${options[@]}" \
+		--set=unix_socket_directories="$folder" &
+	setups+=("$!")
 }
 
 start_node()
@@ -151,20 +154,20 @@ longest_gap()
 		END { printf "%.0f", longest * 1000 }' "$folder/acknowledged"
 }
 
-# free_ports udp | tcp: three of 127.0.0.1, below those that the kernel hands out
-# by itself.
+# Prints three TCP ports of 127.0.0.1, below those that the kernel hands out by itself.  The next
+# port after each is free for UDP.
 free_ports()
 {
 	perl -MIO::Socket::INET -e '
 		my @sockets;
 		while (@sockets < 3)
 		{
-			my $socket = IO::Socket::INET->new(Proto => $ARGV[0],
-				LocalAddr => "127.0.0.1", LocalPort => 10200 + int rand 22000,
-				$ARGV[0] eq "tcp" ? (Listen => 1) : ());
-			push @sockets, $socket if $socket;
+			my $port = 10200 + int rand 22000;
+			my $socket = IO::Socket::INET->new(LocalAddr => "127.0.0.1", LocalPort => $port, Listen => 1);
+			push @sockets, $socket if $socket &&
+				IO::Socket::INET->new(Proto => "udp", LocalAddr => "127.0.0.1", LocalPort => $port + 1);
 		}
-		print join(" ", map { $_->sockport } @sockets), "\n";' "$1"
+		print join(" ", map { $_->sockport } @sockets), "\n";'
 }
 
 random_word()
@@ -198,13 +201,18 @@ script/dev/stage.sh "$folder/stage"
 echo "   $("$STAGE_BINDIR/postgres" --version) with pg_leader"
 
 heading "Three servers on 127.0.0.1, with one command each"
-read -ra ports < <(free_ports tcp)
-read -ra udp_ports < <(free_ports udp)
+read -ra ports < <(free_ports)
 echo "   in $folder"
-set_up_node 0 init
-for node in "${nodes[@]:1}"; do
-	set_up_node "$node" join "$folder/node0.pg_leader/cluster.join"
+(umask 077 && random_word >"$folder/secret")
+node_list=$(IFS=, && echo "${ports[*]/#/127.0.0.1:}")
+echo "   NODES=$node_list"
+for node in "${nodes[@]}"; do
+	set_up_node "$node"
 done
+for process in "${setups[@]}"; do
+	wait "$process" || die "the setup of a node has failed"
+done
+setups=()
 
 heading "One is the primary, and the others follow it"
 any_server="host=127.0.0.1,127.0.0.1,127.0.0.1 port=$(IFS=, && echo "${ports[*]}")"
