@@ -47,9 +47,7 @@ build_source()
 		make -s -C contrib/test_decoding install
 }
 
-[ ! -e "$complete" ] || exit 0
-[ ! -e "$prefix" ] || die "$prefix exists, but is not a complete installation of PostgreSQL $version; remove it"
-check_may_install "PostgreSQL $version from Debian's source package"
+claim_prefix "$prefix" "$complete" "PostgreSQL $version from Debian's source package"
 
 work=$(mktemp -d "${TMPDIR:-/tmp}/pg_leader-source.XXXXXX")
 trap 'rm -rf "$work"; [ -e "$complete" ] || rm -rf "$prefix"' EXIT

@@ -25,9 +25,7 @@ pgxs_source()
 	dirname "$(dirname "$("$1" --pgxs)")"
 }
 
-[ ! -e "$complete" ] || exit 0
-[ ! -e "$prefix" ] || die "$prefix exists, but is not a complete installation of PostgreSQL $version; remove it"
-check_may_install "PostgreSQL $version from conda-forge"
+claim_prefix "$prefix" "$complete" "PostgreSQL $version from conda-forge"
 command -v micromamba >/dev/null ||
 	die "micromamba, which installs PostgreSQL $version from conda-forge, is not in PATH." \
 		"Install micromamba, or test a server of your own: make check PG_CONFIG=/path/to/pg_config"

@@ -56,9 +56,7 @@ use_own_compiler()
 	use_compiler "$prefix/cc" "$home/lib/pgxs/src/Makefile.global"
 }
 
-[ ! -e "$complete" ] || exit 0
-[ ! -e "$prefix" ] || die "$prefix exists, but is not a complete installation of PostgreSQL $version; remove it"
-check_may_install "PostgreSQL $version from Debian's unstable or experimental suite"
+claim_prefix "$prefix" "$complete" "PostgreSQL $version from Debian's unstable or experimental suite"
 
 work=$(mktemp -d "${TMPDIR:-/tmp}/pg_leader-packages.XXXXXX")
 trap 'rm -rf "$work"; [ -e "$complete" ] || rm -rf "$prefix"' EXIT

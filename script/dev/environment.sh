@@ -34,6 +34,15 @@ check_may_install()
 	[ "${NO_INSTALL:-0}" = 0 ] || die "NO_INSTALL forbids the installation of $*"
 }
 
+# claim_prefix PREFIX MARK WHAT: for a script that installs WHAT into the directory PREFIX, and then makes the file
+# MARK.  Ends the script if that has been done, or must not be.
+claim_prefix()
+{
+	[ ! -e "$2" ] || exit 0
+	[ ! -e "$1" ] || die "$1 exists, but is not a complete installation of $3; remove it"
+	check_may_install "$3"
+}
+
 # check_count VALUE WHAT
 check_count()
 {
