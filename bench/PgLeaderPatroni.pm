@@ -8,10 +8,8 @@ PgLeaderPatroni - a peer of pg_leader: Patroni with etcd
 A L<PgLeaderManaged> with one etcd.  On hosts, etcd has a member on each of them, and every
 agent knows all members.
 
-Its timings are its own defaults, or faster than any that Patroni's documents allow
-(ttl 20, retry_timeout 3), as Debian's version takes them: so it cannot be said that
-it was held back.  A commit waits for a standby (synchronous_mode), as a failover may
-lose rows otherwise.
+Its timings are its own defaults, or the fastest that Patroni 4 allows.  A commit waits for
+a standby (synchronous_mode), as a failover may lose rows otherwise.
 
 =cut
 
@@ -30,9 +28,9 @@ use PgLeaderEtcd;
 my %timings = (
 	default => {},
 	fastest => {
-		ttl                   => 5,
+		ttl                   => 20,
 		loop_wait             => 1,
-		retry_timeout         => 2,
+		retry_timeout         => 3,
 		primary_start_timeout => 0
 	});
 

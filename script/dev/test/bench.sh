@@ -39,12 +39,23 @@ if [[ " ${names[*]} " == *" upgrade "* && -z ${NEW_BINDIR-} ]]; then
 	ONLY_BUILD=1 THEN="script/dev/test/bench.sh $rounds ${names[*]}" exec script/dev/test/check_versions.sh "${TO:-18}"
 fi
 
+# Patroni before version 4 accepts timeouts that its users can no longer set.
+needs_newer_patroni()
+{
+	[[ " ${names[*]} " =~ \ (size|sick)\  && ${SYSTEMS:-patroni} == *patroni* ]] &&
+		[[ $(patroni --version 2>/dev/null) == 'patroni '[0-3].* ]]
+}
+
 # The copy of the tree that as_test_user.sh works in has no history.
 if [ -z "${BASE_SOURCE-}" ]; then
 	source=$(mktemp -d "${TMPDIR:-/tmp}/pg_leader-base.XXXXXX")
 	trap 'rm -rf "$source"' EXIT
 	chmod 755 "$source"
 	[ -z "${BASE-}" ] || git archive --format=tar "$BASE" | tar -C "$source" -xf -
+	if needs_newer_patroni; then
+		script/dev/debian_patroni.sh "$source/patroni"
+		PATH=$source/patroni/bin:$PATH
+	fi
 	script/dev/test/as_test_user.sh env "BASE_SOURCE=$source" "CASES=${CASES-}" "FAULTS=${FAULTS-}" \
 		"SYSTEMS=${SYSTEMS-}" "SIZE=${SIZE-}" "WHAT=${WHAT-}" "NEW_BINDIR=${NEW_BINDIR-}" \
 		script/dev/test/bench.sh "$rounds" "${names[@]}"
