@@ -207,6 +207,12 @@ sub _set_highest_value
 	return [ 'run', $case->{here}, "$command $name=$value" ];
 }
 
+sub _run_each
+{
+	my ($case, $commands) = @_;
+	return map { [ 'run', $case->{here}, $_ ] } $commands =~ /"([^"]*)"/g;
+}
+
 my $lost   = qr/(?:is|are) (?:permanently )?lost/;
 my $quoted = qr/"(pg_leaderctl [^"]*)"/;
 my $run    = qr/(?:first )?(?:run|use) $quoted/;
@@ -264,6 +270,7 @@ my @actions = (
 	qr/$run on the (?:newest standby|[\w ]*? newest data)/   => _do('run', \&_keeper),
 	qr/$run(?: here| if failover is on)?/                    => _do('run', \&_here),
 	qr/add a (?:third node[^:]*|voter): $run on its host/    => _do('run', \&_newcomers),
+	qr/add a voter, or run ($quoted(?: and $quoted)*)/       => \&_run_each,
 	qr/set the same value on all nodes, as with $quoted/     => \&_set_highest_value,
 
 	# Options
