@@ -140,7 +140,8 @@ my @installing = split /\n/,
 	))[1];
 cmp_ok(scalar @installing, '>=', 5, 'scripts that install are found');
 is( join(' ',
-		grep { slurp_file("$top/$_") !~ /check_may_install|claim_prefix/ } @installing),
+		grep { slurp_file("$top/$_") !~ /check_may_install|claim_prefix/ }
+		  @installing),
 	'',
 	'each of them asks whether it may');
 
