@@ -195,6 +195,11 @@ ctl_answers(
 	1,
 	qr/would have no HTTP endpoint after a restart.*has expired/s,
 	'restart refuses to take it away');
+ctl_answers(
+	[ @all, 'restart', '--dry-run', $id ],
+	0,
+	qr/warning: .* will have no HTTP endpoint after the restart.*has expired/s,
+	'... and only warns if the node is named');
 unlike(ask('/patroni')->{content},
 	qr/server\.crt/, 'the endpoint itself does not tell the details');
 $https->install('second', $data);

@@ -612,9 +612,14 @@ choose_nodes(const Ctl *ctl)
 			continue;
 
 		/* An endpoint keeps its previous certificate only until a restart. */
-		if (ctl->node_id < 0 && has_finding(node, FINDING_HTTP_SSL_FAILED))
-			ctl_fail(psprintf("%s would have no HTTP endpoint after a restart", ctl_survey_name(ctl, node)),
-					 ctl_view_text(node, "note"), ctl_hint(HINT_CORRECT_TLS_OR_NAME_NODE));
+		if (has_finding(node, FINDING_HTTP_SSL_FAILED))
+		{
+			if (ctl->node_id < 0)
+				ctl_fail(psprintf("%s would have no HTTP endpoint after a restart", ctl_survey_name(ctl, node)),
+						 ctl_view_text(node, "note"), ctl_hint(HINT_CORRECT_TLS_OR_NAME_NODE));
+			pg_log_warning("%s will have no HTTP endpoint after the restart", ctl_survey_name(ctl, node));
+			pg_log_warning_detail("%s", ctl_view_text(node, "note"));
+		}
 		if (!has_restarted(node))
 			try_start(ctl, node);
 		is_due[i] = true;
