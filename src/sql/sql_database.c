@@ -16,7 +16,7 @@
 #include "access/xlogrecovery.h"
 #include "catalog/objectaccess.h"
 #include "failover/commit/certainty.h"
-#include "failover/lifecycle/primary_changes.h"
+#include "failover/lifecycle/change_store.h"
 #include "failover/room/room_watch.h"
 #include "failover/wal/position.h"
 #include "failover/wal/timelines.h"
@@ -258,14 +258,14 @@ pg_leader_get_primary_changes(PG_FUNCTION_ARGS)
 
 	sql_functions_check_running();
 	sql_row_begin_set(fcinfo, &row);
-	list = primary_changes_read(LIST_OF_CHANGES);
+	list = change_store_read(LIST_OF_CHANGES);
 	for (const PrimaryChange *line = list->lines; line < list->lines + list->count; line++)
 	{
 		sql_row_add_count(&row, line->term);
 		sql_row_add_timestamp(&row, line->changed_at);
 		add_primary(&row, &line->from);
 		add_primary(&row, &line->to);
-		sql_row_add_text(&row, primary_changes_reason(line));
+		sql_row_add_text(&row, change_list_reason(line));
 		sql_row_add_foreign_text(&row, line->requested_by);
 		add_duration(&row, line->stopped_ms >= 0, line->stopped_ms * CLOCK_NS_PER_MS);
 		sql_row_put(&row);
@@ -282,7 +282,7 @@ pg_leader_get_write_pauses(PG_FUNCTION_ARGS)
 
 	sql_functions_check_running();
 	sql_row_begin_set(fcinfo, &row);
-	list = primary_changes_read(LIST_OF_PAUSES);
+	list = change_store_read(LIST_OF_PAUSES);
 	for (const PrimaryChange *line = list->lines; line < list->lines + list->count; line++)
 	{
 		if (line->stopped_ms < 0)
@@ -290,7 +290,7 @@ pg_leader_get_write_pauses(PG_FUNCTION_ARGS)
 		sql_row_add_count(&row, line->term);
 		sql_row_add_timestamp(&row, line->changed_at + line->stopped_ms * 1000);
 		add_primary(&row, &line->to);
-		sql_row_add_text(&row, primary_changes_reason(line));
+		sql_row_add_text(&row, change_list_reason(line));
 		add_duration(&row, true, line->stopped_ms * CLOCK_NS_PER_MS);
 		sql_row_put(&row);
 	}

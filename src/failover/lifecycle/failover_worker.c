@@ -61,8 +61,8 @@
 #include "failover/files/tablespace_place.h"
 #include "failover/fit/assessment.h"
 #include "failover/guard/standby_limits.h"
+#include "failover/lifecycle/change_store.h"
 #include "failover/lifecycle/follow.h"
-#include "failover/lifecycle/primary_changes.h"
 #include "failover/lifecycle/promote.h"
 #include "failover/lifecycle/switchover.h"
 #include "failover/lifecycle/unlogged.h"
@@ -562,7 +562,7 @@ pg_leader_failover_main(Datum main_arg)
 		if (wait_ms > 0)
 		{
 			wait_ms = sooner(wait_ms, archive_watch());
-			wait_ms = sooner(wait_ms, primary_changes_watch());
+			wait_ms = sooner(wait_ms, change_store_watch());
 			wait_ms = sooner(wait_ms, slots_watch());
 			wait_ms = sooner(wait_ms, slot_wal_watch(turn));
 			wait_ms = sooner(wait_ms, wal_retention_watch());

@@ -1,17 +1,13 @@
 /*-------------------------------------------------------------------------
  *
  * primary_changes.c
- *		The persistent history of the cluster, with a line for each change of primary and each pause of writes.
+ *		Makes the persistent history of the cluster, with a line for each change of primary and each pause of writes.
  *
  * The new primary makes the line, as it is the only node that is sure to be there.  Just before it accepts
  * writes, it inserts the whole list into its WAL.  So any node that has a commit of a term also has that
  * term's line, and a node that has missed lines gets them with the next change.  A table would not do: the
  * extension may be installed in any database or in none, and a commit would have to wait for a quorum.
- *
- * The list is in shared memory, into which the startup process merges the lists that it replays.  A child of
- * the failover worker copies it to a file, which the postmaster loads.  So neither replay nor a promotion
- * waits for that file, or fails with it.  The file belongs to the data: rewinds, clones and base backups take
- * it along.
+ * change_store.c keeps the list.
  *
  * The new primary learns why and when the old one stopped in two ways:
  *
@@ -38,16 +34,15 @@
  */
 #include "postgres.h"
 
-#include <fcntl.h>
 #include <unistd.h>
 
 #include "access/timeline.h"
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
 #include "access/xlogrecovery.h"
-#include "common/atomic_file.h"
 #include "common/controldata_utils.h"
 #include "common/server_files.h"
+#include "failover/lifecycle/change_store.h"
 #include "failover/lifecycle/primary_changes.h"
 #include "failover/room/room_watch.h"
 #include "failover/server/walsenders.h"
@@ -55,24 +50,14 @@
 #include "guc_values.h"
 #include "internals/redo_hook.h"
 #include "miscadmin.h"
-#include "port/checksum.h"
 #include "port/clock.h"
 #include "postmaster/interrupt.h"
-#include "process/child_process.h"
-#include "process/periodic.h"
 #include "shared/shared_state.h"
 #include "storage/shmem.h"
 #include "utils/timestamp.h"
 
-/*
- * The prefixes of the kinds of logical messages in the WAL.  If a layout is ever changed, it needs a new
- * prefix, and the file needs a new name.
- */
-#define LIST_PREFIX			"pg_leader primary changes"
-#define PAUSES_PREFIX		"pg_leader write pauses"
+/* The prefix of a Farewell in the WAL.  If its layout is ever changed, it needs a new prefix. */
 #define FAREWELL_PREFIX		"pg_leader farewell"
-
-#define LINE_HEAD_SIZE		offsetof(PrimaryChange, requested_by)
 
 /*
  * If this node has not heard from the old primary for more than this many election timeouts, it may have been
@@ -85,64 +70,6 @@
  * pause at all, because each commit has to wait for them.
  */
 #define LONG_PAUSE_MS		2000
-
-/* The first and the longest pause between attempts to write the file. */
-#define FIRST_PAUSE_NS		CLOCK_NS_PER_S
-#define LONGEST_PAUSE_NS	(60 * CLOCK_NS_PER_S)
-
-/*
- * Why a primary was replaced, or has paused.  These numbers are stored on disk and sent to other nodes, so they
- * must not change.
- */
-typedef enum ChangeCause
-{
-	CAUSE_UNKNOWN = 0,
-	CAUSE_START,
-	CAUSE_UNREACHABLE,
-	CAUSE_ENDED,
-	CAUSE_SHUTDOWN,
-	CAUSE_REQUEST,
-	CAUSE_PRIORITY,
-	CAUSE_STALLED,
-	CAUSE_UNHEALTHY,
-	CAUSE_STATE,
-	CAUSE_RESIGNED,
-	CAUSE_NO_LEASE,
-	CAUSE_NO_ROOM,
-	CAUSE_CANCELED,
-	CAUSE_UNCONFIRMED,
-	CAUSE_FORCED
-} ChangeCause;
-
-static const char *const reasons[] = {
-	[CAUSE_START] = "no primary at start",
-	[CAUSE_UNREACHABLE] = "primary unreachable",
-	[CAUSE_ENDED] = "primary aborted",
-	[CAUSE_SHUTDOWN] = "primary shut down",
-	[CAUSE_REQUEST] = "switchover requested",
-	[CAUSE_PRIORITY] = "primary has priority 0",
-	[CAUSE_STALLED] = "replication stalled",
-	[CAUSE_UNHEALTHY] = "primary cannot serve clients",
-	[CAUSE_STATE] = "primary cannot keep its state",
-	[CAUSE_RESIGNED] = "primary resigned",
-	[CAUSE_NO_LEASE] = "primary had no lease",
-	[CAUSE_NO_ROOM] = "primary had no space or IDs",
-	[CAUSE_CANCELED] = "switchover canceled",
-	[CAUSE_UNCONFIRMED] = "standbys confirmed no WAL",
-	[CAUSE_FORCED] = "new cluster forced"
-};
-
-/* Where each list is kept in the WAL and on disk. */
-static const struct
-{
-	const char *prefix;
-	const char *path;
-}			stores[] =
-
-{
-	[LIST_OF_CHANGES] = {LIST_PREFIX, PRIMARY_CHANGES_FILE},
-	[LIST_OF_PAUSES] = {PAUSES_PREFIX, WRITE_PAUSES_FILE}
-};
 
 /* What the ticker has last heard from a primary. */
 typedef struct HeardPrimary
@@ -175,13 +102,7 @@ typedef struct Farewell
 
 typedef struct SharedChanges
 {
-	/*
-	 * The lists and the farewell are written by the startup process.  After
-	 * recovery, the failover worker writes the changes, and the ticker the
-	 * pauses.
-	 */
-	ChangeCount list_changes[lengthof(stores)];
-	PrimaryChanges lists[lengthof(stores)];
+	ChangeStore store;
 
 	/*
 	 * The last one that was replayed.  It is read only after recovery, and so
@@ -206,131 +127,6 @@ typedef struct SharedChanges
 } SharedChanges;
 
 static SharedChanges *shared = NULL;
-
-/* ----------
- * The list, and its stored form: the lines, followed by their checksum
- * ----------
- */
-
-static bool
-is_pause(const PrimaryChange *line)
-{
-	return line->cause == CAUSE_NO_LEASE || line->cause == CAUSE_NO_ROOM || line->cause == CAUSE_CANCELED ||
-		line->cause == CAUSE_UNCONFIRMED;
-}
-
-/* A term has one change of primary, but any number of pauses, which differ in their times. */
-static bool
-is_before(const PrimaryChange *line, const PrimaryChange *other)
-{
-	if (line->term != other->term)
-		return line->term < other->term;
-	return is_pause(line) && line->changed_at < other->changed_at;
-}
-
-/*
- * Inserts a line into the list at its place, or replaces the line of the same change or pause.  If the list is
- * full, the oldest line is dropped, which may be the new one.
- */
-static void
-put_line(PrimaryChanges *list, const PrimaryChange *line)
-{
-	PrimaryChange *lines = list->lines;
-	int			place = 0;
-
-	while (place < list->count && is_before(&lines[place], line))
-		place++;
-	if (place == list->count || is_before(line, &lines[place]))
-	{
-		if (list->count < PRIMARY_CHANGES_MAX)
-			memmove(&lines[place + 1], &lines[place], (list->count++ - place) * sizeof(*line));
-		else if (place == 0)
-			return;
-		else
-			memmove(&lines[0], &lines[1], --place * sizeof(*line));
-	}
-	lines[place] = *line;
-}
-
-static void
-add_line(PrimaryListKind kind, const PrimaryChange *line)
-{
-	change_begin(&shared->list_changes[kind]);
-	put_line(&shared->lists[kind], line);
-	change_end(&shared->list_changes[kind]);
-}
-
-static bool
-try_copy_list(PrimaryListKind kind, PrimaryChanges *copy)
-{
-	return change_try_copy(&shared->list_changes[kind], copy, &shared->lists[kind], sizeof(*copy));
-}
-
-/* Returns the last line of a list of pauses if that pause has not ended, and otherwise NULL. */
-static const PrimaryChange *
-unended_pause(const PrimaryChanges *pauses)
-{
-	if (pauses->count == 0 || pauses->lines[pauses->count - 1].stopped_ms >= 0)
-		return NULL;
-	return &pauses->lines[pauses->count - 1];
-}
-
-/* Returns the stored form of a list, for the WAL and the file. */
-static StringInfo
-encode(const PrimaryChanges *list)
-{
-	StringInfo	bytes = makeStringInfo();
-	pg_crc32c	crc;
-
-	for (const PrimaryChange *line = list->lines; line < list->lines + list->count; line++)
-		appendBinaryStringInfo(bytes, (const char *) line, LINE_HEAD_SIZE + strlen(line->requested_by) + 1);
-	crc = checksum_of(bytes->data, bytes->len);
-	appendBinaryStringInfo(bytes, (const char *) &crc, sizeof(crc));
-	return bytes;
-}
-
-/* Adds the lines of a list in its stored form to "list".  Returns false if the bytes are damaged. */
-static bool
-merge(PrimaryChanges *list, const char *bytes, size_t size)
-{
-	pg_crc32c	crc;
-	size_t		done = 0;
-
-	if (size < sizeof(crc))
-		return false;
-	size -= sizeof(crc);
-	crc = checksum_of(bytes, size);
-	if (memcmp(&crc, bytes + size, sizeof(crc)) != 0)
-		return false;
-	while (done + LINE_HEAD_SIZE < size)
-	{
-		PrimaryChange line = {0};
-
-		memcpy(&line, bytes + done, Min(size - done, LINE_HEAD_SIZE + HISTORY_REQUESTER_SIZE - 1));
-		line.from.host[sizeof(line.from.host) - 1] = line.to.host[sizeof(line.to.host) - 1] = '\0';
-		put_line(list, &line);
-		done += LINE_HEAD_SIZE + strlen(line.requested_by) + 1;
-	}
-	return done == size;
-}
-
-PrimaryChanges *
-primary_changes_read(PrimaryListKind kind)
-{
-	PrimaryChanges *list = palloc0(sizeof(*list));
-
-	if (shared != NULL && !change_copy(&shared->list_changes[kind], list, &shared->lists[kind], sizeof(*list)))
-		ereport(ERROR,
-				(errcode(ERRCODE_OBJECT_IN_USE),
-				 errmsg("could not read the changes of primary while they are being updated")));
-	return list;
-}
-
-const char *
-primary_changes_reason(const PrimaryChange *line)
-{
-	return line->cause < lengthof(reasons) ? reasons[line->cause] : NULL;
-}
 
 /* ----------
  * Datagrams
@@ -366,7 +162,7 @@ follow_pause(int64 length_ms, bool has_ended)
 		return;
 	present_pause.stopped_ms = has_ended ? length_ms : -1;
 	present_pause.to = own_node();
-	add_line(LIST_OF_PAUSES, &present_pause);
+	change_store_add(LIST_OF_PAUSES, &present_pause);
 	is_pause_listed = !has_ended;
 	if (has_ended)
 		present_pause.cause = CAUSE_UNKNOWN;
@@ -580,36 +376,6 @@ primary_changes_learn(const RaftMessage *message)
  * ----------
  */
 
-static void
-log_list(PrimaryListKind kind, const PrimaryChanges *list)
-{
-	StringInfo	bytes = encode(list);
-
-	XLogSetAsyncXactLSN(wal_message_insert(stores[kind].prefix, bytes->data, bytes->len));
-}
-
-/*
- * Writes the list of pauses into the WAL if it has changed.  During a pause, which may be for lack of space, that
- * waits for its end or for the shutdown, whose checkpoint would otherwise pass for a sign of work.
- */
-static void
-log_pauses(bool is_shutdown)
-{
-	static uint64 logged = 0;
-	uint64		count = pg_atomic_read_u64(&shared->list_changes[LIST_OF_PAUSES].value);
-	PrimaryChanges *pauses;
-
-	if (count == logged || (!is_shutdown && lifecycle_write_status() != WRITES_TAKEN))
-		return;
-	pauses = palloc(sizeof(*pauses));
-	if (try_copy_list(LIST_OF_PAUSES, pauses) && (is_shutdown || unended_pause(pauses) == NULL))
-	{
-		log_list(LIST_OF_PAUSES, pauses);
-		logged = count;
-	}
-	pfree(pauses);
-}
-
 /* Writes a WAL record that says why this primary is about to stop, and who has asked for that. */
 static void
 log_farewell(ChangeCause cause, const char *requested_by)
@@ -633,7 +399,7 @@ primary_changes_observe_request(uint64 call_number)
 void
 primary_changes_observe_shutdown(void)
 {
-	log_pauses(true);
+	change_store_log_pauses(true);
 	log_farewell(CAUSE_SHUTDOWN, "");
 }
 
@@ -681,7 +447,7 @@ static int64
 estimate_stop(const PrimaryChange *last_line, TimestampTz committed_at, TimestampTz now)
 {
 	TimestampTz worked_at = Max(last_line->changed_at, committed_at);
-	const PrimaryChange *pause = unended_pause(&shared->lists[LIST_OF_PAUSES]);
+	const PrimaryChange *pause = change_list_unended_pause(&shared->store.lists[LIST_OF_PAUSES]);
 	HeardPrimary heard;
 
 	if (change_try_copy(&shared->heard_changes, &heard, &shared->heard, sizeof(heard)) &&
@@ -723,7 +489,7 @@ is_forced(const PrimaryChanges *list)
 void
 primary_changes_add(const RaftView *view, uint32 term)
 {
-	const PrimaryChanges *list = &shared->lists[LIST_OF_CHANGES];
+	const PrimaryChanges *list = &shared->store.lists[LIST_OF_CHANGES];
 	PrimaryChange line = {
 		.changed_at = GetCurrentTimestamp(),
 		.stopped_ms = -1,
@@ -753,10 +519,8 @@ primary_changes_add(const RaftView *view, uint32 term)
 	if (room_watch_refuses_writes())
 		line.stopped_ms = -1;
 
-	add_line(LIST_OF_CHANGES, &line);
-	log_list(LIST_OF_CHANGES, list);
-	if (shared->lists[LIST_OF_PAUSES].count > 0)
-		log_list(LIST_OF_PAUSES, &shared->lists[LIST_OF_PAUSES]);
+	change_store_add(LIST_OF_CHANGES, &line);
+	change_store_log_all();
 }
 
 /*
@@ -771,15 +535,7 @@ redo_message(XLogReaderState *record)
 
 	if ((bytes = wal_message_payload(record, FAREWELL_PREFIX, &size)) != NULL && size == sizeof(Farewell))
 		memcpy(&shared->farewell, bytes, size);
-	for (int kind = 0; kind < lengthof(stores); kind++)
-	{
-		if ((bytes = wal_message_payload(record, stores[kind].prefix, &size)) == NULL)
-			continue;
-		change_begin(&shared->list_changes[kind]);
-		(void) merge(&shared->lists[kind], bytes, size);
-		change_end(&shared->list_changes[kind]);
-		shared_state_announce_change();
-	}
+	change_store_redo(record);
 }
 
 static void
@@ -789,34 +545,9 @@ redo_checkpoint(XLogReaderState *record)
 }
 
 /* ----------
- * The files
+ * Shared memory
  * ----------
  */
-
-/*
- * Loads a list from its file, if that exists.  Errors are only logged, because nothing here may keep the server
- * from starting.  That is why whole_file_read() is not used.
- */
-static void
-load_list(PrimaryListKind kind)
-{
-	const char *path = stores[kind].path;
-	int			fd = open(path, O_RDONLY | O_CLOEXEC);
-	char	   *bytes = palloc(sizeof(PrimaryChanges));
-	ssize_t		size = fd < 0 ? -1 : read(fd, bytes, sizeof(PrimaryChanges));
-
-	if (size < 0 && errno != ENOENT)
-		ereport(LOG,
-				(errcode_for_file_access(),
-				 errmsg("could not read file \"%s\": %m", path)));
-	if (size >= 0 && !merge(&shared->lists[kind], bytes, size))
-		ereport(LOG,
-				(errcode(ERRCODE_DATA_CORRUPTED),
-				 errmsg("ignoring file \"%s\" because it is damaged", path)));
-	if (fd >= 0)
-		close(fd);
-	pfree(bytes);
-}
 
 Size
 primary_changes_size(void)
@@ -831,90 +562,14 @@ primary_changes_prepare(void)
 	bool		is_sound;
 	ControlFileData *control = get_controlfile(DataDir, &is_sound);
 
-	shared = ShmemInitStruct(LIST_PREFIX, sizeof(*shared), &found);
+	shared = ShmemInitStruct("pg_leader primary changes", sizeof(*shared), &found);
 	memset(shared, 0, sizeof(*shared));
 	change_init(&shared->heard_changes);
 	pg_atomic_init_u64(&shared->founded_term, 0);
 	if (is_sound)
 		shared->checkpoint = control->checkPointCopy;
 	pfree(control);
-	for (int kind = 0; kind < lengthof(stores); kind++)
-	{
-		change_init(&shared->list_changes[kind]);
-		load_list(kind);
-	}
+	change_store_prepare(&shared->store);
 	redo_hook_after(REDO_LOGICAL_MESSAGE, redo_message);
 	redo_hook_after(REDO_CHECKPOINT, redo_checkpoint);
-}
-
-/* The list that the child writes, its kind and its count of changes, and the counts of the lists in the files. */
-static PrimaryChanges list_to_write;
-static PrimaryListKind kind_to_write;
-static uint64 attempted = 0;
-static uint64 written[lengthof(stores)];
-
-/* The main function of the child: writes a list to its file, and sends the worker an errno, or 0 for success. */
-static void
-write_file(int socket, const void *list)
-{
-	StringInfo	bytes = encode(list);
-	int			error = atomic_file_write(stores[kind_to_write].path, bytes->data, bytes->len, 0) != NULL ? errno : 0;
-
-	(void) child_process_send(socket, &error, sizeof(error));
-}
-
-/* Starts no child if the files are current, nor during a promotion, which should have the disk to itself. */
-static bool
-prepare_list(const void *context)
-{
-	for (int kind = 0; kind < lengthof(stores); kind++)
-	{
-		attempted = pg_atomic_read_u64(&shared->list_changes[kind].value);
-		kind_to_write = kind;
-		if (attempted != written[kind])
-			return !lifecycle_has(GATE_OPENING) && try_copy_list(kind, &list_to_write);
-	}
-	return false;
-}
-
-/* Takes the errno of the child.  Only the first of several failures in a row is logged. */
-static uint64
-take_error(const void *report, const void *context)
-{
-	static bool has_failed = false;
-	int			error = *(const int *) report;
-
-	if (error != 0 && !has_failed)
-		ereport(LOG,
-				(errmsg("could not write file \"%s\": %s", stores[kind_to_write].path, strerror(error)),
-				 errdetail("The server keeps trying.")));
-	has_failed = error != 0;
-	if (has_failed)
-		return PERIODIC_RETRY;
-	written[kind_to_write] = attempted;
-	return 0;
-}
-
-static void
-forget_file(void)
-{
-	memset(written, 0, sizeof(written));
-}
-
-long
-primary_changes_watch(void)
-{
-	static Periodic writer = {
-		.plan = {.title = "history writer",.end = CHILD_ENDS_AT_ONCE,.run = write_file,.argument = &list_to_write},
-		.report_size = sizeof(int),
-		.check = PERIODIC_HISTORY,
-		.first_pause_ns = FIRST_PAUSE_NS,
-		.longest_pause_ns = LONGEST_PAUSE_NS,
-		.prepare = prepare_list,
-		.take = take_error,
-		.forget = forget_file
-	};
-
-	log_pauses(false);
-	return periodic_advance(&writer, NULL);
 }

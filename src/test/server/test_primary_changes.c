@@ -7,6 +7,7 @@
  *
  *-------------------------------------------------------------------------
  */
+#include "failover/lifecycle/change_store.c"
 #include "failover/lifecycle/primary_changes.c"
 
 #include <setjmp.h>
@@ -64,6 +65,7 @@ static int
 set_up(void **state)
 {
 	shared = memset(&memory, 0, sizeof(memory));
+	history_store = &memory.store;
 	hear(0, RAFT_MESSAGE_HEARTBEAT, TOLD(CAUSE_ENDED, 0));
 	return 0;
 }
@@ -94,13 +96,13 @@ test_only_the_newest_lines_are_kept(void **state)
 		PrimaryChange line = {.term = i * 7 % 300};
 
 		memset(line.requested_by, 'x', sizeof(line.requested_by) - 1);
-		put_line(&memory.lists[LIST_OF_CHANGES], &line);
+		change_list_put(&memory.store.lists[LIST_OF_CHANGES], &line);
 	}
-	bytes = encode(&memory.lists[LIST_OF_CHANGES]);
+	bytes = change_list_encode(&memory.store.lists[LIST_OF_CHANGES]);
 	assert_true(bytes->len <= sizeof(PrimaryChanges));
-	assert_false(merge(&copy, bytes->data, bytes->len - 1));
+	assert_false(change_list_merge(&copy, bytes->data, bytes->len - 1));
 	assert_int_equal(copy.count, 0);
-	assert_true(merge(&copy, bytes->data, bytes->len));
+	assert_true(change_list_merge(&copy, bytes->data, bytes->len));
 	assert_int_equal(copy.count, PRIMARY_CHANGES_MAX);
 	for (int i = 0; i < copy.count; i++)
 		assert_int_equal(copy.lines[i].term, 300 - PRIMARY_CHANGES_MAX + i);
@@ -238,13 +240,13 @@ turn(uint64 at_ms, WriteStatus status, uint64 lease_end_ms)
 	now_ms = at_ms;
 	write_status = status;
 	primary_changes_observe(&view);
-	return memory.lists[LIST_OF_PAUSES].count;
+	return memory.store.lists[LIST_OF_PAUSES].count;
 }
 
 static void
 assert_pause(int place, ChangeCause cause, int64 began_ms, int64 length_ms)
 {
-	const PrimaryChange *line = &memory.lists[LIST_OF_PAUSES].lines[place];
+	const PrimaryChange *line = &memory.store.lists[LIST_OF_PAUSES].lines[place];
 
 	assert_int_equal(line->term, TERM);
 	assert_int_equal(line->cause, cause);
@@ -339,12 +341,12 @@ test_a_pause_that_has_not_ended_beats_a_checkpoint(void **state)
 	PrimaryChange line = {.changed_at = time_t_to_timestamptz(200),.stopped_ms = -1,.term = TERM + 1};
 
 	line.cause = CAUSE_NO_LEASE;
-	add_line(LIST_OF_PAUSES, &line);
+	change_store_add(LIST_OF_PAUSES, &line);
 	assert_int_equal(estimate_s(TERM + 1, 0, TERM + 1, 400), 800);
 	assert_int_equal(estimate_s(TERM + 1, 300, TERM + 1, 400), 700);
 	assert_int_equal(estimate_s(TERM + 2, 0, TERM + 2, 400), 600);
 	line.stopped_ms = 5;
-	add_line(LIST_OF_PAUSES, &line);
+	change_store_add(LIST_OF_PAUSES, &line);
 	assert_int_equal(estimate_s(TERM + 1, 0, TERM + 1, 400), 600);
 }
 
