@@ -172,7 +172,10 @@ sub with_few_connections
 
 sub open_session
 {
-	return IO::Socket::INET->new("127.0.0.1:$_[0]{port}");
+	my ($case) = @_;
+	my $host = $case->{host} // '127.0.0.1';
+
+	return IO::Socket::INET->new("$host:$case->{port}");
 }
 
 # Returns the number of the node that has answered, or "closed".
@@ -347,6 +350,30 @@ ok(!is_closed($_->{session}), "$_->{name}: the session stays")
   foreach @adapted;
 set_status($_, 2, 200) foreach @adapted;
 closes_ok($_, 'it ends when another node is the primary') foreach @adapted;
+
+# A client is still connecting when its node goes down, and has no timeout of its own.
+my @connecting;
+foreach my $file (@files)
+{
+	push @connecting, new_case($file, 'a writer connects');
+	next unless $texts{$file} =~ /:5001/;
+	push @connecting, new_case($file, 'a reader connects');
+	$connecting[-1]{host} = '127.0.0.2';
+}
+connect_all('session', 0, @connecting);
+foreach my $case (@connecting)
+{
+	my $address = address($case, 0);
+
+	lose("ip saddr $address tcp sport 5432");
+	$case->{session} = open_session($case);
+	syswrite $case->{session}, "hello\n";
+	wait_for(sub { `ss -Htn state syn-sent dst $address:5432` },
+		'an attempt to connect');
+	set_status($case, 0, 503);
+	set_status($case, 1, 200) unless $case->{host};
+}
+closes_ok($_, 'the attempt ends') foreach @connecting;
 
 foreach my $case (@idle)
 {

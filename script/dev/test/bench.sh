@@ -53,7 +53,7 @@ if [ -z "${BASE_SOURCE-}" ]; then
 	chmod 755 "$source"
 	[ -z "${BASE-}" ] || git archive --format=tar "$BASE" | tar -C "$source" -xf -
 	if needs_newer_patroni; then
-		script/dev/debian_patroni.sh "$source/patroni"
+		script/dev/debian_program.sh patroni "$source/patroni"
 		PATH=$source/patroni/bin:$PATH
 	fi
 	script/dev/test/as_test_user.sh env "BASE_SOURCE=$source" "CASES=${CASES-}" "FAULTS=${FAULTS-}" \
