@@ -145,7 +145,10 @@ ln -s /srv/shared /mnt/archive
 mkdir -p /etc/cron.d
 END
 	follow('t/lib/PgLeader/Runbook/variants.md', 'Create a cluster by init');
-	follow('docs/guide/backup.md',               $_)
+
+	# As in the manual's cluster for production
+	type($_, 'sudo pg_leaderctl setup --stop-in-turn=900') foreach @hosts;
+	follow('docs/guide/backup.md', $_)
 	  foreach 'Configure pgBackRest', 'Turn on archiving', 'Take backups',
 	  'Restore one node';
 	recover();

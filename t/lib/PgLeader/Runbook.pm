@@ -318,6 +318,7 @@ sub _translate
 	for ($commands)
 	{
 		s/\bsudo (?:-i?u \w+ )?//g;
+		s/(?<=systemctl stop) --job-mode=ignore-requirements//g;
 		s/\bsystemctl (\w+) postgresql\@(?:15|\$PG_MAJOR)-main/server $1/g;
 
 		# With Debian's layout, the shell has to expand the variable, as it does for a reader.
