@@ -114,6 +114,16 @@ answers(
 	'reinit needs a primary');
 ok(-e data($standby) . "/$table.9", 'and keeps the data without one');
 
+my $control = data($standby) . '/global/pg_control';
+rename $control, "$control.lost" or die "could not rename $control: $!";
+answers(
+	$standby,
+	[ 'reinit', at($primary) ],
+	1,
+	qr/could not read the control file.*hint: .*setup .*--replace-data/s,
+	'without a control file, it names the command that works');
+rename "$control.lost", $control or die "could not restore $control: $!";
+
 $database->wait_for(
 	sub { $database->peers($other)->[$standby]{reachable} eq 'f' },
 	"node $other to miss node $standby");

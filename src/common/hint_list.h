@@ -524,6 +524,9 @@ HINT(HINT_AWAIT_NODES_OR_CONFIRM, "Run the command again when the other nodes ar
 HINT(HINT_FREE_SLOT,
 	 "Drop a replication slot that no consumer needs, or raise max_replication_slots on all nodes and restart them.")
 HINT(HINT_DATA_KEPT, "The server keeps its data.  See \"{=FILE}\".")
+HINT(HINT_REPLACE_DAMAGED_DATA,
+	 "If that file is lost or damaged, run \"pg_leaderctl setup --secret-file=FILE --replace-data\" here, with the "
+	 "primary's join file.")
 HINT(HINT_MAKE_NEW_NODE, "To make a new node, use \"pg_leaderctl setup\".")
 
 /* "repair-login" */

@@ -431,6 +431,7 @@ ctl_commands_reinit(Ctl *ctl)
 	ctl_installation_find(local, local->version);
 	ctl_changes_prepare(local, ctl->dry_run);
 	local->start_options = local->former_options;
+	local->control_hint = ctl_hint(HINT_REPLACE_DAMAGED_DATA);
 	if (!ctl_file_exists(request))
 	{
 		ctl_postmaster_check_stop(local);

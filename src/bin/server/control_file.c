@@ -20,14 +20,15 @@
 /* What pg_controldata has printed for a data directory. */
 typedef struct ControlListing
 {
-	const char *data_directory;
+	const CtlLocal *local;
 	char	   *output;
 } ControlListing;
 
 static void
 refuse_control(const ControlListing *listing, const char *detail)
 {
-	ctl_fail(psprintf("could not read the control file in \"%s\"", listing->data_directory), detail, NULL);
+	ctl_fail(psprintf("could not read the control file in \"%s\"", listing->local->data_directory), detail,
+			 listing->local->control_hint);
 }
 
 static char *
@@ -69,7 +70,7 @@ listed_location(const ControlListing *listing, const char *label)
 static ControlListing
 list_control(const CtlLocal *local)
 {
-	ControlListing listing = {.data_directory = local->data_directory};
+	ControlListing listing = {.local = local};
 
 	for (int reads = 1;; reads++)
 	{

@@ -58,6 +58,7 @@ typedef struct CtlLocal
 									 * systemd starts it */
 	void		(*while_starting) (void *); /* see ctl_unit_start(); or NULL */
 	void	   *while_starting_argument;
+	const char *control_hint;	/* for an unreadable control file, or NULL */
 	bool		is_private;
 	bool		is_outside_cluster; /* its start options keep it from being a
 									 * node */
