@@ -86,4 +86,5 @@ Copy $repository to a web server.  With its address in place of URL, users then 
     echo "deb [signed-by=/etc/apt/keyrings/pg_leader.asc] URL \$(. /etc/os-release; echo \$VERSION_CODENAME) main" |
         sudo tee /etc/apt/sources.list.d/pg_leader.list
     sudo apt update
+    sudo apt install postgresql-15-pg-leader    # on Debian 13, postgresql-17-pg-leader
 END
