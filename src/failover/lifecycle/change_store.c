@@ -65,7 +65,8 @@ change_store_read(PrimaryListKind kind)
 {
 	PrimaryChanges *list = palloc0(sizeof(*list));
 
-	if (history_store != NULL && !change_copy(&history_store->list_changes[kind], list, &history_store->lists[kind], sizeof(*list)))
+	if (history_store != NULL &&
+		!change_copy(&history_store->list_changes[kind], list, &history_store->lists[kind], sizeof(*list)))
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_IN_USE),
 				 errmsg("could not read the changes of primary while they are being updated")));
