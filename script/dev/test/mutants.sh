@@ -61,7 +61,11 @@ failed_check()
 	case $1 in
 		t/*.pl) sed -n "s/^.*#   Failed test '\(.*\)'$/\1/p; T; q" "$log" ;;
 		"$simulator") sed -n 's/ broken at .*//; /^seed [0-9]*: /{p; q}' "$log" ;;
-		*) grep -q 'Test failed with exception' "$log" || sed -n 's/^not ok [0-9]* - \([^ ]*\).*/\1/p; T; q' "$log" ;;
+		*)
+			# Later tests may crash on what a failed one has left behind.
+			[[ $(grep -m 1 -A 1 '^not ok' "$log") == *'Test failed with exception'* ]] ||
+				sed -n 's/^not ok [0-9]* - \([^ ]*\).*/\1/p; T; q' "$log"
+			;;
 	esac
 }
 

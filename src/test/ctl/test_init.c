@@ -682,7 +682,9 @@ test_backup_does_not_harm_its_cluster(void **state)
 		CASE("a copy may keep the archive of a cluster that is down",
 			 RECOVERED),
 		CASE("a copy must not write into the archive of a running cluster",
-			 "refused: *write into its archive", "any server=running")
+			 "refused: *write into its archive", "any server=running"),
+		CASE("nor must a copy of a primary, which needs no recovery",
+			 "refused: *write into its archive", "any server=running", "remove data/standby.signal")
 	};
 	static const Case of_recover[] = {
 		CASE("recover needs no --force",
