@@ -20,11 +20,14 @@ $(call part,planted-bugs,10,code,make explore BOUNDS=planted)
 # The mutants, by the beginning of the path of their test.
 mutants_with = $(basename $(notdir $(shell grep -lE '^Test: $(1)' src/test/mutants/*.mutant)))
 mutants_without = $(filter-out $(call mutants_with,$(1)),$(call mutants_with,))
-$(call part,mutants/server,8,manual,make mutants MUTANTS='$(call mutants_with,src/test/server/)')
-$(call part,mutants/ctl,6,manual,make mutants MUTANTS='$(call mutants_with,src/test/ctl/)')
+$(foreach folder,server ctl, \
+	$(call part,mutants/$(folder)-1,20,manual, \
+		make mutants MUTANTS='$(wordlist 1,120,$(call mutants_with,src/test/$(folder)/))') \
+	$(call part,mutants/$(folder)-2,20,manual, \
+		make mutants MUTANTS='$(wordlist 121,9999,$(call mutants_with,src/test/$(folder)/))'))
 $(call part,mutants/guards,15,manual,make mutants MUTANTS=guards)
 $(call part,mutants/simulator,15,manual,make mutants MUTANTS='$(call mutants_with,src/test/sim)')
-$(call part,mutants/tap,15,manual,make mutants MUTANTS='$(call mutants_with,t/)')
+$(call part,mutants/tap,25,manual,make mutants MUTANTS='$(call mutants_with,t/)')
 $(call part,mutants/core,8,manual,make mutants MUTANTS='$(call mutants_without,(src/test/(server|ctl|sim)|t/))')
 
 $(call part,data,13,code,$(data))
