@@ -351,6 +351,26 @@ ok(!is_closed($_->{session}), "$_->{name}: the session stays")
 set_status($_, 2, 200) foreach @adapted;
 closes_ok($_, 'it ends when another node is the primary') foreach @adapted;
 
+foreach my $case (@idle)
+{
+	my $careless = $case->{careless}->sockport;
+
+	closes_ok($case, 'a session ends if its server has vanished');
+	ok( PgLeader::Process::poll(
+			sub {
+				slurp_file("$scratch/ended") =~ /^vanished $case->{number}$/m;
+			}),
+		'... or its client');
+	ok( PgLeader::Process::poll(
+			sub {
+				`ss -Htnp src 127.0.0.1:$case->{port} dst 127.0.0.1:$careless`
+				  !~ /haproxy/;
+			}),
+		'... or if only the client keeps it open');
+	is(ask($case->{live}),
+		0, '... but not if it is silent for more than 30 minutes');
+}
+
 # A client is still connecting when its node goes down, and has no timeout of its own.
 my @connecting;
 foreach my $file (@files)
@@ -374,25 +394,5 @@ foreach my $case (@connecting)
 	set_status($case, 1, 200) unless $case->{host};
 }
 closes_ok($_, 'the attempt ends') foreach @connecting;
-
-foreach my $case (@idle)
-{
-	my $careless = $case->{careless}->sockport;
-
-	closes_ok($case, 'a session ends if its server has vanished');
-	ok( PgLeader::Process::poll(
-			sub {
-				slurp_file("$scratch/ended") =~ /^vanished $case->{number}$/m;
-			}),
-		'... or its client');
-	ok( PgLeader::Process::poll(
-			sub {
-				`ss -Htnp src 127.0.0.1:$case->{port} dst 127.0.0.1:$careless`
-				  !~ /haproxy/;
-			}),
-		'... or if only the client keeps it open');
-	is(ask($case->{live}),
-		0, '... but not if it is silent for more than 30 minutes');
-}
 
 done_testing();
