@@ -353,7 +353,7 @@ check-containers:
 
 check-core:
 	@$(DEV)/install_packages.sh core
-	@$(DEV)/test/check_core.sh
+	@$(DEV)/test/as_test_user.sh $(DEV)/test/check_core.sh
 
 check-data:
 	@$(DEV)/install_packages.sh check $$([ "$$(id -u)" -ne 0 ] || echo stand $(if $(filter-out 0,$(POWER)),power) \
@@ -373,7 +373,7 @@ check-deb: deb
 	@$(DEV)/package/check_deb.sh
 
 check-major:
-	@$(DEV)/install_packages.sh versions $(filter 19,$(TO))
+	@$(DEV)/install_packages.sh versions $(if $(filter 19,$(TO)),unpacked)
 	@$(DEV)/test/check_major.sh $(or $(FROM),15) $(or $(TO),18)
 
 check-memory:
@@ -393,7 +393,7 @@ check-upgrade:
 	@$(DEV)/upgrade/check_upgrade.sh
 
 check-versions:
-	@$(DEV)/install_packages.sh versions $(filter cassert 19,$(VERSIONS))
+	@$(DEV)/install_packages.sh versions $(patsubst 19,unpacked,$(filter cassert 19,$(VERSIONS)))
 	@$(DEV)/test/check_versions.sh $(VERSIONS)
 
 coverage:

@@ -31,6 +31,12 @@ plan
   unless grep { -x "$_/haproxy" } split /:/,
   $ENV{PATH};
 
+# Only some versions have the faults that the files avoid, so a run can insist on its version.
+like(
+	(run_command([ 'haproxy', '-v' ]))[0],
+	qr/^HAProxy version \Q$ENV{HAPROXY_VERSION}\E\b/,
+	'HAProxy has the version that was asked for') if $ENV{HAPROXY_VERSION};
+
 my $scratch = PostgreSQL::Test::Utils::tempdir();
 my $logs    = $PostgreSQL::Test::Utils::test_logfile =~ s/regress_log_//r;
 my @files = qw(haproxy.cfg container/haproxy.cfg haproxy_external_check.cfg);

@@ -28,7 +28,7 @@
 #	dist	make dist
 #	versions	make check-versions, except micromamba, which is not installed from here
 #	cassert	make check-versions VERSIONS=cassert
-#	19	make check-versions VERSIONS=19
+#	unpacked	programs from a later release of Debian, as for make check-versions VERSIONS=19
 #	upgrade	make check-upgrade
 #
 # What is needed is probed as a program, header or module, not as a package, so
@@ -170,9 +170,9 @@ need_set()
 			need flex "generates its scanners" has_command flex
 			need libssl-dev "OpenSSL's headers" has_header openssl/ssl.h
 			;;
-		19)
-			need patchelf "makes PostgreSQL 19 load the libraries that come with it" has_command patchelf
-			need debian-archive-keyring "verifies its packages" test -f /usr/share/keyrings/debian-archive-keyring.gpg
+		unpacked)
+			need patchelf "makes them load the libraries that come with them" has_command patchelf
+			need debian-archive-keyring "verifies their packages" test -f /usr/share/keyrings/debian-archive-keyring.gpg
 			;;
 		major)
 			need e2fsprogs "makes disks that lose power" has_command mkfs.ext4

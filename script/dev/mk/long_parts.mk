@@ -66,10 +66,11 @@ $(foreach mode,idle-on idle-off busy-on busy-off, \
 		TEST_DATA=/var/tmp FAULT_MODES=$(mode) make check PROVE_TESTS=t/336_hung_primary.pl))
 $(call part,clients,4,manual,script/dev/install_packages.sh lint drivers && script/dev/lint/lint.sh drivers && \
 	DRIVERS=all NO_SKIP=1 make check PROVE_TESTS=t/814_runbooks_clients.pl)
-$(call part,haproxy-13,8,code,script/dev/install_packages.sh 19 && folder=$$$$(mktemp -d) && \
+$(call part,haproxy-13,8,code,script/dev/install_packages.sh unpacked && folder=$$$$(mktemp -d) && \
 	trap 'rm -rf "$$$$folder"' EXIT && chmod 755 "$$$$folder" && \
 	script/dev/debian_program.sh haproxy "$$$$folder/haproxy" && \
-	PATH="$$$$folder/haproxy/bin:$$$$PATH" make check PROVE_TESTS='t/824_*.pl t/825_*.pl t/826_*.pl')
+	PATH="$$$$folder/haproxy/bin:$$$$PATH" HAPROXY_VERSION=3.0 \
+	make check PROVE_TESTS='t/824_*.pl t/825_*.pl t/826_*.pl')
 $(call part,leaks,4,code,script/dev/install_packages.sh check && script/dev/test/check.sh leaks)
 $(call part,failed-reads,30,code,script/dev/install_packages.sh check && \
 	script/dev/test/as_test_user.sh env FAULT_STRIDE=1 script/dev/test/check_core.sh server)
