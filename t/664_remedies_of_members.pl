@@ -180,7 +180,7 @@ name_server('15/main');
 ok( PgLeader::Process::poll(
 		sub {
 			(ctl('check', @$all))[1] =~
-			  /Stop one of them with "sudo systemctl stop postgresql\@15-main"/;
+			  /Stop one of them with "sudo systemctl stop --job-mode=ignore-requirements postgresql\@15-main"/;
 		}),
 	'on Debian, a remedy stops a server through systemd');
 name_server('');

@@ -12,6 +12,9 @@
  *-------------------------------------------------------------------------
  */
 
+/* For a hint to stop servers that the cluster cannot do without, whose turn would thus never come. */
+#define WITHOUT_TURN	"If a stop by systemctl would wait for its turn, add \"--job-mode=ignore-requirements\"."
+
 /* Any command */
 HINT(HINT_SWITCH_OVER_FIRST, "Run \"pg_leaderctl switchover\" first.")
 HINT(HINT_ADD_VOTER_OR_LOWER_COPIES, "Add a voter, or run \"pg_leaderctl min-copies\" with a lower number, first.")
@@ -226,7 +229,8 @@ HINT(HINT_RENEW_SECRET,
 	 "[Run \"pg_leaderctl setup\" on a node to renew its join file, and copy that|Copy the join file of a node, and "
 	 "name it in PG_LEADER_SECRET_FILE].[--secret-file:  Name the copy with --secret-file.|]")
 HINT(HINT_STOP_OTHER_PRIMARIES,
-	 "Stop all but one.[--host:  If both names mean one server, give one of them with -h and -p.|]")
+	 "Stop all but one.[  " WITHOUT_TURN "|][--host:  If both names mean one server, give one of them with -h and "
+	 "-p.|]")
 HINT(HINT_RETRIED_AT_START, "Its log says why.  It tries again at its next start.")
 HINT(HINT_NAME_CONFIG_DIRECTORY,
 	 "Name the directory of that file with -D, if it is a postgresql.conf that sets data_directory.  Otherwise make "
@@ -266,7 +270,7 @@ HINT(HINT_MOUNT_OR_DELETE, "Mount its volume.  If that is lost, delete \"{=DIREC
 HINT(HINT_STOP_STARTER, "Stop whatever has started it, and run the command again.")
 #define OR_KEEP_THAT_DATA \
 "To make a new cluster from that data instead, give up the present one: stop the servers of all other nodes, move " \
-"their data away, and run \"pg_leaderctl recover\" here."
+"their data away, and run \"pg_leaderctl recover\" here.  " WITHOUT_TURN
 HINT(HINT_REPLACE_DATA,
 	 "[--replace-data:With --replace-data, the directory is renamed, and the node begins with new data.  "
 	 OR_KEEP_THAT_DATA "|If that data is not needed, start the container with an empty volume.]")
@@ -367,10 +371,11 @@ HINT(HINT_RUN_ON_NODE, "Run the command on node {=ID}.")
 HINT(HINT_NODES_GO_ON, "The nodes go on by themselves.  \"pg_leaderctl list\" shows what they wait for.")
 HINT(HINT_ALLOW_TIME_TO_LISTEN, "Allow at least that much time with --timeout, or leave out the option.")
 HINT(HINT_STOP_OR_SEPARATE,
-	 "Stop all servers of that cluster.  To make a separate cluster beside it, add{= the options that separate it}.")
+	 "Stop all servers of that cluster.[  " WITHOUT_TURN "|]  To make a separate cluster beside it, "
+	 "add{= the options that separate it}.")
 HINT(HINT_STOP_FORMER_CLUSTER,
-	 "Stop all its servers, including any witness.  To restore only this node, restore it as a standby, and run "
-	 "\"pg_leaderctl setup --secret-file=FILE\" with a node's join file.")
+	 "Stop all its servers, including any witness.[  " WITHOUT_TURN "|]  To restore only this node, restore it as a "
+	 "standby, and run \"pg_leaderctl setup --secret-file=FILE\" with a node's join file.")
 HINT(HINT_JOIN_OR_RECOVER,
 	 "If that cluster still runs, run \"pg_leaderctl setup --secret-file=FILE\" with a node's join file.  If it is "
 	 "permanently lost, use \"pg_leaderctl recover\".")

@@ -15,6 +15,9 @@
 #include "common/server_files.h"
 #include "lib/stringinfo.h"
 
+/* A stop by systemctl that does not wait for the node's turn, which a server that does harm must not be given. */
+#define STOP_AT_ONCE	"stop --job-mode=ignore-requirements"
+
 /* A row of action_list.h. */
 typedef struct ActionKind
 {
@@ -176,7 +179,7 @@ fill_in(StringInfo out, const char *key, const RemedyPlace *place)
 	if (strcmp(key, "with the command that \"pg_leaderctl list\" prints") == 0)
 		return put_start(out, place);
 	if (strcmp(key, "with \"pg_ctl stop -D DATADIR\"") == 0)
-		return put_control(out, "stop", place);
+		return put_control(out, STOP_AT_ONCE, place);
 	if (strcmp(key, "this node") == 0)
 		return put_text(out, "", own->mention);
 	if (strcmp(key, "This node") == 0)

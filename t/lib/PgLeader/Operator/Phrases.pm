@@ -315,6 +315,7 @@ my @actions = (
 		qr/check that the join file is that of the right cluster/,
 		qr/correct the list|list the hosts of only one cluster/,
 		qr/a setting that is named above can be corrected with --set|give up the present one/,
+		qr/if a stop by systemctl would wait for its turn, add "--job-mode=ignore-requirements"/,
 		qr/change the cluster's secret with "pg_leaderctl secret"/,
 		qr/correct what the command reports on that host|option -h names another node/,
 		qr/make sure that .*? leads to the right host|keep the clients away .*? and discard its data/,
