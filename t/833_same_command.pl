@@ -389,6 +389,8 @@ like(
 	join('', @outputs),
 	qr/this server is node 1 \(db\d[^)]*\), .*\ncloning/,
 	'... and takes the name of a former member from its ID before the clone');
+unlike($_, qr/ is named .* is named /s, '... but says so only once')
+  foreach @outputs;
 is_now($site->value(3, 'SELECT count(*) FROM pg_leader_nodes'),
 	3, '... and makes the cluster whole');
 is_now(

@@ -90,10 +90,10 @@ ctl_name_check(const CtlSetup *setup, PGconn *connection)
 
 /*
  * Chooses the node's name, and stores it on the primary.  Returns NULL on success or if there is no name to
- * store, or else the reason for the failure.
+ * store, or else the reason for the failure.  "is_final" is false if the command will store the name again.
  */
 static char *
-store(const CtlSetup *setup, PGconn *primary, bool has_moved)
+store(const CtlSetup *setup, PGconn *primary, bool has_moved, bool is_final)
 {
 	for (int attempt = 0; attempt < ATTEMPTS; attempt++)
 	{
@@ -111,7 +111,8 @@ store(const CtlSetup *setup, PGconn *primary, bool has_moved)
 			if (is_new && setup->is_update)
 				ctl_setup_say_change(setup, "the name of this node");
 			ctl_message_set_name(setup->node_id, name);
-			ctl_say("node %d is named \"%s\"", setup->node_id, name);
+			if (is_final)
+				ctl_say("node %d is named \"%s\"", setup->node_id, name);
 			return NULL;
 		}
 	}
@@ -122,7 +123,7 @@ void
 ctl_name_replace_stale(const CtlSetup *setup, PGconn *primary)
 {
 	if (PQntuples(ctl_sql_try(primary, CTL_SQL(is_unnamed), psprintf("%d", setup->node_id), NULL)) == 0)
-		(void) store(setup, primary, true);
+		(void) store(setup, primary, true, false);
 }
 
 /* Returns whether a connection is open, and to the leader that a row of pg_leader_status names. */
@@ -147,7 +148,7 @@ ctl_name_store(const CtlSetup *setup, PGconn *connection, PGconn *other, bool ha
 								  "postgres", NODE_ROLE,
 								  setup->file->password, ctl_setup_tls(setup), &error);
 	if (primary)
-		error = store(setup, primary, has_moved);
+		error = store(setup, primary, has_moved, true);
 	if (primary != connection && primary != other)
 		PQfinish(primary);
 	if (error && setup->options->name)
