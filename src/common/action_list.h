@@ -23,11 +23,12 @@ ACTION(ACTION_READ_LOG, "read_log",
 /* A node cannot log in at another */
 ACTION(ACTION_OPEN_TCP_PORT, "open_tcp_port",
 	   "Open {PostgreSQL's TCP port} on {that node} for {this node} in the firewall, as with \"iptables -I INPUT -p "
-	   "tcp -s {THIS_HOST} --dport {OTHER_PORT} -j ACCEPT\".  If it is open, see whether that server hangs.")
+	   "tcp -s {THIS_HOST} --dport {OTHER_PORT} -j ACCEPT\" or by a rule for nftables.  If it is open, see "
+	   "whether that server hangs.")
 ACTION(ACTION_OPEN_TCP_PORT_OR_CHECK_TLS, "open_tcp_port_or_check_tls",
 	   "Open {PostgreSQL's TCP port} on {that node} for {this node} in the firewall, as with \"iptables -I INPUT -p "
-	   "tcp -s {THIS_HOST} --dport {OTHER_PORT} -j ACCEPT\".  If it is open, see what {this node}'s "
-	   "primary_conninfo demands of TLS.")
+	   "tcp -s {THIS_HOST} --dport {OTHER_PORT} -j ACCEPT\" or by a rule for nftables.  If it is open, see "
+	   "what {this node}'s primary_conninfo demands of TLS.")
 ACTION(ACTION_RELIEVE_SERVER, "relieve_server",
 	   "{That server} is slow or hangs: see whether its processes are suspended or wait for a disk, and see its "
 	   "server log and the load of its host.")

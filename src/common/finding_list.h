@@ -470,8 +470,8 @@ FINDING(FINDING_ZONE_UNKNOWN, "zone_unknown", "zone", SEVERITY_WARNING,
 /* Connections between the nodes */
 FINDING(FINDING_UDP_BLOCKED, "udp_blocked", "udp", SEVERITY_CRITICAL,
 		"Open UDP port {THIS_UDP_PORT} on {THIS_HOST} for {OTHER_HOST} in the firewall, as with \"iptables -I INPUT "
-		"-p udp -s {OTHER_HOST} --dport {THIS_UDP_PORT} -j ACCEPT\", and port {OTHER_UDP_PORT} in the other "
-		"direction.",
+		"-p udp -s {OTHER_HOST} --dport {THIS_UDP_PORT} -j ACCEPT\" or by a rule for nftables, and port "
+		"{OTHER_UDP_PORT} in the other direction.",
 		.depth = DEPTH_DATAGRAMS)
 FINDING(FINDING_UDP_REJECTED, "udp_rejected", "udp", SEVERITY_CRITICAL,
 		"Give both nodes the same secret, pg_leader.cluster and pg_leader.cluster_name, "
