@@ -124,6 +124,19 @@ is_named(const RaftMembership *membership, const Host *host)
 		host->view.incarnation == membership->members[host->id].incarnation;
 }
 
+/*
+ * Does the host vote under this membership?  It must not if it has stored a later one that ends the cluster, even if
+ * that no longer travels, because the node that was forced has lost its state.  Only another force then helps.
+ */
+static bool
+takes_part(const World *world, const RaftMembership *membership, const Host *host)
+{
+	const RaftMembership *own = memberships_of(world, host);
+
+	return is_named(membership, host) &&
+		!(membership_is_given_up(own) && membership_compare_stamps(&own->stamp, &membership->stamp) > 0);
+}
+
 static bool
 can_win(const World *world, const RaftMembership *membership, const Host *candidate)
 {
@@ -133,13 +146,14 @@ can_win(const World *world, const RaftMembership *membership, const Host *candid
 
 	if (world->options.failover)
 		position = database_voting_position(world, candidate, &is_whole);
-	if (membership_role(membership, candidate->id) != RAFT_NODE_VOTER || !is_named(membership, candidate) || !is_whole)
+	if (membership_role(membership, candidate->id) != RAFT_NODE_VOTER || !takes_part(world, membership, candidate) ||
+		!is_whole)
 		return false;
 	for (int32_t i = 0; i < membership->count; i++)
 	{
 		RaftPosition own;
 
-		if (membership->members[i].role < RAFT_NODE_WITNESS || !is_named(membership, &world->hosts[i]))
+		if (membership->members[i].role < RAFT_NODE_WITNESS || !takes_part(world, membership, &world->hosts[i]))
 			continue;
 		if (membership->members[i].role == RAFT_NODE_VOTER && world->options.failover)
 		{
