@@ -113,7 +113,7 @@ like(
 
 like(
 	(attempt([1], "$setup --nodes=$list -D ~/other --timeout=1"))[0],
-	qr/^1 .*another server of this host runs at .*name it with -D/s,
+	qr/^1 .*another server of this host runs at .*name it with -D.*stop it/s,
 	'a host is not empty while another server has its port');
 
 # The locale is one that no host has, as when ssh brings it along.

@@ -221,10 +221,11 @@ ACTION(ACTION_CORRECT_CLIENT_PASSWORD, "correct_client_password",
 	   "Check this client's user name, and its password in the password file or PGPASSWORD.")
 ACTION(ACTION_CHECK_CLIENT_TLS, "check_client_tls",
 	   "Check this client's sslmode and certificates, and the server's certificate.")
-ACTION(ACTION_REPAIR_LOGIN, "repair_login",
-	   "If role pgleader was changed, run \"pg_leaderctl repair-login\" on the leader's host.  If only this node has "
-	   "a wrong password file, [run \"pg_leaderctl setup --secret-file=FILE\" here, with another node's join "
-	   "file|copy pgpass from another node's volume].")
+#define REPAIR_ROLE_OR_PASSWORD \
+"If role pgleader was changed, run \"pg_leaderctl repair-login\" on the leader's host.  If only this node has " \
+"a wrong password file, [run \"pg_leaderctl setup --secret-file=FILE\" here, with another node's join " \
+"file|copy pgpass from another node's volume]."
+ACTION(ACTION_REPAIR_LOGIN, "repair_login", REPAIR_ROLE_OR_PASSWORD)
 ACTION(ACTION_NAME_SERVER, "name_server",
 	   "Name an address that leads to that node from this host, with -h.")
 ACTION(ACTION_NAME_DATA_DIRECTORY, "name_data_directory",

@@ -26,6 +26,9 @@ HINT(HINT_RETRY_OR_STOP_OWN_SERVER, "Run the command again.  If this node's serv
 HINT(HINT_SET_TMPDIR, "Set TMPDIR to a directory that this user can write to.")
 HINT(HINT_FINISH_SETUP,
 	 "To finish it, repeat that command, or run \"pg_leaderctl setup\" without --nodes and --secret-file.")
+HINT(HINT_FINISH_OR_REPAIR_LOGIN,
+	 "If a command that made a cluster on this host was interrupted, run \"pg_leaderctl setup\" without --nodes and "
+	 "--secret-file.  " REPAIR_ROLE_OR_PASSWORD)
 HINT(HINT_SEE_LOG_FILE, "See \"{=FILE}\".")
 HINT(HINT_RETRY, "Run the command again.")
 HINT(HINT_CREATE_OR_UPDATE_EXTENSION,
@@ -297,8 +300,8 @@ HINT(HINT_MOUNT_REPLACE_OR_START_OVER,
 	 "--replace-data|run \"pg_leaderctl setup --replace-data\"].  If the whole cluster is permanently lost, remove "
 	 "the node directory and pg_leader's settings.")
 HINT(HINT_NAME_SERVER_AT_PORT,
-	 "[If that server is meant, name it with -D or --cluster.  Otherwise give this host another port in --nodes, on "
-	 "all hosts|Give this node another port in PG_LEADER_NODES, on all nodes].")
+	 "[If that server is meant, name it with -D or --cluster.  Otherwise stop it, or give this host another port in "
+	 "--nodes, on all hosts|Give this node another port in PG_LEADER_NODES, on all nodes].")
 HINT(HINT_BUILD_WITH_HTTP, "Build it again with that library, or use --http-address=off.")
 HINT(HINT_WRITE_HOST_AND_PORT, "Write it as HOST:PORT.")
 HINT(HINT_NAME_HTTP_HOST, "Name an address of this host, or \"*\", with --http-address.")

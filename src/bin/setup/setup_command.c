@@ -324,7 +324,7 @@ decide(Run *run, CtlSetup *setup)
 			return STEP_FOLLOW;
 		if (is_member && seen.refuses_self && !seen.has_cluster && !seen.has_busy_server)
 			ctl_fail("no node accepts the nodes' login, not even that of this host", seen.refusal,
-					 ctl_hint(ACTION_REPAIR_LOGIN));
+					 ctl_hint(HINT_FINISH_OR_REPAIR_LOGIN));
 		if (run->failed_creator)
 			ctl_fail(psprintf("%s could not create the cluster", run->failed_creator), NULL,
 					 ctl_hint(HINT_CORRECT_CREATOR));
