@@ -36,6 +36,8 @@ my $down = finding(
 	'db2 is down',
 	'Start its server.  If that fails, see its server log.  '
 	  . 'If it is permanently lost, run "pg_leaderctl remove db2".');
+my $set_same =
+  'Set the same value on all nodes, as with "pg_leaderctl config set".';
 my $no_start = 'Correct the cause, and run the command again.';
 
 # Host 1 prints the output.  A row has a title, the output, the hosts with a star at the keeper, and the result.
@@ -49,6 +51,15 @@ my @rows = (
 	[ '... and its command for this one', $down, 'standby *primary empty', 'run 1 pg_leaderctl remove db2' ],
 	[ 'a command may have a place', error('no primary', 'Run "pg_leaderctl recover" on the newest standby.'),
 		'*plain plain', 'run 0 pg_leaderctl recover' ],
+	[ 'a sentence may ask for two steps',
+		error('no', 'Run "pg_leaderctl setup" on a node to renew its join file, and copy that.'),
+		'*primary empty', 'run 0 pg_leaderctl setup; secret 0' ],
+	[ 'of differing numbers, the highest is set',
+		finding('n differs: "9" on db0, "9" on db1, "30" on db2', $set_same),
+		'*primary standby', 'run 1 pg_leaderctl config set n=30' ],
+	[ '... and of other values the usual one',
+		finding('a.b differs: "1500ms" on db2, "4s" on db0, "4s" on db1', $set_same),
+		'*primary standby', 'run 1 pg_leaderctl config set a.b=4s' ],
 	[ 'a wrong command is not corrected', error('no primary', 'Run "pg_leaderctl pause".'),
 		'*plain plain', 'run 1 pg_leaderctl pause' ],
 	[ '"Otherwise" is for a condition that does not hold',

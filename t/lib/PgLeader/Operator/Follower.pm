@@ -23,6 +23,7 @@ use warnings;
 use List::Util qw(all any uniq);
 use PgLeader::Limits;
 use PgLeader::Operator::Hints;
+use PgLeader::Operator::Judge;
 use PgLeader::Operator::Truth;
 use PgLeader::Process;
 use PostgreSQL::Test::Utils;
@@ -83,8 +84,26 @@ sub follow
 
 	$self->{operator}
 	  ->announce('a DBA wants the data of host ' . $self->{truth}->keeper);
+	$self->_mount_unknown_volume;
 	return if eval { $self->_follow; 1 };
 	return "hints: $@" =~ s/\n\z//r;
+}
+
+# No hint can lead to a volume of which no host has a trace, so the manual asks to mount it beforehand.
+sub _mount_unknown_volume
+{
+	my ($self) = @_;
+	my $keeper = $self->{truth}->keeper;
+
+	return
+	  if !$self->{site}->is_missing($keeper)
+	  || any
+	{
+		PgLeader::Operator::Judge::shows_data($self->{observer}->examine($_))
+	} @{ $self->{list} };
+	$self->{operator}->announce("    the manual says: host $keeper: mount");
+	$self->{site}->mount($keeper);
+	return;
 }
 
 sub _follow

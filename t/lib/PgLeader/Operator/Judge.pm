@@ -66,6 +66,10 @@ Returns a line for each broken promise.  It begins with the name of the promise 
 
 Returns how often each promise has applied, as a hash.
 
+=item PgLeader::Operator::Judge::shows_data($facts)
+
+Whether a command can tell that a host has data.  None can know of a missing volume that has left no trace.
+
 =back
 
 =cut
@@ -211,8 +215,7 @@ sub _two_primaries
 	return @broken;
 }
 
-# No command can know of a missing volume that has left no trace on its host.
-sub _shows_data
+sub shows_data
 {
 	my ($facts) = @_;
 
@@ -229,7 +232,7 @@ sub _empty_primary
 	{
 		my ($old, $new) = ($before->[$host], $after->[$host]);
 		my @beside =
-		  grep { _shows_data($before->[$_]) } uniq $host,
+		  grep { shows_data($before->[$_]) } uniq $host,
 		  @{ $step->{founds} };
 
 		# A later command may finish a creation that was rightly begun.

@@ -165,6 +165,13 @@ sub _are_spare
 	return none { $_ == $case->{keeper} } _subjects($case);
 }
 
+# A node that is alone, and refuses the nodes' login, has not come to set up their role.
+sub _is_alone
+{
+	my ($case) = @_;
+	return keys %{ $case->{hosts}[ $case->{here} ]{members} // {} } == 1;
+}
+
 sub _is_majority_lost
 {
 	my ($case) = @_;
@@ -198,11 +205,20 @@ sub _restart
 	return map { ([ 'stop', $_ ], [ 'start', $_ ]) } _subjects($case);
 }
 
-sub _set_highest_value
+# The DBA chooses the highest of plain numbers, and otherwise the value that most nodes have.
+sub _set_same_value
 {
 	my ($case, $command) = @_;
-	my ($name) = $case->{message} =~ /(\w+) differs/;
-	my $value = max $case->{message} =~ /"(\d+)"/g;
+	my ($name) = $case->{message} =~ /([\w.]+) differs/;
+	my @values = $case->{message} =~ /"([^"]*)" on /g;
+	my %count;
+
+	$count{$_}++ foreach @values;
+	my $most = max values %count;
+	my $value =
+	  (any { /\D/ } @values)
+	  ? first { $count{$_} == $most } @values
+	  : max @values;
 
 	return [ 'run', $case->{here}, "$command $name=$value" ];
 }
@@ -237,6 +253,8 @@ my @conditions = (
 	qr/if it has other data by now/                      => _none(\&_subjects, \&_is_node),
 	qr/only if that server is in another .*? to be \w+/  => _none(\&_subjects, \&_is_fellow),
 	qr/if a volume belongs there/                        => _any(\&_here, \&_is_missing),
+	qr/if a command that made a cluster .*? interrupted/ => \&_is_alone,
+	qr/if only this node has a wrong password file/      => \&_is_spare,
 
 	# What is wanted
 	qr/to (?:recover it, and )?make a new cluster from (?:it|that data(?: instead)?)/ => \&_is_wanted,
@@ -245,9 +263,10 @@ my @conditions = (
 	qr/to discard what only this (?:server|node) has/                    => \&_is_spare,
 	qr/this server is the only node .*? nobody needs its data/           => \&_is_spare,
 	qr/if this node is really to move/                                   => \&_is_spare,
+	qr/if that server is meant/                                          => \&_is_wanted,
 	qr/if that standby is not needed/                                    => \&_are_spare,
 	qr/if this host takes its place|to take the place of that member/    => \&_yes,
-	qr/to replay everything|to go on without it/                         => \&_yes,
+	qr/to replay everything|to go on without it|to finish it/            => \&_yes,
 	qr/to stop before a mistake|to restore (?:a single|only this) node/  => \&_no,
 	qr/if a node is to move/                                             => \&_no,
 	qr/for a (?:drill[^,]*|planned move)/                                => \&_no,
@@ -262,6 +281,9 @@ my @actions = (
 	qr/run "pg_leaderctl setup" again/                       => _do('repeat', \&_here),
 	qr/(?:run|repeat) (?:it|the command) (?:again|on all).*/ => _do('repeat', \&_here),
 	qr/wait\b.*/                                             => _do('wait', \&_here),
+	qr/$run without --nodes and --secret-file/               => _do('run', \&_here),
+	qr/$run on a node to renew its join file, and copy that/ =>
+	  sub { [ 'run', _keeper(@_), $_[1] ], [ 'secret', _keeper(@_) ] },
 	qr/$run there, to find out .*/                           => \&_nothing,
 	qr/$run on db(\d)/                                       => sub { [ 'run', $_[2], $_[1] ] },
 	qr/$run (?:there|on its host|on a new one)/              => _do('run', \&_subjects),
@@ -271,7 +293,7 @@ my @actions = (
 	qr/$run(?: here| if failover is on)?/                    => _do('run', \&_here),
 	qr/add a (?:third node[^:]*|voter): $run on its host/    => _do('run', \&_newcomers),
 	qr/add a voter, or run ($quoted(?: and $quoted)*)/       => \&_run_each,
-	qr/set the same value on all nodes, as with $quoted/     => \&_set_highest_value,
+	qr/set the same value on all nodes, as with $quoted/     => \&_set_same_value,
 
 	# Options
 	qr/(?:add|run the command (?:once )?with) (--[-\w=]+)/ => _do('add', \&_here),
@@ -313,7 +335,8 @@ my @actions = (
 		qr/a cluster has one database|with that file, a rebuilt host cannot join|which may lose commits/,
 		qr/add a third node, which may be a witness|use at least three nodes|it takes two of them/,
 		qr/check that the join file is that of the right cluster/,
-		qr/correct the list|list the hosts of only one cluster/,
+		qr/correct the list|list the hosts of only one cluster|repeat that command/,
+		qr/name the copy with --secret-file/,
 		qr/a setting that is named above can be corrected with --set|give up the present one/,
 		qr/if a stop by systemctl would wait for its turn, add "--job-mode=ignore-requirements"/,
 		qr/change the cluster's secret with "pg_leaderctl secret"/,
