@@ -71,6 +71,8 @@ my @rows = (
 	[ 'a finding whose remedy does not apply is passed over', finding('db0 is down', 'Start its server.') . $down,
 		'standby *primary stopped', 'start 2' ],
 	[ 'the truth alone repairs nothing', error('no', 'If it is not needed, empty it.'), 'empty *missing', '' ],
+	[ 'the hint of a server counts', "pg_leaderctl: error: the server refuses: ERROR:  no\nHINT:  Mount it.\n",
+		'*primary missing', 'mount 1' ],
 	[ 'an error needs a hint', "pg_leaderctl: error: no\n", '*primary missing', 'there is no hint for: no' ],
 	[ '... of its own', "pg_leaderctl: warning: odd\npg_leaderctl: hint: Mount it.\npg_leaderctl: error: no\n",
 		'*primary missing', 'there is no hint for: no' ],

@@ -39,7 +39,9 @@ sub _advice
 	return pairs @findings if @findings;
 	my ($error) = $output =~ /.*^pg_leaderctl: error: (.*)/ms
 	  or return [ $output =~ /(.*)\n*\z/, undef ];
-	my ($message, $hint) = split /^pg_leaderctl: hint: /m, $error;
+
+	# A command may pass on the server's error, with the hint that this has.
+	my ($message, $hint) = split /^(?:pg_leaderctl: hint: |HINT:  )/m, $error;
 	return [ $message, defined $hint ? $hint =~ s/\n.*//sr : undef ];
 }
 

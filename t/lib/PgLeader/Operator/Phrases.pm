@@ -102,6 +102,7 @@ sub _is_fellow
 
 sub _is_missing  { return $_->{is_missing} }
 sub _is_locked   { return $_->{is_unreadable} }
+sub _is_stranger { return $_->{is_stranger} }
 sub _is_node     { return $_->{is_node} }
 sub _is_primary  { return $_->{is_primary} }
 sub _leads       { return ($_->{state} // '') eq 'primary' }
@@ -263,6 +264,7 @@ my @conditions = (
 	qr/to discard what only this (?:server|node) has/                    => \&_is_spare,
 	qr/this server is the only node .*? nobody needs its data/           => \&_is_spare,
 	qr/if this node is really to move/                                   => \&_is_spare,
+	qr/to go on without that cluster/                                    => \&_is_wanted,
 	qr/if that server is meant/                                          => \&_is_wanted,
 	qr/if that standby is not needed/                                    => \&_are_spare,
 	qr/if this host takes its place|to take the place of that member/    => \&_yes,
@@ -284,6 +286,7 @@ my @actions = (
 	qr/$run without --nodes and --secret-file/               => _do('run', \&_here),
 	qr/$run on a node to renew its join file, and copy that/ =>
 	  sub { [ 'run', _keeper(@_), $_[1] ], [ 'secret', _keeper(@_) ] },
+	qr/join the cluster of node \d+ with $quoted/            => _if(\&_is_spare, _do('run', \&_here)),
 	qr/$run there, to find out .*/                           => \&_nothing,
 	qr/$run on db(\d)/                                       => sub { [ 'run', $_[2], $_[1] ] },
 	qr/$run (?:there|on its host|on a new one)/              => _do('run', \&_subjects),
@@ -310,6 +313,7 @@ my @actions = (
 	qr/list (?:the|its) primary.*, and start \w+ servers?/ =>
 	  _if(_any(\&_keeper, \&_is_primary), _do('start', \&_keeper, \&_is_down), _do('start', \&_here, \&_is_down)),
 	qr/stop the servers of all other nodes/                          => _do('stop', \&_other_nodes),
+	qr/stop all its nodes/                                           => _do('stop', \&_other_nodes, \&_is_stranger),
 	qr/stop it(?!, and run)|stop its server(?=, and $run there)/     => sub { _do('stop', \&_subjects)->($_[0]) },
 	qr/stop (?:its server|the server|it|any server that uses it)/    => _do('stop', \&_here),
 	qr/restart(?: the server(?: if it has loaded it)?| it)?(?=,|$)/  => \&_restart,
