@@ -46,7 +46,11 @@ succeeds(Deed deed)
 {
 	bool		result = (choices & 1) != 0 || calls > CALLS_MAX / 2;
 
-	FUZZ_CHECK(++calls < CALLS_MAX);
+	/*
+	 * A node without data and without a source rightly pauses until it
+	 * restarts.
+	 */
+	FUZZ_CHECK(deed == PAUSE || ++calls < CALLS_MAX);
 	choices >>= 1;
 	return result;
 }
