@@ -11,7 +11,8 @@ PgLeader::Operator::Follower - follows the printed hints until the cluster is wh
 
 This DBA comes after the careless operator, and knows only the playbook, which runs
 C<pg_leaderctl setup> on all hosts, and C<pg_leaderctl check>.  Every other step is one that
-L<PgLeader::Operator::Hints> has read in their output.  This file carries the steps out.
+L<PgLeader::Operator::Hints> has read in their output, except that a volume of which no host has a
+trace is mounted first.  This file carries the steps out.
 
 =cut
 
