@@ -20,19 +20,17 @@ use Test::More;
 # leader and finds one.
 my $cluster = PgLeader::Cluster->new(failover => 0, nodes => 1);
 my $hook    = PgLeader::Hook->new($cluster);
+my $scripts = 0;
 my $from;
 
 # From the next change on, this is the hook.
 sub use_hook
 {
 	my ($text, %settings) = @_;
-	my $script = $hook->write_script('hook', $text);
 
-	# A command of its own, so that it is another one than before.
-	$hook->change(
-		0,
-		on_leader_change => "$script " . $cluster->log_size(0),
-		%settings);
+	# It gets a file of its own, as the former one may be running just now.
+	my $script = $hook->write_script('hook' . ++$scripts, $text);
+	$hook->change(0, on_leader_change => $script, %settings);
 	$from = $cluster->log_size(0);
 	return;
 }

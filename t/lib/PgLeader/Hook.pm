@@ -70,7 +70,8 @@ SCRIPT
 =item $hook->write_script($name, $text)
 
 Writes a shell script, in which C<@directory@> stands for a directory of the
-test's own, and returns its path.
+test's own, and returns its path.  A name serves only once, because a server may
+be running the script that has it.
 
 =cut
 
@@ -79,6 +80,7 @@ sub write_script
 	my ($self, $name, $text) = @_;
 	my $path = "$self->{directory}/$name.sh";
 
+	die "script \"$path\" exists already" if -e $path;
 	$text =~ s/\@variables\@/@variables/g;
 	$text =~ s/\@question\@/$question/g;
 	$text =~ s/\@directory\@/$self->{directory}/g;
