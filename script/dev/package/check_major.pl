@@ -71,7 +71,8 @@ sub state_of
 
 	return $host->run(<<'END');
 pg_lsclusters --no-header | awk '{ print $1, $2, $6 }'
-ls -d /etc/postgresql/*/* /var/lib/postgresql/*/main* /etc/systemd/system/postgresql@*/* | grep -v -F main.old.
+LC_ALL=C ls -d /etc/postgresql/*/* /var/lib/postgresql/*/main* /etc/systemd/system/postgresql[.@]*/* |
+	grep -v -F main.old.
 systemctl list-units --state=active --plain --no-legend 'postgresql@*' | cut -d ' ' -f 1
 END
 }
@@ -83,7 +84,9 @@ sub expected_state
 
 	return join "\n", "$version main /var/lib/postgresql/$version/main",
 	  "/etc/postgresql/$version/main",
-	  map({ "/etc/systemd/system/$unit.d/$_.conf" } qw(own pg_leader)),
+	  "/etc/systemd/system/postgresql.service.d/pg_leader-$unit.conf",
+	  map({ "/etc/systemd/system/$unit.d/$_.conf" }
+		qw(own pg_leader pg_leader_group)),
 	  map({ "/var/lib/postgresql/$version/main$_" } '', '.pg_leader'), $unit;
 }
 
