@@ -57,7 +57,8 @@ $(foreach half,0 1, \
 	$(call part,operator/$(half),31,code,make check-operator SECONDS=1800 SEED=$(shell expr $(seed) + 1000 \* $(half))))
 $(call part,stand,8,code,make check-stand SEED=$(seed) PROVE_TESTS=t/708_stand_nemesis.pl)
 $(call part,lasting-faults,18,code,RETRIES=50 make check PROVE_TESTS=t/378_lasting_faults.pl)
-$(call part,second-layouts,4,manual,NO_SKIP=1 make check PROVE_TESTS='t/804_*.pl t/809_*.pl t/810_*.pl')
+$(call part,further-cases,10,manual,script/dev/install_packages.sh check clients && \
+	script/dev/test/check.sh further)
 $(call part,interrupted-setup,15,code,make check PROVE_TESTS='t/650_*.pl t/652_*.pl')
 $(call part,second-site,2,manual,WAY_BACK=1 make check PROVE_TESTS=t/835_second_site.pl)
 $(call part,needed-settings,5,code,EACH_SETTING=1 make check PROVE_TESTS=t/331_needed_settings.pl)

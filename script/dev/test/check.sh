@@ -5,6 +5,7 @@
 #	rest	what make check-all adds to that
 #	serverless	the part of "rest" that needs no server
 #	ci		a sample of "rest", which runs partly on the newest PostgreSQL, for .ci/run
+#	further	the TAP tests that "ci" leaves out, a part of make check-long
 #	leaks	the tests for leaks, a part of make check-long
 #
 # A stage that fails does not end the run, unless it is a build that the others
@@ -20,9 +21,19 @@ quick_tests=(t/{802,400,500,634,110,202,310,140,100,300,302,108,608,014,102,122,
 # Leaks show only over many restarts or requests, and on a machine that does nothing else.
 long_tests=(t/{116,644}_*.pl)
 
-# Each of these has a twin that follows the same pages of the manual in the other layout.  Continuous
-# integration runs only the twins, and "make check-long" runs these.
-second_layouts=(t/{804,809,810}_*.pl)
+# These take long, and go through further cases of a feature.  Continuous integration runs only the
+# files that are named beside them, and "make check-long" runs these.
+further_tests=(
+	t/603_*.pl			# the waits of the commands; t/602
+	t/618_*.pl			# "init" and "join"; t/616 and t/620
+	t/663_*.pl			# the remedies of "check"; t/664
+	t/667_*.pl			# incidents; t/662
+	t/676_*.pl			# commands on all hosts at once; t/668 and t/833
+	t/{804,812}_*.pl	# the procedures for operating a cluster; t/806
+	t/810_*.pl			# those for maintenance; t/808
+	t/{809,811}_*.pl	# point-in-time recovery; t/813 and t/815
+	t/830_*.pl			# a second site; t/835
+)
 
 # These run as an ordinary user, on disks that root makes for them.
 disk_tests=(t/716_*.pl)
@@ -196,18 +207,24 @@ tier_rest()
 
 # A test of PostgreSQL's internals says most on the newest version, so it runs there instead.
 # The major upgrade from the installed version uses the same build.  Most of its kills cost a run of
-# pg_upgrade, so they are farther apart.  Of the releases that share a test of their upgrade, this
-# takes the oldest and the newest.
+# pg_upgrade, so they are farther apart, and only the primary is killed.  Of the releases that share a
+# test of their upgrade, this takes the oldest and the newest.
 tier_ci()
 {
-	local of_internals
+	local of_internals major_tests=(t/major/{interrupted_primary_{undo,repeat},upgrade,limits,power}.pl)
 	of_internals=$($dev/test/internals_tests.sh)
-	local -x STEP_STRIDE=9
-	SEEDS=150 RELEASES='0.1 0.2 0.3 0.6' all_but_quick "$of_internals" "${second_layouts[@]}"
+	local -x STEP_STRIDE=17
+	SEEDS=150 RELEASES='0.1 0.2 0.3 0.6' all_but_quick "$of_internals" "${further_tests[@]}"
 	stage "tests of PostgreSQL's internals on version 18, and the major upgrade to it" \
-		env "PROVE_TESTS=${of_internals//$'\n'/ }" "THEN=STEP_STRIDE=23 $dev/test/check_major.sh" \
-		$dev/test/check_versions.sh 18
+		env "PROVE_TESTS=${of_internals//$'\n'/ }" "MAJOR_TESTS=${major_tests[*]}" \
+		"THEN=STEP_STRIDE=23 $dev/test/check_major.sh" $dev/test/check_versions.sh 18
 	await_serverless
+}
+
+tier_further()
+{
+	build "build of the extension" $dev/build.sh
+	server_tests '' "${further_tests[@]}"
 }
 
 tier_leaks()
@@ -215,7 +232,7 @@ tier_leaks()
 	server_tests '' "${long_tests[@]}"
 }
 
-[ $# -gt 0 ] || die "usage: check.sh quick|rest|serverless|ci|leaks..."
+[ $# -gt 0 ] || die "usage: check.sh quick|rest|serverless|ci|further|leaks..."
 for tier; do
 	[ "$(type -t "tier_$tier")" = function ] || die "there is no tier \"$tier\""
 	[ "$tier" != quick ] || continue
