@@ -564,6 +564,33 @@ assert_faults_are_harmless(const UpgradeRefusal *row)
 	}
 }
 
+/* The faults above are tried only in the long tier.  This one would cost the archive a segment. */
+static void
+test_an_unreadable_directory_is_not_empty(void **state)
+{
+	static const UpgradeRefusal row = {.file = {"wal/archive_status/" OLD_SEGMENT ".ready"}};
+	ReadFaults *faults = read_faults();
+
+	faults->failing = 0;
+	assert_false(run_with_fault(&row));
+
+	/*
+	 * The directory is among the last things that are read before the
+	 * refusal.
+	 */
+	faults->error = EIO;
+	faults->failed[0] = '\0';
+	for (int number = faults->count; !strstr(faults->failed, "scandir") || !strstr(faults->failed, "archive_status");)
+	{
+		assert_true(number > 0);
+		faults->failing = number--;
+		if (run_with_fault(&row))
+			fail_fault("succeeds");
+	}
+	faults->failing = 0;
+	assert_non_null(strstr(said, "could not read directory"));
+}
+
 static void
 test_a_failed_read_spoils_neither_way(void **state)
 {
@@ -1516,6 +1543,7 @@ main(void)
 		cmocka_unit_test(test_a_shared_configuration_without_such_paths_is_no_obstacle),
 		cmocka_unit_test(test_a_slot_that_is_drained_is_not_decoded),
 		cmocka_unit_test(test_a_reserve_that_was_not_allocated_is_removed),
+		cmocka_unit_test(test_an_unreadable_directory_is_not_empty),
 		cmocka_unit_test(test_a_failed_read_spoils_neither_way),
 		cmocka_unit_test(test_a_server_or_a_layout_is_refused),
 		cmocka_unit_test(test_the_primary_refuses_to_lose_anything),
