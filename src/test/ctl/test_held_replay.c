@@ -136,6 +136,25 @@ test_repeated_force_needs_the_target_too(void **state)
 	RUN_CASES(force_again, standby, NULL, cases);
 }
 
+/* The fact "source admits" names the host whose server would accept the standby's walreceiver. */
+PGconn *
+ctl_primary_connect_as_receiver(const CtlLocal *local)
+{
+	return holds("source admits") ? (PGconn *) pg_strdup(fact("source admits", NULL)) : NULL;
+}
+
+char *
+PQhost(const PGconn *conn)
+{
+	return pg_strdup((const char *) conn);
+}
+
+char *
+PQport(const PGconn *conn)
+{
+	return pg_strdup("5432");
+}
+
 static CtlExit
 check_source(Ctl *ctl)
 {
@@ -151,6 +170,7 @@ check_source(Ctl *ctl)
 
 #define STREAMS		"answer streaming_source with host=h0,port=5432"
 #define AWAITED		RUNNING, STREAMS, "h0=running", "--timeout=30"
+#define IDLE		RUNNING, "source admits=h0"
 #define STREAM_ENDS	"at pause: answer streaming_source with no rows"
 
 static void
@@ -169,6 +189,13 @@ test_source_has_to_be_gone(void **state)
 		CASE("nor does init --force", "done: *warning: *still streams", AWAITED, "init"),
 		CASE("a lost host does not stream, whatever the walreceiver says",
 			 "done: the WAL", STREAMS, "h0=silent"),
+		CASE("a source that runs is refused although no stream can be seen",
+			 "refused: *h0:5432 is the source of this standby and still runs", IDLE),
+		CASE("--timeout does not await a source without a stream",
+			 "refused: *still runs", IDLE, "--timeout=30", "expect no output waiting"),
+		CASE("init --force only warns of a source without a stream", "done: *warning: *still runs", IDLE, "init"),
+		CASE("a source that does not admit the standby is no obstacle", "done: the WAL", RUNNING),
+		CASE("the source of a stopped standby is not asked", "done: the WAL", IDLE, STOPPED),
 		CASE("a failed query is no answer", "refused: ", "answer streaming_source with an error"),
 		CASE("a clean shutdown loses nothing", "done: *no commit is lost", "shutdown", "last transaction=86400"),
 		CASE("otherwise the last transaction is named",

@@ -270,6 +270,8 @@ test_force_of_restored_nodes_has_to_apply(void **state)
 			 "done: *<force there>", "answer any_finding on own with an error"),
 		CASE("a node whose extension has no findings is forced alone",
 			 ONLY_THIS_NODE, "answer any_finding on own with an error", NO_SUCH_VIEW),
+		CASE("the error of an earlier query is not taken for a missing extension",
+			 "done: *<force there>", NO_SUCH_VIEW),
 		CASE("a node that hears no other is forced alone",
 			 ONLY_THIS_NODE, RESTORED("1", "is_young=f,silent=node 0,hears_others=f")),
 		CASE("an ordinary leader is not taken for the result of a force",
@@ -707,6 +709,68 @@ test_backup_does_not_harm_its_cluster(void **state)
 	RUN_CASES(ctl_commands_recover, copy, NULL, of_recover);
 }
 
+#define AS_INITDB_LEFT	"Latest checkpoint's NextOID=16384"
+#define FORCED_AS_NODE	"done: *would make a new cluster from this node"
+#define ACCEPTED		"create data/" TIMELINE_FILE " with text 3"
+
+/* The host is configured as a node, but no cluster has accepted its data, which may thus lack the extension. */
+static void
+test_data_from_before_the_setup_is_recovered(void **state)
+{
+	static const char *const copy[] = {
+		STOPPED, "remove data/" TIMELINE_FILE, "remove data/" OWNER_FILE, "remove data/standby.signal",
+		STATE "shut down", "Bytes per WAL segment=1048576", "create data/pg_logical/", "--dry-run",
+		"answer has_recent_extension with is_there=t", SELF("h1:5433", "f", "f"),
+		"report create_extension as extension", "report create_cluster as creation", NULL
+	};
+	static const Case cases[] = {
+		CASE("a copy from before the setup is recovered, and gets the extension",
+			 "done: *end of its WAL*<extension*<creation", "no --dry-run", "--yes"),
+		CASE("data that a cluster has accepted is forced as it is",
+			 FORCED_AS_NODE, ACCEPTED),
+		CASE("a base backup that has never started is left to the node",
+			 FORCED_AS_NODE, "create data/backup_label"),
+		CASE("the data of an interrupted join is left to the node",
+			 FORCED_AS_NODE, "create node/" JOINING_FILE),
+		CASE("a node with a fixed list of members is forced as it is",
+			 FORCED_AS_NODE, "configure pg_leader.cluster = 'h0:5433,h1:5433,h2:5433'"),
+		CASE("a node without failover is refused, and not recovered",
+			 "refused: *is a witness", "configure pg_leader.failover = off"),
+		CASE("a plain primary needs no recovery, although pg_leader.failover is on",
+			 FIRST_NODE, "configure pg_leader.node_id = -1"),
+
+		/* A recovery that the user has asked for comes first. */
+		CASE("a standby from before the setup stops at its target",
+			 "done: *standby to its target", "create data/standby.signal", STATE "shut down in recovery",
+			 "configure recovery_target = immediate", "no --dry-run", "--yes"),
+		CASE("a backup from before the setup is recovered as a backup",
+			 "done: *recovery has ended*<creation", "create data/recovery.signal", "no --dry-run",
+			 "expect no output end of its WAL"),
+
+		/*
+		 * A package may have run initdb beneath the mount point of a missing
+		 * volume.
+		 */
+		CASE("a database that has never been used does not replace the node's data",
+			 "refused: *has never been used", AS_INITDB_LEFT, "no --dry-run"),
+		CASE("a database with a single object of a user is recovered",
+			 RECOVERED, "Latest checkpoint's NextOID=16385"),
+		CASE("a database that was not shut down may have objects that only its WAL shows",
+			 RECOVERED, AS_INITDB_LEFT, STATE "in production"),
+		CASE("the new database of an interrupted init is accepted, although it is unused",
+			 FIRST_NODE, AS_INITDB_LEFT, "create data/pg_leader.copy/complete/", "create node/" CREATING_FILE),
+
+		/* The node has accepted such a copy at its start. */
+		CASE("a node that is a standby without the extension is recovered",
+			 RECOVERED, ACCEPTED, RUNNING, "create data/standby.signal", "answer is_standby with is_standby=t",
+			 "answer has_recent_extension with is_there=f"),
+		CASE("a node that is a standby with the extension is forced as it is",
+			 FORCED_AS_NODE, ACCEPTED, RUNNING, "create data/standby.signal", "answer is_standby with is_standby=t")
+	};
+
+	RUN_CASES(ctl_commands_recover, node, copy, cases);
+}
+
 /* Plays initdb and pg_resetwal. */
 bool
 ctl_program_run(const char *const *arguments, int flags, char **output)
@@ -789,6 +853,7 @@ main(void)
 		TEST(test_first_node_begins_without_an_old_vote),
 		TEST(test_node_is_forced_only_after_the_checks),
 		TEST(test_backup_does_not_harm_its_cluster),
+		TEST(test_data_from_before_the_setup_is_recovered),
 		TEST(test_new_database),
 	};
 
