@@ -202,6 +202,67 @@ test_signs_of_a_member(void **state)
 	}
 }
 
+/* The command is "setup" without a list of nodes, unless a fact says otherwise. */
+static CtlExit
+check_loss(Ctl *ctl)
+{
+	CtlLocalOptions options = *ctl->local;
+	const CtlSetup setup = {
+		.options = &options,.local = ctl_local_find(ctl->local),.is_setup = !holds("join"),.is_listed = holds("listed")
+	};
+	const HostFacts facts = ctl_host_facts_read(setup.local, HOST_LOOK_AT_FILES);
+
+	options.secret_file = fact("join file", NULL);
+	ctl_host_facts_check_loss(&setup, &facts);
+	return CTL_YES;
+}
+
+static void
+test_missing_data_is_replaced_only_on_request(void **state)
+{
+	static const char *const emptied[] = {"create data/", "create node/state/members.0", NULL};
+	static const Case cases[] = {
+		CASE("setup refuses a member whose data is missing",
+			 "refused: *data is missing*belongs to a member"),
+		CASE("with a join file, it only says that the data is missing",
+			 "done: *data is missing", "join file=given"),
+		CASE("with a list of nodes, it refuses despite that file",
+			 "refused: *data is missing", "join file=given", "listed"),
+		CASE("join only says that the data is missing",
+			 "done: *data is missing", "join")
+	};
+
+	RUN_CASES(check_loss, emptied, NULL, cases);
+}
+
+/* The node is to listen at port 5432 of "h1". */
+static CtlExit
+check_port(Ctl *ctl)
+{
+	const CtlSetup setup = {.options = ctl->local,.local = ctl_local_find(ctl->local)};
+
+	ctl_host_facts_check_port(&setup, "h1", 5432);
+	return CTL_YES;
+}
+
+static void
+test_only_the_own_server_may_have_the_port(void **state)
+{
+	static const char *const answering[] = {"configure unix_socket_directories = ''", "h1=running", NULL};
+	static const Case cases[] = {
+		CASE("the server that answers at the port may be this one",
+			 "done: ", "configure port = 5432", RUNNING),
+		CASE("it is another if this one is stopped",
+			 "refused: *another server of this host runs at h1:5432", "configure port = 5432"),
+		CASE("it is another if this one runs at another port",
+			 "refused: *another server of this host runs at h1:5432", "configure port = 6432", RUNNING),
+		CASE("this one may move to the port if nothing answers there",
+			 "done: ", "configure port = 6432", RUNNING, "h1=down")
+	};
+
+	RUN_CASES(check_port, answering, NULL, cases);
+}
+
 int
 main(void)
 {
@@ -211,6 +272,8 @@ main(void)
 		TEST(test_closed_directories),
 		TEST(test_closed_temporary_directories),
 		TEST(test_unused_database_beneath_a_mount_point),
+		TEST(test_missing_data_is_replaced_only_on_request),
+		TEST(test_only_the_own_server_may_have_the_port),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);
