@@ -126,11 +126,22 @@ ctl_access_role_statements(PGconn *connection, const char *password)
 	return none;
 }
 
+/* The fact "node's login" is "refused" or "starting" if the nodes' role cannot log in at this host. */
 PGconn *
 ctl_sql_connect(const char *host, int port, const char *database, const char *user,
 				const char *password, const char *tls, char **error)
 {
-	return (PGconn *) pg_strdup("own");
+	*error = pg_strdup("The login has failed.");
+	return holds("node's login") ? NULL : (PGconn *) pg_strdup("own");
+}
+
+LoginFailure
+ctl_sql_login_failure(void)
+{
+	const char *login = fact("node's login", NULL);
+
+	return !login ? LOGIN_FAILURE_NONE :
+		strcmp(login, "starting") == 0 ? LOGIN_FAILURE_NOT_READY : LOGIN_FAILURE_PASSWORD;
 }
 
 static const char *
@@ -374,6 +385,9 @@ test_new_host_joins_only_a_primary(void **state)
 		CASE("a pledge that was given during the join stays",
 			 JOINS, LEADS("h2", "t"), "at join with the given secret: create " PLEDGE " with text h2:5432/1",
 			 "expect file " PLEDGE),
+		CASE("a server that was not set up as a node does not get the extension while its host waits",
+			 WAITS "a primary", LEADS("h2", "f"), UNUSED, RUNNING, "configure pg_leader.failover = on",
+			 "answer primary_lacks_extension with a row", "expect no output <sent"),
 		CASE("a host joins a leader that is not in its list",
 			 JOINS, LEADS("h3", "f")),
 		CASE("a leader that is not promoted yet is awaited",
@@ -435,6 +449,9 @@ test_member_stays_what_it_is(void **state)
 		CASE("a dry run only says so",
 			 "done: *would first create the extension*changed", "answer primary_lacks_extension with a row",
 			 "--dry-run", "expect no output <join"),
+		CASE("the extension is not created in data that is to be replaced",
+			 "done: *<join with its own", "answer primary_lacks_extension with a row", "--replace-data",
+			 "expect no output <sent"),
 		CASE("a member without a primary waits, and creates no cluster",
 			 WAITS "a primary", "no login at h2"),
 		CASE("a member's old pledge is not given as the reason for waiting",
@@ -529,6 +546,10 @@ test_only_the_listed_cluster_counts(void **state)
 			 "own login at h2=refused"),
 		CASE("two primaries of one cluster may be seen during a switchover",
 			 KEEPS_SECRET, OWN_SERVER("h1", "is_promoted=t,cluster_id=8")),
+		CASE("a primary whose cluster is not known does not count as that of another",
+			 KEEPS_SECRET, OWN_SERVER("h1", "is_promoted=t,cluster_id=")),
+		CASE("that also holds if it is listed after the other primary",
+			 KEEPS_SECRET, OWN_SERVER("h1", "is_promoted=t,cluster_id=8"), LEADS("h2", "t") ",cluster_id="),
 		CASE("the given secret is used if only its password is accepted",
 			 JOINS, "own login at h2=refused", "expect no output keeps its secret"),
 		CASE("it is used if another cluster has it, with the node's password",
@@ -614,6 +635,12 @@ test_lost_majority(void **state)
 		CASE("a node fails at once if even its own server refuses its password",
 			 "refused: *not even that of this host*was interrupted*repair-login", "login at h1=refused",
 			 "login at h2=refused"),
+		CASE("it waits for a primary if another node accepts the password",
+			 WAITS "a primary", "login at h1=refused", LEADS("h2", "f")),
+		CASE("it also waits if another server is starting, and may yet accept it",
+			 WAITS "a primary", "login at h1=refused", "login at h2=starting"),
+		CASE("so does a node whose join is unfinished, although all servers refuse it",
+			 WAITS "a primary", "login at h1=refused", "login at h2=refused", "create node/" JOINING_FILE),
 		CASE("a survivor waits for hosts that are silent",
 			 IN_VAIN, "answer=none"),
 		CASE("it asks nobody while another node holds the lease",
@@ -643,10 +670,18 @@ test_without_a_list(void **state)
 			 "done: <join with the given secret>*\"step\":\"join\"", JOIN_FILE),
 		CASE("a port in its address is that of PostgreSQL",
 			 "done: <at h1, port 6432>", JOIN_FILE, "trace address", "--address=h1:6432"),
+		CASE("an address without a port leaves that to --pg-port",
+			 "done: <at h1, port 6432>", JOIN_FILE, "trace address", "--pg-port=6432"),
+		CASE("both options may name the same port",
+			 "done: <at h1, port 6432>", JOIN_FILE, "trace address", "--address=h1:6432", "--pg-port=6432"),
+		CASE("two different ports are refused",
+			 "refused: *name different ports", JOIN_FILE, "--address=h1:6432", "--pg-port=7432", "expect no output <"),
 		CASE("a node that has lost its configuration gets its former port",
 			 "done: <at h1, port 7432>", JOIN_FILE, "trace address", OWN_JOIN_FILE),
 		CASE("unless another is given",
 			 "done: <at h1, port 6432>", JOIN_FILE, "trace address", OWN_JOIN_FILE, "--address=h1:6432"),
+		CASE("a file that does not exist is reported as such",
+			 "refused: *of option --secret-file does not exist", "remove secret", "expect no output <"),
 		CASE("a bare secret is not enough",
 			 "*: *is not a join file*hint: List all nodes", "expect no output <"),
 		CASE("without any file, a host that is no node creates no cluster",
@@ -674,8 +709,20 @@ test_without_a_list(void **state)
 		CASE("it is started first, as there may be no primary without it",
 			 "done: *<start>*<join with its own secret>", "configure pg_leader.witness = on", STOPPED,
 			 "trace start of member"),
+		CASE("a node whose data is to be replaced is not started",
+			 BY_JOIN, STOPPED, "trace start of member", "--replace-data", "expect no output <start"),
+		CASE("nor is one whose join is unfinished",
+			 BY_JOIN, STOPPED, "trace start of member", "create node/" JOINING_FILE, "expect no output <start"),
+		CASE("an unfinished creation is not started before it goes on",
+			 BY_INIT, STOPPED, "trace start of member", "create node/" CREATING_FILE, "expect no output <start"),
 		CASE("a node whose cluster was given up is sent to the new one",
 			 "refused: *has been given up*--secret-file=FILE", "answer cluster_given_up with a row"),
+		CASE("a server that refuses the superuser is not asked about that, and its repair goes on",
+			 BY_INIT, "login fails", "report cluster_given_up as question", "expect no output <question"),
+		CASE("a repair fails if the node's own server refuses its password",
+			 "refused: <init*password of this node is not that of role*repair-login", "node's login=refused"),
+		CASE("a login that fails for another reason is not blamed on the password",
+			 BY_INIT, "node's login=starting"),
 		CASE("a node that has lost its password takes that of its join file, and makes no new one",
 			 BY_JOIN, "password is lost"),
 		CASE("so does one that has lost its secret",
