@@ -454,10 +454,11 @@ static CtlExit
 inherit_http_address(Ctl *ctl)
 {
 	CtlSetup	setup = {.options = ctl->local,.local = ctl_local_find(ctl->local),.host = "h1"};
-	CtlPrimary	primary = {.host = "h0",.configuration = make_rows("kind=setting,name=" HTTP_SETTING ",value=h0:8008")};
+	CtlPrimary	primary = {.host = fact("primary", "h0")};
 
 	setup.is_witness = holds("witness");
-	primary.host = fact("primary", "h0");
+	primary.configuration = make_rows(psprintf("kind=setting,name=" HTTP_SETTING ",value=%s",
+											   fact("address of the primary", "h0:8008")));
 	ctl_http_choose_address(&setup, &primary);
 	printf("<%s>", setup.http_address);
 	return CTL_YES;
@@ -469,8 +470,12 @@ test_inherited_address_for_http_is_checked(void **state)
 	static const Case cases[] = {
 		CASE("the primary's port is taken over, with this host's address",
 			 "done: <h1:8008>"),
+		CASE("if the primary names only a port, the node listens at all addresses",
+			 "done: <[*]:8008>", "address of the primary=8008"),
 		CASE("an inherited port that is in use is refused",
 			 "refused: *cannot use TCP port 8008", "port in use=8008"),
+		CASE("on the primary's host, the next port is taken, and no shared one is mentioned",
+			 "done: <h1:8009>", "port in use=8008", "primary=h1", "expect no output shared"),
 		CASE("a shared address comes before the primary's, and keeps its spelling",
 			 "done: <:9000>", "shared=:9000"),
 		CASE("so does a shared address that is empty",
@@ -478,7 +483,8 @@ test_inherited_address_for_http_is_checked(void **state)
 		CASE("a shared port that is in use is refused",
 			 "refused: *cannot use TCP port 9000", "shared=*:9000", "port in use=9000"),
 		CASE("on the primary's host, it is replaced by the next one",
-			 "done: *<0.0.0.0:9001>", "shared=0.0.0.0:9000", "port in use=9000", "primary=h1"),
+			 "done: *shared HTTP port 9000 is in use*<0.0.0.0:9001>", "shared=0.0.0.0:9000", "port in use=9000",
+			 "primary=h1"),
 		CASE("an option comes before a shared address",
 			 "done: <h1:7000>", "shared=*:9000", "--http-address=h1:7000"),
 		CASE("a member's own address yields to a shared one",

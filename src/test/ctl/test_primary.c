@@ -12,6 +12,7 @@
 #include "bin/lib/conninfo.h"
 #include "bin/server/primary.h"
 #include "host_fixture.h"
+#include "port/checksum.h"
 
 #define FOUND(host)		"done: " host ":5432 "
 
@@ -83,6 +84,10 @@ ctl_roster_ask(Ctl *roster, const char *query, const CtlWait *wait, CtlSettled s
 
 		node->result = connection && query ? ctl_sql_try(connection, query, NULL) : NULL;
 		node->state = !connection ? CTL_UNREACHABLE : query && !node->result ? CTL_REFUSED : CTL_ANSWERED;
+
+		/* An error may follow the rows, which the node then keeps. */
+		if (holds(psprintf("%s fails after its rows", node->server->host)))
+			node->state = CTL_REFUSED;
 	}
 }
 
@@ -190,6 +195,9 @@ test_primary_of_the_join_file(void **state)
 			 FOUND("h0"), STATUS_IN("7", "h0", "5432", "t", "test")),
 		CASE("nor is what remains of a cluster without a leader",
 			 FOUND("h0"), STATUS_IN("7", "h0", "5432", "t", "test"), STATUS_IN("8", "h2", "", "f", "test")),
+		CASE("nor is an answer that has ended in an error",
+			 FOUND("h0"), STATUS_IN("7", "h0", "5432", "t", "test"), STATUS_IN("8", "h2", "5432", "t", "test"),
+			 "h2 fails after its rows"),
 		CASE("a primary that refuses replication is reported",
 			 "refused: *could not connect to server h0", "replication is refused"),
 		CASE("a primary that does not identify itself is refused",
@@ -243,13 +251,37 @@ test_primary_of_the_join_file(void **state)
 #define OF_CLUSTER(host, id)	"answer cluster_id on " host " with cluster_id=" id
 #define TWO_PRIMARIES		"refused: *are both primaries"
 
+/* The offset of the version in a record of the state file. */
+#define AT_VERSION			8
+
+/* Writes a record of the next version over the first one of the state file.  Its last bytes are its checksum. */
+static void
+write_later_state(void)
+{
+	const StateRecord record = {0};
+	uint8		bytes[STATE_RECORD_SIZE];
+	uint32		crc;
+
+	state_record_encode(&record, bytes);
+	bytes[AT_VERSION] = STATE_RECORD_VERSION + 1;
+	crc = checksum_of(bytes, sizeof(bytes) - sizeof(crc));
+	for (size_t i = 0; i < sizeof(crc); i++)
+		bytes[sizeof(bytes) - sizeof(crc) + i] = (uint8) (crc >> (8 * i));
+	read_faults_paused++;
+	write_bytes("node/state/" STATE_FILE_NAME, bytes, sizeof(bytes), 0);
+	read_faults_paused--;
+}
+
 static CtlExit
 find_for_standby(Ctl *ctl)
 {
 	const CtlLocal *local = ctl_local_find(ctl->local);
 	char	   *problems;
-	const CtlPrimary *primary = ctl_primary_find_for_standby(ctl, local, TO_OWN, NULL, &problems);
+	const CtlPrimary *primary;
 
+	if (holds("later state"))
+		write_later_state();
+	primary = ctl_primary_find_for_standby(ctl, local, TO_OWN, NULL, &problems);
 	if (primary)
 		printf("%s is node %d: %s", primary->name, primary->node_id, ctl_primary_conninfo(local, primary));
 	else
@@ -354,6 +386,10 @@ test_primary_of_a_standby(void **state)
 			 "refused: *damaged", "create node/state/state with text x"),
 		CASE("it is not needed if --host names one server",
 			 FOUND("h0"), "create node/state/state with text x", "--host=h0"),
+		CASE("the state file of a later version is not called damaged",
+			 "failed: *written by a later version", "later state", "expect no output damaged"),
+		CASE("a node with a fixed list does not read a member list that is left over",
+			 FOUND("h0"), "fixed list=3", "write state of cluster 7, node 1"),
 		CASE("the leader that this node hears is not asked",
 			 FOUND("h0"), LEADER("h0"), "answer cluster_id with an error"),
 		CASE("nor is a primary that has left the cluster",

@@ -268,6 +268,31 @@ test_only_a_draft_is_discarded(void **state)
 	RUN_CASES(discard, node, NULL, cases);
 }
 
+/* With this fact, all files belong to another user, who keeps the socket's lock file private. */
+#define OTHER_USER	"other user"
+
+uid_t
+geteuid(void)
+{
+	return getuid() + holds(OTHER_USER);
+}
+
+/* The event "look" follows the check of the socket's lock file. */
+int
+access(const char *path, int mode)
+{
+	int			result = faccessat(AT_FDCWD, path, mode, 0);
+	int			error = errno;
+
+	if (strcmp(path, on_host(LOCK_FILE)) == 0)
+	{
+		take_steps_at("look");
+		errno = holds(OTHER_USER) ? EACCES : error;
+		return holds(OTHER_USER) ? -1 : result;
+	}
+	return result;
+}
+
 static CtlExit
 clear_locks(Ctl *ctl)
 {
@@ -320,7 +345,13 @@ test_only_stale_lock_files_are_removed(void **state)
 		CASE("the socket's lock file stays while somebody listens",
 			 "done: ", "create " LOCK_FILE " with text 78", "listener", "expect file " LOCK_FILE),
 		CASE("the socket's lock file stays if it names a server",
-			 "done: ", "create " LOCK_FILE " with text 77", "expect file " LOCK_FILE)
+			 "done: ", "create " LOCK_FILE " with text 77", "expect file " LOCK_FILE),
+		CASE("the socket's lock file stays if a starting server has just created it",
+			 "done: ", "at look: create " LOCK_FILE, "expect file " LOCK_FILE),
+		CASE("another user's private lock file stays",
+			 "done: ", "create " LOCK_FILE " with text 78", OTHER_USER, "expect file " LOCK_FILE),
+		CASE("a lock file that cannot be read for another reason is an error",
+			 "refused: *could not open file*5432.lock", "create sockets/", "link " LOCK_FILE " to " LOCK_FILE)
 	};
 
 	RUN_CASES(clear_locks, node, NULL, cases);

@@ -224,6 +224,10 @@ test_stop_in_turn_is_a_unit_of_its_own(void **state)
 		CASE("a removal whose reload fails is undone, and stops nothing",
 			 "failed: *could not change systemd unit*undone", "has turn", "create " WANTS, "seconds=0",
 			 "daemon-reload fails", "expect no output <stop", "expect file " TURN("15"), "expect file " WANTS),
+		CASE("a removal is also undone if only its own reload fails",
+			 "failed: *could not change systemd unit*undone", "has turn", "create " WANTS, "seconds=0",
+			 "daemon-reload fails", "at daemon-reload: at daemon-reload: no daemon-reload fails",
+			 "expect file " TURN("15"), "expect file " WANTS),
 		CASE("a later failure removes the new turn unit",
 			 "refused: *undone", "fails")
 	};

@@ -23,10 +23,14 @@ geteuid(void)
 	return holds("root") ? 0 : 1000;
 }
 
+/* The path that the fact "unseen" hides, only from the command. */
+static const char *unseen = "";
+
 int
 lstat(const char *path, struct stat *found)
 {
-	if (fstatat(AT_FDCWD, path, found, AT_SYMLINK_NOFOLLOW) != 0)
+	errno = EACCES;
+	if (strcmp(within_host(path), unseen) == 0 || fstatat(AT_FDCWD, path, found, AT_SYMLINK_NOFOLLOW) != 0)
 		return -1;
 	found->st_uid = geteuid() + ((found->st_mode & FOREIGN_MODE) != 0 || holds("all_squash"));
 	return 0;
@@ -74,6 +78,7 @@ prepare(Ctl *ctl)
 {
 	Run			run = {.options.directory = on_host("data")};
 
+	unseen = fact("unseen", "");
 	ctl_volume_owner_prepare(&run);
 	puts("ready");
 	return CTL_YES;
@@ -94,6 +99,11 @@ test_root_gives_away_only_unused_directories(void **state)
 			 "done: ready", "create data/lost+found/", "create data/notes"),
 		CASE("another user's empty directory keeps its owner",
 			 "done: ready", "create data/", "let another user own data"),
+		CASE("a link to an empty directory keeps its owner",
+			 "done: ready", "create real/", "link data to real"),
+		CASE("a directory that root cannot look at is not taken for a new one",
+			 "done: *warning: could not read directory*keeps its owner*ready", "create data/PG_VERSION", "unseen=data",
+			 "expect no output <give"),
 		CASE("nothing is made beside a data directory that is a mount point",
 			 "done: <give data>ready", "mount data"),
 		CASE("a node directory with a secret keeps its owner",

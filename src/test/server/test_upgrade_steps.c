@@ -49,6 +49,11 @@ test_each_kind_of_node_takes_its_steps_in_order(void **state)
 		expect("--dry-run", 1, "nothing to rehearse");
 		expect("", 0, "has PostgreSQL 18 already");
 		assert_upgraded();
+
+		/* The command needs no login to tell that. */
+		world->refused_database = psprintf("%d postgres", self);
+		expect("", 0, "has PostgreSQL 18 already");
+		assert_upgraded();
 	}
 }
 
@@ -564,7 +569,7 @@ assert_faults_are_harmless(const UpgradeRefusal *row)
 	}
 }
 
-/* The faults above are tried only in the long tier.  This one would cost the archive a segment. */
+/* The faults above are tried only in the long tier.  This one must not pass for an empty archive_status. */
 static void
 test_an_unreadable_directory_is_not_empty(void **state)
 {
