@@ -277,6 +277,12 @@ geteuid(void)
 	return getuid() + holds(OTHER_USER);
 }
 
+static void
+unprotect_lock_file(void)
+{
+	(void) chmod(on_host(LOCK_FILE), S_IRUSR | S_IWUSR);
+}
+
 /* The event "look" follows the check of the socket's lock file. */
 int
 access(const char *path, int mode)
@@ -285,11 +291,8 @@ access(const char *path, int mode)
 	int			error = errno;
 
 	if (strcmp(path, on_host(LOCK_FILE)) == 0)
-	{
 		take_steps_at("look");
-		errno = holds(OTHER_USER) ? EACCES : error;
-		return holds(OTHER_USER) ? -1 : result;
-	}
+	errno = error;
 	return result;
 }
 
@@ -306,6 +309,8 @@ clear_locks(Ctl *ctl)
 		strlcpy(address.sun_path, on_host("sockets/.s.PGSQL.5432"), sizeof(address.sun_path));
 		assert_true(bind(fd, (struct sockaddr *) &address, sizeof(address)) == 0 && listen(fd, 1) == 0);
 	}
+	if (holds(OTHER_USER))
+		assert_true(chmod(on_host(LOCK_FILE), 0) == 0 && atexit(unprotect_lock_file) == 0);
 	ctl_run_volume_clear_data(run);
 	ctl_run_volume_clear_sockets(run);
 	return CTL_YES;
