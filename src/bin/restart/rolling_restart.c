@@ -12,7 +12,8 @@
  * Each node waits for the primary's permission, its "grant"
  * (failover/restart/restart_grant.c).  Concurrent runs of the command take
  * tickets (cluster/ticket.h), and a node that has started since the first of them
- * began is not restarted again.
+ * began is not restarted again.  Tickets do not exclude other clients, so any node
+ * may go down for a restart at any point of the command.
  *
  *-------------------------------------------------------------------------
  */
@@ -67,11 +68,12 @@
 "SET LOCAL client_connection_check_interval = 100;" \
 "SELECT CASE WHEN " CTL_STARTED_AT " = %s THEN pg_leader_restart(false) END"
 
-/* Why the cluster cannot do without a node. */
+/* Why a node cannot be restarted now. */
 typedef enum Objection
 {
 	OBJECTION_NONE,
 	OBJECTION_NO_PRIMARY,
+	OBJECTION_NO_ANSWER,		/* it may be restarting already */
 	OBJECTION_MIN_COPIES,
 	OBJECTION_MAJORITY,
 	OBJECTION_STANDBYS
@@ -91,6 +93,13 @@ typedef struct Pause
 	bool		is_open;
 	int64		total_us;
 } Pause;
+
+/* The defects that a restart may give a node.  One that the node had before does not count. */
+typedef struct Defects
+{
+	bool		refuses_config;
+	bool		has_bad_endpoint;
+} Defects;
 
 static CtlTicket *ticket;
 
@@ -139,6 +148,14 @@ static bool
 has_bad_endpoint(const CtlNode *node)
 {
 	return has_finding(node, FINDING_HTTP_NOT_LISTENING) || has_finding(node, FINDING_HTTP_SSL_FAILED);
+}
+
+static Defects
+find_defects(const CtlNode *node)
+{
+	Defects		defects = {ctl_view_text(node, "refuses")[0] != '\0', has_bad_endpoint(node)};
+
+	return defects;
 }
 
 /* Is the primary waiting for some node to return from a restart? */
@@ -209,10 +226,9 @@ streams(const Ctl *ctl, int node_id)
 }
 
 /*
- * Returns the reason why the cluster cannot do without this node now, if there
- * is one.  This is judged here from the nodes' last answers,
- * because a primary of an older version does not itself decide whether a node
- * may restart.
+ * Returns the reason why this node cannot be restarted now, if there is one.
+ * This is judged here from the nodes' last answers, because a primary of an
+ * older version does not itself decide whether a node may restart.
  */
 static Objection
 find_objection(const Ctl *ctl, const CtlNode *node)
@@ -224,6 +240,8 @@ find_objection(const Ctl *ctl, const CtlNode *node)
 
 	if (!primary)
 		return OBJECTION_NO_PRIMARY;
+	if (node->state != CTL_ANSWERED)
+		return OBJECTION_NO_ANSWER;
 
 	/*
 	 * Ignore min_copies for a primary that restarts without a switchover,
@@ -342,15 +360,17 @@ handle_interrupt(int number)
  */
 
 /*
- * Waits until the cluster can do without the node.  Ends the program if that
- * takes too long, or if commits would need the node because of min_copies.
- * The wait is extended while another node is restarting.
+ * Waits until the node answers and the cluster can do without it, or until it
+ * has restarted.  Ends the program if that takes too long, or if commits would
+ * need the node because of min_copies.  The wait is extended while a node is
+ * restarting.
  */
 static void
 await_dispensable(Ctl *ctl, const CtlNode *node)
 {
 	const char *name = ctl_survey_name(ctl, node);
-	const char *awaited = psprintf("the cluster to be able to do without %s", name);
+	const char *dispensable = psprintf("the cluster to be able to do without %s", name);
+	const char *answer = psprintf("%s to answer", name);
 	CtlWait		wait = ctl_wait_backdate(ctl_wait_begin(SETTLE_LIMIT_US));
 	CtlWait		extension = ctl_wait_backdate(ctl_wait_begin(RESTART_LIMIT_US));
 	Objection	objection;
@@ -362,34 +382,45 @@ await_dispensable(Ctl *ctl, const CtlNode *node)
 		if (objection == OBJECTION_MIN_COPIES && !is_one_restarting(ctl))
 			ctl_fail(psprintf("cannot restart %s, as %s", name, objection_texts[objection]), NULL,
 					 ctl_hint(HINT_ADD_VOTER_OR_LOWER_COPIES));
-		if (!ask_again(ctl, ctl_wait_is_over(&extension) ? &extension : &wait, awaited))
-			ctl_fail(psprintf("cannot restart %s, as %s", name, objection_texts[objection]), NULL,
-					 ctl_hint(HINT_REPAIR_UNREADY_NODES));
+		if (ask_again(ctl, ctl_wait_is_over(&extension) ? &extension : &wait,
+					  objection == OBJECTION_NO_ANSWER ? answer : dispensable))
+			continue;
+		if (objection == OBJECTION_NO_ANSWER)
+			exit(ctl_survey_fail(ctl, node));
+		ctl_fail(psprintf("cannot restart %s, as %s", name, objection_texts[objection]), NULL,
+				 ctl_hint(HINT_REPAIR_UNREADY_NODES));
 	}
 	ctl_wait_note_progress();
 }
 
 /*
  * Has the node test whether it could start with its configuration.  Ends the
- * program if the test fails.
+ * program if the test fails.  The answer is lost if another client restarts the
+ * node meanwhile.  Only the node's return shows that this was the cause, and it
+ * also takes the place of the test.
  */
 static void
-try_start(const Ctl *ctl, const CtlNode *node)
+try_start(Ctl *ctl, const CtlNode *node)
 {
+	const char *name = ctl_survey_name(ctl, node);
+	const char *awaited = psprintf("%s to return", name);
 	CtlWait		wait = ctl_wait_begin(RESTART_LIMIT_US);
 	const CtlNode *answer = ctl_survey_call(ctl, node, "SELECT pg_leader_restart(true)", ctl_wait_end_us(&wait));
+	CtlWait		news = ctl_wait_begin_optional(Min(NEWS_LIMIT_US, ctl_wait_left_us(&wait)));
 
 	if (answer->has_timed_out)
-		ctl_wait_give_up(&wait, psprintf("%s to test its configuration", ctl_survey_name(ctl, node)));
-
-	/*
-	 * Tolerate a missing answer while a restart is in progress: another
-	 * client may be restarting this node, and has then made the same test.
-	 */
-	if (answer->state != CTL_ANSWERED && (answer->state == CTL_REFUSED || !is_one_restarting(ctl)))
+		ctl_wait_give_up(&wait, psprintf("%s to test its configuration", name));
+	if (answer->has_timed_out || answer->state == CTL_REFUSED)
 		exit(ctl_survey_fail(ctl, answer));
+	while (answer->state != CTL_ANSWERED && !has_restarted(node))
+	{
+		/* A node that goes on answering is not restarting. */
+		if (!(node->state == CTL_ANSWERED ? ask_again(ctl, &news, NULL) : ask_again(ctl, &wait, awaited)))
+			exit(ctl_survey_fail(ctl, answer));
+	}
+	ctl_wait_conclude(&wait);
 	if (answer->warning && !ctl->quiet)
-		pg_log_warning("%s: %s", ctl_survey_name(ctl, node), answer->warning);
+		pg_log_warning("%s: %s", name, answer->warning);
 }
 
 /* Has the node, which was not the primary, been elected since? */
@@ -539,6 +570,17 @@ await_endpoint(Ctl *ctl, const CtlNode *node)
 	}
 }
 
+/* Ends the program if a node has returned with a new defect, whoever has restarted it. */
+static void
+check_defects(Ctl *ctl, const CtlNode *node, Defects former)
+{
+	if (!former.refuses_config && find_defects(node).refuses_config)
+		ctl_fail(psprintf("%s refuses the shared configuration: %s", ctl_survey_name(ctl, node),
+						  ctl_view_text(node, "refuses")), NULL, ctl_hint(HINT_RESTART_ENDS_AT_VALUE));
+	if (!former.has_bad_endpoint)
+		await_endpoint(ctl, node);
+}
+
 /*
  * Restarts one node, and waits for its return.  Returns false if the node
  * became the primary before it could restart, so that it still has to be
@@ -547,18 +589,12 @@ await_endpoint(Ctl *ctl, const CtlNode *node)
 static bool
 restart(Ctl *ctl, const CtlNode *node)
 {
-	const char *former_start;
+	const char *former_start = pg_strdup(ctl_view_text(node, "started_at"));
 	const char *name = ctl_survey_name(ctl, node);
-	bool		was_refusing = ctl_view_text(node, "refuses")[0] != '\0';
-	bool		had_bad_endpoint = has_bad_endpoint(node);
-	bool		was_voter;
-	bool		is_primary;
+	Defects		former_defects = find_defects(node);
+	bool		was_voter = ctl_survey_lists(ctl, "voters", ctl_survey_node_id(node));
+	bool		is_primary = node == ctl_survey_primary(ctl);
 
-	if (node->state != CTL_ANSWERED)
-		exit(ctl_survey_fail(ctl, node));
-	former_start = pg_strdup(ctl_view_text(node, "started_at"));
-	was_voter = ctl_survey_lists(ctl, "voters", ctl_survey_node_id(node));
-	is_primary = node == ctl_survey_primary(ctl);
 	ctl_say("%s %s%s", ctl->dry_run ? "would restart" : "restarting", name,
 			!is_primary ? "" : has_successor(ctl) ?
 			", the primary, by a switchover" : ", which stays the primary; writes stop meanwhile");
@@ -572,11 +608,7 @@ restart(Ctl *ctl, const CtlNode *node)
 		return true;
 	if (!await_return(ctl, node, former_start, was_voter, is_primary))
 		return false;
-	if (!was_refusing && ctl_view_text(node, "refuses")[0] != '\0')
-		ctl_fail(psprintf("%s refuses the shared configuration: %s", name, ctl_view_text(node, "refuses")), NULL,
-				 ctl_hint(HINT_RESTART_ENDS_AT_VALUE));
-	if (!had_bad_endpoint)
-		await_endpoint(ctl, node);
+	check_defects(ctl, node, former_defects);
 	return true;
 }
 
@@ -586,9 +618,8 @@ restart(Ctl *ctl, const CtlNode *node)
  */
 
 /*
- * Returns an array that is true for each of ctl->nodes that is to restart,
- * after each of these has tested its configuration.  Ends the program if a
- * node is not fit for a restart.
+ * Returns an array that is true for each of ctl->nodes that is to restart.
+ * Ends the program if a node reports that it is not fit for a restart.
  */
 static bool *
 choose_nodes(const Ctl *ctl)
@@ -620,8 +651,6 @@ choose_nodes(const Ctl *ctl)
 			pg_log_warning("%s will have no HTTP endpoint after the restart", ctl_survey_name(ctl, node));
 			pg_log_warning_detail("%s", ctl_view_text(node, "note"));
 		}
-		if (!has_restarted(node))
-			try_start(ctl, node);
 		is_due[i] = true;
 	}
 	if (!is_found)
@@ -649,16 +678,15 @@ choose_next(const Ctl *ctl, const bool *is_due)
 
 /*
  * Waits a while for the nodes that do not answer, since an interrupted run may
- * have left one restarting.  Returns whether all answer.  The command can go
- * on without any node but the one that the user has named.
+ * have left one restarting.  Sets is_given_up[] for each of ctl->nodes.  The
+ * command can go on without any node but the one that the user has named.
  */
-static bool
-await_missing(Ctl *ctl)
+static void
+await_missing(Ctl *ctl, bool *is_given_up)
 {
 	CtlWait		news = ctl_wait_backdate(ctl_wait_begin_optional(NEWS_LIMIT_US));
 	CtlWait		named = ctl_wait_backdate(ctl_wait_begin(NEWS_LIMIT_US));
 	CtlWait		restarting = ctl_wait_backdate(ctl_wait_begin(RESTART_LIMIT_US));
-	bool		have_all_answered = true;
 
 	for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count; node++)
 	{
@@ -673,9 +701,67 @@ await_missing(Ctl *ctl)
 			if (!ctl_survey_is_missing(ctl, node))
 				ctl_wait_note_progress();
 		}
-		have_all_answered &= !ctl_survey_is_missing(ctl, node);
+		is_given_up[node - ctl->nodes] = ctl_survey_is_missing(ctl, node);
 	}
-	return have_all_answered;
+}
+
+/*
+ * Waits until the nodes answer and have fetched the shared configuration, and
+ * begins again if a further node has gone down meanwhile.  Returns false if a
+ * wait was in vain.
+ */
+static bool
+await_nodes(Ctl *ctl)
+{
+	CtlWait		wait = ctl_wait_begin_optional(RESTART_LIMIT_US);
+	bool	   *is_given_up = pg_malloc0(ctl->count * sizeof(bool));
+	bool		have_verdicts;
+	bool		is_one_missing;
+	bool		is_another_missing;
+
+	do
+	{
+		await_missing(ctl, is_given_up);
+		have_verdicts = ctl_survey_await_verdicts(ctl, SETTLE_LIMIT_US);
+		if (!have_verdicts && ctl->node_id < 0)
+			ctl_fail("not all nodes have fetched the shared configuration", NULL, ctl_hint(HINT_SEE_SHARED_CONFIG));
+		is_one_missing = is_another_missing = false;
+		for (int i = 0; i < ctl->count; i++)
+		{
+			is_one_missing |= is_given_up[i];
+			is_another_missing |= !is_given_up[i] && ctl_survey_is_missing(ctl, &ctl->nodes[i]);
+		}
+	} while (have_verdicts && is_another_missing && ctl_wait_for(&wait, NULL));
+	pg_free(is_given_up);
+	return have_verdicts && !is_one_missing;
+}
+
+/*
+ * Names the nodes that a restart of all nodes leaves out, and returns CTL_NO if
+ * one of them has data.  This needs the survey by which the nodes were chosen,
+ * or a node could be neither restarted nor named.  After an earlier run of the
+ * command, this one goes on only where that one would have, so it ends the
+ * program if a node is missing.
+ */
+static CtlExit
+report_left_out(const Ctl *ctl, const bool *is_due)
+{
+	CtlExit		status = CTL_YES;
+
+	for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count; node++)
+	{
+		if (ctl_survey_is_missing(ctl, node))
+		{
+			if (ticket->is_shared && choose_next(ctl, is_due) >= 0)
+				ctl_fail(psprintf("%s does not answer, and another run of the command may have restarted it",
+								  ctl_survey_name(ctl, node)), node->message, ctl_hint(HINT_READ_LOG_AND_RETRY));
+			pg_log_warning("%s is left out: %s", ctl_survey_name(ctl, node), node->message);
+			status = CTL_NO;
+		}
+		else if (!ctl_survey_is(node, "has_data") && (!ctl->only_pending || ctl_survey_is(node, "is_pending")))
+			ctl_say("%s is a witness, which can only be restarted on its host", ctl_survey_name(ctl, node));
+	}
+	return status;
 }
 
 /* Counts the nodes that report a problem in the column "note" of their status. */
@@ -706,17 +792,13 @@ await_news(Ctl *ctl, int former_notes)
 
 /*
  * Continues after an earlier run of the command, which has ended or was
- * killed.  This run goes on only where that one would have: it waits for the
- * nodes that have restarted, and ends the program if a node is missing.
+ * killed: waits for the nodes that have restarted, as that run would have.
  */
 static void
 take_over(Ctl *ctl, const bool *is_due)
 {
 	for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count && choose_next(ctl, is_due) >= 0; node++)
 	{
-		if (ctl_survey_is_missing(ctl, node) && ctl->node_id < 0)
-			ctl_fail(psprintf("%s does not answer, and another run of the command may have restarted it",
-							  ctl_survey_name(ctl, node)), node->message, ctl_hint(HINT_READ_LOG_AND_RETRY));
 		if (ctl_survey_has_data(ctl, node) && has_restarted(node))
 			(void) await_return(ctl, node, "", false, true);
 	}
@@ -726,9 +808,9 @@ CtlExit
 ctl_commands_restart(Ctl *ctl)
 {
 	CtlExit		status = CTL_YES;
-	bool		have_all_answered;
-	bool		have_verdicts;
+	bool		are_all_ready;
 	bool	   *is_due;
+	Defects    *first_defects = pg_malloc(ctl->count * sizeof(Defects));
 	int			count = 0;
 	int			notes;
 	int			others_count = 0;
@@ -742,31 +824,27 @@ ctl_commands_restart(Ctl *ctl)
 	(void) signal(SIGTERM, handle_interrupt);
 	ticket = ctl_ticket_take(ctl, "restart", (ctl->count + 1) * ctl_wait_limit_us(RESTART_LIMIT_US), NULL);
 	(void) ctl_survey_begin(ctl);
-	have_all_answered = await_missing(ctl);
-	have_verdicts = ctl_survey_await_verdicts(ctl, SETTLE_LIMIT_US);
-	if (!have_verdicts && ctl->node_id < 0)
-		ctl_fail("not all nodes have fetched the shared configuration", NULL, ctl_hint(HINT_SEE_SHARED_CONFIG));
+	are_all_ready = await_nodes(ctl);
 	is_due = choose_nodes(ctl);
+	for (int i = 0; i < ctl->count; i++)
+		first_defects[i] = find_defects(&ctl->nodes[i]);
+	if (ctl->node_id < 0)
+		status = report_left_out(ctl, is_due);
+	for (int i = 0; i < ctl->count; i++)
+	{
+		if (is_due[i] && !has_restarted(&ctl->nodes[i]))
+			try_start(ctl, &ctl->nodes[i]);
+	}
 
 	/*
 	 * If a wait was in vain, the next one is likely to be for the same node,
 	 * which does not get the time again.
 	 */
-	if (have_all_answered && have_verdicts)
+	if (are_all_ready)
 		ctl_wait_note_progress();
 	if (ticket->is_shared)
 		take_over(ctl, is_due);
 	notes = count_notes(ctl);
-	for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count && ctl->node_id < 0; node++)
-	{
-		if (ctl_survey_is_missing(ctl, node))
-		{
-			pg_log_warning("%s is left out: %s", ctl_survey_name(ctl, node), node->message);
-			status = CTL_NO;
-		}
-		else if (!ctl_survey_is(node, "has_data") && (!ctl->only_pending || ctl_survey_is(node, "is_pending")))
-			ctl_say("%s is a witness, which can only be restarted on its host", ctl_survey_name(ctl, node));
-	}
 	for (int next; (next = choose_next(ctl, is_due)) >= 0;)
 	{
 		/*
@@ -781,6 +859,7 @@ ctl_commands_restart(Ctl *ctl)
 		{
 			(void) await_return(ctl, &ctl->nodes[next], "", false, true);
 			ctl_say("%s has restarted meanwhile", ctl_survey_name(ctl, &ctl->nodes[next]));
+			check_defects(ctl, &ctl->nodes[next], first_defects[next]);
 			is_due[next] = false;
 			others_count++;
 			continue;
@@ -805,5 +884,6 @@ ctl_commands_restart(Ctl *ctl)
 	else if (!ctl->dry_run)
 		ctl_say(count == 1 ? "%d node has restarted" : "%d nodes have restarted", count);
 	is_done = status == CTL_YES;
+	pg_free(first_defects);
 	return status;
 }
