@@ -325,7 +325,15 @@ ctl_ticket_take(const Ctl *ctl, const char *queue, int64 limit_us, bool (*is_int
 			ctl_query_share_silence(&ticket->nodes[i], &ctl->nodes[i]);
 	}
 	else
+	{
 		charge_silence(ticket, ctl);
+
+		/*
+		 * The servers that have just answered are not hung, so they get the
+		 * usual time from now on.  One that misses it is given up.
+		 */
+		answer_us = Max(answer_us, ctl_wait_shortened_us(ctl->limit_us));
+	}
 	if (ticket->told_leader_id < 0)
 		ticket->told_leader_id = find_leader(ticket);
 	ticket->number = others.last_number + 1;

@@ -16,6 +16,9 @@
 
 #include <cmocka.h>
 
+/* The servers that a ticket asks are simulated below. */
+#define ctl_query_ask_some ask_simulated_servers
+
 #include "bin/client/answer.h"
 #include "bin/cluster/roster.h"
 #include "bin/cluster/ticket.c"
@@ -26,12 +29,20 @@
 
 #define NO_TIMEOUT	(-1)
 #define MS			INT64CONST(1000)
+#define SERVER_COUNT	3
+#define HUNG		INT64CONST(1000000)
 
 static int64 now_us;
 static const char *last_line;
 static jmp_buf failure;
 static bool has_changed;
 static bool has_steps;
+
+/* How long each server takes to answer one query of a ticket. */
+typedef int64 Delays[SERVER_COUNT];
+
+/* The delays of the next query, and those of the queries after it. */
+static const Delays *delays_ms;
 
 int64
 ctl_clock_now_us(void)
@@ -51,6 +62,24 @@ poll(struct pollfd *descriptors, nfds_t count, int limit_ms)
 {
 	now_us += limit_ms * MS;
 	return 0;
+}
+
+void
+ask_simulated_servers(const CtlServers *servers, CtlNode *nodes, int count, const bool *chosen, const char *query,
+					  int64 deadline_us)
+{
+	int64		asked_us = now_us;
+
+	for (int i = 0; i < count; i++)
+	{
+		int64		answered_us = asked_us + (*delays_ms)[i] * MS;
+
+		nodes[i].has_timed_out = chosen[i] && answered_us > deadline_us;
+		nodes[i].state = !chosen[i] ? CTL_IDLE : nodes[i].has_timed_out ? CTL_UNREACHABLE : CTL_ANSWERED;
+		if (chosen[i])
+			now_us = Max(now_us, Min(answered_us, deadline_us));
+	}
+	delays_ms++;
 }
 
 void
@@ -226,6 +255,54 @@ test_the_time_lost_for_a_ticket_is_not_granted_again(void **state)
 	}
 }
 
+/* A run that gives up too many servers no longer sees the other runs.  Each server has 3 s for an answer. */
+static void
+test_a_ticket_gives_up_only_servers_that_may_be_hung(void **state)
+{
+	static const Delays one_hung[3] = {{0, 0, HUNG}, {0, 0, HUNG}};
+	static const Delays two_slow[4] = {{0, 2000, 2000}, {0, 2000, 2000}, {0, 2000, 2000}};
+	static const Delays slow_later[3] = {{0, 0, HUNG}, {2000, 2000, HUNG}};
+	static const Delays hung_later[3] = {{0, 0, 0}, {0, 0, HUNG}};
+	static const struct
+	{
+		const char *title;
+		int64		timeout_ms;
+		const Delays *delays_ms;
+		int64		end_ms;
+		int			kept_count;
+	}			rows[] = {
+		ROW("a hung server costs a second",
+			NO_TIMEOUT, one_hung, 1000, 2),
+		ROW("a slow majority is asked again",
+			NO_TIMEOUT, two_slow, 5000, 3),
+		ROW("servers that have answered once may be slow the second time",
+			NO_TIMEOUT, slow_later, 3000, 2),
+		ROW("a server that hangs after its first answer is given up",
+			NO_TIMEOUT, hung_later, 3000, 2),
+		ROW("a short timeout gives that server up sooner",
+			2000, hung_later, 2000, 2)
+	};
+
+	for (size_t i = 0; BEGIN_ROW(rows, i); i++)
+	{
+		Ctl		   *roster = ctl_roster_make("user=u", 3000 * MS);
+		CtlTicket  *ticket;
+		int			kept_count = 0;
+
+		roster->command = "restart";
+		for (int j = 0; j < SERVER_COUNT; j++)
+			(void) ctl_roster_node(roster, "127.0.0.1", j + 1);
+		begin(rows[i].timeout_ms);
+		delays_ms = rows[i].delays_ms;
+		ticket = ctl_ticket_take(roster, "restart", 0, NULL);
+		for (int j = 0; j < SERVER_COUNT; j++)
+			kept_count += ticket->is_asked[j];
+		assert_int_equal(kept_count, rows[i].kept_count);
+		assert_int_equal(now_us, rows[i].end_ms * MS);
+		(void) ctl_ticket_end(ticket);
+	}
+}
+
 int
 main(void)
 {
@@ -233,6 +310,7 @@ main(void)
 		TABLE_TEST(test_a_silent_session_ends_a_command_that_has_changed_nothing),
 		cmocka_unit_test(test_a_ping_takes_as_long_for_two_hosts_as_for_one),
 		TABLE_TEST(test_the_time_lost_for_a_ticket_is_not_granted_again),
+		TABLE_TEST(test_a_ticket_gives_up_only_servers_that_may_be_hung),
 	};
 
 	pg_logging_init("test");
