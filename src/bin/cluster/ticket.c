@@ -329,8 +329,9 @@ ctl_ticket_take(const Ctl *ctl, const char *queue, int64 limit_us, bool (*is_int
 		charge_silence(ticket, ctl);
 
 		/*
-		 * The servers that have just answered are not hung, so they get the
-		 * usual time from now on.  One that misses it is given up.
+		 * The servers that have not timed out get the usual time from now on,
+		 * because one that misses it is given up, even if no majority
+		 * remains.
 		 */
 		answer_us = Max(answer_us, ctl_wait_shortened_us(ctl->limit_us));
 	}
