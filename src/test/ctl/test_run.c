@@ -283,7 +283,7 @@ unprotect_lock_file(void)
 	(void) chmod(on_host(LOCK_FILE), S_IRUSR | S_IWUSR);
 }
 
-/* The event "look" follows the check of the socket's lock file. */
+/* The event "look" follows the check of the socket's lock file.  Another user's file is refused even to root. */
 int
 access(const char *path, int mode)
 {
@@ -291,8 +291,11 @@ access(const char *path, int mode)
 	int			error = errno;
 
 	if (strcmp(path, on_host(LOCK_FILE)) == 0)
+	{
 		take_steps_at("look");
-	errno = error;
+		errno = holds(OTHER_USER) ? EACCES : error;
+		return holds(OTHER_USER) ? -1 : result;
+	}
 	return result;
 }
 
