@@ -163,6 +163,38 @@ await_cluster();
 	await_cluster();
 }
 
+# The successor does not get the last WAL.  The wait for it must not be taken for a stall.
+{
+	$database->reload($primary, switchover_drain_timeout => '60s');
+	my $term = $database->value($primary, 'SELECT pg_leader_term()');
+	my $early =
+	  $database->open_session($primary,
+		'BEGIN; INSERT INTO written VALUES (12)');
+	my $call = start_query("SELECT pg_leader_transfer($successor)");
+
+	$database->wait_for_note($primary, qr/transactions are still running/);
+	my $late =
+	  $database->open_session($primary,
+		'BEGIN; INSERT INTO written VALUES (13)');
+	$early->query('COMMIT');
+	$database->wait_for_state($primary, 'switchover');
+
+	my $receiver =
+	  $database->value($successor, 'SELECT pid FROM pg_stat_wal_receiver');
+	PgLeader::Process::suspend($receiver);
+	$late->query('COMMIT');
+	my ($seconds) =
+	  finish_query($call) =~ /did not confirm the last WAL within (\d+) s/;
+	cmp_ok($seconds // 0,
+		'>=', 4, 'a successor without the last WAL is given up in the end');
+	$database->ask_primary('INSERT INTO written VALUES (14)');
+	is($database->value($primary, 'SELECT pg_leader_term()'),
+		$term, '... and the primary goes on in its term');
+	is(rows_among(12 .. 14), '12 13 14', '... with all commits');
+	kill 'CONT', $receiver;
+	await_cluster();
+}
+
 # A canceled switchover, and then one that waits for WAL and for transactions.
 {
 	$database->reload($primary, switchover_drain_timeout => '60s');

@@ -145,7 +145,7 @@ const ServerStateRules lifecycle_states[SERVER_STATES] = {
 		.name = "switchover",
 		.gates = PRIMARY_GATES | GATE_WRITE | GATE_ENDING,
 		.waits_for = "running transactions, and its successor to receive all WAL",
-		.limit = "`pg_leader.switchover_drain_timeout` + 2 s",
+		.limit = "`pg_leader.switchover_drain_timeout` + 4 s",
 		.at_limit = ON_SWITCHOVER_FAILED
 	},
 	[SERVER_HANDED_OVER] = {

@@ -38,7 +38,7 @@
 
 #define CHECK_INTERVAL_MS		5
 
-/* How long to wait for the successor to receive the last WAL, and then again for the ticker to resign. */
+/* How long to wait at least for the successor to receive the last WAL, and then for the ticker to resign. */
 #define HAND_OVER_NS			(2 * CLOCK_NS_PER_S)
 
 /* How long to wait for the election of the successor, whose result the requester of the switchover is to report. */
@@ -110,13 +110,25 @@ with_writes_ns(uint64 wait_ns, const PublishedState *published)
 }
 
 /*
- * Returns how long the successor may take to receive the last WAL.  It gets more time from a primary that gives
- * way, whose checks have accepted a longer lag.
+ * Returns how long the successor may take to receive the last WAL.
+ *
+ * A standby that has kept up may still need seconds, if it has to create a WAL segment on a busy disk.  To give
+ * up then would have ended the sessions for nothing.  But no WAL is written meanwhile, so the wait stays well
+ * below the times after which the ticker takes this server or this process for hung.  A primary that gives way
+ * has that trouble anyway, and its checks have accepted a longer lag.  A shutdown loses nothing by giving up.
  */
 static uint64
 last_wal_ns(const Switchover *switchover, const PublishedState *published)
 {
-	return with_writes_ns(switchover != NULL && switchover->gives_way ? 3 * HAND_OVER_NS : HAND_OVER_NS, published);
+	uint64		wait_ns = 2 * HAND_OVER_NS;
+
+	if (switchover == NULL)
+		wait_ns = HAND_OVER_NS;
+	else if (switchover->gives_way)
+		wait_ns = 3 * HAND_OVER_NS;
+	else if (guc_stall_timeout_ms != 0)
+		wait_ns = Max(HAND_OVER_NS, Min(wait_ns, guc_stall_timeout_ms * CLOCK_NS_PER_MS / 2));
+	return with_writes_ns(wait_ns, published);
 }
 
 /*

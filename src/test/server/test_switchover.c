@@ -485,6 +485,55 @@ test_successor_that_does_not_catch_up(void **state)
 	assert_true(is_refused);
 }
 
+/* The successor's disk is busy for this long, for example with a new WAL segment. */
+static uint64 busy_ns;
+
+static void
+successor_is_late(void)
+{
+	if (now_ns - started_ns >= busy_ns)
+		successor_catches_up();
+}
+
+/* The sessions are gone by then, so the primary waits as long as that cannot be taken for a stall. */
+static void
+test_successor_that_is_late(void **state)
+{
+	const int	usual_ms = guc_stall_timeout_ms;
+	const struct
+	{
+		void		(*action) (void);
+		bool		gives_way;
+		int			stall_timeout_ms;
+		int			limit_ms;
+	}			cases[] = {
+		{switch_over, false, usual_ms, 4000},
+		{switch_over, false, 0, 4000},
+		{switch_over, false, INT_MAX, 4000},
+		{switch_over, false, 6000, 3000},
+		{switch_over, false, 1000, 2000},
+		{switch_over, true, 1000, 6000},
+		{switchover_at_shutdown, false, usual_ms, 2000}
+	};
+
+	for (int i = 0; i < 2 * lengthof(cases); i++)
+	{
+		bool		is_in_time = i % 2 == 0;
+
+		if (cases[i / 2].action == switchover_at_shutdown)
+			processes[CLIENT].pid = 0;
+		has_dirty_buffers = true;
+		shared_state->lifecycle.switchover.gives_way = cases[i / 2].gives_way;
+		guc_stall_timeout_ms = cases[i / 2].stall_timeout_ms;
+		busy_ns = (cases[i / 2].limit_ms + (is_in_time ? -100 : 100)) * CLOCK_NS_PER_MS;
+		meanwhile = successor_is_late;
+		assert_int_equal(outcome_of(cases[i / 2].action) != END_NONE, is_in_time);
+		(void) tear_down(state);
+		(void) set_up(state);
+	}
+	guc_stall_timeout_ms = usual_ms;
+}
+
 /* The walsender that counts is that of the successor's present connection. */
 static void
 test_successor_that_has_gone(void **state)
@@ -645,6 +694,7 @@ main(void)
 		TEST(test_successor_has_all_before_the_primary_goes),
 		TEST(test_last_record_ends_with_its_page),
 		TEST(test_successor_that_does_not_catch_up),
+		TEST(test_successor_that_is_late),
 		TEST(test_successor_that_has_gone),
 		TEST(test_record_between_flush_and_lock),
 		TEST(test_request_that_is_withdrawn),
