@@ -163,7 +163,7 @@ await_cluster();
 	await_cluster();
 }
 
-# The successor does not get the last WAL.  The wait for it must not be taken for a stall.
+# The successor does not get the last WAL.
 {
 	$database->reload($primary, switchover_drain_timeout => '60s');
 	my $term = $database->value($primary, 'SELECT pg_leader_term()');

@@ -113,9 +113,9 @@ with_writes_ns(uint64 wait_ns, const PublishedState *published)
  * Returns how long the successor may take to receive the last WAL.
  *
  * A standby that has kept up may still need seconds, if it has to create a WAL segment on a busy disk.  To give
- * up then would have ended the sessions for nothing.  But no WAL is written meanwhile, so the wait stays well
- * below the times after which the ticker takes this server or this process for hung.  A primary that gives way
- * has that trouble anyway, and its checks have accepted a longer lag.  A shutdown loses nothing by giving up.
+ * up then would have ended the sessions for nothing.  But no WAL is written meanwhile, which looks like a stall
+ * to the ticker, so the additional time ends at half of pg_leader.stall_timeout.  A primary that gives way has
+ * a trouble anyway, and its checks have accepted a longer lag.  A shutdown that gives up goes on as usual.
  */
 static uint64
 last_wal_ns(const Switchover *switchover, const PublishedState *published)
