@@ -197,6 +197,36 @@ like(
 	qr/asked again/,
 	'"reinit" does not take a conflict with recovery for a refusal');
 
+# A standby that lags cancels the request again and again, and may end its session.  This stand-in waits for a lock.
+$cluster->ask(
+	1,
+	q{CREATE OR REPLACE FUNCTION pg_leader_prepare_restart() RETURNS void LANGUAGE plpgsql AS $$
+	BEGIN
+		PERFORM pg_advisory_xact_lock(676);
+		RAISE 'caught up';
+	END $$});
+$cluster->wait_for_sql(2,
+	q{SELECT prosrc ~ 'caught up' FROM pg_proc WHERE proname = 'pg_leader_prepare_restart'}
+);
+my $holder = $cluster->open_session(2, 'SELECT pg_advisory_lock(676)');
+$cluster->reload_with(2, "max_standby_streaming_delay = 0\n");
+my $logged = length $cluster->log_of(2);
+$play = PgLeader::Playbook->start($cluster, [2], 'reinit');
+$cluster->wait_for(
+	sub {
+		my $conflicts = () = substr($cluster->log_of(2), $logged) =~
+		  /ERROR: .*conflict with recovery/g;
+
+		$cluster->ask(1, $_)
+		  foreach 'INSERT INTO dead SELECT 1', 'DELETE FROM dead',
+		  'VACUUM dead';
+		return $play->has_ended || $conflicts > 22;
+	},
+	'more conflicts than there are attempts at one statement');
+$cluster->reload_with(2, "max_standby_streaming_delay = 30s\n");
+$holder->query('SELECT pg_advisory_unlock(676)');
+like($play->finish->output, qr/caught up/, '... nor a long series of them');
+
 # The judge of this file, and of "make check-data", can fail.  It sees an outage only while the primary
 # has its lease, which is therefore made long.
 $cluster->reload(

@@ -11,6 +11,7 @@
  */
 #include "postgres_fe.h"
 
+#include "bin/client/connection.h"
 #include "bin/cluster/members.h"
 #include "bin/cluster/verdict.h"
 #include "bin/lib/clock.h"
@@ -44,6 +45,9 @@
  * still has to sync the files and to catch up.
  */
 #define QUEUE_PATIENCE_US	INT64CONST(300000000)
+
+/* How long to go on asking a standby that ends the request for the sake of its replay. */
+#define REPLAY_PATIENCE_US	INT64CONST(300000000)
 
 /* The state of the wait for another node, which the same command on another host has taken out of service. */
 typedef struct CloneQueue
@@ -192,6 +196,43 @@ check_primary(const Ctl *ctl, const CtlLocal *local, CloneQueue *queue)
 }
 
 /*
+ * Requests the primary's permission to stop this node.  Returns NULL if it is given, or if the server does not answer
+ * and so needs none.  Otherwise returns the connection in which the request has failed.
+ *
+ * The request waits for a restartpoint, and its snapshot may hold up replay until the standby cancels it.  The
+ * standby then lags, and ends statements, sessions and even logins without delay until it has caught up.  None of
+ * that is an answer.
+ */
+static PGconn *
+request_grant(const CtlLocal *local)
+{
+	CtlWait		wait = ctl_wait_begin(REPLAY_PATIENCE_US);
+	const char *conflict = NULL;
+
+	do
+	{
+		PGconn	   *own = connect_to_own(local);
+
+		if (own == NULL)
+		{
+			if (conflict && ctl_postmaster_is_running(local) && ctl_sql_login_failure() == LOGIN_FAILURE_NOT_READY)
+				continue;
+			return NULL;
+		}
+		if (ctl_sql_try(own, CTL_SQL(permit_restart), NULL))
+		{
+			PQfinish(own);
+			return NULL;
+		}
+		if (strcmp(ctl_sql_error_field(PG_DIAG_SQLSTATE), CTL_RECOVERY_CONFLICT) != 0)
+			return own;
+		conflict = ctl_answer_error(own);
+		PQfinish(own);
+	} while (ctl_wait_for(&wait, "this node to replay its backlog of WAL"));
+	ctl_fail("could not ask for permission to stop this node", conflict, ctl_hint(HINT_ALLOW_MORE_TIME));
+}
+
+/*
  * Waits for the primary's permission to stop this node, or fails.  The primary serializes such stops, which
  * matters if the command runs on several hosts at once, and each run has found that the cluster can do without
  * its node.
@@ -202,7 +243,7 @@ await_grant(const Ctl *ctl, const CtlLocal *local, const CtlPrimary *primary, Cl
 	PGconn	   *own;
 	bool		was_lost = false;
 
-	while ((own = connect_to_own(local)) != NULL && !ctl_sql_try(own, CTL_SQL(permit_restart), NULL))
+	while ((own = request_grant(local)) != NULL)
 	{
 		bool		is_refused = PQstatus(own) == CONNECTION_OK;
 
@@ -217,7 +258,6 @@ await_grant(const Ctl *ctl, const CtlLocal *local, const CtlPrimary *primary, Cl
 		}
 		PQfinish(own);
 	}
-	PQfinish(own);
 }
 
 /*

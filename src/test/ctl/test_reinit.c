@@ -26,6 +26,13 @@ access(const char *path, int mode)
 		faccessat(AT_FDCWD, path, mode, 0);
 }
 
+LoginFailure
+ctl_sql_login_failure(void)
+{
+	event("failed login");
+	return holds("not ready") ? LOGIN_FAILURE_NOT_READY : LOGIN_FAILURE_NOT_LISTENING;
+}
+
 static void
 test_refusals(void **state)
 {
@@ -209,6 +216,42 @@ test_node_waits_for_its_grant(void **state)
 	RUN_CASES(ctl_commands_reinit, node, busy, cases);
 }
 
+/* The standby lags, and cancels the request for the grant.  No other node is being cloned. */
+static void
+test_conflict_with_recovery_is_no_answer(void **state)
+{
+	static const char *const lagging[] = {
+		"no --yes", NO_GRANT, "sqlstate=40001", "error=A conflict.", "report permit_restart as grant",
+		"answer progress_of_others with progress=", NULL
+	};
+	static const Case cases[] = {
+		CASE("a canceled request is repeated",
+			 CLONED, "at grant: at grant: at grant: answer permit_restart with no rows"),
+		CASE("so is one whose session is ended again and again",
+			 CLONED, "own postgres is lost", "at grant: at grant: at grant: answer permit_restart with no rows"),
+		CASE("a refusal after a conflict is final",
+			 "refused: *needs this node", "at grant: at grant: sqlstate=55000",
+			 "at grant: at grant: at grant: answer permit_restart with no rows"),
+		CASE("conflicts that do not end are not taken for a refusal",
+			 "refused: *waiting for this node to replay*could not ask for permission*A conflict"),
+		CASE("the wait ends at --timeout",
+			 "refused: *waited 3.0 s for this node to replay", "--timeout=3"),
+		CASE("a login that is ended after a conflict is not taken for a server that is out of service",
+			 "refused: *could not ask for permission", "at grant: login fails", "not ready"),
+		CASE("such a login is repeated",
+			 "refused: *needs this node", "at grant: login fails", "not ready", "at failed login: no login fails",
+			 "at failed login: sqlstate=55000"),
+		CASE("a server that does not listen after a conflict needs no grant",
+			 CLONED, "at grant: login fails"),
+		CASE("nor does one that has crashed",
+			 CLONED, "at grant: crashed", "not ready"),
+		CASE("nor one that is not ready in the first place",
+			 CLONED, "login fails", "not ready")
+	};
+
+	RUN_CASES(ctl_commands_reinit, node, lagging, cases);
+}
+
 /* The request names the primary, and is durable before the server starts. */
 static void
 test_request(void **state)
@@ -239,6 +282,7 @@ main(void)
 		TEST(test_clone_has_to_be_able_to_write),
 		TEST(test_failures),
 		TEST(test_node_waits_for_its_grant),
+		TEST(test_conflict_with_recovery_is_no_answer),
 		TEST(test_request),
 	};
 
