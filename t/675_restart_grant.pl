@@ -209,9 +209,12 @@ $cluster->wait_for_sql(2,
 	q{SELECT prosrc ~ 'caught up' FROM pg_proc WHERE proname = 'pg_leader_prepare_restart'}
 );
 my $holder = $cluster->open_session(2, 'SELECT pg_advisory_lock(676)');
-$cluster->reload_with(2, "max_standby_streaming_delay = 0\n");
 my $logged = length $cluster->log_of(2);
 $play = PgLeader::Playbook->start($cluster, [2], 'reinit');
+$cluster->wait_for_sql(2,
+	q{SELECT count(*) > 0 FROM pg_locks WHERE locktype = 'advisory' AND NOT granted}
+);
+$cluster->reload_with(2, "max_standby_streaming_delay = 0\n");
 $cluster->wait_for(
 	sub {
 		my $conflicts = () = substr($cluster->log_of(2), $logged) =~

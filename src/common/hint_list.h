@@ -529,6 +529,7 @@ HINT(HINT_RETRY_OR_STOP_PRIMARY,
 HINT(HINT_NAME_PRIMARY, "If there is one, name it with -h and -p.")
 HINT(HINT_START_NODES_OR_CONFIRM, "Start the other nodes, or add --yes.")
 HINT(HINT_AWAIT_NODES_OR_CONFIRM, "Run the command again when the other nodes are ready, or add --yes.")
+HINT(HINT_AWAIT_REPLAY_OR_CONFIRM, "Run the command again when this node has caught up, or add --yes.")
 HINT(HINT_FREE_SLOT,
 	 "Drop a replication slot that no consumer needs, or raise max_replication_slots on all nodes and restart them.")
 HINT(HINT_DATA_KEPT, "The server keeps its data.  See \"{=FILE}\".")

@@ -250,6 +250,19 @@ login_failure_in(const char *message, bool has_sent_password)
 	return worst;
 }
 
+bool
+login_failure_is_conflict(const char *message)
+{
+	for (const char *line = message; *line != '\0'; line = next_line(line))
+	{
+		const char *code = find_sqlstate(line);
+
+		if (code != NULL && strncmp(code, "40001", SQLSTATE_LENGTH) == 0)
+			return true;
+	}
+	return false;
+}
+
 LoginFailure
 login_failure_of(const PGconn *connection)
 {

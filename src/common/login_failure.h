@@ -110,6 +110,9 @@ extern LoginFailure login_failure_of(const PGconn *connection);
  */
 extern LoginFailure login_failure_in(const char *message, bool has_sent_password);
 
+/* Does an error message of libpq say that a standby has ended the login because of a conflict with recovery? */
+extern bool login_failure_is_conflict(const char *message);
+
 /*
  * Returns a palloc'd copy of a login's error message in the form that users know: without SQLSTATEs and source
  * locations, and without a final newline.

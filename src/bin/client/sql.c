@@ -37,6 +37,7 @@
 
 static PGresult *last_error;
 static LoginFailure last_login_failure;
+static bool last_login_has_conflicted;
 
 /*
  * A notice processor that discards everything, such as the warning that a
@@ -95,6 +96,7 @@ open_once(const char *conninfo, const CtlLogin *login)
 
 	last_login_failure = ctl_answer_is_overdue(connection) ? LOGIN_FAILURE_TIMEOUT :
 		is_limited ? LOGIN_FAILURE_TRANSACTION_TIMEOUT : login_failure_of(connection);
+	last_login_has_conflicted = login_failure_is_conflict(PQerrorMessage(connection));
 	return connection;
 }
 
@@ -147,6 +149,12 @@ LoginFailure
 ctl_sql_login_failure(void)
 {
 	return last_login_failure;
+}
+
+bool
+ctl_sql_login_has_conflicted(void)
+{
+	return last_login_has_conflicted;
 }
 
 long

@@ -36,6 +36,9 @@ extern long ctl_sql_connect_timeout(void);
 /* Returns why the last call of ctl_sql_open() or ctl_sql_connect() failed. */
 extern LoginFailure ctl_sql_login_failure(void);
 
+/* Did it fail only because a standby has ended the login for the sake of its replay? */
+extern bool ctl_sql_login_has_conflicted(void);
+
 /*
  * Runs a statement and returns its result; any error ends the program.  The
  * extension's objects need no schema (client/extension.h).  The statement's

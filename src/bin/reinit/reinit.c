@@ -46,7 +46,7 @@
  */
 #define QUEUE_PATIENCE_US	INT64CONST(300000000)
 
-/* How long to go on asking a standby that ends the request for the sake of its replay. */
+/* How long to go on asking a standby that ends statements and logins for the sake of its replay. */
 #define REPLAY_PATIENCE_US	INT64CONST(300000000)
 
 /* The state of the wait for another node, which the same command on another host has taken out of service. */
@@ -75,6 +75,35 @@ connect_to_own(const CtlLocal *local)
 	char	   *error;
 
 	return ctl_postmaster_is_running(local) ? ctl_superuser_try_connect(local, "postgres", &error) : NULL;
+}
+
+/* Pauses after a conflict with recovery, whose error is given, or fails if the time is up. */
+static void
+await_replay(CtlWait *wait, const char *conflict)
+{
+	if (!ctl_wait_for(wait, "this node to replay its backlog of WAL"))
+		ctl_fail("could not ask for permission to stop this node", conflict, ctl_hint(HINT_AWAIT_REPLAY_OR_CONFIRM));
+}
+
+/*
+ * Like connect_to_own(), for a caller who concludes from NULL that the cluster does without this node already.  That
+ * is not so if a standby that lags has ended the login for the sake of its replay.
+ */
+static PGconn *
+connect_despite_replay(const CtlLocal *local)
+{
+	CtlWait		wait = ctl_wait_begin(REPLAY_PATIENCE_US);
+
+	while (ctl_postmaster_is_running(local))
+	{
+		char	   *error;
+		PGconn	   *own = ctl_superuser_try_connect(local, "postgres", &error);
+
+		if (own != NULL || !ctl_sql_login_has_conflicted())
+			return own;
+		await_replay(&wait, error);
+	}
+	return NULL;
 }
 
 /*
@@ -176,7 +205,7 @@ check_primary(const Ctl *ctl, const CtlLocal *local, CloneQueue *queue)
 {
 	for (;;)
 	{
-		PGconn	   *own = connect_to_own(local);
+		PGconn	   *own = ctl->is_confirmed ? connect_to_own(local) : connect_despite_replay(local);
 		CtlPrimary *primary = find_primary(ctl, local, own);
 		const ReinitFacts facts = {
 			.is_answering = own != NULL,
@@ -200,36 +229,27 @@ check_primary(const Ctl *ctl, const CtlLocal *local, CloneQueue *queue)
  * and so needs none.  Otherwise returns the connection in which the request has failed.
  *
  * The request waits for a restartpoint, and its snapshot may hold up replay until the standby cancels it.  The
- * standby then lags, and ends statements, sessions and even logins without delay until it has caught up.  None of
- * that is an answer.
+ * standby then lags, and cancels without delay until it has caught up.  It may also end the session, and its reason
+ * for that does not always arrive.  None of this is a refusal.
  */
 static PGconn *
 request_grant(const CtlLocal *local)
 {
 	CtlWait		wait = ctl_wait_begin(REPLAY_PATIENCE_US);
 	const char *conflict = NULL;
+	PGconn	   *own;
 
-	do
+	while ((own = connect_despite_replay(local)) != NULL && !ctl_sql_try(own, CTL_SQL(permit_restart), NULL))
 	{
-		PGconn	   *own = connect_to_own(local);
-
-		if (own == NULL)
-		{
-			if (conflict && ctl_postmaster_is_running(local) && ctl_sql_login_failure() == LOGIN_FAILURE_NOT_READY)
-				continue;
-			return NULL;
-		}
-		if (ctl_sql_try(own, CTL_SQL(permit_restart), NULL))
-		{
-			PQfinish(own);
-			return NULL;
-		}
-		if (strcmp(ctl_sql_error_field(PG_DIAG_SQLSTATE), CTL_RECOVERY_CONFLICT) != 0)
+		if (strcmp(ctl_sql_error_field(PG_DIAG_SQLSTATE), CTL_RECOVERY_CONFLICT) == 0)
+			conflict = ctl_answer_error(own);
+		else if (conflict == NULL || PQstatus(own) == CONNECTION_OK)
 			return own;
-		conflict = ctl_answer_error(own);
 		PQfinish(own);
-	} while (ctl_wait_for(&wait, "this node to replay its backlog of WAL"));
-	ctl_fail("could not ask for permission to stop this node", conflict, ctl_hint(HINT_ALLOW_MORE_TIME));
+		await_replay(&wait, conflict);
+	}
+	PQfinish(own);
+	return NULL;
 }
 
 /*

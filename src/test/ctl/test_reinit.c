@@ -26,11 +26,13 @@ access(const char *path, int mode)
 		faccessat(AT_FDCWD, path, mode, 0);
 }
 
-LoginFailure
-ctl_sql_login_failure(void)
+bool
+ctl_sql_login_has_conflicted(void)
 {
+	bool		has_conflicted = holds("login conflicts");
+
 	event("failed login");
-	return holds("not ready") ? LOGIN_FAILURE_NOT_READY : LOGIN_FAILURE_NOT_LISTENING;
+	return has_conflicted;
 }
 
 static void
@@ -236,17 +238,25 @@ test_conflict_with_recovery_is_no_answer(void **state)
 			 "refused: *waiting for this node to replay*could not ask for permission*A conflict"),
 		CASE("the wait ends at --timeout",
 			 "refused: *waited 3.0 s for this node to replay", "--timeout=3"),
-		CASE("a login that is ended after a conflict is not taken for a server that is out of service",
-			 "refused: *could not ask for permission", "at grant: login fails", "not ready"),
-		CASE("such a login is repeated",
-			 "refused: *needs this node", "at grant: login fails", "not ready", "at failed login: no login fails",
-			 "at failed login: sqlstate=55000"),
-		CASE("a server that does not listen after a conflict needs no grant",
+		CASE("after a conflict, a session that is lost without a reason is taken for another",
+			 CLONED, "at grant: at grant: sqlstate=", "at grant: at grant: own postgres is lost",
+			 "at grant: at grant: at grant: at grant: at grant: answer permit_restart with no rows"),
+		CASE("without a conflict, there is no wait for sessions that are lost",
+			 "refused: *could not ask for permission", "sqlstate=", "own postgres is lost", "expect no output backlog"),
+		CASE("a login that is ended does not show that the cluster does without this node",
+			 "refused: *needs this node*Too few", "needed", "login fails", "login conflicts",
+			 "at failed login: no login fails"),
+		CASE("nor that it needs no grant",
+			 "refused: *needs this node*A conflict", "at trial: login fails", "login conflicts", "sqlstate=55000",
+			 "at failed login: no login fails"),
+		CASE("the wait for a login ends too",
+			 "refused: *waiting for this node to replay*login has failed", "login fails", "login conflicts"),
+		CASE("--yes waits for neither",
+			 CLONED, "--yes", "login fails", "login conflicts"),
+		CASE("a server that turns the login away for another reason needs no grant",
 			 CLONED, "at grant: login fails"),
 		CASE("nor does one that has crashed",
-			 CLONED, "at grant: crashed", "not ready"),
-		CASE("nor one that is not ready in the first place",
-			 CLONED, "login fails", "not ready")
+			 CLONED, "at grant: crashed")
 	};
 
 	RUN_CASES(ctl_commands_reinit, node, lagging, cases);

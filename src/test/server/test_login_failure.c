@@ -73,6 +73,16 @@ test_causes(void **state)
 }
 
 static void
+test_conflict_with_recovery(void **state)
+{
+	assert_true(login_failure_is_conflict(ERROR_OF("40001", "storniere Anfrage", "ProcessInterrupts")));
+	assert_true(login_failure_is_conflict(REFUSED ERROR_OF("40001", "storniere Anfrage", "ProcessInterrupts")));
+	assert_false(login_failure_is_conflict(ERROR_OF("57P03", "das Datenbanksystem startet", "ProcessStartupPacket")));
+	assert_false(login_failure_is_conflict(ERROR_OF("3D000", "Datenbank 40001 existiert nicht", "InitPostgres")));
+	assert_false(login_failure_is_conflict(""));
+}
+
+static void
 test_text_has_no_codes(void **state)
 {
 	char	   *text = login_failure_text(REFUSED AT "FATAL:  57P03: startet\nDETAIL:  Noch nicht.\n"
@@ -104,6 +114,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_causes),
+		cmocka_unit_test(test_conflict_with_recovery),
 		cmocka_unit_test(test_text_has_no_codes),
 		cmocka_unit_test(test_only_a_hint_is_set_off_by_a_full_stop),
 	};
