@@ -90,6 +90,8 @@ ctl_standby_source_await        ctl/test_held_replay       the source of this st
 await_replay                    ctl/test_recovery          the next segment of WAL
 ctl_commands_reinit             ctl/test_reinit            another node to return
 ctl_commands_reinit             ctl/test_reinit            another node to return
+connect_despite_replay          ctl/test_reinit            this node to replay
+request_grant                   ctl/test_reinit            this node to replay
 decide                          ctl/test_setup             h2:5432 to create
 ask_own_server                  server/test_upgrade_steps  this node to know its cluster
 await_election                  server/test_upgrade_steps  the new version to elect a primary
