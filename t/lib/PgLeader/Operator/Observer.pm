@@ -116,11 +116,13 @@ END
 
 	my $status = $site->ask($id, <<'END') or return \%facts;
 SELECT server_state, concat(term, ' ', server_state_since),
-  (SELECT string_agg(address || '=' || wanted_role, ' ') FROM pg_leader_nodes)
+  (SELECT string_agg(address || '=' || wanted_role, ' ') FROM pg_leader_nodes),
+  (SELECT address FROM pg_leader_nodes n WHERE n.node_id::text = current_setting('pg_leader.node_id'))
 FROM pg_leader_status
 END
-	(@facts{qw(state epoch)}, my $members) = @{ $status->[0] };
+	(@facts{qw(state epoch)}, my $members, my $own) = @{ $status->[0] };
 	$facts{members} = { ($members // '') =~ /10\.9\.0\.1(\d):\d+=(\w+)/g };
+	$facts{is_copy} = ($own // '') =~ /^10\.9\.0\.1(\d):/ && $1 != $id;
 	return \%facts;
 }
 

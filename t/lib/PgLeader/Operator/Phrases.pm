@@ -12,7 +12,7 @@ mount, but not to choose a repair that the hint does not name.  The first row th
 A case has these keys, of which the first three are the truth:
 
   hosts   for each host, a hash with is_node, has_data, is_running, is_primary, is_missing (its
-          volume), is_unreadable, is_stranger (to the keeper's cluster),
+          volume), is_unreadable, is_stranger (to the keeper's cluster), is_copy (of another host's node),
           the rows of its data, and its server's state and members
   list    the hosts of the playbook
   keeper  the host whose data is wanted
@@ -178,7 +178,8 @@ sub _is_majority_lost
 	my ($case) = @_;
 	my $roles  = $case->{hosts}[ $case->{keeper} ]{members} // {};
 	my @voters = grep { $roles->{$_} ne 'replica' } keys %$roles;
-	my @left   = grep { _can_return() } @{ $case->{hosts} }[@voters];
+	my @left =
+	  grep { _can_return() && !$_->{is_copy} } @{ $case->{hosts} }[@voters];
 
 	return @voters && @left <= @voters / 2;
 }

@@ -44,8 +44,9 @@ sub new
 		my @rows = @{ $host->{rows} } or next;
 		my $rank = sprintf '%d %d %05d %d %d',
 		  (any { $_ == $original } @rows) ? 1 : 0,
-		  $id <= 2            ? 1 : 0, max(@rows), $host->{is_node} ? 1 : 0,
-		  $host->{is_primary} ? 1 : 0;
+		  $id <= 2                              ? 1 : 0, max(@rows),
+		  $host->{is_node} && !$host->{is_copy} ? 1 : 0,
+		  $host->{is_primary}                   ? 1 : 0;
 
 		($best, @$self{qw(keeper rows)}) = ($rank, $id, \@rows)
 		  if $rank gt $best;
@@ -70,7 +71,7 @@ sub _look_at
 
 	delete @is_kept{ $observer->dropped };
 	return {
-		%$facts{qw(is_node has_data state members tables)},
+		%$facts{qw(is_node is_copy has_data state members tables)},
 		rows       => [ grep { $is_kept{$_} } @{ $facts->{usable} } ],
 		is_running => !!$facts->{server},
 		is_primary => defined $facts->{is_standby}
