@@ -30,7 +30,8 @@ END { kill 'CONT', @stopped; }
 
 $database->ask($primary,
 		'CREATE TABLE had (id int PRIMARY KEY); CREATE SEQUENCE number;'
-	  . ' CREATE TABLE locked (); INSERT INTO had VALUES (0)');
+	  . ' CREATE TABLE locked (); INSERT INTO had VALUES (0);'
+	  . ' CREATE VIEW untouched AS SELECT');
 
 sub start_waiting
 {
@@ -133,6 +134,7 @@ sub stop_process
 		'listens'              => 'LISTEN news',
 		'has used a sequence'  => q{SELECT nextval('number')},
 		'has an advisory lock' => 'SELECT pg_try_advisory_lock(1)',
+		'has run VACUUM'       => 'VACUUM untouched',
 		'has only read'        => 'TABLE had');
 	my %writes = (
 		'an INSERT'        => 'INSERT INTO had VALUES (4)',

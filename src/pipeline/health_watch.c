@@ -9,6 +9,7 @@
 
 #include <signal.h>
 
+#include "failover/health/bulk_writers.h"
 #include "failover/health/health_words.h"
 #include "failover/health/standby_sessions.h"
 #include "failover/server/availability_facts.h"
@@ -33,6 +34,9 @@
 
 /* A successor would commit soon if a failover is expected to wait for replay for no more seconds than this. */
 #define SHORT_LAG				2.0
+
+/* However short pg_leader.switchover_drain_timeout is, a transaction that ends within this time is no bulk writer. */
+#define LEAST_DRAIN_NS			CLOCK_NS_PER_S
 
 /* With pg_leader.stall_timeout off or longer, a trouble is reported as if it had this value. */
 #define REPORT_LIMIT_NS			(10 * CLOCK_NS_PER_S)
@@ -244,6 +248,7 @@ collect_own_facts(uint64 now_ns, uint64 limit_ns)
 	nascent = fault.trouble != TROUBLE_NONE ? fault : health_fault(health, limit_ns / ASK_DIVISOR);
 	facts.now_ns = now_ns;
 	facts.limit_ns = guc_stall_timeout_ms == 0 ? 0 : limit_ns;
+	facts.drain_ns = Max(guc_drain_timeout_ms * CLOCK_NS_PER_MS, LEAST_DRAIN_NS);
 	facts.own_id = guc_node_id;
 	facts.is_opening = facts.is_opening && lifecycle_write_status() != WRITES_TAKEN;
 	facts.serves_well = health_has_committed(health, CLOCK_NS_PER_S);
@@ -257,16 +262,35 @@ collect_own_facts(uint64 now_ns, uint64 limit_ns)
 	facts.nodes[guc_node_id].severity = nascent.severity;
 }
 
-/* Returns whether the successor could take over, and a failover would hardly wait for replay. */
-static bool
-is_successor_ready(const PublishedState *published)
+/*
+ * Returns for how many seconds a failover would wait for the standbys.  The result is negative if one of them
+ * stands still, or if the successor could not take over.
+ */
+static double
+successor_lag(const PublishedState *published)
 {
 	const ReplayForecast *forecast = &published->replay;
 	Verdict		verdicts[RAFT_MAX_NODES];
 
-	return facts.successor != RAFT_NO_NODE && forecast->has_successor &&
-		forecast->slowest.lag >= 0 && forecast->slowest.lag <= SHORT_LAG &&
-		availability_facts_verdicts(published, verdicts) && verdicts[facts.successor].takeover != TAKEOVER_NO;
+	if (!facts.is_replaceable || facts.successor == RAFT_NO_NODE || !forecast->has_successor ||
+		!availability_facts_verdicts(published, verdicts) || verdicts[facts.successor].takeover == TAKEOVER_NO)
+		return -1;
+	return forecast->slowest.lag;
+}
+
+/* Fills in the facts about the standbys' lag.  A switchover measures that by itself. */
+static void
+collect_lag_facts(const PublishedState *published)
+{
+	double		lag = successor_lag(published);
+
+	facts.is_successor_ready = !facts.can_switch_over && lag >= 0 && lag <= SHORT_LAG;
+	if (lag < 0)
+		facts.standbys_lag = false;
+	else if (facts.still_commits && facts.can_switch_over)
+		facts.standbys_lag = lifecycle_read().switchover.awaits_standbys;
+	else
+		facts.standbys_lag = lag > SHORT_LAG || facts.lacks_old_commits;
 }
 
 /*
@@ -294,7 +318,7 @@ collect_cluster_facts(const Drive *drive, const PublishedState *published, uint6
 	facts.lacks_old_commits = facts.lacks_commits && !raft_is_replaceable(drive->node, &old);
 	facts.is_paused = drive->view.is_paused;
 	facts.successor = drive->view.successor;
-	facts.is_successor_ready = facts.is_replaceable && !facts.can_switch_over && is_successor_ready(published);
+	collect_lag_facts(published);
 	facts.node_count = 0;
 	for (int32 id = 0; raft_peer_view(drive->node, id, &peer); id++)
 	{
@@ -400,6 +424,8 @@ watch_as_leader(Drive *drive, DatabaseCarryOut carry_out, const PublishedState *
 		hasten_shutdown();
 	else
 		resign(drive, carry_out);
+	if (facts.trouble != TROUBLE_NONE)
+		bulk_writers_watch(memory.ends_writers, facts.drain_ns, now_ns);
 }
 
 int32

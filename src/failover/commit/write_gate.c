@@ -510,6 +510,8 @@ process_utility(Node *statement, const UtilityCall *call)
 	}
 	if (writes)
 		dismissal_check_write();
+	else if (is_gated() && is_maintenance(statement))
+		dismissal_enlist();
 
 	/*
 	 * Transaction control is not checked, because a transaction must always

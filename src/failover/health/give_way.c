@@ -24,6 +24,12 @@
  */
 #define FORGOTTEN_LIMITS	30
 
+/*
+ * Bulk writers are ended for this long.  If the standbys still lag then, it does not help, and the clients
+ * are better off with a primary that lets them work.
+ */
+#define ENDS_WRITERS_NS		(60 * CLOCK_NS_PER_S)
+
 void
 give_way_begin(GiveWayMemory *memory, HealthTrouble inherited, uint64 now_ns)
 {
@@ -150,6 +156,23 @@ choose_way(GiveWayMemory *memory, const GiveWayFacts *facts)
 }
 
 /*
+ * Decides whether a primary that has chosen to give way ends its bulk writers.  It does so while it waits for
+ * standbys that lag, once the transactions have had the time that a switchover gives them.
+ */
+static void
+judge_writers(GiveWayMemory *memory, const GiveWayFacts *facts, GiveWayVerdict way)
+{
+	uint64		waited_ns;
+
+	if (way == GIVE_WAY_AT_ONCE || !facts->standbys_lag)
+		return;
+	if (memory->lagging_ns <= memory->well_ns)
+		memory->lagging_ns = facts->now_ns;
+	waited_ns = facts->now_ns - memory->lagging_ns;
+	memory->ends_writers = waited_ns >= facts->drain_ns && waited_ns - facts->drain_ns < ENDS_WRITERS_NS;
+}
+
+/*
  * Returns whether a primary with a trouble gives way, or why it stays, by comparing it with the
  * standbys.  It is called once no other reason keeps the primary from giving way.
  */
@@ -163,8 +186,13 @@ compare(GiveWayMemory *memory, const GiveWayFacts *facts)
 	 * was found better, because a replicated repair can show on a standby
 	 * first.
 	 */
-	if (since_ns != 0)
-		return facts->measured_ns > since_ns ? choose_way(memory, facts) : STAY_UNREADY;
+	if (since_ns != 0 && facts->measured_ns > since_ns)
+	{
+		GiveWayVerdict way = choose_way(memory, facts);
+
+		judge_writers(memory, facts, way);
+		return way;
+	}
 
 	/*
 	 * Wait for a node that has yet to answer.  Wait also if another node than
@@ -183,6 +211,7 @@ compare(GiveWayMemory *memory, const GiveWayFacts *facts)
 GiveWayVerdict
 give_way_decide(GiveWayMemory *memory, const GiveWayFacts *facts)
 {
+	memory->ends_writers = false;
 	if (facts->trouble == TROUBLE_NONE)
 		memory->well_ns = facts->now_ns;
 	watch_inheritance(memory, facts);

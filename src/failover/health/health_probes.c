@@ -7,8 +7,6 @@
  */
 #include "postgres.h"
 
-#include <time.h>
-
 #include "access/xlog.h"
 #include "failover/health/connection_probe.h"
 #include "failover/health/health_probes.h"
@@ -50,12 +48,8 @@ static bool
 stands_still(SessionSlot *slot, bool is_of_interest)
 {
 	uint64		former_ns = slot->cpu_ns;
-	clockid_t	clock;
-	struct timespec used;
 
-	slot->cpu_ns = 0;
-	if (is_of_interest && clock_getcpuclockid(slot->pid, &clock) == 0 && clock_gettime(clock, &used) == 0)
-		slot->cpu_ns = used.tv_sec * CLOCK_NS_PER_S + used.tv_nsec;
+	slot->cpu_ns = is_of_interest ? kernel_counters_used_ns(slot->pid) : 0;
 	return former_ns != 0 && former_ns == slot->cpu_ns;
 }
 

@@ -9,9 +9,11 @@
 
 #include <fcntl.h>
 #include <sys/sysmacros.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "failover/health/kernel_counters.h"
+#include "port/clock.h"
 
 /* The statistics of a device count sectors of this size, and those that were written in this field. */
 #define SECTOR_SIZE		512
@@ -44,6 +46,17 @@ kernel_counters_processor(void)
 	ProcessorTimes times = {read_field("/proc/self/schedstat", 1), read_field("/proc/self/schedstat", 2)};
 
 	return times;
+}
+
+uint64
+kernel_counters_used_ns(pid_t pid)
+{
+	clockid_t	clock;
+	struct timespec used;
+
+	if (clock_getcpuclockid(pid, &clock) != 0 || clock_gettime(clock, &used) != 0)
+		return 0;
+	return used.tv_sec * CLOCK_NS_PER_S + used.tv_nsec;
 }
 
 uint64

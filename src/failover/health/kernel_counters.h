@@ -23,6 +23,9 @@ typedef struct ProcessorTimes
 /* Returns the times of the calling process. */
 extern ProcessorTimes kernel_counters_processor(void);
 
+/* Returns the processor time that another process has used since its start, or 0 if that is not known. */
+extern uint64 kernel_counters_used_ns(pid_t pid);
+
 /*
  * Returns how many bytes the block device with that number, as in st_dev, has written since the host
  * started.  Returns 0 for a file system that has no device of its own, such as NFS, ZFS or Btrfs.
