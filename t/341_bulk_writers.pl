@@ -39,7 +39,7 @@ BEGIN
 	LOOP
 		INSERT INTO filler SELECT repeat('x', 1000) FROM behind,
 			generate_series(1, CASE WHEN is_far THEN 1 ELSE 500 END);
-		PERFORM count(*), pg_sleep(0.02) FROM generate_series(1, 10000);
+		PERFORM count(*), pg_sleep(0.02) FROM generate_series(1, 50000);
 	END LOOP;
 END $$
 END
@@ -78,8 +78,6 @@ foreach my $way ('by a switchover', 'although its failover worker hangs')
 	my $from    = $database->log_size($former);
 	my $link    = $database->node($former)->data_dir . '/pg_tblspc/99999';
 	my $clients = PgLeader::Clients->new($database, $former);
-	my $idle    = $database->open_session($former,
-		q{BEGIN; INSERT INTO filler VALUES ('idle')});
 
 	$database->begin_fault($slow, 'disk_is_slow');
 	stop_process($slow,   qr/startup/)         if $way =~ /switchover/;
@@ -90,8 +88,9 @@ foreach my $way ('by a switchover', 'although its failover worker hangs')
 
 	if ($way =~ /switchover/)
 	{
-		$database->wait_for_note($former, qr/switchover to node \S+ waits/);
-		$database->wait_for_heartbeats($slow, 30);
+		$database->wait_for_note($former,
+			qr/waits: .*has yet to (receive|replay)/);
+		$database->wait_for_heartbeats($slow, 60);
 		is_now($database->count_in_log($former, $ended, $from),
 			0, 'while a standby stands still, the load goes on');
 		kill 'CONT', splice @stopped;

@@ -32,7 +32,7 @@
 /* The failover worker hangs if it has not passed through its loop for this long. */
 #define WORKER_HANGS_NS			(5 * CLOCK_NS_PER_S)
 
-/* A successor would commit soon if a failover is expected to wait for replay for no more seconds than this. */
+/* A successor would commit soon if the standbys need no more seconds than this to catch up. */
 #define SHORT_LAG				2.0
 
 /* However short pg_leader.switchover_drain_timeout is, a transaction that ends within this time is no bulk writer. */
@@ -263,8 +263,8 @@ collect_own_facts(uint64 now_ns, uint64 limit_ns)
 }
 
 /*
- * Returns for how many seconds a failover would wait for the standbys.  The result is negative if one of them
- * stands still, or if the successor could not take over.
+ * Returns how many seconds the standbys need to catch up.  The result is negative if that is not known, or if the
+ * successor could not take over.
  */
 static double
 successor_lag(const PublishedState *published)
@@ -275,7 +275,7 @@ successor_lag(const PublishedState *published)
 	if (!facts.is_replaceable || facts.successor == RAFT_NO_NODE || !forecast->has_successor ||
 		!availability_facts_verdicts(published, verdicts) || verdicts[facts.successor].takeover == TAKEOVER_NO)
 		return -1;
-	return forecast->slowest.lag;
+	return forecast->catch_up;
 }
 
 /* Fills in the facts about the standbys' lag.  A switchover measures that by itself. */
@@ -285,7 +285,7 @@ collect_lag_facts(const PublishedState *published)
 	double		lag = successor_lag(published);
 
 	facts.is_successor_ready = !facts.can_switch_over && lag >= 0 && lag <= SHORT_LAG;
-	if (lag < 0)
+	if (lag < 0 || published->replay.is_held)
 		facts.standbys_lag = false;
 	else if (facts.still_commits && facts.can_switch_over)
 		facts.standbys_lag = lifecycle_read().switchover.awaits_standbys;

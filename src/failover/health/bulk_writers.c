@@ -38,12 +38,22 @@ typedef struct SeenTransaction
 
 static SeenTransaction * transactions = NULL;
 
-/* A commit that waits for the standbys has written all its WAL, and to end it would leave its outcome unknown. */
+/*
+ * Returns whether a process runs, or waits only for the server's storage.  In particular, a commit that is paced or
+ * waits for the standbys has written its WAL, and to end it would leave its outcome unknown.
+ */
+static bool
+is_busy(uint32 wait_event)
+{
+	uint32		event_class = wait_event_class(wait_event);
+
+	return wait_event == 0 || event_class == PG_WAIT_IO || event_class == PG_WAIT_LWLOCK;
+}
+
 static bool
 is_bulk_writer(const SeenTransaction * seen, const ServerProcess *process, uint64 long_ns, uint64 now_ns)
 {
-	return now_ns - seen->since_ns >= long_ns && process->wait_event != WAIT_EVENT_SYNC_REP &&
-		process->wait_event != WAIT_EVENT_CLIENT_READ &&
+	return now_ns - seen->since_ns >= long_ns && is_busy(process->wait_event) &&
 		seen->used_ns != 0 && kernel_counters_used_ns(seen->pid) >= seen->used_ns + WORK_NS;
 }
 

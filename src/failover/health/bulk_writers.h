@@ -8,8 +8,9 @@
  * end such a session anyway.  give_way.h decides when to end it in advance.
  *
  * PostgreSQL does not publish how much WAL a session writes.  So a *bulk writer* is a client's session that has
- * written, and that works in a long transaction.  A session that only waits, be it for its client, a lock, a
- * disk or the standbys, is none.
+ * written at some time, and that works in a long transaction now.  A session that only waits, be it for its client,
+ * a lock, a disk or the standbys, is none.  Neither are autovacuum and the workers of subscriptions, which would
+ * start again by themselves.
  *
  * This runs in the ticker, because the failover worker may hang on the volume that is at fault.  It takes no lock.
  *

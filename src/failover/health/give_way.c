@@ -162,14 +162,9 @@ choose_way(GiveWayMemory *memory, const GiveWayFacts *facts)
 static void
 judge_writers(GiveWayMemory *memory, const GiveWayFacts *facts, GiveWayVerdict way)
 {
-	uint64		waited_ns;
-
-	if (way == GIVE_WAY_AT_ONCE || !facts->standbys_lag)
-		return;
-	if (memory->lagging_ns <= memory->well_ns)
-		memory->lagging_ns = facts->now_ns;
-	waited_ns = facts->now_ns - memory->lagging_ns;
-	memory->ends_writers = waited_ns >= facts->drain_ns && waited_ns - facts->drain_ns < ENDS_WRITERS_NS;
+	memory->awaits_standbys = way != GIVE_WAY_AT_ONCE && facts->standbys_lag;
+	memory->ends_writers = memory->awaits_standbys &&
+		memory->lagged_ns >= facts->drain_ns && memory->lagged_ns - facts->drain_ns < ENDS_WRITERS_NS;
 }
 
 /*
@@ -211,9 +206,14 @@ compare(GiveWayMemory *memory, const GiveWayFacts *facts)
 GiveWayVerdict
 give_way_decide(GiveWayMemory *memory, const GiveWayFacts *facts)
 {
-	memory->ends_writers = false;
+	if (memory->awaits_standbys)
+		memory->lagged_ns += facts->now_ns - memory->decided_ns;
+	memory->awaits_standbys = memory->ends_writers = false;
 	if (facts->trouble == TROUBLE_NONE)
+	{
 		memory->well_ns = facts->now_ns;
+		memory->lagged_ns = 0;
+	}
 	watch_inheritance(memory, facts);
 	for (int32 id = 0; id < facts->node_count; id++)
 	{

@@ -91,8 +91,9 @@ typedef struct GiveWayMemory
 	uint64		decided_ns;		/* the time of the last call */
 	uint64		well_ns;		/* that of the last call without a trouble */
 	uint64		ahead_ns;		/* when it first wanted to resign after that */
-	uint64		lagging_ns;		/* when it first waited for standbys that lag
-								 * after that */
+	uint64		lagged_ns;		/* for how long it has waited since then for
+								 * standbys that lag */
+	bool		awaits_standbys;	/* it did so at the last call */
 	bool		ends_writers;	/* a result of the last call: bulk writers are
 								 * to be ended; see bulk_writers.h */
 

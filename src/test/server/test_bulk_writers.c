@@ -130,7 +130,7 @@ test_short_transactions_go_on(void **state)
 }
 
 static void
-test_reader_goes_on(void **state)
+test_session_that_has_never_written_goes_on(void **state)
 {
 	has_written = false;
 	assert_int_equal(pass(100, true), 0);
@@ -154,12 +154,22 @@ test_unknown_processor_time_is_no_evidence(void **state)
 }
 
 static void
-test_transaction_that_has_done_its_work_goes_on(void **state)
+test_transaction_is_ended_only_while_it_is_busy(void **state)
 {
-	session.wait_event = WAIT_EVENT_CLIENT_READ;
-	assert_int_equal(pass(100, true), 0);
-	session.wait_event = WAIT_EVENT_SYNC_REP;
-	assert_int_equal(pass(100, true), 0);
+	const uint32 idle[] = {WAIT_EVENT_CLIENT_READ, WAIT_EVENT_SYNC_REP, PG_WAIT_EXTENSION, PG_WAIT_LOCK};
+	const uint32 busy[] = {0, WAIT_EVENT_DATA_FILE_EXTEND, PG_WAIT_LWLOCK};
+
+	for (int i = 0; i < lengthof(busy); i++)
+	{
+		(void) set_up(state);
+		for (int j = 0; j < lengthof(idle); j++)
+		{
+			session.wait_event = idle[j];
+			assert_int_equal(pass(100, true), 0);
+		}
+		session.wait_event = busy[i];
+		assert_int_equal(pass(1, true), 1);
+	}
 }
 
 int
@@ -169,10 +179,10 @@ main(void)
 		cmocka_unit_test_setup(test_long_transaction_is_ended_once, set_up),
 		cmocka_unit_test_setup(test_time_counts_before_the_decision, set_up),
 		cmocka_unit_test_setup(test_short_transactions_go_on, set_up),
-		cmocka_unit_test_setup(test_reader_goes_on, set_up),
+		cmocka_unit_test_setup(test_session_that_has_never_written_goes_on, set_up),
 		cmocka_unit_test_setup(test_transaction_that_only_waits_goes_on, set_up),
 		cmocka_unit_test_setup(test_unknown_processor_time_is_no_evidence, set_up),
-		cmocka_unit_test_setup(test_transaction_that_has_done_its_work_goes_on, set_up),
+		cmocka_unit_test_setup(test_transaction_is_ended_only_while_it_is_busy, set_up),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

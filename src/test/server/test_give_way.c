@@ -202,8 +202,13 @@ test_bulk_writers_are_ended_for_a_minute_after_their_time(void **state)
 		assert_int_equal(count_endings(100), 0);
 		facts.standbys_lag = true;
 		assert_int_equal(count_endings(DRAIN_S), 0);
-		assert_int_equal(count_endings(60), 60);
-		assert_int_equal(count_endings(1000), 0);
+		assert_int_equal(count_endings(20), 20);
+
+		/* A standby stands still. */
+		facts.standbys_lag = false;
+		assert_int_equal(count_endings(100), 0);
+		facts.standbys_lag = true;
+		assert_int_equal(count_endings(1000), 40);
 		suffer(TROUBLE_NONE);
 		assert_int_equal(count_endings(100), 0);
 	}
