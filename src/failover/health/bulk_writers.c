@@ -34,9 +34,9 @@ typedef struct SeenTransaction
 	uint64		since_ns;		/* when it was first seen */
 	uint64		used_ns;		/* the processor time of its process by then */
 	bool		is_ended;		/* its session has been told to exit */
-}			SeenTransaction;
+} SeenTransaction;
 
-static SeenTransaction * transactions = NULL;
+static SeenTransaction *transactions = NULL;
 
 /*
  * Returns whether a process runs, or waits only for the server's storage.  In particular, a commit that is paced or
@@ -51,14 +51,14 @@ is_busy(uint32 wait_event)
 }
 
 static bool
-is_bulk_writer(const SeenTransaction * seen, const ServerProcess *process, uint64 long_ns, uint64 now_ns)
+is_bulk_writer(const SeenTransaction *seen, const ServerProcess *process, uint64 long_ns, uint64 now_ns)
 {
 	return now_ns - seen->since_ns >= long_ns && is_busy(process->wait_event) &&
 		seen->used_ns != 0 && kernel_counters_used_ns(seen->pid) >= seen->used_ns + WORK_NS;
 }
 
 static void
-end_session(SeenTransaction * seen)
+end_session(SeenTransaction *seen)
 {
 	seen->is_ended = true;
 	if (kill(seen->pid, SIGTERM) == 0)
