@@ -97,7 +97,9 @@ foreach my $way ('by a switchover', 'although its failover worker hangs')
 	}
 
 	$primary = $database->wait_for_primary(not => $former);
-	is(join(' ', $database->log_of($former, $from) =~ /$ended/g),
+	$database->wait_for_log($former, qr/resigns because it cannot serve/,
+		$from);
+	is_now(join(' ', $database->log_of($former, $from) =~ /$ended/g),
 		$load, "the primary ends only the load, and gives way $way");
 
 	unlink $link;
