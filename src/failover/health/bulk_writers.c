@@ -22,7 +22,7 @@
 
 /*
  * A transaction works if it has used this much processor time since it was first seen.  That is far more than a
- * short one needs, and about what it takes to write a megabyte of WAL.
+ * short one needs.  A session that has only waited for a disk since then is therefore spared.
  */
 #define WORK_NS		(10 * CLOCK_NS_PER_MS)
 

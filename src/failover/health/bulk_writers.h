@@ -7,10 +7,11 @@
  * than they take it, and so keep that primary in office for as long as it runs.  The change of primary would
  * end such a session anyway.  give_way.h decides when to end it in advance.
  *
- * PostgreSQL does not publish how much WAL a session writes.  So a *bulk writer* is a client's session that has
- * written at some time, and that works in a long transaction now.  A session that only waits, be it for its client,
- * a lock, a disk or the standbys, is none.  Neither are autovacuum and the workers of subscriptions, which would
- * start again by themselves.
+ * PostgreSQL does not publish how much WAL a running transaction has written: the statistics of each session, which
+ * version 18 has, are updated between transactions.  So a *bulk writer* is a client's session that has written at some
+ * time, and that has used the processor in a long transaction, and now runs or waits for the server's storage.  A
+ * session that waits for its client, a lock or the standbys is none.  Neither are autovacuum and the workers of
+ * subscriptions, which would start again by themselves.
  *
  * This runs in the ticker, because the failover worker may hang on the volume that is at fault.  It takes no lock.
  *
