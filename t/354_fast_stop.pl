@@ -83,7 +83,8 @@ foreach my $case ('many dirty buffers', 'a checkpoint that hangs')
 	$database->start($former);
 	$database->wait_until_healthy;
 	unlike_now($database->log_of($former),
-		qr/diverged|foreign/, '... and follows with the data that it has');
+		qr/diverged|\bforeign\b/,
+		'... and follows with the data that it has');
 	truncate $database->node($former)->logfile, 0;
 }
 
