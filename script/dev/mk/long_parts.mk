@@ -9,7 +9,7 @@
 
 data := make check-data SEED=$(seed)
 
-$(foreach release,0.1 0.2 0.3 0.4 0.5 0.6, \
+$(foreach release,0.1 0.2 0.3 0.4 0.5 0.6 0.7, \
 	$(call part,upgrade/$(release),3,code,make check-upgrade RELEASES=$(release)))
 $(foreach batch,0 1 2 3, \
 	$(call part,simulator/$(batch),4,code,make sim SEEDS=5000 FIRST=$(shell expr $(seed) + 5000 \* $(batch))))
