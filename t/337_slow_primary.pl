@@ -138,7 +138,8 @@ symlink $broken, tablespace_link($primary)
 stays('a switchover would wait for replay',
 	qr/still commits.*switchover to node \S+ waits: .*has yet to replay/);
 stop_process($primary, qr/failover worker/);
-stays('... and its failover worker hangs', qr/until a successor .* is ready/);
+stays('... and its failover worker hangs',
+	qr/stays the leader while node \S+ has yet to replay/);
 kill 'CONT', pop @stopped;
 $database->wait_for_note($primary, qr/still commits/);
 kill 'CONT', splice @stopped;

@@ -9,7 +9,6 @@
 
 #include <signal.h>
 
-#include "failover/health/bulk_writers.h"
 #include "failover/health/health_words.h"
 #include "failover/health/standby_sessions.h"
 #include "failover/server/availability_facts.h"
@@ -34,9 +33,6 @@
 
 /* A successor would commit soon if the standbys need no more seconds than this to catch up. */
 #define SHORT_LAG				2.0
-
-/* However short pg_leader.switchover_drain_timeout is, a transaction that ends within this time is no bulk writer. */
-#define LEAST_DRAIN_NS			CLOCK_NS_PER_S
 
 /* With pg_leader.stall_timeout off or longer, a trouble is reported as if it had this value. */
 #define REPORT_LIMIT_NS			(10 * CLOCK_NS_PER_S)
@@ -182,12 +178,12 @@ health_watch_rank(RaftMessage *message)
  * in the column "note" of pg_leader_status.
  */
 static void
-post_note(HealthFault shown)
+post_note(HealthFault shown, const char *reason)
 {
 	PostedNote	note = {health_words_finding(shown.trouble), health_words_trouble(&probes, shown)};
 
-	if (health_words_verdict(shown.trouble, verdict)[0] != '\0')
-		note.text = psprintf("%s  %s", note.text, health_words_verdict(shown.trouble, verdict));
+	if (reason[0] != '\0')
+		note.text = psprintf("%s  %s", note.text, reason);
 	failover_note_post(NOTE_SERVICE, note);
 }
 
@@ -212,7 +208,7 @@ watch_for_leader(uint64 now_ns, uint64 limit_ns)
 		answer.answer = RAFT_ANSWER_GIVEN;
 		answer.severity = own.trouble == TROUBLE_EXHAUSTED ? HEALTH_SEVERITY_SERVER : own.severity;
 	}
-	post_note(health_fault(health, limit_ns / NOTE_DIVISOR));
+	post_note(health_fault(health, limit_ns / NOTE_DIVISOR), "");
 }
 
 /* ----------
@@ -248,7 +244,6 @@ collect_own_facts(uint64 now_ns, uint64 limit_ns)
 	nascent = fault.trouble != TROUBLE_NONE ? fault : health_fault(health, limit_ns / ASK_DIVISOR);
 	facts.now_ns = now_ns;
 	facts.limit_ns = guc_stall_timeout_ms == 0 ? 0 : limit_ns;
-	facts.drain_ns = Max(guc_drain_timeout_ms * CLOCK_NS_PER_MS, LEAST_DRAIN_NS);
 	facts.own_id = guc_node_id;
 	facts.is_opening = facts.is_opening && lifecycle_write_status() != WRITES_TAKEN;
 	facts.serves_well = health_has_committed(health, CLOCK_NS_PER_S);
@@ -262,35 +257,22 @@ collect_own_facts(uint64 now_ns, uint64 limit_ns)
 	facts.nodes[guc_node_id].severity = nascent.severity;
 }
 
-/*
- * Returns how many seconds the standbys need to catch up.  The result is negative if that is not known, or if the
- * successor could not take over.
- */
-static double
-successor_lag(const PublishedState *published)
+/* Returns whether the standbys are known to catch up soon. */
+static bool
+is_lag_short(const ReplayForecast *forecast)
+{
+	return forecast->catch_up.lag >= 0 && forecast->catch_up.lag <= SHORT_LAG;
+}
+
+/* Returns whether the successor could take over, and a failover would hardly wait for the standbys. */
+static bool
+is_successor_ready(const PublishedState *published)
 {
 	const ReplayForecast *forecast = &published->replay;
 	Verdict		verdicts[RAFT_MAX_NODES];
 
-	if (!facts.is_replaceable || facts.successor == RAFT_NO_NODE || !forecast->has_successor ||
-		!availability_facts_verdicts(published, verdicts) || verdicts[facts.successor].takeover == TAKEOVER_NO)
-		return -1;
-	return forecast->catch_up;
-}
-
-/* Fills in the facts about the standbys' lag.  A switchover measures that by itself. */
-static void
-collect_lag_facts(const PublishedState *published)
-{
-	double		lag = successor_lag(published);
-
-	facts.is_successor_ready = !facts.can_switch_over && lag >= 0 && lag <= SHORT_LAG;
-	if (lag < 0 || published->replay.is_held)
-		facts.standbys_lag = false;
-	else if (facts.still_commits && facts.can_switch_over)
-		facts.standbys_lag = lifecycle_read().switchover.awaits_standbys;
-	else
-		facts.standbys_lag = lag > SHORT_LAG || facts.lacks_old_commits;
+	return facts.successor != RAFT_NO_NODE && forecast->has_successor && is_lag_short(forecast) &&
+		availability_facts_verdicts(published, verdicts) && verdicts[facts.successor].takeover != TAKEOVER_NO;
 }
 
 /*
@@ -318,7 +300,7 @@ collect_cluster_facts(const Drive *drive, const PublishedState *published, uint6
 	facts.lacks_old_commits = facts.lacks_commits && !raft_is_replaceable(drive->node, &old);
 	facts.is_paused = drive->view.is_paused;
 	facts.successor = drive->view.successor;
-	collect_lag_facts(published);
+	facts.is_successor_ready = facts.is_replaceable && !facts.can_switch_over && is_successor_ready(published);
 	facts.node_count = 0;
 	for (int32 id = 0; raft_peer_view(drive->node, id, &peer); id++)
 	{
@@ -400,6 +382,18 @@ log_verdict(void)
 			 errdetail("%s  %s", health_words_trouble(&probes, fault), health_words_verdict(facts.trouble, verdict))));
 }
 
+/* Returns what this leader does about its trouble.  A switchover has a note of its own for the lag that it awaits. */
+static const char *
+explain_verdict(const ReplayForecast *forecast)
+{
+	bool		awaits_lag = verdict == STAY_AHEAD ||
+	(verdict == STAY_UNREADY && facts.still_commits && !facts.can_switch_over && !is_lag_short(forecast));
+
+	if (awaits_lag && forecast->catch_up.backlog > 0)
+		return health_words_lag(&forecast->catch_up);
+	return health_words_verdict(facts.trouble, verdict);
+}
+
 /*
  * Samples this leader's health, and acts on the verdict: it stays, hastens a smart shutdown, or resigns.
  * switchover_request_watch() picks up the verdict that asks for a switchover.
@@ -416,7 +410,7 @@ watch_as_leader(Drive *drive, DatabaseCarryOut carry_out, const PublishedState *
 	verdict = give_way_decide(&memory, &facts);
 
 	shown = verdict != STAY_WELL ? fault : health_fault(&probes.health, Min(limit_ns, REPORT_LIMIT_NS) / NOTE_DIVISOR);
-	post_note(shown);
+	post_note(shown, explain_verdict(&published->replay));
 	slow_watch(drive, &probes, shown.trouble != TROUBLE_NONE, limit_ns);
 	if (verdict != GIVE_WAY_AT_ONCE)
 		log_verdict();
@@ -424,8 +418,6 @@ watch_as_leader(Drive *drive, DatabaseCarryOut carry_out, const PublishedState *
 		hasten_shutdown();
 	else
 		resign(drive, carry_out);
-	if (facts.trouble != TROUBLE_NONE)
-		bulk_writers_watch(memory.ends_writers, facts.drain_ns, now_ns);
 }
 
 int32

@@ -10,8 +10,7 @@
  * 3. When a trouble has lasted for a while, the leader's heartbeats ask the others whether they have one too.  They
  *    answer in their acknowledgements.  Otherwise they run no probe but that of standby_sessions.h.
  * 4. give_way.h decides, and health_words.h explains the decision in the note.
- * 5. The leader resigns, or if it still commits, has switchover_request.h hand over.  If that has to wait for the
- *    standbys, bulk_writers.h ends the sessions that keep them behind.
+ * 5. The leader resigns, or if it still commits, has switchover_request.h hand over.
  *
  * What is merely slow is only reported; see slow_watch.h.
  *

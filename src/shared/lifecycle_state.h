@@ -98,9 +98,6 @@ typedef struct Switchover
 	pid_t		requester;		/* the session that awaits the answer; or 0 */
 
 	SwitchoverVerdict verdict;
-	bool		awaits_standbys;	/* the checks wait for the standbys to
-									 * receive or replay WAL, or have failed
-									 * for that */
 	bool		hurries_replay; /* heartbeats ask the standbys to hurry their
 								 * replay */
 	bool		needs_own_vote; /* the election needs this node's vote, which

@@ -56,11 +56,8 @@ typedef struct ReplayForecast
 	int32_t		pacer;			/* the standby whose replay paces commits, or
 								 * RAFT_NO_NODE */
 	ReplayWait	slowest;
-	double		catch_up;		/* the part of the wait that the standbys can
-								 * work off before a failover; negative: not
-								 * known */
-	bool		is_held;		/* a pause or a query holds up the replay of
-								 * one of them */
+	ReplayWait	catch_up;		/* the longest wait, of the part that the
+								 * standbys can work off before a failover */
 	uint64_t	syncs_ns;		/* time for the disk syncs of an election and
 								 * a promotion */
 	ReplayExcess excess;

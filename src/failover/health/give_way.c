@@ -24,12 +24,6 @@
  */
 #define FORGOTTEN_LIMITS	30
 
-/*
- * Bulk writers are ended for this long.  If the standbys still lag then, it does not help, and the clients
- * are better off with a primary that lets them work.
- */
-#define ENDS_WRITERS_NS		(60 * CLOCK_NS_PER_S)
-
 void
 give_way_begin(GiveWayMemory *memory, HealthTrouble inherited, uint64 now_ns)
 {
@@ -156,18 +150,6 @@ choose_way(GiveWayMemory *memory, const GiveWayFacts *facts)
 }
 
 /*
- * Decides whether a primary that has chosen to give way ends its bulk writers.  It does so while it waits for
- * standbys that lag, once the transactions have had the time that a switchover gives them.
- */
-static void
-judge_writers(GiveWayMemory *memory, const GiveWayFacts *facts, GiveWayVerdict way)
-{
-	memory->awaits_standbys = way != GIVE_WAY_AT_ONCE && facts->standbys_lag;
-	memory->ends_writers = memory->awaits_standbys &&
-		memory->lagged_ns >= facts->drain_ns && memory->lagged_ns - facts->drain_ns < ENDS_WRITERS_NS;
-}
-
-/*
  * Returns whether a primary with a trouble gives way, or why it stays, by comparing it with the
  * standbys.  It is called once no other reason keeps the primary from giving way.
  */
@@ -181,13 +163,8 @@ compare(GiveWayMemory *memory, const GiveWayFacts *facts)
 	 * was found better, because a replicated repair can show on a standby
 	 * first.
 	 */
-	if (since_ns != 0 && facts->measured_ns > since_ns)
-	{
-		GiveWayVerdict way = choose_way(memory, facts);
-
-		judge_writers(memory, facts, way);
-		return way;
-	}
+	if (since_ns != 0)
+		return facts->measured_ns > since_ns ? choose_way(memory, facts) : STAY_UNREADY;
 
 	/*
 	 * Wait for a node that has yet to answer.  Wait also if another node than
@@ -206,14 +183,8 @@ compare(GiveWayMemory *memory, const GiveWayFacts *facts)
 GiveWayVerdict
 give_way_decide(GiveWayMemory *memory, const GiveWayFacts *facts)
 {
-	if (memory->awaits_standbys)
-		memory->lagged_ns += facts->now_ns - memory->decided_ns;
-	memory->awaits_standbys = memory->ends_writers = false;
 	if (facts->trouble == TROUBLE_NONE)
-	{
 		memory->well_ns = facts->now_ns;
-		memory->lagged_ns = 0;
-	}
 	watch_inheritance(memory, facts);
 	for (int32 id = 0; id < facts->node_count; id++)
 	{

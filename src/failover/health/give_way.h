@@ -39,8 +39,6 @@ typedef struct GiveWayFacts
 {
 	uint64		now_ns;
 	uint64		limit_ns;		/* pg_leader.stall_timeout; 0: off */
-	uint64		drain_ns;		/* for how long a transaction may go on when
-								 * the primary is to give way */
 	bool		is_paused;
 
 	/* The primary */
@@ -69,8 +67,6 @@ typedef struct GiveWayFacts
 								 * over; or RAFT_NO_NODE */
 	bool		is_successor_ready; /* without can_switch_over: that node
 									 * could take over, and would commit soon */
-	bool		standbys_lag;	/* the change waits for standbys that work,
-								 * but are behind */
 	int			node_count;
 	NodeHealth	nodes[RAFT_MAX_NODES];	/* by node ID, including the primary */
 } GiveWayFacts;
@@ -91,11 +87,6 @@ typedef struct GiveWayMemory
 	uint64		decided_ns;		/* the time of the last call */
 	uint64		well_ns;		/* that of the last call without a trouble */
 	uint64		ahead_ns;		/* when it first wanted to resign after that */
-	uint64		lagged_ns;		/* for how long it has waited since then for
-								 * standbys that lag */
-	bool		awaits_standbys;	/* it did so at the last call */
-	bool		ends_writers;	/* a result of the last call: bulk writers are
-								 * to be ended; see bulk_writers.h */
 
 	/* Where the WAL ended in the last seconds in which it grew; newest first. */
 	uint64		ends[GIVE_WAY_LOST_S];

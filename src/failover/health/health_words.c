@@ -114,6 +114,14 @@ health_words_verdict(HealthTrouble trouble, GiveWayVerdict verdict)
 	return "";
 }
 
+const char *
+health_words_lag(const ReplayWait *wait)
+{
+	return psprintf("It stays the leader while node %d has yet to %s %llu kB of WAL.  %s", wait->node_id,
+					wait->is_for_receipt ? "receive" : "replay", (unsigned long long) (wait->backlog + 1023) / 1024,
+					HEALTH_WORDS_LAG_REMEDY);
+}
+
 FindingCode
 health_words_finding(HealthTrouble trouble)
 {

@@ -13,6 +13,10 @@
 #include "common/finding.h"
 #include "failover/health/give_way.h"
 #include "failover/health/health_probes.h"
+#include "shared/replay_forecast.h"
+
+/* What to do if a primary that wants to give way waits for standbys that lag. */
+#define HEALTH_WORDS_LAG_REMEDY		"If a job keeps writing, stop it."
 
 /*
  * health_words_trouble() describes a trouble, and health_words_verdict() says what the leader does
@@ -21,6 +25,9 @@
  */
 extern const char *health_words_trouble(const HealthProbes *probes, HealthFault fault);
 extern const char *health_words_verdict(HealthTrouble trouble, GiveWayVerdict verdict);
+
+/* Takes the place of health_words_verdict() if the leader stays because of that standby's lag. */
+extern const char *health_words_lag(const ReplayWait *wait);
 
 /* Returns the code of the finding under which a trouble is reported. */
 extern FindingCode health_words_finding(HealthTrouble trouble);

@@ -11,6 +11,7 @@
 
 #include "access/xlog.h"
 #include "failover/guard/start_check.h"
+#include "failover/health/health_words.h"
 #include "failover/lifecycle/checkpoint.h"
 #include "failover/lifecycle/sessions.h"
 #include "failover/lifecycle/switchover_check.h"
@@ -81,7 +82,6 @@ typedef struct StageObstacle
 
 	/* When the stage's time is over, go on instead of refusing. */
 	bool		is_tolerable;
-	bool		is_lag;			/* a standby has to catch up */
 } StageObstacle;
 
 static uint64 attempt = 0;
@@ -466,10 +466,11 @@ check_lag(const Turn *turn)
 		return obstacle;
 	else
 		obstacle.is_tolerable = has_standbys(turn, true);
-	obstacle.is_lag = true;
 	missing = flushed - Min(flushed, reached_by(turn, slow));
 	obstacle.text = missing == 0 ? psprintf("Node %d has yet to %s WAL as fast as it is written.", slow, step) :
 		psprintf("Node %d has yet to %s %llu kB of WAL.", slow, step, (unsigned long long) (missing + 1023) / 1024);
+	if (turn->life.switchover.gives_way)
+		obstacle.text = psprintf("%s  %s", obstacle.text, HEALTH_WORDS_LAG_REMEDY);
 	return obstacle;
 }
 
@@ -619,22 +620,10 @@ enter_stage(const Turn *turn, SwitchoverStage next)
 		if (shared->number == switchover->number)
 		{
 			shared->hurries_replay = true;
-			shared->awaits_standbys &= stage != STAGE_DONE;
 			shared->needs_own_vote = !others_can_elect(&turn->published);
 		}
 		shared_state_unlock();
 	}
-}
-
-/* Tells the ticker whether the checks wait for standbys that lag. */
-static void
-publish_lag(const Switchover *switchover, bool is_lag)
-{
-	Switchover *shared = &lifecycle_lock()->switchover;
-
-	if (shared->number == switchover->number)
-		shared->awaits_standbys = is_lag;
-	shared_state_unlock();
 }
 
 /* Logs what the stage that has just passed has waited for, as its status note says, if that took long. */
@@ -698,8 +687,6 @@ switchover_check_advance(const Turn *turn)
 
 		if (obstacle.text != NULL && !(is_over && obstacle.is_tolerable))
 		{
-			if (obstacle.is_lag != switchover->awaits_standbys)
-				publish_lag(switchover, obstacle.is_lag);
 			if (is_over || obstacle.is_final)
 				switchover_check_refuse(switchover, obstacle.text);
 			else

@@ -538,13 +538,12 @@ replay_plan_decide(ReplayPlan *plan, const ReplayFacts *facts)
 		return;
 	forecast->has_successor = true;
 	forecast->successor = order[successor];
-	forecast->slowest.node_id = forecast->pacer = RAFT_NO_NODE;
+	forecast->slowest.node_id = forecast->catch_up.node_id = forecast->pacer = RAFT_NO_NODE;
 	for (int place = 0; place < count; place++)
 	{
 		int32_t		id = order[place];
 		ReplayWait	wait = wait_for(plan, facts, id, place == successor);
-		double		catch_up = wait_for(plan, facts, id, true).lag;
-		const ReplayReport *report = &plan->peers[id].report;
+		ReplayWait	catch_up = wait_for(plan, facts, id, true);
 
 		if (facts->views[id].position.timeline == facts->timeline)
 			plan->newest = MAX(plan->newest, plan->peers[id].receipt.received);
@@ -557,9 +556,8 @@ replay_plan_decide(ReplayPlan *plan, const ReplayFacts *facts)
 		 */
 		if (forecast->slowest.node_id == RAFT_NO_NODE || is_longer(wait.lag, forecast->slowest.lag))
 			forecast->slowest = wait;
-		if (is_longer(catch_up, forecast->catch_up))
+		if (forecast->catch_up.node_id == RAFT_NO_NODE || is_longer(catch_up.lag, forecast->catch_up.lag))
 			forecast->catch_up = catch_up;
-		forecast->is_held |= report->state == REPLAY_PAUSED || report->state == REPLAY_BLOCKED;
 		if (place != successor)
 			follower_sync_ns = MAX(follower_sync_ns, plan->peers[id].report.sync_ns);
 		if (facts->limit > 0)

@@ -259,17 +259,6 @@ dismissal_enlist(void)
 		pg_atomic_write_u32(&own->is_enlisted, 1);
 }
 
-bool
-dismissal_is_enlisted(int index, pid_t pid)
-{
-	ClientConnection *connection = &dismissal->connections[index];
-
-	if (pid == 0 || (pid_t) pg_atomic_read_u32(&connection->pid) != pid)
-		return false;
-	pg_read_barrier();
-	return pg_atomic_read_u32(&connection->is_enlisted) != 0;
-}
-
 void
 dismissal_check_write(void)
 {

@@ -50,9 +50,6 @@ extern int	dismissal_count_other_clients(void);
  */
 extern void dismissal_enlist(void);
 
-/* Returns whether the session with that process ID, at that index of the process table, is enlisted. */
-extern bool dismissal_is_enlisted(int index, pid_t pid);
-
 /* Enlists this session before a statement that writes, and ends it with FATAL if dismissal is already due. */
 extern void dismissal_check_write(void);
 

@@ -17,7 +17,6 @@
 #include "failover/health/give_way.h"
 
 #define LIMIT_S		10
-#define DRAIN_S		5
 
 static GiveWayFacts facts;
 static GiveWayMemory memory;
@@ -29,7 +28,6 @@ set_up(void **state)
 	memset(&facts, 0, sizeof(facts));
 	facts.now_ns = 1000 * CLOCK_NS_PER_S;
 	facts.limit_ns = LIMIT_S * CLOCK_NS_PER_S;
-	facts.drain_ns = DRAIN_S * CLOCK_NS_PER_S;
 	facts.is_replaceable = facts.can_switch_over = true;
 	facts.successor = 1;
 	facts.node_count = 3;
@@ -172,65 +170,6 @@ test_switchover_lasts_while_its_successor_is_better(void **state)
 	facts.is_paused = false;
 	suffer(TROUBLE_NONE);
 	assert_false(give_way_goes_on(&memory, pass(1), 1));
-}
-
-/* Returns in how many of these seconds the bulk writers are to be ended. */
-static int
-count_endings(int seconds)
-{
-	int			count = 0;
-
-	for (int i = 0; i < seconds; i++)
-	{
-		(void) pass(1);
-		count += memory.ends_writers;
-	}
-	return count;
-}
-
-/* The primary waits for a switchover, for a successor without one, and for the standbys to have its commits. */
-static void
-test_bulk_writers_are_ended_for_a_minute_after_their_time(void **state)
-{
-	for (int i = 0; i < 3; i++)
-	{
-		facts.still_commits = i < 2;
-		facts.can_switch_over = i == 0;
-		facts.lacks_commits = facts.lacks_old_commits = i == 2;
-		suffer(TROUBLE_DISK);
-		facts.standbys_lag = false;
-		assert_int_equal(count_endings(100), 0);
-		facts.standbys_lag = true;
-		assert_int_equal(count_endings(DRAIN_S), 0);
-		assert_int_equal(count_endings(20), 20);
-
-		/* A standby stands still. */
-		facts.standbys_lag = false;
-		assert_int_equal(count_endings(100), 0);
-		facts.standbys_lag = true;
-		assert_int_equal(count_endings(1000), 40);
-		suffer(TROUBLE_NONE);
-		assert_int_equal(count_endings(100), 0);
-	}
-}
-
-static void
-test_bulk_writers_are_ended_only_if_the_lag_is_in_the_way(void **state)
-{
-	bool	   *conditions[] = {&facts.standbys_lag, &facts.still_commits, &facts.is_replaceable, &facts.is_paused};
-
-	suffer(TROUBLE_DISK);
-	facts.still_commits = facts.standbys_lag = true;
-	(void) pass(1 + DRAIN_S);
-	for (int i = 0; i < lengthof(conditions); i++)
-	{
-		assert_int_equal(count_endings(1), 1);
-		*conditions[i] = !*conditions[i];
-		assert_int_equal(count_endings(1), 0);
-		*conditions[i] = !*conditions[i];
-	}
-	facts.nodes[1].severity = HEALTH_SEVERITY_SERVER;
-	assert_int_equal(count_endings(10), 0);
 }
 
 static void
@@ -395,8 +334,6 @@ main(void)
 		cmocka_unit_test_setup(test_primary_that_commits_makes_a_switchover, set_up),
 		cmocka_unit_test_setup(test_without_a_switchover_the_successor_has_to_be_ready, set_up),
 		cmocka_unit_test_setup(test_switchover_lasts_while_its_successor_is_better, set_up),
-		cmocka_unit_test_setup(test_bulk_writers_are_ended_for_a_minute_after_their_time, set_up),
-		cmocka_unit_test_setup(test_bulk_writers_are_ended_only_if_the_lag_is_in_the_way, set_up),
 		cmocka_unit_test_setup(test_exhausted_server_stays, set_up),
 		cmocka_unit_test_setup(test_trouble_that_follows_stays, set_up),
 		cmocka_unit_test_setup(test_workload_is_not_blamed_for_ever, set_up),

@@ -254,32 +254,13 @@ test_standbys_can_catch_up_except_for_the_last_segment(void **state)
 	standbys[1].link = 1.5 * MB;
 	facts.needed = 2;
 	run(7);
-	assert_true(plan.forecast.catch_up > 2);
+	assert_true(plan.forecast.catch_up.lag > 2);
+	assert_true(plan.forecast.catch_up.backlog > 2 * MB);
+	assert_in_range(plan.forecast.catch_up.node_id, 2, 4);
 	load = 0;
 	run(8);
-	assert_true(plan.forecast.catch_up == 0);
+	assert_true(plan.forecast.catch_up.lag == 0);
 	assert_true(plan.forecast.slowest.lag > 2);
-}
-
-static void
-test_forecast_tells_whether_replay_is_held(void **state)
-{
-	const ReplayState obstacles[] = {REPLAY_UNTOLD, REPLAY_PAUSED, REPLAY_BLOCKED};
-
-	for (int i = 0; i < lengthof(obstacles); i++)
-	{
-		setup(state);
-		facts.limit = 0;
-		set_speed(load / 2);
-		run(5);
-
-		/* A failover needs all standbys but one. */
-		standbys[4].obstacle = REPLAY_PAUSED;
-		standbys[2].obstacle = standbys[3].obstacle = obstacles[i];
-		run(5);
-		assert_true(plan.forecast.catch_up > 2);
-		assert_int_equal(plan.forecast.is_held, obstacles[i] != REPLAY_UNTOLD);
-	}
 }
 
 static void
@@ -791,7 +772,6 @@ main(void)
 		cmocka_unit_test_setup(test_estimate_needs_a_rate, setup),
 		cmocka_unit_test_setup(test_segment_switch_is_no_rate, setup),
 		cmocka_unit_test_setup(test_standbys_can_catch_up_except_for_the_last_segment, setup),
-		cmocka_unit_test_setup(test_forecast_tells_whether_replay_is_held, setup),
 		cmocka_unit_test_setup(test_pace_settles_at_the_rate_of_replay, setup),
 		cmocka_unit_test_setup(test_pace_follows_changes_and_ends, setup),
 		cmocka_unit_test_setup(test_spare_standby_is_left_alone, setup),

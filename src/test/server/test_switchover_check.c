@@ -299,24 +299,7 @@ test_primary_that_gives_way_accepts_a_short_lag(void **state)
 	assert_true(elapsed_ms < 2500);
 	nodes[SUCCESSOR].replay_lag = 3000 / STEP_MS;
 	assert_refused("Node 1 has yet to replay");
-}
-
-static void
-test_ticker_learns_whether_lag_is_the_obstacle(void **state)
-{
-	const Switchover *switchover = &shared_state->lifecycle.switchover;
-
-	assert_int_equal(attempt(SWITCHOVER_RESIGN), SWITCHOVER_READY);
-	assert_false(switchover->awaits_standbys);
-	nodes[SUCCESSOR].replay_lag = 30;
-	assert_refused("Node 1 has yet to replay");
-	assert_true(switchover->awaits_standbys);
-	nodes[SUCCESSOR].receive_lag = 30;
-	assert_refused("Node 1 has yet to receive");
-	assert_true(switchover->awaits_standbys);
-	peer_status_set_lack(&shared_state->failover.status_table, SUCCESSOR, LACKS_SLOT_COPY, true);
-	assert_refused("Node 1 lacks a copy of a replication slot");
-	assert_false(switchover->awaits_standbys);
+	assert_refused("kB of WAL.  If a job keeps writing, stop it.");
 }
 
 static void
@@ -537,7 +520,6 @@ main(void)
 		TEST(test_lagging_successor_is_refused_before_anything_changes),
 		TEST(test_successor_has_to_replay),
 		TEST(test_wait_for_the_restart_is_known_beforehand),
-		TEST(test_ticker_learns_whether_lag_is_the_obstacle),
 		TEST(test_successor_has_to_serve_the_slots),
 		TEST(test_successor_has_to_have_room),
 		TEST(test_successor_needs_a_verdict),

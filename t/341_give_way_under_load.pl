@@ -1,8 +1,7 @@
 # A primary that is to give way, and a bulk load that keeps a standby behind.
 #
-# If this broke, a bulk load would keep a primary with a failed volume in office, or a primary
-# would end a bulk load although that cannot help.  src/test/server/test_give_way.c and
-# test_bulk_writers.c have the decisions in detail.
+# If this broke, nobody would learn why a primary with a failed volume stays in office, it would
+# stay although the load has been stopped, or it would end sessions while it stays.
 
 use strict;
 use warnings;
@@ -23,7 +22,6 @@ my $database = PgLeader::Cluster->new(
 	conf           => "autovacuum = off\n");
 $database->start_database;
 my $primary = $database->wait_until_healthy;
-my $ended   = qr/terminates the session with PID (\d+)/;
 my @stopped;
 
 END { kill 'CONT', @stopped; }
@@ -50,15 +48,6 @@ my $writer = PgLeader::Writer->start(
 	1,
 	20);
 
-sub stop_process
-{
-	my ($id, $title) = @_;
-
-	push @stopped, $database->wait_for_process($id, $title);
-	PgLeader::Process::suspend($stopped[-1]);
-	return;
-}
-
 # Returns the process ID of the load.
 sub begin_load
 {
@@ -80,27 +69,30 @@ foreach my $way ('by a switchover', 'although its failover worker hangs')
 	my $clients = PgLeader::Clients->new($database, $former);
 
 	$database->begin_fault($slow, 'disk_is_slow');
-	stop_process($slow,   qr/startup/)         if $way =~ /switchover/;
-	stop_process($former, qr/failover worker/) if $way =~ /hangs/;
+	if ($way =~ /hangs/)
+	{
+		push @stopped,
+		  $database->wait_for_process($former, qr/failover worker/);
+		PgLeader::Process::suspend($stopped[-1]);
+	}
 	my $load = begin_load($clients);
 	symlink $database->broken_tablespace($former), $link
 	  or die "could not create a link: $!";
 
-	if ($way =~ /switchover/)
-	{
-		$database->wait_for_note($former,
-			qr/waits: .*has yet to (receive|replay)/);
-		$database->wait_for_heartbeats($slow, 60);
-		is_now($database->count_in_log($former, $ended, $from),
-			0, 'while a standby stands still, the load goes on');
-		kill 'CONT', splice @stopped;
-	}
+	my $subject = $way =~ /hangs/ ? 'stays the leader while' : 'waits:';
+	$database->note_ok(
+		$former,
+		qr/$subject node $slow has yet to re\w+ \d+ kB of WAL\. +If a job keeps writing, stop it/,
+		'the note names the lag, and what to do');
+	$database->wait_for_heartbeats($slow, 30);
+	is_now($database->value($former, "SELECT pg_cancel_backend($load)"),
+		't', '... and the load goes on until it is stopped');
 
 	$primary = $database->wait_for_primary(not => $former);
-	$database->wait_for_log($former, qr/resigns because it cannot serve/,
-		$from);
-	is_now(join(' ', $database->log_of($former, $from) =~ /$ended/g),
-		$load, "the primary ends only the load, and gives way $way");
+	$database->log_ok(
+		$former,
+		qr/resigns because it cannot serve/,
+		"... and then the primary gives way $way", $from);
 
 	unlink $link;
 	kill 'CONT', splice @stopped;
