@@ -1,7 +1,8 @@
 # The judge of an impatient application.
 #
 # If this broke, the nemesis would pass although readers have starved, cancels have cost
-# connections, a lock was held twice, or a switchover has lost rows.
+# connections, a lock was held twice, a switchover or a clean stop has lost rows, or a procedure
+# that has committed was reported as canceled.
 
 use strict;
 use warnings;
@@ -32,9 +33,9 @@ sub judge
 	foreach my $line (@lines)
 	{
 		my $file =
-			$line !~ /^\S+ \d/         ? \@events
-		  : $line =~ /^\S+ \S+ append/ ? \@history
-		  :                              \@requests;
+			$line !~ /^\S+ \d/                    ? \@events
+		  : $line =~ /^\S+ \S+ (append|final \d)/ ? \@history
+		  :                                         \@requests;
 
 		push @$file, $line =~ s/^(\S+ [\d.]+) /$1 someone /r;
 	}
@@ -113,6 +114,11 @@ breaks(4, '... unless it is over', $dropped, '98 begins stop',
 breaks('', '... or as the lease ends', $dropped, '100.2 state 0 read-only');
 
 breaks(4, 'slow standbys are no excuse', $dropped, '99 begins standbys slow');
+breaks(
+	4,        '... nor those that hesitate',
+	$dropped, '99 begins standbys hesitate');
+breaks('', '... unlike those that lag', $dropped, '99 begins standbys lag');
+breaks(4, 'a call that is dropped at once', '100 100.1 call 0 dropped 7 0.1');
 
 my $successor = '100 100.5 append 7 1 ok 1 5 1,';
 my @holding   = each_second(101, 120, 'hold 0 ok 4');
@@ -154,6 +160,71 @@ breaks(
 	@crash, map { "98 98.1 load 0 ok $_ 4" } 1 .. 65);
 breaks(7, '... and one more',
 	@crash, map { "98 98.1 load 0 ok $_ 4" } 1 .. 66);
+breaks(
+	'',     '... which does not limit a bulk load',
+	@crash, map { "98 98.1 bulk 0 ok -$_ 4" } 1 .. 66);
+
+foreach my $stop ('fast stop', 'smart stop in a lag', 'smart shutdown')
+{
+	my @stop = ("98.5 begins $stop", '99 state 0 stopping', $successor);
+
+	breaks(6, "a row that a $stop has lost", $loaded,                  @stop);
+	breaks(6, '... or one of a bulk load',   '98 98.1 bulk 0 ok -1 4', @stop);
+	breaks('', '... but not one that exists', $loaded, @stop, $exists);
+	breaks('', '... nor if another fault overlapped',
+		$loaded, @stop, '99.5 begins power cut');
+}
+breaks('', 'a stop that may be immediate',
+	$loaded, @crash, '98.5 begins stop');
+
+my $listed = '200 200 final 3 0 ok - - 5,7,';
+breaks(
+	8,
+	'a canceled call that has committed',
+	'100 101 call 0 57014 7 0.200', $listed);
+breaks(
+	'',
+	'... but not if the cancel came at its very end',
+	'100 101 call 0 57014 7 0.199', $listed);
+breaks(
+	'',
+	'a canceled call that has not committed',
+	'100 101 call 0 57014 6 0.5', $listed);
+breaks(
+	'',
+	'a call that has outlived its cancel',
+	'100 101 call 0 ok 7 0.5', $listed);
+
+my $question = '100 110 question 0 ok COMMIT PREPARED';
+my @commits  = each_second(101, 104, 'append 7 1 ok 0 4 1,');
+breaks(9, 'a question that four commits overtake', $question, @commits);
+breaks(
+	9,
+	'... and that is never answered',
+	$question =~ s/ ok / left /r, @commits);
+breaks('', '... but three may', $question, @commits[ 0 .. 2 ]);
+breaks('', '... or any number side by side', $question, ($commits[0]) x 9);
+breaks(
+	'',
+	'... or in a short wait',
+	'100 105 question 0 ok COMMIT PREPARED', @commits);
+breaks('', '... or on another node',
+	$question, each_second(101, 104, 'append 7 1 ok 1 5 1,'));
+breaks(
+	'',        '... or after a restart',
+	$question, @commits,
+	'100.2 state 0 down',
+	'100.8 state 0 primary');
+breaks(
+	'', 'a commit that began before the question does not count',
+	$question,
+	@commits[ 0 .. 2 ],
+	'99 100.5 append 7 1 ok 0 4 1,');
+breaks(
+	'', '... nor one that ended after it',
+	$question,
+	@commits[ 0 .. 2 ],
+	'109 111 append 7 1 ok 0 4 1,');
 
 like(
 	(judge('100 101 write 0 57014 append', '100 101 write 0 left commit'))[1],

@@ -15,10 +15,17 @@
  *	block		BEGIN, a statement, COMMIT; it may idle meanwhile with its row lock
  *	outcome		the same; it asks pg_leader_commit_outcome() for what it does not know
  *	prepared	PREPARE TRANSACTION, COMMIT PREPARED
+ *	procedure	calls a procedure, or runs a DO block, that appends and commits
  *	async		as plain, with synchronous_commit = off
  *	loader		as the role "loader", inserts rows into "loads" with that setting
  *	scheduler	holds an advisory lock, and tests its connection
  *	reader		reads in every way at node CLIENT, and repeats a read until it is answered
+ *
+ * Three ways are those of clients that have to live beside such an application, and do wait:
+ *
+ *	patient		as plain
+ *	manager		as prepared
+ *	inquirer	as outcome, but it also asks after each commit that has succeeded
  *
  * It ends at SIGTERM.  What it does with lists is in HISTORY, for check_history.pl, and
  * each request is in REQUESTS, for check_impatient.pl.  These are in script/dev/test, and
@@ -47,12 +54,14 @@
 #define LISTS_AT_A_TIME		20
 #define SHARED_LISTS		8	/* few enough for clients to meet each other's
 								 * locks */
+#define PATIENT_LIST		16	/* and the next two, one for each such way */
 #define PREPARED_LIST		19
 #define LIST_SECONDS		4
 #define PAUSE_MS			150 /* between two requests, on average */
 #define RECONNECT_MS		400 /* likewise */
 #define PATIENCE_MS			1000	/* before it cancels */
 #define LAST_PATIENCE_MS	2000	/* and then before it leaves */
+#define LONG_PATIENCE_MS	60000	/* that of the clients that wait */
 #define IDLE_TIMEOUT_MS		400
 #define ROW_BYTES			500 /* of a document, */
 #define ALL_BYTES			300000	/* and of all of them, or the large object */
@@ -113,10 +122,13 @@ static FILE *requests;
 static PGconn *connection = NULL;
 static int	node = -1;			/* of the last connection */
 static bool is_extended = false;
+static bool is_patient = false;
 static long patience_ms = PATIENCE_MS;
+static long statement_timeout_ms;
 
 /* About the last statement. */
 static double sent_at;
+static double interrupted_at;	/* when its cancel or its timeout was due */
 static char told[100000];		/* its only row, with blanks between the
 								 * values */
 static char result[8];			/* as in REQUESTS */
@@ -228,6 +240,8 @@ leave(void)
 static void
 choose_temper(void)
 {
+	if (is_patient)
+		return;
 	reaction = one_in(4) ? VANISH : CANCEL;
 	if (one_in(4))
 		patience_ms = random() % 5;
@@ -236,9 +250,10 @@ choose_temper(void)
 static void
 begin_statement(void)
 {
+	const long	limit_ms = is_patient ? LONG_PATIENCE_MS : patience_ms;
 	const struct itimerval timer = {
 		{LAST_PATIENCE_MS / 1000, 0},
-		{patience_ms / 1000, patience_ms % 1000 * 1000 + 1 + random() % 999}
+		{limit_ms / 1000, limit_ms % 1000 * 1000 + 1 + random() % 999}
 	};
 
 	strcpy(result, "ok");
@@ -247,6 +262,7 @@ begin_statement(void)
 	is_in_doubt = false;
 	has_left = 0;
 	sent_at = now();
+	interrupted_at = sent_at + (double) (limit_ms < statement_timeout_ms ? limit_ms : statement_timeout_ms) / 1000;
 	setitimer(ITIMER_REAL, &timer, NULL);
 }
 
@@ -372,14 +388,22 @@ choose_timeout(void)
 	return one_in(5) ? 3 + random() % 30 : 300 + random() % 2000;
 }
 
+/*
+ * A patient client could wait for the locks of a transaction that it has left prepared.  In a procedure,
+ * transaction_timeout could rightly end the transaction that follows the last COMMIT.
+ */
 static bool
 set_timeouts(void)
 {
-	return (PQserverVersion(connection) < 170000 || ask("SET transaction_timeout = %ld", choose_timeout()) == OK) &&
+	if (is_patient)
+		return ask("SET lock_timeout = %d", PATIENCE_MS) == OK;
+	statement_timeout_ms = choose_timeout();
+	return (PQserverVersion(connection) < 170000 || is_way("procedure") ||
+			ask("SET transaction_timeout = %ld", choose_timeout()) == OK) &&
 		ask("SET statement_timeout = %ld; SET lock_timeout = %ld; SET client_connection_check_interval = %d;"
 			" SET idle_in_transaction_session_timeout = %d; SET idle_session_timeout = %d;"
 			" SET synchronous_commit = %s",
-			choose_timeout(), choose_timeout() / 4 + 1, one_in(2) ? 200 : 0, IDLE_TIMEOUT_MS,
+			statement_timeout_ms, choose_timeout() / 4 + 1, one_in(2) ? 200 : 0, IDLE_TIMEOUT_MS,
 			one_in(2) ? IDLE_TIMEOUT_MS : 0, is_way("async") || is_way("loader") ? "off" : "on") == OK;
 }
 
@@ -387,11 +411,12 @@ set_timeouts(void)
 static bool
 connect_to(int wanted)
 {
-	const char *const keywords[] = {"dbname", "user", "host", "port", "target_session_attrs", NULL};
+	const char *const keywords[] = {"dbname", "user", "application_name", "host", "port", "target_session_attrs", NULL};
 	const char *const values[] = {
 		"dbname=postgres connect_timeout=2 tcp_user_timeout=5000"
 		" keepalives_idle=2 keepalives_interval=1 keepalives_count=3",
 		is_way("loader") ? "loader" : "app",
+		is_patient ? "patient" : "impatient",
 		wanted < 0 ? all_hosts : hosts[wanted],
 		wanted < 0 ? all_ports : ports[wanted],
 		wanted < 0 ? "read-write" : "any",
@@ -456,11 +481,34 @@ note_history(double begin, const char *act, long list, long number, Outcome outc
 	fflush(history);
 }
 
+static bool
+prepares(void)
+{
+	return is_way("prepared") || is_way("manager");
+}
+
+static bool
+learns_outcomes(void)
+{
+	return is_way("outcome") || is_way("inquirer");
+}
+
 static long
 choose_list(long seconds_ago)
 {
-	return ((long) now() - seconds_ago) / LIST_SECONDS * LISTS_AT_A_TIME +
-		(is_way("prepared") ? PREPARED_LIST : random() % SHARED_LISTS);
+	long		first = ((long) now() - seconds_ago) / LIST_SECONDS * LISTS_AT_A_TIME;
+
+	if (is_patient)
+		return first + PATIENT_LIST + (prepares() ? 1 : learns_outcomes() ? 2 : 0);
+	return first + (prepares() ? PREPARED_LIST : random() % SHARED_LISTS);
+}
+
+/* Notes the last statement as one that may wait for other clients' abandoned commits, but must not starve. */
+static void
+note_question(const char *kind)
+{
+	if (is_patient)
+		note_request("question", kind);
 }
 
 /* A number that is there is not appended again, and that is no error. */
@@ -478,6 +526,26 @@ ask_for_append(long list, long number)
 	return outcome;
 }
 
+/*
+ * In PostgreSQL itself, an interrupt that comes just after the COMMIT fails the call.  So the history leaves that
+ * error open, and check_impatient.pl judges it by the time for which the interrupt was pending.
+ */
+static Outcome
+call_for_append(long list, long number)
+{
+	char		detail[64];
+	Outcome		outcome;
+
+	choose_temper();
+	if (one_in(2))
+		outcome = ask("CALL append_and_commit(%ld, %ld, %s)", list, number, one_in(3) ? "true" : "false");
+	else
+		outcome = ask("DO 'BEGIN PERFORM append(%ld, %ld); COMMIT; END'", list, number);
+	snprintf(detail, sizeof(detail), "%ld %.3f", number, now() - interrupted_at);
+	note_request("call", detail);
+	return is_result("57014") ? UNKNOWN : outcome;
+}
+
 static Outcome
 ask_for_end(const char *format, long number)
 {
@@ -493,17 +561,26 @@ ask_for_end(const char *format, long number)
 
 /* "ticket" has the term, the WAL position and the ID of the transaction. */
 static Outcome
-learn_outcome(const char *ticket)
+ask_for_outcome(const char *ticket)
 {
 	char		values[3][32];
+	Outcome		outcome;
 
 	sscanf(ticket, "%31s %31s %31s", values[0], values[1], values[2]);
+	outcome = ask("SELECT pg_leader_commit_outcome('%s', '%s', '%s')", values[0], values[1], values[2]);
+	note_question("pg_leader_commit_outcome()");
+	return outcome;
+}
+
+static Outcome
+learn_outcome(const char *ticket)
+{
 	while (is_over == 0)
 	{
 		pause_for(PAUSE_MS);
 		if (!connect_writer())
 			continue;
-		if (ask("SELECT pg_leader_commit_outcome('%s', '%s', '%s')", values[0], values[1], values[2]) == OK)
+		if (ask_for_outcome(ticket) == OK)
 		{
 			if (strcmp(told, "committed") == 0 || strcmp(told, "aborted") == 0)
 			{
@@ -519,39 +596,60 @@ learn_outcome(const char *ticket)
 }
 
 /*
- * A transaction that is still prepared was given up by this client.  It is committed, so that the history is
- * contradicted if the client was told that it had failed.
+ * Commits a transaction that this client has given up and left prepared, so that the history is contradicted if the
+ * client was told that it had failed.
  */
 static void
 commit_leftover(void)
 {
-	if (ask("SELECT gid FROM pg_prepared_xacts LIMIT 1") == OK && told[0] != '-')
+	Outcome		outcome = ask("SELECT gid FROM pg_prepared_xacts WHERE gid::bigint %% %d = %d LIMIT 1",
+							  MAX_CLIENTS, client);
+
+	note_question("pg_prepared_xacts");
+	if (outcome == OK && told[0] != '-')
 		(void) ask("COMMIT PREPARED '%ld'", atol(told));
+}
+
+/*
+ * An error of COMMIT PREPARED says that the transaction was not committed, so it is then rolled back.  If it is gone
+ * (42704) because it was committed after all, the history is contradicted.
+ */
+static Outcome
+commit_prepared(long number)
+{
+	Outcome		outcome;
+
+	if (connection == NULL)
+		return UNKNOWN;
+	outcome = ask_for_end("COMMIT PREPARED '%ld'", number);
+	note_question("COMMIT PREPARED");
+	if (outcome != FAILED)
+		return outcome;
+	return ask("ROLLBACK PREPARED '%ld'", number) == OK || is_result("42704") ? FAILED : UNKNOWN;
 }
 
 /* As long as COMMIT was not sent, nothing can have been committed. */
 static Outcome
-append_in_block(long list, long number, char *answer)
+append_in_block(long list, long number, char *answer, char *ticket)
 {
-	char		ticket[100];
 	Outcome		outcome;
 
-	if (is_way("prepared"))
+	if (prepares() && (!is_patient || one_in(4)))
 		commit_leftover();
 	if (ask("BEGIN") != OK || (one_in(4) && ask("SELECT pg_advisory_xact_lock(2)") != OK) ||
 		ask_for_append(list, number) != OK)
 		return FAILED;
 	strcpy(answer, told);
-	if (is_way("outcome") &&
+	if (learns_outcomes() &&
 		ask("SELECT pg_leader_term(), pg_logical_emit_message(true, 'outcome', ''), pg_current_xact_id()") != OK)
 		return FAILED;
-	snprintf(ticket, sizeof(ticket), "%.99s", told);
+	strcpy(ticket, told);
 	pause_for(one_in(15) ? IDLE_TIMEOUT_MS * 5 / 4 : random() % 15);
 
-	outcome = ask_for_end(is_way("prepared") ? "PREPARE TRANSACTION '%ld'" : "COMMIT", number);
-	if (outcome == OK && is_way("prepared"))
-		return ask_for_end("COMMIT PREPARED '%ld'", number) == OK ? OK : UNKNOWN;
-	if (outcome == UNKNOWN && is_way("outcome"))
+	outcome = ask_for_end(prepares() ? "PREPARE TRANSACTION '%ld'" : "COMMIT", number);
+	if (outcome == OK && prepares())
+		return commit_prepared(number);
+	if (outcome == UNKNOWN && learns_outcomes())
 	{
 		strcpy(answer, "- - -");
 		return learn_outcome(ticket);
@@ -563,16 +661,20 @@ static void
 append(long number)
 {
 	static char answer[sizeof(told)];
+	static char ticket[sizeof(told)];
 	double		begin = now();
 	long		list = choose_list(0);
 	Outcome		outcome;
 
-	if (is_way("block") || is_way("outcome") || is_way("prepared"))
+	if (is_way("block") || learns_outcomes() || prepares())
 	{
-		note_history(begin, "append", list, number, append_in_block(list, number, answer), answer);
+		outcome = append_in_block(list, number, answer, ticket);
+		note_history(begin, "append", list, number, outcome, answer);
+		if (outcome == OK && is_way("inquirer") && connection != NULL)
+			(void) ask_for_outcome(ticket);
 		return;
 	}
-	outcome = ask_for_append(list, number);
+	outcome = is_way("procedure") ? call_for_append(list, number) : ask_for_append(list, number);
 	note_history(begin, "append", list, number, outcome, told);
 	while (outcome == UNKNOWN && is_way("retry") && is_over == 0)
 	{
@@ -716,6 +818,7 @@ main(int argc, char **argv)
 	nodes = split_list(all_ports = argv[2], ports);
 	client = atoi(argv[3]);
 	way = argv[4];
+	is_patient = is_way("patient") || is_way("manager") || is_way("inquirer");
 	srandom((unsigned int) (atol(argv[5]) * MAX_CLIENTS + client));
 
 	/* All clients write to the same files: a line at a time. */

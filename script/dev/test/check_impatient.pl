@@ -17,6 +17,10 @@
 #			write: a statement that writes or commits
 #			hold: the holder of an advisory lock, which it got in the term DETAIL, tests its session
 #			load: a role with the permission inserts a row; DETAIL is that row and the term
+#			bulk: the same, with a permission that sets no practical limit
+#			call: a procedure or a DO block appends and commits; DETAIL is its number, and the
+#			seconds by which the answer followed its cancel or its timeout
+#			question: a client that waits has sent what DETAIL names, such as COMMIT PREPARED
 #			final: the row DETAIL exists when all is over
 #			connect, outcome: these are only counted
 #	RESULT	ok; wrong: a read has returned other data; full: no connection was free;
@@ -30,12 +34,16 @@
 #		unless it has no free connection
 #	3	a leader without standbys does not either, and has a free connection; it may refuse
 #		reads because of commits in doubt.  Nor does it keep writes waiting for 5 s
-#	4	while no fault but "standbys slow" is in force, a commit that has waited for less than
-#		a second does not cost its connection
+#	4	while no fault but "standbys slow" or "standbys hesitate" is in force, a commit that has
+#		waited for less than a second does not cost its connection
 #	5	a lock is not held for 15 s beside a new primary
 #	6	a loaded row exists if it was acknowledged, unless a failover followed before any
-#		ordinary commit; and does not exist if it was refused
+#		ordinary commit; and does not exist if it was refused.  Neither a switchover nor a clean
+#		stop is a failover, unless another fault was in force
 #	7	a failover loses no more of these rows than the permission allows
+#	8	a call that was reported as canceled has not committed, unless the interrupt came at the
+#		very end, where PostgreSQL itself has that gap.  The history has all other errors
+#	9	a question is not overtaken by more than three commits in a row on its primary
 #
 # FACTOR multiplies the limits of time, for a machine that may stand still.
 
@@ -48,6 +56,13 @@ use constant {
 	CANCEL_GRACE => 1,
 	LOCK_LIMIT   => 15
 };
+
+# Seconds.  An interrupt that was pending for so long has met the commit, and not what follows it.
+use constant CALL_GAP => 0.2;
+
+# One after the other, a question may wait for the commits that were abandoned before it, for those
+# that have not waited, and for its own.
+use constant MOST_OVERTAKERS => 3;
 
 # Rows have more than 1000 bytes, and the distance is 64 kB.
 use constant MOST_LOST_ROWS => 65;
@@ -63,7 +78,11 @@ my $hangs_disks = qr/^(cut|crash) (at|in) /;
 my $is_gentle =
   qr/^(transfer|reload|rolling restart|(restart|switchover) on all hosts)$/;
 
-my (@situations, @commits, %requests);
+my $is_clean_stop = qr/^(fast|smart) (stop|shutdown)\b/;
+
+my $only_delays = qr/^standbys (slow|hesitate)$/;
+
+my (@situations, @commits, %requests, %is_listed);
 my $problems = 0;
 my $factor;
 
@@ -89,7 +108,12 @@ sub read_fields
 		@record{@names} = split / /, $line, scalar @names;
 		die "line $.: this is no $what\n"
 		  unless $line =~ /^[\d.]+ / && defined $record{ $names[-2] };
-		delete $record{content};
+		my $content = delete $record{content};
+		$is_listed{$_} =
+		  1
+		  foreach $content && $record{act} eq 'final'
+		  ? split /,/, $content
+		  : ();
 		push @records, \%record;
 	}
 	close $file;
@@ -217,13 +241,14 @@ sub accepts_write
 # Rule 4.  The log can show the cause of a dismissal a moment later.
 sub check_cancels
 {
-	foreach
-	  my $write (grep { $_->{result} eq 'dropped' } @{ $requests{write} })
+	foreach my $write (
+		grep { $_->{result} eq 'dropped' }
+		map  { @{ $requests{$_} // [] } } qw(write call))
 	{
 		next
 		  if $write->{end} - $write->{begin} >= CANCEL_GRACE
 		  || grep {
-			grep({ $_ ne 'standbys slow' } @{ $_->{faults} })
+			grep({ $_ !~ $only_delays } @{ $_->{faults} })
 			  || ($_->{states}{ $write->{node} } // '') ne 'primary'
 		  } situations_between($write->{begin}, $write->{end} + 1);
 		problem(
@@ -273,10 +298,12 @@ sub why_row_is_safe
 	my @between =
 	  situations_between($load->{end}, $next ? $next->{end} : 9**9**9);
 	my @states = map { $_->{states}{ $load->{node} } // '' } @between;
+	my @faults = map { @{ $_->{faults} } } @between;
 
 	return "line $next->{line} of the history was committed after it"
 	  if $next && $next->{term} == $term;
-	return if grep { $_ !~ $is_gentle } map { @{ $_->{faults} } } @between;
+	return if grep { $_ !~ $is_gentle && $_ !~ $is_clean_stop } @faults;
+	return 'a clean stop followed' if grep { $_ =~ $is_clean_stop } @faults;
 	return 'a switchover followed' if grep { $_ eq 'handed over' } @states;
 	return 'its primary has stayed' unless grep { $_ ne 'primary' } @states;
 	return;
@@ -288,7 +315,7 @@ sub check_loads
 	my %exists = map { $_->{detail} => 1 } @{ $requests{final} };
 	my (%lost, $count);
 
-	foreach my $load (@{ $requests{load} })
+	foreach my $load (map { @{ $requests{$_} // [] } } qw(load bulk))
 	{
 		my ($row, $term) = split ' ', $load->{detail};
 		my $what = "row $row of line $load->{line}";
@@ -300,12 +327,77 @@ sub check_loads
 		my $reason = why_row_is_safe($load, $term);
 
 		problem(6, "$what is lost, although $reason") if $reason;
-		$lost{$term}++;
+		$lost{$term}++ if $load->{act} eq 'load';
 		$count++;
 	}
 	problem(7, "$lost{$_} rows of term $_ are lost")
 	  foreach grep { $lost{$_} > MOST_LOST_ROWS } sort keys %lost;
 	return $count // 0;
+}
+
+# Rule 8.  Returns the number of calls that have met PostgreSQL's own gap.
+sub check_calls
+{
+	my $count = 0;
+
+	foreach my $call (grep { $_->{result} eq '57014' } @{ $requests{call} })
+	{
+		my ($number, $pending) = split ' ', $call->{detail};
+
+		next unless $is_listed{$number};
+		$pending < CALL_GAP * $factor
+		  ? $count++
+		  : problem(8,
+				"$call->{client}, line $call->{line}, was told of a cancel"
+			  . " after $pending s, but $number is committed");
+	}
+	return $count;
+}
+
+# The most commits that node has made during the request, each begun after the one before had ended.
+sub count_overtakers
+{
+	my ($request) = @_;
+	my ($count, $since) = (0, $request->{begin});
+	my @during = @commits[ index_after(\@commits, $request->{begin})
+	  .. index_after(\@commits, $request->{end}) - 1 ];
+
+	foreach my $commit (sort { $a->{end} <=> $b->{end} } @during)
+	{
+		next
+		  if $commit->{node} != $request->{node}
+		  || $commit->{begin} <= $since
+		  || $commit->{end} >= $request->{end};
+		$since = $commit->{end};
+		$count++;
+	}
+	return $count;
+}
+
+# Rule 9.  After a power cut, a client may wait for a server that has forgotten it.
+sub check_questions
+{
+	foreach my $question (@{ $requests{question} })
+	{
+		my ($node, $begin, $end) = @$question{qw(node begin end)};
+
+		next
+		  if $end - $begin <= WAIT_LIMIT * $factor
+		  || grep { ($_->{states}{$node} // '') ne 'primary' }
+		  situations_between($begin, $end);
+
+		my $count = count_overtakers($question);
+
+		problem(
+			9,
+			sprintf '%s, line %d, has waited for %.1f s,'
+			  . ' while node %d made %d commits in a row',
+			@$question{qw(detail line)},
+			$end - $begin,
+			$node,
+			$count) if $count > MOST_OVERTAKERS;
+	}
+	return;
 }
 
 sub print_results
@@ -343,9 +435,14 @@ check_waits('write', \&accepts_write);
 check_cancels();
 check_locks();
 my $lost = check_loads();
+my $late = check_calls();
+check_questions();
 
-print_results($_) foreach qw(connect read write outcome hold load);
-print "loaded rows that are lost: $lost\n" if @{ $requests{load} };
+print_results($_)
+  foreach qw(connect read write call outcome question hold load bulk);
+print "loaded rows that are lost: $lost\n"
+  if @{ $requests{load} } || @{ $requests{bulk} };
+print "calls that were canceled just after their commit: $late\n";
 print $problems == 0
   ? "application ok\n"
   : "application broken: $problems problems\n";

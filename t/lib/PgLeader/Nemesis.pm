@@ -54,6 +54,7 @@ use PgLeader::Hosts ();
 use PgLeader::Nemesis::Impatient;
 use PgLeader::Nemesis::Lasting;
 use PgLeader::Nemesis::Outages;
+use PgLeader::Nemesis::Stops;
 use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -130,7 +131,7 @@ if they can.  With C<consumers>, those of L<PgLeader::Nemesis::Consumers> run me
 
 With C<impatient>, the clients are those of L<PgLeader::Nemesis::Impatient>, which has loaders if
 the value is C<unconfirmed>.  The kind C<lasting> then has the faults of
-L<PgLeader::Nemesis::Lasting>.
+L<PgLeader::Nemesis::Lasting>, and C<stops> those of L<PgLeader::Nemesis::Stops>.
 
 =cut
 
@@ -226,7 +227,9 @@ sub _make_application
 		loaders => $params{impatient} eq 'unconfirmed');
 	$self->{lasting} =
 	  PgLeader::Nemesis::Lasting->new(@$self{qw(outages application)});
-	$self->{decks}{lasting} = [];
+	$self->{stops} =
+	  PgLeader::Nemesis::Stops->new(@$self{qw(outages application)});
+	$self->{decks}{$_} = [] foreach qw(lasting stops);
 	return;
 }
 
@@ -253,7 +256,13 @@ sub _kinds
 		  [ sort keys %faults, $self->{hosts} ? keys %host_faults : () ],
 		dba     => [ $self->{dba}->faults ],
 		outages => [ $self->{outages}->faults ],
-		$self->{lasting} ? (lasting => [ $self->{lasting}->faults ]) : ());
+		map { $_ => [ $self->{$_}->faults ] } $self->_application_kinds);
+}
+
+sub _application_kinds
+{
+	my ($self) = @_;
+	return $self->{application} ? qw(lasting stops) : ();
 }
 
 sub _choose_faults
@@ -1170,11 +1179,11 @@ sub _miss
 sub _break
 {
 	my ($self) = @_;
+	my @kinds = grep { $self->_wanted($_) } $self->_application_kinds;
 
-	return $self->_play_outage('lasting')
-	  if $self->{lasting}
-	  && $self->_wanted('lasting')
-	  && ($self->_draw('outages') < 0.15
+	return $self->_play_outage($kinds[ $self->_draw('outages') * @kinds ])
+	  if @kinds
+	  && ($self->_draw('outages') < 0.3
 		|| !grep { $self->_wanted($_) } qw(failures dba outages));
 	return $self->_play_outage('outages')
 	  if $self->_wanted('outages')

@@ -15,8 +15,8 @@ PgLeader::Nemesis::Impatient - an application that has more clients than connect
 
 Its clients (impatient.c) take the place of the usual ones of L<PgLeader::Nemesis>.  They
 have ordinary roles, and append to the same lists.  Beside them, each node has a reader, and
-a scheduler holds an advisory lock.  Each request is a line of a file, for
-script/dev/test/check_impatient.pl to judge.
+a scheduler holds an advisory lock.  Three further writers wait for their answers.  Each
+request is a line of a file, for script/dev/test/check_impatient.pl to judge.
 
 The nodes need the lines of C<CONF>.
 
@@ -33,14 +33,15 @@ use PgLeader::Chronicle;
 use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 
-# That leaves 13 to the application, less those that the nemesis uses.
-use constant CONF => "max_connections = 16\n";
+# That leaves 17 to the application, less those that the nemesis uses.
+use constant CONF => "max_connections = 20\n";
 
 # As many as impatient.c has.
 use constant KINDS_OF_READS => 11;
 
-my @writers =
-  (qw(prepared async), qw(plain extended retry block outcome) x 3, 'plain');
+my @writers = (
+	qw(patient manager inquirer prepared async plain),
+	qw(plain extended retry block outcome procedure) x 3);
 
 # The sizes and the large object's number are those of impatient.c.
 my $objects = <<'END';
@@ -51,14 +52,28 @@ CREATE FUNCTION document(wanted int) RETURNS text LANGUAGE plpgsql
 	AS 'BEGIN RETURN (SELECT body FROM documents WHERE id = wanted); END';
 SELECT lo_from_bytea(4242, repeat('x', 300000)::bytea);
 GRANT SELECT ON LARGE OBJECT 4242 TO app;
-GRANT ALL ON lists, documents TO app;
+CREATE TABLE loads (id bigint, filler text);
+GRANT ALL ON lists, documents, loads TO app;
+CREATE FUNCTION append(list bigint, number bigint) RETURNS text LANGUAGE sql AS $$
+	INSERT INTO lists VALUES (list, number || ',')
+	ON CONFLICT (id) DO UPDATE SET content = lists.content || excluded.content RETURNING content $$;
+CREATE PROCEDURE append_and_commit(list bigint, number bigint, commits_twice bool,
+	INOUT node int DEFAULT NULL, INOUT term bigint DEFAULT NULL, INOUT content text DEFAULT NULL)
+LANGUAGE plpgsql AS $$
+BEGIN
+	IF commits_twice THEN
+		INSERT INTO loads VALUES (0);
+		COMMIT;
+	END IF;
+	SELECT append(list, number), pg_leader_node_id(), pg_leader_term() INTO content, node, term;
+	COMMIT;
+END $$;
 END
 
 # The distance is that of script/dev/test/check_impatient.pl.
 my $permission = <<'END';
 CREATE ROLE loader LOGIN;
 ALTER ROLE loader SET pg_leader.max_unconfirmed_wal = '64kB';
-CREATE TABLE loads (id bigint, filler text);
 GRANT ALL ON loads TO loader;
 END
 
@@ -82,9 +97,14 @@ The path of the file of requests.
 
 Starts the clients, and returns their harnesses.  The hosts are in the order of the nodes.
 
+=item $application->load_bulk($session, $id, $bytes)
+
+Commits a row and that much WAL without waiting, in a superuser's session on node $id, and notes
+the request.  Returns whether it was acknowledged.
+
 =item $application->finish
 
-Once the clients have ended, notes which rows of the loaders exist.
+Once the clients have ended, notes which of these rows and of the loaders' exist.
 
 =cut
 
@@ -137,17 +157,36 @@ sub start
 	return @{ $self->{clients} };
 }
 
+# The loaders' rows have positive numbers.
+sub load_bulk
+{
+	my ($self, $session, $id, $bytes) = @_;
+	my $begin = PgLeader::Chronicle::now();
+	my $row   = -++$self->{bulk_rows};
+	my $rows  = $session->query(<<"END") // return 0;
+SET pg_leader.max_unconfirmed_wal = '64MB';
+SET synchronous_commit = local;
+INSERT INTO loads VALUES ($row)
+RETURNING pg_leader_term(), pg_logical_emit_message(true, 'bulk', repeat('x', $bytes))
+END
+
+	append_to_file($self->{requests},
+		sprintf "%.6f %.6f nemesis bulk $id ok $row $rows->[0][0]\n",
+		$begin, PgLeader::Chronicle::now());
+	return 1;
+}
+
 sub finish
 {
 	my ($self) = @_;
 	my $now = PgLeader::Chronicle::now();
 
-	return unless $self->{loaders};
 	append_to_file(
 		$self->{requests},
 		join '',
 		map { "$now $now nobody final -1 ok $_->[0]\n" }
-		  @{ $self->{database}->ask_primary('SELECT id FROM loads') });
+		  @{ $self->{database}->ask_primary('SELECT DISTINCT id FROM loads') }
+	);
 	return;
 }
 

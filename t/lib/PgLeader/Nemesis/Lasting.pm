@@ -27,6 +27,7 @@ use parent qw(PgLeader::Nemesis::Outages);
 
 use PgLeader::Chronicle;
 use PgLeader::Process;
+use PostgreSQL::Test::Utils;
 
 # Seconds.  A fault outlasts the six after which a primary without a lease dismisses its
 # writers, and the patience exceeds the limits of script/dev/test/check_impatient.pl.
@@ -35,8 +36,19 @@ use constant {
 	PATIENCE       => 25
 };
 
+# A lag of so many seconds outlasts an election, and the two seconds after which a client's commit
+# is abandoned.  It lasts for long enough that a client can be overtaken by more commits than
+# script/dev/test/check_impatient.pl allows.  The rate is in bytes per second.
+use constant {
+	LAG         => 4,
+	LONG_LAG    => 40,
+	STREAM_RATE => 250_000
+};
+
 my %faults = (
-	'standbys slow'           => { make => \&_slow_down_standbys },
+	'standbys slow'           => { make => sub { _delay_standbys(@_, 0.1) } },
+	'standbys hesitate'       => { make => sub { _delay_standbys(@_, 0.6) } },
+	'standbys lag'            => { make => \&_let_lag, needs_hosts => 1 },
 	'standbys stalled'        => { make => \&_stall_standbys },
 	'no majority'             => { make => \&_lose_majority },
 	'majority needs a rewind' => { make => \&_need_rewind },
@@ -71,8 +83,15 @@ sub new
 sub faults
 {
 	my ($self) = @_;
-	return grep { $self->{hosts} || !$faults{$_}{needs_hosts} }
-	  sort keys %faults;
+	my $faults = $self->_table;
+
+	return grep { $self->{hosts} || !$faults->{$_}{needs_hosts} }
+	  sort keys %$faults;
+}
+
+sub _table
+{
+	return \%faults;
 }
 
 # A reader that has no connection when the fault begins may rightly get none.
@@ -83,7 +102,7 @@ sub make
 	$self->{application}->wait_for_reads(PATIENCE, $self->{database}->ids)
 	  or return 0;
 	$case->{began} = PgLeader::Chronicle::now();
-	return scalar $faults{$fault}{make}->($self, $case);
+	return scalar $self->_table->{$fault}{make}->($self, $case);
 }
 
 # Tells the judge what the manual promises of these nodes until the round ends.
@@ -164,19 +183,83 @@ sub _suspend_senders
 	return @senders;
 }
 
-# Commits take long enough for cancels to meet them, but far less than a second.
-sub _slow_down_standbys
+# Commits take long enough for cancels to meet them, but less than a second.
+sub _delay_standbys
 {
-	my ($self, $case) = @_;
+	my ($self, $case, $seconds) = @_;
 
-	foreach (1 .. 10 * SHORTEST_FAULT)
+	foreach (1 .. SHORTEST_FAULT / $seconds)
 	{
 		my @senders = $self->_suspend_senders($case->{primary});
 
-		PgLeader::Nemesis::Outages::_pause(0.1);
+		PgLeader::Nemesis::Outages::_pause($seconds);
 		kill 'CONT', @senders;
+
+		# Or a busy machine may not let them send anything.
+		PgLeader::Nemesis::Outages::_pause($seconds / 10);
 	}
 	return 1;
+}
+
+# Limits the TCP from the primary to each standby.  Heartbeats and clients are not affected.
+sub _slow_down_streams
+{
+	my ($self, $case) = @_;
+
+	foreach my $link (map { "link$_" } @{ $case->{standbys} })
+	{
+		my $tc = sub { system_or_bail('tc', split ' ', $_[0]) };
+
+		$tc->("qdisc add dev $link root handle 1: htb");
+		$self->_at_undo(sub { $tc->("qdisc delete dev $link root") });
+		$tc->(  "class add dev $link parent 1: classid 1:1 htb"
+			  . " rate @{[ STREAM_RATE ]}bps quantum 1514");
+		$tc->(  "filter add dev $link parent 1: protocol ip u32 flowid 1:1"
+			  . " match ip protocol 6 0xff match ip src 10.9.0.1$case->{primary}"
+		);
+	}
+	return;
+}
+
+# For that long, a bulk load keeps the standbys LAG seconds behind, while they go on receiving.
+# The statement, if any, is sent once a second.  Returns false if the primary has not stayed.
+sub _keep_behind
+{
+	my ($self, $case, $seconds, $sql) = @_;
+	my $session = $self->_open_session($case->{primary});
+	my $end     = PgLeader::Chronicle::now() + $seconds;
+
+	$self->_slow_down_streams($case);
+	for (my $turn = 1; PgLeader::Chronicle::now() < $end; $turn++)
+	{
+		$session->query($sql) if defined $sql && $turn % 10 == 0;
+		PgLeader::Nemesis::Outages::_pause(0.1);
+		my $lag =
+		  $session->query(
+				'SELECT pg_current_wal_insert_lsn() - max(flush_lsn)'
+			  . ' FROM pg_stat_replication') // return 0;
+		my $bytes = LAG * STREAM_RATE - ($lag->[0][0] // return 0);
+
+		next if $bytes <= 0;
+		$self->{application}->load_bulk($session, $case->{primary}, $bytes)
+		  or return 0;
+	}
+	$session->close;
+	$self->_tell('the standbys are ' . LAG . ' s behind');
+	return 1;
+}
+
+# The commits of the patient clients succeed, and the others are given up.  These would not always
+# overlap, so a watchdog ends the latest of them again and again.
+sub _let_lag
+{
+	my ($self, $case) = @_;
+
+	return $self->_keep_behind($case, LONG_LAG, <<'END');
+SELECT pg_terminate_backend(pid) FROM (
+	SELECT pid FROM pg_stat_activity WHERE wait_event = 'SyncRep' AND application_name = 'impatient'
+	ORDER BY query_start DESC LIMIT 1) AS latest
+END
 }
 
 # The primary keeps its lease, and its commits wait until their clients cancel them or leave.
