@@ -47,8 +47,9 @@
 #:                        disks, bad links and harmful workloads instead (SECONDS=1200 for all
 #:                        of them), and FAULTS=busy saturates the primary with pgbench; FAULTS=calm
 #:                        has backups and other chores on disks of limited bandwidth, which must
-#:                        not move the primary, and then volumes that hang (root); IMPATIENT=1 has
-#:                        more clients than connections, which cancel, time out and vanish, and
+#:                        not move the primary, and then volumes that hang (root); FAULTS='crash loop'
+#:                        crashes each primary in turn, CRASHES=30 times; IMPATIENT=1 has more
+#:                        clients than connections, which cancel, time out and vanish, and
 #:                        IMPATIENT=unconfirmed adds some that commit without waiting; COMMIT=name
 #:                        tries the programs of another commit
 #:   make check-operator  a careless operator runs commands at random, on hosts whose volumes go

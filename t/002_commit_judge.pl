@@ -320,4 +320,19 @@ like(
 	qr/^0\n.* 0 +ok\n/s,
 	'... and neither its own return nor a later failover counts');
 
+my @settings = map { "99 setting $_" } 'wal_segment_size 16',
+  'wal_keep_size 64', 'max_wal_size 32', 'pg_leader.member_wal_keep_size 128';
+like(
+	judge_gap(105, @settings, '102 wal 0 256', '102 wal 1 16'),
+	qr/^0\npg_wal: at most 256 16 MB; the settings allow 256 MB\n/,
+	'a pg_wal may have what the settings keep, and two segments');
+like(
+	judge_gap(105, @settings, '102 wal 1 257', '103 wal 1 16'),
+	qr/^1\n.*\nproblem: pg_wal of node 1 has had 257 MB\n/,
+	'... but no more, not even for a while');
+like(
+	judge_gap(105, '102 wal 1 16'),
+	qr/^[1-9]\d*\nthe events have no setting/,
+	'... and without the settings there is no verdict');
+
 done_testing();

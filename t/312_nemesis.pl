@@ -12,6 +12,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Hosts 'if possible';
+use PgLeader::Nemesis::CrashLoop;
 use PgLeader::Nemesis::Members;
 use PgLeader::Nemesis;
 use PgLeader::Nemesis::Power;
@@ -38,7 +39,9 @@ note 'no namespaces for an ordinary user: neither networks nor disks fail'
   unless PgLeader::Hosts::is_possible();
 
 my $class =
-	PgLeader::Nemesis::Slow->has_any(@faults) ? 'PgLeader::Nemesis::Slow'
+  PgLeader::Nemesis::CrashLoop->has_any(@faults)
+  ? 'PgLeader::Nemesis::CrashLoop'
+  : PgLeader::Nemesis::Slow->has_any(@faults) ? 'PgLeader::Nemesis::Slow'
   : $ENV{HISTORY_POWER}                       ? 'PgLeader::Nemesis::Power'
   : $layout eq 'fixed'                        ? 'PgLeader::Nemesis'
   :                                             'PgLeader::Nemesis::Members';
@@ -50,6 +53,7 @@ my $nemesis = $class->new(
 	harsh     => $is_long,
 	consumers => $ENV{HISTORY_CONSUMERS},
 	impatient => $ENV{HISTORY_IMPATIENT},
+	crashes   => $ENV{CRASHES},
 	unsynced  => ($ENV{HISTORY_POWER} // '') eq 'unsynced',
 	faults    => \@faults);
 my $has_recovered = $nemesis->run($seconds);
@@ -65,8 +69,7 @@ is(join(', ', $nemesis->unmet),             '', 'each fault was made');
 
 my $gaps =
   `$^X '$judges/check_liveness.pl' '$history' '$events' $patience 2>&1`;
-ok($? == 0,
-	'the cluster serves its clients when it can, and each gap has a cause')
+ok($? == 0, 'the cluster serves when it can, and keeps its WAL within limits')
   ? note $gaps
   : diag $gaps;
 

@@ -9,15 +9,16 @@
 #
 # The kinds "slow" (sick hosts and harmful workloads) and "busy" (pgbench) have runs of
 # their own, in the layout "stored".  So has the kind "calm" (maintenance on disks of limited
-# bandwidth, and then hanging volumes), which is t/716_calm.pl under with_disks.sh.
+# bandwidth, and then hanging volumes), which is t/716_calm.pl under with_disks.sh, and the
+# fault "crash loop", whose length is CRASHES of the environment.
 #
 # With CONSUMERS 1, a subscription, pg_recvlogical and pg_receivewal run
 # meanwhile.  POWER 1, under with_disks.sh, makes power cuts real and adds the kind
 # "cuts"; "unsynced" also skips the syncs of WAL, so the run has to fail.  If something
 # is wrong, tmp_check/log has the history, the events and the servers' logs.
 #
-# With IMPATIENT 1, the clients are those of t/programs/impatient.c, and there is the kind
-# "lasting"; "unconfirmed" adds a role that has the permission pg_leader.max_unconfirmed_wal.
+# With IMPATIENT 1, the clients are those of t/programs/impatient.c, and there are the kinds
+# "lasting" and "stops"; "unconfirmed" adds a role that has the permission pg_leader.max_unconfirmed_wal.
 # ARCHIVE is that of with_commit.sh: the servers then run the programs of another commit.
 set -euo pipefail
 . "$(dirname "$0")/../environment.sh"
@@ -26,6 +27,7 @@ check_count "$1" seconds
 check_count "$2" nodes
 [[ $2 =~ ^[3-9]$ ]] || die "this is made for 3 to 9 nodes"
 [ -z "${3-}" ] || check_count "$3" "a seed"
+[ -z "${CRASHES-}" ] || check_count "$CRASHES" crashes
 export HISTORY_POWER=${8:-0}
 export HISTORY_LAYOUT=${6:-stored}
 case $HISTORY_POWER in

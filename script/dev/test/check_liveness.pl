@@ -18,6 +18,8 @@
 #						a fault begins that has rules of its own, see below; NODES are
 #						numbers with commas between them, or "-"
 #	relief				that fault is taken back
+#	setting NAME MB		all nodes have this size in a setting that concerns pg_wal
+#	wal NODE MB			the size of that node's pg_wal
 #	promise NODE WHAT	this is for check_impatient.pl
 #
 # A gap is the time between two acknowledged commits.  Prints each gap above 5 s with
@@ -40,6 +42,9 @@
 #	all			(all nodes are sick) at most one failover;
 #	workload	(a user exhausts something) at most one failover; gaps are excused;
 #	busy		(the primary is saturated) no failover.
+#
+# No pg_wal may exceed the sum of wal_keep_size, max_wal_size and pg_leader.member_wal_keep_size
+# by more than two segments: the one that is being written, and a spare one for a promotion.
 #
 # FACTOR multiplies the limits of time, for a machine that may stand still.
 
@@ -75,7 +80,7 @@ my $leads_without_writes =
   qr/^(draining|promoting|awaiting quorum|read-only|switchover|handed over|stopping|stopped)$/;
 
 my ($nodes, $start, @groups, %roles, %state, %is_rejoining, %in_force);
-my ($primary, $episode, @episodes, @commits);
+my ($primary, $episode, @episodes, @commits, %settings, %most_wal);
 my $last_fault = 'none';
 
 # Returns [time, verb, rest] in the order of time.
@@ -90,6 +95,7 @@ sub read_events
 		/^([\d.]+) (start|end|state|groups|roles|begins|ends|relief|promise)(?: (.*))?$/
 		  or
 		  /^([\d.]+) (episode) ((?:slow|lossy|one|all|workload|busy) \S+ .+)$/
+		  or /^([\d.]+) (setting|wal) (\S+ \d+)$/
 		  or die "line $.: this is no event\n";
 		push @events, [ $1, $2, $3 // '' ];
 	}
@@ -129,6 +135,12 @@ sub apply_event
 		note_primary($id) if $name =~ /^(promoting|primary)$/;
 	}
 	push @commits, $at if $verb eq 'commit';
+	%settings = (%settings, split ' ', $rest) if $verb eq 'setting';
+	if ($verb eq 'wal')
+	{
+		my ($id, $size) = split ' ', $rest;
+		$most_wal{$id} = max($size, $most_wal{$id} // 0);
+	}
 	if ($verb eq 'episode')
 	{
 		push @episodes, $episode = { begin => $at, failovers => 0 };
@@ -337,6 +349,23 @@ sub judge_episodes
 	return scalar @problems;
 }
 
+# Prints the largest size of each pg_wal, and returns the number of problems.
+sub judge_wal
+{
+	my @ids   = sort keys %most_wal or return 0;
+	my $limit = sum0(
+		map { $settings{$_} // die "the events have no setting $_\n" }
+		  qw(wal_keep_size max_wal_size pg_leader.member_wal_keep_size),
+		('wal_segment_size') x 2);
+	my @large = grep { $most_wal{$_} > $limit } @ids;
+
+	print
+	  "pg_wal: at most @most_wal{@ids} MB; the settings allow $limit MB\n";
+	print "problem: pg_wal of node $_ has had $most_wal{$_} MB\n"
+	  foreach @large;
+	return scalar @large;
+}
+
 die "usage: check_liveness.pl HISTORY EVENTS [FACTOR]\n"
   unless (@ARGV == 2 || @ARGV == 3) && ($ARGV[2] // 1) =~ /^[1-9]\d*$/;
 
@@ -367,7 +396,7 @@ foreach my $event (read_events(@ARGV))
 	$gap    = new_gap($at) if $is_boundary && defined $start;
 	$before = $at;
 }
-$problems += judge_episodes($ARGV[2] // 1);
+$problems += judge_episodes($ARGV[2] // 1) + judge_wal();
 printf "gaps: %d above %d s; at most %.1f s while a majority could serve,"
   . " %.1f s while one was up\n", $gaps, LONG_GAP, $longest_serve,
   $longest_up;

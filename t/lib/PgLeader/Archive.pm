@@ -70,7 +70,7 @@ sub new
 	# PostgreSQL 15 cuts a command off after 1,023 bytes, so it must not repeat long paths.
 	my $copy =
 		qq{echo %f >>"$archive/order" && echo "archiving %f" >&2}
-	  . qq{ && cp "%p" "$there.\$\$" && mv "$there.\$\$" "$there"};
+	  . qq{ && cp --sparse=always "%p" "$there.\$\$" && mv "$there.\$\$" "$there"};
 	my $conf = <<"END";
 archive_mode = $mode
 archive_command = '[ ! -e "$archive/away" ] && there="$archive/%f" && if [ -e "$there" ]; then $again; else $copy; fi'
