@@ -204,6 +204,12 @@ typedef struct Lifecycle
 	 */
 	int32		stop_successor;
 
+	/*
+	 * True while such a primary waits for standbys that still receive its
+	 * commits.  Set by the failover worker.
+	 */
+	bool		awaits_last_commits;
+
 	/* Set by the failover worker, for monitoring. */
 	ArchiveQueue archive_queue;
 	uint64		promotion_ns;	/* how long SERVER_PROMOTING has lasted */

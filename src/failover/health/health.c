@@ -136,9 +136,10 @@ persists(const Health *health, const HealthSample *sample, HealthTrouble trouble
 
 			/*
 			 * A shutdown is excused while a checkpoint is written.  That may
-			 * take long, and ends in a switchover.
+			 * take long, and ends in a switchover.  To resign while the
+			 * standbys receive the last commits would lose those.
 			 */
-			return last->is_stopping && sample->ends_sessions == last->ends_sessions &&
+			return last->is_stopping && sample->ends_sessions == last->ends_sessions && !sample->awaits_last_commits &&
 				(!sample->ends_sessions || sample->checkpointer_is_idle ||
 				 health->stopping_ns > EXCUSE_LIMITS * limit_ns);
 		case TROUBLE_EXHAUSTED:
@@ -197,7 +198,7 @@ health_observe(Health *health, const HealthSample *sample, uint64 limit_ns)
 	health->takes_no_connections = takes_no_connections(health, sample) && takes_no_connections(health, last);
 	if (!canary_waits(last, sample, HEALTH_CANARY_LOGGING))
 		health->logging_ns = sample->now_ns;
-	health->stopping_ns = sample->ends_sessions ? health->stopping_ns + step_ns : 0;
+	health->stopping_ns = sample->ends_sessions && !sample->awaits_last_commits ? health->stopping_ns + step_ns : 0;
 	health->standstill_ns = commits_stand_still(last, sample) ? health->standstill_ns + step_ns : 0;
 	for (int i = 0; i < lengthof(troubles); i++)
 	{

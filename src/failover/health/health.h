@@ -125,6 +125,7 @@ typedef struct HealthSample
 	bool		is_stopping;	/* the postmaster has begun a shutdown */
 	bool		ends_sessions;	/* the postmaster has also told its processes
 								 * to exit */
+	bool		awaits_last_commits;	/* it waits for standbys that advance */
 	bool		checkpointer_is_idle;
 
 	/* Writing */

@@ -162,6 +162,7 @@ health_probes_sample(HealthProbes *probes, uint64 now_ns, uint64 limit_ns)
 	sample.commits = pg_atomic_read_u32(&signs->commits);
 	sample.starts = pg_atomic_read_u32(&signs->started) + pg_atomic_read_u32(&signs->late);
 	sample.logged_ns = pg_atomic_read_u64(&signs->finished_line_ns);
+	sample.awaits_last_commits = sample.ends_sessions && lifecycle_read().awaits_last_commits;
 	sample.connection = connection_probe_poll(is_due);
 
 	/*

@@ -16,6 +16,7 @@
 #include "failover/archive/archive.h"
 #include "failover/data/origin.h"
 #include "failover/lifecycle/checkpoint.h"
+#include "failover/lifecycle/last_commits.h"
 #include "failover/lifecycle/primary_changes.h"
 #include "failover/lifecycle/sessions.h"
 #include "failover/lifecycle/switchover.h"
@@ -411,20 +412,37 @@ make_short_checkpoint(void)
 	return true;
 }
 
+/*
+ * Waits until the sessions have ended, and the standbys have their commits.  Returns false if the server turns out not
+ * to be shutting down.
+ */
+static bool
+await_sessions_and_commits(void)
+{
+	bool		is_shutdown = true;
+
+	while (is_shutdown)
+	{
+		/* A session may commit until it has ended, so count them first. */
+		bool		has_sessions = sessions_signal(SESSIONS_ALL, 0) > 0;
+
+		if (!last_commits_are_awaited() && !has_sessions)
+			break;
+		look_later(TURN_URGENT_MS);
+		is_shutdown = shared_state_worker_pid(WORKER_LAUNCHER) == 0;
+	}
+	last_commits_end_wait();
+	return is_shutdown;
+}
+
 void
 switchover_at_shutdown(void)
 {
 	static const WorkerKind others[] = {WORKER_RECEIVER, WORKER_TICKER, WORKER_SENDER};
 
 	origin_observe_shutdown();
-	if (!lifecycle_has(GATE_OPEN) || !is_stopping())
+	if (!lifecycle_has(GATE_OPEN) || !is_stopping() || !await_sessions_and_commits())
 		return;
-	while (sessions_signal(SESSIONS_ALL, 0) > 0)
-	{
-		if (shared_state_worker_pid(WORKER_LAUNCHER) != 0)
-			return;
-		look_later(TURN_URGENT_MS);
-	}
 	slots_settle();
 	(void) transition_make(SET_OF(ON_SHUTDOWN));
 	primary_changes_observe_shutdown();

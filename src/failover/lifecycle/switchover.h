@@ -7,9 +7,9 @@
  * when the successor has all of it, so nothing has to be rewound.  Its server ends without a shutdown
  * checkpoint, as no other node would have that record.
  *
- * A primary whose server shuts down remains the leader until its data is written.  PostgreSQL sends the last
- * record to the standbys before the postmaster exits, and only then is the resignation sent (shutdown.c).  If
- * the checkpoint would take long, the primary hands over without one.
+ * A primary whose server shuts down remains the leader until the standbys have its commits (last_commits.h), and its
+ * data is written.  PostgreSQL sends the last record to the standbys before the postmaster exits, and only then is
+ * the resignation sent (shutdown.c).  If the checkpoint would take long, the primary hands over without one.
  *
  *-------------------------------------------------------------------------
  */

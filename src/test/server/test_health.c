@@ -306,6 +306,12 @@ test_shutdowns(void **state)
 	assert_int_equal(pass(100, NULL), TROUBLE_NONE);
 	sample.checkpointer_is_idle = true;
 	assert_comes_in_time(TROUBLE_STOPPING, NULL);
+
+	/* So may the transfer of the last commits, and the checkpoint after it. */
+	sample.awaits_last_commits = true;
+	assert_int_equal(pass(1000, NULL), TROUBLE_NONE);
+	sample.awaits_last_commits = sample.checkpointer_is_idle = false;
+	assert_int_equal(pass(100, NULL), TROUBLE_NONE);
 }
 
 /* The postmaster would not carry out a fast shutdown. */

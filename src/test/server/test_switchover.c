@@ -28,6 +28,7 @@
 #include "failover/lifecycle/primary_changes.h"
 #include "failover/server/dismissal.h"
 #include "failover/server/shutdown.h"
+#include "failover/server/walsenders.h"
 #include "failover/slots/slots.h"
 #include "failover/archive/archive.h"
 #include "failover/lifecycle/checkpoint.h"
@@ -136,6 +137,15 @@ GetFlushRecPtr(TimeLineID *insertTLI)
 {
 	fail_msg("a switchover counts no commits");
 	return InvalidXLogRecPtr;
+}
+
+/* True if a quorum has whatever the successor has. */
+static bool is_successor_enough;
+
+bool
+walsenders_have_committed(XLogRecPtr lsn)
+{
+	return is_successor_enough && WalSndCtl->walsnds[0].flush >= lsn;
 }
 
 PGPROC *
@@ -344,6 +354,7 @@ set_up(void **state)
 	WalSndCtl->walsnds[0].pid = PID(WALSENDER);
 	WalSndCtl->walsnds[0].flush = END - 1;
 	next_record = end = END;
+	guc_commit_quorum = is_successor_enough = true;
 	meanwhile = NULL;
 	postmaster_status = PM_STATUS_READY;
 	ShutdownRequestPending = false;
@@ -613,6 +624,96 @@ test_long_checkpoint_is_left_out(void **state)
 	assert_true(shared_state->lifecycle.has_successor);
 }
 
+/* The successor receives one byte a second, and stops at this position. */
+static XLogRecPtr last_received;
+
+static void
+successor_creeps(void)
+{
+	if (WalSndCtl->walsnds[0].flush == end)
+	{
+		stage = Max(stage, STAGE_HAS_ALL);
+		successor_catches_up();
+		return;
+	}
+	assert_false(is_ready() || shutdown_has_closed());
+	assert_true(shared_state->lifecycle.awaits_last_commits);
+	if (now_ns - started_ns > 2 * CLOCK_NS_PER_S)
+		assert_non_null(strstr(failover_note_read(NOTE_SWITCHOVER).sentence, "shutdown waits"));
+	if (now_ns - stepped_ns >= CLOCK_NS_PER_S && WalSndCtl->walsnds[0].flush < last_received)
+	{
+		stepped_ns = now_ns;
+		WalSndCtl->walsnds[0].flush++;
+	}
+}
+
+static void
+lag_behind(XLogRecPtr last)
+{
+	processes[CLIENT].pid = 0;
+	WalSndCtl->walsnds[0].flush = END - 30;
+	last_received = last;
+	meanwhile = successor_creeps;
+}
+
+static void
+test_shutdown_waits_for_unconfirmed_commits(void **state)
+{
+	for (int i = 0; i < 6; i++)
+	{
+		has_dirty_buffers = i % 2;
+		pg_atomic_write_u32(&shared_state->failover.has_unconfirmed, i / 2 == 0);
+		pg_atomic_write_u64(&shared_state->failover.without_quorum, i / 2 == 1);
+		guc_commit_quorum = i / 2 != 2;
+		lag_behind(END);
+		assert_int_equal(outcome_of(switchover_at_shutdown), has_dirty_buffers ? END_IMMEDIATE : END_NONE);
+		assert_int_equal(WalSndCtl->walsnds[0].flush, END);
+		assert_false(shared_state->lifecycle.awaits_last_commits);
+		(void) tear_down(state);
+		(void) set_up(state);
+	}
+}
+
+static void
+test_shutdown_ends_if_no_standby_advances(void **state)
+{
+	const int	usual_ms = guc_stall_timeout_ms;
+	const int	rows[][2] = {{3000, 3}, {0, 10}};
+
+	for (int i = 0; i < lengthof(rows); i++)
+	{
+		guc_commit_quorum = false;
+		guc_stall_timeout_ms = rows[i][0];
+		lag_behind(END - 1);
+		switchover_at_shutdown();
+		assert_true(shutdown_has_closed());
+		assert_int_equal(WalSndCtl->walsnds[0].flush, END - 1);
+		assert_int_equal((now_ns - stepped_ns) / CLOCK_NS_PER_S, rows[i][1]);
+		(void) tear_down(state);
+		(void) set_up(state);
+	}
+	guc_stall_timeout_ms = usual_ms;
+}
+
+/* All commits have waited; no standby streams; or all that stream have everything, but are too few. */
+static void
+test_shutdown_does_not_wait_in_vain(void **state)
+{
+	for (int i = 0; i < 3; i++)
+	{
+		lag_behind(END);
+		guc_commit_quorum = i == 0;
+		is_successor_enough = false;
+		if (i > 0)
+			WalSndCtl->walsnds[0].flush = i == 1 ? InvalidXLogRecPtr : END;
+		switchover_at_shutdown();
+		assert_true(shutdown_has_closed());
+		assert_int_equal(now_ns, started_ns);
+		(void) tear_down(state);
+		(void) set_up(state);
+	}
+}
+
 /* As when all servers are stopped at once. */
 static void
 test_checkpoint_if_nobody_takes_over(void **state)
@@ -700,6 +801,9 @@ main(void)
 		TEST(test_request_that_is_withdrawn),
 		TEST(test_shutdown_during_a_switchover),
 		TEST(test_long_checkpoint_is_left_out),
+		TEST(test_shutdown_waits_for_unconfirmed_commits),
+		TEST(test_shutdown_ends_if_no_standby_advances),
+		TEST(test_shutdown_does_not_wait_in_vain),
 		TEST(test_checkpoint_if_nobody_takes_over),
 		TEST(test_checkpoint_if_the_successor_is_not_promoted),
 		TEST(test_workers_stay_until_all_is_written),
