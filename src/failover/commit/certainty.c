@@ -9,6 +9,7 @@
 
 #include "access/parallel.h"
 #include "access/xlog.h"
+#include "failover/commit/abandoned.h"
 #include "failover/commit/certainty.h"
 #include "failover/commit/session_wait.h"
 #include "failover/commit/unconfirmed.h"
@@ -115,10 +116,12 @@ certainty_forget_reads(void)
  * ----------
  */
 
+static uint64 last_awaited_commit;
+
 static bool
-none_is_abandoned(void)
+have_abandoned_ended(void)
 {
-	return pg_atomic_read_u32(&shared_state->failover.abandoned) == 0;
+	return abandoned_have_ended(last_awaited_commit);
 }
 
 static bool
@@ -139,7 +142,8 @@ await_certainty(void)
 void
 certainty_await_outcomes(void)
 {
-	session_wait_until(none_is_abandoned);
+	last_awaited_commit = abandoned_last();
+	session_wait_until(have_abandoned_ended);
 	await_certainty();
 }
 
@@ -187,14 +191,23 @@ is_position_settled(void)
 	return certainty_is_settled(awaited_position);
 }
 
+XLogRecPtr
+certainty_flush_unconfirmed(void)
+{
+	XLogRecPtr	end = unconfirmed_end();
+
+	if (XLogRecPtrIsInvalid(end) || !guc_commit_quorum || certainty_is_settled(end))
+		return InvalidXLogRecPtr;
+	XLogFlush(end);
+	return end;
+}
+
 void
 certainty_await_unconfirmed(void)
 {
-	awaited_position = unconfirmed_end();
-	if (XLogRecPtrIsInvalid(awaited_position) || !guc_commit_quorum || is_position_settled())
-		return;
-	XLogFlush(awaited_position);
-	session_wait_for_event(is_position_settled, &shared_state->failover.committed_changed);
+	awaited_position = certainty_flush_unconfirmed();
+	if (!XLogRecPtrIsInvalid(awaited_position))
+		session_wait_for_event(is_position_settled, &shared_state->failover.committed_changed);
 }
 
 void

@@ -52,10 +52,19 @@ extern bool certainty_await_reading(void);
  */
 extern bool certainty_await_writing(void);
 
-/* For a statement that tells the outcome of a transaction, which may be an abandoned one.  This waits for all those. */
+/*
+ * For a statement that tells the outcome of a transaction, which may be an abandoned one.  This waits for those that
+ * are abandoned now.  It cannot be asked about a later one, and under a steady lag there may always be some.
+ */
 extern void certainty_await_outcomes(void);
 
-/* Waits until a quorum has all unconfirmed commits (unconfirmed.h) that are visible now. */
+/*
+ * Returns a position that covers all unconfirmed commits (unconfirmed.h) that are visible now, and flushes the WAL up
+ * to there.  Returns 0 if there is nothing to wait for.
+ */
+extern XLogRecPtr certainty_flush_unconfirmed(void);
+
+/* Waits until a quorum has those commits. */
 extern void certainty_await_unconfirmed(void);
 
 /* Returns whether this server is a promoted leader that has long waited for a quorum for its first record. */

@@ -20,7 +20,8 @@
  *	after both			confirm() counts the copies.  If they are too few, it notes in shared
  *						memory that a commit is "in doubt", that is, visible but not safe, and
  *						goes on waiting while it holds all its locks.
- *	nothing written		Wait until no commit is in doubt (certainty.h).
+ *	nothing written		Wait until no commit is in doubt (certainty.h).  If a statement has
+ *						meant to write, also wait for the unconfirmed commits of others.
  *
  * A copy counts only if a member has it.  A standby proves by its name which member it is, and each member
  * has one walsender at most.  That walsender counts the copies after each report, and wakes the backends
@@ -38,6 +39,8 @@
  *
  *	all processes with	this file		the end of a transaction
  *	transactions		certainty.c		the waits of those who may have seen what can be lost
+ *						abandoned.c		which commits go on waiting without their clients
+ *						late_cancel.c	a cancel that comes during a commit, or just after it
  *	backends			write_gate.c	before a statement: whether it may write, and read
  *						witness.c		takes the place of write_gate.c on a witness
  *						node_role.c		the one statement that is committed without a quorum
@@ -57,8 +60,10 @@
 
 #include "access/xact.h"
 #include "access/xlog.h"
+#include "failover/commit/abandoned.h"
 #include "failover/commit/certainty.h"
 #include "failover/commit/commits.h"
+#include "failover/commit/late_cancel.h"
 #include "failover/commit/session_wait.h"
 #include "failover/commit/subscriber_reports.h"
 #include "failover/commit/unconfirmed.h"
@@ -140,6 +145,7 @@ commits_exempt_transaction(void)
 void
 commits_observe_write(void)
 {
+	late_cancel_before_write();
 	means_to_write = true;
 }
 
@@ -258,6 +264,32 @@ await_lease(void)
 }
 
 /*
+ * Lets a transaction that has meant to write, but leaves no commit record, wait for the unconfirmed commits that it may
+ * have seen.  They may be the very reason why it had nothing to do, as with INSERT ... ON CONFLICT DO NOTHING.
+ *
+ * As in await_lease(), the client gets no error.  But once it is disconnected, nothing is left to wait for.
+ */
+static void
+await_unconfirmed(void)
+{
+	ConditionVariable *event = &shared_state->failover.committed_changed;
+	XLogRecPtr	end = certainty_flush_unconfirmed();
+
+	if (XLogRecPtrIsInvalid(end))
+		return;
+	hold_interrupts();
+	ConditionVariablePrepareToSleep(event);
+	while (!is_abandoned && !certainty_is_settled(end))
+	{
+		if (is_given_up() || session_wait_has_client_left())
+			abandon();
+		else
+			(void) ConditionVariableTimedSleep(event, SESSION_WAIT_INTERVAL_MS, WAIT_EVENT_SYNC_REP);
+	}
+	ConditionVariableCancelSleep();
+}
+
+/*
  * Makes the coming commit wait for the standbys, by raising synchronous_commit until end_override().  SET and
  * SHOW do not see the change.
  *
@@ -327,7 +359,7 @@ static void
 abandon(void)
 {
 	is_abandoned = true;
-	pg_atomic_fetch_add_u32(&shared_state->failover.abandoned, 1);
+	abandoned_begin();
 
 	/*
 	 * If output is buffered, the client gets no message at all.  Sending one
@@ -353,8 +385,7 @@ end_abandoned(void)
 	if (!is_abandoned)
 		return;
 	is_abandoned = false;
-	pg_atomic_fetch_sub_u32(&shared_state->failover.abandoned, 1);
-	shared_state_announce_change();
+	abandoned_end();
 	process_flags_request_exit();
 }
 
@@ -477,6 +508,7 @@ confirm(XLogRecPtr end, bool is_visible)
 void
 commits_begin_second_phase(void)
 {
+	late_cancel_before_write();
 	session_wait_until(is_lease_decided);
 	demand_lease();
 
@@ -495,7 +527,7 @@ commits_begin_second_phase(void)
 void
 commits_end_second_phase(void)
 {
-	(void) confirm(XactLastRecEnd, true);
+	late_cancel_after_commit(confirm(XactLastRecEnd, true));
 
 	/*
 	 * That record follows all that was read.  A further wait could be
@@ -512,6 +544,9 @@ commits_end_second_phase(void)
 /* True if the transaction that is ending writes a commit record. */
 static bool has_written = false;
 
+/* True if it has an effect that must not be reported as rolled back, whether or not that is in the WAL. */
+static bool has_effect = false;
+
 /*
  * Runs just before a transaction commits or, if "prepares", is prepared.  A transaction that has written
  * waits for the lease, and if it has written WAL, it is made to wait for a quorum.  Any other waits until what it
@@ -520,7 +555,7 @@ static bool has_written = false;
 static void
 begin_end(bool prepares)
 {
-	has_written = false;
+	has_written = has_effect = false;
 
 	/*
 	 * Autovacuum acknowledges nothing to any client, and has to keep working
@@ -530,6 +565,9 @@ begin_end(bool prepares)
 	 */
 	if (MyBackendType == B_AUTOVAC_WORKER || is_exempt || is_transaction_exempt)
 		return;
+	has_effect = prepares || means_to_write || TransactionIdIsValid(GetTopTransactionIdIfAny());
+	if (has_effect)
+		late_cancel_before_write();
 
 	/*
 	 * This is the condition under which PostgreSQL itself waits for
@@ -547,8 +585,25 @@ begin_end(bool prepares)
 		return;
 	}
 	certainty_end_reading();
-	if (means_to_write)
-		await_lease();
+	if (!means_to_write)
+		return;
+	if (!unconfirmed_is_wanted())
+		await_unconfirmed();
+	await_lease();
+}
+
+/* Finishes the commit or PREPARE whose record ends at "end", and keeps a cancel or a timeout from denying it. */
+static void
+finish_end(XLogRecPtr end, bool is_visible)
+{
+	bool		was_canceled = confirm(end, is_visible);
+
+	if (has_effect)
+	{
+		process_flags_end_transaction_timeout();
+		late_cancel_after_commit(was_canceled);
+	}
+	late_cancel_end_transaction();
 }
 
 /*
@@ -601,19 +656,13 @@ handle_event(XactEvent event, void *arg)
 			if (has_written && (lifecycle_has(GATE_ENDING) || !lifecycle_has(GATE_WRITE)))
 				XLogFlush(XactLastCommitEnd);
 			unconfirmed_end_transaction();
-
-			/*
-			 * A procedure spends most of its time in its commits, so it could
-			 * hardly be canceled if they consumed the request.
-			 */
-			if (confirm(XactLastCommitEnd, true) && process_flags_is_in_statement())
-				process_flags_request_cancel();
+			finish_end(XactLastCommitEnd, true);
 			break;
 		case XACT_EVENT_PREPARE:
 			certainty_forget_reads();
 			means_to_write = false;
 			unconfirmed_end_transaction();
-			(void) confirm(end_of_prepare(), false);
+			finish_end(end_of_prepare(), false);
 			break;
 		case XACT_EVENT_ABORT:
 
@@ -624,6 +673,7 @@ handle_event(XactEvent event, void *arg)
 			unconfirmed_end_transaction();
 			end_override();
 			end_abandoned();
+			late_cancel_end_transaction();
 			break;
 		default:
 			break;
@@ -634,6 +684,7 @@ void
 commits_install(void)
 {
 	RegisterXactCallback(handle_event, NULL);
+	abandoned_install();
 	subscriber_reports_install();
 	log_hook_see_all_warnings();
 	log_hook_add_filter(handle_message);

@@ -15,7 +15,7 @@ extern void commits_install(void);
 
 /*
  * Notes that a statement of this transaction writes, so that its commit waits for the lease even if it leaves no
- * WAL, as with an unlogged or a foreign table, a sequence or NOTIFY.
+ * WAL, as with an unlogged or a foreign table, a sequence or NOTIFY.  Raises a deferred cancel (late_cancel.h).
  */
 extern void commits_observe_write(void);
 

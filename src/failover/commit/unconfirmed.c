@@ -30,14 +30,20 @@ unconfirmed_forbid(void)
  * All its other commits are followed by acts at the publisher that no report announces, such as dropping a slot.
  */
 bool
+unconfirmed_is_wanted(void)
+{
+	return guc_max_unconfirmed_kb > 0 && guc_commit_quorum && !is_forbidden &&
+		synchronous_commit <= SYNCHRONOUS_COMMIT_LOCAL_FLUSH &&
+		(MyBackendType == B_BACKEND || subscriber_is_applying());
+}
+
+bool
 unconfirmed_begin_commit(void)
 {
 	FailoverState *failover = &shared_state->failover;
 	bool		is_unconfirmed;
 
-	is_unconfirmed = guc_max_unconfirmed_kb > 0 && guc_commit_quorum && !is_forbidden &&
-		synchronous_commit <= SYNCHRONOUS_COMMIT_LOCAL_FLUSH &&
-		(MyBackendType == B_BACKEND || subscriber_is_applying()) &&
+	is_unconfirmed = unconfirmed_is_wanted() &&
 		XactLastRecEnd <= pg_atomic_read_u64(&failover->committed) + (uint64) guc_max_unconfirmed_kb * 1024;
 
 	/* Whoever sees this commit has to see the flag too. */

@@ -336,6 +336,8 @@ check_function(Oid function)
 		case F_LO_UNLINK:
 		case F_LOWRITE:
 			pass_gate(REACH_DATA, true);
+			if (is_gated())
+				observe_write();
 			break;
 		case F_PG_LAST_COMMITTED_XACT:
 		case F_PG_PREPARED_XACT:

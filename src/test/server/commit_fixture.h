@@ -29,6 +29,7 @@
 #include "access/xlog.h"
 #include "internals/compat.h"
 #include "error_fixture.h"
+#include "failover/commit/abandoned.h"
 #include "failover/commit/certainty.h"
 #include "failover/commit/commits.h"
 #include "failover/commit/unconfirmed.h"
@@ -37,6 +38,8 @@
 #include "failover/server/walsenders.h"
 #include "failover/replay/commit_pace.h"
 #include "internals/log_hook.h"
+#include "internals/process_table.h"
+#include "internals/signal_hook.h"
 #include "internals/upstream.h"
 #include "libpq/libpq.h"
 #include "postmaster/interrupt.h"
@@ -47,6 +50,7 @@
 #include "tcop/pquery.h"
 #include "tcop/tcopprot.h"
 #include "utils/guc.h"
+#include "utils/timeout.h"
 
 #define TERM			7
 #define WRITTEN			UINT64CONST(0x3000100)	/* by the transaction */
@@ -82,6 +86,7 @@ Portal		ActivePortal;
 MemoryContext TopMemoryContext;
 int			ParallelWorkerNumber;
 int			MaxConnections = 12;
+int			MaxBackends = 16;
 int			wal_segment_size = 0x1000000;
 int			synchronous_commit;
 int			client_min_messages;
@@ -191,6 +196,81 @@ GetXLogInsertRecPtr(void)
 void
 process_flags_end_transaction_timeout(void)
 {
+}
+
+/* The place of the process that runs now. */
+static int	own_index;
+
+int
+process_table_own_index(void)
+{
+	return own_index;
+}
+
+/* What late_cancel.c sees of the session, and what it has installed. */
+static TimestampTz message_start;
+static bool is_in_transaction;
+static bool has_expired[MAX_TIMEOUTS];
+static bool is_timing;
+static timeout_handler_proc handle_timeout;
+static SignalFilter filter_cancel;
+
+TimestampTz
+GetCurrentStatementStartTimestamp(void)
+{
+	return message_start;
+}
+
+bool
+IsTransactionState(void)
+{
+	return is_in_transaction;
+}
+
+bool
+IsSubTransaction(void)
+{
+	return false;
+}
+
+void
+signal_hook_filter(int signal_number, SignalFilter filter)
+{
+	filter_cancel = filter;
+}
+
+TimeoutId
+RegisterTimeout(TimeoutId id, timeout_handler_proc handler)
+{
+	handle_timeout = handler;
+	return id;
+}
+
+void
+enable_timeout_after(TimeoutId id, int delay_ms)
+{
+	is_timing = true;
+}
+
+void
+disable_timeout(TimeoutId id, bool keep_indicator)
+{
+	is_timing = false;
+}
+
+bool
+get_timeout_active(TimeoutId id)
+{
+	return is_timing;
+}
+
+bool
+get_timeout_indicator(TimeoutId id, bool reset_indicator)
+{
+	bool		result = has_expired[id];
+
+	has_expired[id] &= !reset_indicator;
+	return result;
 }
 
 void
@@ -351,6 +431,9 @@ set_up(void **state)
 	is_lapse_brief = true;
 	ParallelWorkerNumber = -1;
 	ActivePortal = NULL;
+	message_start++;
+	own_index = 0;
+	is_in_transaction = false;
 	ProcLastRecPtr = WRITTEN;
 	inserted = COMMITTED;
 	guc_heartbeat_interval_ms = 100;
@@ -361,6 +444,7 @@ set_up(void **state)
 static int
 tear_down(void **state)
 {
+	ActivePortal = NULL;
 	callback(XACT_EVENT_ABORT, NULL);
 	shared_fixture_end();
 	return 0;

@@ -31,20 +31,48 @@ test_new_primary_lets_nobody_see_its_data(void **state)
 static void
 confirm_one_abandoned(void)
 {
-	pg_atomic_fetch_sub_u32(&shared_state->failover.abandoned, 1);
+	own_index = abandoned() - 1;
+	abandoned_end();
 }
 
 static void
 test_who_waits_for_abandoned_commits(void **state)
 {
 	meanwhile = confirm_one_abandoned;
-	pg_atomic_write_u32(&shared_state->failover.abandoned, MaxConnections);
+	for (own_index = 0; own_index < MaxConnections; own_index++)
+		abandoned_begin();
 	assert_true(certainty_await_reading());
 	assert_int_equal(abandoned(), MaxConnections);
 	assert_true(certainty_await_writing());
 	assert_int_equal(abandoned(), MaxConnections / 4 - 1);
 	certainty_await_outcomes();
 	assert_int_equal(abandoned(), 0);
+}
+
+/* Each commit is abandoned before the former one ends, but the first of all lasts longer. */
+static void
+abandon_in_turn(void)
+{
+	own_index = 1 + sleeps % 2;
+	abandoned_begin();
+	own_index = 2 - sleeps % 2;
+	abandoned_end();
+	own_index = 0;
+	if (sleeps == 5)
+		abandoned_end();
+}
+
+static void
+test_nobody_waits_for_later_abandoned_commits(void **state)
+{
+	meanwhile = abandon_in_turn;
+	for (own_index = 0; own_index < 2; own_index++)
+		abandoned_begin();
+	certainty_await_outcomes();
+	assert_int_equal(sleeps, 5);
+	assert_int_equal(abandoned(), 1);
+	own_index = 2;
+	abandoned_end();
 }
 
 static void
@@ -185,6 +213,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(test_new_primary_lets_nobody_see_its_data),
 		TEST(test_who_waits_for_abandoned_commits),
+		TEST(test_nobody_waits_for_later_abandoned_commits),
 		TEST(test_write_waits_until_the_leader_is_stranded),
 		TEST(test_wait_ends_when_the_client_leaves),
 		TEST(test_no_answer_from_what_may_be_lost),

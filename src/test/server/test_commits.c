@@ -354,6 +354,13 @@ test_interrupt_does_not_fail_a_paced_commit(void **state)
 	assert_int_equal(InterruptHoldoffCount, 0);
 }
 
+static void
+send_cancel(void)
+{
+	if (filter_cancel(SIGINT))
+		QueryCancelPending = true;
+}
+
 /* Without a wait for the standbys, nothing else would consume the cancel. */
 static void
 test_no_cancel_is_reported_for_a_commit(void **state)
@@ -366,18 +373,97 @@ test_no_cancel_is_reported_for_a_commit(void **state)
 	assert_answered();
 	assert_false(QueryCancelPending);
 
-	/* The rest of a procedure is canceled. */
-	ActivePortal = (Portal) &process;
+	/* Nor is it for a commit that has not waited. */
+	shared_fixture_publish(SELF, TERM, CLOCK_NS_PER_S);
 	write_something();
-	lose_lease();
+	commit(send_cancel);
+	assert_false(QueryCancelPending);
+
+	/* That includes the time until the answer, but not the next statement. */
+	send_cancel();
+	assert_false(QueryCancelPending);
+	is_in_transaction = true;
+	send_cancel();
+	assert_true(QueryCancelPending);
+
+	/* What has only read leaves a cancel to PostgreSQL. */
 	commit(NULL);
 	assert_true(QueryCancelPending);
-	ActivePortal = NULL;
+}
 
-	/* A commit that has not waited leaves a cancel to PostgreSQL. */
+static void
+expire_statement_timeout(void)
+{
+	has_expired[STATEMENT_TIMEOUT] = true;
+	send_cancel();
+}
+
+/* Begins a procedure, whose statement timeout expires during its first commit, or just after that. */
+static void
+commit_in_procedure(bool expires_during)
+{
+	message_start++;
+	QueryCancelPending = false;
+	ActivePortal = (Portal) &process;
+	confirm_commit();
 	write_something();
-	QueryCancelPending = true;
-	commit(NULL);
+	commit(expires_during ? expire_statement_timeout : NULL);
+	if (!expires_during)
+		expire_statement_timeout();
+	assert_false(QueryCancelPending);
+}
+
+static void
+test_procedure_that_ends_is_not_canceled(void **state)
+{
+	for (int i = 0; i < 4; i++)
+	{
+		guc_commit_quorum = i / 2;
+		commit_in_procedure(i % 2);
+
+		/* Its caller commits too, and then the statement does. */
+		commit(NULL);
+		ActivePortal = NULL;
+		commit(NULL);
+		assert_false(QueryCancelPending || has_expired[STATEMENT_TIMEOUT] || is_timing);
+
+		/* In a pipeline, the next statement begins without that commit. */
+		commit_in_procedure(i % 2);
+		message_start++;
+		handle_timeout();
+		commits_observe_write();
+		assert_false(QueryCancelPending);
+	}
+}
+
+static void
+test_procedure_that_goes_on_is_canceled(void **state)
+{
+	for (int expires_during = 0; expires_during <= 1; expires_during++)
+	{
+		commit_in_procedure(expires_during);
+		commits_observe_write();
+		assert_true(QueryCancelPending && has_expired[STATEMENT_TIMEOUT]);
+
+		/* A function can write without a statement that shows it. */
+		commit_in_procedure(expires_during);
+		write_something();
+		callback(XACT_EVENT_PRE_COMMIT, NULL);
+		assert_true(QueryCancelPending);
+		callback(XACT_EVENT_ABORT, NULL);
+
+		/* It only reads, or rolls back, but for long. */
+		commit_in_procedure(expires_during);
+		callback(XACT_EVENT_ABORT, NULL);
+		assert_true(is_timing);
+		handle_timeout();
+		assert_true(QueryCancelPending);
+	}
+
+	/* A wait for a lock ends on time. */
+	commit_in_procedure(true);
+	has_expired[LOCK_TIMEOUT] = true;
+	send_cancel();
 	assert_true(QueryCancelPending);
 }
 
@@ -605,6 +691,8 @@ main(void)
 		TEST(test_interrupt_does_not_fail_a_commit_without_the_lease),
 		TEST(test_interrupt_does_not_fail_a_paced_commit),
 		TEST(test_no_cancel_is_reported_for_a_commit),
+		TEST(test_procedure_that_ends_is_not_canceled),
+		TEST(test_procedure_that_goes_on_is_canceled),
 		TEST(test_cancel_reaches_the_wait_for_the_standbys),
 		TEST(test_commit_without_client_ends_with_a_long_lapse),
 		TEST(test_commit_with_client_outlasts_a_long_lapse),

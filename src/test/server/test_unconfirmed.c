@@ -66,6 +66,62 @@ test_outcome_waits_for_a_quorum(void **state)
 	assert_int_equal(sleeps, 3);
 }
 
+/* Commits a write that has found nothing to do, and returns whether that has waited. */
+static bool
+empty_write_waits(void)
+{
+	confirmed = WRITTEN;
+	sleeps = 0;
+	is_awaiting_lease = true;
+	commits_observe_write();
+	commit(NULL);
+	assert_int_equal(InterruptHoldoffCount, 0);
+	return sleeps > 0;
+}
+
+static void
+test_empty_write_waits_without_the_permission(void **state)
+{
+	meanwhile = confirm_late;
+	assert_false(empty_write_waits());
+	commit_unconfirmed();
+	assert_false(empty_write_waits());
+	unconfirmed_forbid();
+	assert_true(empty_write_waits());
+	synchronous_commit = SYNCHRONOUS_COMMIT_ON;
+	assert_true(empty_write_waits());
+	synchronous_commit = SYNCHRONOUS_COMMIT_OFF;
+	guc_max_unconfirmed_kb = 0;
+	assert_true(empty_write_waits());
+	assert_int_equal(confirmed, COMMITTED);
+	assert_answered();
+
+	/* A mere query does not wait. */
+	confirmed = sleeps = 0;
+	commit(NULL);
+	assert_int_equal(sleeps, 0);
+}
+
+static void
+cancel_in_vain(void)
+{
+	QueryCancelPending = true;
+	now_ns += CLOCK_NS_PER_S;
+	shared_fixture_publish(SELF, TERM, CLOCK_NS_PER_S);
+}
+
+/* It may have written to a foreign table, so it must get neither an error nor an answer. */
+static void
+test_canceled_empty_write_is_not_answered(void **state)
+{
+	commit_unconfirmed();
+	guc_max_unconfirmed_kb = 0;
+	meanwhile = cancel_in_vain;
+	assert_true(empty_write_waits());
+	assert_true(is_disconnected && ProcDiePending && !QueryCancelPending);
+	assert_int_equal(abandoned(), 0);
+}
+
 /* ----------
  * A subscription's reports.  None of these tests may sleep.
  * ----------
@@ -164,6 +220,8 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(test_permission_has_its_limits),
 		TEST(test_outcome_waits_for_a_quorum),
+		TEST(test_empty_write_waits_without_the_permission),
+		TEST(test_canceled_empty_write_is_not_answered),
 		TEST(test_report_passes_without_such_commits),
 		TEST(test_report_is_held_back),
 		TEST(test_later_reports_replace_each_other),
