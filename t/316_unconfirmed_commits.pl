@@ -13,6 +13,7 @@ use PgLeader::Build;
 use PgLeader::Clients;
 use PgLeader::Cluster;
 use PgLeader::Limits;
+use PgLeader::Process;
 use PgLeaderSession;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -249,9 +250,38 @@ foreach my $case ([ 1, 'pg_cancel_backend' ], [ 2, 'pg_terminate_backend' ])
 }
 
 #
+# Nobody waits for a commit that is abandoned after his wait has begun.  The later one
+# lasts for as long as its process is stopped.
+#
+{
+	$database->ask($primary, q{BEGIN; PREPARE TRANSACTION 'p11'});
+	$clients->hold_standbys;
+	my ($first, $later) =
+	  map { start_waiting("INSERT INTO had VALUES ($_)") } 11, 12;
+	my $xid = $clients->of_process($first, 'backend_xid');
+	my $pid = $clients->of_process($later, 'pid');
+	$clients->of_process($first, 'pg_terminate_backend(pid)');
+	like($clients->finish($first), $lost, 'a commit is abandoned');
+	my $askers = start_askers(11, $xid);
+	$clients->of_process($later, 'pg_terminate_backend(pid)');
+	$clients->finish($later);
+	PgLeader::Process::suspend($pid);
+	$clients->release_standbys;
+	unlike($clients->finish($askers->{$_}),
+		qr/ERROR/, "... $_ does not wait for a later one")
+	  foreach sort keys %$askers;
+	kill 'CONT', $pid;
+	$database->ask($primary, 'TABLE pg_prepared_xacts');
+}
+
+#
 # A cancel costs no connection if the standbys answer within ten heartbeats.
 #
 {
+	$database->ask($primary, <<'END');
+CREATE PROCEDURE pay(id int, INOUT total bigint DEFAULT 0) LANGUAGE plpgsql AS
+  'BEGIN INSERT INTO had VALUES (id); COMMIT; SELECT count(*) INTO total FROM had; END'
+END
 	$clients->hold_standbys;
 	$database->reload(
 		$primary,
@@ -265,8 +295,41 @@ foreach my $case ([ 1, 'pg_cancel_backend' ], [ 2, 'pg_terminate_backend' ])
 		'DO $$BEGIN INSERT INTO had VALUES (8); COMMIT; INSERT INTO had VALUES (9); END$$'
 	);
 
+	# Each row has what the client is to hear, and its commands.  A later statement
+	# outlasts the time for which a cancel is deferred.
+	my $first = 'INSERT INTO had VALUES (%d); COMMIT';
+	my $later = 'SELECT 1 FROM pg_sleep(1.1)';
+	my %ends  = (
+		'a procedure that ends with its commit succeeds' =>
+		  [ qr/\A1\z/, "DO 'BEGIN $first; END'", $later ],
+		'a procedure that only reads afterwards succeeds' =>
+		  [ qr/\A\d+\z/, 'CALL pay(%d)' ],
+		'a procedure whose caller commits too succeeds' => [
+			qr/\A\z/,
+			q{DO 'DECLARE t bigint; BEGIN CALL pay(%d, t); COMMIT; END'}
+		],
+		'a later statement of the same string is not canceled' =>
+		  [ qr/\A1\z/, "BEGIN; $first; $later" ],
+		'a loop of commits is canceled' => [
+			qr/canceling statement/,
+			q{DO 'BEGIN FOR i IN 0..9 LOOP INSERT INTO had VALUES (%d * 100 + i); COMMIT; END LOOP; END'}
+		],
+		'a loop that no longer writes is canceled' => [
+			qr/canceling statement/,
+			"DO 'BEGIN $first; LOOP COMMIT; END LOOP; END'"
+		]);
+	my $id = 20;
+	my %started;
+	foreach my $what (sort keys %ends)
+	{
+		my (undef, @commands) = @{ $ends{$what} };
+
+		$id++;
+		$started{$what} = start_waiting(map { s/%d/$id/r } @commands);
+	}
+
 	$clients->of_process($_, 'pg_cancel_backend(pid)')
-	  foreach $writer, $procedure;
+	  foreach $writer, $procedure, values %started;
 	check_monitoring('a canceled commit');
 	$clients->release_standbys;
 	is($clients->finish($writer),
@@ -279,6 +342,8 @@ foreach my $case ([ 1, 'pg_cancel_backend' ], [ 2, 'pg_terminate_backend' ])
 			$primary, 'SELECT sum(id) FROM had WHERE id IN (8, 9)'),
 		8,
 		'... after its commit');
+	like($clients->finish($started{$_}), $ends{$_}[0], $_)
+	  foreach sort keys %ends;
 	$database->reload(
 		$primary,
 		heartbeat_interval => '100ms',

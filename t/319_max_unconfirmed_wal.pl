@@ -1,7 +1,7 @@
 # pg_leader.max_unconfirmed_wal lets some commits do without a quorum.
 #
 # If this broke, any client could give up the safety of its commits, or of those of a
-# subscription; a switchover would lose commits; or a loader would wait for each of its own.
+# subscription; a switchover or a stop would lose commits; or a loader would wait for each of its own.
 
 use strict;
 use warnings;
@@ -94,10 +94,21 @@ my $token = $clients->finish(
 		  . q{ pg_logical_emit_message(true, 'outcome', ''), pg_current_xact_id())}
 	));
 
+# These writes change nothing, and an unconfirmed commit may be the reason.
+my $in_vain = 'INSERT INTO entry SELECT 0 WHERE NOT EXISTS (TABLE entry)';
+is($clients->outcome(start_as('loader', $in_vain)),
+	'', 'with the permission, a write that changes no row does not wait');
+my @empty_writes = map { [ "without it, $_", 'other', $_ ] } $in_vain,
+  'DELETE FROM entry WHERE id = 9',
+  'SELECT FROM entry WHERE id = 9 FOR UPDATE',
+  "DO 'BEGIN $in_vain; COMMIT; END'",
+  'SET client_min_messages = warning; DROP TABLE IF EXISTS absent';
+
 # The last one is beyond the limit, and takes all later ones there.
 my @waiting;
 foreach my $case (
 	[ 'a role without it', 'other', $insert ],
+	@empty_writes,
 	[
 		'synchronous_commit = on',     'loader',
 		'SET synchronous_commit = on', $insert
@@ -141,6 +152,36 @@ $primary = $database->wait_until_healthy;
 $clients = PgLeader::Clients->new($database, $primary);
 is($database->value($primary, 'SELECT count(*) FROM entry WHERE id = 1'),
 	1, 'a switchover keeps such a commit');
+
+# --- Nor does a clean stop
+
+foreach my $case ([ 2, 'fast', 'on' ], [ 3, 'smart', 'off' ])
+{
+	my ($id, $mode, $quorum) = @$case;
+	my $stopped = $primary;
+
+	$database->reload($stopped, commit_quorum => $quorum);
+	$clients->hold_standbys;
+	$clients->finish(start_as('loader', "INSERT INTO entry VALUES ($id)"));
+	$database->session($stopped)->close;
+	truncate $database->node($stopped)->logfile, 0;
+	system_or_bail('pg_ctl', '-D', $database->node($stopped)->data_dir,
+		'-W', '-m', $mode, 'stop');
+	$database->log_ok(
+		$stopped,
+		qr/shutdown is waiting for the standbys/,
+		"a $mode stop with commit_quorum = $quorum waits for the standbys");
+	$clients->release_standbys;
+	$database->wait_for_end($stopped);
+	$database->set($stopped, commit_quorum => 'on');
+	$database->start($stopped);
+	$primary = $database->wait_until_healthy;
+	$clients = PgLeader::Clients->new($database, $primary);
+	is( $database->value(
+			$primary, "SELECT count(*) FROM entry WHERE id = $id"),
+		1,
+		'... and keeps such a commit');
+}
 
 # --- A failover loses nothing of a subscription
 
