@@ -25,8 +25,14 @@ plan
   $ENV{PATH};
 
 my $https = PgLeader::Https->new;
-$https->issue($_,       $PgLeader::Https::for_nodes) foreach qw(first second);
-$https->issue('old',    $PgLeader::Https::for_nodes, expired => 1);
+$https->issue($_, $PgLeader::Https::for_nodes) foreach qw(first second);
+$https->issue('old', $PgLeader::Https::for_nodes, expired => 1);
+$https->issue(
+	'unsigning',
+	"$PgLeader::Https::for_nodes\nkeyUsage = keyEncipherment",
+	key => 'rsa:2048');
+$https->issue('agreeing',
+	"$PgLeader::Https::for_nodes\nkeyUsage = keyAgreement");
 $https->issue('middle', $PgLeader::Https::for_authority);
 $https->issue('chained', $PgLeader::Https::for_nodes, by => 'middle');
 append_to_file($https->path('chained.crt'),
@@ -94,6 +100,11 @@ ctl_answers(
 	'config set refuses TLS if a node has no certificate');
 $https->install('old', $data);
 ctl_answers(\@turn_on, 1, qr/has expired/, '... or an expired one');
+$https->install('unsigning', $data);
+ctl_answers(
+	\@turn_on, 1,
+	qr/could not serve/,
+	'... or one that cannot be served');
 is($http->code($primary, '/primary'), 200, '... and changes nothing');
 
 $https->install('first', $data);
@@ -138,6 +149,21 @@ $https->install('chained', $data);
 $database->reload($id);
 serves('chained', 'a reload takes a new certificate, with its chain');
 
+my %keys = (rsa => 'rsa:2048', pss => 'rsa-pss', edwards => 'ed25519');
+foreach my $name (sort keys %keys)
+{
+	$https->issue(
+		$name,
+		"$PgLeader::Https::for_nodes\nkeyUsage = digitalSignature",
+		key => $keys{$name});
+	$https->install($name, $data);
+	$database->reload($id);
+	serves($name, "... or with a key of the type $keys{$name}");
+}
+$https->install('chained', $data);
+$database->reload($id);
+serves('chained', '... or the earlier one again');
+
 sub encrypt
 {
 	system_or_bail(
@@ -171,6 +197,21 @@ my @faults = (
 		'a key that others can read',
 		qr/mode 0600/,
 		sub { chmod 0640, "$data/server.key" }
+	],
+	[
+		'a certificate that serves only a key exchange by RSA',
+		qr/could not serve ssl_cert_file "server.crt".*digitalSignature/,
+		sub { $https->install('unsigning', $data) }
+	],
+	[
+		'an empty key',
+		qr/could not load/,
+		sub { truncate "$data/server.key", 0 }
+	],
+	[
+		'a certificate that serves no handshake',
+		qr/could not serve/,
+		sub { $https->install('agreeing', $data) }
 	],
 	[
 		'an expired certificate',
@@ -329,6 +370,11 @@ $database->log_ok(
 	$id,
 	qr/WARNING:  could not set up TLS.*\n.*does not listen/,
 	'the log has the reason', $from);
+$https->install('unsigning', $data);
+$database->note_ok(
+	$id,
+	qr/not listen for HTTP.*could not serve/,
+	'nor does it begin with a certificate that it cannot serve');
 $https->install('second', $data);
 serves('second', 'the endpoint comes by itself once the key is good');
 

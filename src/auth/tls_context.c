@@ -35,6 +35,7 @@ tls_context_settings(bool verifies_clients)
 #include <gnutls/abstract.h>
 #include <gnutls/gnutls.h>
 #include <gnutls/x509.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
@@ -43,6 +44,9 @@ tls_context_settings(bool verifies_clients)
 
 /* The names of the revocation lists in ssl_crl_dir, as "openssl rehash" makes them. */
 #define CRL_PATTERN		"*.r[0-9]*"
+
+/* A handshake takes three turns of each side, and more only if a chain exceeds the buffer of a socket. */
+#define TRIAL_TURNS		100
 
 struct TlsContext
 {
@@ -270,6 +274,85 @@ choose_protocols(TlsContext *context, const TlsSettings *settings)
 }
 
 /* ----------
+ * The trial
+ * ----------
+ */
+
+/* Lets two sessions take turns in a handshake.  Returns 0, or the first error. */
+static int
+shake_hands(gnutls_session_t client, gnutls_session_t server)
+{
+	gnutls_session_t sessions[] = {client, server};
+	int			results[] = {GNUTLS_E_AGAIN, GNUTLS_E_AGAIN};
+
+	for (int turn = 0; turn < 2 * TRIAL_TURNS; turn++)
+	{
+		int		   *result = &results[turn % 2];
+
+		if (*result < 0 && (*result = gnutls_handshake(sessions[turn % 2])) < 0 && gnutls_error_is_fatal(*result))
+			return *result;
+	}
+	return Min(results[0], results[1]);
+}
+
+/*
+ * Makes a handshake with a complete context over a pair of sockets.  Returns 0, or an error of GnuTLS.  The client
+ * verifies nothing, but refuses a key exchange by RSA, as current clients do.
+ */
+static int
+try_handshake(TlsContext *context, const int sockets[2])
+{
+	gnutls_certificate_credentials_t credentials = NULL;
+	gnutls_session_t client = NULL;
+	gnutls_session_t server = NULL;
+	int			result = GNUTLS_E_MEMORY_ERROR;
+
+	if (gnutls_certificate_allocate_credentials(&credentials) < 0)
+		return result;
+	if (gnutls_init(&client, GNUTLS_CLIENT | GNUTLS_NONBLOCK) >= 0)
+	{
+		if (gnutls_init(&server, GNUTLS_SERVER | GNUTLS_NONBLOCK) >= 0)
+		{
+			gnutls_transport_set_int(client, sockets[0]);
+			gnutls_transport_set_int(server, sockets[1]);
+			if (gnutls_set_default_priority_append(client, "-RSA", NULL, 0) >= 0 &&
+				gnutls_credentials_set(client, GNUTLS_CRD_CERTIFICATE, credentials) >= 0 &&
+				tls_context_attach(context, server))
+			{
+				result = shake_hands(client, server);
+				tls_context_release(context);
+			}
+			gnutls_deinit(server);
+		}
+		gnutls_deinit(client);
+	}
+	gnutls_certificate_free_credentials(credentials);
+	return result;
+}
+
+/*
+ * Checks that the certificate can be served.  GnuTLS loads some that it will not use, such as one whose key usage
+ * forbids signatures, and OpenSSL may well serve these for PostgreSQL.
+ */
+static const char *
+try_serving(TlsContext *context, const TlsSettings *settings)
+{
+	int			sockets[2];
+	int			result;
+
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, sockets) != 0)
+		return psprintf("could not create sockets for a trial handshake: %m");
+	result = try_handshake(context, sockets);
+	close(sockets[0]);
+	close(sockets[1]);
+	if (result >= 0)
+		return NULL;
+	return psprintf("could not serve ssl_cert_file \"%s\", which needs a usual type of key and the key usage "
+					"digitalSignature: %s",
+					settings->cert_file, gnutls_strerror_name(result));
+}
+
+/* ----------
  * Contexts
  * ----------
  */
@@ -292,6 +375,8 @@ tls_context_load(const TlsSettings *settings, const char **problem)
 		*problem = load_authorities(context, settings);
 	if (*problem == NULL)
 		*problem = choose_protocols(context, settings);
+	if (*problem == NULL)
+		*problem = try_serving(context, settings);
 	if (*problem == NULL)
 		return context;
 	tls_context_release(context);

@@ -32,8 +32,8 @@ typedef struct TlsSettings
 extern TlsSettings tls_context_settings(bool verifies_clients);
 
 /*
- * Reads the files, and returns a context that the caller has to release.  On failure, returns NULL and sets *problem
- * to a phrase.  It always fails if pg_leader was built without GnuTLS.
+ * Reads the files, tries a handshake, and returns a context that the caller has to release.  On failure, returns NULL
+ * and sets *problem to a phrase.  It always fails if pg_leader was built without GnuTLS.
  */
 extern TlsContext *tls_context_load(const TlsSettings *settings, const char **problem);
 
