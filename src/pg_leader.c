@@ -41,6 +41,7 @@
 #include "report/node_names.h"
 #include "shared/shared_state.h"
 #include "sql/sql_config_store.h"
+#include "sql/sql_default_privileges.h"
 #include "state/state_preload.h"
 #include "utils/builtins.h"
 
@@ -84,6 +85,9 @@ warn_of_missing_slots(void)
 void
 _PG_init(void)
 {
+	/* The extension can be created in any kind of server. */
+	sql_default_privileges_install();
+
 	/*
 	 * Unless the library is being preloaded, it is too late to define
 	 * settings that can only be set at the server's start.

@@ -45,7 +45,7 @@
 /* Stands among the statements for those that REVOKING_QUERY returns at that point. */
 #define REVOKE_ALL		"REVOKE"
 
-/* The new objects have the privileges of the extension's script, and also those of ALTER DEFAULT PRIVILEGES. */
+/* The new objects have the privileges of the extension's scripts, some of which an administrator may have revoked. */
 #define REVOKING_QUERY	WITH_PRIVILEGES " SELECT DISTINCT format('REVOKE ALL ON %s FROM %s', name, holder) FROM granted"
 
 /* Returns the statements that create the extension as it is now, in order. */
