@@ -10,6 +10,7 @@ use warnings;
 use File::Path qw(rmtree);
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Check;
 use PgLeader::Clients;
 use PgLeader::Cluster;
 use PgLeader::Writer;
@@ -132,11 +133,27 @@ passes_over_ok($_) foreach 'password=x', 'user=app password=x';
 $database->prepend_hba(
 	$witness_id,
 	'host all hidden all scram-sha-256',
+	'host all barred all reject',
 	'host all all 127.0.0.1/32 trust');
 passes_over_ok("target_session_attrs=$_")
   foreach qw(read-write primary standby prefer-standby);
 passes_over_ok("target_session_attrs=any $_")
   foreach 'user=app', 'dbname=shop', 'user=hidden password=x';
+
+# These refusals have the SQLSTATE of a server that is starting, but waiting would not help.
+foreach (
+	[ 'user=barred',            qr/Admit this client/ ],
+	[ 'user=hidden password=x', qr/Check this client's user name/ ],
+	[ 'user=app',               qr/.*name a role/ ],
+	[ 'dbname=shop',            qr/Check that the server/ ])
+{
+	my ($option, $remedy) = @$_;
+
+	expect_check(
+		"check has the remedy for a refusal of $option",
+		[ $database->connection($witness_id) . " $option" ],
+		2, qr/ -- $remedy/);
+}
 
 #
 # What a commit waits for

@@ -41,6 +41,17 @@ static const struct
 	{"28", "pg_hba.conf", LOGIN_FAILURE_NO_RULE},
 	{"28", "ClientAuthentication, ", LOGIN_FAILURE_CERTIFICATE},
 	{"3D000", "", LOGIN_FAILURE_NO_DATABASE},
+
+	/*
+	 * A witness refuses with the code of a server that is starting, so that
+	 * libpq tries the next host (failover/commit/witness.c).
+	 */
+	{"57P03", "check_database, witness.c", LOGIN_FAILURE_NO_DATABASE},
+	{"57P03", "check_login, witness.c", LOGIN_FAILURE_ROLE},
+	{"57P03", "auth_failed, ", LOGIN_FAILURE_IDENTITY},
+	{"57P03", "pg_hba.conf", LOGIN_FAILURE_NO_RULE},
+	{"57P03", "ClientAuthentication, ", LOGIN_FAILURE_CERTIFICATE},
+
 	{"53300", "", LOGIN_FAILURE_FULL},
 	{"53200", "", LOGIN_FAILURE_EXHAUSTED},
 	{"25P04", "", LOGIN_FAILURE_TRANSACTION_TIMEOUT},

@@ -125,11 +125,11 @@ witness_start_executor(const QueryDesc *query, int flags)
 }
 
 /*
- * Returns whether a database of that name exists.  pg_database is scanned without an index, because the first
- * session after a start cannot open one this early.
+ * Refuses the login unless a database of that name exists.  pg_database is scanned without an index, because the
+ * first session after a start cannot open one this early.
  */
-static bool
-has_database(const char *name)
+static void
+check_database(const char *name)
 {
 	Relation	databases = table_open(DatabaseRelationId, AccessShareLock);
 	SysScanDesc scan = systable_beginscan(databases, InvalidOid, false, NULL, 0, NULL);
@@ -140,14 +140,18 @@ has_database(const char *name)
 		is_found = strcmp(NameStr(((Form_pg_database) GETSTRUCT(row))->datname), name) == 0;
 	systable_endscan(scan);
 	table_close(databases, AccessShareLock);
-	return is_found;
+	if (!is_found)
+		ereport(FATAL,
+				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
+				 errmsg("database \"%s\" does not exist", name),
+				 errdetail(WITNESS_DETAIL)));
 }
 
 /*
  * Refuses a connection to a witness, a node that votes but has no data, if its role or database does not exist,
  * as is usual for those of an application.  After PostgreSQL's own error for that, libpq would give up.  It
  * tries the next host only after ERRCODE_CANNOT_CONNECT_NOW, and only if that comes before authentication has
- * succeeded.
+ * succeeded.  common/login_failure.c tells the two errors apart by the names of the functions that raise them.
  */
 static void
 check_login(void)
@@ -159,11 +163,7 @@ check_login(void)
 				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
 				 errmsg("role \"%s\" does not exist", client_port_user()),
 				 errdetail(WITNESS_DETAIL)));
-	if (!has_database(client_port_database()))
-		ereport(FATAL,
-				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
-				 errmsg("database \"%s\" does not exist", client_port_database()),
-				 errdetail(WITNESS_DETAIL)));
+	check_database(client_port_database());
 }
 
 /*

@@ -41,6 +41,14 @@ test_causes(void **state)
 		{ERROR_OF("53300", "Anzahl ueberschreitet max_wal_senders", "InitProcess"), LOGIN_FAILURE_FULL},
 		{ERROR_OF("53300", "schon zu viele Verbindungen", "InitProcess"), LOGIN_FAILURE_FULL},
 		{ERROR_OF("57P03", "das Datenbanksystem startet", "ProcessStartupPacket"), LOGIN_FAILURE_NOT_READY},
+
+		/* The refusals of a witness. */
+		{ERROR_OF("57P03", "kein pg_hba.conf-Eintrag", "ClientAuthentication"), LOGIN_FAILURE_NO_RULE},
+		{ERROR_OF("57P03", "Peer-Authentifizierung fehlgeschlagen", "auth_failed"), LOGIN_FAILURE_IDENTITY},
+		{ERROR_OF("57P03", "Verbindung erfordert ein Zertifikat", "ClientAuthentication"), LOGIN_FAILURE_CERTIFICATE},
+		{AT "FATAL:  57P03: Rolle\nDETAIL:  A witness.\nORT:  check_login, witness.c:1\n", LOGIN_FAILURE_ROLE},
+		{AT "FATAL:  57P03: Datenbank\nORT:  check_database, witness.c:1\n", LOGIN_FAILURE_NO_DATABASE},
+
 		{ERROR_OF("25P04", "Zeit ueberschritten", "ProcessInterrupts"), LOGIN_FAILURE_TRANSACTION_TIMEOUT},
 		{ERROR_OF("3D000", "database \"password options\" does not exist", "InitPostgres"),
 		LOGIN_FAILURE_NO_DATABASE},
@@ -70,6 +78,7 @@ test_causes(void **state)
 			fail_msg("%d for: %s", login_failure_in(cases[i].message, false), cases[i].message);
 	}
 	assert_int_equal(login_failure_in(ERROR_OF("28000", "LDAP", "auth_failed"), true), LOGIN_FAILURE_PASSWORD);
+	assert_int_equal(login_failure_in(ERROR_OF("57P03", "Passwort", "auth_failed"), true), LOGIN_FAILURE_PASSWORD);
 }
 
 static void
