@@ -536,7 +536,10 @@ call_for_append(long list, long number)
 	char		detail[64];
 	Outcome		outcome;
 
+	/* Half of the calls are canceled at once. */
 	choose_temper();
+	if (one_in(3))
+		patience_ms = random() % 5;
 	if (one_in(2))
 		outcome = ask("CALL append_and_commit(%ld, %ld, %s)", list, number, one_in(3) ? "true" : "false");
 	else
