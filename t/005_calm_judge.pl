@@ -1,7 +1,7 @@
 # The judge of maintenance on limited disks.
 #
 # If this broke, t/716_calm.pl would pass although load has moved the primary, clients have
-# met errors, or a hanging volume has held up writes for too long.
+# met errors, or a primary with a hanging volume has stayed for long without saying why.
 
 use strict;
 use warnings;
@@ -57,7 +57,7 @@ sub judge
 
 like(
 	judge(),
-	qr/^0\n.*\nbackup +1 +9 s +1 +0.25 s +0\n.*\(wal freeze\).* after 20.0 s\ncalm ok/s,
+	qr/^0\n.*\nbackup +1 +9 s +1 +0.25 s +0\n.*\(wal freeze\).* way after 11.0 s, writes resume after 20.0 s\ncalm ok/s,
 	'a switchover and a hang may each change the primary');
 
 foreach my $case (
@@ -90,14 +90,46 @@ like(judge(error => "$_ plain-0 the connection is lost"),
   foreach 121, 165;
 
 like(
-	judge(commits => { 131 => 1, 151 => 2 }),
-	qr/^1\n.*problem: .* after 21.0 s; the limit is 20 s/s,
-	'writes have to resume in time, and on another node');
-like(judge(commits => { 151 => 2 }, factor => 2),
-	qr/^0\n/, 'the factor extends that time');
+	judge(commits => { 131 => 1, 159 => 2 }),
+	qr/^0\n.*writes resume after 29.0 s/s,
+	'the time until another node commits is only reported');
 like(
-	judge(commits => { 161 => 2 }, factor => 12),
+	judge(commits => { 131 => 1, 161 => 2 }, factor => 12),
 	qr/^1\n.*problem: .* do not resume/s,
-	'... but not beyond the release');
+	'... but one has to, before the release');
+
+# The hang begins at 130.  The successor is promoted only at 158.
+my @late = map { s/^141/158/r } @run;
+foreach my $case (
+	[ 20, 'a primary must not stay in silence' ],
+	[ 0,  'it may resign at the limit',          '150 resigned' ],
+	[ 20, '... but no later',                    '151 resigned' ],
+	[ 0,  'it may stay while it names a lag',    '142 waits', '150 waits' ],
+	[ 20, '... if it begins in time',            '151 waits' ],
+	[ 22, '... but not long after that',         '142 waits' ],
+	[ 22, '... nor with a long silence between', '142 waits', '153 waits' ],
+	[
+		0,           'an early report does not shorten its time',
+		'131 waits', '150 resigned'
+	],
+	[ 20, 'what it says before the hang does not count', '129.5 resigned' ])
+{
+	my ($missed, $name, @events) = @$case;
+
+	like(
+		judge(run => [ @late, @events ], commits => { 159 => 2 }),
+		$missed
+		? qr/^1\n.*problem: .* or name a lag after $missed.0 s/s
+		: qr/^0\n/,
+		$name);
+}
+like(judge(run => \@late, commits => { 159 => 2 }, factor => 2),
+	qr/^0\n/, 'the factor extends these times');
+like(
+	judge(
+		run => [ (map { s/^141/161/r } @run), map { "$_ waits" } 140 .. 159 ],
+		commits => { 162 => 2 }),
+	qr/^1\n.*problem: .* names a lag after 10.0 s, it stays/s,
+	'no lag excuses a primary that stays until the release');
 
 done_testing();

@@ -1,7 +1,7 @@
 # Maintenance on disks of limited bandwidth, and volumes that hang under that load.
 #
 # If this broke, a backup, a checkpoint or a bulk load would cost a healthy database its
-# primary and its sessions, or such work would keep a primary in office whose volume hangs.
+# primary and its sessions, or a primary whose volume hangs would stay without saying why.
 #
 # "make check-data FAULTS=calm" runs it for longer, with larger tables and the default timeouts.
 

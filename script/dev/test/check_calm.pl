@@ -11,6 +11,8 @@
 #	switchover NODE			a switchover to that node is requested
 #	hang NODE VOLUME FORM	a volume of the primary begins to hang,
 #	release					until then
+#	waits					meanwhile, that primary's note names a standby that lags
+#	resigned				it says that it is no longer the leader
 #	done					any of these is over, and the primary serves all clients
 #
 # Prints a table of the chores, and a line for each hang.  The exit status is 0 unless
@@ -18,8 +20,11 @@
 #	- the primary changes, except once in each switchover, to the requested node, and once in
 #	  each hang,
 #	- a client meets an error or loses its connection, except in a switchover or a hang, or
-#	- no other node acknowledges a commit within stall_timeout and 10 s after a hang has begun,
-#	  and before its release.
+#	- the primary neither gives way nor names a lag within stall_timeout and 10 s after a hang
+#	  has begun, or within 10 s after it has last named one, or
+#	- no other node acknowledges a commit before the release.
+#
+# The time until that commit is only printed, as it depends on what the standbys' disks have to do.
 #
 # FACTOR multiplies these 10 s, for a machine that may stand still.
 
@@ -28,7 +33,7 @@ use warnings;
 
 use List::Util qw(max sum0);
 
-# Seconds beyond stall_timeout.
+# Seconds beyond stall_timeout, and beyond the last report of a lag.
 use constant MARGIN => 10;
 
 # Of the errors in one period, only so many are printed.
@@ -54,7 +59,7 @@ sub read_events
 	{
 			 /^([\d.]+) (state|hang) (\d+) (.+)$/
 		  or /^([\d.]+) (start|chore|switchover) (.+)$/
-		  or /^([\d.]+) (end|release|done)$/
+		  or /^([\d.]+) (end|release|waits|resigned|done)$/
 		  or die "this is no event: $_";
 		push @events, [ @{^CAPTURE} ];
 	}
@@ -97,6 +102,22 @@ sub complain
 	return;
 }
 
+# Records what the primary of a hang does, until it gives way or the volume is released.
+sub note_sign
+{
+	my ($at, $what) = @_;
+	my $period = $periods[-1];
+
+	return
+		 if !$period->{volume}
+	  || $period->{is_released}
+	  || defined $period->{gave_way};
+	push @{ $period->{signs} }, $at - $period->{begin};
+	$period->{ $what eq 'waits' ? 'waited' : 'gave_way' } //=
+	  $at - $period->{begin};
+	return;
+}
+
 # It is no change if the same node becomes the primary again.
 sub note_primary
 {
@@ -105,6 +126,7 @@ sub note_primary
 
 	$primary = $id;
 	return if !$period || $id == ($former // $id);
+	note_sign($at, 'gives way');
 	complain($at,
 		"node $id replaces node $former, which nobody has asked for")
 	  if !$period->{may_change}
@@ -155,6 +177,7 @@ sub apply_event
 		node       => $first,
 		volume     => $second) if $verb eq 'hang';
 	$periods[-1]{is_released} = 1     if $verb eq 'release';
+	note_sign($at, $verb)             if $verb =~ /^(waits|resigned)$/;
 	note_commit($at, $first, $second) if $verb eq 'commit';
 	note_error($at, $first)           if $verb eq 'error';
 	return;
@@ -184,20 +207,42 @@ sub print_chores
 	return;
 }
 
+sub after
+{
+	my ($seconds, $then, $never) = @_;
+
+	return
+	  defined $seconds ? sprintf('%s after %.1f s', $then, $seconds) : $never
+	  // ();
+}
+
 sub judge_hang
 {
 	my ($hang, $factor) = @_;
 	my $limit = $stall_timeout + MARGIN * $factor;
-	my $words =
-	  sprintf 'hang of node %d (%s) from %.1f on: writes %s',
+	my $words = sprintf 'hang of node %d (%s) from %.1f on: %s',
 	  @$hang{qw(node volume)}, $hang->{begin} - $start,
-	  defined $hang->{resumed}
-	  ? sprintf('resume after %.1f s', $hang->{resumed})
-	  : 'do not resume';
+	  join ', ', after($hang->{waited}, 'it names a lag'),
+	  after($hang->{gave_way}, 'it gives way',  'it stays'),
+	  after($hang->{resumed},  'writes resume', 'writes do not resume');
 
 	print "$words\n";
-	push @problems, "$words; the limit is $limit s"
-	  if !defined $hang->{resumed} || $hang->{resumed} > $limit;
+	if (!defined $hang->{gave_way} || !defined $hang->{resumed})
+	{
+		push @problems, $words;
+		return;
+	}
+	foreach my $at (@{ $hang->{signs} })
+	{
+		if ($at > $limit)
+		{
+			push @problems,
+			  sprintf '%s; it had to give way or name a lag after %.1f s',
+			  $words, $limit;
+			last;
+		}
+		$limit = max($limit, $at + MARGIN * $factor);
+	}
 	return;
 }
 

@@ -18,8 +18,9 @@ This L<PgLeader::Nemesis> has a L<PgLeader::LimitedCluster>, and none of the usu
 clients keep their connections, and use the connection string of the manual.
 
 First the L<PgLeader::Nemesis::Chores> follow each other without a pause.  Then each volume of the
-primary in turn hangs amid a chore, until another node commits.  script/dev/test/check_calm.pl
-judges both parts.  A chore that fails in the first part is a finding, and ends the run.
+primary in turn hangs amid a chore, until another node commits.  Meanwhile its HTTP endpoint tells
+whether it gives way, or why it waits.  script/dev/test/check_calm.pl judges both parts.  A chore
+that fails in the first part is a finding, and ends the run.
 
 =cut
 
@@ -31,7 +32,9 @@ use warnings;
 use parent qw(PgLeader::Nemesis);
 
 use IPC::Run;
+use JSON::PP;
 use PgLeader::Chronicle;
+use PgLeader::Http;
 use PgLeader::LimitedCluster;
 use PgLeader::Nemesis::Chores;
 use PgLeader::Process;
@@ -119,6 +122,7 @@ sub new
 		began     => PgLeader::Chronicle::now(),
 	}, $class;
 
+	$database->set($_, http_address => _endpoint($_)) foreach $database->ids;
 	$database->start_database;
 	$database->ask_primary('CREATE TABLE lists'
 		  . ' (id bigint PRIMARY KEY, content text NOT NULL) TABLESPACE space'
@@ -347,6 +351,49 @@ sub _hangs
 	  $self->{is_harsh} ? @volumes : ();
 }
 
+sub _endpoint
+{
+	my ($id) = @_;
+	return "10.9.0.1$id:8008";
+}
+
+# Returns what a node says of itself, or undef.  A session might wait for the hanging volume.
+sub _status_of
+{
+	my ($id) = @_;
+	local $PostgreSQL::Test::Utils::timeout_default = 1;
+	my $response = PgLeader::Http::request(_endpoint($id), '/patroni');
+
+	return $response->{success}
+	  ? decode_json($response->{content})->{pg_leader}
+	  : undef;
+}
+
+# Records what the primary says until it has given way.  It may restart before it is asked again.
+sub _watch_primary
+{
+	my ($self, $primary) = @_;
+	my ($chronicle, $since) =
+	  ($self->{chronicle}, PgLeader::Chronicle::now());
+	my @others = $self->{database}->others($primary);
+
+	return PgLeader::Process::within(
+		$PostgreSQL::Test::Utils::timeout_default,
+		sub {
+			return 1
+			  if $chronicle->count_entries(qr/^(promoting|primary)$/, $since,
+				@others);
+			my $status       = _status_of($primary) // return 0;
+			my $has_resigned = ($status->{leader_id} // -1) != $primary;
+
+			$chronicle->record('resigned') if $has_resigned;
+			$chronicle->record('waits')
+			  if ($status->{note} // '') =~
+			  /has yet to (receive|replay) .*If a job keeps writing, stop it/;
+			return $has_resigned;
+		});
+}
+
 # The lasting clients may wait for the hanging volume as long as it hangs.  So the time is
 # taken by a new one, which gives up on a server that does not answer.
 sub _hang
@@ -374,8 +421,10 @@ sub _hang
 	$self->announce("volume \"$volume\" of node $primary hangs ($form)");
 	my $client = $self->_start_client($self->{next_client}++, 'plain');
 	my $next =
-	  $chronicle->wait_for_commit($PostgreSQL::Test::Utils::timeout_default,
-		$primary);
+	  $self->_watch_primary($primary)
+	  ? $chronicle->wait_for_commit($PostgreSQL::Test::Utils::timeout_default,
+		$primary)
+	  : undef;
 
 	# The rejoin is not the subject, so it need not take its time.
 	$chronicle->record('release');
