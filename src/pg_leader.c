@@ -24,6 +24,7 @@
 #include "failover/health/connection_probe.h"
 #include "failover/health/session_probe.h"
 #include "failover/lifecycle/startup.h"
+#include "failover/replay/stalled_clients.h"
 #include "failover/shared_config/config_check.h"
 #include "failover/shared_config/login_log.h"
 #include "fmgr.h"
@@ -159,6 +160,7 @@ _PG_init(void)
 		connection_probe_install();
 		login_log_install();
 		session_probe_install();
+		stalled_clients_install();
 	}
 	if (guc_witness)
 	{

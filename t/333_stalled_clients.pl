@@ -1,7 +1,7 @@
 # Clients of a standby that have stopped reading, or stopped within their login.
 #
 # If this broke, a dump into a full pipe would keep the cluster without a
-# primary, or be ended although it holds up nothing.
+# primary, or be ended although it holds up nothing, or because another does.
 
 use strict;
 use warnings;
@@ -67,20 +67,41 @@ my @bystanders =
   @standbys;
 @clients =
   map { (stall_reader($database, $_), stall_login($database, $_)) } @standbys;
+my %slow = map { $_ => stall_reader($database, $_, 'slow') } @standbys;
 $database->ask_primary('DROP DATABASE brief');
+
 foreach my $id (@standbys)
 {
 	$database->wait_for_log($id,
 		qr/still waiting for backend .* to accept ProcSignalBarrier/);
-	is_now(count_readers($id), 1,
-		"a reader may hold up replay on node $id while there is a primary");
+	is_now(count_readers($id), 2,
+		"readers may hold up replay on node $id while there is a primary");
+
+	# One dump begins too late to hold up anything.  The other reads too little for the kernel to
+	# wake its session.  The reload wakes the stalled session, which does not help that.
+	push @clients, stall_reader($database, $id, 'late');
+	$database->reload($id);
+	$slow{$id}->sysread(my $rows, 40_000);
 }
-fail_over('... but neither it nor a login stops a failover');
+fail_over('... but neither they nor a login stop a failover');
 $database->log_ok(
 	$primary,
 	qr/terminating sessions that hold up recovery while they wait for their clients/,
 	'... the log says why they are ended');
 is($_->query('SHOW work_mem')->[0][0], '777kB', '... and others are spared')
   foreach @bystanders;
+foreach my $id (@standbys)
+{
+	next
+	  if $id == $primary
+	  && $database->value($id, 'SHOW server_version_num') >= 190000;
+	is_now(
+		$database->value(
+			$id,
+			q{SELECT string_agg(application_name, ' ' ORDER BY application_name) FROM pg_stat_activity WHERE query ~ '^COPY'}
+		),
+		'late slow',
+		"... as are the dumps on node $id that need not hold up replay");
+}
 
 done_testing();

@@ -16,6 +16,7 @@
 #include "access/transam.h"
 #include "access/xlogrecovery.h"
 #include "failover/replay/conflicts.h"
+#include "failover/replay/stalled_clients.h"
 #include "internals/process_table.h"
 #include "internals/recovery_conflict.h"
 #include "port/clock.h"
@@ -120,29 +121,6 @@ cancel_readers(ConflictKind kind, uint64 blocked_ns, bool is_sparing)
 }
 
 /*
- * Terminates the sessions that wait for their clients and accept no barrier meanwhile.  A cancellation would not reach
- * them.  PostgreSQL does not tell which of them it is still waiting for, so all are taken.
- */
-static void
-terminate_stalled(void)
-{
-	bool		has_logged = false;
-
-	for (int i = 0; i < process_table_size(); i++)
-	{
-		ServerProcess process = process_table_read(i);
-
-		if (!recovery_conflict_awaits_client(&process))
-			continue;
-		if (!has_logged)
-			ereport(LOG,
-					(errmsg("terminating sessions that hold up recovery while they wait for their clients")));
-		has_logged = true;
-		terminate(process.pid);
-	}
-}
-
-/*
  * Terminates the programs of COPY and archive_command, along with the processes that wait for them.  Each of those
  * leads a process group.  The postmaster starts another archiver, which repeats the command.
  */
@@ -194,12 +172,12 @@ end_conflicts(bool is_sparing)
 			cancel_readers(kind, now_ns - still_since_ns, is_sparing);
 		if (!recovery_conflict_awaits_barrier())
 			barrier_since_ns = now_ns;
-		else if (now_ns - Max(barrier_since_ns, terminated_ns) >= TERMINATE_NS)
+		else
+			stalled_clients_watch(barrier_since_ns, TERMINATE_NS, now_ns);
+		if (now_ns - barrier_since_ns >= PROGRAM_NS && now_ns - terminated_ns >= TERMINATE_NS)
 		{
 			terminated_ns = now_ns;
-			terminate_stalled();
-			if (now_ns - barrier_since_ns >= PROGRAM_NS)
-				terminate_programs();
+			terminate_programs();
 		}
 	}
 

@@ -9,9 +9,10 @@ Each function returns the client's socket.  The session waits until that is clos
 
 =over
 
-=item stall_reader($database, $id)
+=item stall_reader($database, $id, $name)
 
-The client asks for a large result, and does not read it.
+The client asks for a large result, and does not read it.  With a name, which becomes its
+application_name, the rows are short, so that a little reading lets the session go on.
 
 =item stall_login($database, $id)
 
@@ -33,14 +34,14 @@ our @EXPORT = qw(stall_reader stall_login);
 
 sub _begin_login
 {
-	my ($node, $user) = @_;
+	my ($node, $user, @parameters) = @_;
 	my $socket =
 	  IO::Socket::UNIX->new(Peer => $node->host . '/.s.PGSQL.' . $node->port)
 	  or die "could not connect: $!";
 	my $body = pack 'N (Z*)*', 3 << 16,
 	  user     => $user,
 	  database => 'postgres',
-	  '';
+	  @parameters, '';
 
 	$socket->syswrite(pack('N', 4 + length $body) . $body);
 	return $socket;
@@ -48,15 +49,21 @@ sub _begin_login
 
 sub stall_reader
 {
-	my ($database, $id) = @_;
-	my $socket = _begin_login($database->node($id),
-		$database->value($id, 'SELECT session_user'));
+	my ($database, $id, $name) = @_;
+	my $width = defined $name ? 100 : 100_000;
+	my $rows  = 100_000_000 / $width;
+
+	$name //= 'stalled';
+	my $socket = _begin_login(
+		$database->node($id),
+		$database->value($id, 'SELECT session_user'),
+		application_name => $name);
 	my $query =
-	  "COPY (SELECT repeat('x', 100000) FROM generate_series(1, 1000)) TO STDOUT\0";
+	  "COPY (SELECT repeat('x', $width), generate_series(1, $rows)) TO STDOUT\0";
 
 	$socket->syswrite(pack('a N', 'Q', 4 + length $query) . $query);
 	$database->wait_for_sql($id,
-		q{SELECT count(*) = 1 FROM pg_stat_activity WHERE wait_event = 'ClientWrite'}
+		"SELECT count(*) = 1 FROM pg_stat_activity WHERE wait_event = 'ClientWrite' AND application_name = '$name'"
 	);
 	return $socket;
 }
