@@ -98,7 +98,8 @@ foreach my $id (@standbys)
 	is_now(
 		$database->value(
 			$id,
-			q{SELECT string_agg(application_name, ' ' ORDER BY application_name) FROM pg_stat_activity WHERE query ~ '^COPY'}
+			q{SELECT string_agg(application_name, ' ' ORDER BY application_name)
+			  FROM pg_stat_activity WHERE query ~ '^COPY'}
 		),
 		'late slow',
 		"... as are the dumps on node $id that need not hold up replay");
