@@ -173,6 +173,7 @@ foreach my $case ([ 2, 'fast', 'on' ], [ 3, 'smart', 'off' ])
 		"a $mode stop with commit_quorum = $quorum waits for the standbys");
 	$clients->release_standbys;
 	$database->wait_for_end($stopped);
+	$database->wait_for_primary(not => $stopped);
 	$database->set($stopped, commit_quorum => 'on');
 	$database->start($stopped);
 	$primary = $database->wait_until_healthy;
