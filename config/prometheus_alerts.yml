@@ -30,6 +30,14 @@ groups:
         annotations:
           summary: 'The primary of cluster {{ $labels.cluster }} has changed: see pg_leaderctl history'
 
+      # Each failover is over too soon for the other rules.  The nodes keep restarting, and miss scrapes.
+      - alert: PgLeaderCrashLoop
+        expr: count by (cluster) (max_over_time(pg_leader_findings{code="crash_loop"}[5m]) > 0)
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The primary of cluster {{ $labels.cluster }} fails again and again: see pg_leaderctl history'
+
       - alert: PgLeaderNodeDown
         expr: up{job="pg_leader"} == 0
         for: 2m

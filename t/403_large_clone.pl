@@ -166,6 +166,31 @@ $database->wait_for_standbys($primary);
 is(rows_at($standby), 2100, '... which has all rows');
 
 #
+# No room, until the database shrinks
+#
+$database->stop('fast', $standby);
+$database->ask($primary,
+	'CREATE TABLE bulk TABLESPACE small AS SELECT t FROM kept, generate_series(1, 6)'
+);
+$database->remove_wal;
+$database->try_start($standby);
+$database->wait_for_note($standby, qr/begins when you free space/);
+$from = $database->log_size($standby);
+
+$database->make_primary($former);
+$database->wait_for_log($standby,
+	qr/follows leader $former\b.*has already been removed/s, $from);
+$database->wait_for_state($primary, 'streaming');
+$database->make_primary($primary);
+$database->ask($primary, $_) foreach 'DROP TABLE bulk', 'CHECKPOINT';
+$database->wait_for_log($standby, qr/can follow its leader again/, $from);
+unlike_now(
+	$database->log_of($standby, $from),
+	qr/has no room for a base backup/,
+	'a node restarts only when its clone fits, also under a new leader');
+$database->wait_for_standbys($primary);
+
+#
 # join
 #
 my $place = $database->value($primary,

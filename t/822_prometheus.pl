@@ -352,6 +352,19 @@ check_alert('TwoPrimaries', 'if two servers accept writes');
 $stray->stop_all('immediate');
 
 #
+# A crash loop
+#
+foreach (1 .. 5)
+{
+	my $starts = $database->starts($database->wait_until_healthy);
+
+	kill 'KILL', $database->wait_for_process($primary, qr/checkpointer/);
+	$database->wait_for_restart($primary, $starts);
+	$primary = $database->wait_until_healthy;
+}
+check_alert('CrashLoop', 'after five crashes', severity => 'warning');
+
+#
 # No primary
 #
 $database->stop('immediate', grep { $_ != $primary } $database->ids);

@@ -70,7 +70,7 @@ findings_add(Findings *findings, FindingCode code, int node_id, const char *text
 
 /*
  * Returns the texts of all findings, the problems found with a node or its cluster, except those that are only
- * notices, separated by "; ", with or without their details.
+ * notices or tell of the past, separated by "; ", with or without their details.
  */
 static char *
 render(const Findings *findings, bool with_details)
@@ -82,7 +82,7 @@ render(const Findings *findings, bool with_details)
 	{
 		const Finding *finding = &findings->items[i];
 
-		if (finding->severity == SEVERITY_NOTICE)
+		if (finding->severity == SEVERITY_NOTICE || finding_has_trait(finding, TRAIT_OF_PAST))
 			continue;
 		appendStringInfo(&note, "%s%s", note.len > 0 ? "; " : "", finding->text);
 		if (with_details && finding->detail != NULL)

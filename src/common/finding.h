@@ -158,6 +158,8 @@ typedef enum Coverage
 #define TRAIT_DETAIL_APART		0x400
 /* This puts the remedies of all other findings in doubt, and so precedes them. */
 #define TRAIT_LISTED_FIRST		0x800
+/* This tells of past events, which no repair can undo.  So it is not in "note", which is empty when all is well now. */
+#define TRAIT_OF_PAST			0x1000
 
 /* For so many seconds, a step of a change of primary counts as going well. */
 #define FINDING_TRANSITION_S	10
@@ -251,8 +253,8 @@ extern void findings_append(Findings *findings, Finding finding);
 extern Finding *findings_add(Findings *findings, FindingCode code, int node_id, const char *text);
 
 /*
- * Returns the texts and details of all findings except the notices, separated by "; ".  It is empty if all is
- * well.
+ * Returns the texts and details of all findings except the notices and those with TRAIT_OF_PAST, separated by "; ".
+ * It is empty if all is well.
  */
 extern char *findings_note(const Findings *findings);
 

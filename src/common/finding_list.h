@@ -194,6 +194,10 @@ FINDING(FINDING_FEWER_COPIES, "fewer_copies", "copies", SEVERITY_WARNING,
 		.depth = DEPTH_CLUSTER,
 		.traits = TRAIT_SHORTAGE | TRAIT_OF_TRANSITION,
 		.coverage = COVERED_BY_MEMBERSHIP)
+FINDING(FINDING_CRASH_LOOP, "crash_loop", "note", SEVERITY_WARNING,
+		"\"pg_leaderctl history\" lists the failures.  Find their cause in the logs of the former primaries, and stop "
+		"the client whose statement they name, if any.",
+		.traits = TRAIT_OF_PAST)
 FINDING(FINDING_COMMIT_QUORUM_OFF, "commit_quorum_off", "note", SEVERITY_WARNING,
 		"Set pg_leader.commit_quorum to on, and reload.",
 		.twin = FINDING_COMMITS_UNPROTECTED)

@@ -16,6 +16,7 @@
 #include "failover/compare/compare.h"
 #include "failover/consumers/consumer_gate.h"
 #include "failover/fit/assessment.h"
+#include "failover/lifecycle/change_store.h"
 #include "failover/peer/rejoin_logins.h"
 #include "failover/server/dismissal.h"
 #include "funcapi.h"
@@ -390,6 +391,7 @@ gather(const PublishedState *state, bool live, uint64 now_ns)
 
 		availability_describe(&findings, &availability);
 		add_standstill(&findings);
+		change_store_describe(&findings);
 		replay_lag_describe(&findings, state, now_ns);
 		compare_describe(&findings);
 		assessment_describe(&findings);

@@ -80,6 +80,24 @@ tests:
       - eval_time: 14m
         alertname: PgLeaderPrimaryChanged
 
+  - name: crash loop
+    interval: 30s
+    input_series:
+      - series: pg_leader_findings{cluster="loop",instance="a",code="crash_loop"}
+        values: 0 1 stale
+      - series: pg_leader_findings{cluster="calm",instance="b",code="crash_loop"}
+        values: 0x20
+      - series: pg_leader_findings{cluster="calm",instance="b",code="no_leader"}
+        values: 1x20
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: PgLeaderCrashLoop
+        exp_alerts:
+          - exp_labels: {cluster: loop, severity: warning}
+            exp_annotations: {summary: 'The primary of cluster loop fails again and again: see pg_leaderctl history'}
+      - eval_time: 7m
+        alertname: PgLeaderCrashLoop
+
   - name: node down
     interval: 30s
     input_series:

@@ -74,6 +74,25 @@ change_list_unended_pause(const PrimaryChanges *pauses)
 	return &pauses->lines[pauses->count - 1];
 }
 
+/* The cause is not known if a primary has crashed before its first heartbeat, as it may in a loop. */
+static bool
+is_failure(const PrimaryChange *line)
+{
+	return line->cause == CAUSE_UNREACHABLE || line->cause == CAUSE_ENDED || line->cause == CAUSE_STALLED ||
+		line->cause == CAUSE_UNHEALTHY || line->cause == CAUSE_STATE || line->cause == CAUSE_UNKNOWN;
+}
+
+int
+change_list_count_failures(const PrimaryChanges *changes, TimestampTz now, int64 span_us)
+{
+	int			count = 0;
+
+	/* A line has the time of another host's clock, which may be ahead. */
+	for (const PrimaryChange *line = changes->lines; line < changes->lines + changes->count; line++)
+		count += is_failure(line) && line->changed_at > now - span_us && line->changed_at < now + span_us;
+	return count;
+}
+
 StringInfo
 change_list_encode(const PrimaryChanges *list)
 {

@@ -97,6 +97,9 @@ extern void change_list_put(PrimaryChanges *list, const PrimaryChange *line);
 /* Returns the last line of a list of pauses if that pause has not ended, and otherwise NULL. */
 extern const PrimaryChange *change_list_unended_pause(const PrimaryChanges *pauses);
 
+/* Returns how many changes of a list that were made within "span_us" of "now" were due to a failure of the primary. */
+extern int	change_list_count_failures(const PrimaryChanges *changes, TimestampTz now, int64 span_us);
+
 /* Returns the stored form of a list, for the WAL and the file. */
 extern StringInfo change_list_encode(const PrimaryChanges *list);
 

@@ -24,6 +24,11 @@
 #include "process/child_process.h"
 #include "process/periodic.h"
 #include "shared/shared_state.h"
+#include "utils/timestamp.h"
+
+/* So many failures of the primary within so many minutes are a crash loop.  One incident can cause two or three. */
+#define LOOP_FAILURES		5
+#define LOOP_MINUTES		30
 
 /* The first and the longest pause between attempts to write the file. */
 #define FIRST_PAUSE_NS		CLOCK_NS_PER_S
@@ -71,6 +76,23 @@ change_store_read(PrimaryListKind kind)
 				(errcode(ERRCODE_OBJECT_IN_USE),
 				 errmsg("could not read the changes of primary while they are being updated")));
 	return list;
+}
+
+void
+change_store_describe(Findings *findings)
+{
+	PrimaryChanges *list = palloc(sizeof(*list));
+	int			failures = 0;
+
+	if (history_store != NULL &&
+		change_try_copy(&history_store->list_changes[LIST_OF_CHANGES], list, &history_store->lists[LIST_OF_CHANGES],
+						sizeof(*list)))
+		failures = change_list_count_failures(list, GetCurrentTimestamp(), LOOP_MINUTES * USECS_PER_MINUTE);
+	pfree(list);
+	if (failures >= LOOP_FAILURES)
+		findings_add(findings, FINDING_CRASH_LOOP, FINDING_NO_NODE,
+					 psprintf("the primary has crashed or failed %s%d times within %d minutes",
+							  failures == PRIMARY_CHANGES_MAX ? "at least " : "", failures, LOOP_MINUTES));
 }
 
 /* ----------

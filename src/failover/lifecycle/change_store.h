@@ -9,6 +9,7 @@
 #define PG_LEADER_CHANGE_STORE_H
 
 #include "access/xlogreader.h"
+#include "common/finding.h"
 #include "failover/lifecycle/change_list.h"
 #include "shared/change_count.h"
 
@@ -54,5 +55,8 @@ extern long change_store_watch(void);
 
 /* Returns a palloc'd copy of a list of the history.  For any backend. */
 extern PrimaryChanges *change_store_read(PrimaryListKind kind);
+
+/* Adds a finding if one primary after the other has failed lately.  For any process with shared memory. */
+extern void change_store_describe(Findings *findings);
 
 #endif							/* PG_LEADER_CHANGE_STORE_H */

@@ -68,6 +68,7 @@
 #include "failover/lifecycle/unlogged.h"
 #include "failover/peer/peer_login.h"
 #include "failover/rejoin/rejoin_plan.h"
+#include "failover/rejoin/rejoin_room.h"
 #include "failover/rejoin/rejoin_watch.h"
 #include "failover/replay/conflicts.h"
 #include "failover/replay/replay.h"
@@ -81,6 +82,7 @@
 #include "failover/slots/slots.h"
 #include "failover/vacuum/renewal.h"
 #include "failover/wal/consistency.h"
+#include "failover/wal/wal_forks.h"
 #include "guc_values.h"
 #include "internals/wal_receiver.h"
 #include "miscadmin.h"
@@ -573,6 +575,9 @@ pg_leader_failover_main(Datum main_arg)
 			wait_ms = sooner(wait_ms, renewal_watch(turn));
 			tablespace_place_watch();
 			rejoin_watch(turn);
+			rejoin_room_watch(turn);
+			if (turn->life.state == SERVER_PRIMARY || turn->life.state == SERVER_STREAMING)
+				wal_forks_trim();
 			if (turn->life.state == SERVER_PRIMARY)
 				unlogged_warn();
 		}

@@ -53,11 +53,15 @@
 #include "port/clock.h"
 #include "postmaster/interrupt.h"
 #include "shared/shared_state.h"
+#include "storage/ipc.h"
 #include "storage/shmem.h"
 #include "utils/timestamp.h"
 
 /* The prefix of a Farewell in the WAL.  If its layout is ever changed, it needs a new prefix. */
 #define FAREWELL_PREFIX		"pg_leader farewell"
+
+/* This environment variable carries the term of a primary that has crashed across its restart in place. */
+#define CRASHED_VARIABLE	"PG_LEADER_CRASHED"
 
 /*
  * If this node has not heard from the old primary for more than this many election timeouts, it may have been
@@ -77,6 +81,9 @@ typedef struct HeardPrimary
 	/* The primary's term, or 0 if none was heard since this server started. */
 	uint64		term;
 	int32		id;
+
+	/* The first term whose leader was heard, promoted or not; or 0. */
+	uint64		first_term;
 
 	/*
 	 * The cause of the change of primary, if nothing more is heard from this
@@ -334,6 +341,14 @@ told_cause(const RaftLeaderReport *report)
 	return report->hurries_replay ? CAUSE_ENDED : CAUSE_RESIGNED;
 }
 
+static void
+store_heard(const HeardPrimary *heard)
+{
+	change_begin(&shared->heard_changes);
+	shared->heard = *heard;
+	change_end(&shared->heard_changes);
+}
+
 void
 primary_changes_learn(const RaftMessage *message)
 {
@@ -341,8 +356,14 @@ primary_changes_learn(const RaftMessage *message)
 	const RaftLeaderReport *report = &message->of_leader;
 	bool		goes_on = message->subject_term == heard.term && heard.cause == CAUSE_UNREACHABLE;
 
-	if (message->data_state != RAFT_DATA_PRIMARY || message->database != GetSystemIdentifier() ||
-		(message->subject_term <= heard.term && !goes_on))
+	if (message->database != GetSystemIdentifier())
+		return;
+	if (message->type == RAFT_MESSAGE_HEARTBEAT && heard.first_term == 0)
+	{
+		heard.first_term = message->subject_term;
+		store_heard(&heard);
+	}
+	if (message->data_state != RAFT_DATA_PRIMARY || (message->subject_term <= heard.term && !goes_on))
 		return;
 	if (message->type == RAFT_MESSAGE_HEARTBEAT)
 		heard.cause = CAUSE_UNREACHABLE;
@@ -366,9 +387,7 @@ primary_changes_learn(const RaftMessage *message)
 	}
 	else if (!goes_on)
 		heard.refused_ms = -1;
-	change_begin(&shared->heard_changes);
-	shared->heard = heard;
-	change_end(&shared->heard_changes);
+	store_heard(&heard);
 }
 
 /* ----------
@@ -403,6 +422,15 @@ primary_changes_observe_shutdown(void)
 	log_farewell(CAUSE_SHUTDOWN, "");
 }
 
+/* Returns the term in which this server has last crashed as the primary, and then restarted in place; or 0. */
+static TimeLineID
+crashed_term(void)
+{
+	const char *text = getenv(CRASHED_VARIABLE);
+
+	return text != NULL ? (TimeLineID) strtoul(text, NULL, 10) : 0;
+}
+
 /*
  * Fills in a line of the history of primaries with the old primary, the cause of the change, and the time
  * without writes, as far as this node knows how the primary of the "parent" timeline has ended.
@@ -415,7 +443,9 @@ describe_end(PrimaryChange *line, TimeLineID parent, const RaftView *view)
 
 	if (!change_try_copy(&shared->heard_changes, &heard, &shared->heard, sizeof(heard)))
 		return;
-	if (heard.term == 0)
+	if (crashed_term() == parent)
+		line->cause = CAUSE_ENDED;
+	else if (heard.term == 0 && (heard.first_term == 0 || heard.first_term > parent))
 		line->cause = CAUSE_START;
 	if (heard.term != parent)
 		return;
@@ -555,6 +585,20 @@ primary_changes_size(void)
 	return sizeof(SharedChanges);
 }
 
+/*
+ * Runs when the postmaster gives up its shared memory, and takes no lock.  A primary that ends on purpose has left
+ * these states before.  One that has crashed may be its own successor, and then has heard no resignation.
+ */
+static void
+remember_crash(int code, Datum argument)
+{
+	ServerState state = shared_state->lifecycle.state;
+
+	if (MyProcPid == PostmasterPid && (state == SERVER_PRIMARY || state == SERVER_READ_ONLY))
+		(void) setenv(CRASHED_VARIABLE,
+					  psprintf(UINT64_FORMAT, pg_atomic_read_u64(&shared_state->failover.granted_timeline)), 1);
+}
+
 void
 primary_changes_prepare(void)
 {
@@ -570,6 +614,7 @@ primary_changes_prepare(void)
 		shared->checkpoint = control->checkPointCopy;
 	pfree(control);
 	change_store_prepare(&shared->store);
+	on_shmem_exit(remember_crash, (Datum) 0);
 	redo_hook_after(REDO_LOGICAL_MESSAGE, redo_message);
 	redo_hook_after(REDO_CHECKPOINT, redo_checkpoint);
 }

@@ -29,7 +29,7 @@
 #include "failover/wal/progress.h"
 #include "failover/wal/spare_segment.h"
 #include "failover/wal/timelines.h"
-#include "failover/wal/wal_files.h"
+#include "failover/wal/wal_forks.h"
 #include "failover/wal/wal_scan.h"
 #include "failover/wal/wal_tail.h"
 #include "guc_values.h"
@@ -296,7 +296,7 @@ promote_open(const Turn *turn)
 		standby_signal_end_promotion();
 		timelines_join(timeline);
 		timelines_complete();
-		wal_files_complete_forks(timeline);
+		wal_forks_complete(timeline);
 	}
 	if (guc_commit_quorum && walsenders_committed() < own_lsn)
 	{

@@ -197,8 +197,8 @@ rejoin_plan_describe_outside(const RejoinPlan *plan)
  * Returns whether the last rewind or clone has failed, and that failure still applies to the leader of
  * the given term.
  *
- * A new term normally allows a new attempt.  But the nodes that refuse to discard commits may be the
- * majority, and the same leader is then elected again and again.  So a refusal continues to apply
+ * A new term normally allows a new attempt, but it makes no room.  And the nodes that refuse to discard commits may
+ * be the majority, and the same leader is then elected again and again.  So a refusal continues to apply
  * until the walreceiver has fetched a history with another fork.  With data that was written outside
  * the cluster ("foreign") no walreceiver runs, so there a new term always allows a new attempt.
  */
@@ -210,6 +210,8 @@ has_failed(const RejoinPlan *plan, uint64 leader_term)
 
 	if (plan->step != STEP_FAILED || plan->leader_term == leader_term)
 		return plan->step == STEP_FAILED;
+	if (rejoin_rules_still_lacks_room(plan, (int64) time(NULL)))
+		return true;
 	return (plan->obstacle == OBSTACLE_ACKNOWLEDGED || plan->obstacle == OBSTACLE_OUTSIDE) && !plan->is_foreign &&
 		timelines_of_data() == plan->timeline &&
 		(own = wal_history_read(XLOGDIR, plan->timeline)) != NIL &&
@@ -297,6 +299,15 @@ rejoin_plan_obstacle(uint64 leader_term)
  * ----------
  */
 
+/* The last measurement has found room for a clone of the leader's present data. */
+static bool does_clone_fit = false;
+
+void
+rejoin_plan_observe_room(bool fits)
+{
+	does_clone_fit = fits;
+}
+
 bool
 rejoin_plan_may_begin(uint64 leader_term)
 {
@@ -310,7 +321,9 @@ rejoin_plan_may_begin(uint64 leader_term)
 		return true;
 	facts.may_discard = rejoin_plan_may_discard(&plan);
 	retry = rejoin_rules_retry(&plan, &facts);
-	return retry == RETRY_NOW || (retry == RETRY_IF_ROOM && clone_room_has_appeared(&plan.shortage));
+	if (retry == RETRY_IF_ROOM)
+		return does_clone_fit || clone_room_has_appeared(&plan.shortage);
+	return retry == RETRY_NOW;
 }
 
 static bool

@@ -27,6 +27,9 @@
  */
 extern bool rejoin_plan_may_begin(uint64 leader_term);
 
+/* Tells rejoin_plan_may_begin() in this process whether a clone that has lacked room would fit by now. */
+extern void rejoin_plan_observe_room(bool fits);
+
 /*
  * Returns the finding that says why the data was kept instead of being replaced by that of the leader of that
  * term.  Its text is NULL if no rejoin has failed, and no pause of the cluster prevents one.  For any process.

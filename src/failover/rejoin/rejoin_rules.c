@@ -14,10 +14,11 @@
 #define PAUSE_STEP_S		5
 
 /*
- * While a volume is too full for a clone, a rejoin is still tried after this many such pauses, as the database
- * may have shrunk.
+ * While a volume is too full for a clone, a rejoin is still tried after this long, as a rewind may have become
+ * possible.  That is likelier with another leader.  Each attempt takes the node's vote away for a restart.
  */
-#define NO_ROOM_PAUSES		10
+#define NO_ROOM_PAUSE_S				3600
+#define NO_ROOM_NEW_LEADER_PAUSE_S	600
 
 /* A long wait for a busy source, and the number of rounds whose pauses add up to about as much. */
 #define LONG_WAIT_S			600
@@ -50,9 +51,15 @@ rejoin_rules_retry(const RejoinPlan *failed, const RejoinRetryFacts *facts)
 	if (!has_paused(failed, facts->now_s, Max(pause_s, clone_rules_pause_s(failed->wasted_s))))
 		return RETRY_NOT_YET;
 	if (failed->obstacle != OBSTACLE_NO_ROOM || !facts->checks_room ||
-		has_paused(failed, facts->now_s, NO_ROOM_PAUSES * pause_s))
+		has_paused(failed, facts->now_s, NO_ROOM_PAUSE_S))
 		return RETRY_NOW;
 	return RETRY_IF_ROOM;
+}
+
+bool
+rejoin_rules_still_lacks_room(const RejoinPlan *failed, int64 now_s)
+{
+	return failed->obstacle == OBSTACLE_NO_ROOM && !has_paused(failed, now_s, NO_ROOM_NEW_LEADER_PAUSE_S);
 }
 
 bool

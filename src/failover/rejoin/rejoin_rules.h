@@ -55,6 +55,9 @@ typedef enum RejoinRetry
 /* Returns whether a rejoin that has failed may be tried again with the same leader. */
 extern RejoinRetry rejoin_rules_retry(const RejoinPlan *failed, const RejoinRetryFacts *facts);
 
+/* Returns whether a rejoin has failed for lack of room so recently that the failure holds for a new leader too. */
+extern bool rejoin_rules_still_lacks_room(const RejoinPlan *failed, int64 now_s);
+
 /* Returns whether the postmaster has yet to finish the plan. */
 extern bool rejoin_rules_is_under_way(const RejoinPlan *plan);
 

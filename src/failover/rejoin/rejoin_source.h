@@ -3,8 +3,8 @@
  * rejoin_source.h
  *		Asks another node's server whether data can be taken from it.
  *
- * Postmaster only, before recovery.  The postmaster can use libpq here, as it re-executes
- * itself afterwards.  Connecting and each query have a time limit.
+ * For the postmaster before recovery, and for the child of rejoin_room.c.  The postmaster can use libpq here, as it
+ * re-executes itself afterwards.  Connecting and each query have a time limit.
  *
  *-------------------------------------------------------------------------
  */

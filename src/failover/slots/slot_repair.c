@@ -24,6 +24,7 @@
 #include "failover/slots/slot_mappings.h"
 #include "failover/slots/slot_repair.h"
 #include "failover/wal/wal_files.h"
+#include "failover/wal/wal_forks.h"
 #include "port/clock.h"
 #include "process/child_process.h"
 #include "storage/fd.h"
@@ -96,7 +97,7 @@ has_segment(XLogSegNo segment)
 static void
 install_segment(const char *fetched, XLogSegNo segment)
 {
-	if (!wal_files_write_forks(job->history, segment, fetched, COPIED_FILE))
+	if (!wal_forks_write(job->history, segment, fetched, COPIED_FILE))
 		ereport(ERROR,
 				(errmsg("could not write the files of the timelines that end in a fetched segment")));
 	(void) wal_files_install(fetched, wal_files_timeline(job->history, segment), segment, ERROR);

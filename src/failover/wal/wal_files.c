@@ -16,14 +16,10 @@
 #include "access/xlog_internal.h"
 #include "access/xlogarchive.h"
 #include "common/file_utils.h"
-#include "common/server_files.h"
 #include "failover/wal/wal_files.h"
 #include "storage/fd.h"
 
 #define COMMENT_BEGIN		"# pg_leader: "
-
-/* The temporary file of wal_files_complete_forks().  pg_rewind does not copy names with this prefix. */
-#define NEW_FORK_FILE		XLOGDIR "/" SCRATCH_PREFIX "_fork"
 
 /* The name of a file in pg_wal begins with this many hexadecimal digits of its timeline. */
 #define TIMELINE_DIGITS		8
@@ -230,62 +226,6 @@ wal_files_install(const char *path, TimeLineID timeline, XLogSegNo segment, int 
 	XLogFileName(name, timeline, segment, wal_segment_size);
 	XLogArchiveForceDone(name);
 	return durable_rename(path, psprintf(XLOGDIR "/%s", name), elevel) == 0;
-}
-
-/*
- * Recreates the files of the timelines that begin and end within one segment, from that segment's complete
- * file.
- *
- * A walsender reads the end of a timeline from the next timeline's file, even if that next timeline ends in
- * the same segment.  A primary may lack this file: a server that archives renames it to ".partial" when it is
- * promoted, and a base backup has only the last timeline's file.  A standby or pg_receivewal that has missed
- * two changes of the primary would then get the error that the segment was removed, although a later file has
- * the same WAL.
- *
- * The file is copied instead of linked, because PostgreSQL recycles files and overwrites them.
- */
-bool
-wal_files_write_forks(List *history, XLogSegNo segment, const char *source, const char *new_file)
-{
-	ListCell   *cell;
-
-	foreach(cell, history)
-	{
-		const TimeLineHistoryEntry *entry = lfirst(cell);
-		char		path[MAXPGPATH];
-
-		XLogFilePath(path, entry->tli, segment, wal_segment_size);
-		if (entry->begin / wal_segment_size != segment || entry->tli >= wal_files_timeline(history, segment) ||
-			access(path, F_OK) == 0)
-			continue;
-		if (!wal_files_copy(source, new_file, (int) (entry->end % wal_segment_size)) ||
-			!wal_files_install(new_file, entry->tli, segment, LOG))
-		{
-			(void) unlink(new_file);
-			return false;
-		}
-	}
-	return true;
-}
-
-void
-wal_files_complete_forks(TimeLineID timeline)
-{
-	List	   *history = readTimeLineHistory(timeline);
-	ListCell   *cell;
-
-	foreach(cell, history)
-	{
-		const TimeLineHistoryEntry *entry = lfirst(cell);
-		XLogSegNo	segment = entry->begin / wal_segment_size;
-		char		source[MAXPGPATH];
-
-		if (entry->tli == timeline || entry->end / wal_segment_size != segment)
-			continue;
-		XLogFilePath(source, wal_files_timeline(history, segment), segment, wal_segment_size);
-		if (wal_files_is_segment(source, segment))
-			(void) wal_files_write_forks(history, segment, source, NEW_FORK_FILE);
-	}
 }
 
 TimeLineID

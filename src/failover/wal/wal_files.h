@@ -17,6 +17,7 @@
  *                  received but not replayed, to tell an incomplete record from damage.
  * spare_segment.h  The failover worker keeps an empty segment ready, which the walreceiver
  *                  or a promotion takes for the next timeline.
+ * wal_forks.h      The failover worker keeps the partial files of the latest timelines, and no others.
  * wal_reader.h     Any process reads pages and records; wal_scan.h does so for a server that is down.
  * wal_message.h    A primary writes records of its own into the WAL, which the startup process
  *                  of each standby reads.
@@ -100,19 +101,6 @@ extern uint64 wal_files_room(const char *path, uint64 reusable);
  * it.  Reports a failure at "elevel", and returns false.
  */
 extern bool wal_files_install(const char *path, TimeLineID timeline, XLogSegNo segment, int elevel);
-
-/*
- * Writes the missing files of those timelines that both begin and end within the given segment.  Each is
- * copied from "source", the segment's complete file, by way of the temporary file "new_file".  Logs a failure,
- * and returns false.
- */
-extern bool wal_files_write_forks(List *history, XLogSegNo segment, const char *source, const char *new_file);
-
-/*
- * Calls wal_files_write_forks() for all segments in pg_wal that need it, after a promotion to the given
- * timeline.
- */
-extern void wal_files_complete_forks(TimeLineID timeline);
 
 /* Returns the timeline with which the name of a segment, a history file or a similar file of pg_wal begins. */
 extern TimeLineID wal_files_timeline_of(const char *name);

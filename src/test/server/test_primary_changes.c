@@ -150,6 +150,52 @@ test_exit_resignation_of_a_primary_that_cannot_serve(void **state)
 }
 
 static void
+test_primary_that_crashes_before_its_first_heartbeat(void **state)
+{
+	RaftMessage message = {.type = RAFT_MESSAGE_HEARTBEAT,.subject_term = TERM,.data_state = RAFT_DATA_STANDBY};
+
+	memset(&memory.heard, 0, sizeof(memory.heard));
+	primary_changes_learn(&message);
+	assert_line(100, TERM, CAUSE_UNKNOWN, -1);
+
+	/*
+	 * This leader was never promoted, so there has been no primary since the
+	 * start.
+	 */
+	assert_line(100, TERM - 1, CAUSE_START, -1);
+}
+
+static void
+test_primary_that_succeeds_itself_after_a_crash(void **state)
+{
+	memset(&memory.heard, 0, sizeof(memory.heard));
+	assert_int_equal(setenv(CRASHED_VARIABLE, CppAsString2(TERM), 1), 0);
+	assert_line(100, TERM, CAUSE_ENDED, -1);
+	assert_line(100, TERM + 1, CAUSE_START, -1);
+	assert_int_equal(unsetenv(CRASHED_VARIABLE), 0);
+}
+
+static void
+test_only_recent_failures_count(void **state)
+{
+	static const PrimaryChanges list = {
+		.count = 8,
+		.lines = {
+			{.changed_at = 900,.cause = CAUSE_ENDED},
+			{.changed_at = 901,.cause = CAUSE_ENDED},
+			{.changed_at = 950,.cause = CAUSE_UNKNOWN},
+			{.changed_at = 960,.cause = CAUSE_REQUEST},
+			{.changed_at = 970,.cause = CAUSE_SHUTDOWN},
+			{.changed_at = 980,.cause = CAUSE_START},
+			{.changed_at = 1001,.cause = CAUSE_UNHEALTHY},
+			{.changed_at = 1100,.cause = CAUSE_ENDED}
+		}
+	};
+
+	assert_int_equal(change_list_count_failures(&list, 1000, 100), 3);
+}
+
+static void
 test_a_question_tells_no_time(void **state)
 {
 	hear(100, RAFT_MESSAGE_HEARTBEAT, ASKS);
@@ -359,6 +405,9 @@ main(void)
 		cmocka_unit_test_setup(test_first_resignation_counts, set_up),
 		cmocka_unit_test_setup(test_exit_resignation_has_no_time_of_its_own, set_up),
 		cmocka_unit_test_setup(test_exit_resignation_of_a_primary_that_cannot_serve, set_up),
+		cmocka_unit_test_setup(test_primary_that_crashes_before_its_first_heartbeat, set_up),
+		cmocka_unit_test_setup(test_primary_that_succeeds_itself_after_a_crash, set_up),
+		cmocka_unit_test_setup(test_only_recent_failures_count, set_up),
 		cmocka_unit_test_setup(test_a_question_tells_no_time, set_up),
 		cmocka_unit_test_setup(test_the_last_sign_of_work_stands_in, set_up),
 		cmocka_unit_test_setup(test_each_pause_is_listed_once, set_up),

@@ -55,12 +55,29 @@ test_retry(void **state)
 		{RETRY_NOT_YET, {.round = 1,.obstacle = OBSTACLE_ACKNOWLEDGED}, {100000}},
 		{RETRY_NOW, {.round = 1,.obstacle = OBSTACLE_ACKNOWLEDGED}, {0,.may_discard = true}},
 		{RETRY_NOT_YET, {.round = 1,.obstacle = OBSTACLE_NO_ROOM}, {4,.checks_room = true}},
-		{RETRY_IF_ROOM, {.round = 1,.obstacle = OBSTACLE_NO_ROOM}, {49,.checks_room = true}},
-		{RETRY_NOW, {.round = 1,.obstacle = OBSTACLE_NO_ROOM}, {50,.checks_room = true}},
+		{RETRY_IF_ROOM, {.round = 1,.obstacle = OBSTACLE_NO_ROOM}, {3599,.checks_room = true}},
+		{RETRY_NOW, {.round = 1,.obstacle = OBSTACLE_NO_ROOM}, {3600,.checks_room = true}},
 		{RETRY_NOW, {.round = 1,.obstacle = OBSTACLE_NO_ROOM}, {5}}
 	};
 
 	CHECK_ROWS(rejoin_rules_retry(&row->plan, &row->facts));
+}
+
+static void
+test_lack_of_room_outlasts_a_leader(void **state)
+{
+	static const struct
+	{
+		bool		expected;
+		RejoinPlan	plan;
+		int64		now_s;
+	}			rows[] = {
+		{true, {.obstacle = OBSTACLE_NO_ROOM}, 599},
+		{false, {.obstacle = OBSTACLE_NO_ROOM}, 600},
+		{false, {.obstacle = OBSTACLE_BUSY_SOURCE}, 0}
+	};
+
+	CHECK_ROWS(rejoin_rules_still_lacks_room(&row->plan, row->now_s));
 }
 
 static void
@@ -410,6 +427,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_retry),
+		cmocka_unit_test(test_lack_of_room_outlasts_a_leader),
 		cmocka_unit_test(test_steps),
 		cmocka_unit_test(test_unfinished_rewind),
 		cmocka_unit_test(test_first_step),

@@ -1,0 +1,162 @@
+/*-------------------------------------------------------------------------
+ *
+ * wal_forks.c
+ *		Keeps the partial files that changes of timeline leave in pg_wal, but only those of the latest changes.
+ *
+ * Runs in the failover worker, and in its child that fetches WAL for slots.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <unistd.h>
+
+#include "access/xlog.h"
+#include "access/xlog_internal.h"
+#include "access/xlogarchive.h"
+#include "access/xlogrecovery.h"
+#include "common/server_files.h"
+#include "failover/wal/wal_files.h"
+#include "failover/wal/wal_forks.h"
+#include "failover/wal/wal_history.h"
+#include "storage/fd.h"
+
+/* The temporary file of wal_forks_complete().  pg_rewind does not copy names with this prefix. */
+#define NEW_FORK_FILE		XLOGDIR "/" SCRATCH_PREFIX "_fork"
+
+/* The files of so many former timelines are kept, whatever the settings and the disk say. */
+#define LEAST_KEPT			4
+
+/* Returns the oldest timeline of a history whose superseded file is kept. */
+static TimeLineID
+oldest_kept(List *history)
+{
+	uint64		bytes = Min((uint64) max_wal_size_mb * 1024 * 1024 / 2, wal_files_room(XLOGDIR, 0));
+	uint64		kept = Max(bytes / wal_segment_size, LEAST_KEPT);
+	const TimeLineHistoryEntry *entry = list_nth(history, (int) Min(kept, (uint64) list_length(history) - 1));
+
+	return entry->tli;
+}
+
+/*
+ * A primary may lack these files: a server that archives renames one to ".partial" when it is promoted, and a base
+ * backup has only the last timeline's file.  They are copied instead of linked, because PostgreSQL recycles files
+ * and overwrites them.
+ */
+bool
+wal_forks_write(List *history, XLogSegNo segment, const char *source, const char *new_file)
+{
+	TimeLineID	oldest = oldest_kept(history);
+	ListCell   *cell;
+
+	foreach(cell, history)
+	{
+		const TimeLineHistoryEntry *entry = lfirst(cell);
+		char		path[MAXPGPATH];
+
+		if (entry->tli < oldest)
+			break;
+		XLogFilePath(path, entry->tli, segment, wal_segment_size);
+		if (entry->begin / wal_segment_size != segment || entry->tli >= wal_files_timeline(history, segment) ||
+			access(path, F_OK) == 0)
+			continue;
+		if (!wal_files_copy(source, new_file, (int) (entry->end % wal_segment_size)) ||
+			!wal_files_install(new_file, entry->tli, segment, LOG))
+		{
+			(void) unlink(new_file);
+			return false;
+		}
+	}
+	return true;
+}
+
+void
+wal_forks_complete(TimeLineID timeline)
+{
+	List	   *history = readTimeLineHistory(timeline);
+	TimeLineID	oldest = oldest_kept(history);
+	ListCell   *cell;
+
+	foreach(cell, history)
+	{
+		const TimeLineHistoryEntry *entry = lfirst(cell);
+		XLogSegNo	segment = entry->begin / wal_segment_size;
+		char		source[MAXPGPATH];
+
+		if (entry->tli < oldest)
+			break;
+		if (entry->tli == timeline || entry->end / wal_segment_size != segment)
+			continue;
+		XLogFilePath(source, wal_files_timeline(history, segment), segment, wal_segment_size);
+		if (wal_files_is_segment(source, segment))
+			(void) wal_forks_write(history, segment, source, NEW_FORK_FILE);
+	}
+}
+
+/* Returns whether pg_wal has a later timeline's file for the segment of that file, which is older than "oldest". */
+static bool
+is_old_and_superseded(const char *name, List *history, TimeLineID oldest)
+{
+	TimeLineID	timeline;
+	XLogSegNo	segment;
+
+	if (!IsXLogFileName(name) && !IsPartialXLogFileName(name))
+		return false;
+	XLogFromFileName(name, &timeline, &segment, wal_segment_size);
+	return timeline < oldest && timeline < wal_files_timeline(history, segment) &&
+		wal_files_is_segment(psprintf(XLOGDIR "/%s", wal_files_name(history, segment)), segment);
+}
+
+/* Returns whether a file may still be waiting for the archiver. */
+static bool
+may_await_archiver(const char *name)
+{
+	char		path[MAXPGPATH];
+
+	StatusFilePath(path, name, ".ready");
+	return access(path, F_OK) == 0 || errno != ENOENT;
+}
+
+void
+wal_forks_trim(void)
+{
+	static TimeLineID trimmed = 0;
+	TimeLineID	timeline;
+	TimeLineID	oldest;
+	List	   *history;
+	DIR		   *directory;
+	struct dirent *entry;
+
+	/*
+	 * A standby receives a new timeline's file from its beginning.  Only
+	 * replay shows that it has all older WAL.
+	 */
+	if (RecoveryInProgress())
+		(void) GetXLogReplayRecPtr(&timeline);
+	else
+		timeline = GetWALInsertionTimeLine();
+	if (timeline == trimmed)
+		return;
+	trimmed = timeline;
+	history = wal_history_read(XLOGDIR, timeline);
+	if (list_length(history) <= LEAST_KEPT + 1)
+		return;
+
+	oldest = oldest_kept(history);
+	directory = AllocateDir(XLOGDIR);
+	while ((entry = ReadDirExtended(directory, XLOGDIR, LOG)) != NULL)
+	{
+		const char *path;
+
+		if (!is_old_and_superseded(entry->d_name, history, oldest) || may_await_archiver(entry->d_name))
+			continue;
+		path = psprintf(XLOGDIR "/%s", entry->d_name);
+		if (unlink(path) == 0)
+			XLogArchiveCleanup(entry->d_name);
+		else if (errno != ENOENT)
+			ereport(LOG,
+					(errcode_for_file_access(),
+					 errmsg("could not remove file \"%s\": %m", path)));
+	}
+	FreeDir(directory);
+}

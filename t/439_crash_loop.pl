@@ -1,0 +1,128 @@
+# A crash loop takes a bounded amount of pg_wal, and is reported.
+#
+# If this broke, a statement that crashes each primary in turn would fill the disks of all nodes
+# together, and "check" would call the cluster ready meanwhile.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use PgLeader::Archive;
+use PgLeader::Assert;
+use PgLeader::Cluster;
+use PgLeader::Ctl;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+# Half of max_wal_size has room for the files of so many former timelines.
+my $kept     = 5;
+my $database = PgLeader::Cluster->new(
+	wal_segment_mb => 4,
+	conf => "autovacuum = off\nmin_wal_size = 8MB\nmax_wal_size = 40MB\n");
+
+# With an archive, a promotion also leaves a file that ends in ".partial".
+my $archive = PgLeader::Archive->new($database);
+my $primary = $database->start_database;
+my @all     = ('-d', $database->connstr($database->ids));
+my $rows    = 0;
+
+sub crash
+{
+	my ($times) = @_;
+
+	foreach (1 .. $times)
+	{
+		my $starts = $database->starts($primary);
+
+		kill 'KILL', $database->wait_for_process($primary, qr/checkpointer/);
+		$database->wait_for_restart($primary, $starts);
+		$database->ask_primary(
+			'INSERT INTO written VALUES (' . ++$rows . ')');
+		$primary = $database->wait_for_standbys($database->wait_for_primary);
+	}
+	return;
+}
+
+# Returns for how many timelines a node has a file of that segment.
+sub timelines_of
+{
+	my ($id, $segment) = @_;
+	my %seen =
+	  map { /^([0-9A-F]{8})$segment(\.partial)?$/ ? ($1 => 1) : () }
+	  slurp_dir($database->node($id)->data_dir . '/pg_wal');
+
+	return scalar keys %seen;
+}
+
+sub check_output
+{
+	my ($status, $output) = ctl('check', @all);
+	return "$status: $output";
+}
+
+$database->ask($primary, 'SELECT pg_switch_wal()');
+$database->commit_row;
+my $segment = substr $database->current_segment, 8;
+
+# --- Switchovers are no failures, and four failures are no loop
+
+$primary = ($database->standbys($primary))[0];
+$database->make_primary($primary);
+$database->wait_until_healthy;
+crash(4);
+eventually
+{
+	like(check_output(), qr/\A0: /, 'four crashes are not reported')
+};
+
+crash(1);
+eventually
+{
+	like(
+		check_output(),
+		qr/\A1: .*failed\s+5\s+times.*\[crash_loop\].*needs attention/s,
+		'check warns of the fifth');
+};
+is(scalar(() = check_output() =~ /\[crash_loop\]/g), 1, '... once');
+$database->status_is($primary, 'note IS NULL', 't',
+	'... while the note says that all is well now');
+
+# --- A member is away, so a primary that has crashed may be its own successor
+
+my ($absent) = $database->standbys($primary);
+$database->stop('fast', $absent);
+crash($kept + 2);
+$database->value_is(
+	$primary,
+	q{SELECT finding FROM pg_leader_findings WHERE code = 'crash_loop'},
+	'the primary has crashed or failed 12 times within 30 minutes',
+	'each crash counts');
+
+is(substr($database->current_segment, 8),
+	$segment, 'the WAL has not advanced');
+$archive->wait_until_archived($PostgreSQL::Test::Utils::timeout_default);
+crash(1);
+eventually
+{
+	cmp_ok(timelines_of($_, $segment),
+		'<=', $kept + 1, "node $_ has only the files of the latest timelines")
+	  foreach grep { $_ != $absent } $database->ids;
+};
+
+$database->rejoin($absent);
+$database->wait_until_healthy;
+$database->value_is(
+	$absent,
+	'SELECT count(DISTINCT id) FROM written WHERE id BETWEEN 1 AND 13',
+	$rows,
+	'the member that has missed the loop returns, with all rows');
+
+$database->stop_all('immediate');
+$database->start_all;
+$database->commit_row;
+$database->wait_until_healthy;
+pass('all nodes recover without the removed files');
+
+$database->stop_all('immediate');
+done_testing();
