@@ -12,10 +12,11 @@
 #include "common/shared_config.h"
 #include "common/string.h"
 #include "failover/guard/config_lines.h"
+#include "internals/log_hook.h"
 #include "internals/setting_info.h"
 
-bool
-config_lines_read(ConfigVariable **first, ConfigVariable **automatic)
+static bool
+parse_files(ConfigVariable **first, ConfigVariable **automatic)
 {
 	ConfigVariable *last = NULL;
 	ConfigVariable *last_by_hand;
@@ -27,6 +28,28 @@ config_lines_read(ConfigVariable **first, ConfigVariable **automatic)
 	is_valid &= ParseConfigFile(PG_AUTOCONF_FILENAME, false, NULL, 0, 0, DEBUG1, first, &last);
 	if (automatic != NULL)
 		*automatic = last_by_hand != NULL ? last_by_hand->next : *first;
+	return is_valid;
+}
+
+bool
+config_lines_read(ConfigVariable **first, ConfigVariable **automatic)
+{
+	/*
+	 * Whatever level the parser is given, it logs each missing file of
+	 * include_if_exists.
+	 */
+	int			level = log_hook_replace_level(FATAL);
+	volatile bool is_valid = false;
+
+	PG_TRY();
+	{
+		is_valid = parse_files(first, automatic);
+	}
+	PG_FINALLY();
+	{
+		(void) log_hook_replace_level(level);
+	}
+	PG_END_TRY();
 	return is_valid;
 }
 

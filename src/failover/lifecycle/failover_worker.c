@@ -51,6 +51,8 @@
  */
 #include "postgres.h"
 
+#include <signal.h>
+
 #include "access/xlog.h"
 #include "access/xlogrecovery.h"
 #include "failover/archive/archive.h"
@@ -64,6 +66,7 @@
 #include "failover/lifecycle/change_store.h"
 #include "failover/lifecycle/follow.h"
 #include "failover/lifecycle/promote.h"
+#include "failover/lifecycle/sessions.h"
 #include "failover/lifecycle/switchover.h"
 #include "failover/lifecycle/unlogged.h"
 #include "failover/peer/peer_login.h"
@@ -82,6 +85,7 @@
 #include "failover/slots/slots.h"
 #include "failover/vacuum/renewal.h"
 #include "failover/wal/consistency.h"
+#include "failover/wal/wal_end.h"
 #include "failover/wal/wal_forks.h"
 #include "guc_values.h"
 #include "internals/wal_receiver.h"
@@ -179,6 +183,19 @@ await_ticker(const Turn *turn)
 }
 
 /*
+ * Ends the sessions as a shutdown does, since the restart would tell their clients of a crash.  The wait lasts at
+ * most a second, as a session may hang on a disk.
+ */
+static void
+end_sessions(void)
+{
+	uint64		end_ns = clock_now_ns() + CLOCK_NS_PER_S;
+
+	while (sessions_signal(SESSIONS_ALL, SIGTERM) > 0 && clock_now_ns() < end_ns)
+		pg_usleep(TURN_URGENT_MS * 1000L);
+}
+
+/*
  * The action of the states "restarting" and "demoting": exits with status 2, so that the postmaster restarts
  * the server as a standby.  Does not return.
  *
@@ -199,6 +216,15 @@ demote_restart(const Turn *turn)
 	}
 	if (turn->life.cause == ON_DEPOSED)
 		dismissal_finish();
+	else if (turn->life.state == SERVER_RESTARTING || turn->life.cause == ON_PRIMARY_RESTART)
+		end_sessions();
+
+	/*
+	 * The restart is like a crash, in which commits with synchronous_commit
+	 * off could be lost.
+	 */
+	if (turn->life.cause == ON_PRIMARY_RESTART)
+		XLogFlush(wal_end());
 	ereport(LOG,
 			(errmsg("restarting this server as a standby"),
 			 errdetail("%s", lifecycle_events[turn->life.cause])));
