@@ -11,6 +11,7 @@
 
 #include "auth/auth.h"
 #include "common/server_files.h"
+#include "common/shared_config.h"
 #include "guc_rules.h"
 #include "guc_values.h"
 #include "internals/shmem_hook.h"
@@ -263,15 +264,17 @@ choose_start_timings(void)
 	RaftTimings *timings = &guc_start_timings;
 	char	   *detail;
 	char	   *hint;
+	bool		may_correct;
 
 	if (guc_read_timings(timings, &detail, &hint))
 		return;
+	may_correct = getenv(TRIAL_VARIABLE) != NULL ? getenv(RESTART_TRIAL_VARIABLE) != NULL : state_preload_is_member();
 	timings->election_timeout_min_ns = Min(timings->election_timeout_min_ns, RAFT_MAX_PROMISE_NS);
 	timings->heartbeat_interval_ns = Min(timings->heartbeat_interval_ns,
 										 timings->election_timeout_min_ns / RAFT_MIN_HEARTBEATS_PER_TIMEOUT);
 	if (timings->election_timeout_max_ns <= timings->election_timeout_min_ns)
 		timings->election_timeout_max_ns = 2 * timings->election_timeout_min_ns;
-	if (getenv(TRIAL_VARIABLE) != NULL || !state_preload_is_member() || raft_check_timings(timings) != NULL)
+	if (!may_correct || raft_check_timings(timings) != NULL)
 		ereport(FATAL,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("conflicting pg_leader settings"),

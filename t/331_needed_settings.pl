@@ -255,13 +255,17 @@ $undo->();
 
 $undo = edit('postgresql.auto.conf',
 	"recovery_target = immediate\nrecovery_target_name = a", $standby);
+$database->node($standby)->reload;
 $database->note_ok(
 	$standby,
-	qr/not survive a restart.*several recovery targets/,
+	qr/not survive a restart.*multiple recovery targets/,
 	'no start corrects two targets');
 $undo->();
+$database->reload($standby);
+$database->wait_until_healthy;
 
 $undo = edit('postgresql.auto.conf', 'wal_level = minimal', $standby);
+$database->reload($standby);
 remedy_ok(
 	'start_prevented', \@all,
 	qr/Correct that/,

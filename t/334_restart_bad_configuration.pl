@@ -46,7 +46,7 @@ foreach my $case (
 	if ($name eq 'postgresql.auto.conf')
 	{
 		$node->reload;
-		$database->wait_for_note($id, qr/configuration contains errors/);
+		$database->wait_for_note($id, qr/not survive a restart.*priority/);
 	}
 	my $starts = $database->starts($id);
 	$database->wait_for_log($id, $message, crash());

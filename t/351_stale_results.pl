@@ -24,10 +24,11 @@ my ($witness) = $database->witnesses;
 my @checks = (
 	[ $standby, 'reload check',   'certificates expire' ],
 	[ $standby, 'files',          'programs and files' ],
-	[ $standby, 'rejoin checks',  'a rejoin would work' ],
+	[ $standby, 'trial start',    'a restart would work' ],
 	[ $standby, 'configuration',  'shared configuration' ],
 	[ $standby, 'login check',    'log in at the other nodes' ],
 	[ $standby, 'history writer', 'changes of primary' ],
+	[ $witness, 'trial start',    'a restart would work' ],
 	[ $witness, 'names',          'names of the nodes' ]);
 
 sub has_finding
@@ -122,6 +123,17 @@ $database->value_is(
 	'f',      '... until it has exited');
 $database->value_is($primary, $verdict, 'yes',
 	'then the verdict is known again');
+
+# --- Only a primary checks whether others could be rewound from it.
+
+my $is_rejoin_unknown = has_finding('result_unknown', 'a rejoin would work');
+$database->begin_fault($primary, 'child_stops', 'rejoin checks');
+$database->reload($primary, stall_timeout => '1ms');
+$database->value_is($primary, $is_rejoin_unknown, 't',
+	'the result of "rejoin checks" becomes unknown');
+$database->end_fault($primary, 'child_stops');
+$database->value_is($primary, $is_rejoin_unknown, 'f',
+	'"rejoin checks" has a result again');
 
 $database->stop_all('immediate');
 

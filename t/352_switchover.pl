@@ -302,21 +302,27 @@ await_cluster();
 	my $file = $database->node($primary)->data_dir . '/postgresql.conf';
 	my $size = -s $file;
 
-	foreach
-	  my $line ("work_mem = 'lots'", 'max_connections = 3', 'two = = signs')
+	# The last passes a trial start, but that cannot show all that a change does.
+	foreach my $case (
+		[ "work_mem = 'lots'",   qr/could not start again.*work_mem/ ],
+		[ 'max_connections = 3', qr/could not start again.*max_connections/ ],
+		[ 'two = = signs',       qr/could not start again.*syntax error/ ],
+		[ 'port = 1', qr/needed as a standby, but might not restart/ ])
 	{
+		my ($line, $refusal) = @$case;
+
 		append_to_file($file, "$line\n");
 		like(
 			finish_query(
 				start_query("SELECT pg_leader_transfer($successor)")),
-			qr/needed as a standby, but might not restart/,
+			$refusal,
 			"a primary that is needed does not hand over with $line");
 		truncate $file, $size or die "could not truncate $file: $!";
 	}
 
 	foreach my $case (
-		[ $primary,   'all all trusted', qr/might not restart.*pg_hba/ ],
-		[ $successor, 'all all reject',  qr/node $primary cannot log in/ ])
+		[ $primary, 'all all trusted', qr/could not start again.*"trusted"/ ],
+		[ $successor, 'all all reject', qr/node $primary cannot log in/ ])
 	{
 		my ($id, $rule, $refusal) = @$case;
 		my $hba   = $database->node($id)->data_dir . '/pg_hba.conf';

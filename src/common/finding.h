@@ -75,6 +75,7 @@ typedef enum NoteTopic
 {
 	NOTE_STANDBY = 0,			/* why this standby does not follow */
 	NOTE_CONFIGURATION,			/* what the configuration files have lost */
+	NOTE_START,					/* why this server could not start again */
 	NOTE_NEEDED_SETTINGS,		/* which of their values do not suit a node */
 	NOTE_SHARED_CONFIG,			/* why this node lacks the shared
 								 * configuration */

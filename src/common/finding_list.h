@@ -46,7 +46,8 @@ FINDING(FINDING_SETTING_CORRECTED, "setting_corrected", "note", SEVERITY_WARNING
 		"Correct or remove each such value, and reload.  pg_file_settings shows where it is set.",
 		.topics = TOPIC(NOTE_NEEDED_SETTINGS))
 FINDING(FINDING_START_PREVENTED, "start_prevented", "note", SEVERITY_CRITICAL,
-		"Correct that in the configuration files, and run \"SELECT pg_reload_conf()\".")
+		"Correct that file or setting on this host, and run \"SELECT pg_reload_conf()\".",
+		.topics = TOPIC(NOTE_START))
 FINDING(FINDING_LIMITS_DIFFER, "limits_differ", "note", SEVERITY_WARNING,
 		"Give all nodes the same value, and restart them.",
 		.coverage = COVERED_BY_COMPARISON,

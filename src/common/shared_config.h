@@ -60,8 +60,23 @@
 #define TRY_CONFIG_AND_INCLUDE	"include"
 
 /*
+ * In this mode, the program tests the files as they are, with the server's command line, and ignores its last two
+ * arguments.  Before each step it prints one of the two lines below, so that the server can tell a fault of those
+ * files from a failure of the test itself.
+ */
+#define TRY_CONFIG_RESTART		"restart"
+#define TRY_CONFIG_JUDGES		"# judging"
+#define TRY_CONFIG_PREPARES		"# preparing"
+
+/*
+ * An environment variable for a test in that mode, which corrects values as a restart would.  It has the running
+ * server's session_preload_libraries.
+ */
+#define RESTART_TRIAL_VARIABLE	"PG_LEADER_RESTART_TRIAL"
+
+/*
  * An environment variable for a test by --try-config.  It has the running server's shared memory in megabytes,
- * its max_worker_processes, and possibly HAS_DEAD_RULES of config_check.c.
+ * its max_worker_processes, and possibly the HAS_* words of config_check.c.
  */
 #define SHARED_TRIAL_VARIABLE	"PG_LEADER_SHARED_TRIAL"
 

@@ -46,6 +46,7 @@
 #include "failover/guard/standby_signal.h"
 #include "failover/guard/preload_keeper.h"
 #include "failover/peer/clear_password.h"
+#include "failover/lifecycle/start_trial.h"
 #include "failover/server/dismissal.h"
 #include "guc_values.h"
 #include "miscadmin.h"
@@ -193,6 +194,7 @@ end_launcher(int code, Datum argument)
 	revoke_lease();
 	addresses_end();
 	name_watch_end();
+	start_trial_end_watch();
 	if (PostmasterIsAlive())
 	{
 		terminate_pipeline();
@@ -548,10 +550,12 @@ wait_for_something(uint64 now_ns)
 	{
 		long		files_ms = preload_keeper_watch();
 		long		needs_ms = server_needs_watch();
+		long		trial_ms = start_trial_watch();
 		long		signal_ms = standby_signal_watch();
 		long		names_ms = guc_witness ? name_watch() : files_ms;
 
 		clear_password_watch();
+		needs_ms = Min(needs_ms, trial_ms);
 		files_ms = Min(Min(files_ms, signal_ms), Min(names_ms, needs_ms));
 		timeout_ms = timeout_ms < 0 ? files_ms : Min(timeout_ms, files_ms);
 	}
@@ -596,6 +600,8 @@ pg_leader_launcher_main(Datum main_arg)
 			ConfigReloadPending = false;
 			ProcessConfigFile(PGC_SIGHUP);
 			addresses_look_again();
+			if (guc_failover || guc_witness)
+				start_trial_observe_reload();
 		}
 
 		/*

@@ -29,7 +29,8 @@
 static const char *const subjects[PERIODIC_CHECKS] = {
 	[PERIODIC_CERTIFICATES] = "when its certificates expire",
 	[PERIODIC_FILES] = "whether its host has the programs and files that the settings name",
-	[PERIODIC_REJOIN] = "whether a restart or a rejoin would work",
+	[PERIODIC_START] = "whether a restart would work",
+	[PERIODIC_REJOIN] = "whether a rejoin would work",
 	[PERIODIC_HISTORY] = "whether its file with the changes of primary is up to date",
 	[PERIODIC_CONFIGURATION] = "whether it has the latest shared configuration",
 	[PERIODIC_NAMES] = "whether its copy of the names of the nodes is up to date",

@@ -364,14 +364,6 @@ check_start(const ConfigFiles *files)
 				 errdetail_internal("%s", reason)));
 }
 
-void
-sql_config_check_start(void)
-{
-	ConfigFiles files = config_files_read();
-
-	check_start(&files);
-}
-
 /*
  * Reports at "level" if this node's own files override a changed cluster-wide setting, and the
  * server could not start without the override.  The shared value would otherwise take effect

@@ -16,9 +16,6 @@
 /* Raises an error unless this server is a node with data in a cluster with failover. */
 extern void sql_config_check_failover(void);
 
-/* Raises an error if this server could not start with its current configuration files. */
-extern void sql_config_check_start(void);
-
 /*
  * Returns whether the stored version of the cluster-wide configuration is recent enough to be
  * undone, and has its predecessor saved.  The time difference may be negative, because after a

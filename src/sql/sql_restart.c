@@ -13,6 +13,7 @@
 
 #include "access/xlog.h"
 #include "failover/guard/setting_status.h"
+#include "failover/lifecycle/start_trial.h"
 #include "failover/lifecycle/unlogged.h"
 #include "failover/restart/restart_grant.h"
 #include "fmgr.h"
@@ -126,7 +127,7 @@ pg_leader_restart(PG_FUNCTION_ARGS)
 	bool		is_standby = RecoveryInProgress();
 
 	sql_config_check_failover();
-	sql_config_check_start();
+	start_trial_demand();
 	if (!is_standby && unlogged_exists())
 		ereport(WARNING,
 				(errmsg("a restart of the primary empties all unlogged tables, and resets unlogged sequences"),

@@ -27,6 +27,7 @@
 #include "bin/output/message.h"
 #include "bin/server/installation.h"
 #include "bin/server/plan.h"
+#include "bin/server/start_options.h"
 #include "bin/server/tls.h"
 #include "bin/server/trial.h"
 #include "common/connstr.h"
@@ -39,6 +40,8 @@
 #include "fe_utils/string_utils.h"
 
 #define START_LIMIT_US	INT64CONST(60000000)
+
+#define UNSUPPORTED_COMMAND_LINE	"the server's command line names its configuration files, which is not supported"
 
 static char *scratch = NULL;
 
@@ -302,6 +305,21 @@ add_setting(SimpleStringList *arguments, const char *name, const char *value)
 	simple_string_list_append(arguments, psprintf("--%s=%s", name, value));
 }
 
+/* Returns the value that the server's options or its files give to a setting, or else "fallback". */
+static const char *
+value_at_start(const CtlLocal *local, const CtlEditor *editor, const char *name, const char *fallback)
+{
+	const char *prefix = psprintf("--%s=", name);
+	const char *value = ctl_editor_get(editor, name, fallback);
+
+	for (const SimpleStringListCell *cell = local->start_options.head; cell; cell = cell->next)
+	{
+		if (strncmp(cell->val, prefix, strlen(prefix)) == 0)
+			value = cell->val + strlen(prefix);
+	}
+	return value;
+}
+
 /*
  * Adds an option with the absolute path of each of the server's files for TLS, or of a temporary copy if the
  * command is yet to write that file.
@@ -311,7 +329,7 @@ add_tls_files(SimpleStringList *arguments, const CtlLocal *local, const CtlEdito
 {
 	for (const char *const *name = ctl_tls_settings; *name; name++)
 	{
-		const char *path = ctl_tls_path(*name, ctl_editor_get(editor, *name, NULL), local->data_directory);
+		const char *path = ctl_tls_path(*name, value_at_start(local, editor, *name, NULL), local->data_directory);
 
 		if (path)
 			add_setting(arguments, *name, usable_path(path));
@@ -325,7 +343,8 @@ add_tls_files(SimpleStringList *arguments, const CtlLocal *local, const CtlEdito
 static void
 check_directories(const CtlLocal *local, const CtlEditor *editor, bool keeps_data)
 {
-	const char *logs = ctl_local_data_file(local, ctl_editor_get(editor, "log_directory", "log"));
+	const char *logs = ctl_local_data_file(local, value_at_start(local, editor, "log_directory", "log"));
+	const char *sockets = value_at_start(local, editor, "unix_socket_directories", "");
 	struct stat found;
 
 	if (keeps_data && ctl_file_stat(local->data_directory, &found) && (found.st_mode & PG_MODE_MASK_GROUP) != 0)
@@ -338,7 +357,7 @@ check_directories(const CtlLocal *local, const CtlEditor *editor, bool keeps_dat
 	 * Check the socket directories, unless there is a systemd unit, which may
 	 * create them at the start.
 	 */
-	for (char *rest = pg_strdup(ctl_editor_get(editor, "unix_socket_directories", "")); rest && !local->unit;)
+	for (char *rest = pg_strdup(sockets); rest && !local->unit;)
 	{
 		char	   *path = strsep(&rest, ",");
 
@@ -372,27 +391,24 @@ list_own_names(const SimpleStringList *settings)
 	return names->data;
 }
 
-void
-ctl_trial_run(const CtlLocal *local, const char *control, const SimpleStringList *settings)
+/* Copies the files to the temporary directory, and returns the command line of "postgres -C" for them. */
+static SimpleStringList
+prepare_trial(const CtlLocal *local, const CtlEditor *editor, const char *control)
 {
-	const CtlEditor *editor = ctl_local_editor(local);
 	const char *hba_file = ctl_local_config_file(local, "hba_file", "pg_hba.conf");
-	const char *secret_file = ctl_editor_get(editor, "pg_leader.secret_file", "");
+	const char *secret_file = value_at_start(local, editor, "pg_leader.secret_file", "");
 	SimpleStringList arguments = {0};
-	char	   *output;
 
-	ctl_plan_verify();
-	check_directories(local, editor, control == NULL);
 	mirror_files(local, editor, hba_file, control ? control : read_control(local));
 
 	simple_string_list_append(&arguments, ctl_installation_program(local, "postgres"));
 	simple_string_list_append(&arguments, "-Cshared_memory_size");
 	simple_string_list_append(&arguments, psprintf("-D%s", mirror_of(local->config_directory)));
+	for (const SimpleStringListCell *cell = local->start_options.head; cell; cell = cell->next)
+		simple_string_list_append(&arguments, cell->val);
 	add_tls_files(&arguments, local, editor);
 	if (secret_file[0] != '\0')
 		add_setting(&arguments, "pg_leader.secret_file", usable_path(ctl_local_data_file(local, secret_file)));
-	for (const SimpleStringListCell *cell = local->start_options.head; cell; cell = cell->next)
-		simple_string_list_append(&arguments, cell->val);
 	add_setting(&arguments, "data_directory", mirror_of(local->data_directory));
 	add_setting(&arguments, "hba_file", mirror_of(hba_file));
 	add_setting(&arguments, "log_line_prefix", "");
@@ -402,15 +418,36 @@ ctl_trial_run(const CtlLocal *local, const char *control, const SimpleStringList
 	 * If the server does not load pg_leader, load it for this test run
 	 * anyway, inactive, only to have pg_hba.conf checked.
 	 */
-	if (!ctl_editor_is_preloaded(editor))
+	if (!ctl_editor_is_preloaded(editor) && getenv(RESTART_TRIAL_VARIABLE) == NULL)
 	{
 		add_setting(&arguments, "shared_preload_libraries", ctl_editor_libraries(editor, true));
 		add_setting(&arguments, "pg_leader.node_id", "-1");
 	}
+	return arguments;
+}
+
+/* Runs the command line of prepare_trial(), and fails if that does.  "settings" has the values of option --set. */
+static void
+run_trial(const SimpleStringList *arguments, const SimpleStringList *settings)
+{
+	char	   *output;
+
 	ctl_program_set_variable(TRIAL_VARIABLE, list_own_names(settings));
-	if (!ctl_program_run(ctl_program_arguments(&arguments), 0, &output))
+	if (!ctl_program_run(ctl_program_arguments(arguments), 0, &output))
 		ctl_fail("the server would not start, as its configuration contains errors", with_real_paths(output),
 				 ctl_hint(HINT_CORRECT_CONFIGURATION));
+}
+
+void
+ctl_trial_run(const CtlLocal *local, const char *control, const SimpleStringList *settings)
+{
+	const CtlEditor *editor = ctl_local_editor(local);
+	SimpleStringList arguments;
+
+	ctl_plan_verify();
+	check_directories(local, editor, control == NULL);
+	arguments = prepare_trial(local, editor, control);
+	run_trial(&arguments, settings);
 }
 
 /*
@@ -485,12 +522,79 @@ plan_winners(const CtlLocal *local, const char *settings, const char *winners)
 	ctl_plan_write(path, text);
 }
 
+/* Tells the server that runs this program what a failure means from now on; see TRY_CONFIG_RESTART. */
+static void
+announce(const char *step)
+{
+	puts(step);
+	fflush(stdout);
+}
+
+/* Fails if the running server would not start again with its present files and its command line. */
+static void
+try_restart(CtlLocal *local, const char *config_file, const char *hba_file)
+{
+	SimpleStringList none = {0};
+	SimpleStringList arguments;
+	const CtlEditor *editor;
+
+	if (!pg_str_endswith(config_file, "/postgresql.conf"))
+		pg_fatal(UNSUPPORTED_COMMAND_LINE);
+
+	/* What this program cannot read, the server cannot read either. */
+	announce(TRY_CONFIG_JUDGES);
+	editor = ctl_local_editor(local);
+	(void) ctl_trial_hba_paths(hba_file);
+
+	announce(TRY_CONFIG_PREPARES);
+	ctl_start_options_read(local);
+	local->start_options = local->last_options;
+	arguments = prepare_trial(local, editor, NULL);
+
+	announce(TRY_CONFIG_JUDGES);
+	check_directories(local, editor, true);
+	run_trial(&arguments, &none);
+}
+
 /*
  * Tests the cluster-wide (shared) settings and the pg_hba.conf that a running server is about to adopt, and
  * fails if it would not start with them.  With TRY_CONFIG_AND_INCLUDE, it also makes pg_leader.conf include
  * the shared settings.  The two files themselves are left for the server to write, as it may have to revert
  * them.
  */
+static void
+try_shared(const CtlLocal *local, char **arguments)
+{
+	const char *settings = ctl_file_read(arguments[4], NULL);
+	const char *hba = ctl_file_read(arguments[5], NULL);
+	const char *hba_file = ctl_local_config_file(local, "hba_file", "pg_hba.conf");
+	const char *present_hba = ctl_file_read(hba_file, NULL);
+	const char *used_hba = ctl_file_read(arguments[3], NULL);
+	const char *winners = getenv(SHARED_WINNERS_VARIABLE);
+	SimpleStringList none = {0};
+
+	if (!settings || !hba || !used_hba || !GetDataDirectoryCreatePerm(local->data_directory))
+		pg_fatal("could not read the files of the server");
+	if (!pg_str_endswith(arguments[2], "/postgresql.conf") || !present_hba || strcmp(present_hba, used_hba) != 0)
+		pg_fatal(UNSUPPORTED_COMMAND_LINE);
+	if (settings[0] != '\0')
+	{
+		plan_inclusion(local, settings);
+		ctl_plan_write(ctl_local_data_file(local, SHARED_CONFIG_FILE), settings);
+	}
+	if (winners)
+		plan_winners(local, settings, winners);
+	ctl_plan_write(hba_file, hba);
+	ctl_trial_run(local, NULL, &none);
+	if (strcmp(arguments[0], TRY_CONFIG_AND_INCLUDE) == 0)
+	{
+		ctl_plan_discard();
+		plan_inclusion(local, settings);
+		ctl_plan_apply(NULL);
+		ctl_steps_keep();
+	}
+}
+
 CtlExit
 ctl_trial_for_server(const char *program, char **arguments)
 {
@@ -500,35 +604,12 @@ ctl_trial_for_server(const char *program, char **arguments)
 		.bin_directory = ctl_path_parent(program),
 		.version = PG_MAJORVERSION_NUM
 	};
-	const char *settings = ctl_file_read(arguments[4], NULL);
-	const char *hba = ctl_file_read(arguments[5], NULL);
-	const char *hba_file = ctl_local_config_file(&local, "hba_file", "pg_hba.conf");
-	const char *present_hba = ctl_file_read(hba_file, NULL);
-	const char *used_hba = ctl_file_read(arguments[3], NULL);
-	const char *winners = getenv(SHARED_WINNERS_VARIABLE);
-	SimpleStringList none = {0};
 
 	ctl_message_keep_to_reason();
-	if (!settings || !hba || !used_hba || !GetDataDirectoryCreatePerm(local.data_directory))
-		pg_fatal("could not read the files of the server");
-	if (!pg_str_endswith(arguments[2], "/postgresql.conf") || !present_hba || strcmp(present_hba, used_hba) != 0)
-		pg_fatal("the server's command line names its configuration files, which is not supported");
-	if (settings[0] != '\0')
-	{
-		plan_inclusion(&local, settings);
-		ctl_plan_write(ctl_local_data_file(&local, SHARED_CONFIG_FILE), settings);
-	}
-	if (winners)
-		plan_winners(&local, settings, winners);
-	ctl_plan_write(hba_file, hba);
-	ctl_trial_run(&local, NULL, &none);
-	if (strcmp(arguments[0], TRY_CONFIG_AND_INCLUDE) == 0)
-	{
-		ctl_plan_discard();
-		plan_inclusion(&local, settings);
-		ctl_plan_apply(NULL);
-		ctl_steps_keep();
-	}
+	if (strcmp(arguments[0], TRY_CONFIG_RESTART) == 0)
+		try_restart(&local, arguments[2], arguments[3]);
+	else
+		try_shared(&local, arguments);
 	return CTL_YES;
 }
 

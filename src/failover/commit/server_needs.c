@@ -3,7 +3,7 @@
  * server_needs.c
  *		Applies the table of needed settings to a server with failover, or a witness.
  *
- * Runs in the postmaster, the launcher, and the backend of ALTER SYSTEM.
+ * Runs in the postmaster, the launcher, the failover worker and backends.
  *
  *-------------------------------------------------------------------------
  */
@@ -176,25 +176,28 @@ server_needs_prevent_start(void)
  * ----------
  */
 
-/* Returns a clause for what no start could correct in these lines, or NULL. */
+/* Returns a clause if these lines have a wal_level that is too low for the slots, and no start would correct it. */
 static const char *
-find_fatal_problem(const ConfigVariable *first, const NeedFacts *facts)
+find_slot_obstacle(const ConfigVariable *first, const NeedFacts *facts)
 {
 	const NeededSetting *level = needed_settings_find("wal_level");
 	const char *problem = needed_settings_judge(level, configured_value(level, first, NULL), facts).problem;
 	NeedFacts	stored = {0};
-	int			targets = 0;
 
-	if (has_conflict_with_minimal(first))
-		return "wal_level is minimal";
+	if (problem == NULL || !facts->has_logical_slot)
+		return NULL;
 
 	/* A start knows a slot to be logical only if that slot fails over. */
-	if (problem != NULL && facts->has_logical_slot &&
-		(server_slot_attempt(count_stored_slots, &stored) != NULL || !stored.has_logical_slot))
-		return problem;
-	for (const NeededSetting *setting = needed_settings; setting->name != NULL; setting++)
-		targets += setting->rule == NEED_NO_TARGET && configured_value(setting, first, NULL)[0] != '\0';
-	return targets > 1 ? "several recovery targets are set" : NULL;
+	return server_slot_attempt(count_stored_slots, &stored) != NULL || !stored.has_logical_slot ? problem : NULL;
+}
+
+const char *
+server_needs_find_slot_obstacle(void)
+{
+	NeedFacts	facts = present_facts();
+	ConfigVariable *first;
+
+	return facts.has_logical_slot && config_lines_read(&first, NULL) ? find_slot_obstacle(first, &facts) : NULL;
 }
 
 /* Returns the finding about the unsuitable values among these lines.  Its text is empty if there are none. */
@@ -203,7 +206,7 @@ describe_lines(const ConfigVariable *first)
 {
 	NeedFacts	facts = present_facts();
 	PostedNote	note = {.code = FINDING_SETTING_CORRECTED,.text = ""};
-	const char *fatal = find_fatal_problem(first, &facts);
+	const char *fatal = find_slot_obstacle(first, &facts);
 	const char *names = NULL;
 
 	if (fatal != NULL)
@@ -212,6 +215,10 @@ describe_lines(const ConfigVariable *first)
 		note.text = psprintf("This node would not survive a restart, as in its configuration %s.", fatal);
 		return note;
 	}
+
+	/* A node that would not start overrides nothing. */
+	if (failover_note_read(NOTE_START).sentence[0] != '\0' || has_conflict_with_minimal(first))
+		return note;
 	for (const NeededSetting *setting = needed_settings; setting->name != NULL; setting++)
 	{
 		const char *problem = needed_settings_judge(setting, configured_value(setting, first, NULL), &facts).problem;
@@ -337,6 +344,8 @@ is_leftover_target(const char *name)
 static bool
 may_correct(const NeededSetting *setting, bool is_member)
 {
+	if (getenv(RESTART_TRIAL_VARIABLE) != NULL)
+		return true;
 	if (getenv(TRIAL_VARIABLE) != NULL && is_on_trial(setting->name))
 		return false;
 	return is_restart || setting->rule == NEED_WORKERS || setting->rule == NEED_SLOTS ||

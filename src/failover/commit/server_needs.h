@@ -30,6 +30,12 @@ extern void server_needs_demand_all_workers(void);
 extern bool server_needs_prevent_start(void);
 
 /*
+ * Returns a clause if wal_level is too low for this server's replication slots, and no start would correct that;
+ * otherwise NULL.  A trial start cannot find this, as it does not get as far as recovery.
+ */
+extern const char *server_needs_find_slot_obstacle(void);
+
+/*
  * Updates the finding about the configuration, after a reload and at intervals.  The launcher calls this whenever it
  * wakes up.  Returns the milliseconds until the next call is due.
  */

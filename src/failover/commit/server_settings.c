@@ -10,7 +10,7 @@
  *    an operator is present, and otherwise corrected.  Other settings, such as
  *    synchronous_standby_names, are pg_leader's own, and are always overridden.
  * 2. The files may have errors, or have lost pg_leader.  A restart in place then waits until
- *    they are corrected, and a switchover that needs this node is refused.  ALTER SYSTEM cannot
+ *    they are corrected, and a planned one is refused (lifecycle/start_trial.h).  ALTER SYSTEM cannot
  *    remove pg_leader, and a reload that would is ignored.
  * 3. A member may be started without pg_leader all the same.  Then only PostgreSQL can keep it
  *    from accepting writes, so its data directory always has a standby.signal, also on a primary.

@@ -99,6 +99,7 @@ void
 start_check_trial(void)
 {
 	char	   *names = getenv(TRIAL_VARIABLE);
+	const char *libraries_in_use = getenv(RESTART_TRIAL_VARIABLE);
 	bool		is_loaded;
 
 	if (names == NULL)
@@ -115,9 +116,12 @@ start_check_trial(void)
 
 	/*
 	 * Load session_preload_libraries.  If one of them is missing, the server
-	 * would start, but no session could.
+	 * would start, but no session could.  A restart is not to blame if that
+	 * is so already.
 	 */
-	process_session_preload_libraries();
+	if (libraries_in_use == NULL ||
+		strcmp(libraries_in_use, GetConfigOption("session_preload_libraries", false, false)) != 0)
+		process_session_preload_libraries();
 
 	/*
 	 * Check pg_hba.conf.  "postgres -C" has silenced the log messages that

@@ -14,6 +14,7 @@
 #include "failover/health/health_words.h"
 #include "failover/lifecycle/checkpoint.h"
 #include "failover/lifecycle/sessions.h"
+#include "failover/lifecycle/start_trial.h"
 #include "failover/lifecycle/switchover_check.h"
 #include "failover/peer/peer_login.h"
 #include "failover/server/availability_facts.h"
@@ -56,6 +57,7 @@ typedef enum SwitchoverStage
 	STAGE_RESTART,
 	STAGE_SESSIONS,
 	STAGE_LOGIN,
+	STAGE_START,
 	STAGE_RECEIVE,
 	STAGE_CHECKPOINT,
 	STAGE_REPLAY,
@@ -78,6 +80,8 @@ typedef struct LagWatch
 typedef struct StageObstacle
 {
 	const char *text;			/* a sentence; NULL: no obstacle */
+	const char *detail;			/* continues the text of a refusal; see
+								 * Finding */
 	bool		is_final;		/* waiting does not help: refuse now */
 
 	/* When the stage's time is over, go on instead of refusing. */
@@ -112,15 +116,23 @@ switchover_check_conclude(const Switchover *switchover, SwitchoverVerdict verdic
 	shared_state_wake_ticker();
 }
 
+static void
+refuse(const Switchover *switchover, const char *reason, const char *detail)
+{
+	PostedNote	note = {FINDING_SWITCHOVER_WAITING, reason, detail};
+
+	ereport(LOG,
+			(errmsg("refusing a switchover to node %d", switchover->successor),
+			 errdetail_internal("%s", detail != NULL ? psprintf("%s" NOTE_SEPARATOR "%s", reason, detail) : reason)));
+	failover_note_post(NOTE_SWITCHOVER, note);
+	prepared_until_ns = 0;
+	switchover_check_conclude(switchover, SWITCHOVER_REFUSED);
+}
+
 void
 switchover_check_refuse(const Switchover *switchover, const char *reason)
 {
-	ereport(LOG,
-			(errmsg("refusing a switchover to node %d", switchover->successor),
-			 errdetail_internal("%s", reason)));
-	failover_note_set(NOTE_SWITCHOVER, reason);
-	prepared_until_ns = 0;
-	switchover_check_conclude(switchover, SWITCHOVER_REFUSED);
+	refuse(switchover, reason, NULL);
 }
 
 /* ----------
@@ -511,6 +523,30 @@ check_restart(const RestartGrant *grant)
 }
 
 /*
+ * Returns an obstacle if this server could not start again.  A trial that cannot be made, or that takes too long, is
+ * none unless an earlier one has failed, because a switchover is also the remedy for a sick host.
+ */
+static StageObstacle
+check_start(void)
+{
+	const StartTrial *trial = start_trial_result();
+	StageObstacle obstacle = {NULL};
+
+	if (trial->verdict == TRIAL_PENDING)
+	{
+		obstacle.text = "The primary has yet to finish a trial start.";
+		obstacle.is_tolerable = !start_trial_has_failed();
+	}
+	else if (trial->verdict == TRIAL_FAILS)
+	{
+		obstacle.text = "The primary could not start again as a standby";
+		obstacle.detail = trial->reason;
+		obstacle.is_final = true;
+	}
+	return obstacle;
+}
+
+/*
  * Returns what keeps the present stage of the checks before a switchover from passing, if anything.  This
  * includes the conditions of earlier stages that must go on holding.
  */
@@ -528,8 +564,10 @@ check_stage(const Turn *turn)
 		obstacle = check_logins(turn);
 	if (obstacle.text != NULL)
 		return obstacle;
+	if (stage == STAGE_START && !turn->life.switchover.gives_way)
+		return check_start();
 	obstacle.is_final = false;
-	if (restart_risk[0] != '\0' &&
+	if (stage >= STAGE_START && restart_risk[0] != '\0' &&
 		(!others_can_elect(&turn->published) || count_missing_standbys(turn, false) > 0))
 	{
 		obstacle.text = psprintf("The primary is needed as a standby, but might not restart because %s.", restart_risk);
@@ -587,8 +625,21 @@ enter_stage(const Turn *turn, SwitchoverStage next)
 	{
 		const char *risk = start_check_find_risk();
 
+		if (risk == NULL && switchover->gives_way && start_trial_has_failed())
+			risk = "its last trial start has failed";
 		strlcpy(restart_risk, risk != NULL ? risk : "", sizeof(restart_risk));
 	}
+
+	/*
+	 * A primary that gives way is of no use as it is, and its trial could
+	 * hang on the volume that is at fault.
+	 */
+	if (stage == STAGE_SESSIONS && !switchover->gives_way)
+		start_trial_begin();
+	if (stage == STAGE_RECEIVE && !switchover->gives_way && start_trial_result()->verdict == TRIAL_UNKNOWN)
+		ereport(WARNING,
+				(errmsg("could not test whether node %d would start again", guc_node_id),
+				 errdetail_internal("%s", start_trial_result()->reason)));
 	if (stage == STAGE_SESSIONS && !is_prepared)
 	{
 		prepared_until_ns = 0;
@@ -657,6 +708,7 @@ static void
 end_attempt(const Turn *turn)
 {
 	failover_note_set(NOTE_SWITCHOVER, "");
+	start_trial_cancel();
 	if (login_target != RAFT_NO_NODE && turn->now_ns >= prepared_until_ns)
 	{
 		login_target = RAFT_NO_NODE;
@@ -688,7 +740,7 @@ switchover_check_advance(const Turn *turn)
 		if (obstacle.text != NULL && !(is_over && obstacle.is_tolerable))
 		{
 			if (is_over || obstacle.is_final)
-				switchover_check_refuse(switchover, obstacle.text);
+				refuse(switchover, obstacle.text, obstacle.detail);
 			else
 				failover_note_set(NOTE_SWITCHOVER,
 								  psprintf("A switchover to node %d waits: %c%s", switchover->successor,

@@ -8,10 +8,11 @@
  * 1. No restart of another node is under way.
  * 2. Sessions start on the successor.
  * 3. Enough nodes can log in at the successor.
- * 4. The successor and these nodes receive WAL without delay, and it can serve the replication slots.
- * 5. This server makes a checkpoint, so that it is soon back as a standby.
- * 6. The successor and these nodes replay WAL without delay.
- * 7. The running transactions have had their time to finish.
+ * 4. This server could start again (start_trial.h).
+ * 5. The successor and these nodes receive WAL without delay, and it can serve the replication slots.
+ * 6. This server makes a checkpoint, so that it is soon back as a standby.
+ * 7. The successor and these nodes replay WAL without delay.
+ * 8. The running transactions have had their time to finish.
  *
  * Clients go on working throughout, and the stages that change anything come last.  The failover worker
  * blocks on nothing here, except for a rare flush of WAL.

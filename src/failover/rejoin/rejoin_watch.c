@@ -1,8 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * rejoin_watch.c
- *		Warns of what would make a restart in place fail, or, on a primary, another
- *		node's rewind or clone.
+ *		Warns of what would keep another node from being rewound or cloned from this primary.
  *
  * Runs in the failover worker, and in its child.
  *
@@ -12,7 +11,6 @@
 
 #include "access/xlogrecovery.h"
 #include "failover/files/file_obstacles.h"
-#include "failover/guard/start_check.h"
 #include "failover/rejoin/rejoin_watch.h"
 #include "failover/server/conninfo.h"
 #include "failover/server/note_text.h"
@@ -31,7 +29,7 @@
 /* The first checks are delayed, because a server that has just started or been promoted has more urgent work. */
 #define FIRST_DELAY_NS		(5 * CLOCK_NS_PER_S)
 
-/* A check starts three programs, which is a tenth of all that an idle server does. */
+/* A check starts two programs, which is much for an idle server. */
 #define INTERVAL_NS			(60 * CLOCK_NS_PER_S)
 
 /* The role's privileges are checked less often, because that takes a connection, which the server may log. */
@@ -41,10 +39,9 @@
 
 #define ANSWER_LIMIT_NS		(30 * CLOCK_NS_PER_S)
 
-/* Which checks the child is to make, besides that of the configuration, which it always makes. */
+/* Which checks the child is to make, besides those of the files and programs. */
 typedef struct Checks
 {
-	bool		of_source;		/* can this primary be rewound from or cloned? */
 	bool		of_role;		/* can the nodes' role log in and run
 								 * pg_rewind? */
 } Checks;
@@ -100,7 +97,7 @@ check_role(bool *is_settled)
 }
 
 /*
- * Checks what would make a restart, a rewind or a clone fail, the most serious first, and returns a
+ * Checks what would make a rewind or a clone fail, the most serious first, and returns a
  * sentence about the first obstacle, or "" if there is none.
  */
 static char *
@@ -108,10 +105,6 @@ find_obstacle(const Checks *checks, Outcome *outcome)
 {
 	char	   *problem;
 
-	if (!start_check_is_valid())
-		return "It could not restart as a standby, as its configuration contains errors: see pg_file_settings.";
-	if (!checks->of_source)
-		return "";
 	if ((problem = file_obstacles_clone_source()) != NULL)
 		return psprintf("No node could be cloned or rewound from it, as %s.", problem);
 	if ((problem = program_check("pg_basebackup")) != NULL)
@@ -126,7 +119,7 @@ find_obstacle(const Checks *checks, Outcome *outcome)
 }
 
 /*
- * The main function of a child process: looks for obstacles to a restart, a rewind or a clone, and
+ * The main function of a child process: looks for obstacles to a rewind or a clone, and
  * sends the outcome to the failover worker.
  */
 static void
@@ -145,7 +138,7 @@ run_checks(int socket, const void *argument)
  */
 
 /*
- * Puts the sentence about an obstacle to a restart, a rewind or a clone, which is empty if there is
+ * Puts the sentence about an obstacle to a rewind or a clone, which is empty if there is
  * none, into the node's status note, and logs it if it has changed.
  */
 static void
@@ -186,7 +179,7 @@ forget_outcome(void)
 static bool
 may_check(const Turn *turn)
 {
-	return turn->life.state == SERVER_PRIMARY || turn->life.state == SERVER_STREAMING;
+	return turn->life.state == SERVER_PRIMARY;
 }
 
 /*
@@ -196,10 +189,12 @@ may_check(const Turn *turn)
 static bool
 prepare_checks(const void *turn)
 {
-	next_checks.of_source = lifecycle_has(GATE_OPEN) && guc_rejoin &&
-		!membership_is_only(&members_current()->membership, guc_node_id);
+	bool		is_source = guc_rejoin && !membership_is_only(&members_current()->membership, guc_node_id);
+
 	next_checks.of_role = clock_now_ns() >= privileges_due_ns;
-	return may_check(turn);
+	if (!is_source)
+		report("");
+	return is_source && may_check(turn);
 }
 
 void
@@ -216,15 +211,9 @@ rejoin_watch(const Turn *turn)
 		.forget = forget_outcome
 	};
 	static TimestampTz reload_time = 0;
-	static bool was_open = false;
 
-	/*
-	 * Schedule the first checks after the failover worker's start, and again
-	 * when the server has become a primary or has ceased to be one.
-	 */
-	if (may_check(turn) && (reload_time == 0 || was_open != lifecycle_has(GATE_OPEN)))
+	if (may_check(turn) && reload_time == 0)
 	{
-		was_open = lifecycle_has(GATE_OPEN);
 		task.schedule.due_ns = turn->now_ns + FIRST_DELAY_NS;
 		reload_time = PgReloadTime;
 	}

@@ -1,8 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * rejoin_watch.h
- *		Warns of what would make a restart in place fail, or, on a primary, another
- *		node's rewind or clone.
+ *		Warns of what would keep another node from being rewound or cloned from this primary.
  *
  * Failover worker only.  A child process does the checks, and the worker never waits for
  * it.
@@ -15,7 +14,7 @@
 #include "failover/server/turn.h"
 
 /*
- * Starts the checks every minute and after a reload, while the server is a primary or streams, and reports their
+ * Starts the checks every minute and after a reload, while the server is the primary, and reports their
  * result.  The failover worker calls this in each turn.
  */
 extern void rejoin_watch(const Turn *turn);

@@ -28,6 +28,7 @@
 #include "failover/guard/essentials.h"
 #include "failover/shared_config/config_check.h"
 #include "failover/shared_config/config_rules.h"
+#include "failover/shared_config/config_store.h"
 #include "internals/compat.h"
 #include "internals/setting_info.h"
 #include "miscadmin.h"
@@ -57,6 +58,9 @@
  * rules while ssl is off.  The trial start then does not refuse that combination.
  */
 #define HAS_DEAD_RULES			" hostssl without ssl"
+
+/* Likewise before a restart, if the running server already has too few connections that are not reserved. */
+#define HAS_FEW_CONNECTIONS		" few connections"
 
 #define NAME_CHARACTERS			"abcdefghijklmnopqrstuvwxyz_0123456789"
 
@@ -419,6 +423,7 @@ typedef struct TrialOutput
 	const char *hba;			/* the text of the pg_hba.conf that is tried */
 	StringInfo	reason;
 	bool		names_rule;		/* the reason names a rule of that file */
+	bool		is_judging;		/* see TRY_CONFIG_RESTART */
 } TrialOutput;
 
 /*
@@ -474,6 +479,11 @@ take_line(Program *program, const char *line)
 	StringInfo	reason = output->reason;
 	const HbaRule *rule;
 
+	if (strcmp(line, TRY_CONFIG_JUDGES) == 0 || strcmp(line, TRY_CONFIG_PREPARES) == 0)
+	{
+		output->is_judging = strcmp(line, TRY_CONFIG_JUDGES) == 0;
+		return;
+	}
 	for (int i = 0; i < lengthof(labels); i++)
 	{
 		if (strncmp(line, labels[i], strlen(labels[i])) == 0)
@@ -512,6 +522,28 @@ pass_text(Program *program, const char *text)
 	return fd;
 }
 
+static int64
+number_of(const char *name)
+{
+	const char *value = GetConfigOption(name, true, false);
+
+	return value != NULL ? strtoll(value, NULL, 10) : 0;
+}
+
+/* Returns the text of pg_hba.conf, or "" if it cannot be read, which the trial start then reports. */
+static const char *
+read_hba(void)
+{
+	return access(HbaFileName, R_OK) == 0 ? config_store_read(HbaFileName) : "";
+}
+
+static bool
+has_few_connections(void)
+{
+	return MaxConnections - number_of("superuser_reserved_connections") - number_of("reserved_connections") <
+		LEAST_OPEN_CONNECTIONS;
+}
+
 /*
  * Returns whether pg_hba.conf has hostssl rules while ssl is off.  PostgreSQL only logs that such
  * rules cannot match, and then refuses their clients.
@@ -519,31 +551,41 @@ pass_text(Program *program, const char *text)
 static bool
 has_dead_rules(void)
 {
-	return strcmp(GetConfigOption("ssl", false, false), "off") == 0 &&
-		config_rules_has_type(config_files_read().hba, "hostssl");
+	return strcmp(GetConfigOption("ssl", false, false), "off") == 0 && config_rules_has_type(read_hba(), "hostssl");
 }
 
-const char *
-config_check_files(const ConfigFiles *files, bool includes)
+/*
+ * Runs "pg_leaderctl --try-config" in that mode.  Returns NULL if it succeeds, and otherwise the reason.  *is_certain
+ * is then set if the files are known to be at fault.
+ */
+static const char *
+run_trial(const ConfigFiles *files, const char *mode, bool *is_certain)
 {
+	bool		is_restart = strcmp(mode, TRY_CONFIG_RESTART) == 0;
+	const char *restart_environment[] = {
+		psprintf(RESTART_TRIAL_VARIABLE "=%s", GetConfigOption("session_preload_libraries", false, false)), NULL
+	};
 	StringInfo	reason = makeStringInfo();
 	TrialOutput output = {files->hba, reason};
-	const char *present = psprintf("%s %d%s", GetConfigOption("shared_memory_size", false, false),
-								   max_worker_processes, has_dead_rules() ? HAS_DEAD_RULES : "");
+	const char *present = psprintf("%s %d%s%s", GetConfigOption("shared_memory_size", false, false),
+								   max_worker_processes, has_dead_rules() ? HAS_DEAD_RULES : "",
+								   is_restart && has_few_connections() ? HAS_FEW_CONNECTIONS : "");
 	Program		program;
 	int			fds[2];
 	bool		works = false;
 
+	*is_certain = true;
 	if (essentials_find_loss() != NULL)
 		return "its configuration files have lost pg_leader";
 	program_begin(&program, "pg_leaderctl");
 	program_add(&program, TRY_CONFIG_OPTION);
-	program_add(&program, includes ? TRY_CONFIG_AND_INCLUDE : TRY_CONFIG_ONLY);
+	program_add(&program, mode);
 	program_add(&program, DataDir);
 	program_add(&program, ConfigFileName);
 	program_add(&program, HbaFileName);
 	fds[0] = pass_text(&program, files->settings);
 	fds[1] = pass_text(&program, files->hba);
+	program.environment = is_restart ? restart_environment : NULL;
 	program.timeout_s = TRIAL_TIMEOUT_S;
 	program.take_line = take_line;
 	program.context = &output;
@@ -560,7 +602,24 @@ config_check_files(const ConfigFiles *files, bool includes)
 	}
 	if (works)
 		return NULL;
+	*is_certain = output.is_judging && reason->len > 0 && !program.has_timed_out;
 	return reason->len > 0 ? hba_rules_redact(reason->data, files->hba) : "a trial start was killed, or did not end";
+}
+
+const char *
+config_check_files(const ConfigFiles *files, bool includes)
+{
+	bool		is_certain;
+
+	return run_trial(files, includes ? TRY_CONFIG_AND_INCLUDE : TRY_CONFIG_ONLY, &is_certain);
+}
+
+const char *
+config_check_restart(bool *is_certain)
+{
+	const ConfigFiles files = {.settings = "",.hba = read_hba()};
+
+	return run_trial(&files, TRY_CONFIG_RESTART, is_certain);
 }
 
 const char *
@@ -641,14 +700,6 @@ usable_memory_mb(void)
 	return bytes / BYTES_PER_MB;
 }
 
-static int64
-number_of(const char *name)
-{
-	const char *value = GetConfigOption(name, true, false);
-
-	return value != NULL ? strtoll(value, NULL, 10) : 0;
-}
-
 /*
  * An exit callback of the trial start, the process that tests a new configuration: fails if the shared
  * memory would not fit into this host's memory or huge pages.  Without huge pages, a size that the
@@ -701,8 +752,7 @@ config_check_trial(void)
 
 	if (present == NULL)
 		return;
-	if (MaxConnections - number_of("superuser_reserved_connections") - number_of("reserved_connections") <
-		LEAST_OPEN_CONNECTIONS)
+	if (has_few_connections() && strstr(present, HAS_FEW_CONNECTIONS) == NULL)
 		ereport(FATAL,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("max_connections must exceed the reserved connections by at least %d",
@@ -711,10 +761,17 @@ config_check_trial(void)
 		ereport(FATAL,
 				(errcode(ERRCODE_CONFIG_FILE_ERROR),
 				 errmsg("the clients of the hostssl rules would be locked out, as ssl would be off")));
+	on_proc_exit(check_memory, Int32GetDatum((int32) strtol(present, &rest, 10)));
+
+	/*
+	 * The rest would neither keep a server from starting, nor lock anybody
+	 * out.
+	 */
+	if (getenv(RESTART_TRIAL_VARIABLE) != NULL)
+		return;
 	if (archive_library[0] != '\0')
 		load_file(archive_library, false);
 	on_proc_exit(check_settings_of_libraries, (Datum) 0);
-	on_proc_exit(check_memory, Int32GetDatum((int32) strtol(present, &rest, 10)));
 
 	/*
 	 * A server that now runs without the worker for

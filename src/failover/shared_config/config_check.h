@@ -39,6 +39,12 @@ extern const char *config_check_http_ssl(const ConfigFiles *files, List *names);
 extern const char *config_check_files(const ConfigFiles *files, bool includes);
 
 /*
+ * Like config_check_files(), but for a restart with the present files and command line.  If there is a reason,
+ * *is_certain tells whether it is a fault of those, and not a failure of the test.  See lifecycle/start_trial.h.
+ */
+extern const char *config_check_restart(bool *is_certain);
+
+/*
  * Like config_check_files(), but tests what would happen if the shared values of the named settings
  * were in force, although this node overrides them.  Returns NULL at once if it overrides none of
  * them.  For a backend.

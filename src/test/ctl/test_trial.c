@@ -202,7 +202,8 @@ static CtlExit
 try_for_server(Ctl *ctl)
 {
 	char	   *arguments[] = {
-		holds("include") ? TRY_CONFIG_AND_INCLUDE : TRY_CONFIG_OPTION, on_host(fact("data directory", "data")),
+		holds("include") ? TRY_CONFIG_AND_INCLUDE : holds("restart") ? TRY_CONFIG_RESTART : TRY_CONFIG_ONLY,
+		on_host(fact("data directory", "data")),
 		on_host(fact("config_file", "data/postgresql.conf")), on_host("used"), on_host("settings"), on_host("rules")
 	};
 
@@ -245,7 +246,22 @@ test_shared_configuration_is_tried(void **state)
 		CASE("a server that uses other rules than its configuration names is refused",
 			 "refused: *is not supported", "create used with text other rules"),
 		CASE("a configuration whose file of rules is missing is refused",
-			 "refused: *is not supported", "remove data/pg_hba.conf")
+			 "refused: *is not supported", "remove data/pg_hba.conf"),
+
+		/*
+		 * The last line that is announced tells whether a failure is a
+		 * verdict on the files.
+		 */
+		CASE("a restart is tried with the present files",
+			 "done: *" TRY_CONFIG_JUDGES "\n<postgres -C*>\nrules", "restart", "shown=data/pg_hba.conf"),
+		CASE("a restart is tried with the server's command line",
+			 "done: *<postgres -C*--port=1 *--ssl_key_file=*/data/own.key", "restart", "create data/own.key",
+			 "create data/postmaster.opts with text postgres \"--port=1\" \"-c\" \"ssl-key-file=own.key\""),
+		CASE("the lack of a temporary directory is no verdict on a restart",
+			 "refused: *" TRY_CONFIG_PREPARES "\ncould not create a temporary", "restart", "no temporary directory"),
+		CASE("nor is a main configuration file with another name",
+			 "refused: *is not supported", "restart", "config_file=data/other.conf",
+			 "expect no output " TRY_CONFIG_JUDGES)
 	};
 
 	RUN_CASES(try_for_server, server, offered, cases);

@@ -160,12 +160,6 @@ obstacle_of(const char *name)
 	return strstr(obstacles, name) != NULL ? pstrdup(name) : NULL;
 }
 
-bool
-start_check_is_valid(void)
-{
-	return obstacle_of("configuration") == NULL;
-}
-
 char *
 file_obstacles_clone_source(void)
 {
@@ -189,10 +183,9 @@ static void
 test_the_most_serious_obstacle_is_reported(void **state)
 {
 	static const char *const names[] = {
-		"pg_ls_dir", "special", "pg_rewind", "pg_basebackup", "unreadable", "configuration"
+		"pg_ls_dir", "special", "pg_rewind", "pg_basebackup", "unreadable"
 	};
-	const Checks all = {.of_source = true,.of_role = true};
-	const Checks of_standby = {.of_role = true};
+	const Checks all = {.of_role = true};
 	Outcome		outcome;
 
 	assert_true(settles(LOGIN_FAILURE_NONE, false, 0));
@@ -203,7 +196,6 @@ test_the_most_serious_obstacle_is_reported(void **state)
 	{
 		obstacles = psprintf("%s %s", obstacles, names[i]);
 		assert_non_null(strstr(find_obstacle(&all, &outcome), names[i]));
-		assert_int_equal(find_obstacle(&of_standby, &outcome)[0] != '\0', i == lengthof(names) - 1);
 	}
 }
 

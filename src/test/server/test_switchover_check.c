@@ -23,6 +23,7 @@
 #include "failover/lifecycle/checkpoint.h"
 #include "failover/peer/peer_login.h"
 #include "failover/lifecycle/sessions.h"
+#include "failover/lifecycle/start_trial.h"
 #include "failover/lifecycle/switchover_check.h"
 #include "process/log_relay.h"
 #include "report/diagnosis.h"
@@ -55,6 +56,9 @@ static bool is_idle;
 static uint64 call_number;
 static bool gives_way;
 static bool relays_log;
+static StartTrial trial;
+static int	trials;
+static bool has_trial_failed;
 
 XLogRecPtr
 GetFlushRecPtr(TimeLineID *insertTLI)
@@ -107,6 +111,29 @@ const char *
 start_check_find_risk(void)
 {
 	return NULL;
+}
+
+void
+start_trial_begin(void)
+{
+	trials++;
+}
+
+const StartTrial *
+start_trial_result(void)
+{
+	return &trial;
+}
+
+void
+start_trial_cancel(void)
+{
+}
+
+bool
+start_trial_has_failed(void)
+{
+	return has_trial_failed;
 }
 
 bool
@@ -189,6 +216,9 @@ set_up(void **state)
 	flushed = 100000000;
 	checkpoints = login_rounds = transactions = 0;
 	checkpoint_hangs = is_idle = gives_way = relays_log = false;
+	trial.verdict = TRIAL_STARTS;
+	trials = 0;
+	has_trial_failed = false;
 	call_number = 1;
 	return 0;
 }
@@ -273,6 +303,42 @@ test_lagging_successor_is_refused_before_anything_changes(void **state)
 	assert_in_range(elapsed_ms, 10000, 11000);
 	assert_int_equal(checkpoints, 0);
 	assert_false(shared_state->lifecycle.switchover.hurries_replay);
+}
+
+static void
+test_primary_has_to_be_able_to_start(void **state)
+{
+	trial.verdict = TRIAL_FAILS;
+	strlcpy(trial.reason, "bad key", sizeof(trial.reason));
+	assert_refused("could not start again as a standby: bad key");
+	assert_int_equal(checkpoints, 0);
+	assert_true(elapsed_ms < 1000);
+
+	/*
+	 * Without an answer, the switchover goes on, unless an earlier trial has
+	 * failed.
+	 */
+	trial.verdict = TRIAL_UNKNOWN;
+	assert_int_equal(attempt(SWITCHOVER_RESIGN), SWITCHOVER_READY);
+	trial.verdict = TRIAL_PENDING;
+	assert_int_equal(attempt(SWITCHOVER_RESIGN), SWITCHOVER_READY);
+	assert_in_range(elapsed_ms, 10000, 11000);
+	has_trial_failed = true;
+	assert_refused("has yet to finish a trial start");
+	assert_int_equal(trials, 4);
+}
+
+static void
+test_primary_that_gives_way_has_to_start_only_if_it_is_needed(void **state)
+{
+	gives_way = has_trial_failed = true;
+	trial.verdict = TRIAL_FAILS;
+	assert_int_equal(attempt(SWITCHOVER_RESIGN), SWITCHOVER_READY);
+	nodes[3].is_down = nodes[4].is_down = true;
+	assert_refused("might not restart because its last trial start has failed");
+	has_trial_failed = false;
+	assert_int_equal(attempt(SWITCHOVER_RESIGN), SWITCHOVER_READY);
+	assert_int_equal(trials, 0);
 }
 
 static void
@@ -518,6 +584,8 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(test_lagging_successor_is_refused_before_anything_changes),
+		TEST(test_primary_has_to_be_able_to_start),
+		TEST(test_primary_that_gives_way_has_to_start_only_if_it_is_needed),
 		TEST(test_successor_has_to_replay),
 		TEST(test_wait_for_the_restart_is_known_beforehand),
 		TEST(test_successor_has_to_serve_the_slots),
