@@ -442,13 +442,23 @@ test_nothing_is_copied_without_room(void **state)
 	assert_int_equal(rejoin_plan_obstacle(TERM).code, FINDING_NO_ROOM_FOR_CLONE);
 	assert_string_equal(rejoin_plan_obstacle(TERM).detail,
 						"1048576 TB are needed, but only 20 MB are free, on the volume of \"./a 1:b\".");
-	pass_time(10);
+	pass_time(590);
 	assert_false(rejoin_plan_may_begin(TERM));
+	assert_false(rejoin_plan_may_begin(TERM + 1));
 
-	/* The database may have shrunk, or the operator knows better. */
-	pass_time(50);
+	/* A rewind may have become possible. */
+	pass_time(600);
+	assert_false(rejoin_plan_may_begin(TERM));
+	assert_true(rejoin_plan_may_begin(TERM + 1));
+	pass_time(3600);
 	assert_true(rejoin_plan_may_begin(TERM));
+
+	/* The database has shrunk, or the operator knows better. */
 	pass_time(10);
+	rejoin_plan_observe_room(true);
+	assert_true(rejoin_plan_may_begin(TERM));
+	rejoin_plan_observe_room(false);
+	assert_false(rejoin_plan_may_begin(TERM));
 	guc_clone_check_room = false;
 	assert_true(rejoin_plan_may_begin(TERM));
 	guc_clone_check_room = true;
