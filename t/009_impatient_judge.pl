@@ -1,8 +1,8 @@
 # The judge of an impatient application.
 #
 # If this broke, the nemesis would pass although readers have starved, cancels have cost
-# connections, a lock was held twice, a switchover or a clean stop has lost rows, or a procedure
-# that has committed was reported as canceled.
+# connections, a lock was held twice, a switchover or a clean stop has lost rows, or COMMIT PREPARED
+# has starved.
 
 use strict;
 use warnings;
@@ -33,9 +33,9 @@ sub judge
 	foreach my $line (@lines)
 	{
 		my $file =
-			$line !~ /^\S+ \d/                    ? \@events
-		  : $line =~ /^\S+ \S+ (append|final \d)/ ? \@history
-		  :                                         \@requests;
+			$line !~ /^\S+ \d/         ? \@events
+		  : $line =~ /^\S+ \S+ append/ ? \@history
+		  :                              \@requests;
 
 		push @$file, $line =~ s/^(\S+ [\d.]+) /$1 someone /r;
 	}
@@ -118,7 +118,6 @@ breaks(
 	4,        '... nor those that hesitate',
 	$dropped, '99 begins standbys hesitate');
 breaks('', '... unlike those that lag', $dropped, '99 begins standbys lag');
-breaks(4, 'a call that is dropped at once', '100 100.1 call 0 dropped 7 0.1');
 
 my $successor = '100 100.5 append 7 1 ok 1 5 1,';
 my @holding   = each_second(101, 120, 'hold 0 ok 4');
@@ -177,29 +176,11 @@ foreach my $stop ('fast stop', 'smart stop in a lag', 'smart shutdown')
 breaks('', 'a stop that may be immediate',
 	$loaded, @crash, '98.5 begins stop');
 
-my $listed = '200 200 final 3 0 ok - - 5,7,';
-breaks(
-	8,
-	'a canceled call that has committed',
-	'100 101 call 0 57014 7 0.200', $listed);
-breaks(
-	'',
-	'... but not if the cancel came at its very end',
-	'100 101 call 0 57014 7 0.199', $listed);
-breaks(
-	'',
-	'a canceled call that has not committed',
-	'100 101 call 0 57014 6 0.5', $listed);
-breaks(
-	'',
-	'a call that has outlived its cancel',
-	'100 101 call 0 ok 7 0.5', $listed);
-
 my $question = '100 110 question 0 ok COMMIT PREPARED';
 my @commits  = each_second(101, 104, 'append 7 1 ok 0 4 1,');
-breaks(9, 'a question that four commits overtake', $question, @commits);
+breaks(8, 'a question that four commits overtake', $question, @commits);
 breaks(
-	9,
+	8,
 	'... and that is never answered',
 	$question =~ s/ ok / left /r, @commits);
 breaks('', '... but three may', $question, @commits[ 0 .. 2 ]);

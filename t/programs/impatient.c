@@ -124,11 +124,9 @@ static int	node = -1;			/* of the last connection */
 static bool is_extended = false;
 static bool is_patient = false;
 static long patience_ms = PATIENCE_MS;
-static long statement_timeout_ms;
 
 /* About the last statement. */
 static double sent_at;
-static double interrupted_at;	/* when its cancel or its timeout was due */
 static char told[100000];		/* its only row, with blanks between the
 								 * values */
 static char result[8];			/* as in REQUESTS */
@@ -262,7 +260,6 @@ begin_statement(void)
 	is_in_doubt = false;
 	has_left = 0;
 	sent_at = now();
-	interrupted_at = sent_at + (double) (limit_ms < statement_timeout_ms ? limit_ms : statement_timeout_ms) / 1000;
 	setitimer(ITIMER_REAL, &timer, NULL);
 }
 
@@ -397,13 +394,12 @@ set_timeouts(void)
 {
 	if (is_patient)
 		return ask("SET lock_timeout = %d", PATIENCE_MS) == OK;
-	statement_timeout_ms = choose_timeout();
 	return (PQserverVersion(connection) < 170000 || is_way("procedure") ||
 			ask("SET transaction_timeout = %ld", choose_timeout()) == OK) &&
 		ask("SET statement_timeout = %ld; SET lock_timeout = %ld; SET client_connection_check_interval = %d;"
 			" SET idle_in_transaction_session_timeout = %d; SET idle_session_timeout = %d;"
 			" SET synchronous_commit = %s",
-			statement_timeout_ms, choose_timeout() / 4 + 1, one_in(2) ? 200 : 0, IDLE_TIMEOUT_MS,
+			choose_timeout(), choose_timeout() / 4 + 1, one_in(2) ? 200 : 0, IDLE_TIMEOUT_MS,
 			one_in(2) ? IDLE_TIMEOUT_MS : 0, is_way("async") || is_way("loader") ? "off" : "on") == OK;
 }
 
@@ -526,14 +522,10 @@ ask_for_append(long list, long number)
 	return outcome;
 }
 
-/*
- * In PostgreSQL itself, an interrupt that comes just after the COMMIT fails the call.  So the history leaves that
- * error open, and check_impatient.pl judges it by the time for which the interrupt was pending.
- */
+/* An error counts as a rollback here too, although the statement goes on for a moment after its COMMIT. */
 static Outcome
 call_for_append(long list, long number)
 {
-	char		detail[64];
 	Outcome		outcome;
 
 	/* Half of the calls are canceled at once. */
@@ -544,9 +536,8 @@ call_for_append(long list, long number)
 		outcome = ask("CALL append_and_commit(%ld, %ld, %s)", list, number, one_in(3) ? "true" : "false");
 	else
 		outcome = ask("DO 'BEGIN PERFORM append(%ld, %ld); COMMIT; END'", list, number);
-	snprintf(detail, sizeof(detail), "%ld %.3f", number, now() - interrupted_at);
-	note_request("call", detail);
-	return is_result("57014") ? UNKNOWN : outcome;
+	note_request("write", "call");
+	return outcome;
 }
 
 static Outcome

@@ -18,8 +18,6 @@
 #			hold: the holder of an advisory lock, which it got in the term DETAIL, tests its session
 #			load: a role with the permission inserts a row; DETAIL is that row and the term
 #			bulk: the same, with a permission that sets no practical limit
-#			call: a procedure or a DO block appends and commits; DETAIL is its number, and the
-#			seconds by which the answer followed its cancel or its timeout
 #			question: a client that waits has sent what DETAIL names, such as COMMIT PREPARED
 #			final: the row DETAIL exists when all is over
 #			connect, outcome: these are only counted
@@ -41,9 +39,7 @@
 #		ordinary commit; and does not exist if it was refused.  Neither a switchover nor a clean
 #		stop is a failover, unless another fault was in force
 #	7	a failover loses no more of these rows than the permission allows
-#	8	a call that was reported as canceled has not committed, unless the interrupt came at the
-#		very end, where PostgreSQL itself has that gap.  The history has all other errors
-#	9	a question is not overtaken by more than three commits in a row on its primary
+#	8	a question is not overtaken by more than three commits in a row on its primary
 #
 # FACTOR multiplies the limits of time, for a machine that may stand still.
 
@@ -56,9 +52,6 @@ use constant {
 	CANCEL_GRACE => 1,
 	LOCK_LIMIT   => 15
 };
-
-# Seconds.  An interrupt that was pending for so long has met the commit, and not what follows it.
-use constant CALL_GAP => 0.2;
 
 # One after the other, a question may wait for the commits that were abandoned before it, for those
 # that have not waited, and for its own.
@@ -82,7 +75,7 @@ my $is_clean_stop = qr/^(fast|smart) (stop|shutdown)\b/;
 
 my $only_delays = qr/^standbys (slow|hesitate)$/;
 
-my (@situations, @commits, %requests, %is_listed);
+my (@situations, @commits, %requests);
 my $problems = 0;
 my $factor;
 
@@ -108,12 +101,7 @@ sub read_fields
 		@record{@names} = split / /, $line, scalar @names;
 		die "line $.: this is no $what\n"
 		  unless $line =~ /^[\d.]+ / && defined $record{ $names[-2] };
-		my $content = delete $record{content};
-		$is_listed{$_} =
-		  1
-		  foreach $content && $record{act} eq 'final'
-		  ? split /,/, $content
-		  : ();
+		delete $record{content};
 		push @records, \%record;
 	}
 	close $file;
@@ -241,9 +229,8 @@ sub accepts_write
 # Rule 4.  The log can show the cause of a dismissal a moment later.
 sub check_cancels
 {
-	foreach my $write (
-		grep { $_->{result} eq 'dropped' }
-		map  { @{ $requests{$_} // [] } } qw(write call))
+	foreach
+	  my $write (grep { $_->{result} eq 'dropped' } @{ $requests{write} })
 	{
 		next
 		  if $write->{end} - $write->{begin} >= CANCEL_GRACE
@@ -335,26 +322,7 @@ sub check_loads
 	return $count // 0;
 }
 
-# Rule 8.  Returns the number of calls that have met PostgreSQL's own gap.
-sub check_calls
-{
-	my $count = 0;
-
-	foreach my $call (grep { $_->{result} eq '57014' } @{ $requests{call} })
-	{
-		my ($number, $pending) = split ' ', $call->{detail};
-
-		next unless $is_listed{$number};
-		$pending < CALL_GAP * $factor
-		  ? $count++
-		  : problem(8,
-				"$call->{client}, line $call->{line}, was told of a cancel"
-			  . " after $pending s, but $number is committed");
-	}
-	return $count;
-}
-
-# The most commits that node has made during the request, each begun after the one before had ended.
+# Counts the commits in a row that its node has made during a request.  Each began after the last had ended.
 sub count_overtakers
 {
 	my ($request) = @_;
@@ -374,7 +342,7 @@ sub count_overtakers
 	return $count;
 }
 
-# Rule 9.  After a power cut, a client may wait for a server that has forgotten it.
+# Rule 8.  After a power cut, a client may wait for a server that has forgotten it.
 sub check_questions
 {
 	foreach my $question (@{ $requests{question} })
@@ -389,7 +357,7 @@ sub check_questions
 		my $count = count_overtakers($question);
 
 		problem(
-			9,
+			8,
 			sprintf '%s, line %d, has waited for %.1f s,'
 			  . ' while node %d made %d commits in a row',
 			@$question{qw(detail line)},
@@ -435,14 +403,12 @@ check_waits('write', \&accepts_write);
 check_cancels();
 check_locks();
 my $lost = check_loads();
-my $late = check_calls();
 check_questions();
 
 print_results($_)
-  foreach qw(connect read write call outcome question hold load bulk);
+  foreach qw(connect read write outcome question hold load bulk);
 print "loaded rows that are lost: $lost\n"
   if @{ $requests{load} } || @{ $requests{bulk} };
-print "calls that were canceled just after their commit: $late\n";
 print $problems == 0
   ? "application ok\n"
   : "application broken: $problems problems\n";
