@@ -106,4 +106,26 @@ foreach my $way ('by a switchover', 'although its failover worker hangs')
 }
 $writer->check('after all this');
 
+# Without commit_quorum, a primary that no longer commits waits too, as it would lose what it has written.
+$database->reload($_, commit_quorum => 'off') foreach $database->ids;
+foreach my $id ($database->others($primary))
+{
+	push @stopped, $database->wait_for_process($id, qr/walreceiver/);
+	PgLeader::Process::suspend($stopped[-1]);
+}
+my $clients = PgLeader::Clients->new($database, $primary);
+my $load    = begin_load($clients);
+my $link    = $database->node($primary)->data_dir . '/pg_tblspc/99999';
+symlink $database->broken_tablespace($primary), $link
+  or die "could not create a link: $!";
+$database->note_ok(
+	$primary,
+	qr/stays the leader while node \S+ has yet to receive \d+ kB of WAL\. +If a job/,
+	'the note also names WAL that a resignation would lose');
+$database->ask($primary, "SELECT pg_cancel_backend($load)");
+kill 'CONT', splice @stopped;
+isnt($database->wait_for_primary(not => $primary),
+	$primary, '... until the standbys have it');
+unlink $link;
+
 done_testing();

@@ -382,16 +382,33 @@ log_verdict(void)
 			 errdetail("%s  %s", health_words_trouble(&probes, fault), health_words_verdict(facts.trouble, verdict))));
 }
 
+/*
+ * Returns the WAL that the successor has to receive, lest a resignation lose it.  The forecast leaves that out,
+ * because a failover would not wait for it.
+ */
+static ReplayWait
+find_unreceived(const Drive *drive)
+{
+	RaftPosition needed = database_needed_position(&drive->view);
+	ReplayWait	wait = {.node_id = facts.successor,.is_for_receipt = true};
+	RaftPeerView peer;
+
+	if (facts.successor != RAFT_NO_NODE && raft_peer_view(drive->node, facts.successor, &peer))
+		wait.backlog = needed.lsn - Min(needed.lsn, peer.position.lsn);
+	return wait;
+}
+
 /* Returns what this leader does about its trouble.  A switchover has a note of its own for the lag that it awaits. */
 static const char *
-explain_verdict(const ReplayForecast *forecast)
+explain_verdict(const Drive *drive, const ReplayForecast *forecast)
 {
-	bool		awaits_lag = verdict == STAY_AHEAD ||
-	(verdict == STAY_UNREADY && facts.still_commits && !facts.can_switch_over && !is_lag_short(forecast));
+	ReplayWait	wait = {0};
 
-	if (awaits_lag && forecast->catch_up.backlog > 0)
-		return health_words_lag(&forecast->catch_up);
-	return health_words_verdict(facts.trouble, verdict);
+	if (verdict == STAY_AHEAD)
+		wait = find_unreceived(drive);
+	else if (verdict == STAY_UNREADY && facts.still_commits && !facts.can_switch_over && !is_lag_short(forecast))
+		wait = forecast->catch_up;
+	return wait.backlog > 0 ? health_words_lag(&wait) : health_words_verdict(facts.trouble, verdict);
 }
 
 /*
@@ -410,7 +427,7 @@ watch_as_leader(Drive *drive, DatabaseCarryOut carry_out, const PublishedState *
 	verdict = give_way_decide(&memory, &facts);
 
 	shown = verdict != STAY_WELL ? fault : health_fault(&probes.health, Min(limit_ns, REPORT_LIMIT_NS) / NOTE_DIVISOR);
-	post_note(shown, explain_verdict(&published->replay));
+	post_note(shown, explain_verdict(drive, &published->replay));
 	slow_watch(drive, &probes, shown.trouble != TROUBLE_NONE, limit_ns);
 	if (verdict != GIVE_WAY_AT_ONCE)
 		log_verdict();
