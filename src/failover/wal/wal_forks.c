@@ -25,7 +25,7 @@
 #define NEW_FORK_FILE		XLOGDIR "/" SCRATCH_PREFIX "_fork"
 
 /* The files of so many former timelines are kept, whatever the settings and the disk say. */
-#define LEAST_KEPT			4
+#define LEAST_KEPT			3
 
 /* Returns the oldest timeline of a history whose superseded file is kept. */
 static TimeLineID
@@ -93,9 +93,12 @@ wal_forks_complete(TimeLineID timeline)
 	}
 }
 
-/* Returns whether pg_wal has a later timeline's file for the segment of that file, which is older than "oldest". */
+/*
+ * Returns whether a file of pg_wal is superseded, and of no use to a walsender: either its timeline is before
+ * "oldest", or it was renamed to ".partial" for the archive.
+ */
 static bool
-is_old_and_superseded(const char *name, List *history, TimeLineID oldest)
+is_dispensable(const char *name, List *history, TimeLineID oldest)
 {
 	TimeLineID	timeline;
 	XLogSegNo	segment;
@@ -103,7 +106,9 @@ is_old_and_superseded(const char *name, List *history, TimeLineID oldest)
 	if (!IsXLogFileName(name) && !IsPartialXLogFileName(name))
 		return false;
 	XLogFromFileName(name, &timeline, &segment, wal_segment_size);
-	return timeline < oldest && timeline < wal_files_timeline(history, segment) &&
+	if (timeline >= oldest && !IsPartialXLogFileName(name))
+		return false;
+	return timeline < wal_files_timeline(history, segment) &&
 		wal_files_is_segment(psprintf(XLOGDIR "/%s", wal_files_name(history, segment)), segment);
 }
 
@@ -148,7 +153,7 @@ wal_forks_trim(void)
 	{
 		const char *path;
 
-		if (!is_old_and_superseded(entry->d_name, history, oldest) || may_await_archiver(entry->d_name))
+		if (!is_dispensable(entry->d_name, history, oldest) || may_await_archiver(entry->d_name))
 			continue;
 		path = psprintf(XLOGDIR "/%s", entry->d_name);
 		if (unlink(path) == 0)
