@@ -24,9 +24,10 @@ use warnings;
 
 use parent qw(PgLeader::Nemesis::Members);
 
+use File::Basename;
 use List::Util qw(max sum0);
 use PgLeader::Nemesis::Outages;
-use PgLeader::Process;
+use PostgreSQL::Test::Utils;
 
 use constant DEFAULT_CRASHES => 30;
 
@@ -167,13 +168,17 @@ sub _crash
 	return;
 }
 
-# Files may vanish meanwhile.
+# Files may vanish meanwhile.  Their names go to the file "wal_files", to explain a failure.
 sub _record_wal
 {
 	my ($self, $id) = @_;
 	my $folder = $self->{database}->node($id)->data_dir . '/pg_wal';
-	my $size   = int(sum0(map { -s || 0 } glob "$folder/*") / 2**20);
+	my @files  = glob "$folder/*";
+	my $size   = int(sum0(map { -s || 0 } @files) / 2**20);
 
+	append_to_file("$PostgreSQL::Test::Utils::log_path/wal_files",
+		"node $id, $size MB: @{[ map { basename($_) } grep { !/history$/ } @files ]}\n"
+	);
 	$self->{chronicle}->record("wal $id $size");
 	return $size;
 }
