@@ -103,10 +103,12 @@ is(substr($database->current_segment, 8),
 	$segment, 'the WAL has not advanced');
 $archive->wait_until_archived($PostgreSQL::Test::Utils::timeout_default);
 crash(1);
+
+# A node also has the files of the present timeline, and of that in its control file.
 eventually
 {
 	cmp_ok(timelines_of($_, $segment),
-		'<=', $kept + 1, "node $_ has only the files of the latest timelines")
+		'<=', $kept + 2, "node $_ has only the files of the latest timelines")
 	  foreach grep { $_ != $absent } $database->ids;
 };
 
@@ -117,6 +119,24 @@ $database->value_is(
 	'SELECT count(DISTINCT id) FROM written WHERE id BETWEEN 1 AND 13',
 	$rows,
 	'the member that has missed the loop returns, with all rows');
+
+# --- A standby that is never promoted has an old timeline in its control file, which a rewind needs
+
+($absent) = $database->standbys($primary);
+my ($other) = grep { $_ != $absent } $database->standbys($primary);
+foreach (1 .. $kept + 2)
+{
+	($primary, $other) = ($other, $primary);
+	$database->make_primary($primary);
+	$database->wait_for_standbys($primary);
+}
+my $timeline = $database->value($absent,
+		'SELECT greatest(timeline_id, min_recovery_end_timeline) '
+	  . 'FROM pg_control_checkpoint(), pg_control_recovery()');
+ok( grep({ hex(substr $_, 0, 8) == $timeline }
+		grep { /^[0-9A-F]{24}$/ }
+		  slurp_dir($database->node($absent)->data_dir . '/pg_wal')),
+	'a standby keeps the file of the timeline in its control file');
 
 $database->stop_all('immediate');
 $database->start_all;

@@ -8,6 +8,7 @@
 #include "postgres.h"
 
 #include "internals/summarizer.h"
+#include "utils/guc.h"
 
 #if PG_VERSION_NUM >= 170000
 #include "postmaster/walsummarizer.h"
@@ -21,6 +22,18 @@ summarizer_is_on(void)
 #else
 	return false;
 #endif
+}
+
+bool
+summarizer_needs_each_timeline(void)
+{
+	/*
+	 * The library may have been built for another minor version.  Those of
+	 * August 2026 try later timelines.
+	 */
+	long		version = strtol(GetConfigOption("server_version_num", false, false), NULL, 10);
+
+	return summarizer_is_on() && version < (version < 180000 ? 170011 : 180005);
 }
 
 XLogRecPtr

@@ -15,6 +15,9 @@
 /* Returns the value of summarize_wal. */
 extern bool summarizer_is_on(void);
 
+/* Returns whether it is on, and is of a version that gets stuck unless each timeline has its own file of a segment. */
+extern bool summarizer_needs_each_timeline(void);
+
 /* Returns how far the summarizer has read the WAL, or 0 in a version without one. */
 extern XLogRecPtr summarizer_position(void);
 

@@ -19,6 +19,8 @@
 #include "failover/wal/wal_files.h"
 #include "failover/wal/wal_forks.h"
 #include "failover/wal/wal_history.h"
+#include "internals/control_file.h"
+#include "internals/summarizer.h"
 #include "storage/fd.h"
 
 /* The temporary file of wal_forks_complete().  pg_rewind does not copy names with this prefix. */
@@ -35,7 +37,7 @@ oldest_kept(List *history)
 	uint64		kept = Max(bytes / wal_segment_size, LEAST_KEPT);
 	const TimeLineHistoryEntry *entry = list_nth(history, (int) Min(kept, (uint64) list_length(history) - 1));
 
-	return entry->tli;
+	return summarizer_needs_each_timeline() ? 0 : entry->tli;
 }
 
 /*
@@ -94,6 +96,18 @@ wal_forks_complete(TimeLineID timeline)
 }
 
 /*
+ * Returns the timeline that the crash recovery before a rewind would follow.  That knows no later one, and on a
+ * standby it can be long past.
+ */
+static TimeLineID
+timeline_of_control_file(void)
+{
+	ControlFileData control = control_file_read();
+
+	return Max(control.checkPointCopy.ThisTimeLineID, control.minRecoveryPointTLI);
+}
+
+/*
  * Returns whether a file of pg_wal is superseded, and of no use to a walsender: either its timeline is before
  * "oldest", or it was renamed to ".partial" for the archive.
  */
@@ -128,6 +142,7 @@ wal_forks_trim(void)
 	static TimeLineID trimmed = 0;
 	TimeLineID	timeline;
 	TimeLineID	oldest;
+	TimeLineID	recovered;
 	List	   *history;
 	DIR		   *directory;
 	struct dirent *entry;
@@ -148,12 +163,14 @@ wal_forks_trim(void)
 		return;
 
 	oldest = oldest_kept(history);
+	recovered = timeline_of_control_file();
 	directory = AllocateDir(XLOGDIR);
 	while ((entry = ReadDirExtended(directory, XLOGDIR, LOG)) != NULL)
 	{
 		const char *path;
 
-		if (!is_dispensable(entry->d_name, history, oldest) || may_await_archiver(entry->d_name))
+		if (!is_dispensable(entry->d_name, history, oldest) || wal_files_timeline_of(entry->d_name) == recovered ||
+			may_await_archiver(entry->d_name))
 			continue;
 		path = psprintf(XLOGDIR "/%s", entry->d_name);
 		if (unlink(path) == 0)
