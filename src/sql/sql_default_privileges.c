@@ -11,7 +11,8 @@
  * Objects that existed before are not touched, so an administrator's grants stay.  The revocation is part of the
  * script, so pg_init_privs does not keep the roles either, and a later grant to one of them is dumped.
  *
- * A server that has not preloaded the library loads it during the script's first CREATE FUNCTION.
+ * A server that has not preloaded the library loads it during the script's first CREATE FUNCTION.  Only the ways
+ * back to 0.2 and 0.1 create views before that, which on such a server do get the default privileges.
  *
  *-------------------------------------------------------------------------
  */
