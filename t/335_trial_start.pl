@@ -115,7 +115,10 @@ foreach my $id ($primary, $standby, $witness)
 	$database->value_is($id, $finding, 'none', "the repair ends that of $id");
 }
 
-# --- Other causes need no rule of their own
+# --- Other causes
+
+my $closed = PostgreSQL::Test::Utils::tempdir();
+chmod 0, $closed;
 
 foreach my $row (
 	[ 'ssl_cert_file = gone', qr/could not load server certificate file/ ],
@@ -127,7 +130,10 @@ foreach my $row (
 	],
 	[ "session_preload_libraries = 'gone'", qr/access file "gone"/ ],
 	[ "unix_socket_directories = '/gone'",  qr{cannot use "/gone"} ],
-	[ 'two = = signs',                      qr/syntax error/ ],
+	[ "listen_addresses = '192.0.2.1'", qr/cannot listen at any address/ ],
+	[ "ssl_key_file = '$closed/key'",   qr/key file .* Permission denied/ ],
+	[ "include '$closed/more'",         qr/Permission denied/ ],
+	[ 'two = = signs',                  qr/syntax error/ ],
 	[ 'no such rule', qr/invalid connection type/, 'pg_hba.conf' ])
 {
 	my ($line, $cause, $file) = @$row;
@@ -144,14 +150,19 @@ foreach my $line (
 	'full_page_writes = off',
 	'pg_leader.heartbeat_interval = 9s',
 	"archive_library = 'gone'",
+	"listen_addresses = '192.0.2.1, 127.0.0.1'",
+	"ssl = off\nssl_key_file = '$closed/key'",
+	"include_if_exists = '$closed/more'",
 	"include_if_exists = 'site.conf'")
 {
 	my $undo = edit($standby, 'postgresql.conf', $line);
 
 	is(refusal($standby, 'SELECT pg_leader_restart(true)'),
-		'', "$line passes the trial");
+		'', ($line =~ s/\n/, /r) . ' passes the trial');
 	$undo->();
 }
+
+chmod 0700, $closed;
 
 my $node = $database->node($standby);
 $database->stop('fast', $standby);

@@ -7,6 +7,8 @@
  */
 #include "postgres_fe.h"
 
+#include <unistd.h>
+
 #include <sys/stat.h>
 
 #include "bin/lib/path.h"
@@ -144,6 +146,14 @@ read_included(CtlEditor *editor, const File *file, Line *line, int depth)
 		path = editor->shared_path;
 	if (pg_str_endswith(path, "/" OWN_CONFIG_FILE) && ctl_path_leads_to(path, editor->own_path))
 		path = editor->own_path;
+
+	/*
+	 * The server, whose user this is, skips an optional file that it may not
+	 * read.  Ours are not optional.
+	 */
+	if (pg_strcasecmp(line->name, "include_if_exists") == 0 && path != editor->shared_path &&
+		path != editor->own_path && access(path, R_OK) != 0 && errno == EACCES)
+		return;
 	if (pg_strcasecmp(line->name, "include_dir") != 0)
 	{
 		*place = read_file(editor, path, depth + 1);

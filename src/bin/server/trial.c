@@ -133,6 +133,9 @@ mirror_planned(const char *path)
 static const char *
 usable_path(const char *path)
 {
+	/* Only the server knows whether it needs a file that is out of its reach. */
+	if (access(path, F_OK) != 0 && errno == EACCES)
+		return path;
 	return ctl_plan_changes(path) || !ctl_plan_exists(path) ? mirror_planned(path) : path;
 }
 
@@ -530,6 +533,26 @@ announce(const char *step)
 	fflush(stdout);
 }
 
+/* Fails if listen_addresses has entries, but none that this host has.  "postgres -C" does not get that far. */
+static void
+check_addresses(const char *addresses)
+{
+	bool		has_entry = false;
+
+	for (char *rest = pg_strdup(addresses); rest;)
+	{
+		const char *entry = strsep(&rest, ", \t\"");
+
+		if (entry[0] == '\0')
+			continue;
+		if (strcmp(entry, "*") == 0 || ctl_address_is_local(entry))
+			return;
+		has_entry = true;
+	}
+	if (has_entry)
+		pg_fatal("cannot listen at any address of listen_addresses \"%s\"", addresses);
+}
+
 /* Fails if the running server would not start again with its present files and its command line. */
 static void
 try_restart(CtlLocal *local, const char *config_file, const char *hba_file)
@@ -553,6 +576,7 @@ try_restart(CtlLocal *local, const char *config_file, const char *hba_file)
 
 	announce(TRY_CONFIG_JUDGES);
 	check_directories(local, editor, true);
+	check_addresses(value_at_start(local, editor, "listen_addresses", ""));
 	run_trial(&arguments, &none);
 }
 
