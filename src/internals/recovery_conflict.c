@@ -10,7 +10,6 @@
 
 #include "internals/process_table.h"
 #include "internals/recovery_conflict.h"
-#include "miscadmin.h"
 #include "storage/lock.h"
 #include "storage/proc.h"
 #include "storage/procarray.h"
@@ -65,12 +64,6 @@ bool
 recovery_conflict_awaits_barrier(void)
 {
 	return startup_awaits(WAIT_EVENT_PROC_SIGNAL_BARRIER);
-}
-
-bool
-recovery_conflict_owes_barrier(void)
-{
-	return ProcSignalBarrierPending;
 }
 
 /*

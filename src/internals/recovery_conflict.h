@@ -44,9 +44,6 @@ extern List *recovery_conflict_list_lock_holders(void);
  */
 extern bool recovery_conflict_awaits_barrier(void);
 
-/* Has the calling process been told of a barrier that it has yet to accept?  A signal handler may call this. */
-extern bool recovery_conflict_owes_barrier(void);
-
 /* Is that process in a wait for its client, or for a program, during which it accepts no barrier? */
 extern bool recovery_conflict_awaits_client(const ServerProcess *process);
 extern bool recovery_conflict_awaits_program(const ServerProcess *process);

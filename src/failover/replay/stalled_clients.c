@@ -60,11 +60,11 @@ create_questions(void)
 /* The question to this process, or NULL once it is exiting. */
 static BarrierQuestion *volatile own_question = NULL;
 
-/* Handles SIGUSR1 before PostgreSQL's own handler does. */
+/* Handles SIGUSR1 before PostgreSQL's own handler does.  A barrier is an interrupt, which is pending until accepted. */
 static bool
 answer_question(int signal_number)
 {
-	if (own_question != NULL && !recovery_conflict_owes_barrier())
+	if (own_question != NULL && !INTERRUPTS_PENDING_CONDITION())
 		pg_atomic_write_u64(&own_question->asked_ns, 0);
 	return true;
 }
