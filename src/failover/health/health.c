@@ -143,7 +143,9 @@ persists(const Health *health, const HealthSample *sample, HealthTrouble trouble
 				(!sample->ends_sessions || sample->checkpointer_is_idle ||
 				 health->stopping_ns > EXCUSE_LIMITS * limit_ns);
 		case TROUBLE_EXHAUSTED:
-			return sample->canary == HEALTH_CANARY_EXHAUSTED;
+
+			/* A postmaster that is stopping starts no canary. */
+			return sample->canary == HEALTH_CANARY_EXHAUSTED && !sample->is_stopping;
 	}
 	return false;
 }

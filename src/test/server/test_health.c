@@ -369,6 +369,12 @@ test_what_users_do_has_no_severity(void **state)
 	assert_comes_in_time(TROUBLE_EXHAUSTED, NULL);
 	assert_int_equal(severity(), 0);
 
+	/* No canary starts during a shutdown either. */
+	sample.is_stopping = sample.ends_sessions = sample.awaits_last_commits = true;
+	assert_int_equal(pass(100, NULL), TROUBLE_NONE);
+	sample.is_stopping = sample.ends_sessions = sample.awaits_last_commits = false;
+	assert_comes_in_time(TROUBLE_EXHAUSTED, NULL);
+
 	/* It hides no trouble of the host. */
 	sample.lacks_room = true;
 	assert_int_equal(pass(LIMIT_S + 1, NULL), TROUBLE_ROOM);
