@@ -86,6 +86,12 @@ typedef struct HeardPrimary
 	uint64		first_term;
 
 	/*
+	 * The last term whose leader has exited, even before it was heard as a
+	 * primary; or 0.
+	 */
+	uint64		ended_term;
+
+	/*
 	 * The cause of the change of primary, if nothing more is heard from this
 	 * one.
 	 */
@@ -363,6 +369,11 @@ primary_changes_learn(const RaftMessage *message)
 		heard.first_term = message->subject_term;
 		store_heard(&heard);
 	}
+	if (is_resignation(message) && told_cause(report) == CAUSE_ENDED && message->subject_term > heard.ended_term)
+	{
+		heard.ended_term = message->subject_term;
+		store_heard(&heard);
+	}
 	if (message->data_state != RAFT_DATA_PRIMARY || (message->subject_term <= heard.term && !goes_on))
 		return;
 	if (message->type == RAFT_MESSAGE_HEARTBEAT)
@@ -443,7 +454,7 @@ describe_end(PrimaryChange *line, TimeLineID parent, const RaftView *view)
 
 	if (!change_try_copy(&shared->heard_changes, &heard, &shared->heard, sizeof(heard)))
 		return;
-	if (crashed_term() == parent)
+	if (crashed_term() == parent || (heard.ended_term == parent && farewell->term != parent))
 		line->cause = CAUSE_ENDED;
 	else if (heard.term == 0 && (heard.first_term == 0 || heard.first_term > parent))
 		line->cause = CAUSE_START;

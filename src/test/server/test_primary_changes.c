@@ -163,6 +163,12 @@ test_primary_that_crashes_before_its_first_heartbeat(void **state)
 	 * start.
 	 */
 	assert_line(100, TERM - 1, CAUSE_START, -1);
+
+	/* The resignation at its exit repeats that heartbeat. */
+	message.type = RAFT_MESSAGE_RESIGN;
+	message.of_leader.end_cause = CAUSE_ENDED;
+	primary_changes_learn(&message);
+	assert_line(100, TERM, CAUSE_ENDED, -1);
 }
 
 static void
