@@ -81,6 +81,18 @@ sessions_requester_is_done(void)
 	return index < 0 || process_table_read(index).wait_event == WAIT_EVENT_CLIENT_READ;
 }
 
+bool
+sessions_end_requester(void)
+{
+	int			index = process_table_find_backend(lifecycle_read().switchover.requester);
+	ServerProcess process;
+
+	if (index < 0)
+		return false;
+	process = process_table_read(index);
+	return process.pid != 0 && kill(process.pid, SIGTERM) == 0 && is_of_kind(&process, SESSIONS_UNBLOCKED);
+}
+
 void
 sessions_watch_transactions(bool only_new)
 {

@@ -26,6 +26,9 @@ extern int	sessions_signal(SessionKind kind, int signal_number);
 /* Returns whether the session that has requested the switchover has sent its client the result, or has ended. */
 extern bool sessions_requester_is_done(void);
 
+/* Terminates that session too.  Returns whether it has yet to end, and is not blocked. */
+extern bool sessions_end_requester(void);
+
 /*
  * Takes note of the transactions that are running now, except those of autovacuum.  With "only_new", those
  * that were already running at the previous call are left out.

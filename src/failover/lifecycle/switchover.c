@@ -229,6 +229,8 @@ restart(const Switchover *switchover, PublishedState *published)
 		   (!sessions_requester_is_done() ||
 			(!switchover->needs_own_vote && !knows_leader(published))))
 		look_later(TURN_URGENT_MS);
+	while (clock_now_ns() < deadline_ns && sessions_end_requester())
+		look_later(TURN_URGENT_MS);
 
 	/*
 	 * A session that has not ended by now may wait for a disk, and then the

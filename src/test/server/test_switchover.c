@@ -314,6 +314,12 @@ kill(pid_t pid, int signal_number)
 	assert_int_equal(signal_number, SIGTERM);
 	if (pid == TICKER_PID)
 		workers_let_go++;
+	else if (pid == PID(REQUESTER))
+	{
+		/* It must have sent its answer. */
+		assert_int_equal(processes[REQUESTER].wait_event_info, WAIT_EVENT_CLIENT_READ);
+		processes[REQUESTER].pid = 0;
+	}
 	else
 	{
 		assert_int_equal(pid, PID(CLIENT));
