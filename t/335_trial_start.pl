@@ -80,6 +80,9 @@ foreach my $command (
 	ctl_answers([ @$command, @all ], 1, $bad_key, "\"@$command\" is refused");
 }
 
+like_now($database->value($primary, $finding),
+	$bad_key, 'a trial that was asked for also makes the finding');
+
 my $from = $database->log_size($primary);
 $database->reload($primary, priority => 0);
 $database->log_ok(
@@ -90,6 +93,8 @@ $database->reload($primary, priority => 100);
 
 # --- A reload
 
+# The cause is not crowded out by what PostgreSQL logs before it.
+edit($witness, 'postgresql.conf', "include_if_exists = 'site.conf'");
 foreach my $id ($primary, $standby, $witness)
 {
 	$database->reload($id);
@@ -224,6 +229,16 @@ ctl('resume', @all);
 $database->wait_until_healthy;
 is(error_of_client($primary, 'switchover'),
 	'57P01', '... and in a switchover');
+
+$primary = $database->wait_until_healthy;
+($standby) = grep { $_ != $primary } $database->voters;
+like(
+	refusal(
+		$primary,
+		"\\set VERBOSITY verbose\nSELECT pg_leader_transfer($standby);\nSELECT pg_sleep(3600);"
+	),
+	qr/\A(?!.*57P02).*57P01/s,
+	'... as is the session that has asked for one');
 
 $database->stop_all('immediate');
 done_testing();

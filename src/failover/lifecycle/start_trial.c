@@ -75,12 +75,58 @@ run_child(int socket, const void *argument)
 	(void) child_process_send(socket, &trial, sizeof(trial));
 }
 
+bool
+start_trial_has_failed(void)
+{
+	return failover_note_read(NOTE_START).sentence[0] != '\0';
+}
+
+static void
+forget_outcome(void)
+{
+	failover_note_set(NOTE_START, "");
+}
+
+/* Makes the finding agree with the outcome of a trial, whoever has made that. */
+static void
+update_finding(const StartTrial *trial)
+{
+	bool		had_failed = start_trial_has_failed();
+	PostedNote	note = {FINDING_START_PREVENTED, "This node would not survive a restart", trial->reason};
+
+	/* Files that have lost pg_leader have a finding of their own. */
+	if (trial->verdict != TRIAL_FAILS || essentials_find_loss() != NULL)
+	{
+		forget_outcome();
+		if (had_failed && trial->verdict == TRIAL_STARTS)
+			ereport(LOG,
+					(errmsg("node %d would survive a restart again", guc_node_id),
+					 errhidestmt(true)));
+		return;
+	}
+	failover_note_post(NOTE_START, note);
+	if (!had_failed)
+		ereport(LOG,
+				(errmsg("node %d would not survive a restart", guc_node_id),
+				 errdetail_internal("%s", trial->reason),
+				 errhidestmt(true)));
+}
+
 void
 start_trial_demand(void)
 {
 	const char *reason = server_needs_find_slot_obstacle();
-	TrialVerdict verdict = reason != NULL ? TRIAL_FAILS : try_start(&reason);
+	TrialVerdict verdict = TRIAL_FAILS;
 
+	/* That obstacle has a finding already. */
+	if (reason == NULL)
+	{
+		StartTrial	trial;
+
+		verdict = try_start(&reason);
+		trial = make_outcome(verdict, reason);
+		update_finding(&trial);
+	}
 	if (verdict != TRIAL_STARTS)
 		ereport(ERROR,
 				(errcode(ERRCODE_CONFIG_FILE_ERROR),
@@ -123,6 +169,8 @@ start_trial_result(void)
 			return &result;
 		result = status == JOB_HAS_REPORTED ? report : make_outcome(TRIAL_UNKNOWN, "its process has ended");
 		job_stop(&job);
+		if (status == JOB_HAS_REPORTED)
+			update_finding(&result);
 	}
 	else if (job_is_idle(&job) && !job_start(&job, &plan))
 		result = make_outcome(TRIAL_UNKNOWN, psprintf("could not fork: %m"));
@@ -137,21 +185,9 @@ start_trial_cancel(void)
 }
 
 /* ----------
- * The finding
+ * The launcher
  * ----------
  */
-
-bool
-start_trial_has_failed(void)
-{
-	return failover_note_read(NOTE_START).sentence[0] != '\0';
-}
-
-static void
-forget_outcome(void)
-{
-	failover_note_set(NOTE_START, "");
-}
 
 /* Returns whether a trial would run ssl_passphrase_command, which may ask a service that counts its requests. */
 static bool
@@ -162,30 +198,10 @@ is_costly(void)
 	return command != NULL && command[0] != '\0';
 }
 
-/* Updates the finding by a trial's outcome, and returns the interval until the next trial. */
 static uint64
 take_outcome(const void *report, const void *context)
 {
-	const StartTrial *trial = report;
-	bool		had_failed = start_trial_has_failed();
-
-	/* Files that have lost pg_leader have a finding of their own. */
-	if (trial->verdict == TRIAL_FAILS && essentials_find_loss() == NULL)
-	{
-		PostedNote	note = {FINDING_START_PREVENTED, "This node would not survive a restart", trial->reason};
-
-		failover_note_post(NOTE_START, note);
-		if (!had_failed)
-			ereport(WARNING,
-					(errcode(ERRCODE_CONFIG_FILE_ERROR),
-					 errmsg("node %d would not survive a restart", guc_node_id),
-					 errdetail_internal("%s", trial->reason)));
-		return is_costly() ? INTERVAL_NS : RETRY_NS;
-	}
-	forget_outcome();
-	if (had_failed && trial->verdict == TRIAL_STARTS)
-		ereport(LOG,
-				(errmsg("node %d would survive a restart again", guc_node_id)));
+	update_finding(report);
 	return is_costly() ? SCHEDULE_NEVER : INTERVAL_NS;
 }
 
@@ -212,7 +228,7 @@ begin_watch(void)
 {
 	static bool has_begun = false;
 
-	if (!has_begun && !start_trial_has_failed())
+	if (!has_begun)
 		task.schedule.due_ns = is_costly() ? SCHEDULE_NEVER : clock_now_ns() + INTERVAL_NS;
 	has_begun = true;
 }
@@ -221,6 +237,8 @@ long
 start_trial_watch(void)
 {
 	begin_watch();
+	if (start_trial_has_failed() && !periodic_is_running(&task))
+		periodic_ask(&task, clock_now_ns() + (is_costly() ? INTERVAL_NS : RETRY_NS));
 	return periodic_advance(&task, NULL);
 }
 

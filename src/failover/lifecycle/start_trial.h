@@ -48,7 +48,7 @@ extern long start_trial_watch(void);
 extern void start_trial_observe_reload(void);
 extern void start_trial_end_watch(void);
 
-/* Returns whether the launcher's last trial has failed.  For any process with shared memory. */
+/* Returns whether the last trial has failed.  For any process with shared memory. */
 extern bool start_trial_has_failed(void);
 
 #endif							/* PG_LEADER_START_TRIAL_H */

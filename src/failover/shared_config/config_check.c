@@ -62,6 +62,9 @@
 /* Likewise before a restart, if the running server already has too few connections that are not reserved. */
 #define HAS_FEW_CONNECTIONS		" few connections"
 
+/* How PostgreSQL reports a missing file of include_if_exists. */
+#define SKIPPED_FILE_SENTINEL	"skipping missing configuration file "
+
 #define NAME_CHARACTERS			"abcdefghijklmnopqrstuvwxyz_0123456789"
 
 /*
@@ -489,6 +492,10 @@ take_line(Program *program, const char *line)
 		if (strncmp(line, labels[i], strlen(labels[i])) == 0)
 			line += strlen(labels[i]);
 	}
+
+	/* This is harmless, and comes before the setting that would translate it. */
+	if (strncmp(line, SKIPPED_FILE_SENTINEL, strlen(SKIPPED_FILE_SENTINEL)) == 0)
+		return;
 	if ((rule = find_named_rule(line, output->hba)) != NULL)
 	{
 		const char *shown = hba_rules_show(rule);
