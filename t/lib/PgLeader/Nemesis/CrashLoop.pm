@@ -136,6 +136,8 @@ sub make
 {
 	my ($self, $name, $case) = @_;
 
+	# What the setup and the first backup have left is not the loop's doing.
+	$self->{database}->checkpoint_all;
 	foreach my $crash (1 .. $self->{crashes})
 	{
 		$self->_crash(
