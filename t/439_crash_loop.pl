@@ -44,12 +44,12 @@ sub crash
 	return;
 }
 
-# Returns for how many timelines a node has a file of that segment.
+# Returns for how many timelines a node has a file whose name ends so.
 sub timelines_of
 {
-	my ($id, $segment) = @_;
+	my ($id, $end) = @_;
 	my %seen =
-	  map { /^([0-9A-F]{8})$segment(\.partial)?$/ ? ($1 => 1) : () }
+	  map { /^([0-9A-F]{8})$end$/ ? ($1 => 1) : () }
 	  slurp_dir($database->node($id)->data_dir . '/pg_wal');
 
 	return scalar keys %seen;
@@ -61,7 +61,7 @@ sub check_output
 	return "$status: $output";
 }
 
-$database->ask($primary, 'SELECT pg_switch_wal()');
+my $backup = $archive->take_backup($primary);
 $database->commit_row;
 my $segment = substr $database->current_segment, 8;
 
@@ -88,8 +88,9 @@ is(scalar(() = check_output() =~ /\[crash_loop\]/g), 1, '... once');
 $database->status_is($primary, 'note IS NULL', 't',
 	'... while the note says that all is well now');
 
-# --- A member is away, so a primary that has crashed may be its own successor
+# --- A member is away, so a primary that has crashed may be its own successor; the archive fails too
 
+$archive->begin_outage;
 my ($absent) = $database->standbys($primary);
 $database->stop('fast', $absent);
 crash($kept + 2);
@@ -101,16 +102,32 @@ $database->value_is(
 
 is(substr($database->current_segment, 8),
 	$segment, 'the WAL has not advanced');
-$archive->wait_until_archived($PostgreSQL::Test::Utils::timeout_default);
 crash(1);
 
 # A node also has the files of the present timeline, and of that in its control file.
 eventually
 {
-	cmp_ok(timelines_of($_, $segment),
-		'<=', $kept + 2, "node $_ has only the files of the latest timelines")
-	  foreach grep { $_ != $absent } $database->ids;
+	foreach my $id (grep { $_ != $absent } $database->ids)
+	{
+		cmp_ok(timelines_of($id, "$segment(?:\\.partial)?"),
+			'<=', $kept + 2,
+			"node $id has only the files of the latest timelines");
+		cmp_ok(timelines_of($id, "$segment\\.partial"),
+			'<=', 4, '... and few that wait for the archive');
+	}
 };
+cmp_ok(timelines_of($primary, "$segment\\.partial"),
+	'>=', 1, 'the latest ".partial" file still waits for the archive');
+
+$archive->end_outage;
+ok($archive->wait_until_archived($PostgreSQL::Test::Utils::timeout_default),
+	'the archive catches up');
+my ($restored) = $archive->restore(
+	$backup,
+	'SELECT count(DISTINCT id) FROM written WHERE id BETWEEN 1 AND 13',
+	recovery_target_timeline => 'latest',
+	restore_command          => $archive->restore_command);
+is($restored->[0][0], $rows, '... and a restore has all rows of the loop');
 
 $database->rejoin($absent);
 $database->wait_until_healthy;

@@ -21,6 +21,7 @@
 #include "failover/wal/wal_history.h"
 #include "internals/control_file.h"
 #include "internals/summarizer.h"
+#include "postmaster/pgarch.h"
 #include "storage/fd.h"
 
 /* The temporary file of wal_forks_complete().  pg_rewind does not copy names with this prefix. */
@@ -126,12 +127,20 @@ is_dispensable(const char *name, List *history, TimeLineID oldest)
 		wal_files_is_segment(psprintf(XLOGDIR "/%s", wal_files_name(history, segment)), segment);
 }
 
-/* Returns whether a file may still be waiting for the archiver. */
+/*
+ * Returns whether a superseded file is left to the archiver, because it may still be waiting for it.
+ *
+ * Each promotion adds a ".partial" file, so only those of the latest timelines wait for an archive that is behind.
+ * Recovery never reads one, and its WAL reaches the archive with the file that has superseded it.
+ */
 static bool
-may_await_archiver(const char *name)
+is_left_to_archiver(const char *name, List *history)
 {
+	const TimeLineHistoryEntry *oldest = list_nth(history, LEAST_KEPT);
 	char		path[MAXPGPATH];
 
+	if (IsPartialXLogFileName(name) && wal_files_timeline_of(name) < oldest->tli)
+		return false;
 	StatusFilePath(path, name, ".ready");
 	return access(path, F_OK) == 0 || errno != ENOENT;
 }
@@ -170,7 +179,7 @@ wal_forks_trim(void)
 		const char *path;
 
 		if (!is_dispensable(entry->d_name, history, oldest) || wal_files_timeline_of(entry->d_name) == recovered ||
-			may_await_archiver(entry->d_name))
+			is_left_to_archiver(entry->d_name, history))
 			continue;
 		path = psprintf(XLOGDIR "/%s", entry->d_name);
 		if (unlink(path) == 0)
@@ -181,4 +190,7 @@ wal_forks_trim(void)
 					 errmsg("could not remove file \"%s\": %m", path)));
 	}
 	FreeDir(directory);
+
+	/* An archiver that was working on a removed file gives up for a minute. */
+	PgArchWakeup();
 }
