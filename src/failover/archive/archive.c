@@ -42,8 +42,8 @@
 #define LOOK_INTERVAL_MS	1000
 
 /*
- * The shorter interval between checks.  It applies before replay has begun, and for up to HURRY_NS while a
- * new primary archives its history files one after the other.
+ * The shorter interval between checks.  It applies before replay has begun, for up to HURRY_NS while a
+ * new primary archives its history files one after the other, and for as long as it finds them in the archive.
  */
 #define HURRY_INTERVAL_MS	50
 #define HURRY_NS			(5 * CLOCK_NS_PER_S)
@@ -294,6 +294,8 @@ watch_primary(void)
 	archive_inherit_offer_comments(timeline, &progress);
 	report_progress(history);
 	publish_queue(history);
+	if (archive_retry_is_in_run())
+		return HURRY_INTERVAL_MS;
 	return progress.history_files < timeline && clock_now_ns() - primary_since_ns < HURRY_NS ?
 		HURRY_INTERVAL_MS : LOOK_INTERVAL_MS;
 }

@@ -80,6 +80,15 @@ static char compared[MAXFNAMELEN];
 static Job	call;
 static uint64 call_deadline_ns;
 
+/*
+ * After many changes of the primary in a row, the archive can have a long run of the inherited history files, and the
+ * archiver would take two seconds to fail on each.  So once one has been found there, the next is compared without
+ * waiting for a refusal, and so on until one is not found.  "found_timeline" is that of the last one found, or 0 if
+ * there is no such run, and "is_ahead" says that the present comparison is of this kind.
+ */
+static TimeLineID found_timeline = 0;
+static bool is_ahead = false;
+
 /* Returns the entry of a refused file, or NULL if the file is not in the list. */
 static Refused *
 find(const char *name)
@@ -310,6 +319,16 @@ watch_archiver(TimeLineID timeline)
  * ----------
  */
 
+/* Logs that a file need not be archived.  If it is a history file, the archive may have the next ones too. */
+static void
+observe_duplicate(const char *name)
+{
+	ereport(LOG,
+			(errmsg("the archive already has file \"%s\"", name)));
+	if (IsTLHistoryFileName(name))
+		found_timeline = wal_files_timeline_of(name);
+}
+
 /*
  * Compares a refused file with the archive's version, which has been fetched to FOUND_FILE.  Marks the file
  * as archived if they are equal, and otherwise warns, once.
@@ -325,8 +344,7 @@ compare(Refused *file)
 	 */
 	if (is_equal || IsPartialXLogFileName(file->name))
 	{
-		ereport(LOG,
-				(errmsg("the archive already has file \"%s\"", file->name)));
+		observe_duplicate(file->name);
 		declare_done(file);
 	}
 	else if (!file->is_different)
@@ -339,17 +357,65 @@ compare(Refused *file)
 	}
 }
 
+/* Starts the command that fetches a file from the archive to FOUND_FILE.  Returns whether it runs. */
+static bool
+begin_fetch(const char *command, const char *name)
+{
+	(void) unlink(FOUND_FILE);
+	if (!archive_restore_begin_other(&call, command, name, FOUND_FILE))
+		return false;
+	strlcpy(compared, name, sizeof(compared));
+	call_deadline_ns = clock_now_ns() + RESTORE_TIMEOUT_NS;
+	return true;
+}
+
+/* Starts to fetch the next inherited history file that waits for the archiver, if the archive had the last one. */
+static void
+fetch_ahead(TimeLineID timeline)
+{
+	TimeLineID	next = found_timeline;
+	const char *command;
+
+	found_timeline = 0;
+	if (next == 0 || (command = archive_command_for_comparison()) == NULL)
+		return;
+	while (++next < timeline)
+	{
+		char		name[MAXFNAMELEN];
+
+		TLHistoryFileName(name, next);
+		if (XLogArchiveIsReady(name))
+		{
+			is_ahead = begin_fetch(command, name);
+			return;
+		}
+	}
+}
+
+/* Marks the file of fetch_ahead() as archived if the archive has an equal one.  Any other is left to the archiver. */
+static void
+compare_ahead(RestoreResult result)
+{
+	is_ahead = false;
+	if (result == RESTORE_FOUND && wal_files_match(FOUND_FILE, psprintf(XLOGDIR "/%s", compared), -1))
+	{
+		observe_duplicate(compared);
+		XLogArchiveForceDone(compared);
+		PgArchWakeup();
+	}
+}
+
 /*
  * Collects the result of the command that fetches from the archive, if any, and starts the next one for a file
- * that the archive has refused, and that is to be compared with the archive's version.  Does not wait.
+ * that is to be compared with the archive's version.  Refused files come first.  Does not wait.
  */
 static void
-ask_archive(void)
+ask_archive(TimeLineID timeline)
 {
 	if (compared[0] != '\0')
 	{
 		RestoreResult result = archive_restore_poll(&call);
-		Refused    *file = find(compared);
+		Refused    *file = is_ahead ? NULL : find(compared);
 
 		if (result == RESTORE_RUNNING && clock_now_ns() < call_deadline_ns)
 			return;
@@ -364,6 +430,8 @@ ask_archive(void)
 			file->is_missing = true;
 			file->is_different &= result == RESTORE_RUNNING;
 		}
+		if (is_ahead)
+			compare_ahead(result);
 		(void) unlink(FOUND_FILE);
 		compared[0] = '\0';
 	}
@@ -374,14 +442,12 @@ ask_archive(void)
 		if (!file->is_to_compare)
 			continue;
 		if ((command = archive_command_for_refused(file->name, psprintf(XLOGDIR "/%s", file->name))) == NULL)
-			return;
+			break;
 		file->is_to_compare = false;
-		(void) unlink(FOUND_FILE);
-		if (archive_restore_begin_other(&call, command, file->name, FOUND_FILE))
-			strlcpy(compared, file->name, sizeof(compared));
-		call_deadline_ns = clock_now_ns() + RESTORE_TIMEOUT_NS;
+		(void) begin_fetch(command, file->name);
 		return;
 	}
+	fetch_ahead(timeline);
 }
 
 /* ----------
@@ -461,7 +527,7 @@ archive_retry_step(TimeLineID timeline)
 	notice_reload();
 	forget_archived();
 	watch_archiver(timeline);
-	ask_archive();
+	ask_archive(timeline);
 	forget_archived();
 
 	/*
@@ -485,6 +551,12 @@ archive_retry_step(TimeLineID timeline)
 			problem = sentence;
 	}
 	return problem;
+}
+
+bool
+archive_retry_is_in_run(void)
+{
+	return is_ahead || found_timeline != 0;
 }
 
 void

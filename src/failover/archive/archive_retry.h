@@ -29,6 +29,9 @@
  */
 extern const char *archive_retry_step(TimeLineID timeline);
 
+/* Returns whether history files are being compared one after the other, so that the next step should come soon. */
+extern bool archive_retry_is_in_run(void);
+
 /* Hands a file to the archiver, unless it is already waiting for the archiver, archived, or deferred. */
 extern void archive_retry_offer(const char *name);
 

@@ -192,6 +192,12 @@ archive_retry_offer(const char *name)
 }
 
 bool
+archive_retry_is_in_run(void)
+{
+	return false;
+}
+
+bool
 archive_retry_is_deferred(const char *name)
 {
 	return false;

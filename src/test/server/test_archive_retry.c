@@ -335,6 +335,48 @@ test_partial_copy_is_completed(void **state)
 	assert_false(is_settled("00000006.history", "4\t0/2000000\treal\n" HISTORY, "4\t0/2000000\treal\n"));
 }
 
+/* Timelines 2 to 7 wait for the archiver, and the archive has them all, but with that text for timeline 5. */
+static void
+refuse_first_of_run(const char *fifth)
+{
+	for (int timeline = 2; timeline <= TIMELINE; timeline++)
+	{
+		const char *name = psprintf("%08X.history", timeline);
+		const char *archived = timeline == 5 ? fifth : HISTORY;
+
+		if (archived != NULL)
+			files_write(psprintf("archive/%s", name), archived);
+		add_file(name, HISTORY);
+	}
+	refuse("00000002.history");
+	assert_true(is_done("00000002.history") && is_done("00000003.history") && is_done("00000004.history"));
+	assert_false(archive_retry_is_in_run());
+	assert_string_equal(problem, "");
+}
+
+/* After a crash loop, WAL would wait while the archiver fails on each of them. */
+static void
+test_run_of_history_files_needs_one_refusal(void **state)
+{
+	refuse_first_of_run(HISTORY);
+	assert_true(is_done("00000005.history") && is_done("00000006.history"));
+	assert_true(XLogArchiveIsReady("00000007.history"));
+}
+
+static void
+test_run_ends_at_missing_file(void **state)
+{
+	refuse_first_of_run(NULL);
+	assert_true(XLogArchiveIsReady("00000005.history") && XLogArchiveIsReady("00000006.history"));
+}
+
+static void
+test_run_ends_at_different_file(void **state)
+{
+	refuse_first_of_run("foreign");
+	assert_true(XLogArchiveIsReady("00000005.history") && XLogArchiveIsReady("00000006.history"));
+}
+
 static void
 test_command_says_nothing_of_a_library(void **state)
 {
@@ -505,6 +547,9 @@ main(void)
 		TEST(test_restore_command_settles_it_later),
 		TEST(test_example_needs_no_restore_command),
 		TEST(test_partial_copy_is_completed),
+		TEST(test_run_of_history_files_needs_one_refusal),
+		TEST(test_run_ends_at_missing_file),
+		TEST(test_run_ends_at_different_file),
 		TEST(test_command_says_nothing_of_a_library),
 		TEST(test_deferred_files_alternate),
 		TEST(test_shorter_file_is_reported),
