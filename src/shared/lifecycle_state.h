@@ -223,6 +223,8 @@ typedef struct Lifecycle
 	 */
 	bool		is_start_judged;
 	bool		has_start_failed;	/* if so, the server has to restart */
+	bool		has_admitted_session;	/* a test login of that start has
+										 * worked */
 
 	/* Set by a backend that finds a shared configuration in the database. */
 	bool		has_shared_config;

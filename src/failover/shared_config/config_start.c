@@ -15,7 +15,8 @@
  *
  * A fault that ends between the two starts would be blamed on the values.  So a failure of recovery or
  * of sessions does not count against them while a disk is full, and neither does the first crash, as
- * somebody may have killed a process.
+ * somebody may have killed a process.  Nor does any crash of a server that has served, even if its start
+ * has no verdict yet, because a client can crash it with any values.
  *
  * The postmaster and the failover worker run this.  The worker's child (config_apply.c) tries the
  * logins, and writes the files.
@@ -73,6 +74,8 @@ static bool is_on_trial = false;
 /* True if it uses a fallback.  A full disk is no excuse then, because only a failure puts the new settings back. */
 static bool is_fallback = false;
 
+/* How the server has ended, if its start had no verdict: after it had served, or by a crash before that. */
+static bool has_served = false;
 static bool has_crashed = false;
 
 /* ----------
@@ -88,17 +91,32 @@ config_start_begin(void)
 }
 
 /*
+ * Returns whether the server has passed a test login, and is open for writes or has streamed.  The state
+ * alone does not tell, because a value may make each session crash.
+ */
+static bool
+is_proven(const Lifecycle *life)
+{
+	return life->has_admitted_session &&
+		((lifecycle_states[life->state].gates & GATE_WRITE) != 0 ||
+		 life->state == SERVER_STREAMING || life->streamed_ns != 0);
+}
+
+/*
  * The postmaster's callback for the end of shared memory: notes a crash if this start with new shared
- * settings had not been judged good or bad yet, and the server was not stopping on purpose.  It reads
- * without the lock, because a killed process may have been holding that.
+ * settings had not been judged good or bad yet, the server had not served, and it was not stopping on
+ * purpose.  It reads without the lock, because a killed process may have been holding that.
  */
 static void
 observe_end(int code, Datum argument)
 {
 	const Lifecycle *life = &shared_state->lifecycle;
+	bool		is_open = is_on_trial && !life->is_start_judged;
 
-	if (MyProcPid == PostmasterPid)
-		has_crashed = is_on_trial && !life->is_start_judged && !lifecycle_states[life->state].is_final;
+	if (MyProcPid != PostmasterPid)
+		return;
+	has_served = is_open && is_proven(life);
+	has_crashed = is_open && !has_served && !lifecycle_states[life->state].is_final;
 }
 
 void
@@ -147,7 +165,7 @@ config_start_before_restart(void)
 bool
 config_start_prepare_retry(bool has_begun_recovery)
 {
-	if (has_begun_recovery && is_excused())
+	if (has_served || (has_begun_recovery && is_excused()))
 		return false;
 	if (count_crashes() != 1 || setenv(CRASHES_VARIABLE, "1", 1) != 0)
 	{

@@ -173,6 +173,8 @@ take_news_of_start(const SyncReport *report)
 	Lifecycle  *life;
 
 	start_logins = report->logins;
+	if (start_logins.session == PROBE_WORKS)
+		LIFECYCLE_SET(has_admitted_session, true);
 	if (!report->is_start_judged)
 		return;
 	life = lifecycle_lock();
@@ -322,16 +324,21 @@ needs_watching(const SyncTask *task)
 		 (task->accepts_sessions && (task->logins.session != PROBE_WORKS || task->logins.replication != PROBE_WORKS)));
 }
 
-/* Returns whether a run that is due may begin. */
+/*
+ * Returns whether a run that is due may begin.  The first test login of a start is not put off, because
+ * until it has worked, a crash counts against the settings.
+ */
 static bool
 prepare_run(const void *context)
 {
 	const Turn *turn = context;
+	const SyncTask *task = &next_task;
+	bool		is_urgent = task->is_start_open && task->accepts_sessions && task->logins.session == PROBE_UNTRIED;
 
 	if (put_off_ns == 0)
 		put_off_ns = turn->now_ns;
 	if (turn->life.has_start_failed ||
-		(clock_elapsed_ns(turn->life.since_ns, turn->now_ns) < SETTLED_NS &&
+		(!is_urgent && clock_elapsed_ns(turn->life.since_ns, turn->now_ns) < SETTLED_NS &&
 		 turn->now_ns - put_off_ns < LONGEST_DELAY_NS))
 		return false;
 	put_off_ns = 0;

@@ -18,9 +18,13 @@
 
 #include "access/xlogrecovery.h"
 #include "error_fixture.h"
+#include "failover/room/volumes.h"
+#include "failover/shared_config/config_files.h"
 #include "failover/shared_config/config_start.h"
 #include "failover/wal/position.h"
+#include "miscadmin.h"
 #include "shared_fixture.h"
+#include "storage/ipc.h"
 
 #define LONG_S		600
 
@@ -29,6 +33,41 @@ static StartLogins logins;
 static XLogRecPtr replayed;
 static pid_t receiver;
 static bool has_workers;
+static pg_on_exit_callback at_end;
+static int	fallbacks;
+
+pid_t		PostmasterPid;
+
+void
+on_shmem_exit(pg_on_exit_callback function, Datum argument)
+{
+	at_end = function;
+}
+
+bool
+config_files_is_first_start(void)
+{
+	return true;
+}
+
+bool
+config_files_has_fallen_back(void)
+{
+	return false;
+}
+
+bool
+config_files_fall_back(void)
+{
+	fallbacks++;
+	return true;
+}
+
+bool
+volumes_any_is_full(void)
+{
+	return false;
+}
 
 XLogRecPtr
 GetXLogReplayRecPtr(TimeLineID *timeline)
@@ -186,6 +225,50 @@ test_full_disk_is_no_fault_of_values(void **state)
 	assert_fails_after(15);
 }
 
+/* Crashes a server with new values several times in that state, and returns how often it has fallen back. */
+static int
+crash(int times, ServerState state, bool has_admitted_session)
+{
+	shared_state->lifecycle.state = state;
+	shared_state->lifecycle.has_admitted_session = has_admitted_session;
+	PostmasterPid = MyProcPid;
+	fallbacks = 0;
+	while (times-- > 0)
+	{
+		config_start_begin();
+		config_start_watch_crashes();
+		at_end(1, (Datum) 0);
+		config_start_before_restart();
+	}
+	return fallbacks;
+}
+
+static void
+test_crashes_before_service_count(void **state)
+{
+	assert_int_equal(crash(5, SERVER_RECOVERING, false), 1);
+	assert_int_equal(crash(5, SERVER_PROMOTING, true), 1);
+	assert_int_equal(crash(5, SERVER_STREAMING, false), 1);
+	assert_int_equal(crash(5, SERVER_PRIMARY, false), 1);
+	assert_true(config_start_prepare_retry(true));
+}
+
+static void
+test_crashes_after_service_do_not(void **state)
+{
+	assert_int_equal(crash(20, SERVER_PRIMARY, true), 0);
+	assert_int_equal(crash(20, SERVER_READ_ONLY, true), 0);
+	assert_int_equal(crash(20, SERVER_STREAMING, true), 0);
+
+	/* Service also ends a series of crashes. */
+	assert_int_equal(crash(4, SERVER_RECOVERING, false), 0);
+	shared_state->lifecycle.streamed_ns = 1;
+	assert_int_equal(crash(20, SERVER_AWAITING_QUORUM, true), 0);
+	assert_false(config_start_prepare_retry(true));
+	assert_int_equal(crash(4, SERVER_RECOVERING, false), 0);
+	assert_int_equal(crash(1, SERVER_RECOVERING, false), 1);
+}
+
 #define TEST(name)	cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int
@@ -201,6 +284,8 @@ main(void)
 		TEST(test_standby_has_to_admit_others),
 		TEST(test_primary_has_to_admit_sessions),
 		TEST(test_full_disk_is_no_fault_of_values),
+		TEST(test_crashes_before_service_count),
+		TEST(test_crashes_after_service_do_not),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);
