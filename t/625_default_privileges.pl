@@ -179,13 +179,14 @@ sub set_up_with
 
 sub set_up_by_list
 {
+	my $joiner = shift // 'second';
 	my $secret = PostgreSQL::Test::Utils::tempdir() . '/secret';
 
 	append_to_file($secret, 'a' x 32 . "\n");
 	chmod 0600, $secret;
 	$server->stop;
 
-	my @both = ($server, server_with_next_port('second'));
+	my @both = ($server, server_with_next_port($joiner));
 	my $list = join ',', map { '127.0.0.1:' . $_->port } @both;
 	my @runs = map {
 		IPC::Run::start(
@@ -230,6 +231,23 @@ foreach (
 
 statements_ok('on a node');
 
+# The nodes' role needs what everybody may call, also where default privileges withhold that.
+my $WITHHOLD =
+  'ALTER DEFAULT PRIVILEGES REVOKE EXECUTE ON FUNCTIONS FROM PUBLIC';
+my @public = map { /^now (\w+) - EXECUTE/ } @{ $granted{$present} };
+
+plain_server($server)->start;
+sql($ROLES, $WITHHOLD);
+set_up_by_list('third');
+is_deeply(
+	rights(),
+	[ grep { !/ - EXECUTE/ } @{ $granted{$present} } ],
+	'setup works where PUBLIC may call nothing, and leaves it so');
+is(sql(<<"END"), '', "... and the nodes' role may call what PUBLIC would");
+SELECT proname FROM pg_proc
+WHERE proname = ANY (string_to_array('@public', ' ')) AND NOT has_function_privilege('pgleader', oid, 'EXECUTE')
+END
+
 my $nodes = PgLeader::RunNodes->new;
 append_to_file("$nodes->{scripts}/1.sql", $ROLES . $DEFAULTS);
 $nodes->start($_) foreach 0 .. 2;
@@ -273,7 +291,7 @@ END
 	't|t',
 	'default privileges still apply to all else');
 is( anew(
-		'ALTER DEFAULT PRIVILEGES REVOKE EXECUTE ON FUNCTIONS FROM PUBLIC',
+		$WITHHOLD,
 		$CREATE,
 		"SELECT has_function_privilege('app', 'pg_leader_term()', 'EXECUTE')"
 	),

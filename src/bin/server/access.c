@@ -54,6 +54,7 @@
 /*
  * Lists the privileges on the functions that pg_leaderctl calls and the views that it reads, and whether the role has
  * them.  The functions behind those views are listed too, because they run with the rights of the view's reader.
+ * Those that everybody may call are listed only if PUBLIC cannot, as where default privileges withhold that right.
  */
 #define JOIN_PRIVILEGES \
 "(WITH e AS (SELECT extnamespace FROM pg_extension WHERE extname = 'pg_leader')," \
@@ -71,7 +72,11 @@
 "    'pg_leader_prepare_switchover', 'pg_leader_transfer', 'pg_leader_step_down', 'pg_leader_prepare_stop'," \
 "    'pg_leader_alter_config', 'pg_leader_fetch_config', 'pg_leader_undo_config', 'pg_leader_restart'," \
 "    'pg_leader_propose_config', 'pg_leader_confirm_config', 'pg_leader_note_zone_move', 'pg_leader_run_note'," \
-"    'pg_leader_prepare_stop_in_turn', 'pg_leader_get_configuration', 'pg_leader_get_layout') OR p.oid IN" \
+"    'pg_leader_prepare_stop_in_turn', 'pg_leader_get_configuration', 'pg_leader_get_layout') OR" \
+"   (NOT has_function_privilege('public', p.oid, 'EXECUTE') AND proname IN" \
+"    ('pg_leader_node_id', 'pg_leader_term', 'pg_leader_leader_id', 'pg_leader_is_leader', 'pg_leader_wait'," \
+"     'pg_leader_fencing_token', 'pg_leader_commit_outcome', 'pg_leader_version', 'pg_leader_get_database'," \
+"     'pg_leader_get_server_state', 'pg_leader_get_membership', 'pg_leader_get_proposal')) OR p.oid IN" \
 "   (SELECT refobjid FROM pg_depend, pg_rewrite r, v WHERE classid = 'pg_rewrite'::regclass AND" \
 "    refclassid = 'pg_proc'::regclass AND objid = r.oid AND ev_class = v.oid))) AS privileges"
 
