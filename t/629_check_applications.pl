@@ -124,6 +124,7 @@ expect_only(
 	qr/^warning hba $one -: .* lacks the rule in line 2 /,
 	qr/^warning hba $one -: .* a file that they include has changed/,
 	qr/^warning hba $replica -: line 3 of \S+ has an error/,
+	qr/^warning note $replica -: .* not survive a restart: .* pg_hba\.conf/,
 	qr/^warning hba $other -: .* has changed since it was loaded/);
 prepend($_, 'pg_hba.conf') foreach $database->ids;
 
