@@ -369,7 +369,10 @@ begin_fetch(const char *command, const char *name)
 	return true;
 }
 
-/* Starts to fetch the next inherited history file that waits for the archiver, if the archive had the last one. */
+/*
+ * Starts to fetch the next inherited history file that waits for the archiver, if the archive had the last one.  A
+ * file that has only a comment is included even before it is handed to the archiver (archive_inherit.h).
+ */
 static void
 fetch_ahead(TimeLineID timeline)
 {
@@ -384,7 +387,7 @@ fetch_ahead(TimeLineID timeline)
 		char		name[MAXFNAMELEN];
 
 		TLHistoryFileName(name, next);
-		if (XLogArchiveIsReady(name))
+		if (XLogArchiveIsReady(name) || (XLogArchiveIsBusy(name) && wal_files_is_comment(name)))
 		{
 			is_ahead = begin_fetch(command, name);
 			return;
@@ -392,7 +395,10 @@ fetch_ahead(TimeLineID timeline)
 	}
 }
 
-/* Marks the file of fetch_ahead() as archived if the archive has an equal one.  Any other is left to the archiver. */
+/*
+ * Marks the file of fetch_ahead() as archived if the archive has an equal one.  Any other is left to the archiver.
+ * Comments are archived last, so one that is missing does not end the run.
+ */
 static void
 compare_ahead(RestoreResult result)
 {
@@ -403,6 +409,8 @@ compare_ahead(RestoreResult result)
 		XLogArchiveForceDone(compared);
 		PgArchWakeup();
 	}
+	else if (result == RESTORE_FAILED && wal_files_is_comment(compared))
+		found_timeline = wal_files_timeline_of(compared);
 }
 
 /*

@@ -378,6 +378,19 @@ test_run_ends_at_different_file(void **state)
 }
 
 static void
+test_run_includes_comments(void **state)
+{
+	files_write("archive/00000002.history", HISTORY);
+	add_file("00000002.history", HISTORY);
+	files_write(XLOGDIR "/00000003.history", COMMENT);
+	files_write(XLOGDIR "/" UNUSED, COMMENT);
+	files_write("archive/" UNUSED, COMMENT);
+	refuse("00000002.history");
+	assert_false(XLogArchiveIsReadyOrDone("00000003.history"));
+	assert_true(is_done(UNUSED));
+}
+
+static void
 test_command_says_nothing_of_a_library(void **state)
 {
 	static char library[] = "basic_archive";
@@ -550,6 +563,7 @@ main(void)
 		TEST(test_run_of_history_files_needs_one_refusal),
 		TEST(test_run_ends_at_missing_file),
 		TEST(test_run_ends_at_different_file),
+		TEST(test_run_includes_comments),
 		TEST(test_command_says_nothing_of_a_library),
 		TEST(test_deferred_files_alternate),
 		TEST(test_shorter_file_is_reported),
