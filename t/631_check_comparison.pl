@@ -278,6 +278,7 @@ expect_only(
 	'a failed reload, revocation lists, and the files of the nodes',
 	1,
 	qr/^warning certificate $other -: .* the last reload has failed/,
+	qr/^critical note $other -: .* not survive a restart: .* private key/,
 	qr/^warning certificate $one -: .* by other revocation lists/,
 	qr/^warning note $one -: the revocation list .* expired on/,
 	qr/^warning note $one -: the certificate with which it logs in .* expires on/,
