@@ -235,7 +235,7 @@ $primary = $database->wait_until_healthy;
 like(
 	refusal(
 		$primary,
-		"\\set VERBOSITY verbose\nSELECT pg_leader_transfer($standby);\nSELECT pg_sleep(3600);"
+		"\\set VERBOSITY verbose\nSELECT pg_leader_transfer($standby), pg_sleep(3600)"
 	),
 	qr/\A(?!.*57P02).*57P01/s,
 	'... as is the session that has asked for one');

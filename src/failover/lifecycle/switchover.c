@@ -45,6 +45,9 @@
 /* How long to wait for the election of the successor, whose result the requester of the switchover is to report. */
 #define ELECTION_NS				(2 * CLOCK_NS_PER_S)
 
+/* How long to wait for that requester's session to end. */
+#define REQUESTER_ENDS_NS		(500 * CLOCK_NS_PER_MS)
+
 /* How long a stopping primary waits for the elected node's promotion, before it writes its checkpoint after all. */
 #define PROMOTION_NS			(30 * CLOCK_NS_PER_S)
 
@@ -229,8 +232,6 @@ restart(const Switchover *switchover, PublishedState *published)
 		   (!sessions_requester_is_done() ||
 			(!switchover->needs_own_vote && !knows_leader(published))))
 		look_later(TURN_URGENT_MS);
-	while (clock_now_ns() < deadline_ns && sessions_end_requester())
-		look_later(TURN_URGENT_MS);
 
 	/*
 	 * A session that has not ended by now may wait for a disk, and then the
@@ -238,6 +239,14 @@ restart(const Switchover *switchover, PublishedState *published)
 	 */
 	if (clock_now_ns() >= deadline_ns)
 		dismissal_finish();
+
+	/*
+	 * The requester may have begun another statement, and so never have been
+	 * seen idle.
+	 */
+	deadline_ns = clock_now_ns() + REQUESTER_ENDS_NS;
+	while (sessions_end_requester() && clock_now_ns() < deadline_ns)
+		look_later(TURN_URGENT_MS);
 	if (shutdown_is_under_way())
 		stop_at_once();
 	ereport(LOG,
