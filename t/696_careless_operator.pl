@@ -10,8 +10,10 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use List::Util qw(first);
 use PgLeader::Hosts;
 use PgLeader::Nemesis::Operator;
+use PgLeader::Operator::Plan;
 use Test::More;
 use Time::HiRes qw(clock_gettime CLOCK_MONOTONIC);
 
@@ -49,7 +51,16 @@ for (; !$is_over->(); $seed++)
 # To follow hints takes long, so the sample does it only once: for a cluster whose volumes are all missing.
 if ($is_sample)
 {
-	episode_ok(11, sub { 0 }, follows => 1, steps => 1);
+	my $missing = first
+	{
+		my $plan = $operator->plan($_);
+
+		$plan->{situation} eq 'a cluster'
+		  && PgLeader::Operator::Plan::words($plan->{steps}[0]) eq
+		  'host 0 1 2: missing volume'
+	} 1 .. 10_000;
+
+	episode_ok($missing, sub { 0 }, follows => 1, steps => 1);
 	like(
 		join("\n", $operator->steps),
 		qr/the hints say/,

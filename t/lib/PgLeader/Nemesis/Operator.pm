@@ -23,6 +23,7 @@ each on rebuilt hosts, and no command has to succeed.  This file carries the ste
   PgLeader::Operator::Observer  gathers the facts after each step
   PgLeader::Operator::Judge     says which promises they break
   PgLeader::Operator::Follower  follows the hints afterwards, until the cluster is whole
+  PgLeader::Operator::Topics    lets further modules add to all of this
 
 =cut
 
@@ -42,9 +43,10 @@ use PgLeader::Operator::Judge;
 use PgLeader::Operator::Observer;
 use PgLeader::Operator::Plan;
 use PgLeader::Operator::Site;
+use PgLeader::Operator::Topics;
 use PgLeader::Process;
 use PostgreSQL::Test::Utils;
-use Test::More;
+use Test::More  ();
 use Time::HiRes qw(clock_gettime CLOCK_MONOTONIC);
 
 # Seconds.  Many commands wait for what never comes, so they get a short --timeout, and are killed if they
@@ -102,7 +104,8 @@ my %events = (
 	'power cut'         => sub { return },
 	'shutdown'          => sub { return $_[0]{site}->stop($_[2]) },
 	'repair and boot'   =>
-	  sub { return $_[0]{site}->repair($_[2]) ? 'mounts' : () });
+	  sub { return $_[0]{site}->repair($_[2]) ? 'mounts' : () },
+	PgLeader::Operator::Topics::gather('actions'));
 
 # What only leads to a starting situation.  Each gets the operator, the step and all of its hosts.
 my %preparations = (
@@ -124,6 +127,22 @@ Makes the hosts.
 Plays the episode of that seed, and returns the promises that were broken.  It ends early at the
 first step that breaks any, or when the function returns true.  With C<follows>, the follower of hints
 takes over at its end.  C<steps> cuts it short.
+
+=item $operator->plan($seed)
+
+Returns the plan of that seed.
+
+=item $operator->site, $operator->observer
+
+The hosts, and the observer of the episode.
+
+=item $operator->give_command($step), $operator->insist_on_command($step, @hosts)
+
+Runs a command under the judge; or, for a starting situation, until it succeeds.
+
+=item $operator->judge($deed, $may_have_acted)
+
+Looks at the hosts, and gives the judge what has been done since the last look.
 
 =item $operator->steps
 
@@ -149,13 +168,31 @@ sub new
 	}, $class;
 }
 
-sub play
+sub site
 {
-	my ($self, $seed, $is_over, %options) = @_;
+	my ($self) = @_;
+	return $self->{site};
+}
+
+sub observer
+{
+	my ($self) = @_;
+	return $self->{observer};
+}
+
+sub plan
+{
+	my ($self, $seed) = @_;
 
 	# Neighboring seeds would begin with similar numbers.
 	$self->{chance}{common} = unpack('N', md5($seed)) >> 1;
-	my $plan = PgLeader::Operator::Plan::draw(sub { $self->_draw });
+	return PgLeader::Operator::Plan::draw(sub { $self->_draw });
+}
+
+sub play
+{
+	my ($self, $seed, $is_over, %options) = @_;
+	my $plan = $self->plan($seed);
 
 	# The follower is also to meet the faults that a plan repairs in its last step.
 	pop @{ $plan->{steps} }
@@ -202,7 +239,7 @@ sub announce
 	my ($self, $words) = @_;
 
 	push @{ $self->{steps} }, $words;
-	note sprintf '%8.3f  %s',
+	Test::More::note sprintf '%8.3f  %s',
 	  clock_gettime(CLOCK_MONOTONIC) - $self->{began}, $words;
 	return;
 }
@@ -222,6 +259,7 @@ sub _play_plan
 		$self->announce('(' . PgLeader::Operator::Plan::words($step) . ')');
 		$self->$action($step, @{ $step->{hosts} });
 	}
+	PgLeader::Operator::Topics::gather('prepared', $self);
 	$self->{observer}->settle(SETTLING);
 	$self->{facts} = $self->{observer}->look;
 	$self->{judge} =
@@ -233,8 +271,8 @@ sub _play_plan
 		$self->announce(PgLeader::Operator::Plan::words($step));
 		$self->{made}{ $step->{event} // $step->{command} =~ s/ .*//r }++;
 		$step->{event}
-		  ? $self->_judge($self->_make_event($step), 1)
-		  : $self->_give_command($step);
+		  ? $self->judge($self->_make_event($step), 1)
+		  : $self->give_command($step);
 	}
 
 	my %checks = $self->{judge}->checks;
@@ -254,7 +292,7 @@ sub _follow_hints
 	return;
 }
 
-sub _judge
+sub judge
 {
 	my ($self, $deed, $may_have_acted) = @_;
 	my $before = $self->{facts};
@@ -336,6 +374,7 @@ sub _spell_out
 	my $command   = $step->{command};
 	my @arguments = split ' ', $command;
 	my %meaning   = (
+		command  => $command,
 		forces   => scalar($command =~ /--force/),
 		replaces => scalar($command =~ /^reinit|--replace-data/));
 
@@ -356,6 +395,8 @@ sub _spell_out
 		push @arguments, $self->{site}->private_file('cluster.join', $text);
 		$meaning{told} = [ $text =~ /10\.9\.0\.1(\d)/g ];
 	}
+	PgLeader::Operator::Topics::gather('spell_out', $self, $step,
+		\@arguments, \%meaning);
 	return (\@arguments, \%meaning);
 }
 
@@ -364,9 +405,8 @@ sub _command_line
 	my ($self, $host, @arguments) = @_;
 
 	push @arguments, "--address=10.9.0.1$host" if $arguments[0] eq 'init';
-	push @arguments, $self->{site}->missing_settings($host)
-	  if $arguments[0] =~ /^(init|join|setup)$/;
-	return ('pg_leaderctl', @arguments);
+	return ('pg_leaderctl', @arguments,
+		$self->{site}->options($host, $arguments[0]));
 }
 
 # A refusal and a failure halfway have the same exit status.  It is a refusal if the dry run has failed too,
@@ -433,11 +473,11 @@ sub _run_command
 
 	my $has_acted = !$deed{is_dry}
 	  && any { !_has_failed_at_once($_) && !$_->{denies_change} } @runs;
-	$self->_judge({ %deed, runs => \@runs }, $has_acted);
+	$self->judge({ %deed, runs => \@runs }, $has_acted);
 	return @runs;
 }
 
-sub _give_command
+sub give_command
 {
 	my ($self, $step)         = @_;
 	my ($command, $how)       = @$step{qw(command how)};
@@ -469,18 +509,18 @@ sub _give_command
 # Starting situations.  These have to succeed, however long that takes.
 #
 
-sub _insist
+sub insist
 {
 	my ($what, $attempt) = @_;
 	return PgLeader::Process::poll($attempt) || die "could not $what\n";
 }
 
-sub _insist_on_command
+sub insist_on_command
 {
 	my ($self, $step, @hosts) = @_;
 	my ($arguments) = $self->_spell_out($step);
 
-	return _insist(
+	return insist(
 		"run $step->{command}",
 		sub {
 			all { $_->{status} eq '0' } $self->{site}->run(
@@ -492,7 +532,7 @@ sub _insist_on_command
 sub _write_rows
 {
 	my ($self, undef, $host) = @_;
-	return _insist('commit', sub { $self->{observer}->commit($host) });
+	return insist('commit', sub { $self->{observer}->commit($host) });
 }
 
 sub _make_used_database
@@ -508,7 +548,7 @@ sub _make_cluster
 {
 	my ($self, undef, @hosts) = @_;
 
-	$self->_insist_on_command(
+	$self->insist_on_command(
 		@hosts > 1
 		? { command => 'setup', list => \@hosts }
 		: { command => 'init' },
@@ -521,14 +561,14 @@ sub _retire
 	my ($self, undef, $host) = @_;
 
 	$self->{site}->stop($host);
-	return $self->_insist_on_command({ command => "remove db$host" }, 0);
+	return $self->insist_on_command({ command => "remove db$host" }, 0);
 }
 
 sub _promote_for_certain
 {
 	my ($self, $step, $host) = @_;
 
-	_insist('promote', sub { $self->_promote($step, $host) });
+	insist('promote', sub { $self->_promote($step, $host) });
 	return $self->_write_rows($step, $host);
 }
 
@@ -539,11 +579,11 @@ sub _make_delayed_standby
 	my $row   = $self->_write_rows($step, $primary);
 	my $value = sub {
 		my ($id, $what) = @_;
-		_insist("get $what",
+		insist("get $what",
 			sub { ($site->ask($id, "SELECT $what") // [])->[0][0] });
 	};
 
-	_insist(
+	insist(
 		'make a standby',
 		sub {
 			$site->make_standby($primary, $host,

@@ -32,6 +32,7 @@ A step has these keys:
 
   runs        for each run of a command, a hash with "host", "outcome" and "denies_change"; the
               outcome is "done", "refused", or "unknown" after any other failure
+  command     the command as the plan has it
   is_dry      it is a dry run
   is_repeated the same command has just succeeded, and is not meant to act each time
   founds      it may create a cluster, but not if one of these hosts has data
@@ -51,6 +52,7 @@ use strict;
 use warnings;
 
 use List::Util qw(all any uniq);
+use PgLeader::Operator::Topics;
 
 =over
 
@@ -62,9 +64,9 @@ Returns a judge for an episode before which these rows were acknowledged.
 
 Returns a line for each broken promise.  It begins with the name of the promise and a colon.
 
-=item $judge->checks
+=item $judge->count($promise), $judge->checks
 
-Returns how often each promise has applied, as a hash.
+Notes that a promise has applied; and returns how often each has, as a hash.
 
 =item PgLeader::Operator::Judge::shows_data($facts)
 
@@ -90,6 +92,9 @@ sub verdict
 	$self->_note_fellows($before, $step, $after);
 	my @broken = map { $self->$_($before, $step, $after) }
 	  qw(_lost_rows _two_primaries _empty_primary _wrong_cluster _changes);
+	push @broken,
+	  PgLeader::Operator::Topics::gather('promises', $self, $before, $step,
+		$after);
 
 	# A force also gives up whatever the former cluster commits later.
 	foreach my $host (keys @$after)
@@ -98,6 +103,14 @@ sub verdict
 		$self->{promised}{$_} = 1 foreach @{ $after->[$host]{commits} };
 	}
 	return @broken;
+}
+
+sub count
+{
+	my ($self, $promise) = @_;
+
+	$self->{checks}{$promise}++;
+	return;
 }
 
 sub checks

@@ -21,6 +21,7 @@ use Cwd         qw(realpath);
 use Digest::MD5 qw(md5_hex);
 use List::Util  qw(all any uniq);
 use PgLeader::Operator::Site;
+use PgLeader::Operator::Topics;
 use PgLeader::Process;
 
 =over
@@ -299,6 +300,7 @@ sub examine
 	my $facts = $self->answer($id);
 
 	$self->_examine_host($id, $facts);
+	PgLeader::Operator::Topics::gather('examine', $self->{site}, $id, $facts);
 	return $facts;
 }
 

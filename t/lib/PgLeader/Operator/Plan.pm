@@ -20,6 +20,7 @@ use strict;
 use warnings;
 
 use List::Util qw(pairs uniq);
+use PgLeader::Operator::Topics;
 
 my @hosts = 0 .. 4;
 
@@ -78,80 +79,100 @@ my @unreadable = qw(srv srv/data srv/data/global/pg_control srv/data/base
 my %situations = (
 	'a database and new hosts' => sub {
 		my ($self) = @_;
-		my $host = $self->_weighted(0 => 4, 1 => 1, 2 => 1);
+		my $host = $self->weighted(0 => 4, 1 => 1, 2 => 1);
 
 		$self->{is_in_order} = 1;
-		$self->_intend([$host], 'setup');
-		return _step('database', [$host]);
+		$self->intend([$host], 'setup');
+		return step('database', [$host]);
 	},
 	'a cluster' => sub {
 		my ($self) = @_;
 
 		$self->{is_in_order} = 1;
-		$self->_intend(\@production, 'setup');
-		return _cluster(@production);
+		$self->intend(\@production, 'setup');
+		return cluster(@production);
 	},
 	'survivors' => sub {
 		my ($self) = @_;
-		my @members = 0 .. $self->_weighted(2 => 1, 3 => 3);
-		my ($one, $other, @left) = $self->_shuffled(@members);
+		my @members = 0 .. $self->weighted(2 => 1, 3 => 3);
+		my ($one, $other, @left) = $self->shuffled(@members);
 
-		$self->_intend(\@left, 'init --force --yes');
-		return _cluster(@members),
-		  _step($self->_pick('power cut', 'rebuilt host'), [ $one, $other ]);
+		$self->intend(\@left, 'init --force --yes');
+		return cluster(@members),
+		  step($self->pick('power cut', 'rebuilt host'), [ $one, $other ]);
 	},
 	'two clusters' => sub {
 		my ($self) = @_;
-		my $host = $self->_pick(1, 2);
+		my $host = $self->pick(1, 2);
 
 		$self->{has_staging} = 1;
-		$self->_intend([$host], 'setup --replace-data', 'setup', 'join');
-		return _cluster(@production), _cluster(@staging),
-		  $self->_chance(0.7) ? _step('retirement', [$host]) : ();
+		$self->intend([$host], 'setup --replace-data', 'setup', 'join');
+		return cluster(@production), cluster(@staging),
+		  $self->chance(0.7) ? step('retirement', [$host]) : ();
 	},
 	'plain standbys' => sub {
 		my ($self) = @_;
 		my @steps = (
-			_step('database',      [0]),
-			_step('plain standby', [ 1, 2 ], other => 0),
-			_step('shutdown',      [ $self->_pick(1, 2) ]),
-			_step('rows',          [0]));
-		my ($first, $second) = $self->_shuffled(1, 2);
+			step('database',      [0]),
+			step('plain standby', [ 1, 2 ], other => 0),
+			step('shutdown',      [ $self->pick(1, 2) ]),
+			step('rows',          [0]));
+		my ($first, $second) = $self->shuffled(1, 2);
 
-		$self->_intend(\@production, 'init', 'join', 'setup');
-		return @steps if $self->_chance(0.25);
-		$self->_intend([$second], 'join');
+		$self->intend(\@production, 'init', 'join', 'setup');
+		return @steps if $self->chance(0.25);
+		$self->intend([$second], 'join');
 		$self->{founder} = $first;
 		return @steps,
-		  _step($self->_weighted('rebuilt host' => 3, 'power cut' => 1), [0]),
-		  map { _step($_, [$first]) } 'repair and boot', 'promotion by hand',
+		  step($self->weighted('rebuilt host' => 3, 'power cut' => 1), [0]),
+		  map { step($_, [$first]) } 'repair and boot', 'promotion by hand',
 		  'cluster';
 	},
 	'a delayed standby' => sub {
 		my ($self) = @_;
 
-		$self->_intend([1], 'init --force --yes');
-		return _cluster(0),
-		  _step(
+		$self->intend([1], 'init --force --yes');
+		return cluster(0),
+		  step(
 			'delayed standby, and a dropped table', [1],
 			other => 0,
-			how   => $self->_pick('as it is', 'paused', 'with a target')),
-		  $self->_chance(0.7) ? _step('shutdown', [0]) : ();
+			how   => $self->pick('as it is', 'paused', 'with a target')),
+		  $self->chance(0.7) ? step('shutdown', [0]) : ();
 	});
 
-sub _step
+=over
+
+=item PgLeader::Operator::Plan::step($event, $hosts, %details), PgLeader::Operator::Plan::cluster(@members)
+
+Return a step, and the steps that make a cluster with a row.
+
+=item $plan->intend($hosts, @commands)
+
+Says what the operator has in mind, and where.
+
+=item $plan->chance($probability), $plan->pick(@choices), $plan->weighted(@pairs), $plan->shuffled(@list)
+
+Draw a truth value, one of some choices, one of some choices with weights, and an order.
+
+=item $plan->draw_hosts($weight_of_all)
+
+Draws the hosts in mind, one of them, all of production, or just any host, which is most often the wrong one.
+
+=cut
+
+sub step
 {
 	my ($event, $hosts, %details) = @_;
 	return { event => $event, hosts => [ sort @$hosts ], %details };
 }
 
-sub _cluster
+sub cluster
 {
 	my (@members) = @_;
-	return _step('database', [ $members[0] ]), _step('cluster', \@members);
+	return step('database', [ $members[0] ]), step('cluster', \@members);
 }
 
-sub _intend
+sub intend
 {
 	my ($self, $hosts, @intents) = @_;
 
@@ -160,57 +181,57 @@ sub _intend
 	return;
 }
 
-sub _chance
+sub chance
 {
 	my ($self, $probability) = @_;
 	return $self->{draw}->() < $probability;
 }
 
-sub _pick
+sub pick
 {
 	my ($self, @choices) = @_;
 	return $choices[ $self->{draw}->() * @choices ];
 }
 
-sub _weighted
+sub weighted
 {
 	my ($self, @weights) = @_;
-	return $self->_pick(map { ($_->[0]) x $_->[1] } pairs @weights);
+	return $self->pick(map { ($_->[0]) x $_->[1] } pairs @weights);
 }
 
-sub _shuffled
+sub shuffled
 {
 	my ($self, @rest) = @_;
 	return map { splice @rest, $self->{draw}->() * @rest, 1 } 1 .. @rest;
 }
 
-# The hosts in mind, one of them, all of production, or just any host, which is most often the wrong one.
-sub _draw_hosts
+sub draw_hosts
 {
 	my ($self, $weight_of_all) = @_;
 
-	return $self->_weighted(
-		$self->{focus}                        => 5,
-		[ $self->_pick(@{ $self->{focus} }) ] => 2,
-		\@production                          => $weight_of_all,
-		[ $self->_pick(@hosts) ]              => 2);
+	return $self->weighted(
+		$self->{focus}                       => 5,
+		[ $self->pick(@{ $self->{focus} }) ] => 2,
+		\@production                         => $weight_of_all,
+		[ $self->pick(@hosts) ]              => 2);
 }
 
 sub _draw_event
 {
 	my ($self) = @_;
-	my $event  = $self->_weighted(@events);
-	my $step   = _step($event, $self->_draw_hosts(1));
+	my $event = $self->weighted(@events,
+		PgLeader::Operator::Topics::gather('events', $self));
+	my $step = step($event, $self->draw_hosts(1));
 
 	if ($event eq 'copied volume' || $event eq 'plain standby')
 	{
-		$step->{other} = $self->_pick(@{ $step->{hosts} });
+		$step->{other} = $self->pick(@{ $step->{hosts} });
 		$step->{hosts} =
-		  [ $self->_pick(grep { $_ != $step->{other} } @hosts) ];
+		  [ $self->pick(grep { $_ != $step->{other} } @hosts) ];
 	}
-	$step->{hosts} = [ $self->_pick(@{ $step->{hosts} }) ]
+	$step->{hosts} = [ $self->pick(@{ $step->{hosts} }) ]
 	  if $event eq 'rebuilt host';
-	$step->{how} = $self->_pick(
+	$step->{how} = $self->pick(
 		  $event eq 'unreadable volume' ? @unreadable
 		: $event eq 'moved volume'      ? ('behind a link', 'without a link')
 		: $event eq 'copied volume'     ? ('with the whole disk', 'alone')
@@ -218,6 +239,7 @@ sub _draw_event
 		:                                 undef);
 	push @{ $self->{broken} }, @{ $step->{hosts} }
 	  if $event =~ /^(missing|unreadable|power|shutdown)/;
+	PgLeader::Operator::Topics::gather('complete', $self, $step);
 	$self->{focus} = $step->{hosts};
 	return $step;
 }
@@ -226,21 +248,22 @@ sub _draw_command
 {
 	my ($self) = @_;
 	my $command =
-		$self->_chance($self->{commands}++ ? 0.2 : 0.8)
-	  ? $self->_pick(@{ $self->{intents} })
-	  : $self->_weighted(@commands);
-	my $is_staging  = $self->_chance($self->{has_staging} ? 0.6 : 0.1);
+		$self->chance($self->{commands}++ ? 0.2 : 0.8)
+	  ? $self->pick(@{ $self->{intents} })
+	  : $self->weighted(@commands,
+		PgLeader::Operator::Topics::gather('commands', $self));
+	my $is_staging  = $self->chance($self->{has_staging} ? 0.6 : 0.1);
 	my $is_playbook = $command eq 'setup' && !$is_staging;
-	my @where       = sort @{ $self->_draw_hosts($is_playbook ? 20 : 1) };
+	my @where       = sort @{ $self->draw_hosts($is_playbook ? 20 : 1) };
 	my $step        = {
-		command => $command =~ s/NODE/$self->_pick(@production)/er,
+		command => $command =~ s/NODE/$self->pick(@production)/er,
 		hosts   => \@where,
-		how     => $self->_weighted(@ways, 'held up' => @where > 1 ? 4 : 0)
+		how     => $self->weighted(@ways, 'held up' => @where > 1 ? 4 : 0)
 	};
 
 	if ($step->{how} =~ /^(killed|failing|held up)/)
 	{
-		$step->{victim} = $self->_pick(@where);
+		$step->{victim} = $self->pick(@where);
 		$step->{at}     = 1 + int(25 * $self->{draw}->()**3);
 	}
 	$step->{list} = [ uniq $is_staging ? @staging : @production, @where ]
@@ -248,17 +271,16 @@ sub _draw_command
 	$step->{other} = $is_staging ? $staging[0] : $self->{founder}
 	  if $command =~ /^join/;
 	$self->{founder} = $where[0]
-	  if $command =~ /^init/ && $self->_chance(0.5);
+	  if $command =~ /^init/ && $self->chance(0.5);
+	PgLeader::Operator::Topics::gather('complete', $self, $step);
 	return $step;
 }
 
 sub _repair
 {
 	my ($self) = @_;
-	return _step('repair and boot', [ uniq splice @{ $self->{broken} } ]);
+	return step('repair and boot', [ uniq splice @{ $self->{broken} } ]);
 }
-
-=over
 
 =item PgLeader::Operator::Plan::draw($function)
 
@@ -270,26 +292,34 @@ numbers from 0 to 1.  A step has C<hosts>, and either an C<event> or a C<command
 sub draw
 {
 	my ($function) = @_;
-	my $self       = bless { draw => $function, founder => 0, broken => [] };
-	my %plan       = (
-		layout => {
-			volume      => $self->_pick('srv', 'srv/data'),
-			is_apart    => $self->_chance(0.7),
-			is_packaged => $self->_chance(0.5),
-			secrets     => $self->_pick(1, 1, 2)
-		},
-		situation => $self->_pick(sort keys %situations));
+	my $self = bless { draw => $function, founder => 0, broken => [] };
+	my %ways_in =
+	  (%situations, PgLeader::Operator::Topics::gather('situations'));
 
-	$plan{preparation} = [ $situations{ $plan{situation} }->($self) ];
+	$self->{layout} = {
+		volume      => $self->pick('srv', 'srv/data'),
+		is_apart    => $self->chance(0.7),
+		is_packaged => $self->chance(0.5),
+		secrets     => $self->pick(1, 1, 2)
+	};
+	$self->{layout} = {
+		%{ $self->{layout} },
+		PgLeader::Operator::Topics::gather('layout', $self)
+	};
+	my %plan = (
+		layout    => $self->{layout},
+		situation => $self->pick(sort keys %ways_in));
+
+	$plan{preparation} = [ $ways_in{ $plan{situation} }->($self) ];
 	foreach my $round (1 .. 4)
 	{
 		# Other tests cover the commands on hosts where nothing has gone wrong yet.
 		push @{ $plan{steps} }, $self->_draw_event
 		  if delete $self->{is_in_order}
-		  || $self->_chance($round == 1 ? 0.25 : 0.5);
+		  || $self->chance($round == 1 ? 0.25 : 0.5);
 		push @{ $plan{steps} }, $self->_draw_command;
 		push @{ $plan{steps} }, $self->_repair
-		  if @{ $self->{broken} } && ($round == 4 || $self->_chance(0.6));
+		  if @{ $self->{broken} } && ($round == 4 || $self->chance(0.6));
 	}
 	return \%plan;
 }
@@ -311,7 +341,7 @@ sub words
 	  . ($step->{event} // "pg_leaderctl $step->{command}"),
 	  $step->{list}          ? "listing @{ $step->{list} }" : (),
 	  defined $step->{other} ? "from host $step->{other}"   : (),
-	  $step->{how} // (),
+	  $step->{how} // (), $step->{note} // (),
 	  $step->{at} ? "at step $step->{at} on host $step->{victim}" : ();
 }
 
@@ -323,7 +353,8 @@ sub title
 	return join ', ', $plan->{situation}, "volume at $layout->{volume}",
 	  $layout->{is_packaged} ? 'over an unused database' : (),
 	  $layout->{is_apart}    ? 'configuration apart'     : (),
-	  $layout->{secrets} > 1 ? 'a secret for each list'  : ();
+	  $layout->{secrets} > 1 ? 'a secret for each list'  : (),
+	  PgLeader::Operator::Topics::gather('title', $layout);
 }
 
 1;

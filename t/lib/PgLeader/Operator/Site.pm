@@ -25,6 +25,7 @@ use warnings;
 use File::Basename  qw(dirname);
 use PgLeader::Hosts ();
 use PgLeader::Limits;
+use PgLeader::Operator::Topics;
 use PgLeader::Process;
 use PgLeaderSession;
 use POSIX qw(WNOHANG);
@@ -104,6 +105,14 @@ Where the test finds the disk of a host, and the directory that the host cannot 
 
 The processes on these hosts.
 
+=item $site->layout, $site->hosts
+
+The layout of the episode, and the L<PgLeader::Hosts>.
+
+=item $site->shell($id, $commands)
+
+Runs shell commands in the directory that is the disk of a host, but not on that host.
+
 =cut
 
 sub ids
@@ -135,7 +144,19 @@ sub processes
 	return $self->{hosts}->processes(@ids);
 }
 
-sub _shell
+sub layout
+{
+	my ($self) = @_;
+	return $self->{layout};
+}
+
+sub hosts
+{
+	my ($self) = @_;
+	return $self->{hosts};
+}
+
+sub shell
 {
 	my ($self, $id, $commands) = @_;
 
@@ -177,11 +198,14 @@ sub rebuild
 	  foreach dirname($disk), $disk,
 	  map { "$disk/$_" } qw(etc srv srv/data sockets tmp);
 	$self->_unpack_image($id) unless $is_bare;
-	return                    unless $self->{layout}{is_apart};
-	system_or_bail('cp', map({ TOP . "/image/$_" } @configuration),
-		"$disk/etc");
-	append_to_file("$disk/etc/postgresql.conf",
-		"data_directory = '" . HOME . "/srv/data'\n");
+	if ($self->{layout}{is_apart})
+	{
+		system_or_bail('cp', map({ TOP . "/image/$_" } @configuration),
+			"$disk/etc");
+		append_to_file("$disk/etc/postgresql.conf",
+			"data_directory = '" . HOME . "/srv/data'\n");
+	}
+	PgLeader::Operator::Topics::gather('equip', $self, $id);
 	return;
 }
 
@@ -189,7 +213,7 @@ sub _unpack_image
 {
 	my ($self, $id) = @_;
 
-	$self->_shell($id, 'cp -aT ' . TOP . '/image srv/data');
+	$self->shell($id, 'cp -aT ' . TOP . '/image srv/data');
 	unlink map { $self->disk($id) . "/srv/data/$_" } @configuration
 	  if $self->{layout}{is_apart};
 	return;
@@ -364,7 +388,7 @@ sub _exchange_volume
 	my $volume = $self->{layout}{volume};
 
 	$volume =~ s/data/moved/ if -d $self->disk($id) . '/srv/moved';
-	$self->_shell($id,
+	$self->shell($id,
 			"mkdir -p -m 700 ../hidden $volume; mv $volume ../spare;"
 		  . " mv ../hidden $volume; mv ../spare ../hidden");
 	return;
@@ -427,7 +451,7 @@ sub mount
 
 	$self->stop($id);
 	$self->repair($id);
-	$self->_shell($id, 'rm -rf srv/data; mv srv/moved srv/data')
+	$self->shell($id, 'rm -rf srv/data; mv srv/moved srv/data')
 	  if $self->_is_misplaced($id);
 	return;
 }
@@ -461,7 +485,7 @@ sub move_away
 		  . ' [ ! -f $file ] || sed -i /pg_leader.conf/d $file; done;'
 		  . ' rm -f etc/pg_leader.conf srv/*/pg_leader.conf');
 
-	return $self->_shell($id, $commands{$what});
+	return $self->shell($id, $commands{$what});
 }
 
 =item $site->move($id, $leaves_link)
@@ -489,14 +513,14 @@ sub move
 	  || -e "$disk/srv/moved"
 	  || !-e "$disk/srv/data/PG_VERSION";
 	$self->restore_permissions($id);
-	$self->_shell($id, 'mv srv/data srv/moved');
+	$self->shell($id, 'mv srv/data srv/moved');
 	if ($leaves_link)
 	{
-		$self->_shell($id, 'ln -s moved srv/data');
+		$self->shell($id, 'ln -s moved srv/data');
 	}
 	elsif ($self->{layout}{is_apart})
 	{
-		$self->_shell($id,
+		$self->shell($id,
 			'sed -i /^data_directory/s,srv/data,srv/moved, etc/postgresql.conf'
 		);
 	}
@@ -509,7 +533,7 @@ sub copy
 	my $source = $self->disk($from);
 
 	$self->rebuild($to, 'bare');
-	$self->_shell($to, "cp -a $source/$_/. $_")
+	$self->shell($to, "cp -a $source/$_/. $_")
 	  foreach grep { -d "$source/$_" }
 	  $is_whole ? qw(etc srv) : $self->{layout}{volume};
 	return;
@@ -530,7 +554,7 @@ sub make_standby
 	return 0 if $backup->{status} ne '0';
 
 	unlink map { "$data/$_.conf" } qw(pg_leader postgresql.auto);
-	$self->_shell($to, 'cp ' . TOP . '/image/postgresql.conf srv/data')
+	$self->shell($to, 'cp ' . TOP . '/image/postgresql.conf srv/data')
 	  unless $self->{layout}{is_apart};
 	append_to_file("$data/standby.signal", '');
 	$self->configure(
@@ -549,9 +573,13 @@ Appends to F<postgresql.auto.conf>, or removes the settings whose names begin li
 
 Writes a file that all hosts can read, and returns its path; and returns the text of a host's join file, or undef.
 
+=item $site->options($id, $command)
+
+The options that a command such as C<setup> needs on a host.
+
 =item $site->missing_settings($id)
 
-The options that give the settings of the image to a host that has no configuration.  Other hosts get
+Among them, those that give the settings of the image to a host that has no configuration.  Other hosts get
 none, because the commands take long to try them.
 
 =item $site->keep_logs($name)
@@ -575,8 +603,7 @@ sub unconfigure
 {
 	my ($self, $id, $prefix) = @_;
 
-	return $self->_shell($id,
-		"sed -i /^$prefix/d srv/*/postgresql.auto.conf");
+	return $self->shell($id, "sed -i /^$prefix/d srv/*/postgresql.auto.conf");
 }
 
 sub private_file
@@ -597,6 +624,15 @@ sub join_file
 	  glob $self->disk($id) . '/srv/{data,moved}.pg_leader/cluster.join';
 
 	return $path && slurp_file($path);
+}
+
+sub options
+{
+	my ($self, $id, $command) = @_;
+
+	return (
+		$command =~ /^(init|join|setup)$/ ? $self->missing_settings($id) : (),
+		PgLeader::Operator::Topics::gather('options', $self, $id, $command));
 }
 
 sub missing_settings
