@@ -2,3 +2,5 @@
 
 -- complain if script is sourced in psql, rather than via ALTER EXTENSION
 \echo Use "ALTER EXTENSION pg_leader UPDATE TO '0.7'" to load this file. \quit
+
+DROP FUNCTION pg_leader_prepare_stop_until(boolean, timestamptz);

@@ -209,6 +209,39 @@ await(
 	});
 ($primary, $first, $second) = settle();
 
+# --- A stop that is no longer wanted
+
+my $finding =
+  q{FROM pg_leader_findings WHERE code = 'restart_in_progress' AND finding ~ 'stop of this node waits'};
+my $deadline = q{substring(finding FROM 'until (.* UTC)')::timestamptz};
+my $before   = value($second, 'SELECT now()');
+
+$process = property(unit($second), 'MainPID');
+systemctl('stop',            $first);
+systemctl('stop --no-block', $second);
+waits($second) or die 'the stop does not wait';
+is( value(
+		$second,
+		"SELECT $deadline - interval '1500 s' BETWEEN timestamptz '$before' - interval '1 min' AND now() $finding"
+	),
+	't',
+	'the finding gives the deadline');
+
+my ($withdrawal) = value($second, "SELECT remedy $finding") =~ /"(.*)"/;
+as_root('sh', '-c', $withdrawal =~ s/sudo //gr =~ s/UNIT/unit($second)/er);
+await(
+	'the withdrawal',
+	sub {
+		value($second, "SELECT count(*) $finding") eq '0'
+		  && property(turn($second), 'ActiveState') eq 'active';
+	});
+is(as_root(qw(systemctl list-jobs --no-legend)) =~ /stop/ ? 'job' : 'none',
+	'none', 'its remedy withdraws the stop');
+is(property(unit($second), 'MainPID'), $process,
+	'... and the server goes on');
+systemctl('start', $first);
+($primary, $first, $second) = settle();
+
 # --- A stop always ends
 
 systemctl('stop', $first);

@@ -173,6 +173,9 @@ ACTION(ACTION_RESTORE_VOTERS, "restore_voters",
 	   "Bring back the nodes that do not have their wanted roles.  Or run \"pg_leaderctl min-copies {=N}\".")
 ACTION(ACTION_RESTORE_NODES, "restore_nodes",
 	   "Bring back the nodes that are down or not ready, and check again.")
+ACTION(ACTION_WITHDRAW_STOP, "withdraw_stop",
+	   "Bring back the nodes that are down or not ready before then.[  Interrupting systemctl does not withdraw the "
+	   "stop; to do that, run \"sudo systemctl start {UNIT} && sudo systemctl kill '" TURN_UNIT_PREFIX "*'\" {here}.|]")
 ACTION(ACTION_PROMOTE_TO_VOTER, "promote_to_voter",
 	   "Add a voter, or run {=COMMANDS}.",
 	   .changes_plan = true)

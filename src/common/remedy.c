@@ -180,6 +180,8 @@ fill_in(StringInfo out, const char *key, const RemedyPlace *place)
 		return put_start(out, place);
 	if (strcmp(key, "with \"pg_ctl stop -D DATADIR\"") == 0)
 		return put_control(out, STOP_AT_ONCE, place);
+	if (strcmp(key, "UNIT") == 0)
+		return put_text(out, "", place->unit);
 	if (strcmp(key, "this node") == 0)
 		return put_text(out, "", own->mention);
 	if (strcmp(key, "This node") == 0)

@@ -32,6 +32,9 @@
 /* The file beside postgresql.conf into which pg_leaderctl writes. */
 #define OWN_CONFIG_FILE			"pg_leader.conf"
 
+/* How the name of the systemd unit begins that makes a stop wait for its turn. */
+#define TURN_UNIT_PREFIX		"pg_leader-turn-"
+
 /* A directory in the data directory that holds the tablespaces whose real locations this host lacks. */
 #define TABLESPACE_STAND_INS	"pg_leader.tablespaces"
 

@@ -33,7 +33,7 @@ void
 failover_note_post(NoteTopic topic, PostedNote note)
 {
 	StoredNote	present = failover_note_read(topic);
-	StoredNote	next = {note.code, note.seen, note.has_other ? note.other_id : FINDING_NO_NODE};
+	StoredNote	next = {note.code, note.seen, note.has_other ? note.other_id : FINDING_NO_NODE, note.action};
 
 	append_to_line(next.sentence, note.text);
 	next.text_length = (int) strlen(next.sentence);
@@ -43,7 +43,8 @@ failover_note_post(NoteTopic topic, PostedNote note)
 		append_to_line(next.sentence, note.detail);
 	}
 	if (next.code == present.code && next.seen == present.seen && next.other_id == present.other_id &&
-		next.text_length == present.text_length && strcmp(next.sentence, present.sentence) == 0)
+		next.action == present.action && next.text_length == present.text_length &&
+		strcmp(next.sentence, present.sentence) == 0)
 		return;
 	(void) lifecycle_lock();
 	shared_state->failover_notes[topic] = next;

@@ -120,6 +120,8 @@ typedef struct RestartRequest
 	bool		is_for_stop;	/* the server will not return by itself */
 	bool		is_in_turn;		/* that stop waits even if all nodes are to
 								 * stop */
+	int64		deadline;		/* when that stop goes ahead in any case, as a
+								 * Unix time, or 0 */
 	uint8		answer;			/* a RaftRestartAnswer, set by the ticker */
 } RestartRequest;
 

@@ -25,6 +25,8 @@ typedef struct PostedNote
 	LoginFailure seen;			/* why a login has failed, if that is known */
 	int			other_id;		/* the node at which it has failed */
 	bool		has_other;
+	FindingAction action;		/* a row of action_list.h, if one replaces the
+								 * usual remedy */
 } PostedNote;
 
 /* A posted finding as it is kept in shared memory, with text and detail joined in "sentence". */
@@ -33,6 +35,7 @@ typedef struct StoredNote
 	FindingCode code;
 	LoginFailure seen;
 	int			other_id;		/* FINDING_NO_NODE: none */
+	FindingAction action;
 	int			text_length;	/* the detail follows; only clients that have
 								 * logged in may see it */
 	char		sentence[SHARED_NOTE_SIZE];

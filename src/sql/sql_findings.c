@@ -167,6 +167,8 @@ add_posted(Findings *findings, NoteTopic topic)
 	finding.seen = note.seen;
 	if (note.seen != LOGIN_FAILURE_NONE)
 		finding.action = remedy_for_replication(note.seen);
+	else if (note.action > ACTION_NONE)
+		finding.action = note.action;
 	findings_append(findings, finding);
 }
 

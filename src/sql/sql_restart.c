@@ -25,11 +25,13 @@
 #include "sql/sql_config.h"
 #include "sql/sql_functions.h"
 #include "utils/builtins.h"
+#include "utils/timestamp.h"
 
 PG_FUNCTION_INFO_V1(pg_leader_awaits_restart);
 PG_FUNCTION_INFO_V1(pg_leader_prepare_restart);
 PG_FUNCTION_INFO_V1(pg_leader_prepare_stop);
 PG_FUNCTION_INFO_V1(pg_leader_prepare_stop_in_turn);
+PG_FUNCTION_INFO_V1(pg_leader_prepare_stop_until);
 PG_FUNCTION_INFO_V1(pg_leader_restart);
 
 Datum
@@ -79,10 +81,10 @@ pg_leader_prepare_restart(PG_FUNCTION_ARGS)
 
 /*
  * Asks whether the cluster can do without this server, which is about to be stopped.  Returns NULL if so,
- * and otherwise the reason.  The SQL function's argument is true for a caller's first call.
+ * and otherwise the reason.  The SQL function's first argument is true for a caller's first call.
  */
 static Datum
-prepare_stop(FunctionCallInfo fcinfo, bool is_in_turn)
+prepare_stop(FunctionCallInfo fcinfo, bool is_in_turn, pg_time_t deadline)
 {
 	bool		is_first = PG_GETARG_BOOL(0);
 	const char *reason;
@@ -98,7 +100,7 @@ prepare_stop(FunctionCallInfo fcinfo, bool is_in_turn)
 		PG_RETURN_NULL();
 	if (is_first)
 		RequestCheckpoint(CHECKPOINT_FAST | CHECKPOINT_WAIT);
-	reason = restart_grant_ask_to_stop(is_first, is_in_turn);
+	reason = restart_grant_ask_to_stop(is_first, is_in_turn, deadline);
 	if (reason == NULL)
 		PG_RETURN_NULL();
 	PG_RETURN_TEXT_P(cstring_to_text(reason));
@@ -107,13 +109,21 @@ prepare_stop(FunctionCallInfo fcinfo, bool is_in_turn)
 Datum
 pg_leader_prepare_stop(PG_FUNCTION_ARGS)
 {
-	return prepare_stop(fcinfo, false);
+	return prepare_stop(fcinfo, false, 0);
 }
 
 Datum
 pg_leader_prepare_stop_in_turn(PG_FUNCTION_ARGS)
 {
-	return prepare_stop(fcinfo, true);
+	return prepare_stop(fcinfo, true, 0);
+}
+
+Datum
+pg_leader_prepare_stop_until(PG_FUNCTION_ARGS)
+{
+	TimestampTz deadline = PG_GETARG_TIMESTAMPTZ(1);
+
+	return prepare_stop(fcinfo, true, TIMESTAMP_NOT_FINITE(deadline) ? 0 : timestamptz_to_time_t(deadline));
 }
 
 /*

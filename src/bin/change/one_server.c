@@ -30,11 +30,17 @@
 /* Returns why the server may not stop yet, or NULL, and its node ID. */
 #define PREPARE_STOP			"SELECT pg_leader_prepare_stop(%s), pg_leader_node_id()"
 
-/* The same for --in-turn.  With an extension that is not updated yet, the plain request is the next best. */
+/*
+ * The same for --in-turn, which also tells the seconds that are left.  With an extension that is not updated yet, an
+ * older function is the next best.
+ */
+#define OLDER_STOP_IN_TURN \
+CTL_IF_MAY_CALL("pg_leader_prepare_stop_in_turn(boolean)", "pg_leader_prepare_stop_in_turn(is_first)", \
+				"pg_leader_prepare_stop(is_first)")
 #define PREPARE_STOP_IN_TURN \
-"SELECT " CTL_IF_MAY_CALL("pg_leader_prepare_stop_in_turn(boolean)", "pg_leader_prepare_stop_in_turn(is_first)", \
-						  "pg_leader_prepare_stop(is_first)") ", pg_leader_node_id()" \
-" FROM (VALUES (%s)) AS given(is_first)"
+"SELECT " CTL_IF_MAY_CALL("pg_leader_prepare_stop_until(boolean,timestamptz)", \
+						  "pg_leader_prepare_stop_until(is_first, deadline)", OLDER_STOP_IN_TURN) \
+", pg_leader_node_id() FROM (VALUES (%s, now() + make_interval(secs => " INT64_FORMAT "))) AS given(is_first, deadline)"
 
 /* The dry run of both commands, which only shows that the server answers as a node. */
 static CtlExit
@@ -71,6 +77,16 @@ ctl_commands_forget_state(Ctl *ctl)
 	return ctl_request_report(ctl, node, &outcome);
 }
 
+static char *
+make_stop_request(const Ctl *ctl, bool is_first, const CtlWait *wait)
+{
+	const char *first = is_first ? "true" : "false";
+
+	if (ctl->in_turn)
+		return psprintf(PREPARE_STOP_IN_TURN, first, ctl_wait_left_us(wait) / 1000000);
+	return psprintf(PREPARE_STOP, first);
+}
+
 /*
  * Asks for the permission to stop until the server has it, or the time is up.  Returns NULL if it has, and
  * otherwise the last reason why not; or anything if the node's state is not CTL_ANSWERED.  A primary that is
@@ -101,9 +117,7 @@ await_stop(Ctl *ctl, CtlNode *node)
 			(void) ctl_request_send(ctl, node, "SELECT true", answer_us);
 		if (!is_first || node->state == CTL_ANSWERED)
 		{
-			reason = ctl_request_send(ctl, node,
-									  psprintf(ctl->in_turn ? PREPARE_STOP_IN_TURN : PREPARE_STOP,
-											   is_first ? "true" : "false"),
+			reason = ctl_request_send(ctl, node, make_stop_request(ctl, is_first, &wait),
 									  is_first ? ctl_wait_left_us(&wait) + ctl->limit_us : answer_us);
 			ctl_wait_renew(&comeback);
 			is_there = true;

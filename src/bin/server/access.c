@@ -72,7 +72,8 @@
 "    'pg_leader_prepare_switchover', 'pg_leader_transfer', 'pg_leader_step_down', 'pg_leader_prepare_stop'," \
 "    'pg_leader_alter_config', 'pg_leader_fetch_config', 'pg_leader_undo_config', 'pg_leader_restart'," \
 "    'pg_leader_propose_config', 'pg_leader_confirm_config', 'pg_leader_note_zone_move', 'pg_leader_run_note'," \
-"    'pg_leader_prepare_stop_in_turn', 'pg_leader_get_configuration', 'pg_leader_get_layout') OR" \
+"    'pg_leader_prepare_stop_in_turn', 'pg_leader_prepare_stop_until', 'pg_leader_get_configuration'," \
+"    'pg_leader_get_layout') OR" \
 "   (NOT has_function_privilege('public', p.oid, 'EXECUTE') AND proname IN" \
 "    ('pg_leader_node_id', 'pg_leader_term', 'pg_leader_leader_id', 'pg_leader_is_leader', 'pg_leader_wait'," \
 "     'pg_leader_fencing_token', 'pg_leader_commit_outcome', 'pg_leader_version', 'pg_leader_get_database'," \

@@ -21,6 +21,7 @@
 #include "bin/output/say.h"
 #include "bin/process/child.h"
 #include "bin/server/unit.h"
+#include "common/server_files.h"
 #include "common/string.h"
 #include "pqexpbuffer.h"
 
@@ -43,9 +44,6 @@
 
 /* How often a start calls back while it waits for systemd. */
 #define MEANWHILE_MS	200
-
-/* How the name of a turn unit begins. */
-#define TURN_PREFIX		"pg_leader-turn-"
 
 /* The words of the turn unit that precede its time limit. */
 #define TURN_COMMAND	" prepare-stop --in-turn --timeout="
@@ -272,7 +270,7 @@ set_drop_in(const char *path, const char *text, char **output)
 static char *
 turn_name(const char *unit)
 {
-	char	   *turn = psprintf(TURN_PREFIX "%s", unit);
+	char	   *turn = psprintf(TURN_UNIT_PREFIX "%s", unit);
 
 	for (char *at; (at = strchr(turn, '@')) != NULL;)
 		*at = '-';
@@ -736,8 +734,9 @@ ctl_unit_list_other_turns(void)
 		return directories;
 	for (char **file = ctl_directory_list(UNIT_DIRECTORY); *file; file++)
 	{
-		const char *text = strncmp(*file, TURN_PREFIX, strlen(TURN_PREFIX)) == 0 && pg_str_endswith(*file, ".service") ?
-		ctl_file_read(ctl_path(UNIT_DIRECTORY, *file), NULL) : NULL;
+		bool		has_prefix = strncmp(*file, TURN_UNIT_PREFIX, strlen(TURN_UNIT_PREFIX)) == 0;
+		bool		is_turn = has_prefix && pg_str_endswith(*file, ".service");
+		const char *text = is_turn ? ctl_file_read(ctl_path(UNIT_DIRECTORY, *file), NULL) : NULL;
 
 		if (text && strstr(text, before))
 			simple_string_list_append(&directories, read_word(strstr(text, before) + strlen(before)));

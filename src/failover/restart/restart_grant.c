@@ -39,6 +39,8 @@
  */
 #include "postgres.h"
 
+#include <time.h>
+
 #include "failover/restart/contact.h"
 #include "failover/restart/grant_rules.h"
 #include "failover/restart/restart_grant.h"
@@ -266,7 +268,7 @@ withdraw_stop(int code, Datum argument)
 }
 
 const char *
-restart_grant_ask_to_stop(bool is_first, bool is_in_turn)
+restart_grant_ask_to_stop(bool is_first, bool is_in_turn, pg_time_t deadline)
 {
 	static bool has_asked = false;
 	PublishedState *published = palloc0(sizeof(PublishedState));
@@ -282,6 +284,8 @@ restart_grant_ask_to_stop(bool is_first, bool is_in_turn)
 	if (!has_asked)
 		before_shmem_exit(withdraw_stop, (Datum) 0);
 	has_asked = true;
+	if (is_first)
+		LIFECYCLE_SET(restart.deadline, deadline);
 	life = renew_request(false, true, is_in_turn, is_first, has_leader);
 	if (may_go_down(&life.restart, published))
 		return NULL;
@@ -568,6 +572,20 @@ name_holder(const Lifecycle *life)
 	return life->grant.is_taken ? RAFT_HOLDER_FIRST + life->grant.holder : RAFT_HOLDER_NONE;
 }
 
+/* Returns the words for the end of a stop's wait, or an empty string if its caller has not told that. */
+static const char *
+describe_deadline(const RestartRequest *request)
+{
+	time_t		deadline = (time_t) request->deadline;
+	struct tm	fields;
+	char		text[32];
+
+	if (!request->is_in_turn || deadline == 0 || gmtime_r(&deadline, &fields) == NULL ||
+		strftime(text, sizeof(text), "%Y-%m-%d %H:%M:%S UTC", &fields) == 0)
+		return "";
+	return psprintf(" until %s at the latest, and then goes ahead", text);
+}
+
 /*
  * Updates this node's status note: why its own request for a restart waits, or on the leader which
  * node has been granted a restart.  A grant to the former primary of a switchover is not mentioned,
@@ -583,8 +601,10 @@ post_note(const Lifecycle *life, bool leads)
 	{
 		const char *reason = describe(life);
 
-		note.text = psprintf("A %s of this node waits: %c%s", is_own_for_stop ? "stop" : "restart",
-							 pg_tolower((unsigned char) reason[0]), reason + 1);
+		note.text = psprintf("A %s of this node waits%s: %c%s", is_own_for_stop ? "stop" : "restart",
+							 describe_deadline(&life->restart), pg_tolower((unsigned char) reason[0]), reason + 1);
+		if (is_own_in_turn)
+			note.action = ACTION_WITHDRAW_STOP;
 	}
 	else if (leads && life->grant.is_taken && !life->grant.is_for_switchover)
 	{

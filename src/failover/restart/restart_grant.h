@@ -8,6 +8,7 @@
 #ifndef PG_LEADER_RESTART_GRANT_H
 #define PG_LEADER_RESTART_GRANT_H
 
+#include "pgtime.h"
 #include "shared/published_state.h"
 
 /*
@@ -23,9 +24,10 @@ extern void restart_grant_await(bool is_standby);
  * primary or a witness.  This does not wait.  It returns NULL if the node may go down, and otherwise a
  * sentence that says why not; the caller then has to ask again within two seconds, with is_first false.
  * Raises an error if waiting cannot help.  The end of the session withdraws a request that has no grant.
- * With is_in_turn, the nodes go one after another even if all of them ask.
+ * With is_in_turn, the nodes go one after another even if all of them ask.  "deadline" is when the server
+ * will be stopped without a grant, or 0 if that is not known.  It is only reported.
  */
-extern const char *restart_grant_ask_to_stop(bool is_first, bool is_in_turn);
+extern const char *restart_grant_ask_to_stop(bool is_first, bool is_in_turn, pg_time_t deadline);
 
 /*
  * The ticker calls restart_grant_watch() in each iteration of its loop, to pick up this node's request
