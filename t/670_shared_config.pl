@@ -213,6 +213,10 @@ my $kept =
 my $shared_rules = $cluster->ask_primary($kept)->[0][1]
   // die 'no rules are shared';
 $cluster->ask_primary('DROP USER MAPPING FOR PUBLIC SERVER pg_leader');
+is_deeply(
+	$cluster->ask_primary($kept),
+	[ [ 't', $shared_rules ] ],
+	'an export has what only the files still have');
 $cluster->ask_primary(q{SELECT pg_leader_set_config('work_mem', '7MB')});
 is_deeply(
 	$cluster->ask_primary($kept),

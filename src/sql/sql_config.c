@@ -444,13 +444,8 @@ verify(const ConfigRequest *request, const SharedConfig *config, List *names)
 	check_overridden(&files, names, request->lifetime_us != 0 ? WARNING : ERROR);
 }
 
-/*
- * Initializes *config from the cluster-wide parts of this node's configuration files, when the
- * database has no shared configuration.  The nodes keep those files if the extension is dropped or
- * downgraded to 0.3, and the next change has to build on them.
- */
-static void
-adopt_files(SharedConfig *config)
+void
+sql_config_adopt_files(SharedConfig *config)
 {
 	ConfigFiles files = config_files_read();
 	const char *settings = config_files_set(files.settings, "", NULL);	/* this drops the file's
@@ -474,7 +469,7 @@ make_version(const ConfigRequest *request, StoredConfig stored, int64 signed_ver
 	List	   *names;
 
 	if (stored.config.version == 0)
-		adopt_files(&stored.config);
+		sql_config_adopt_files(&stored.config);
 	former = stored.config;
 	names = apply_changes(&stored.config, request);
 	if (!request->is_forced && former.version != 0 && stored.refusal == NULL &&

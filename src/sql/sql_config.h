@@ -29,4 +29,11 @@ extern bool sql_config_may_undo(const StoredConfig *stored);
  */
 extern ConfigFiles sql_config_files_of(const SharedConfig *config);
 
+/*
+ * Initializes *config from the cluster-wide parts of this node's configuration files, when the
+ * database has no shared configuration.  The nodes keep those files if the extension is dropped or
+ * downgraded to 0.3, and the next change has to build on them.
+ */
+extern void sql_config_adopt_files(SharedConfig *config);
+
 #endif							/* PG_LEADER_SQL_CONFIG_H */

@@ -47,7 +47,8 @@ add_text(SqlRow *row, const char *text)
 
 /*
  * SQL function by which the nodes fetch the stored shared configuration, with the version that this
- * server has last applied or refused.
+ * server has last applied or refused.  If the database has lost it, as by the restore of a dump, the
+ * result has version 0, which no node applies, and what is still in force by this node's files.
  */
 Datum
 pg_leader_fetch_config(PG_FUNCTION_ARGS)
@@ -55,6 +56,8 @@ pg_leader_fetch_config(PG_FUNCTION_ARGS)
 	StoredConfig stored = sql_config_store_load();
 	SqlRow		row;
 
+	if (stored.config.version == 0 && config_files_version(config_store_read(SHARED_CONFIG_FILE)) != 0)
+		sql_config_adopt_files(&stored.config);
 	sql_row_begin(fcinfo, &row);
 	sql_row_add_count(&row, stored.config.version);
 	add_text(&row, stored.config.settings);
