@@ -110,6 +110,10 @@ as_root('pg_createcluster', '--port=' . port($_),
   foreach @all;
 systemctl('start', @all);
 
+# Links of root, as to a certificate, in the data directories that are to be replaced
+my @links = map { "/var/lib/postgresql/$version/n$_/own$_.crt" } @all;
+as_root(qw(ln -s), "$folder/tls.crt", $_) foreach @links;
+
 # --- needrestart
 
 sub spared_units
@@ -127,7 +131,8 @@ END
 is(spared_units(),  '0 0 0 1', 'needrestart may restart plain servers');
 is(setup('', @all), 'true true true', 'root sets up a cluster with TLS');
 my ($primary, $first, $second) = settle();
-is(spared_units(), '1 1 1 1', 'needrestart spares its nodes');
+is(spared_units(),             '1 1 1 1', 'needrestart spares its nodes');
+is(scalar(grep { -l } @links), 3, 'each host keeps the links of root');
 is( value(
 		$first,
 		q{SELECT conninfo ~ 'sslmode=verify-full' FROM pg_stat_wal_receiver}),

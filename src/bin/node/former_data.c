@@ -361,6 +361,22 @@ ctl_former_data_put_back(const CtlFormerData *former)
 }
 
 /*
+ * Gives "to" an empty directory, a copy of a symbolic link, or a hard link to a file, according to the mode of "from".
+ * Linux refuses a hard link to another user's symbolic link.  Returns false, and sets errno, on failure.
+ */
+static bool
+link_entry(const char *from, const char *to, mode_t mode)
+{
+	char		target[PATH_MAX] = "";
+
+	if (S_ISDIR(mode))
+		return mkdir(to, S_IRWXU) == 0;
+	if (S_ISLNK(mode))
+		return readlink(from, target, sizeof(target) - 1) > 0 && symlink(target, to) == 0;
+	return link(from, to) == 0;
+}
+
+/*
  * Copies a file or a directory tree by hard links, which take no space and leave the old data intact.  A
  * failure is only a warning.
  */
@@ -369,7 +385,7 @@ link_tree(const char *from, const char *to)
 {
 	struct stat found;
 
-	if (lstat(from, &found) != 0 || (S_ISDIR(found.st_mode) ? mkdir(to, S_IRWXU) : link(from, to)) != 0)
+	if (lstat(from, &found) != 0 || !link_entry(from, to, found.st_mode))
 		pg_log_warning("could not take over \"%s\": %m", from);
 	else if (S_ISDIR(found.st_mode))
 	{
