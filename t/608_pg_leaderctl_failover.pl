@@ -178,6 +178,9 @@ like(
 	$err,
 	qr/timed out: no server has reported that it accepts writes/,
 	'... as is told');
+($status, $told, $err) = ctl('wait', '--for=writable', '--timeout=0',
+	$database->connstr($standbys[0]));
+like($err, qr/no other server was asked/, '... also that only one was asked');
 
 $database->kill9($primary);
 ($status, $out) = ctl('wait', '--for=writable', '--json', $all);

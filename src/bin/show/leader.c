@@ -350,6 +350,9 @@ describe_end(const Ctl *ctl, const CtlSummary *summary, const CtlNode *writable)
 {
 	if (ctl->goal != CTL_GOAL_WRITABLE)
 		return ctl_print_leader_text(summary);
+	if (!writable && ctl->count == 1)
+		return psprintf("%s has not reported that it accepts writes, and no other server was asked",
+						ctl->nodes->server->name);
 	if (!writable)
 		return pg_strdup("no server has reported that it accepts writes");
 	return psprintf("%s: node %s takes writes", writable->server->name,
