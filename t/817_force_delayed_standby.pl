@@ -42,8 +42,12 @@ server start
 psql -c 'SELECT pg_wal_replay_pause()'
 END
 await_pause();
+my ($early_time, $early_lsn, $early_xid) = split /\|/, $site->value(
+	0, q{SELECT to_json(now()) #>> '{}', pg_create_restore_point('early'),
+	pg_current_xact_id()});
 $site->value(0, $_)
   foreach 'SELECT pg_switch_wal()', 'INSERT INTO orders VALUES (43)',
+  'CHECKPOINT',
   q{SELECT pg_create_restore_point('good')};
 my $lsn  = $site->value(0, 'SELECT pg_current_wal_lsn()');
 my $time = $site->value(0, q{SELECT to_json(now()) #>> '{}'});
@@ -91,17 +95,46 @@ server start
 configure recovery_target_name
 END
 await_pause();
+$site->value(1, 'CHECKPOINT');
 like(
 	force(),
 	qr/^1 .*not from its configuration files/,
 	'a target that a restart would lose is refused');
 
-$site->run([1], 'configure recovery_target_time 2000-01-01');
+# PostgreSQL itself would stop at the checkpoint, or replay the mistake in search of the target.
+foreach my $row (
+	[ time => $early_time ],
+	[ time => 'Jan 1 2000' ],
+	[ lsn  => $early_lsn ],
+	[ xid  => $early_xid ])
+{
+	my ($kind, $passed) = @$row;
+
+	$site->run([1], "configure recovery_target_$kind '$passed'");
+	like(
+		force('--set=restore_command=false'),
+		qr/^1 .*has passed recovery target/,
+		"a $kind that has passed is refused");
+	$site->run([1], "configure recovery_target_$kind");
+}
+
+# The checkpoint has removed the WAL of this restore point.
+$site->run([1], 'configure recovery_target_name early');
 like(
-	force(),
-	qr/^1 .*before consistent recovery point/s,
-	'a time that has passed fails');
-$site->run([1], 'configure recovery_target_time');
+	force('--set=restore_command=false'),
+	qr/^1 .*error: recovery target "early" is not in the WAL/,
+	'so is a name that neither pg_wal nor the archive can have');
+is($site->value(1, 'SELECT pg_is_in_recovery()'),
+	't', '... before any change');
+
+$site->run([1], 'configure recovery_target_name good');
+like(
+	force(
+		q{--set=restore_command='case %f in *.history) exit 1; esac; exit 9'}
+	),
+	qr/^1 .*could not restore file/s,
+	'an error of the archive does not end the recovery');
+$site->run([1], 'configure recovery_target_name');
 like(
 	force(),
 	qr/^1 .*no longer has a target/,

@@ -285,8 +285,19 @@ HINT(HINT_RESUME_REPLAY, "To replay everything, call pg_wal_replay_resume() firs
 HINT(HINT_REMOVE_TARGET, "To replay everything, remove the target first, and restart the server if it has loaded it.")
 HINT(HINT_WRITE_TARGET, "Put the target into the files, and stop the server.")
 HINT(HINT_WRITE_UTC_OFFSET, "Write it with an offset from UTC, as in \"2027-01-31 12:00:00+01\".")
-HINT(HINT_CORRECT_TARGET_TIME, "Correct the time, and give it an offset from UTC.")
-HINT(HINT_CORRECT_TARGET, "Correct the target, or use recovery_target_time.")
+HINT(HINT_STREAM_TO_TARGET,
+	 "Make sure that the target is written correctly.  Then start the source of this standby, remove the delay, and "
+	 "restart the standby.  When it has paused at the target, stop the source, and run the command again.")
+HINT(HINT_RESTORE_EARLIER_BACKUP,
+	 "Restore a backup from before the target.  To keep the data as it is, set recovery_target to \"immediate\" "
+	 "instead.")
+HINT(HINT_REPAIR_RESTORE_COMMAND,
+	 "Repair the archive or restore_command, which has to exit with status 1 for a missing file.  To give up the "
+	 "commits that only the archive has, add --set=restore_command=.")
+HINT(HINT_RESTORE_BACKUP_OR_FORGO_ARCHIVE,
+	 "Restore a backup, and run the command again.  To give up the commits that only the archive has, add "
+	 "--set=restore_command=.")
+HINT(HINT_RECOVER_ALONE, "Stop the servers of the other nodes, and run the command on node {=ID}.")
 HINT(HINT_RESTORE_TARGET,
 	 "To stop before a mistake, set a recovery target, such as recovery_target_time.  To replay everything, empty the "
 	 "file recovery.signal, and set restore_command.")

@@ -259,7 +259,10 @@ GUARD(awaits_force,
 	  " WHERE s.node_id = $1::integer AND cluster_id = $2 AND p.node_id = $3::integer"
 	  " AND p.reachable AND code = 'nodes_restored'")
 
-QUERY(last_replayed_commit, "SELECT pg_last_xact_replay_timestamp() AS last")
+QUERY(last_replayed_commit, "SELECT pg_last_xact_replay_timestamp() AS last, pg_last_wal_replay_lsn() AS lsn")
+QUERY(replay_and_time,
+	  "SELECT pg_last_wal_replay_lsn() - '0/0' AS replayed,"
+	  " (extract(epoch FROM nullif($1, '')::timestamptz) * 1000000)::bigint AS time_us")
 GUARD(streaming_source,
 	  "SELECT sender_host AS host, sender_port AS port FROM pg_stat_wal_receiver WHERE status = 'streaming'")
 GUARD(enabled_subscriptions, "SELECT FROM pg_subscription WHERE subenabled")

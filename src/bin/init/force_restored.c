@@ -15,6 +15,7 @@
 
 #include "bin/client/query.h"
 #include "bin/init/force.h"
+#include "bin/init/recover.h"
 #include "bin/lib/address.h"
 #include "bin/lib/files.h"
 #include "bin/lib/steps.h"
@@ -229,6 +230,9 @@ force_newest(Restore *restore, int id)
 	if (refusal && is_overtaken(restore))
 		return;
 	ctl_force_fail_if(refusal);
+	if (ctl_recover_is_behind_archive(setup, connection))
+		ctl_fail(psprintf("node %d has the newest data, but lacks WAL that the archive has", id), NULL,
+				 ctl_hint_with(HINT_RECOVER_ALONE, psprintf("%d", id)));
 	ctl_force_confirm(setup);
 	ctl_result_mark_changed();
 	if (setup->ctl->dry_run)

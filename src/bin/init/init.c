@@ -187,10 +187,10 @@ check_login(const CtlSetup *setup, const PGresult *self)
 /*
  * Plans and verifies the changes for a node that is set up already.  The node is started if it is down, since
  * it has to be asked for its state, and *connection is set.  Returns whether a new cluster is to be created
- * from it, as --force asks.
+ * from it, as --force asks.  If it has to replay the archive for that, sets *is_behind, and plans nothing.
  */
 static bool
-plan_node(CtlSetup *setup, PGconn **connection)
+plan_node(CtlSetup *setup, PGconn **connection, bool *is_behind)
 {
 	const CtlEditor *editor = ctl_local_editor(setup->local);
 	const PGresult *self;
@@ -230,6 +230,8 @@ plan_node(CtlSetup *setup, PGconn **connection)
 	if (creates)
 	{
 		ctl_force_fail_if(ctl_force_check(setup, *connection));
+		if ((*is_behind = ctl_recover_is_behind_archive(setup, *connection)))
+			return true;
 		ctl_force_confirm(setup);
 	}
 	else if (pg_strcasecmp(address, ctl_address_join(setup->host, setup->udp_port)) != 0)
@@ -280,6 +282,7 @@ init(CtlSetup *setup, const CtlJoinFile *secrets)
 	StandbyRecovery of_standby = STANDBY_NOT_RECOVERED;
 	bool		is_set_up;
 	bool		creates = true;
+	bool		is_behind = false;
 	bool		is_forced;
 
 	ctl_changes_refuse_upgrade(local);
@@ -304,7 +307,7 @@ init(CtlSetup *setup, const CtlJoinFile *secrets)
 	ctl_result_set_node_id("node_id", setup->node_id);
 	ctl_result_set_text("join_file", ctl_local_node_file(local, NODE_JOIN_FILE));
 	if (setup->options->force && !new_data && stage != RECOVERY_REPLAYED)
-		of_standby = ctl_recover_choose_replay(local, stage);
+		of_standby = ctl_recover_choose_replay(setup, stage);
 	if (of_standby != STANDBY_NOT_RECOVERED ||
 		(!new_data && (stage == RECOVERY_REPLAYING || stage == RECOVERY_REPLAYED)))
 	{
@@ -322,6 +325,11 @@ init(CtlSetup *setup, const CtlJoinFile *secrets)
 	ctl_setup_check_cluster_name(setup, is_set_up ? setup->file->cluster_name : NULL);
 	if (is_set_up && setup->file->secret && !setup->options->force && !ctl_lost_extension_restore(setup))
 		return CTL_YES;
+	if (is_set_up && setup->options->force && ctl_recover_is_database_node(local))
+	{
+		ctl_postmaster_start_member(local, ctl->dry_run);
+		ctl_recovery_await(local);
+	}
 	if (is_set_up && setup->options->force && ctl_force_restored(setup))
 		return CTL_YES;
 	if (is_set_up && setup->options->force && ctl_recover_is_standby_without_extension(setup))
@@ -331,9 +339,15 @@ init(CtlSetup *setup, const CtlJoinFile *secrets)
 	}
 	is_forced = setup->options->force && !(is_plain && is_new_to_clusters(local));
 	if (is_set_up)
-		creates = plan_node(setup, &connection);
+		creates = plan_node(setup, &connection, &is_behind);
 	else
 		connection = plan_server(setup, new_data, is_configured, is_plain);
+	if (is_behind)
+	{
+		PQfinish(connection);
+		ctl_recover_by_replay(setup, STANDBY_TO_END, has_new_password);
+		return CTL_YES;
+	}
 	if (is_set_up)
 		ctl_name_check(setup, connection);
 	if (creates)

@@ -19,9 +19,11 @@
 #include "bin/lib/address.h"
 #include "bin/lib/presence.h"
 #include "bin/lib/steps.h"
+#include "bin/node/forked_wal.h"
 #include "bin/node/held_replay.h"
 #include "bin/node/new_data.h"
 #include "bin/node/patroni.h"
+#include "bin/node/restore_command.h"
 #include "bin/node/setup.h"
 #include "bin/node/udp_check.h"
 #include "bin/output/hint.h"
@@ -31,6 +33,7 @@
 #include "bin/server/identity.h"
 #include "bin/server/postmaster.h"
 #include "bin/server/superuser.h"
+#include "common/timeline_history.h"
 
 /*
  * Does for a standby that is to be recovered what plan_server() does for one that is forced as it is.  Returns
@@ -73,6 +76,28 @@ plan_standby(const CtlSetup *setup, StandbyRecovery how)
 	return awaits_source;
 }
 
+bool
+ctl_recover_is_database_node(const CtlLocal *local)
+{
+	const CtlEditor *editor = ctl_local_editor(local);
+
+	return ctl_identity_node_id(local) >= 0 && ctl_editor_get_boolean(editor, "pg_leader.failover", false) &&
+		ctl_editor_get(editor, "pg_leader.cluster", "")[0] == '\0';
+}
+
+/*
+ * Does a node's configuration meet data that no cluster has accepted, such as a copy from before the setup?  That may
+ * lack the extension, which a node without a cluster cannot create, as it accepts no writes.  A recovery can.
+ */
+static bool
+is_plain_data_of_node(const CtlLocal *local)
+{
+	return ctl_recover_is_database_node(local) && !ctl_new_data_is_fresh(local) &&
+		!ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)) &&
+		!ctl_file_exists(ctl_local_data_file(local, "backup_label")) &&
+		!ctl_file_exists(ctl_local_node_file(local, JOINING_FILE));
+}
+
 void
 ctl_recover_by_replay(CtlSetup *setup, StandbyRecovery of_standby, bool has_new_password)
 {
@@ -90,6 +115,12 @@ ctl_recover_by_replay(CtlSetup *setup, StandbyRecovery of_standby, bool has_new_
 	ctl_creation_plan_files(setup, ctl_local_editor(local), recovery->keeps_state);
 	ctl_recovery_check(setup, recovery);
 	ctl_setup_verify(setup, NULL);
+
+	/* The archive has nothing that a source which still streams lacks. */
+	if (recovery->restore_command[0] != '\0' && !awaits_source &&
+		(ctl_local_is_standby(local) || ctl_file_exists(ctl_local_data_file(local, "recovery.signal")) ||
+		 (of_standby != STANDBY_NOT_RECOVERED && !is_plain_data_of_node(local))))
+		recovery->restore_command = ctl_restore_command_make_strict(local, recovery->restore_command);
 	if (setup->ctl->dry_run)
 	{
 		ctl_say("nothing was changed; without --dry-run, the command would recover the database, "
@@ -98,6 +129,8 @@ ctl_recover_by_replay(CtlSetup *setup, StandbyRecovery of_standby, bool has_new_
 	}
 	if (awaits_source)
 		ctl_standby_source_await(setup);
+	if (of_standby == STANDBY_TO_TARGET && ctl_postmaster_is_running(local))
+		ctl_held_replay_check_again(local);
 
 	/* A recovery cannot be undone, so this is the point of no return. */
 	ctl_changes_begin(local, "recover");
@@ -124,38 +157,14 @@ ctl_recover_by_replay(CtlSetup *setup, StandbyRecovery of_standby, bool has_new_
 	ctl_creation_finish(setup, connection, has_new_password, true);
 }
 
-/* Is the server configured as a node with data, and with a stored membership? */
-static bool
-is_database_node(const CtlLocal *local)
-{
-	const CtlEditor *editor = ctl_local_editor(local);
-
-	return ctl_identity_node_id(local) >= 0 && ctl_editor_get_boolean(editor, "pg_leader.failover", false) &&
-		ctl_editor_get(editor, "pg_leader.cluster", "")[0] == '\0';
-}
-
-/*
- * Does a node's configuration meet data that no cluster has accepted, such as a copy from before the setup?  That may
- * lack the extension, which a node without a cluster cannot create, as it accepts no writes.  A recovery can.
- */
-static bool
-is_plain_data_of_node(const CtlLocal *local)
-{
-	return is_database_node(local) && !ctl_new_data_is_fresh(local) &&
-		!ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)) &&
-		!ctl_file_exists(ctl_local_data_file(local, "backup_label")) &&
-		!ctl_file_exists(ctl_local_node_file(local, JOINING_FILE));
-}
-
 bool
 ctl_recover_is_standby_without_extension(const CtlSetup *setup)
 {
 	PGconn	   *connection;
 	bool		is_so;
 
-	if (!is_database_node(setup->local))
+	if (!ctl_recover_is_database_node(setup->local))
 		return false;
-	ctl_postmaster_start_member(setup->local, setup->ctl->dry_run);
 	connection = ctl_superuser_connect(setup->local);
 	is_so = !ctl_sql_is(ctl_sql(connection, CTL_SQL(has_recent_extension), NULL), "is_there") &&
 		ctl_sql_is(ctl_sql(connection, CTL_SQL(is_standby), NULL), "is_standby");
@@ -172,12 +181,54 @@ is_unused(const CtlLocal *local)
 	return control.next_oid <= FirstNormalObjectId && strcmp(control.state, "in production") != 0;
 }
 
-StandbyRecovery
-ctl_recover_choose_replay(const CtlLocal *local, CtlRecoveryStage stage)
+static bool
+say_if_behind(bool is_behind)
 {
-	StandbyRecovery how = ctl_held_replay_check_force(local);
+	if (is_behind)
+		ctl_say("the archive goes on after the end of this WAL");
+	return is_behind;
+}
 
-	if (stage != RECOVERY_NONE || how != STANDBY_NOT_RECOVERED || !is_plain_data_of_node(local))
+/* Returns whether the data needs WAL that it does not have, or could get more from the archive. */
+static bool
+lacks_wal(const CtlSetup *setup)
+{
+	const CtlControl control = ctl_control_read(setup->local);
+	WalEnding	ending = ctl_forked_wal_ending(ctl_local_data_file(setup->local, "pg_wal"), &control);
+
+	return say_if_behind(ctl_restore_command_has_more(setup, ending.timeline, ending.end));
+}
+
+bool
+ctl_recover_is_behind_archive(const CtlSetup *setup, PGconn *connection)
+{
+	const PGresult *node = ctl_sql(connection, CTL_SQL(wal_position), NULL);
+	const char *lsn = ctl_sql_text(node, "lsn");
+	uint64		end;
+
+	return history_take_lsn(&lsn, &end) &&
+		say_if_behind(ctl_restore_command_has_more(setup, ctl_sql_integer(node, "timeline"), end));
+}
+
+StandbyRecovery
+ctl_recover_choose_replay(const CtlSetup *setup, CtlRecoveryStage stage)
+{
+	const CtlLocal *local = setup->local;
+	StandbyRecovery how = ctl_held_replay_check_force(setup);
+
+	if (stage != RECOVERY_NONE || how != STANDBY_NOT_RECOVERED)
+		return how;
+
+	/*
+	 * A node's recovery does not read the archive, and would wait forever for
+	 * the WAL of a backup.  A node that is set up is asked when it runs.
+	 */
+	if ((ctl_file_exists(ctl_local_data_file(local, "backup_label")) ||
+		 (ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)) &&
+		  ctl_identity_node_id(local) >= 0 && !setup->file->secret && !ctl_postmaster_is_running(local))) &&
+		lacks_wal(setup))
+		return STANDBY_TO_END;
+	if (!is_plain_data_of_node(local))
 		return how;
 	if (is_unused(local))
 		ctl_fail(psprintf("the database in \"%s\" has never been used", local->data_directory), NULL,

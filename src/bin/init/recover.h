@@ -16,7 +16,7 @@
  * Returns whether the data is to be recovered like a standby that is no node, and how far.  Fails if it is what
  * initdb has left in the place of a node's data.
  */
-extern StandbyRecovery ctl_recover_choose_replay(const CtlLocal *local, CtlRecoveryStage stage);
+extern StandbyRecovery ctl_recover_choose_replay(const CtlSetup *setup, CtlRecoveryStage stage);
 
 /*
  * Does the work of "recover" for a backup that was restored for an archive recovery, or for a standby that is
@@ -24,7 +24,13 @@ extern StandbyRecovery ctl_recover_choose_replay(const CtlLocal *local, CtlRecov
  */
 extern void ctl_recover_by_replay(CtlSetup *setup, StandbyRecovery of_standby, bool has_new_password);
 
-/* Is a node that is set up a standby without the extension?  It may have accepted such a copy when it started. */
+/* Is the server configured as a node with data, and with a stored membership? */
+extern bool ctl_recover_is_database_node(const CtlLocal *local);
+
+/* Does the archive have WAL that the node at this connection lacks?  A force alone would lose its commits. */
+extern bool ctl_recover_is_behind_archive(const CtlSetup *setup, PGconn *connection);
+
+/* Is a running node a standby without the extension?  It may have accepted such a copy when it started. */
 extern bool ctl_recover_is_standby_without_extension(const CtlSetup *setup);
 
 #endif							/* CTL_RECOVER_H */

@@ -19,6 +19,7 @@
 #include "bin/lib/word_list.h"
 #include "bin/node/found_data.h"
 #include "bin/node/http_address.h"
+#include "bin/node/restore_command.h"
 #include "bin/output/hint.h"
 #include "bin/output/say.h"
 #include "bin/server/control_file.h"
@@ -27,7 +28,7 @@
 #include "bin/server/superuser.h"
 #include "common/shared_config.h"
 
-/* How long to wait for the next segment.  An archive in cold storage can be very slow. */
+/* How long a recovery may stand still.  An archive in cold storage can be very slow. */
 #define STALL_LIMIT_US		(3600 * US_PER_S)
 
 /* The time between two lines of progress. */
@@ -86,7 +87,7 @@ ctl_recovery_begin(CtlSetup *setup, StandbyRecovery of_standby)
 
 	recovery->stage = of_standby != STANDBY_NOT_RECOVERED ? RECOVERY_REPLAYING : ctl_recovery_stage(local);
 	recovery->of_standby = of_standby;
-	recovery->has_archive = ctl_editor_get(ctl_local_editor(local), "restore_command", "")[0] != '\0';
+	recovery->restore_command = ctl_restore_command_find(setup);
 	recovery->keeps_state = was_member(setup, &members);
 	if (recovery->keeps_state)
 	{
@@ -199,7 +200,10 @@ describe_private_start(const CtlSetup *setup, const CtlRecovery *recovery)
 		"--archive_cleanup_command=",
 
 		/* A failure is reported with the end of the log file. */
-		"--logging_collector=off", "--log_destination=stderr"
+		"--logging_collector=off", "--log_destination=stderr",
+
+		/* These show progress, also while the data directory is synced. */
+		"--update_process_title=on", "--log_startup_progress_interval=1s"
 	};
 	CtlLocal	local = *setup->local;
 	const CtlEditor *planned = ctl_local_editor(&local);
@@ -210,15 +214,6 @@ describe_private_start(const CtlSetup *setup, const CtlRecovery *recovery)
 												 Max(prepared,
 													 ctl_editor_get_integer(planned, "max_prepared_transactions", 0))));
 
-	/*
-	 * PostgreSQL demands this command, even if all WAL is in pg_wal.  A
-	 * standby is no longer known as such once its signal file is gone.
-	 */
-	if (!recovery->has_archive &&
-		(recovery->of_standby != STANDBY_NOT_RECOVERED ||
-		 !ctl_file_exists(ctl_local_data_file(&local, "recovery.signal"))))
-		simple_string_list_append(&options, "--restore_command=false");
-
 	/* The checkpoints must leave the WAL that the other standbys lack. */
 	if (recovery->of_standby != STANDBY_NOT_RECOVERED)
 		simple_string_list_append(&options,
@@ -227,6 +222,16 @@ describe_private_start(const CtlSetup *setup, const CtlRecovery *recovery)
 		simple_string_list_append(&options, psprintf("--%s", cell->val));
 	for (size_t i = 0; i < lengthof(fixed); i++)
 		simple_string_list_append(&options, fixed[i]);
+
+	/*
+	 * PostgreSQL demands this command, even if all WAL is in pg_wal.  A
+	 * standby is no longer known as such once its signal file is gone.
+	 */
+	if (recovery->restore_command[0] != '\0')
+		simple_string_list_append(&options, psprintf("--restore_command=%s", recovery->restore_command));
+	else if (recovery->of_standby != STANDBY_NOT_RECOVERED || ctl_setup_given(setup, "restore_command") ||
+			 !ctl_file_exists(ctl_local_data_file(&local, "recovery.signal")))
+		simple_string_list_append(&options, "--restore_command=false");
 
 	/*
 	 * A private server has no archive_command, so with archive_mode it keeps
@@ -281,9 +286,8 @@ last_restored_segment(const CtlLocal *local)
 	return pg_strdup(last);
 }
 
-/* Waits until the server accepts connections, and shows its progress.  Fails if it ends, or makes no progress. */
-static void
-await_replay(const CtlLocal *local)
+void
+ctl_recovery_await(const CtlLocal *local)
 {
 	CtlWait		wait = ctl_wait_begin(STALL_LIMIT_US);
 	CtlWait		next_look = ctl_wait_begin_fixed(PROGRESS_INTERVAL_US);
@@ -305,7 +309,6 @@ await_replay(const CtlLocal *local)
 					 ctl_hint_with(HINT_SEE_LOG_FILE, local->log_file));
 		}
 	}
-	ctl_postmaster_check_running(local);
 }
 
 PGconn *
@@ -316,6 +319,7 @@ ctl_recovery_replay(const CtlSetup *setup, const CtlRecovery *recovery)
 	CtlLocal	started = describe_private_start(setup, recovery);
 	PGconn	   *connection;
 	const char *state;
+	const PGresult *end;
 	const char *last;
 
 	if (local->cluster && can_start_directly(local, recovery))
@@ -328,8 +332,11 @@ ctl_recovery_replay(const CtlSetup *setup, const CtlRecovery *recovery)
 							 "The recovery has archived nothing, and the former cluster can still be started.\n"
 							 "Run the command again to go on.  For another target, first restore the backup again.\n");
 
-	/* The data of a primary must not be rolled forward from an archive. */
-	if (recovery->of_standby != STANDBY_NOT_RECOVERED && (ctl_local_is_standby(local) || ctl_file_exists(signal_file)))
+	/* A plain primary must not be rolled forward from an archive. */
+	if (recovery->of_standby != STANDBY_NOT_RECOVERED &&
+		(ctl_local_is_standby(local) || ctl_file_exists(signal_file) ||
+		 ctl_file_exists(ctl_local_data_file(local, "backup_label")) ||
+		 ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE))))
 		ctl_held_replay_request_recovery(local, recovery->of_standby);
 	ctl_file_write(ctl_local_data_file(local, RECOVERY_FILE), "");
 	ctl_postmaster_keep_stopped(local);
@@ -344,10 +351,13 @@ ctl_recovery_replay(const CtlSetup *setup, const CtlRecovery *recovery)
 	ctl_say("recovering the %s", recovery->of_standby == STANDBY_TO_END ? "standby to the end of its WAL" :
 			recovery->of_standby == STANDBY_TO_TARGET ? "standby to its target" : "database from the archive");
 	ctl_postmaster_start(&started);
-	await_replay(&started);
+	ctl_recovery_await(&started);
+	ctl_postmaster_check_running(&started);
 	connection = ctl_superuser_connect(&started);
-	last = ctl_sql_text(ctl_sql(connection, CTL_SQL(last_replayed_commit), NULL), "last");
-	ctl_say("the recovery has ended%s%s", last[0] != '\0' ? ", with the transaction of " : "", last);
+	end = ctl_sql(connection, CTL_SQL(last_replayed_commit), NULL);
+	last = ctl_sql_text(end, "last");
+	ctl_say("the recovery has ended%s%s%s%s", ctl_sql_text(end, "lsn")[0] != '\0' ? " at " : "",
+			ctl_sql_text(end, "lsn"), last[0] != '\0' ? ", with the transaction of " : "", last);
 	return connection;
 }
 

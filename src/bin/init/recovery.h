@@ -9,7 +9,7 @@
  * makes the server a node, and creates the cluster, as for any other data.
  *
  * A standby that is no node is recovered in the same way, from the WAL that it has, and to its recovery target if it
- * has one (held_replay.h).
+ * has one (held_replay.h).  So is any data that lacks WAL which the archive has (restore_command.h).
  *
  * A host that was a member keeps its node ID, its secret and its state file, and is forced like a
  * survivor.  Its terms thus go on, and it tells the former nodes that they were given up if they return
@@ -37,7 +37,7 @@ typedef struct CtlRecovery
 	bool		is_of_other_node;	/* the configuration came with a backup of
 									 * another node */
 	StandbyRecovery of_standby;
-	bool		has_archive;	/* restore_command is set */
+	const char *restore_command;	/* empty if there is no archive */
 	CtlFormerServers servers;
 } CtlRecovery;
 
@@ -57,6 +57,9 @@ extern void ctl_recovery_plan_settings(const CtlSetup *setup, const CtlRecovery 
  * unless --yes or --dry-run was given.  The node's configuration must have been planned.
  */
 extern void ctl_recovery_check(const CtlSetup *setup, const CtlRecovery *recovery);
+
+/* Waits while the server is starting, and shows the progress of its recovery.  Fails if it makes none. */
+extern void ctl_recovery_await(const CtlLocal *local);
 
 /*
  * ctl_recovery_replay() lets the server recover to its target, and returns a superuser's connection to it.

@@ -23,6 +23,9 @@
 /* From 1970 to 2000, from which PostgreSQL counts. */
 #define EPOCH_OFFSET_US		((POSTGRES_EPOCH_JDATE - UNIX_EPOCH_JDATE) * USECS_PER_DAY)
 
+/* How much of a record is needed to recognize a target, or to read a checkpoint. */
+#define BODY_BYTES	(SizeOfXLogRecordDataHeaderShort + Max(sizeof(xl_restore_point), sizeof(CheckPoint)))
+
 typedef struct WalCursor
 {
 	const char *directory;
@@ -180,58 +183,118 @@ take_any_record(WalCursor *cursor, XLogRecord *record, char *body, uint64 size)
 	return cursor->timeline != 0;
 }
 
-bool
-ctl_forked_wal_has_target(const char *directory, const CtlControl *control, const char *name, uint32 xid, uint64 lsn)
+/* Returns the time of a commit or an abort since 1970, which is the first field after the headers; otherwise 0. */
+static int64
+time_of_end(const XLogRecord *record, const char *bytes)
 {
-	WalCursor	cursor = {directory, control->segment_bytes, control->checkpoint_timeline, control->checkpoint};
-	char		body[SizeOfXLogRecordDataHeaderShort + sizeof(xl_restore_point)] = {0};
-	const char *point = body + SizeOfXLogRecordDataHeaderShort + offsetof(xl_restore_point, rp_name);
-	XLogRecord	record;
-
-	while (take_any_record(&cursor, &record, body, sizeof(body)))
-	{
-		if (lsn != 0 ? cursor.previous >= lsn :
-			name[0] == '\0' ? record.xl_rmid == RM_XACT_ID && record.xl_xid == xid :
-			record.xl_rmid == RM_XLOG_ID && (record.xl_info & ~XLR_INFO_MASK) == XLOG_RESTORE_POINT &&
-			strncmp(point, name, MAXFNAMELEN) == 0)
-			return cursor.position >= control->min_recovery_point;
-	}
-	return false;
-}
-
-/* Returns the time of a commit or an abort, which is the first field after the record's headers. */
-static TimestampTz
-time_of_end(const uint8 *body)
-{
+	const uint8 *body = (const uint8 *) bytes;
+	uint8		operation = record->xl_info & XLOG_XACT_OPMASK;
 	TimestampTz ended;
 
+	if (record->xl_rmid != RM_XACT_ID ||
+		(operation != XLOG_XACT_COMMIT && operation != XLOG_XACT_COMMIT_PREPARED &&
+		 operation != XLOG_XACT_ABORT && operation != XLOG_XACT_ABORT_PREPARED))
+		return 0;
 	if (*body == XLR_BLOCK_ID_ORIGIN)
 		body += 1 + sizeof(uint16);
 	if (*body == XLR_BLOCK_ID_TOPLEVEL_XID)
 		body += 1 + sizeof(TransactionId);
 	body += *body == XLR_BLOCK_ID_DATA_SHORT ? SizeOfXLogRecordDataHeaderShort : SizeOfXLogRecordDataHeaderLong;
 	memcpy(&ended, body, sizeof(ended));
-	return ended;
+	return ended + EPOCH_OFFSET_US;
+}
+
+static bool
+is_xlog_record(const XLogRecord *record, uint8 kind)
+{
+	return record->xl_rmid == RM_XLOG_ID && (record->xl_info & ~XLR_INFO_MASK) == kind;
+}
+
+/* Returns whether a recovery would stop at the record that the cursor has just taken. */
+static bool
+is_stop(const WalCursor *cursor, const XLogRecord *record, const char *body, const WalTarget *target)
+{
+	const char *point = body + SizeOfXLogRecordDataHeaderShort + offsetof(xl_restore_point, rp_name);
+
+	if (target->name[0] != '\0')
+		return is_xlog_record(record, XLOG_RESTORE_POINT) && strncmp(point, target->name, MAXFNAMELEN) == 0;
+	if (target->xid != 0)
+		return record->xl_rmid == RM_XACT_ID && record->xl_xid == target->xid;
+	return target->lsn != 0 ? cursor->previous >= target->lsn : time_of_end(record, body) > target->time_us;
+}
+
+/*
+ * Looks for a target from the checkpoint backwards, as far as that WAL is still there.  PostgreSQL begins later, and
+ * would stop for a time or a position at the first record that it meets.
+ */
+static TargetPlace
+find_before_checkpoint(const char *directory, const CtlControl *control, const WalTarget *target)
+{
+	WalCursor	cursor = {directory, control->segment_bytes, control->checkpoint_timeline, control->checkpoint};
+	int64		known_since_s = control->checkpoint_s;
+	char		body[BODY_BYTES] = {0};
+	XLogRecord	record;
+
+	for (uint64 wanted = control->checkpoint; take_record(&cursor, &record, body, sizeof(body)) &&
+		 cursor.previous == wanted; cursor.previous = 0, cursor.position = wanted = record.xl_prev)
+	{
+		CheckPoint	checkpoint;
+
+		if (target->lsn != 0)
+			return record.xl_prev >= target->lsn ? TARGET_PASSED : TARGET_NOT_FOUND;
+		if (is_stop(&cursor, &record, body, target))
+			return TARGET_PASSED;
+		if (target->time_us != 0 && time_of_end(&record, body) != 0)
+			return TARGET_NOT_FOUND;
+		if (!is_xlog_record(&record, XLOG_CHECKPOINT_ONLINE) && !is_xlog_record(&record, XLOG_CHECKPOINT_SHUTDOWN))
+			continue;
+		memcpy(&checkpoint, body + SizeOfXLogRecordDataHeaderShort, sizeof(checkpoint));
+		known_since_s = checkpoint.time;
+		if (target->xid != 0 && checkpoint.oldestActiveXid != 0 &&
+			(int32) (target->xid - checkpoint.oldestActiveXid) < 0)
+			return TARGET_PASSED;
+	}
+	if (target->lsn != 0 && target->lsn < control->checkpoint)
+		return TARGET_PASSED;
+	return target->time_us != 0 && target->time_us < known_since_s * USECS_PER_SEC ?
+		TARGET_MAYBE_PASSED : TARGET_NOT_FOUND;
+}
+
+TargetPlace
+ctl_forked_wal_find_target(const char *directory, const CtlControl *control, const WalTarget *target)
+{
+	WalCursor	cursor = {directory, control->segment_bytes, control->checkpoint_timeline, control->checkpoint};
+	TargetPlace earlier = find_before_checkpoint(directory, control, target);
+	char		body[BODY_BYTES] = {0};
+	XLogRecord	record;
+
+	/* A later restore point may have the name of an earlier one. */
+	if (earlier != TARGET_NOT_FOUND && target->name[0] == '\0')
+		return earlier;
+	while (take_any_record(&cursor, &record, body, sizeof(body)))
+	{
+		/* A recovery to a time stops before its record, and others after it. */
+		if (is_stop(&cursor, &record, body, target))
+			return (target->time_us != 0 ? cursor.position > control->min_recovery_point :
+					cursor.position >= control->min_recovery_point) ? TARGET_AHEAD : TARGET_PASSED;
+	}
+	return earlier;
 }
 
 WalEnding
 ctl_forked_wal_ending(const char *directory, const CtlControl *control)
 {
 	WalCursor	cursor = {directory, control->segment_bytes, control->checkpoint_timeline, control->checkpoint};
-	uint8		body[32] = {0};
-	WalEnding	ending = {0};
+	char		body[BODY_BYTES] = {0};
+	WalEnding	ending = {.timeline = cursor.timeline,.end = cursor.position};
 	XLogRecord	record;
 
-	while (take_any_record(&cursor, &record, (char *) body, sizeof(body)))
+	while (take_any_record(&cursor, &record, body, sizeof(body)))
 	{
-		uint8		operation = record.xl_info & XLOG_XACT_OPMASK;
-
-		if (record.xl_rmid == RM_XACT_ID &&
-			(operation == XLOG_XACT_COMMIT || operation == XLOG_XACT_COMMIT_PREPARED ||
-			 operation == XLOG_XACT_ABORT || operation == XLOG_XACT_ABORT_PREPARED))
-			ending.last_transaction_us = Max(ending.last_transaction_us, time_of_end(body) + EPOCH_OFFSET_US);
-		ending.is_shutdown = record.xl_rmid == RM_XLOG_ID &&
-			(record.xl_info & ~XLR_INFO_MASK) == XLOG_CHECKPOINT_SHUTDOWN;
+		ending.last_transaction_us = Max(ending.last_transaction_us, time_of_end(&record, body));
+		ending.is_shutdown = is_xlog_record(&record, XLOG_CHECKPOINT_SHUTDOWN);
+		ending.timeline = cursor.timeline;
+		ending.end = cursor.position;
 	}
 	return ending;
 }

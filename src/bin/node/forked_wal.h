@@ -28,18 +28,36 @@ extern uint32 ctl_forked_wal_next_timeline(const char *directory, uint32 timelin
  */
 extern ForkedWal ctl_forked_wal_read(const char *directory, int64 segment_bytes, uint32 timeline, uint64 fork);
 
-/*
- * Returns whether a recovery could still stop at the restore point "name", at the end of transaction "xid", or at the
- * position "lsn".  Two of these are empty or zero.
- */
-extern bool ctl_forked_wal_has_target(const char *directory, const CtlControl *control, const char *name, uint32 xid,
-									  uint64 lsn);
+/* A recovery target, of which one of the first four fields is set. */
+typedef struct WalTarget
+{
+	const char *name;			/* of a restore point; never NULL */
+	uint32		xid;
+	uint64		lsn;
+	int64		time_us;		/* since 1970; the last moment that is kept */
+} WalTarget;
+
+typedef enum TargetPlace
+{
+	TARGET_AHEAD,				/* a recovery would stop there */
+	TARGET_PASSED,
+	TARGET_MAYBE_PASSED,		/* a time before the checkpoint, and the WAL
+								 * since that time is gone */
+	TARGET_NOT_FOUND
+} TargetPlace;
+
+/* Returns where a target lies for data that has been replayed up to the control file's min_recovery_point. */
+extern TargetPlace ctl_forked_wal_find_target(const char *directory, const CtlControl *control,
+											  const WalTarget *target);
 
 /* How the WAL in a directory ends, as far as it follows the checkpoint of the control file. */
 typedef struct WalEnding
 {
 	int64		last_transaction_us;	/* since 1970; 0 if none has ended */
 	bool		is_shutdown;	/* the last record is a shutdown checkpoint */
+	uint32		timeline;		/* of the last record */
+	uint64		end;			/* the checkpoint's location if that is
+								 * missing */
 } WalEnding;
 
 extern WalEnding ctl_forked_wal_ending(const char *directory, const CtlControl *control);

@@ -7,25 +7,33 @@
  */
 #include "postgres_fe.h"
 
+#include <time.h>
+
 #include "bin/client/sql.h"
 #include "bin/lib/files.h"
 #include "bin/lib/iso_time.h"
 #include "bin/lib/steps.h"
+#include "bin/lib/wait.h"
 #include "bin/lib/word_list.h"
 #include "bin/node/forked_wal.h"
 #include "bin/node/held_replay.h"
+#include "bin/node/restore_command.h"
 #include "bin/node/rules.h"
 #include "bin/output/hint.h"
 #include "bin/server/control_file.h"
 #include "bin/server/identity.h"
 #include "bin/server/postmaster.h"
 #include "bin/server/superuser.h"
+#include "common/timeline_history.h"
 
 /* The texts of a recovery.signal that was written for a standby, so that a repeated command takes the same care. */
 #define TARGET_MARK		"pg_leaderctl recovers this standby to its target.\n"
 #define END_MARK		"pg_leaderctl recovers this standby to the end of its WAL.\n"
 
 #define NODE_DETAIL		"A node replays all WAL at once."
+
+/* The configuration as "recover" has found it, since its plan removes the target. */
+static const CtlEditor *unplanned_files;
 
 static const char *const targets[] = {
 	"recovery_target", "recovery_target_lsn", "recovery_target_name", "recovery_target_time", "recovery_target_xid",
@@ -143,20 +151,88 @@ ctl_held_replay_check_join(const CtlLocal *local)
 	refuse(ctl_rules_join_replay(&facts), false);
 }
 
-/* Returns whether a recovery to that time would replay all transactions in pg_wal, and there are some. */
-static bool
-is_after_all_transactions(const CtlLocal *local, const CtlControl *control, const char *stamp)
+/*
+ * Reads the target from the files, and returns it as it is written there, or an empty string if it cannot be checked.
+ * A running server knows better than its control file how far it has replayed, and understands any form of a time.
+ */
+static const char *
+read_target(const CtlLocal *local, WalTarget *target, CtlControl *control)
 {
-	int64		last_us = ctl_forked_wal_ending(ctl_local_data_file(local, "pg_wal"), control).last_transaction_us;
-	int64		target_us = 0;
+	const CtlEditor *editor = unplanned_files;
+	const char *xid = ctl_editor_get(editor, "recovery_target_xid", "");
+	const char *lsn = ctl_editor_get(editor, "recovery_target_lsn", "");
+	const char *stamp = ctl_editor_get(editor, "recovery_target_time", "");
+	const char *name = ctl_editor_get(editor, "recovery_target_name", "");
+	const char *text = psprintf("%s%s%s%s", name, xid, lsn, stamp);
 
-	if (!ctl_iso_time_parse(stamp, ctl_editor_get(ctl_local_editor(local), "timezone", "GMT"), &target_us))
+	*target = (WalTarget)
 	{
-		pg_log_warning("could not check that recovery target \"%s\" precedes the end of the WAL", stamp);
-		pg_log_warning_hint("%s", ctl_hint(HINT_WRITE_UTC_OFFSET));
-		return false;
+		name, (uint32) strtou64(xid, NULL, 0)
+	};
+	if (text[0] == '\0')
+		return text;
+	(void) history_take_lsn(&lsn, &target->lsn);
+	*control = ctl_control_read(local);
+	if (!ctl_iso_time_parse(stamp, ctl_editor_get(editor, "timezone", "GMT"), &target->time_us))
+		target->time_us = 0;
+	if (ctl_postmaster_is_running(local) && !ctl_postmaster_is_starting(local))
+	{
+		PGconn	   *connection = ctl_superuser_connect(local);
+		const PGresult *server = ctl_sql(connection, CTL_SQL(replay_and_time), stamp, NULL);
+
+		PQfinish(connection);
+		control->min_recovery_point = Max(control->min_recovery_point,
+										  strtou64(ctl_sql_text(server, "replayed"), NULL, 10));
+		if (target->time_us == 0)
+			target->time_us = strtoi64(ctl_sql_text(server, "time_us"), NULL, 10);
 	}
-	return last_us != 0 && target_us > last_us;
+	if (stamp[0] != '\0' && target->time_us == 0)
+	{
+		pg_log_warning("could not check that the recovery can stop at target \"%s\"", stamp);
+		pg_log_warning_hint("%s", ctl_hint(HINT_WRITE_UTC_OFFSET));
+		return "";
+	}
+	if (stamp[0] != '\0' && !ctl_editor_get_boolean(editor, "recovery_target_inclusive", true))
+		target->time_us--;
+	return text;
+}
+
+static char *
+format_time(int64 time_us)
+{
+	time_t		seconds = time_us / US_PER_S;
+	struct tm	parts;
+	char		stamp[64] = "";
+
+	(void) strftime(stamp, sizeof(stamp), "%Y-%m-%d %H:%M:%S", gmtime_r(&seconds, &parts));
+	return psprintf("%s.%06d+00", stamp, (int) (time_us % US_PER_S));
+}
+
+/*
+ * Fails if the data has passed its target.  PostgreSQL would either stop at once, and call that a success, or
+ * replay all WAL in search of it.  Returns the target's text if pg_wal does not have it, and otherwise NULL.
+ */
+static const char *
+check_not_passed(const CtlLocal *local)
+{
+	WalTarget	target;
+	CtlControl	control;
+	const char *text = read_target(local, &target, &control);
+	TargetPlace place =
+	text[0] == '\0' ? TARGET_AHEAD : ctl_forked_wal_find_target(ctl_local_data_file(local, "pg_wal"), &control, &target);
+
+	if (place == TARGET_PASSED || place == TARGET_MAYBE_PASSED)
+		ctl_fail(psprintf("this data has passed recovery target \"%s\"", text),
+				 place == TARGET_PASSED ? "A recovery cannot undo what has been replayed." :
+				 psprintf("Its checkpoint is of %s, and the WAL before that is gone.",
+						  format_time(control.checkpoint_s * US_PER_S)), ctl_hint(HINT_RESTORE_EARLIER_BACKUP));
+	return place == TARGET_NOT_FOUND ? text : NULL;
+}
+
+void
+ctl_held_replay_check_again(const CtlLocal *local)
+{
+	(void) check_not_passed(local);
 }
 
 /*
@@ -164,44 +240,53 @@ is_after_all_transactions(const CtlLocal *local, const CtlControl *control, cons
  * unlike a backup, a standby cannot be restored for another attempt.
  */
 static void
-check_target_is_ahead(const CtlLocal *local)
+check_target_is_ahead(const CtlSetup *setup, const HeldReplayFacts *facts)
 {
-	const CtlEditor *editor = ctl_local_editor(local);
-	const char *name = ctl_editor_get(editor, "recovery_target_name", "");
-	const char *xid = ctl_editor_get(editor, "recovery_target_xid", "");
-	const char *lsn = ctl_editor_get(editor, "recovery_target_lsn", "");
-	const char *stamp = ctl_editor_get(editor, "recovery_target_time", "");
-	const char *message = psprintf("recovery target \"%s%s%s%s\" is not in the WAL that this standby has yet to replay",
-								   name, xid, lsn, stamp);
-	char	   *low;
-	uint64		high = strtou64(lsn, &low, 16);
+	const CtlLocal *local = setup->local;
+	const char *missing = check_not_passed(local);
+	const char *message;
+	const char *detail;
 	CtlControl	control;
+	WalEnding	ending;
 
-	if (name[0] == '\0' && xid[0] == '\0' && lsn[0] == '\0' && stamp[0] == '\0')
+	if (!missing)
 		return;
 	control = ctl_control_read(local);
-	if (stamp[0] != '\0' ? !is_after_all_transactions(local, &control, stamp) :
-		ctl_forked_wal_has_target(ctl_local_data_file(local, "pg_wal"), &control, name,
-								  (uint32) strtou64(xid, NULL, 0),
-								  *low == '/' ? high << 32 | strtou64(low + 1, NULL, 16) : 0))
-		return;
-	if (ctl_editor_get(editor, "restore_command", "")[0] == '\0')
-		ctl_fail(message, "The recovery would fail, and might replay everything first.",
-				 ctl_hint(stamp[0] != '\0' ? HINT_CORRECT_TARGET_TIME :
-						  HINT_CORRECT_TARGET));
+	ending = ctl_forked_wal_ending(ctl_local_data_file(local, "pg_wal"), &control);
+	message = psprintf("recovery target \"%s\" is not in the WAL that this standby has yet to replay", missing);
+	detail = ending.last_transaction_us != 0 ?
+		psprintf("The last transaction that it has received is of %s.", format_time(ending.last_transaction_us)) :
+		psprintf("It has received no transaction since its checkpoint of %s.",
+				 format_time(control.checkpoint_s * US_PER_S));
+	if (facts->has_timeline ? ctl_restore_command_find(setup)[0] == '\0' :
+		!ctl_restore_command_has_more(setup, ending.timeline, ending.end))
+		ctl_fail(message, detail, ctl_hint(HINT_STREAM_TO_TARGET));
 	pg_log_warning("%s", message);
-	pg_log_warning_detail("Unless it is in the archive, the recovery fails, and may replay everything first.");
+	pg_log_warning_detail("%s  Unless the target is in the archive, the recovery fails, and may replay everything "
+						  "first.", detail);
 }
 
 StandbyRecovery
-ctl_held_replay_check_force(const CtlLocal *local)
+ctl_held_replay_check_force(const CtlSetup *setup)
 {
+	const CtlLocal *local = setup->local;
 	const char *signal_text = ctl_file_read(ctl_local_data_file(local, "recovery.signal"), NULL);
 	bool		had_target = signal_text && strcmp(signal_text, TARGET_MARK) == 0;
+	bool		is_ours = had_target || (signal_text && strcmp(signal_text, END_MARK) == 0);
+	bool		is_bare_backup = !signal_text && !ctl_local_is_standby(local);
 	HeldReplayFacts facts;
 	HeldReplay	verdict;
 
-	if (signal_text ? !had_target && strcmp(signal_text, END_MARK) != 0 : !ctl_local_is_standby(local))
+	unplanned_files = ctl_local_editor(local);
+	if (signal_text && !is_ours)
+	{
+		(void) check_not_passed(local);
+		return STANDBY_NOT_RECOVERED;
+	}
+
+	/* A backup without a signal file obeys a target too, if it can reach it. */
+	if (is_bare_backup && !(ctl_file_exists(ctl_local_data_file(local, "backup_label")) &&
+							ctl_restore_command_find(setup)[0] != '\0' && read_files(local).has_target))
 		return STANDBY_NOT_RECOVERED;
 
 	/* Once the recovery has begun, the server is this command's own. */
@@ -212,7 +297,7 @@ ctl_held_replay_check_force(const CtlLocal *local)
 	refuse(verdict, !facts.runs_as_node);
 	if (verdict == REPLAY_ALL)
 		return signal_text || ctl_identity_node_id(local) < 0 ? STANDBY_TO_END : STANDBY_NOT_RECOVERED;
-	check_target_is_ahead(local);
+	check_target_is_ahead(setup, &facts);
 	return STANDBY_TO_TARGET;
 }
 

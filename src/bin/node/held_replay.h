@@ -12,7 +12,7 @@
 #ifndef CTL_HELD_REPLAY_H
 #define CTL_HELD_REPLAY_H
 
-#include "bin/server/local.h"
+#include "bin/node/setup.h"
 
 /* Fails if the server is a standby that holds WAL back in any way. */
 extern void ctl_held_replay_check_join(const CtlLocal *local);
@@ -26,10 +26,13 @@ typedef enum StandbyRecovery
 } StandbyRecovery;
 
 /*
- * Returns how "recover" has to treat the server.  Fails if it could not reach a standby's target, or if the standby
+ * Returns how "recover" has to treat the server.  Fails if it could not stop at a target, or if a standby
  * holds WAL back without one.  Call this before any change of the settings is planned.
  */
-extern StandbyRecovery ctl_held_replay_check_force(const CtlLocal *local);
+extern StandbyRecovery ctl_held_replay_check_force(const CtlSetup *setup);
+
+/* Fails if a running standby has passed its target since that check. */
+extern void ctl_held_replay_check_again(const CtlLocal *local);
 
 /* Turns such a standby into a server that recovers, as soon as its standby.signal is removed. */
 extern void ctl_held_replay_request_recovery(const CtlLocal *local, StandbyRecovery how);

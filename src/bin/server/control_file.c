@@ -9,6 +9,8 @@
  */
 #include "postgres_fe.h"
 
+#include <time.h>
+
 #include "bin/lib/steps.h"
 #include "bin/server/control_file.h"
 #include "bin/server/installation.h"
@@ -66,6 +68,15 @@ listed_location(const ControlListing *listing, const char *label)
 	return location;
 }
 
+static int64
+listed_checkpoint_time(const ControlListing *listing)
+{
+	const char *line = strstr(listing->output, "\nTime of latest checkpoint:");
+	struct tm	parts = {0};
+
+	return line && strptime(strchr(line, ':'), ": %a %b %d %T %Y", &parts) ? timegm(&parts) : 0;
+}
+
 /* pg_controldata only warns of a wrong checksum, and then prints whatever the file holds. */
 static ControlListing
 list_control(const CtlLocal *local)
@@ -97,6 +108,7 @@ ctl_control_read(const CtlLocal *local)
 		.checkpoint_timeline = listed_number(&listing, "Latest checkpoint's TimeLineID"),
 		.redo_segment = listed_text(&listing, "Latest checkpoint's REDO WAL file"),
 		.next_oid = listed_number(&listing, "Latest checkpoint's NextOID"),
+		.checkpoint_s = listed_checkpoint_time(&listing),
 		.min_recovery_point = listed_location(&listing, "Minimum recovery ending location"),
 		.min_recovery_timeline = listed_number(&listing, "Min recovery ending loc's timeline"),
 		.max_connections = listed_number(&listing, "max_connections setting"),

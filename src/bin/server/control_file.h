@@ -24,6 +24,7 @@ typedef struct CtlControl
 	uint32		checkpoint_timeline;
 	char	   *redo_segment;	/* the name of a WAL file */
 	Oid			next_oid;
+	int64		checkpoint_s;	/* when it began, since 1970; 0 if unknown */
 
 	/* How far a recovery has to go */
 	uint64		min_recovery_point;

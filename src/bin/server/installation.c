@@ -89,5 +89,6 @@ ctl_installation_run_controldata(const CtlLocal *local, char **output)
 		ctl_installation_program(local, "pg_controldata"), "-D", local->data_directory, NULL
 	};
 
+	ctl_program_set_variable("TZ", "UTC0");
 	return ctl_program_run(arguments, PROGRAM_C_LOCALE, output);
 }

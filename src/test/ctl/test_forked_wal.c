@@ -76,56 +76,102 @@ test_only_whole_records_count(void **state)
 	ctl_file_remove(directory);
 }
 
-/* The WAL has one record, of transaction 7, whose body is that of the restore point "noon". */
+/* 2000-01-01, from which the times in WAL count, in seconds since 1970. */
+#define WAL_EPOCH_S		INT64CONST(946684800)
+
+#define RECORD_BYTES	MAXALIGN(SizeOfXLogRecord + SizeOfXLogRecordDataHeaderShort + sizeof(CheckPoint))
+#define AT(record)		(BEGIN + SizeOfXLogLongPHD + (record) * RECORD_BYTES)
+#define SECOND(n)		"", 0, 0, (WAL_EPOCH_S + (n)) * USECS_PER_SEC
+
+/*
+ * Writes a record for each letter: a commit, the restore point "noon", a checkpoint, or another one.  Record N is of
+ * second 10 * N, and of transaction 100 + N.  No transaction before 100 is still running at a checkpoint.
+ */
+static void
+write_kinds(const char *directory, const char *kinds)
+{
+	static char bytes[SEGMENT_BYTES];
+	const XLogPageHeaderData page = {.xlp_info = XLP_LONG_HEADER,.xlp_pageaddr = BEGIN};
+
+	memset(bytes, 0, sizeof(bytes));
+	memcpy(bytes, &page, sizeof(page));
+	for (int i = 0; kinds[i] != '\0'; i++)
+	{
+		const XLogRecord record = {
+			RECORD_BYTES, 100 + i, AT(i - 1),
+			kinds[i] == 'k' ? XLOG_CHECKPOINT_ONLINE : kinds[i] == 'c' ? XLOG_XACT_COMMIT : XLOG_RESTORE_POINT,
+			kinds[i] == 'c' ? RM_XACT_ID : kinds[i] == '.' ? RM_HEAP_ID : RM_XLOG_ID
+		};
+		const xl_restore_point point = {10 * i * USECS_PER_SEC, "noon"};
+		const CheckPoint checkpoint = {.time = WAL_EPOCH_S + 10 * i,.oldestActiveXid = 100};
+		char	   *place = bytes + (AT(i) - BEGIN);
+
+		memcpy(place, &record, SizeOfXLogRecord);
+		place[SizeOfXLogRecord] = (char) XLR_BLOCK_ID_DATA_SHORT;
+		place += SizeOfXLogRecord + SizeOfXLogRecordDataHeaderShort;
+		if (kinds[i] == 'k')
+			memcpy(place, &checkpoint, sizeof(checkpoint));
+		else
+			memcpy(place, &point, sizeof(point));
+	}
+	ctl_file_write_bytes(psprintf("%s/000000010000000000000003", directory), bytes, sizeof(bytes), 0);
+}
+
+/* The control file names the last checkpoint, or one that is missing. */
 static void
 test_target_has_to_lie_ahead(void **state)
 {
 	static const struct
 	{
 		const char *title;
-		bool		is_ahead;
-		RmgrId		manager;
-		uint8		info;
-		const char *name;
-		uint32		xid;
-		uint64		lsn;
-		uint64		replayed;
+		const char *kinds;
+		int			replayed;	/* records */
+		TargetPlace place;
+		WalTarget	target;
 	}			rows[] = {
-		{"a restore point is found", true, RM_XLOG_ID, XLOG_RESTORE_POINT, "noon"},
-		{"another name is not", false, RM_XLOG_ID, XLOG_RESTORE_POINT, "night"},
-		{"another kind of record has no name", false, RM_XLOG_ID, XLOG_NOOP, "noon"},
-		{"nor has that of another manager", false, RM_HEAP_ID, XLOG_RESTORE_POINT, "noon"},
-		{"a commit is found", true, RM_XACT_ID, 0, "", 7},
-		{"another transaction's is not", false, RM_XACT_ID, 0, "", 8},
-		{"a position is found", true, RM_HEAP_ID, 0, "", 0, FORK},
-		{"a later one is not", false, RM_HEAP_ID, 0, "", 0, FORK + 1},
-		{"replay may have passed the target", false, RM_XACT_ID, 0, "", 7, 0, FORK + 0x100}
+		{"a restore point is found", "kp", 1, TARGET_AHEAD, {"noon"}},
+		{"another name is not", "kp", 1, TARGET_NOT_FOUND, {"night"}},
+		{"other records have no name", "kc.", 1, TARGET_NOT_FOUND, {"noon"}},
+		{"replay may stand at a restore point", "kp.", 2, TARGET_AHEAD, {"noon"}},
+		{"or may have passed it", "kp.", 3, TARGET_PASSED, {"noon"}},
+		{"so may the checkpoint", "pck", 3, TARGET_PASSED, {"noon"}},
+		{"its name may come again", "pkp", 2, TARGET_AHEAD, {"noon"}},
+		{"a commit is found", "kc", 1, TARGET_AHEAD, {"", 101}},
+		{"another transaction's is not", "kc", 1, TARGET_NOT_FOUND, {"", 102}},
+		{"replay may have passed a commit", "kc.", 3, TARGET_PASSED, {"", 101}},
+		{"so may the checkpoint have", "cck", 3, TARGET_PASSED, {"", 100}},
+		{"a checkpoint shows that an older transaction has ended", "k", 1, TARGET_PASSED, {"", 99}},
+		{"a position is found", "k.", 1, TARGET_AHEAD, {"", 0, AT(1)}},
+		{"a later one is not", "k.", 1, TARGET_NOT_FOUND, {"", 0, AT(1) + 1}},
+		{"replay may stand at a position", ".k", 2, TARGET_AHEAD, {"", 0, AT(0) + 1}},
+		{"a position before the last checkpoint has passed", ".k", 2, TARGET_PASSED, {"", 0, AT(0)}},
+		{"so has one before a backup without WAL", "", 0, TARGET_PASSED, {"", 0, AT(0) - 1}},
+		{"a time before a commit is found", "kcc", 2, TARGET_AHEAD, {SECOND(10)}},
+		{"the time of the last commit is not", "kcc", 2, TARGET_NOT_FOUND, {SECOND(20)}},
+		{"a time before a replayed commit has passed", "kcc", 2, TARGET_PASSED, {SECOND(9)}},
+		{"also if a checkpoint has followed", "cc.kc", 4, TARGET_PASSED, {SECOND(9)}},
+		{"a checkpoint alone passes no time", "cc.kc", 4, TARGET_AHEAD, {SECOND(10)}},
+		{"an earlier checkpoint shows that too", ".k.kc", 4, TARGET_AHEAD, {SECOND(10)}},
+		{"before that, commits may be gone", ".k.kc", 4, TARGET_MAYBE_PASSED, {SECOND(9)}},
+		{"a backup without WAL goes by its control file", "", 0, TARGET_MAYBE_PASSED, {SECOND(-1)}},
+		{"and may reach a later time", "", 0, TARGET_NOT_FOUND, {SECOND(0)}}
 	};
-	static char bytes[SEGMENT_BYTES];
-	const XLogPageHeaderData page = {.xlp_info = XLP_LONG_HEADER,.xlp_pageaddr = BEGIN};
-	const xl_restore_point point = {.rp_name = "noon"};
-	const size_t headers = SizeOfXLogRecord + SizeOfXLogRecordDataHeaderShort;
 	char	   *directory = mkdtemp(psprintf("%s/forked_wal.XXXXXX", getenv("TMPDIR") ? getenv("TMPDIR") : "/tmp"));
-	CtlControl	control = {.segment_bytes = SEGMENT_BYTES,.checkpoint_timeline = 1,.checkpoint = FORK};
 
 	assert_non_null(directory);
-	memcpy(bytes, &page, sizeof(page));
-	memcpy(bytes + (FORK - BEGIN) + headers, &point, sizeof(point));
 	for (int i = 0; BEGIN_ROW(rows, i); i++)
 	{
-		const XLogRecord record = {headers + sizeof(point), 7, FORK - 40, rows[i].info, rows[i].manager};
+		int			last = strchr(rows[i].kinds, 'k') ? (int) (strrchr(rows[i].kinds, 'k') - rows[i].kinds) : 0;
+		const CtlControl control = {
+			.segment_bytes = SEGMENT_BYTES,.checkpoint_timeline = 1,.checkpoint = AT(last),
+			.checkpoint_s = WAL_EPOCH_S + 10 * last,.min_recovery_point = AT(rows[i].replayed)
+		};
 
-		memcpy(bytes + (FORK - BEGIN), &record, sizeof(record));
-		ctl_file_write_bytes(psprintf("%s/000000010000000000000003", directory), bytes, sizeof(bytes), 0);
-		control.min_recovery_point = rows[i].replayed;
-		assert_int_equal(ctl_forked_wal_has_target(directory, &control, rows[i].name, rows[i].xid, rows[i].lsn),
-						 rows[i].is_ahead);
+		write_kinds(directory, rows[i].kinds);
+		assert_int_equal(ctl_forked_wal_find_target(directory, &control, &rows[i].target), rows[i].place);
 	}
 	ctl_file_remove(directory);
 }
-
-/* 2000-01-01, from which the times in WAL count, in seconds since 1970. */
-#define WAL_EPOCH_S		INT64CONST(946684800)
 
 /* The headers that can precede the data of a record without blocks. */
 #define SHORT_DATA		{XLR_BLOCK_ID_DATA_SHORT}, 2

@@ -13,6 +13,7 @@
 #include "bin/lib/iso_time.h"
 #include "bin/node/forked_wal.h"
 #include "bin/node/held_replay.h"
+#include "bin/node/restore_command.h"
 #include "cluster_fixture.h"
 
 /* Of two columns with one name, the first counts. */
@@ -24,6 +25,7 @@
 #define DELAYED					"configure recovery_min_apply_delay = '0.5h'"
 #define TARGET					"configure recovery_target_time = '2026-01-01'"
 #define AS_NODE					"configure shared_preload_libraries = pg_leader", "configure pg_leader.node_id = 1"
+#define ARCHIVE					"configure restore_command = fetch"
 #define TIMELINE				"configure recovery_target_timeline = 2"
 
 static const char *const standby[] = {
@@ -40,15 +42,39 @@ ctl_forked_wal_ending(const char *directory, const CtlControl *control)
 	return ending;
 }
 
+/* The fact "place" says where the WAL has the target.  By default, it has only a time. */
+TargetPlace
+ctl_forked_wal_find_target(const char *directory, const CtlControl *control, const WalTarget *target)
+{
+	const char *place = fact("place", target->time_us != 0 ? "ahead" : "nowhere");
+
+	if (holds("show target"))
+		printf("time " INT64_FORMAT ", replayed " UINT64_FORMAT "\n", target->time_us, control->min_recovery_point);
+	return strcmp(place, "ahead") == 0 ? TARGET_AHEAD : strcmp(place, "passed") == 0 ? TARGET_PASSED :
+		strcmp(place, "unknown") == 0 ? TARGET_MAYBE_PASSED : TARGET_NOT_FOUND;
+}
+
+bool
+ctl_restore_command_has_more(const CtlSetup *setup, uint32 timeline, uint64 end)
+{
+	return holds("archive has more");
+}
+
 static CtlExit
 force(Ctl *ctl)
 {
 	static const char *const ways[] = {"as usual", "to the end", "to the target"};
-	CtlLocal   *local = ctl_local_find(ctl->local);
+	CtlSetup   *setup = ctl_setup_begin(ctl);
+	CtlLocal   *local = setup->local;
 
 	if (holds("server option"))
 		simple_string_list_append(&local->last_options, fact("server option", NULL));
-	puts(ways[ctl_held_replay_check_force(local)]);
+	puts(ways[ctl_held_replay_check_force(setup)]);
+	if (holds("passes meanwhile"))
+	{
+		take_step("place=passed");
+		ctl_held_replay_check_again(local);
+	}
 	return CTL_YES;
 }
 
@@ -84,16 +110,36 @@ test_force_obeys_a_target(void **state)
 		CASE("a time that cannot be checked is obeyed with a warning",
 			 "done: *could not check*to the target", "configure recovery_target_time = 'Jan 1 2026'"),
 		CASE("a time after the last transaction is refused",
-			 "refused: *not in the WAL", TARGET, "last transaction=1700000000"),
-		CASE("one before it is obeyed", "done: to the target", TARGET, "last transaction=1800000000"),
+			 "refused: *not in the WAL*has received is of 1970-01-02 00:00:00.000000+00*start the source", TARGET,
+			 "place=nowhere", "last transaction=86400"),
+		CASE("so is any time if no transaction is left",
+			 "refused: *not in the WAL*no transaction since", TARGET, "place=nowhere"),
+		CASE("a target that has passed is refused", "refused: *has passed*cannot undo", TARGET, "place=passed"),
+		CASE("an archive does not change that", "refused: *has passed", TARGET, "place=passed", ARCHIVE, "archive has more"),
+		CASE("nor does the signal file of a backup",
+			 "refused: *has passed*WAL before that is gone", TARGET, "place=unknown", "create data/recovery.signal"),
+		CASE("a backup may have its target in the archive",
+			 "done: as usual", TARGET, "place=nowhere", "create data/recovery.signal"),
+		CASE("a target may pass after the check", "refused: to the target*has passed", TARGET, "passes meanwhile"),
+		CASE("a running server tells how far it has replayed, and reads any form of a time",
+			 "done: time 5, replayed 77", RUNNING, "answer replay_and_time with replayed=77,time_us=5",
+			 "configure recovery_target_time = 'Jan 1 2026'", "show target"),
+		CASE("a time that is not inclusive keeps one moment less",
+			 "done: time 86399999999,", "configure recovery_target_time = '1970-01-02'", "show target",
+			 "configure recovery_target_inclusive = off"),
+		CASE("a backup without a signal file stops at its target too",
+			 "done: to the target", TARGET, "remove data/standby.signal", "create data/backup_label", ARCHIVE, "archive has more"),
+		CASE("without an archive, it ignores that, as PostgreSQL does",
+			 "done: as usual", TARGET, "remove data/standby.signal", "create data/backup_label"),
 		CASE("consistency is a target", "done: to the target", "configure recovery_target = immediate"),
 		CASE("a timeline is obeyed", "done: to the target", TIMELINE),
 		CASE("a node ignores a timeline", "done: as usual", AS_NODE, TIMELINE),
 		CASE("a missing restore point is refused", "refused: *not in the WAL", "configure recovery_target_name = a"),
 		CASE("a missing transaction is refused", "refused: *not in the WAL", "configure recovery_target_xid = 9"),
 		CASE("the archive may have the target",
-			 "done: *not in the WAL*to the target", "configure recovery_target_xid = 9",
-			 "configure restore_command = fetch"),
+			 "done: *not in the WAL*to the target", "configure recovery_target_xid = 9", ARCHIVE, "archive has more"),
+		CASE("not if it ends with the standby's WAL",
+			 "refused: *not in the WAL", "configure recovery_target_xid = 9", ARCHIVE),
 		CASE("a target that is only loaded is refused", "refused: *not from its", SERVER_SAYS("has_target=t")),
 		CASE("a target on the command line is refused",
 			 "refused: *not from its", RUNNING, TARGET, "server option=--recovery_target_time=2025-01-01"),

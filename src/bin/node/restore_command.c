@@ -1,0 +1,228 @@
+/*-------------------------------------------------------------------------
+ *
+ * restore_command.c
+ *		Asks the archive what it has, before a new cluster is made without that.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "access/xlog_internal.h"
+#include "bin/lib/files.h"
+#include "bin/lib/path.h"
+#include "bin/lib/program.h"
+#include "bin/lib/steps.h"
+#include "bin/lib/wait.h"
+#include "bin/node/restore_command.h"
+#include "bin/output/hint.h"
+#include "bin/server/control_file.h"
+#include "common/shared_config.h"
+#include "common/string.h"
+#include "common/timeline_history.h"
+#include "pqexpbuffer.h"
+
+#define SETTING			"restore_command"
+#define ANSWER_LIMIT_US	(120 * US_PER_S)
+
+/* The places of a fetched file, and of what the command has printed, followed by its exit status. */
+#define FETCHED_FILE	XLOGDIR "/" SCRATCH_PREFIX ".fetched"
+#define OUTPUT_FILE		SCRATCH_PREFIX ".output"
+
+/* The exit status by which WAL-G reports a missing file.  Other tools use 1. */
+#define WAL_G_MISSING	74
+
+/* A CtlRewriter that changes nothing, but stores the value of restore_command. */
+static const char *
+take_command(const char *name, const char *value, void *command)
+{
+	if (pg_strcasecmp(name, SETTING) == 0)
+		*(const char **) command = pg_strdup(value);
+	return value;
+}
+
+const char *
+ctl_restore_command_find(const CtlSetup *setup)
+{
+	const char *given = ctl_setup_given(setup, SETTING);
+	const char *shared = ctl_file_read(ctl_local_data_file(setup->local, SHARED_CONFIG_FILE), NULL);
+	const char *command = "";
+
+	(void) ctl_editor_rewrite(shared ? shared : "", take_command, &command);
+	return given ? given : ctl_editor_get(ctl_local_editor(setup->local), SETTING, command);
+}
+
+bool
+ctl_restore_command_says_missing(const char *name, int status, const char *output)
+{
+	static const int errors[] = {EACCES, EIO, ESTALE, ENOTCONN, ENOSPC, ECONNREFUSED, ETIMEDOUT, EHOSTUNREACH};
+	const char *named = strstr(output, name);
+	const char *path = strncmp(output, "cp: ", strlen("cp: ")) == 0 ? strchr(output, '/') : NULL;
+
+	for (size_t i = 0; i < lengthof(errors); i++)
+	{
+		if (strstr(output, strerror(errors[i])))
+			return false;
+	}
+
+	/* The archive's directory is gone, as with a volume that is not mounted. */
+	if (path && path[-1] == '\'' && path < named && named[-1] == '/' && !ctl_file_exists(pnstrdup(path, named - path)))
+		return false;
+
+	/* A shell's redirection, rsync and curl have statuses of their own. */
+	return status <= 1 || status == WAL_G_MISSING ||
+		(status <= 125 && ((named && strstr(named, "No such file")) || strstr(output, " 404")));
+}
+
+/* A CtlRewriter for Debian's file "environment", whose variables the server would pass to the command. */
+static const char *
+set_variable(const char *name, const char *value, void *context)
+{
+	ctl_program_set_variable(name, value);
+	return value;
+}
+
+static bool
+has_time(void *argument)
+{
+	CtlWait    *wait = argument;
+
+	ctl_wait_announce(wait, "an answer of the archive");
+	return !ctl_wait_is_over(wait);
+}
+
+static char *
+fill_in(const char *command, const char *name)
+{
+	PQExpBuffer text = createPQExpBuffer();
+
+	for (const char *place = command; *place != '\0'; place++)
+	{
+		if (place[0] != '%' || place[1] == '\0' || !strchr("fpr%", place[1]))
+			appendPQExpBufferChar(text, *place);
+		else if (*++place == 'r')
+			appendPQExpBufferStr(text, "000000000000000000000000");
+		else
+			appendPQExpBufferStr(text, *place == 'f' ? name : *place == 'p' ? FETCHED_FILE : "%");
+	}
+	return text->data;
+}
+
+/* Returns the contents of a file of the archive, or NULL if that lacks it.  Sets *status to the command's. */
+static char *
+fetch(const CtlLocal *local, const char *command, const char *name, int *status)
+{
+	const char *const arguments[] = {
+		"/bin/sh", "-c",
+		"cd \"$0\" && { LC_ALL=C /bin/sh -c \"$1\"; printf '\\n%d' $?; } >" OUTPUT_FILE " 2>&1",
+		local->data_directory, fill_in(command, name), NULL
+	};
+	const char *variables =
+	local->cluster ? ctl_file_read(ctl_path(local->config_directory, "environment"), NULL) : NULL;
+	const char *fetched_path = ctl_local_data_file(local, FETCHED_FILE);
+	const char *output_path = ctl_local_data_file(local, OUTPUT_FILE);
+	CtlWait		wait = ctl_wait_begin(ANSWER_LIMIT_US);
+	bool		has_ended;
+	char	   *contents;
+	char	   *output;
+	char	   *last_line;
+
+	if (ctl_wait_limit_us(ANSWER_LIMIT_US) == 0)
+		wait = ctl_wait_begin_fixed(ANSWER_LIMIT_US);
+	wait.detail = psprintf("The restore_command for file \"%s\" is still running.", name);
+	ctl_file_remove(fetched_path);
+	(void) ctl_editor_rewrite(variables ? variables : "", set_variable, NULL);
+	has_ended = ctl_program_watch(arguments, US_PER_S / 10, has_time, &wait);
+	contents = ctl_file_read(fetched_path, NULL);
+	output = ctl_file_read(output_path, NULL);
+	ctl_file_remove(fetched_path);
+	ctl_file_remove(output_path);
+	if (has_ended && output && (last_line = strrchr(output, '\n')) != NULL)
+	{
+		*status = (int) strtol(last_line, NULL, 10);
+		*last_line = '\0';
+		pg_strip_crlf(output);
+		if (*status == 0 || ctl_restore_command_says_missing(name, *status, output))
+			return *status == 0 ? contents : NULL;
+		output = psprintf("It has exited with status %d.%s%s", *status, output[0] != '\0' ? "\n" : "", output);
+	}
+	else if (ctl_wait_is_over(&wait))
+		ctl_wait_give_up(&wait, "an answer of the archive");
+	ctl_fail(psprintf("could not ask the archive for file \"%s\" with restore_command", name),
+			 output && output[0] != '\0' ? output : NULL, ctl_hint(HINT_REPAIR_RESTORE_COMMAND));
+}
+
+/*
+ * No archive has the file that is asked for, so the answer shows how this command reports a missing one.  PostgreSQL
+ * stops at a status above 125, by which it also recognizes its own shutdown.
+ */
+const char *
+ctl_restore_command_make_strict(const CtlLocal *local, const char *command)
+{
+	int			missing;
+
+	(void) fetch(local, command, "7FFFFFFF.history", &missing);
+	return psprintf("trap 's=$?; [ $s -le 1 ] || [ $s = %d ] || [ $s -gt 125 ] || exit 255' EXIT; %s",
+					missing, command);
+}
+
+static bool
+has_segment(const CtlLocal *local, const char *command, uint32 timeline, uint64 position)
+{
+	int64		segment_bytes = ctl_control_read(local).segment_bytes;
+	char		name[MAXFNAMELEN];
+	int			status;
+
+	XLogFileName(name, timeline, position / segment_bytes, segment_bytes);
+	return fetch(local, command, name, &status) != NULL;
+}
+
+/* An archived segment is complete, so the one in which the WAL ends has more. */
+bool
+ctl_restore_command_has_more(const CtlSetup *setup, uint32 timeline, uint64 end)
+{
+	const CtlLocal *local = setup->local;
+	const char *command = ctl_restore_command_find(setup);
+	const char *history = "";
+	const char *text;
+	uint32		newest = timeline;
+	uint64		fork = end;
+	HistoryLine line;
+	bool		has_more;
+	int			status;
+
+	if (command[0] == '\0')
+		return false;
+
+	/* The history of a timeline that was skipped has only a comment. */
+	for (uint32 next = timeline + 1; (text = fetch(local, command, psprintf("%08X.history", next), &status)); next++)
+	{
+		const char *rest = text;
+
+		if (history_next_line(&rest, &line))
+		{
+			history = text;
+			newest = next;
+		}
+	}
+	has_more = has_segment(local, command, timeline, end);
+
+	/* The data has what the newest timeline lacks, unless this is its end. */
+	for (uint32 ancestor = 0; history_next_line(&history, &line);)
+	{
+		if (line.timeline > timeline)
+			has_more = has_more || has_segment(local, command, line.timeline, Min(fork, end));
+		else
+		{
+			ancestor = line.timeline;
+			fork = ancestor == timeline ? line.end : Min(line.end, end - 1);
+		}
+	}
+	if (newest != timeline)
+		has_more = has_more || has_segment(local, command, newest, Min(fork, end));
+	if (has_more && fork < end)
+		ctl_fail(psprintf("the archive goes on with timeline %u, which this data cannot follow", newest),
+				 psprintf("That timeline has forked off at %X/%X, and this WAL ends at %X/%X on timeline %u.",
+						  LSN_FORMAT_ARGS(fork), LSN_FORMAT_ARGS(end), timeline),
+				 ctl_hint(HINT_RESTORE_BACKUP_OR_FORGO_ARCHIVE));
+	return has_more;
+}
