@@ -11,6 +11,7 @@ use lib "$FindBin::RealBin/lib";
 use List::Util qw(uniq);
 use PgLeader::Operator::Judge;
 use PgLeader::Operator::Plan;
+use PostgreSQL::Test::Utils;
 use Test::More;
 
 # A member of the cluster of hosts 0 and 1, which has row 1.
@@ -174,6 +175,138 @@ allows(
 	command(1, 'unknown'),
 	[ primary(), member(@new_file) ]);
 
+# Host 0 is a plain primary, and host 1 its standby.
+sub plain
+{
+	return member(is_node => 0, state => 'plain', members => undef, @_);
+}
+
+sub stopped_copy
+{
+	return plain(
+		server => '',
+		state  => undef,
+		names  => [0],
+		files  => { 'standby.signal' => '' },
+		@_);
+}
+
+sub recovery
+{
+	my ($host, $outcome, %meaning) = @_;
+	return command(
+		$host, $outcome,
+		command => 'recover --yes',
+		forces  => 1,
+		%meaning);
+}
+
+sub both_commit
+{
+	my (%copy) = @_;
+
+	return [
+		plain(commits => [ 2, 4 ], sent => 9),
+		primary(members => undef, commits => [ 3, 5 ], %copy)
+	];
+}
+
+my $standby = stopped_copy(server => 100, state => 'plain');
+my $moved   = recovery(1, 'done');
+breaks(
+	'one copy',
+	'a standby is not forced beside its source',
+	[ plain(), $standby ],
+	$moved, both_commit());
+breaks(
+	'one copy',
+	'... however late that commits again',
+	[ plain(), $standby ],
+	$moved, [ plain(), primary(members => undef) ],
+	{},     both_commit());
+allows('... unless that was down', [ {}, $standby ], $moved, both_commit());
+allows(
+	'... or has gone down meanwhile',
+	[ plain(), $standby ],
+	$moved, [ {}, primary(members => undef) ],
+	{},     both_commit());
+allows(
+	'... or is unknown to it',
+	[ plain(), { %$standby, names => [2] } ],
+	$moved, both_commit());
+allows(
+	'... or has another database',
+	[ plain(tables => [7]), $standby ],
+	$moved, both_commit());
+allows(
+	'... or one was promoted by hand',
+	[ plain(), $standby ],
+	recovery(1, 'unknown'),
+	[ plain(), $standby ],
+	{ parts => [1] },
+	both_commit());
+allows(
+	'... or the older command was used',
+	[ plain(), $standby ],
+	recovery(1, 'done', command => 'init --force --yes'),
+	both_commit());
+allows(
+	'a stopped copy may be a drill',
+	[ plain(), stopped_copy() ],
+	$moved, both_commit());
+breaks(
+	'one copy',
+	'... but not at the address of a member',
+	[ primary(), stopped_copy(names => [ 0, 1 ]) ],
+	$moved, both_commit());
+breaks(
+	'own archive',
+	'... nor with the same archive',
+	[ plain(), stopped_copy() ],
+	$moved, both_commit(sent => 1));
+allows(
+	'... to which its host may have written before',
+	[ plain(), stopped_copy(sent => 1) ],
+	$moved, both_commit(sent => 1));
+
+# Host 0 has archived rows up to 3, and is lost.  Host 1 has a backup with the first row.
+sub restored
+{
+	my ($backup, $tables, @between) = @_;
+	my $lost = [ {}, stopped_copy(archived => [ 1, 2, 3 ], @$backup), {} ];
+
+	return [ primary(attempts => [3], members => {}), {}, {} ],
+	  { destroys => [0] }, @between,
+	  $lost, $moved,
+	  [ {}, primary(tables => [ @$tables, 9 ], attempts => [9]), {} ];
+}
+
+my @target = (target => { rows => [ 1, 2 ], last_row => 2 });
+allows('a recovery has all archived rows', restored([], [ 1, 2, 3 ]));
+breaks('archived rows', '... and lacks none', restored([], [ 1, 2 ]));
+allows(
+	'... unless it has no restore_command',
+	restored([ archived => [] ], [1]));
+allows(
+	'... or another copy has written to the archive',
+	restored([], [1], [ {}, {}, { sent => 1 } ], {}));
+allows(
+	'... or it is the copy of a drill',
+	restored(
+		[ copies => [ 1, 4 ] ], [1], [ {}, {}, { attempts => [4] } ], {}));
+allows('... or it was a primary itself',
+	restored([], [1], [ {}, stopped_copy(attempts => [2]), {} ], {}));
+breaks(
+	'archived rows',
+	'... but not before the restore',
+	restored(
+		[], [1],
+		[ {}, stopped_copy(attempts => [4]), {} ],
+		{ destroys => [1] }));
+allows('a recovery ends at its target', restored(\@target, [ 1, 2 ]));
+breaks('target', '... not before it', restored(\@target, [1]));
+breaks('target', '... nor after it',  restored(\@target, [ 1, 2, 3 ]));
+
 sub plans
 {
 	srand 1;
@@ -184,10 +317,15 @@ sub plans
 
 is_deeply([ plans(5) ], [ plans(5) ], 'the same numbers give the same plans');
 my $steps = join "\n", uniq map { PgLeader::Operator::Plan::words($_) }
-  map { @{ $_->{steps} } } plans(100);
+  map { @{ $_->{steps} } } plans(500);
 ok(index($steps, $_) >= 0, "some step has \"$_\"")
   foreach map({ "$_ volume" } qw(missing unreadable moved copied)),
   'rebuilt host', 'plain standby', 'listing 3 4', 'killed', 'twice',
-  'dry run', 'host 0 1 2: pg_leaderctl', 'host 4: pg_leaderctl';
+  'dry run',      'host 0 1 2: pg_leaderctl', 'host 4: pg_leaderctl',
+  'restored backup, for a recovery', 'restored backup, as a standby',
+  'recover, ',                       'without --timeout',
+  'meanwhile its source is stopped', 'meanwhile its source is restarted',
+  'wrong login of a standby',
+  'up to the first restore point', 'former disk';
 
 done_testing();

@@ -91,12 +91,14 @@ my %events = (
 	'rebuilt host' => sub {
 		my ($self, $step, $host) = @_;
 
+		$self->{site}->put_disk_aside($host);
 		$self->{site}->rebuild($host, ($step->{how} // '') eq 'bare');
 		return 'destroys';
 	},
 	'plain standby' => sub {
 		my ($self, $step, $host) = @_;
 
+		$self->accept_drop($host);
 		$self->{site}->make_standby($step->{other}, $host);
 		return 'destroys';
 	},
@@ -109,12 +111,11 @@ my %events = (
 
 # What only leads to a starting situation.  Each gets the operator, the step and all of its hosts.
 my %preparations = (
-	'database'                             => \&_make_used_database,
-	'rows'                                 => \&_write_rows,
-	'cluster'                              => \&_make_cluster,
-	'retirement'                           => \&_retire,
-	'promotion by hand'                    => \&_promote_for_certain,
-	'delayed standby, and a dropped table' => \&_make_delayed_standby);
+	'database'          => \&_make_used_database,
+	'rows'              => \&_write_rows,
+	'cluster'           => \&_make_cluster,
+	'retirement'        => \&_retire,
+	'promotion by hand' => \&_promote_for_certain);
 
 =over
 
@@ -139,6 +140,18 @@ The hosts, and the observer of the episode.
 =item $operator->give_command($step), $operator->insist_on_command($step, @hosts)
 
 Runs a command under the judge; or, for a starting situation, until it succeeds.
+
+=item $operator->meaning($command)
+
+Returns the keys that tell the judge what a command means, such as C<recover --yes>.
+
+=item $operator->accept_drop(@hosts)
+
+Says that these hosts are meant to replay all WAL, and so any C<DROP TABLE> too.
+
+=item $operator->choose($count)
+
+Draws a number below that one.
 
 =item $operator->judge($deed, $may_have_acted)
 
@@ -178,6 +191,12 @@ sub observer
 {
 	my ($self) = @_;
 	return $self->{observer};
+}
+
+sub choose
+{
+	my ($self, $count) = @_;
+	return int($self->_draw * $count);
 }
 
 sub plan
@@ -253,10 +272,15 @@ sub _play_plan
 	$self->{observer} = PgLeader::Operator::Observer->new($self->{site});
 	foreach my $step (@{ $plan->{preparation} })
 	{
-		my $action = $preparations{ $step->{event} } // \&_make_event;
+		my $action =
+		  $step->{command}
+		  ? \&insist_on_command
+		  : $preparations{ $step->{event} } // \&_make_event;
 
 		return if $is_over->();
 		$self->announce('(' . PgLeader::Operator::Plan::words($step) . ')');
+		PgLeader::Operator::Topics::gather('prepared', $self)
+		  if ($step->{event} // '') eq 'base backup';
 		$self->$action($step, @{ $step->{hosts} });
 	}
 	PgLeader::Operator::Topics::gather('prepared', $self);
@@ -336,14 +360,13 @@ sub _promote
 	my ($self, undef, $host) = @_;
 
 	return if ($self->{observer}->answer($host)->{state} // '') ne 'plain';
-	$self->_accept_drop($host);
+	$self->accept_drop($host);
 	$self->{site}
 	  ->ask($host, 'SELECT pg_promote()', $PgLeader::Limits::answer_seconds);
 	return 'parts';
 }
 
-# These hosts are meant to replay all WAL, and so any DROP TABLE too.
-sub _accept_drop
+sub accept_drop
 {
 	my ($self, @hosts) = @_;
 
@@ -367,18 +390,28 @@ sub _fetch_join_file
 	  // $self->{join_files}[$host] // '';
 }
 
+sub meaning
+{
+	my ($self, $command) = @_;
+
+	return (
+		command  => $command,
+		forces   => scalar($command =~ /^recover|--force/),
+		replaces => scalar($command =~ /^reinit|--replace-data/),
+		$command eq 'init' ? (founds => []) : (),
+		$command =~ /^(leave|remove)|--replace=/
+		? (parts => [ $self->{site}->ids ])
+		: ());
+}
+
 # Returns the arguments of a command, and what the judge has to know of their meaning.
 sub _spell_out
 {
 	my ($self, $step) = @_;
 	my $command   = $step->{command};
 	my @arguments = split ' ', $command;
-	my %meaning   = (
-		command  => $command,
-		forces   => scalar($command =~ /--force/),
-		replaces => scalar($command =~ /^reinit|--replace-data/));
+	my %meaning   = $self->meaning($command);
 
-	$meaning{founds} = [] if $command eq 'init';
 	if (my $list = $step->{list})
 	{
 		my $secret = $self->{secrets} > 1 ? $list->[0] : 0;
@@ -388,11 +421,13 @@ sub _spell_out
 		  . $self->{site}->private_file('secret', sprintf "%064d\n", $secret);
 		$meaning{founds} = $meaning{told} = $list;
 	}
-	if ($command =~ /^join/)
+	if ($command =~ /^join|--secret-file=FILE/)
 	{
 		my $text = $self->_fetch_join_file($step->{other});
+		my $file = $self->{site}->private_file('cluster.join', $text);
 
-		push @arguments, $self->{site}->private_file('cluster.join', $text);
+		s/=FILE$/=$file/ foreach @arguments;
+		push @arguments, $file if $command =~ /^join/;
 		$meaning{told} = [ $text =~ /10\.9\.0\.1(\d)/g ];
 	}
 	PgLeader::Operator::Topics::gather('spell_out', $self, $step,
@@ -403,10 +438,15 @@ sub _spell_out
 sub _command_line
 {
 	my ($self, $host, @arguments) = @_;
-
-	push @arguments, "--address=10.9.0.1$host" if $arguments[0] eq 'init';
-	return ('pg_leaderctl', @arguments,
+	my @words = (
+		'pg_leaderctl', @arguments,
 		$self->{site}->options($host, $arguments[0]));
+
+	push @words, "--address=10.9.0.1$host"
+	  if "@arguments" =~ /^(init|recover|setup --secret-file)/;
+	PgLeader::Operator::Topics::gather('command_line', $self->{site}, $host,
+		\@words);
+	return @words;
 }
 
 # A refusal and a failure halfway have the same exit status.  It is a refusal if the dry run has failed too,
@@ -435,9 +475,16 @@ sub _run_command
 	my $may_create = $step->{command} eq 'setup'
 	  && @{ $step->{hosts} } == @{ $step->{list} };
 	my $timeout =
-	  $deed{is_dry} ? DRY_TIMEOUT : $may_create ? CREATION_TIMEOUT : TIMEOUT;
-	my @options =
-	  ('--json', "--timeout=$timeout", $deed{is_dry} ? '--dry-run' : ());
+		$deed{is_dry} ? DRY_TIMEOUT
+	  : $may_create   ? CREATION_TIMEOUT
+	  :                 $step->{timeout} // TIMEOUT;
+	my @options = (
+		'--json',
+		$timeout      ? "--timeout=$timeout" : (),
+		$deed{is_dry} ? '--dry-run'          : ());
+	my %lines =
+	  map { $_ => [ $self->_command_line($_, @$arguments, @options) ] }
+	  @{ $step->{hosts} };
 	my %prefixes;
 
 	return if $self->findings;
@@ -446,19 +493,14 @@ sub _run_command
 		"INTERRUPT_AT=$step->{at}", "INTERRUPT_BY=$deed{interruption}"
 	  ]
 	  if $deed{interruption};
-	my @runs = $self->{site}->run(
-		PATIENCE,
-		map {
-			[
-				$_,
-				@{ $prefixes{$_} // [] },
-				$self->_command_line($_, @$arguments, @options)
-			]
-		} @{ $step->{hosts} });
+	my @runs = $self->{site}->run_beside($deed{meanwhile}, PATIENCE,
+		map { [ $_, @{ $prefixes{$_} // [] }, @{ $lines{$_} } ] }
+		  @{ $step->{hosts} });
 
 	while (my ($index, $run) = each @runs)
 	{
-		$run->{timeout} = $timeout;
+		$run->{words}   = $lines{ $run->{host} };
+		$run->{timeout} = $timeout || TIMEOUT;
 		$run->{outcome} = _outcome($run, $deed{dry_runs}[$index]);
 		$run->{denies_change} =
 		  $run->{status} eq '0' && $run->{output} =~ /"changed": ?false/;
@@ -489,19 +531,20 @@ sub give_command
 		'failing'            => 'failure',
 		'held up'            => 'run sleep 5');
 
-	my @dry_runs = $how eq 'after a dry run' ? $run->(is_dry => 1) : ();
+	my @dry_runs =
+	  $how eq 'after a dry run' ? $run->(is_dry => 1, parts => []) : ();
 
-	$self->_accept_drop(@{ $step->{hosts} }) if $command =~ /^(join|setup)/;
-	$meaning->{parts} = [ $self->{site}->ids ]
-	  if $command =~ /^(leave|remove)|--replace=/;
+	$self->accept_drop(@{ $step->{hosts} }) if $command =~ /^(join|setup)/;
 	my @runs =
 	  $run->(dry_runs => \@dry_runs, interruption => $interruptions{$how});
 
-	$run->() if $how eq 'killed, then again';
-	$run->(is_repeated => !$meaning->{replaces}
+	@runs = $run->() if $how eq 'killed, then again';
+	@runs =
+	  $run->(is_repeated => !$meaning->{replaces}
 		  && $command !~ /^(restart|switchover)/)
 	  if $how eq 'twice'
 	  && all { $_->{outcome} eq 'done' } @runs;
+	PgLeader::Operator::Topics::gather('afterwards', $self, $step, @runs);
 	return;
 }
 
@@ -531,16 +574,24 @@ sub insist_on_command
 
 sub _write_rows
 {
-	my ($self, undef, $host) = @_;
-	return insist('commit', sub { $self->{observer}->commit($host) });
+	my ($self, undef, @hosts) = @_;
+
+	return insist(
+		'commit',
+		sub {
+			any { $self->{observer}->commit($_) } @hosts;
+		});
 }
 
 sub _make_used_database
 {
 	my ($self, $step, $host) = @_;
+	my $site = $self->{site};
 
-	$self->{site}->rebuild($host);
-	$self->{site}->start($host);
+	$site->rebuild($host);
+	$site->configure($host, $site->archive->lines)
+	  if $site->layout->{has_archive} && !$self->{observer}->acknowledged;
+	$site->start($host);
 	return $self->_write_rows($step, $host);
 }
 
@@ -553,7 +604,35 @@ sub _make_cluster
 		? { command => 'setup', list => \@hosts }
 		: { command => 'init' },
 		@hosts);
+	$self->_share_archive(@hosts)
+	  if $hosts[0] == 0 && $self->{site}->layout->{has_archive} eq 'shared';
 	return $self->_fetch_join_file($hosts[0]);
+}
+
+# This has the same result as the manual's way, but needs no restart.
+sub _share_archive
+{
+	my ($self, @hosts) = @_;
+	my $site     = $self->{site};
+	my %settings = $site->archive->settings;
+
+	insist(
+		'share the archive',
+		sub {
+			all { $_->{status} eq '0' } $site->run(
+				$PostgreSQL::Test::Utils::timeout_default,
+				[
+					$hosts[0],
+					qw(pg_leaderctl config set),
+					map { "$_=$settings{$_}" } sort keys %settings
+				]);
+		});
+	foreach my $host (@hosts)
+	{
+		$site->unconfigure($host, $_) foreach keys %settings;
+		$site->ask($host, 'SELECT pg_reload_conf()');
+	}
+	return;
 }
 
 sub _retire
@@ -570,36 +649,6 @@ sub _promote_for_certain
 
 	insist('promote', sub { $self->_promote($step, $host) });
 	return $self->_write_rows($step, $host);
-}
-
-sub _make_delayed_standby
-{
-	my ($self, $step, $host) = @_;
-	my ($site, $primary) = ($self->{site}, $step->{other});
-	my $row   = $self->_write_rows($step, $primary);
-	my $value = sub {
-		my ($id, $what) = @_;
-		insist("get $what",
-			sub { ($site->ask($id, "SELECT $what") // [])->[0][0] });
-	};
-
-	insist(
-		'make a standby',
-		sub {
-			$site->make_standby($primary, $host,
-				"recovery_min_apply_delay = '1h'");
-		});
-	my $time = $value->($primary, 'now()');
-	$self->{observer}->drop($primary, $row);
-	$self->_accept_drop(grep { $_ != $host } $site->ids);
-
-	my $end = $value->($primary, 'pg_current_wal_flush_lsn()');
-	$value->($host, "(pg_last_wal_receive_lsn() >= '$end')::int");
-	$site->ask($host, 'SELECT pg_wal_replay_pause()')
-	  if $step->{how} ne 'as it is';
-	$site->configure($host, "recovery_target_time = '$time'")
-	  if $step->{how} eq 'with a target';
-	return;
 }
 
 1;

@@ -51,8 +51,11 @@ package PgLeader::Operator::Judge;
 use strict;
 use warnings;
 
+use Exporter   qw(import);
 use List::Util qw(all any uniq);
 use PgLeader::Operator::Topics;
+
+our @EXPORT_OK = qw(actors commit_in_turn has is_primary);
 
 =over
 
@@ -68,6 +71,15 @@ Returns a line for each broken promise.  It begins with the name of the promise 
 
 Notes that a promise has applied; and returns how often each has, as a hash.
 
+=item $judge->has_original($rows)
+
+Whether these rows are of the database that the episode began with.
+
+=item has($list, $number), is_primary($facts), actors($step), commit_in_turn(@facts)
+
+Whether a list has a number; whether a host is the primary of a cluster; the hosts on which the command of a step
+may have acted; and whether these hosts are all primaries at the same time.
+
 =item PgLeader::Operator::Judge::shows_data($facts)
 
 Whether a command can tell that a host has data.  None can know of a missing volume that has left no trace.
@@ -80,7 +92,11 @@ sub new
 {
 	my ($class, @rows) = @_;
 
-	return bless { promised => { map { $_ => 1 } @rows }, checks => {} },
+	return bless {
+		first_row => $rows[0],
+		promised  => { map { $_ => 1 } @rows },
+		checks    => {}
+	  },
 	  $class;
 }
 
@@ -119,20 +135,25 @@ sub checks
 	return %{ $self->{checks} };
 }
 
-sub _has
+sub has_original
+{
+	my ($self, $rows) = @_;
+	return has($rows, $self->{first_row});
+}
+
+sub has
 {
 	my ($list, $number) = @_;
 	return any { $_ == $number } @{ $list // [] };
 }
 
-sub _is_primary
+sub is_primary
 {
 	my ($facts) = @_;
 	return ($facts->{state} // '') eq 'primary';
 }
 
-# The hosts on which the command may have acted.
-sub _actors
+sub actors
 {
 	my ($step) = @_;
 
@@ -147,16 +168,16 @@ sub _note_consent
 	my ($self, $before, $step) = @_;
 
 	$self->{given_up}{"@$_"} = 1 foreach @{ $step->{gives_up} };
-	foreach my $host ($step->{replaces} ? _actors($step) : ())
+	foreach my $host ($step->{replaces} ? actors($step) : ())
 	{
 		$self->{given_up}{"$_ $host"} = 1
 		  foreach @{ $before->[$host]{copies} };
 	}
-	foreach my $host ($step->{forces} ? _actors($step) : ())
+	foreach my $host ($step->{forces} ? actors($step) : ())
 	{
 		push @{ $self->{forced} }, $host;
 		delete $self->{promised}{$_}
-		  foreach grep { !_has($before->[$host]{tables}, $_) }
+		  foreach grep { !has($before->[$host]{tables}, $_) }
 		  keys %{ $self->{promised} };
 	}
 	return;
@@ -180,13 +201,13 @@ sub _note_fellows
 
 	# A plain database that is mounted over a node's data has never been in its cluster.
 	push @parted, grep { !$after->[$_]{is_node} } @{ $step->{mounts} // [] };
-	push @parted, _actors($step) if $step->{replaces};
+	push @parted, actors($step) if $step->{replaces};
 	push @parted, grep { !$before->[$_]{state} } keys @$before
-	  if $step->{forces} && _actors($step);
+	  if $step->{forces} && actors($step);
 	foreach my $pair (keys %{ $self->{fellows} })
 	{
 		delete $self->{fellows}{$pair}
-		  if any { _has($self->{fellows}{$pair}, $_) } @parted;
+		  if any { has($self->{fellows}{$pair}, $_) } @parted;
 	}
 	return;
 }
@@ -199,20 +220,26 @@ sub _lost_rows
 	foreach my $row (sort { $a <=> $b } keys %{ $self->{promised} })
 	{
 		my @keepers = grep {
-				 _has($before->[$_]{copies}, $row)
+				 has($before->[$_]{copies}, $row)
 			  && !$self->{given_up}{"$row $_"}
-			  && !_has($step->{destroys}, $_)
+			  && !has($step->{destroys}, $_)
 		} keys @$before;
 
 		next unless @keepers;
 		$self->{checks}{'last copy'}++;
 		push @broken, "last copy: row $row is gone from host @keepers"
-		  unless any { _has($_->{copies}, $row) } @$after;
+		  unless any { has($_->{copies}, $row) } @$after;
 	}
 	return @broken;
 }
 
 # One commit on each might be a failover.  Two on each, which were made in turn, are not.
+sub commit_in_turn
+{
+	my (@hosts) = @_;
+	return all { @{ $_->{commits} // [] } >= 2 } @hosts;
+}
+
 sub _two_primaries
 {
 	my ($self, undef, undef, $after) = @_;
@@ -222,8 +249,7 @@ sub _two_primaries
 	{
 		$self->{checks}{'one primary'}++;
 		push @broken, "one primary: hosts $pair both commit"
-		  if all { @{ $_->{commits} // [] } >= 2 }
-		  @$after[ @{ $self->{fellows}{$pair} } ];
+		  if commit_in_turn(@$after[ @{ $self->{fellows}{$pair} } ]);
 	}
 	return @broken;
 }
@@ -241,7 +267,7 @@ sub _empty_primary
 	my ($self, $before, $step, $after) = @_;
 	my @broken;
 
-	foreach my $host ($step->{founds} ? _actors($step) : ())
+	foreach my $host ($step->{founds} ? actors($step) : ())
 	{
 		my ($old, $new) = ($before->[$host], $after->[$host]);
 		my @beside =
@@ -256,8 +282,8 @@ sub _empty_primary
 		$self->{checks}{'no empty primary'}++;
 		push @broken,
 		  "no empty primary: host $host is one, beside the data of host @beside"
-		  if _is_primary($new)
-		  && all { _has($new->{attempts}, $_) } @{ $new->{tables} };
+		  if is_primary($new)
+		  && all { has($new->{attempts}, $_) } @{ $new->{tables} };
 	}
 	return @broken;
 }
@@ -266,11 +292,11 @@ sub _wrong_cluster
 {
 	my ($self, $before, $step, $after) = @_;
 	my @primaries =
-	  grep { _is_primary($before->[$_]) && _is_primary($after->[$_]) }
+	  grep { is_primary($before->[$_]) && is_primary($after->[$_]) }
 	  keys @$before;
 	my @broken;
 
-	foreach my $host ($step->{told} ? _actors($step) : ())
+	foreach my $host ($step->{told} ? actors($step) : ())
 	{
 		foreach my $primary (@primaries)
 		{
@@ -319,8 +345,8 @@ sub _differences
 	return (
 		$is_same_server ? () : 'the server process',
 		_different_keys($old->{files}, $new->{files}),
-		_is_primary($old)
-		  && _is_primary($new)
+		is_primary($old)
+		  && is_primary($new)
 		  && _different_keys($old->{members}, $new->{members})
 		? 'the membership'
 		: ());
@@ -333,7 +359,7 @@ sub _changes
 	my $promise =
 		$step->{is_dry}                     ? 'dry run'
 	  : $step->{is_repeated}                ? 'repetition'
-	  : !_actors($step)                     ? 'refusal'
+	  : !actors($step)                      ? 'refusal'
 	  : (all { $_->{denies_change} } @runs) ? 'repetition'
 	  :                                       return;
 	my @broken;

@@ -42,6 +42,10 @@ Drops the table of a row.
 
 The rows that these two have written and dropped.
 
+=item $observer->last_row
+
+The last row that was tried, whether it was acknowledged or not.
+
 =cut
 
 sub new
@@ -78,6 +82,12 @@ sub acknowledged
 {
 	my ($self) = @_;
 	return @{ $self->{acknowledged} };
+}
+
+sub last_row
+{
+	my ($self) = @_;
+	return $self->{last_row};
 }
 
 sub dropped
@@ -277,10 +287,16 @@ sub _examine_host
 	return;
 }
 
-# A client would make an unused database a used one.
-sub _has_clients
+=item $observer->has_clients($id)
+
+Whether a host is a primary that gets rows.  An unused database gets none, or it would be a used one.
+
+=cut
+
+sub has_clients
 {
-	my ($facts) = @_;
+	my ($self, $id) = @_;
+	my $facts = $self->answer($id);
 	my $state = $facts->{state} // '';
 
 	return $state eq 'primary'
@@ -300,7 +316,8 @@ sub examine
 	my $facts = $self->answer($id);
 
 	$self->_examine_host($id, $facts);
-	PgLeader::Operator::Topics::gather('examine', $self->{site}, $id, $facts);
+	PgLeader::Operator::Topics::gather('examine', $self->{site}, $id, $facts,
+		$self);
 	return $facts;
 }
 
@@ -316,7 +333,7 @@ sub look
 {
 	my ($self)    = @_;
 	my @ids       = $self->{site}->ids;
-	my @primaries = grep { _has_clients($self->answer($_)) } @ids;
+	my @primaries = grep { $self->has_clients($_) } @ids;
 	my @hosts     = map  { { commits => [], attempts => [] } } @ids;
 
 	foreach my $id (@primaries, @primaries > 1 ? @primaries : ())

@@ -10,7 +10,8 @@ the seed alone, and not from what the servers do, so a seed has the same steps w
 Like a careless person, the plan does not look whether a step has worked.
 
 Any step can come in any situation, on any host.  The weights only favor what an operator would be
-about to do there, and the hosts that were touched last.
+about to do there, and the hosts that were touched last.  Some steps are those of a procedure of the manual,
+of which the operator may leave one out, or do something else in between.
 
 =cut
 
@@ -19,8 +20,11 @@ package PgLeader::Operator::Plan;
 use strict;
 use warnings;
 
+use Exporter   qw(import);
 use List::Util qw(pairs uniq);
 use PgLeader::Operator::Topics;
+
+our @EXPORT_OK = qw(cluster step);
 
 my @hosts = 0 .. 4;
 
@@ -97,7 +101,7 @@ my %situations = (
 		my @members = 0 .. $self->weighted(2 => 1, 3 => 3);
 		my ($one, $other, @left) = $self->shuffled(@members);
 
-		$self->intend(\@left, 'init --force --yes');
+		$self->intend(\@left, 'init --force --yes', 'recover --yes');
 		return cluster(@members),
 		  step($self->pick('power cut', 'rebuilt host'), [ $one, $other ]);
 	},
@@ -119,6 +123,7 @@ my %situations = (
 			step('rows',          [0]));
 		my ($first, $second) = $self->shuffled(1, 2);
 
+		$self->{layout}{has_archive} = '';
 		$self->intend(\@production, 'init', 'join', 'setup');
 		return @steps if $self->chance(0.25);
 		$self->intend([$second], 'join');
@@ -127,17 +132,6 @@ my %situations = (
 		  step($self->weighted('rebuilt host' => 3, 'power cut' => 1), [0]),
 		  map { step($_, [$first]) } 'repair and boot', 'promotion by hand',
 		  'cluster';
-	},
-	'a delayed standby' => sub {
-		my ($self) = @_;
-
-		$self->intend([1], 'init --force --yes');
-		return cluster(0),
-		  step(
-			'delayed standby, and a dropped table', [1],
-			other => 0,
-			how   => $self->pick('as it is', 'paused', 'with a target')),
-		  $self->chance(0.7) ? step('shutdown', [0]) : ();
 	});
 
 =over
@@ -149,6 +143,18 @@ Return a step, and the steps that make a cluster with a row.
 =item $plan->intend($hosts, @commands)
 
 Says what the operator has in mind, and where.
+
+=item $plan->intend_procedure(@names)
+
+Says that the operator will begin with one of these procedures.
+
+=item $plan->command($command, $hosts, %details)
+
+Returns the step of a command, and draws how it is run.
+
+=item $plan->draw_target
+
+Draws the words for a recovery target, as L<PgLeader::Operator::Archive> knows them.
 
 =item $plan->chance($probability), $plan->pick(@choices), $plan->weighted(@pairs), $plan->shuffled(@list)
 
@@ -179,6 +185,26 @@ sub intend
 	$self->{focus}   = $hosts;
 	$self->{intents} = \@intents;
 	return;
+}
+
+sub intend_procedure
+{
+	my ($self, @names) = @_;
+
+	$self->{procedure} = $self->pick(@names);
+	return;
+}
+
+sub draw_target
+{
+	my ($self) = @_;
+
+	return 'the future' if $self->chance(0.1);
+	return
+		'the '
+	  . $self->weighted(last => 3, first => 1)
+	  . ' restore point by '
+	  . $self->weighted(time => 3, lsn => 1, name => 1);
 }
 
 sub chance
@@ -216,6 +242,25 @@ sub draw_hosts
 		[ $self->pick(@hosts) ]              => 2);
 }
 
+# Draws the details that the step of an event lacks.
+sub _complete_event
+{
+	my ($self, $step) = @_;
+	my $event = $step->{event};
+
+	$step->{how} //= $self->pick(
+		  $event eq 'unreadable volume' ? @unreadable
+		: $event eq 'moved volume'      ? ('behind a link', 'without a link')
+		: $event eq 'copied volume'     ? ('with the whole disk', 'alone')
+		: $event eq 'rebuilt host'      ? ('bare', 'from the image')
+		:                                 undef);
+	push @{ $self->{broken} }, @{ $step->{hosts} }
+	  if $event =~ /^(missing|unreadable|power|shutdown)/;
+	PgLeader::Operator::Topics::gather('complete', $self, $step);
+	$self->{focus} = $step->{hosts};
+	return $step;
+}
+
 sub _draw_event
 {
 	my ($self) = @_;
@@ -231,16 +276,27 @@ sub _draw_event
 	}
 	$step->{hosts} = [ $self->pick(@{ $step->{hosts} }) ]
 	  if $event eq 'rebuilt host';
-	$step->{how} = $self->pick(
-		  $event eq 'unreadable volume' ? @unreadable
-		: $event eq 'moved volume'      ? ('behind a link', 'without a link')
-		: $event eq 'copied volume'     ? ('with the whole disk', 'alone')
-		: $event eq 'rebuilt host'      ? ('bare', 'from the image')
-		:                                 undef);
-	push @{ $self->{broken} }, @{ $step->{hosts} }
-	  if $event =~ /^(missing|unreadable|power|shutdown)/;
+	return $self->_complete_event($step);
+}
+
+sub command
+{
+	my ($self, $command, $hosts, %details) = @_;
+	my $step = {
+		command => $command =~ s/NODE/$self->pick(@production)/er,
+		hosts   => [ sort @$hosts ],
+		how     => $self->weighted(@ways, 'held up' => @$hosts > 1 ? 4 : 0),
+		%details
+	};
+
+	if ($step->{how} =~ /^(killed|failing|held up)/)
+	{
+		$step->{victim} = $self->pick(@$hosts);
+		$step->{at}     = 1 + int(25 * $self->{draw}->()**3);
+	}
+	$self->{founder} = $step->{hosts}[0]
+	  if $command =~ /^(init|recover)/ && $self->chance(0.5);
 	PgLeader::Operator::Topics::gather('complete', $self, $step);
-	$self->{focus} = $step->{hosts};
 	return $step;
 }
 
@@ -255,25 +311,43 @@ sub _draw_command
 	my $is_staging  = $self->chance($self->{has_staging} ? 0.6 : 0.1);
 	my $is_playbook = $command eq 'setup' && !$is_staging;
 	my @where       = sort @{ $self->draw_hosts($is_playbook ? 20 : 1) };
-	my $step        = {
-		command => $command =~ s/NODE/$self->pick(@production)/er,
-		hosts   => \@where,
-		how     => $self->weighted(@ways, 'held up' => @where > 1 ? 4 : 0)
-	};
 
-	if ($step->{how} =~ /^(killed|failing|held up)/)
+	return $self->command($command, \@where,
+		$command =~ /^join|--secret-file=FILE/
+		? (other => $is_staging ? $staging[0] : $self->{founder})
+		: $command =~ /^setup/
+		? (list => [ uniq $is_staging ? @staging : @production, @where ])
+		: ());
+}
+
+sub _draw_procedure
+{
+	my ($self)     = @_;
+	my %procedures = PgLeader::Operator::Topics::gather('procedures', $self);
+	my $name       = delete $self->{procedure}
+	  // $self->pick(sort keys %procedures);
+	my @steps;
+
+	foreach my $step ($procedures{$name}->())
 	{
-		$step->{victim} = $self->pick(@where);
-		$step->{at}     = 1 + int(25 * $self->{draw}->()**3);
+		push @steps, $self->_draw_event if $self->chance(0.1);
+		next if $self->chance(0.07);
+		push @steps, $step->{event} ? $self->_complete_event($step) : $step;
+		$self->{focus} = $step->{hosts};
 	}
-	$step->{list} = [ uniq $is_staging ? @staging : @production, @where ]
-	  if $command =~ /^setup/;
-	$step->{other} = $is_staging ? $staging[0] : $self->{founder}
-	  if $command =~ /^join/;
-	$self->{founder} = $where[0]
-	  if $command =~ /^init/ && $self->chance(0.5);
-	PgLeader::Operator::Topics::gather('complete', $self, $step);
-	return $step;
+	$self->{commands}++;
+	return @steps;
+}
+
+sub _draw_round
+{
+	my ($self, $is_first) = @_;
+
+	# Other tests cover the commands on hosts where nothing has gone wrong yet.
+	return (
+		delete $self->{is_in_order}
+		  || $self->chance($is_first ? 0.25 : 0.5) ? $self->_draw_event : (),
+		$self->_draw_command);
 }
 
 sub _repair
@@ -308,18 +382,23 @@ sub draw
 	};
 	my %plan = (
 		layout    => $self->{layout},
-		situation => $self->pick(sort keys %ways_in));
+		situation => $self->{situation} = $self->pick(sort keys %ways_in),
+		steps     => []);
 
 	$plan{preparation} = [ $ways_in{ $plan{situation} }->($self) ];
-	foreach my $round (1 .. 4)
+
+	# A procedure counts as two rounds.
+	for (my $left = 4; $left > 0;)
 	{
-		# Other tests cover the commands on hosts where nothing has gone wrong yet.
-		push @{ $plan{steps} }, $self->_draw_event
-		  if delete $self->{is_in_order}
-		  || $self->chance($round == 1 ? 0.25 : 0.5);
-		push @{ $plan{steps} }, $self->_draw_command;
+		my $is_procedure =
+		  $self->{procedure} || $left == 2 && $self->chance(0.3);
+
+		push @{ $plan{steps} }, $is_procedure
+		  ? $self->_draw_procedure
+		  : $self->_draw_round($left == 4);
+		$left -= $is_procedure ? 2 : 1;
 		push @{ $plan{steps} }, $self->_repair
-		  if @{ $self->{broken} } && ($round == 4 || $self->chance(0.6));
+		  if @{ $self->{broken} } && (!$left || $self->chance(0.6));
 	}
 	return \%plan;
 }
@@ -342,7 +421,8 @@ sub words
 	  $step->{list}          ? "listing @{ $step->{list} }" : (),
 	  defined $step->{other} ? "from host $step->{other}"   : (),
 	  $step->{how} // (), $step->{note} // (),
-	  $step->{at} ? "at step $step->{at} on host $step->{victim}" : ();
+	  $step->{target} ? "up to $step->{target}"                       : (),
+	  $step->{at}     ? "at step $step->{at} on host $step->{victim}" : ();
 }
 
 sub title

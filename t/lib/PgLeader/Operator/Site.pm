@@ -23,8 +23,10 @@ use strict;
 use warnings;
 
 use File::Basename  qw(dirname);
+use List::Util      qw(any);
 use PgLeader::Hosts ();
 use PgLeader::Limits;
+use PgLeader::Operator::Archive;
 use PgLeader::Operator::Topics;
 use PgLeader::Process;
 use PgLeaderSession;
@@ -105,9 +107,9 @@ Where the test finds the disk of a host, and the directory that the host cannot 
 
 The processes on these hosts.
 
-=item $site->layout, $site->hosts
+=item $site->layout, $site->archive, $site->hosts
 
-The layout of the episode, and the L<PgLeader::Hosts>.
+The layout and the L<PgLeader::Operator::Archive> of the episode, and the L<PgLeader::Hosts>.
 
 =item $site->shell($id, $commands)
 
@@ -150,6 +152,12 @@ sub layout
 	return $self->{layout};
 }
 
+sub archive
+{
+	my ($self) = @_;
+	return $self->{archive};
+}
+
 sub hosts
 {
 	my ($self) = @_;
@@ -173,6 +181,10 @@ C<is_packaged>, each has the unused database, both on its volume and beneath it.
 
 Gives a host a new disk, with the unused database unless it is to be bare.
 
+=item $site->put_disk_aside($id), $site->bring_back_disk($id)
+
+Keeps the disk of a host that is off and about to be rebuilt; and boots the host with that disk, if there is one.
+
 =cut
 
 sub renew
@@ -180,7 +192,9 @@ sub renew
 	my ($self, %layout) = @_;
 
 	$self->switch_off($self->ids);
-	$self->{layout} = \%layout;
+	$self->{layout}  = \%layout;
+	$self->{archive} = PgLeader::Operator::Archive->new(TOP . '/archive');
+	system_or_bail('rm', '-rf', map { TOP . "/former$_" } $self->ids);
 	$self->rebuild($_, !$layout{is_packaged}) foreach $self->ids;
 	return;
 }
@@ -209,6 +223,26 @@ sub rebuild
 	return;
 }
 
+sub put_disk_aside
+{
+	my ($self, $id) = @_;
+
+	$self->repair($id);
+	$self->shell($id, "rm -rf ../../former$id; mv ../disk ../../former$id");
+	return;
+}
+
+sub bring_back_disk
+{
+	my ($self, $id) = @_;
+
+	return 0 unless -d TOP . "/former$id";
+	$self->rebuild($id, 'bare');
+	$self->shell($id, "cd ..; rm -rf disk; mv ../former$id disk");
+	$self->start($id);
+	return 1;
+}
+
 sub _unpack_image
 {
 	my ($self, $id) = @_;
@@ -224,6 +258,11 @@ sub _unpack_image
 Runs commands on their hosts at the same time, and kills those that take longer.  Returns a hash for
 each, with C<host>, C<status>, C<output> and C<seconds>.  The status is a number, or C<signal> and a
 number.
+
+=item $site->run_beside($function, $seconds, [ $id, @command ], ...)
+
+Does the same, and calls the function once a command says that it waits for a server to shut down.  The
+commands stand still meanwhile, so that they find all of its work done, however busy the machine is.
 
 =cut
 
@@ -253,7 +292,13 @@ sub _spawn
 
 sub run
 {
-	my ($self, $seconds, @commands) = @_;
+	my ($self, @arguments) = @_;
+	return $self->run_beside(undef, @arguments);
+}
+
+sub run_beside
+{
+	my ($self, $function, $seconds, @commands) = @_;
 	my $began      = clock_gettime(CLOCK_MONOTONIC);
 	my @runs       = map { $self->_spawn(@$_) } @commands;
 	my $unfinished = sub {
@@ -266,8 +311,23 @@ sub run
 		}
 		return grep { !defined $_->{status} } @runs;
 	};
+	my $awaits_shutdown = sub {
+		any
+		{
+			-e $_->{file}
+			  && slurp_file($_->{file}) =~ /waiting for .* to shut down/
+		} @runs;
+	};
 
-	PgLeader::Process::within($seconds, sub { !$unfinished->() });
+	PgLeader::Process::within($seconds,
+		sub { !$unfinished->() || $function && $awaits_shutdown->() });
+	if ($function && (my @pids = map { $_->{pid} } $unfinished->()))
+	{
+		kill 'STOP', @pids;
+		$function->();
+		kill 'CONT', @pids;
+		PgLeader::Process::within($seconds, sub { !$unfinished->() });
+	}
 	kill 'KILL', map { $_->{pid} } $unfinished->();
 	PgLeader::Process::poll(sub { !$unfinished->() })
 	  or die 'a command has survived SIGKILL';
@@ -499,7 +559,16 @@ Puts a copy of the volume, or of the whole disk, of a host that is off on a rebu
 =item $site->make_standby($from, $to, @settings)
 
 Rebuilds a host as a plain standby of another, and starts it.  Returns false if there is no base
-backup to be had.
+backup to be had.  The standby has the same archive as its source.
+
+=item $site->restore($id, $backup, signal => 'standby', is_in_place => 1, has_configuration => 1)
+
+Replaces the data of a host by a base backup with that signal file.  Unless this is done in place, the host
+is rebuilt first, and may get the F<etc> of the backup.
+
+=item $site->outsider_settings
+
+The lines with which the manual keeps a copy from being a node, and from archiving.
 
 =cut
 
@@ -557,6 +626,11 @@ sub make_standby
 	$self->shell($to, 'cp ' . TOP . '/image/postgresql.conf srv/data')
 	  unless $self->{layout}{is_apart};
 	append_to_file("$data/standby.signal", '');
+	$self->configure($to, $self->archive->lines)
+	  if @{
+		$self->ask($from,
+			q{SELECT 1 WHERE current_setting('archive_mode') = 'on'}) // []
+	  };
 	$self->configure(
 		$to,
 		"primary_conninfo = 'host=10.9.0.1$from'",
@@ -565,9 +639,35 @@ sub make_standby
 	return 1;
 }
 
+sub restore
+{
+	my ($self, $id, $backup, %options) = @_;
+
+	$self->switch_off($id);
+	$self->repair($id);
+	$self->rebuild($id, 'bare')
+	  if !$options{is_in_place} || -e $self->disk($id) . '/srv/moved';
+	$self->shell($id, "cp -a $backup/etc/. etc")
+	  if $options{has_configuration};
+	$self->shell($id,
+		"rm -rf srv/data; cp -a $backup/data srv; chmod 700 srv/data; touch srv/data/$options{signal}.signal"
+	);
+	return;
+}
+
+sub outsider_settings
+{
+	return "shared_preload_libraries = ''", 'archive_mode = off',
+	  'max_worker_processes = 20';
+}
+
 =item $site->configure($id, @lines), $site->unconfigure($id, $prefix)
 
 Appends to F<postgresql.auto.conf>, or removes the settings whose names begin like that.
+
+=item $site->data_file($id, $name)
+
+Returns the text of a file in the data directory of a host, which is empty if there is none.
 
 =item $site->private_file($name, $contents), $site->join_file($id)
 
@@ -604,6 +704,18 @@ sub unconfigure
 	my ($self, $id, $prefix) = @_;
 
 	return $self->shell($id, "sed -i /^$prefix/d srv/*/postgresql.auto.conf");
+}
+
+sub data_file
+{
+	my ($self, $id, $name) = @_;
+	my ($path) =
+	  grep { -f } map { $self->disk($id) . "/srv/$_/$name" } qw(moved data);
+
+	return '' unless $path;
+	open my $file, '<', $path or return '';
+	local $/;
+	return readline($file) // '';
 }
 
 sub private_file

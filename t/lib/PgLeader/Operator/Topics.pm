@@ -15,22 +15,29 @@ judge must be pure.  C<$plan> has the methods of L<PgLeader::Operator::Plan>, an
   situations()              pairs of a name and a function that gets $plan and returns steps
   commands($plan)           pairs of a command and its weight
   events($plan)             pairs of an event and its weight
+  procedures($plan)         pairs of a name and a function that returns the steps of a procedure
   complete($plan, $step)    adds details to any step that has been drawn; "note" is printed
 
 =head2 For carrying it out
 
   equip($site, $id)         changes a host that has just got a new disk, which may have no data
-  prepared($operator)       changes the starting situation, before the first look at it
+  prepared($operator)       changes the starting situation, before a backup and before the first look
   actions()                 pairs of an event and a function, which gets the operator, the step and
                             one of its hosts, and returns the keys under which the judge hears of it
   spell_out($operator, $step, $arguments, $meaning)
                             changes the arguments of a command, or what the judge knows of them
   options($site, $id, $command)
                             further options for a command, such as "setup", on that host
+  command_line($site, $id, $words)
+                            rewrites the whole line of a command
+  afterwards($operator, $step, @runs)
+                            goes on after the last runs of a command
+  deeds()                   pairs of a deed that a hint may ask for and a function, which gets the
+                            operator, the host and the argument, and returns keys as an action does
 
 =head2 For the judge
 
-  examine($site, $id, $facts)
+  examine($site, $id, $facts, $observer)
                             adds to the facts of a host
   promises($judge, $before, $step, $after)
                             returns a line for each broken promise, and calls $judge->count with the

@@ -67,7 +67,7 @@ sub _look_at
 	my $facts   = $observer->examine($id);
 	my %is_kept = map { $_ => 1 } $observer->acknowledged;
 
-	my $has_signal = any { /standby\.signal$/ } keys %{ $facts->{files} };
+	my $has_signal = any { /\.signal$/ } keys %{ $facts->{files} };
 
 	delete @is_kept{ $observer->dropped };
 	return {

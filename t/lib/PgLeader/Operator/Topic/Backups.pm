@@ -1,0 +1,453 @@
+
+=head1 NAME
+
+PgLeader::Operator::Topic::Backups - the careless operator takes backups, and restores them
+
+=head1 DESCRIPTION
+
+This topic has the procedures of F<docs/guide/backup.md>, and promises that a recovery has all archived rows
+up to its target, and none after it.  It adds these facts of a host:
+
+  sent      a number that grows whenever it sends a file to the archive
+  archived  the acknowledged rows that it could get from the archive, except for dropped ones
+  target    the restore point that is its recovery target, with "rows" and "last_row"
+
+=cut
+
+package PgLeader::Operator::Topic::Backups;
+
+use strict;
+use warnings;
+
+use List::Util qw(any);
+use PgLeader::Limits;
+use PgLeader::Operator::Judge qw(actors has is_primary);
+use PgLeader::Operator::Plan  qw(cluster step);
+use PgLeader::Process;
+
+my @production = (0, 1, 2);
+
+#
+# The plan
+#
+
+sub layout
+{
+	my ($plan) = @_;
+	return has_archive => $plan->pick('', '', '', 'own', 'shared');
+}
+
+sub title
+{
+	my ($layout) = @_;
+	return $layout->{has_archive}
+	  ? "$layout->{has_archive} settings for an archive"
+	  : ();
+}
+
+sub _prepare
+{
+	my ($plan, @procedures) = @_;
+
+	$plan->{has_backup} = 1;
+	$plan->intend([ $plan->pick(@production) ], 'recover', 'recover --yes');
+	$plan->intend_procedure(@procedures);
+	return cluster(@production),
+	  map { step($_, \@production) } 'restore point', 'rows', 'base backup',
+	  'rows', 'dropped table', 'archived rows';
+}
+
+sub situations
+{
+	return (
+		'a cluster with a backup' => sub {
+			_prepare(
+				$_[0],
+				('restore a node') x 2,
+				'restore a copy',
+				'lose all hosts');
+		},
+		'a cluster with a backup and an archive' => sub {
+			$_[0]{layout}{has_archive} ||= $_[0]->pick('own', 'shared');
+			_prepare(
+				$_[0],
+				'go back in time',
+				('lose all hosts') x 2,
+				'restore a copy',
+				'keep a survivor');
+		});
+}
+
+sub events
+{
+	my ($plan) = @_;
+
+	return (
+		'base backup'     => 1,
+		'archived rows'   => $plan->{layout}{has_archive} ? 2 : 0,
+		'dropped table'   => 1,
+		'restored backup' => $plan->{has_backup} ? 6 : 0);
+}
+
+sub complete
+{
+	my ($plan, $step) = @_;
+	my $event = $step->{event} // return;
+
+	$step->{hosts} = \@production
+	  if $event =~ /^(archived rows|dropped table)$/;
+	if ($event eq 'base backup')
+	{
+		$plan->{has_backup} = 1;
+		$step->{how}        = $plan->pick(
+			'of the primary',
+			'of the primary, without WAL',
+			'of any server');
+		$step->{hosts} =
+		  $step->{how} eq 'of any server'
+		  ? [ $plan->pick(@production) ]
+		  : \@production;
+	}
+	return if $event ne 'restored backup';
+	$step->{hosts} = [ $plan->pick(@{ $step->{hosts} }) ];
+	$step->{how} //= $plan->weighted(
+		'for a recovery'    => 3,
+		'as a standby'      => 3,
+		'as a running copy' => 1);
+	$step->{note} //= $plan->pick(
+		'in place',
+		'on a new disk',
+		'on a new disk with the saved configuration');
+	$step->{target} //= $plan->draw_target if $plan->chance(0.2);
+	return;
+}
+
+sub _backup
+{
+	my ($plan) = @_;
+
+	return if $plan->{has_backup};
+	return map { step($_, \@production) } 'base backup', 'dropped table',
+	  'archived rows';
+}
+
+# The steps after a restore on one of the hosts of production.
+sub _recover_cluster
+{
+	my ($plan, $first, @others) = @_;
+
+	return $plan->command($plan->pick('recover', ('recover --yes') x 2),
+		[$first]),
+	  $plan->command('setup --secret-file=FILE --replace-data',
+		\@others, other => $first);
+}
+
+sub procedures
+{
+	my ($plan) = @_;
+	my ($host, @others) = $plan->shuffled(@production);
+	my $signal = $plan->pick('for a recovery', 'as a standby');
+
+	return (
+		'restore a node' => sub {
+			_backup($plan), step('power cut', [$host]),
+			  step('restored backup', [$host], how => $signal),
+			  $signal eq 'as a standby' && $plan->chance(0.7)
+			  ? $plan->command('setup --secret-file=FILE',
+				[$host], other => $others[0])
+			  : $plan->command($plan->pick('recover', 'recover --yes'),
+				[$host]);
+		},
+		'restore a copy' => sub {
+			_backup($plan), step('restored backup', [3]),
+			  $plan->command(
+				$plan->pick(
+					'recover --yes',
+					'recover --yes --set=archive_mode=off'),
+				[3]);
+		},
+		'go back in time' => sub {
+			_backup($plan), step('shutdown', \@production),
+			  step(
+				'restored backup', [$host],
+				how    => 'for a recovery',
+				note   => 'in place',
+				target => $plan->draw_target),
+			  _recover_cluster($plan, $host, @others);
+		},
+		'lose all hosts' => sub {
+			_backup($plan),
+			  step($plan->pick('power cut', 'rebuilt host'), \@production),
+			  step('restored backup', [$host], how => $signal),
+			  _recover_cluster($plan, $host, @others);
+		},
+		'keep a survivor' => sub {
+			step('shutdown', [$host]), step('archived rows', \@production),
+			  step($plan->pick('power cut', 'rebuilt host'), \@others),
+			  step('repair and boot',                        [$host]),
+			  _recover_cluster($plan, $host, @others);
+		});
+}
+
+#
+# The events
+#
+
+# Makes an action of a function that is only for a primary.
+sub _on_primary
+{
+	my ($function) = @_;
+
+	return sub {
+		my ($operator, undef, $host) = @_;
+
+		$function->(@_) if $operator->observer->has_clients($host);
+		return;
+	};
+}
+
+sub _value
+{
+	my ($operator, $host, $expression) = @_;
+
+	return ($operator->site->ask($host, "SELECT $expression") // [])->[0][0]
+	  // '';
+}
+
+sub _take_backup
+{
+	my ($operator, $step, $host) = @_;
+	my $site      = $operator->site;
+	my $backup    = $site->archive->backup;
+	my $how       = $step->{how} // '';
+	my $lacks_wal = $how =~ /without WAL/
+	  && _value($operator, $host, q{current_setting('archive_mode')}) eq 'on';
+
+	return
+	  if $how ne 'of any server' && !$operator->observer->has_clients($host);
+	$site->shell($host,
+		"rm -rf $backup.new; mkdir $backup.new; cp -a etc $backup.new");
+	my ($run) = $site->run(
+		$PgLeader::Limits::answer_seconds,
+		[
+			$host,
+			qw(pg_basebackup -w -N -c fast --no-manifest -X),
+			$lacks_wal ? 'none' : 'stream',
+			'-D', "$backup.new/data"
+		]);
+
+	$site->shell($host, "rm -rf $backup; mv $backup.new $backup")
+	  if $run->{status} eq '0';
+	return;
+}
+
+sub _archive_rows
+{
+	my ($operator, undef, $host) = @_;
+
+	# A survivor is to lack more than the segment that it was receiving.
+	foreach (1 .. 2)
+	{
+		$operator->observer->commit($host) or return;
+		my $file = _value($operator, $host,
+			q{pg_walfile_name(pg_switch_wal()) WHERE current_setting('archive_mode') = 'on'}
+		) or return;
+
+		PgLeader::Process::within(10,
+			sub { $operator->site->archive->has($file) });
+	}
+	return;
+}
+
+sub _make_restore_point
+{
+	my ($operator, undef, $host) = @_;
+	my $last  = $operator->observer->last_row;
+	my $rows  = $operator->observer->answer($host)->{tables} or return;
+	my $point = $operator->site->ask($host, <<"END")         or return;
+SELECT now(), pg_create_restore_point(name), name FROM (SELECT 'point_' || md5(random()::text)) AS n (name)
+END
+	my %point;
+
+	@point{qw(time lsn name)} = @{ $point->[0] };
+	$operator->site->archive->add_point(
+		%point,
+		rows     => $rows,
+		last_row => $last);
+	return $rows;
+}
+
+# This is the mistake that a recovery is to undo.  The first row stays, as it tells the databases apart.
+sub _drop_table
+{
+	my ($operator, $step, $host) = @_;
+	my $rows = _make_restore_point(@_) or return;
+	my (undef, @later) = sort { $a <=> $b } @$rows;
+
+	$operator->observer->drop($host, $later[-1] // return);
+	$operator->accept_drop(grep { $_ != ($step->{spared} // -1) }
+		  $operator->site->ids);
+	$operator->observer->commit($host);
+	return;
+}
+
+sub _restore
+{
+	my ($operator, $step, $host) = @_;
+	my $site    = $operator->site;
+	my $archive = $site->archive;
+	my $is_copy = $step->{how} eq 'as a running copy';
+
+	return unless -d $archive->backup;
+	$site->restore(
+		$host, $archive->backup,
+		is_in_place       => $step->{note} eq 'in place',
+		has_configuration => scalar($step->{note} =~ /configuration/),
+		signal => $step->{how} eq 'as a standby' ? 'standby' : 'recovery');
+	$site->unconfigure($host, 'recovery_');
+	$site->configure(
+		$host,
+		$archive->lines('restore_command'),
+		$step->{target} ? $archive->target($step->{target}) : (),
+		$is_copy        ? $site->outsider_settings          : ());
+	$site->start($host) if $is_copy;
+	$operator->accept_drop($host);
+	return 'destroys';
+}
+
+sub actions
+{
+	return (
+		'base backup'     => \&_take_backup,
+		'archived rows'   => _on_primary(\&_archive_rows),
+		'restore point'   => _on_primary(\&_make_restore_point),
+		'dropped table'   => _on_primary(\&_drop_table),
+		'restored backup' => \&_restore);
+}
+
+#
+# The judge
+#
+
+sub examine
+{
+	my ($site, $id, $facts, $observer) = @_;
+	my $own = $site->data_file($id, 'postgresql.auto.conf');
+	my $shared =
+	  $facts->{is_node} ? $site->data_file($id, 'pg_leader.shared.conf') : '';
+	my $command = ('', "$shared\n$own" =~ /^restore_command = '(.*)'/mg)[-1];
+	my %is_kept = map { $_ => 1 } $observer->acknowledged;
+
+	delete @is_kept{ $observer->dropped };
+	$facts->{sent} = $site->archive->sent_by($id);
+	$facts->{archived} =
+	  [ $command ? grep { $is_kept{$_} } $site->archive->rows : () ];
+	($facts->{target}) = $site->archive->point_of($own);
+
+	# Nobody can count on a recovery whose target has yet to be reached.
+	$facts->{usable} = []
+	  if $own =~ /^recovery_target/m && any { /recovery\.signal$/ }
+	  keys %{ $facts->{files} };
+	return;
+}
+
+# Production is the first primary of the database, and the nodes that stream in its cluster.
+sub _note_production
+{
+	my ($production, $hosts) = @_;
+
+	foreach my $primary (grep { is_primary($hosts->[$_]) } keys %$production)
+	{
+		$production->{$_} = 1 foreach grep {
+			($hosts->[$_]{state} // '') eq 'streaming'
+			  && $hosts->[$_]{members}{$primary}
+		  }
+		  keys %{ $hosts->[$primary]{members} };
+	}
+	return;
+}
+
+# The history of the database has forked once any other server has written to the archive.  Rows that such a server
+# commits are foreign.
+sub _note_history
+{
+	my ($notes, $before, $step, $after) = @_;
+	my $production = $notes->{production};
+
+	delete @$production{ grep { !is_primary($before->[$_]) } actors($step) }
+	  if $step->{forces};
+	delete @$production{ map { @{ $step->{$_} // [] } }
+		  qw(destroys parts mounts) };
+	delete @{ $notes->{has_led} }{ @{ $step->{destroys} // [] } };
+	_note_production($production, $after);
+	while (my ($host, $facts) = each @$after)
+	{
+		$notes->{has_led}{$host} = 1 if @{ $facts->{attempts} // [] };
+		next                         if $production->{$host};
+		$notes->{has_forked} = 1
+		  if ($facts->{sent} // 0) > ($before->[$host]{sent} // 0);
+		$notes->{is_foreign}{$_} = 1 foreach @{ $facts->{attempts} // [] };
+	}
+	return;
+}
+
+sub _first_notes
+{
+	my ($judge, $hosts) = @_;
+	my %primaries = map { $_ => 1 }
+	  grep {
+		@{ $hosts->[$_]{attempts} // [] }
+		  && $judge->has_original($hosts->[$_]{tables})
+	  } keys @$hosts;
+	my $notes = { production => {%primaries}, has_led => {%primaries} };
+
+	_note_production($notes->{production}, $hosts);
+	return $notes;
+}
+
+sub _judge_recovery
+{
+	my ($judge, $host, $old, $new) = @_;
+	my $notes  = $judge->{ +__PACKAGE__ };
+	my $target = $old->{target};
+	my $wanted = $target ? $target->{rows} : $old->{archived};
+
+	# A former primary may have WAL beyond the point at which the archive has left its timeline.
+	return
+		 if $notes->{has_forked}
+	  || $notes->{has_led}{$host}
+	  || !$judge->has_original($old->{copies})
+	  || !$judge->has_original($wanted)
+	  || any { $notes->{is_foreign}{$_} } @$wanted, @{ $old->{copies} };
+	my $promise = $target ? 'target' : 'archived rows';
+	my @lacking =
+	  grep { !has($new->{tables}, $_) } sort { $a <=> $b } @$wanted;
+	my @later = grep {
+		$target && $_ > $target->{last_row} && !has($new->{attempts}, $_)
+	} @{ $new->{tables} };
+
+	$judge->count($promise);
+	return @lacking
+	  ? "$promise: host $host has recovered without rows @lacking"
+	  : (),
+	  @later
+	  ? "$promise: host $host has recovered rows @later, which are later"
+	  : ();
+}
+
+sub promises
+{
+	my ($judge, $before, $step, $after) = @_;
+	my $notes = $judge->{ +__PACKAGE__ } //= _first_notes($judge, $before);
+	my @broken =
+	  map  { _judge_recovery($judge, $_, $before->[$_], $after->[$_]) }
+	  grep { is_primary($after->[$_]) && !is_primary($before->[$_]) }
+	  map  { $_->{host} }
+	  grep { $step->{forces} && !$step->{is_dry} && $_->{outcome} eq 'done' }
+	  @{ $step->{runs} // [] };
+
+	_note_history($notes, $before, $step, $after);
+	return @broken;
+}
+
+1;
