@@ -12,6 +12,7 @@ use IPC::Run;
 use List::Util    qw(sum);
 use PgLeaderBench qw(report);
 use PgLeader::Cluster;
+use PgLeader::HAProxy;
 use PgLeader::Http;
 use PgLeader::Https;
 use PostgreSQL::Test::Utils;
@@ -48,14 +49,14 @@ my $term    = $database->status($primary)->{term};
 sub start_proxy
 {
 	my ($mode, $log) = @_;
-	local $_ = slurp_file('config/haproxy.cfg');
+	local $_ = PgLeader::HAProxy::for_test(slurp_file('config/haproxy.cfg'),
+		PostgreSQL::Test::Cluster::get_free_port());
 
 	s{#(.*) /etc/haproxy/ca.crt}{"$1 " . $https->path('root.crt')}e
 	  if $mode ne 'off';
 	s{#(.*) /etc/haproxy/(client.pem)}{"$1 " . $https->path($2)}e
 	  if $mode eq 'verify-ca';
 	s{\*:(500\d)}{$scratch/$1}g;
-	s/(abns\@\w+)/$1_$$/g;
 	s/^defaults$/defaults\n    option log-health-checks/m;
 	s/ db(\d):5432( verifyhost)?/
 		' 127.0.0.1:' . $database->node($1)->port . ($2 ? ' port ' . $http->port($1) . $2 : '')/ge;

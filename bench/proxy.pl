@@ -18,6 +18,7 @@ use IPC::Run;
 use List::Util    qw(max min pairkeys);
 use PgLeaderBench qw(median report run_or_die);
 use PgLeader::Cluster;
+use PgLeader::HAProxy;
 use PgLeaderOutage;
 use PostgreSQL::Test::Utils;
 
@@ -53,7 +54,7 @@ foreach my $id ($database->ids)
 
 my $file = PostgreSQL::Test::Utils::tempdir() . '/haproxy.cfg';
 append_to_file($file,
-	slurp_file('config/haproxy.cfg') =~
+	PgLeader::HAProxy::for_test(slurp_file('config/haproxy.cfg')) =~
 	  s/db(\d):5432/"10.9.0.1$1:" . $database->node($1)->port/ger);
 my $proxy =
   IPC::Run::start([ qw(setpriv --pdeathsig KILL haproxy -db -f), $file ],

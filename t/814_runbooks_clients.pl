@@ -17,6 +17,7 @@ use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
 use List::Util qw(max);
+use PgLeader::HAProxy;
 use PgLeader::Hosts;
 use PgLeader::Limits;
 use PgLeader::Runbook;
@@ -141,14 +142,22 @@ sub write_file
 
 my $site = PgLeader::Runbook->new('plain', hosts => scalar @nodes);
 
-start('HAProxy', qw(haproxy -db -f), "$top/config/haproxy.cfg");
+sub shipped
+{
+	return PgLeader::HAProxy::for_test(slurp_file("$top/config/$_[0]"));
+}
+
+start(
+	'HAProxy',
+	qw(haproxy -db -f),
+	write_file('haproxy.cfg', shipped('haproxy.cfg')));
 start(
 	'HAProxy with checks by login',
 	qw(haproxy -db -f),
 	write_file(
 		'external.cfg',
 		adapted(
-			slurp_file("$top/config/haproxy_external_check.cfg"),
+			shipped('haproxy_external_check.cfg'),
 			'/usr/share/pg_leader' => $top,
 			'path /usr/bin'        => "path $ENV{PATH}",
 			'*:5000'               => '*:5002')));
@@ -162,7 +171,7 @@ start(
 	write_file(
 		'container.cfg',
 		adapted(
-			slurp_file("$top/config/container/haproxy.cfg"),
+			shipped('container/haproxy.cfg'),
 			'*:5000' => '*:5004',
 			'*:5001' => '*:5005'))) if $is_full;
 my $master = start(

@@ -13,6 +13,7 @@ use lib "$FindBin::RealBin/lib";
 use IO::Socket::UNIX;
 use IPC::Run;
 use PgLeader::Cluster;
+use PgLeader::HAProxy;
 use PgLeader::Ctl;
 use PgLeader::Process;
 use PgLeader::Runbook;
@@ -233,9 +234,8 @@ SKIP:
 	my %here = (
 		'bind *:5000' =>
 		  "bind 127.0.0.1:$listen\n    bind unix\@$sockets/.s.PGSQL.$listen",
-		'path /usr/bin'  => "path $ENV{PATH}",
-		'abns@pg_leader' => "abns\@$listen",
-		'maxconn 85'     => 'maxconn 12',
+		'path /usr/bin' => "path $ENV{PATH}",
+		'maxconn 85'    => 'maxconn 12',
 		'/usr/share/pg_leader/script/health/haproxy_primary_check.sh' =>
 		  "$scratch/check.sh",
 		'inter 3s fastinter 500ms downinter 1s' =>
@@ -249,7 +249,8 @@ SKIP:
 	append_to_file("$scratch/check.sh", $script);
 	chmod 0755, "$scratch/check.sh";
 
-	my $adapted = adapted($configuration, %here);
+	my $adapted = PgLeader::HAProxy::for_test(adapted($configuration, %here),
+		PostgreSQL::Test::Cluster::get_free_port());
 	append_to_file("$scratch/haproxy.cfg", $adapted);
 	($status, $out, $err) = shell("$haproxy -c -f $scratch/haproxy.cfg");
 	is($status, 0, 'haproxy: the configuration is valid') or diag $out, $err;

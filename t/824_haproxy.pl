@@ -11,6 +11,7 @@ use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
 use PgLeader::Cluster;
+use PgLeader::HAProxy;
 use PgLeader::Hosts;
 use PgLeader::Poller;
 use PgLeader::Runbook;
@@ -57,7 +58,9 @@ my $for_patroni = PgLeader::Runbook::example('variants.md', 'haproxy');
 my %proxies     = (
 	shipped => {
 		port => 5000,
-		text => slurp_file("$scratch/haproxy.cfg") =~ s/lag=256MB/lag=1MB/r
+		text =>
+		  PgLeader::HAProxy::for_test(slurp_file("$scratch/haproxy.cfg")) =~
+		  s/lag=256MB/lag=1MB/r
 	},
 
 	# Its checks are more frequent here, to save a minute.
@@ -92,7 +95,7 @@ foreach my $name (sort keys %proxies)
 		$proxy->{port} * 10**6, 100);
 }
 
-# The nodes that connections in a row reach.  HAProxy gives its servers turns.
+# The nodes that connections in a row reach
 sub nodes_behind
 {
 	my ($port) = @_;
@@ -114,6 +117,15 @@ sub nodes_behind
 	return join ' ', sort keys %nodes;
 }
 
+# The shipped file keeps a client at one standby, whereas that for Patroni gives them turns.
+sub reads_from
+{
+	my ($name, @standbys) = @_;
+	my $nodes = nodes_behind($proxies{$name}{port} + 1);
+
+	return grep { $nodes eq $_ } $name eq 'shipped' ? @standbys : "@standbys";
+}
+
 # Of the primary and the standbys among these nodes.  Returns the primary.
 sub check_routes
 {
@@ -130,8 +142,7 @@ sub check_routes
 				return
 					 defined $primary
 				  && nodes_behind($proxy->{port}) eq $primary
-				  && nodes_behind($proxy->{port} + 1) eq join ' ',
-				  grep { $_ != $primary } @ids;
+				  && reads_from($name, grep { $_ != $primary } @ids);
 			},
 			"$name routes $about");
 		$proxy->{writer}->wait_for_rows(3);
@@ -148,6 +159,14 @@ sub check_routes
 }
 
 my $primary = check_routes('at first', $database->ids);
+
+# The workers import the snapshot of the first connection.
+ok( run_log(
+		[
+			qw(pg_dump --jobs=2 --format=directory --file), "$scratch/dump",
+			conninfo(5001)
+		]),
+	'shipped configuration: a parallel dump works on the read port');
 
 # Every node says 200 to this path, so the check must not pass it.
 my $control = PgLeader::Poller->start('/health', @endpoints);

@@ -14,6 +14,7 @@ use IPC::Run;
 use JSON::PP;
 use PgLeader::Assert;
 use PgLeader::Cluster;
+use PgLeader::HAProxy;
 use PgLeader::Http;
 use PgLeader::Https;
 use PgLeader::Metrics;
@@ -102,18 +103,18 @@ sub uncommented
 my %ports;
 foreach my $name (qw(plain container))
 {
-	local $_ =
-	  uncommented($name eq 'plain' ? 'haproxy.cfg' : 'container/haproxy.cfg');
+	local $_ = PgLeader::HAProxy::for_test(
+		uncommented(
+			$name eq 'plain' ? 'haproxy.cfg' : 'container/haproxy.cfg'),
+		PostgreSQL::Test::Cluster::get_free_port());
 
 	$ports{$name} = PostgreSQL::Test::Cluster::get_free_port();
 	s/\*:5000/127.0.0.1:$ports{$name}/;
-	s{\*:5001}{$scratch/$name.reads};
-	s/(abns\@\w+)/$1_$$/g;
+	s{\*:(5001|8404)}{$scratch/$name.$1}g;
 	s/^ *parse-resolv-conf$/    nameserver none 127.0.0.1:53/m;
 	s{^global$}{global\n    stats socket $scratch/$name.stats}m;
 	s/^(    timeout (?:connect|check)) \ds$/$1 1m/mg;
 	s/ inter 1s .*?fall/ inter 1m downinter 200ms fall/g;
-	s/ inter 250ms/ inter 1m/;
 	s/^defaults$/defaults\n    option log-health-checks/m;
 	s/ (?:db|"\$\{DB)(\d)\}?:5432"?( verifyhost)?/
 		' 127.0.0.1:' . $database->node($1)->port . ($2 ? ' port ' . $http->port($1) . $2 : '')/ge;
@@ -147,7 +148,7 @@ sub servers_of
 
 # The checks that have to succeed.
 my @checks = (
-	"candidates/db$primary", "primary/db$primary",
+	"candidates/db$primary",
 	map { "standbys/db$_" } $database->others($primary));
 
 sub column_of_checks
@@ -171,7 +172,7 @@ sub failures
 eventually
 {
 	is( column_of_checks('check_status'),
-		join(' ', ('L7OK') x 8),
+		join(' ', ('L7OK') x 6),
 		'HAProxy verifies the certificates, and presents its own');
 };
 foreach my $name (sort keys %ports)
@@ -186,6 +187,30 @@ foreach my $name (sort keys %ports)
 		is($id, $primary, "the $name file leads to the primary");
 	};
 }
+
+# An application gets the certificate of the node, which does not have the name of the proxy.
+sub verify_through_proxy
+{
+	my ($mode, $host) = @_;
+
+	return join '',
+	  run_command(
+		[
+			qw(psql -XAt -c),
+			'SELECT 1',
+			"host=$host hostaddr=127.0.0.1 port=$ports{plain} dbname=postgres sslmode=$mode sslrootcert="
+			  . $https->path('root.crt')
+		]);
+}
+
+is(verify_through_proxy('verify-ca', 'localhost'),
+	1, 'an application verifies the authority through the proxy');
+like(
+	verify_through_proxy('verify-full', 'localhost'),
+	qr/does not match host name/,
+	'... but not the name');
+is(verify_through_proxy('verify-full', 'db0'),
+	1, '... unless all certificates have it');
 
 #
 # The shipped file for Prometheus
