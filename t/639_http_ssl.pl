@@ -257,8 +257,8 @@ is($http->worker($id), $worker, 'one process has served all this');
 # Certificates of clients
 #
 
-$https->issue($_,     $PgLeader::Https::for_clients) foreach qw(proxy thief);
-$https->issue('late', $PgLeader::Https::for_clients,        expired => 1);
+$https->issue($_, $PgLeader::Https::for_clients) foreach qw(proxy thief spy);
+$https->issue('late',        $PgLeader::Https::for_clients, expired => 1);
 $https->issue('stranger',    $PgLeader::Https::for_clients, by => 'stranger');
 $https->issue('server_only', 'extendedKeyUsage = serverAuth');
 
@@ -324,8 +324,16 @@ mkdir $lists;
 $https->revoke('first', "$lists/root.crl");
 system_or_bail(qw(openssl rehash), $lists);
 is(ask('/health', $https->as('first'))->{status}, 200, 'a node is admitted');
-$database->reload_with($id, "ssl_crl_file = ''\nssl_crl_dir = '$lists'");
-status_is([ '/health', $https->as('first') ], 403, 'ssl_crl_dir revokes');
+$database->reload_with($id, "ssl_crl_dir = '$lists'");
+status_is([ '/health', $https->as('first') ],
+	403, 'ssl_crl_dir revokes beside ssl_crl_file');
+$https->revoke('spy', $https->path('root.crl'));
+$database->reload($id);
+status_is([ '/health', $https->as('spy') ], 403, '... which still counts');
+$database->reload_with($id, "ssl_crl_file = ''");
+status_is([ '/health', $https->as('spy') ], 200, '... until it is unset');
+status_is([ '/health', $https->as('first') ],
+	403, 'ssl_crl_dir alone revokes');
 is(ask('/health', $https->as('proxy'))->{status}, 200, '... but not others');
 
 $https->issue('below', $PgLeader::Https::for_clients, by => 'middle');
