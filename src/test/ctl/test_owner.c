@@ -9,8 +9,10 @@
  */
 #include "postgres_fe.h"
 
+#include <linux/magic.h>
 #include <pwd.h>
 #include <signal.h>
+#include <sys/vfs.h>
 
 #define REAL_LOCAL_SERVER
 
@@ -44,10 +46,12 @@ getpwnam(const char *name)
 	return holds("without postgres") ? NULL : &usual;
 }
 
-/* A file belongs to user 7, unless a fact says otherwise. */
+/* A file belongs to user 7, unless a fact says otherwise.  The files that mark a container are the test's own. */
 int
 stat(const char *path, struct stat *found)
 {
+	if (strcmp(path, "/.dockerenv") == 0 || strcmp(path, "/run/.containerenv") == 0)
+		path = on_host(path + 1);
 	if (fstatat(AT_FDCWD, path, found, 0) != 0)
 		return -1;
 	found->st_uid = number(psprintf("owner of %s", within_host(path)), "7");
@@ -217,6 +221,38 @@ test_server_does_not_run_without_the_lock(void **state)
 	RUN_CASES(serve, none, NULL, cases);
 }
 
+/* /proc stands for a volume that lasts, since the test's directory may itself be in memory. */
+static CtlExit
+compare_volumes(Ctl *ctl)
+{
+	unsetenv("PG_LEADER_NODES");
+	unsetenv("KUBERNETES_SERVICE_HOST");
+	if (holds("variable"))
+		setenv(fact("variable", NULL), "h0", 1);
+	puts(ctl_container_lasts_like(fact("place", "/proc"), fact("data", "/proc")) ? "<lasts>" : "<is lost>");
+	return CTL_YES;
+}
+
+static void
+test_place_has_to_last_like_the_data(void **state)
+{
+	static const char *const none[] = {NULL};
+	static const Case cases[] = {
+		CASE("a place on a host lasts", "done: <lasts>"),
+		CASE("one in memory does not", "done: <is lost>", "place=/dev/shm"),
+		CASE("it suffices for data that is in memory too", "done: <lasts>", "place=/dev/shm", "data=/dev/shm"),
+		CASE("nothing lasts in Docker", "done: <is lost>", "create .dockerenv"),
+		CASE("nothing lasts in Podman", "done: <is lost>", "create run/.containerenv"),
+		CASE("nothing lasts in a pod", "done: <is lost>", "variable=KUBERNETES_SERVICE_HOST"),
+		CASE("nothing lasts in pg_leader's image", "done: <is lost>", "variable=PG_LEADER_NODES")
+	};
+	struct statfs memory;
+
+	if (statfs("/dev/shm", &memory) != 0 || memory.f_type != TMPFS_MAGIC)
+		skip();
+	RUN_CASES(compare_volumes, none, NULL, cases);
+}
+
 int
 main(void)
 {
@@ -224,6 +260,7 @@ main(void)
 		TEST(test_command_runs_as_the_owner),
 		TEST(test_processes),
 		TEST(test_server_does_not_run_without_the_lock),
+		TEST(test_place_has_to_last_like_the_data),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

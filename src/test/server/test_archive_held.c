@@ -253,6 +253,27 @@ test_failure_to_hold_is_told(void **state)
 	assert_non_null(archive_held_collect(HELD_AT_REJOIN));
 }
 
+/* pg_rewind removes what the source lacks in pg_wal, so it must not run while a segment is held there. */
+static void
+test_segments_leave_pg_wal_before_a_rewind(void **state)
+{
+	assert_null(archive_held_collect(HELD_AT_REJOIN));
+	is_full = true;
+	assert_non_null(archive_held_evacuate());
+	is_full = false;
+
+	/* This file can neither be renamed nor copied. */
+	assert_int_equal(pg_mkdir_p(pstrdup(HELD_IN_DATA "/" OLD), 0700), 0);
+	room = 0;
+	assert_non_null(archive_held_evacuate());
+	assert_true(files_exist(IN_WAL "/" OLD));
+
+	assert_int_equal(rmdir(HELD_IN_DATA "/" OLD), 0);
+	assert_null(archive_held_evacuate());
+	assert_null(append_segments(NIL, IN_WAL));
+	assert_int_equal(list_length(append_segments(NIL, HELD_IN_DATA)), 2);
+}
+
 static void
 test_unreadable_segment_is_held(void **state)
 {
@@ -327,6 +348,7 @@ main(void)
 		cmocka_unit_test_setup_teardown(test_file_that_an_earlier_start_has_recycled_is_copied, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_last_room_is_taken_only_before_a_restartpoint, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_failure_to_hold_is_told, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(test_segments_leave_pg_wal_before_a_rewind, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_unreadable_segment_is_held, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_file_without_its_segment_is_not_held, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_of_foreign_data_only_committed_segments_stay_held, set_up, tear_down),

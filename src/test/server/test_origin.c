@@ -154,6 +154,23 @@ test_resumed_rejoin_judges_the_data_afresh(void **state)
 	assert_int_equal(origin_assess_loss(&loss).commits, 1);
 }
 
+/* Only if the WAL that was fetched again is damaged at the same place, the data is given up. */
+static void
+test_repeated_damage_is_recognized(void **state)
+{
+	OriginRecord record = {.joined = 1};
+
+	files_write_control(1, 0);
+	write_record(&record);
+	assert_true(origin_observe_damage(PAGE(5), false));
+	assert_false(origin_observe_damage(PAGE(5), true));
+	(void) read_record(&record);
+	assert_int_equal(record.own_checkpoint, InvalidXLogRecPtr);
+	assert_true(origin_observe_damage(PAGE(6), true));
+	(void) read_record(&record);
+	assert_int_equal(record.own_checkpoint, PAGE(6));
+}
+
 int
 main(void)
 {
@@ -162,6 +179,7 @@ main(void)
 		TEST(test_start_of_a_standbys_clone_proves_nothing),
 		TEST(test_minimal_wal_level_is_raised_only_after_a_clean_shutdown),
 		TEST(test_resumed_rejoin_judges_the_data_afresh),
+		TEST(test_repeated_damage_is_recognized),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);
