@@ -478,10 +478,12 @@ sub _run_command
 		$deed{is_dry} ? DRY_TIMEOUT
 	  : $may_create   ? CREATION_TIMEOUT
 	  :                 $step->{timeout} // TIMEOUT;
+
+	# With --json, a command does not say that it waits.
 	my @options = (
-		'--json',
-		$timeout      ? "--timeout=$timeout" : (),
-		$deed{is_dry} ? '--dry-run'          : ());
+		$deed{meanwhile} ? ()                   : '--json',
+		$timeout         ? "--timeout=$timeout" : (),
+		$deed{is_dry}    ? '--dry-run'          : ());
 	my %lines =
 	  map { $_ => [ $self->_command_line($_, @$arguments, @options) ] }
 	  @{ $step->{hosts} };

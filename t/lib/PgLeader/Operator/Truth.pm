@@ -71,7 +71,7 @@ sub _look_at
 
 	delete @is_kept{ $observer->dropped };
 	return {
-		%$facts{qw(is_node is_copy has_data state members tables)},
+		%$facts,
 		rows       => [ grep { $is_kept{$_} } @{ $facts->{usable} } ],
 		is_running => !!$facts->{server},
 		is_primary => defined $facts->{is_standby}

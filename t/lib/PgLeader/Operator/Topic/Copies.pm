@@ -80,8 +80,10 @@ sub _delayed_standby
 	  && $plan->chance(0.5) ? { command => 'switchover', hosts => [0] } : (),
 	  step('dropped table',
 		\@members, $delay eq '1h' ? (spared => $host) : ()),
-	  $plan->chance(0.6) ? step('checkpoint',    [ @members, $host ]) : (),
-	  $held eq 'paused'  ? step('paused replay', [$host])             : (),
+	  $plan->chance(0.7)
+	  ? (step('checkpoint', [ @members, $host ]), step('rows', \@members))
+	  : (),
+	  $held eq 'paused' ? step('paused replay', [$host]) : (),
 	  $held eq 'with a target'
 	  ? _target($plan, step('recovery target', [$host]))
 	  : (),
