@@ -182,6 +182,8 @@ test_target_has_to_lie_ahead(void **state)
 #define SHUTDOWN		{RM_XLOG_ID, XLOG_CHECKPOINT_SHUTDOWN, 99, SHORT_DATA}
 #define COMMIT_AT(second)	{RM_XACT_ID, XLOG_XACT_COMMIT, second, SHORT_DATA}
 
+#define TIMED_BYTES		64
+
 typedef struct TimedRecord
 {
 	RmgrId		manager;
@@ -198,7 +200,7 @@ write_records(const char *directory, uint32 timeline, const TimedRecord *records
 {
 	char		bytes[SEGMENT_BYTES] = {0};
 	const XLogPageHeaderData page = {.xlp_info = XLP_LONG_HEADER,.xlp_pageaddr = BEGIN};
-	const uint32 length = 64;
+	const uint32 length = TIMED_BYTES;
 
 	memcpy(bytes, &page, sizeof(page));
 	for (int i = 0; i < 3 && records[i].headers_length > 0 && (timeline > 1 || !records[i].is_promoted); i++)
@@ -254,6 +256,17 @@ test_only_the_last_record_is_the_end(void **state)
 		assert_int_equal(ending.is_shutdown, rows[i].is_shutdown);
 		assert_int_equal(ending.last_transaction_us,
 						 rows[i].last_second == 0 ? 0 : (WAL_EPOCH_S + rows[i].last_second) * USECS_PER_SEC);
+	}
+
+	/* A timeline counts only if it has records beyond the earlier one. */
+	for (uint32 timeline = 1; timeline <= 2; timeline++)
+	{
+		const TimedRecord records[3] = {SHUTDOWN, {RM_HEAP_ID, 0, 0, SHORT_DATA, timeline == 2}};
+
+		write_records(directory, 1, records);
+		write_records(directory, 2, records);
+		assert_int_equal(ctl_forked_wal_ending(directory, &control).timeline, timeline);
+		assert_int_equal(ctl_forked_wal_ending(directory, &control).end, FORK + 2 * TIMED_BYTES);
 	}
 	ctl_file_remove(directory);
 }
