@@ -17,7 +17,8 @@ my %hosts = (
 	standby => { is_node    => 1, has_data   => 1, is_running => 1 },
 	stopped => { is_node    => 1, has_data   => 1 },
 	locked  => { is_node    => 1, has_data   => 1, is_unreadable => 1 },
-	plain   => { has_data   => 1, is_running => 1 },
+	plain   => { has_data   => 1, is_running => 1, is_primary    => 1 },
+	follows => { has_data   => 1, is_running => 1 },
 	missing => { is_missing => 1, rows       => [1] },
 	empty   => {});
 
@@ -38,9 +39,15 @@ my $down = finding(
 	  . 'If it is permanently lost, run "pg_leaderctl remove db2".');
 my $set_same =
   'Set the same value on all nodes, as with "pg_leaderctl config set".';
+my $streams = error(
+	'server 10.9.0.10:5432 still streams to this standby',
+	'Stop that server, or run "pg_leaderctl recover" there if it is a standby too.  '
+	  . 'For a planned move, add --timeout=SECS, and stop that server while the command waits.  '
+	  . 'For a drill, stop this standby first.');
 my $no_start = 'Correct the cause, and run the command again.';
 
-# Host 1 prints the output.  A row has a title, the output, the hosts with a star at the keeper, and the result.
+# Host 1 prints the output.  A row has a title, the output, the hosts with a star at the keeper, and the result,
+# in which a bar divides the branches.  With a question mark before the hosts, the reader may want anything.
 #<<<
 my @rows = (
 	[ 'the first sentence that applies counts', $no_data, '*primary missing', 'mount 1' ],
@@ -73,6 +80,17 @@ my @rows = (
 	[ 'the truth alone repairs nothing', error('no', 'If it is not needed, empty it.'), 'empty *missing', '' ],
 	[ 'the hint of a server counts', "pg_leaderctl: error: the server refuses: ERROR:  no\nHINT:  Mount it.\n",
 		'*primary missing', 'mount 1' ],
+	[ 'each sentence that applies is a branch', $streams, '?*plain follows', 'stop 0 | hand over 1 0 | stop 1' ],
+	[ '... and so is each alternative', $streams, '?*follows follows',
+		'stop 0 | run 0 pg_leaderctl recover | hand over 1 0 | stop 1' ],
+	[ '... but a drill is not for one who wants the cluster back', $streams, '*plain follows', 'stop 0' ],
+	[ '... and a further sentence without a condition is none', error('no', 'Mount it.  Stop it.'),
+		'*primary missing', 'mount 1' ],
+	[ '... nor is one with unknown words', error('no', 'Mount it.  If it rains, pray.'),
+		'*primary missing', 'mount 1' ],
+	[ 'the broken lines of "list" are joined',
+		"WARNING [node] db2 is\n  down [code]\n  Remedy: If that fails, pray. Start its\n  server.\nNo writes.\n",
+		'standby *primary stopped', 'start 2' ],
 	[ 'an error needs a hint', "pg_leaderctl: error: no\n", '*primary missing', 'there is no hint for: no' ],
 	[ '... of its own', "pg_leaderctl: warning: odd\npg_leaderctl: hint: Mount it.\npg_leaderctl: error: no\n",
 		'*primary missing', 'there is no hint for: no' ],
@@ -86,18 +104,25 @@ my @rows = (
 foreach my $row (@rows)
 {
 	my ($title, $output, $hosts, $expected) = @$row;
-	my @names = split ' ', $hosts;
+	my @names = split ' ', $hosts =~ s/^\?//r;
 	my %truth = (
-		hosts  => [ map { $hosts{s/\*//r} } @names ],
-		list   => [ keys @names ],
-		keeper => grep { $names[$_] =~ /\*/ } keys @names);
-	my $run    = { host => 1, status => 1, output => $output };
-	my $result = eval {
-		join '; ',
-		  map { "@$_" } PgLeader::Operator::Hints::steps($run, \%truth);
-	} // $@ =~ s/\n\z//r;
+		hosts          => [ map { $hosts{s/\*//r} } @names ],
+		list           => [ keys @names ],
+		wants_anything => scalar($hosts =~ /^\?/),
+		keeper         => grep { $names[$_] =~ /\*/ } keys @names);
+	my $run = { host => 1, status => 1, output => $output };
+	my ($count, @results) = 1;
 
-	is($result, $expected, $title);
+	for (my $index = 0; $index < $count; $index++)
+	{
+		push @results, eval {
+			join '; ',
+			  map { "@$_" }
+			  PgLeader::Operator::Hints::steps($run, \%truth,
+				sub { $count = $_[0]; $index });
+		} // $@ =~ s/\n\z//r;
+	}
+	is(join(' | ', @results), $expected, $title);
 }
 
 done_testing();

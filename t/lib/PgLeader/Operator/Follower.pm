@@ -10,9 +10,11 @@ PgLeader::Operator::Follower - follows the printed hints until the cluster is wh
 =head1 DESCRIPTION
 
 This DBA comes after the careless operator, and knows only the playbook, which runs
-C<pg_leaderctl setup> on all hosts, and C<pg_leaderctl check>.  Every other step is one that
-L<PgLeader::Operator::Hints> has read in their output, except that a volume of which no host has a
-trace is mounted first.  This file carries the steps out.
+C<pg_leaderctl setup> on all hosts, C<pg_leaderctl list> and C<pg_leaderctl check>.  Every other
+step is one that L<PgLeader::Operator::Hints> has read in their output, except that a volume of which
+no host has a trace is mounted first.  L<PgLeader::Operator::Deeds> carries the steps out.
+
+L<PgLeader::Operator::Topic::Branches> follows the branches that are for other aims, such as a drill.
 
 =cut
 
@@ -23,31 +25,15 @@ use warnings;
 
 use List::Util qw(all any uniq);
 use PgLeader::Limits;
+use PgLeader::Operator::Deeds;
 use PgLeader::Operator::Hints;
 use PgLeader::Operator::Judge;
 use PgLeader::Operator::Truth;
 use PgLeader::Process;
-use PostgreSQL::Test::Utils;
-use Text::ParseWords qw(shellwords);
 
 # A host often waits in vain for one that has failed, so the --timeout of the playbook is short, in seconds.  It
 # is doubled whenever the hints lead to the same steps again, lest a busy machine be taken for a circle.
 use constant { ROUNDS => 14, REPETITIONS => 3, TIMEOUT => 8 };
-
-# Each gets the follower, the host and the argument of a step, and returns the runs whose output is to be read next.
-my %deeds = (
-	'run'       => \&_run_quoted,
-	'add'       => \&_add_option,
-	'repeat'    => sub { return },
-	'wait'      => \&_wait,
-	'secret'    => sub { $_[0]{secret} = $_[0]->_join_file($_[1]); return },
-	'unset'     => sub { return $_[0]{site}->unconfigure(@_[ 1, 2 ]) },
-	'call'      => sub { $_[0]{site}->ask($_[1], "SELECT $_[2]"); return },
-	'start'     => sub { return $_[0]{site}->start($_[1]) },
-	'stop'      => sub { return $_[0]{site}->stop($_[1]) },
-	'mount'     => sub { return $_[0]{site}->mount($_[1]) },
-	'permit'    => sub { return $_[0]{site}->restore_permissions($_[1]) },
-	'move away' => sub { return $_[0]{site}->move_away(@_[ 1, 2 ]) });
 
 =over
 
@@ -57,7 +43,8 @@ Returns a follower for the present state of the hosts, or nothing if no copy of 
 
 =item $follower->follow
 
-Returns nothing once the cluster is whole, and otherwise a line that says what has kept it from that.
+Returns nothing once the cluster is whole or the judge has objected, and otherwise a line that says what
+has kept the cluster from being whole.
 
 =back
 
@@ -74,8 +61,8 @@ sub new
 		observer => $observer,
 		truth    => $truth,
 		list     => [ uniq 0, 1, 2, $truth->keeper ],
-		secret   => sprintf("%064d\n", 0),
-		timeout  => TIMEOUT
+		deeds    => PgLeader::Operator::Deeds->new(
+			$operator, $truth, timeout => TIMEOUT)
 	}, $class;
 }
 
@@ -85,8 +72,9 @@ sub follow
 
 	$self->{operator}
 	  ->announce('a DBA wants the data of host ' . $self->{truth}->keeper);
+	$self->{deeds}->take([ [ 'unblock', $self->{truth}->keeper ] ]);
 	$self->_mount_unknown_volume;
-	return if eval { $self->_follow; 1 };
+	return if eval { $self->_follow; 1 } || $self->{operator}->findings;
 	return "hints: $@" =~ s/\n\z//r;
 }
 
@@ -103,18 +91,22 @@ sub _mount_unknown_volume
 		PgLeader::Operator::Judge::shows_data($self->{observer}->examine($_))
 	} @{ $self->{list} };
 	$self->{operator}->announce("    the manual says: host $keeper: mount");
-	$self->{site}->mount($keeper);
+	$self->{deeds}->take([ [ 'mount', $keeper ] ]);
 	return;
 }
 
 sub _follow
 {
 	my ($self) = @_;
+	my $deeds = $self->{deeds};
 	my (@failed, %count);
 
 	foreach (1 .. ROUNDS)
 	{
-		my @runs  = @failed ? @failed : $self->_run_playbook;
+		my @runs =
+		  @failed ? @failed : $deeds->run_playbook(@{ $self->{list} });
+
+		return if $self->{operator}->findings;
 		my @steps = $self->_read(@failed = _failed(@runs));
 
 		# If the hints only ask for patience, the other hosts or the findings may tell why it is in vain.
@@ -133,27 +125,15 @@ sub _follow
 
 		my %is_taken;
 		@steps = grep { !$is_taken{"@$_"}++ } @steps;
-		my $words = join '; ',
-		  map { "host $_->[1]: @$_[0, 2 .. $#$_]" } @steps;
+		my $words = PgLeader::Operator::Hints::words(@steps);
 		die "they lead in a circle, to $words:\n",
 		  map { $_->{output} } @failed
 		  if $count{$words}++ == REPETITIONS;
-		$self->{timeout} = TIMEOUT * 2**($count{$words} - 1);
+		$deeds->{timeout} = TIMEOUT * 2**($count{$words} - 1);
 		$self->{operator}->announce("    the hints say: $words");
-		@failed = _failed($self->_take(\@steps, @failed));
+		@failed = _failed($deeds->take(\@steps, @failed));
 	}
 	die 'the cluster is not whole after ' . ROUNDS . " rounds\n";
-}
-
-# Returns the runs of the steps.  If these only clear the way for a quoted command, that is run again.
-sub _take
-{
-	my ($self, $steps, @failed) = @_;
-	my @runs = map { $deeds{ $_->[0] }->($self, @$_[ 1, 2 ]) } @$steps;
-
-	return @runs if @runs;
-	return map { $self->_run([ $_->{host}, @{ $_->{words} } ]) }
-	  grep { "@{ $_->{words} }" !~ /--nodes=| check$/ } @failed;
 }
 
 sub _failed
@@ -169,122 +149,55 @@ sub _are_idle
 sub _read
 {
 	my ($self, @runs) = @_;
-	my $truth = @runs && $self->{truth}->now(@{ $self->{list} });
+	my $truth  = @runs && $self->{truth}->now(@{ $self->{list} });
+	my $choose = sub { $self->{operator}->choose(@_) };
 
 	return map {
 		my $run = $_;
 		my @steps;
 
-		eval { @steps = PgLeader::Operator::Hints::steps($run, $truth); 1 }
+		eval {
+			@steps = PgLeader::Operator::Hints::steps($run, $truth, $choose);
+			1;
+		}
 		  or die "on host $run->{host}, $@$run->{output}";
 		@steps;
 	} @runs;
 }
 
-# Takes a host and a command for each run.
-sub _run
+sub _report
 {
-	my ($self, @commands) = @_;
-	my @runs = $self->{site}
-	  ->run($PostgreSQL::Test::Utils::timeout_default, @commands);
+	my ($self, $command) = @_;
 
-	while (my ($index, $run) = each @runs)
-	{
-		my (undef, @words) = @{ $commands[$index] };
-
-		$run->{words} = \@words;
-		$self->{last_command}[ $run->{host} ] = \@words
-		  unless "@words" =~ / check$/;
-		$self->{operator}->announce(
-				"host $run->{host}: "
-			  . join(' ', grep { !/^--(set|secret-file|nodes)=/ } @words)
-			  . ": $run->{status}"
-			  . (
-				$run->{output} =~ /(?:: error:|^CRITICAL|^WARNING)( .*)/m
-				? ",$1"
-				: ''));
-	}
-	return @runs;
-}
-
-sub _run_playbook
-{
-	my ($self)  = @_;
-	my $site    = $self->{site};
-	my @command = (
-		qw(pg_leaderctl setup),
-		'--nodes=' . join(',', map { "10.9.0.1$_" } @{ $self->{list} }),
-		'--secret-file=' . $site->private_file('playbook', $self->{secret}),
-		"--timeout=$self->{timeout}");
-
-	return $self->_run(
-		map {
-			[
-				$_, @command,
-				$site->missing_settings($_),
-				@{ delete $self->{options}{$_} // [] }
-			]
-		} @{ $self->{list} });
+	$self->{truth}->now(@{ $self->{list} });
+	return $self->{deeds}
+	  ->run([ $self->{truth}->keeper, 'pg_leaderctl', $command ]);
 }
 
 # A busy machine has findings that pass by themselves.  So this asks again for a while if they are not understood,
-# and with patience also if they call for no deed.
+# and with patience also if they call for no deed.  "list" has no verdict, so only its remedies can end the search.
 sub _check
 {
 	my ($self, $is_patient) = @_;
 	my @failed;
 
-	$self->_wait;
+	$self->{deeds}->settle;
+	if ($self->{operator}->choose(2))
+	{
+		@failed = $self->_report('list');
+		return @failed if eval { !_are_idle($self->_read(@failed)) };
+	}
 	PgLeader::Process::within(
 		$PgLeader::Limits::answer_seconds,
 		sub {
-			$self->{truth}->now(@{ $self->{list} });
-			@failed = _failed(
-				$self->_run(
-					[ $self->{truth}->keeper, qw(pg_leaderctl check) ]));
+			@failed = _failed($self->_report('check'));
 			return 1 unless @failed;
-			return eval { !_are_idle($self->_read(@failed)) || !$is_patient };
+			return 1
+			  if eval { !_are_idle($self->_read(@failed)) || !$is_patient };
+			$self->{deeds}->settle;
+			return 0;
 		});
 	return @failed;
-}
-
-sub _wait
-{
-	my ($self) = @_;
-
-	$self->{observer}->settle($self->{timeout});
-	return;
-}
-
-sub _join_file
-{
-	my ($self, $host) = @_;
-	return $self->{site}->join_file($host // $self->{truth}->keeper) // '';
-}
-
-# The hosts have no sudo, and need none.
-sub _run_quoted
-{
-	my ($self, $host, $command) = @_;
-	my $site  = $self->{site};
-	my $file  = $site->private_file('cluster.join', $self->_join_file);
-	my @words = map { s/\bFILE$/$file/r } shellwords($command =~ s/^sudo //r);
-
-	push @words, $site->missing_settings($host)
-	  if $command =~ /pg_leaderctl (init|join|setup)\b/;
-	return $self->_run([ $host, @words ]);
-}
-
-# The playbook runs on all hosts at once, so its options have to wait for the next round.
-sub _add_option
-{
-	my ($self, $host, $option) = @_;
-	my @words = @{ $self->{last_command}[$host] };
-
-	return $self->_run([ $host, @words, $option ])
-	  unless any { /^--nodes=/ } @words;
-	push @{ $self->{options}{$host} }, $option;
-	return;
 }
 
 1;

@@ -5,14 +5,15 @@ PgLeader::Operator::Hints - reads the next steps from what pg_leaderctl has prin
 
 =head1 SYNOPSIS
 
-  my @steps = PgLeader::Operator::Hints::steps($run, $truth);
+  my @steps = PgLeader::Operator::Hints::steps($run, $truth, $choose);
 
 =head1 DESCRIPTION
 
 This is pure, and knows no repair by itself: it only knows words, which are those of
-L<PgLeader::Operator::Phrases>.  It reads a hint sentence by sentence, and takes the first whose
-condition holds and whose actions have anything to do.  From the message it only takes what the
-hint refers to, such as a host.  A quoted command is taken as it is printed.
+L<PgLeader::Operator::Phrases>.  It reads a hint sentence by sentence.  A I<branch> is a sentence
+whose condition holds and whose actions have anything to do, or one of its alternatives.  After the
+first branch, a sentence without a condition is taken for its explanation.  From the message it only
+takes what the hint refers to, such as a host.  A quoted command is taken as it is printed.
 
 =cut
 
@@ -30,13 +31,14 @@ sub _advice
 {
 	my ($status, $output) = @_;
 
+	# "list" breaks its lines.
+	my @findings = ($output =~ s/\n  (?!Remedy: )/ /gr) =~
+	  /^(?:CRITICAL|WARNING|UNKNOWN) (.*)(?:\n  Remedy: (.*))?/mg;
+
+	return pairs @findings if @findings;
 	return pairs $output =~
 	  /^pg_leaderctl: warning: (.*)\n(?:pg_leaderctl: detail: .*\n)?pg_leaderctl: hint: (.*)/mg
 	  if $status eq '0';
-	my @findings =
-	  $output =~ /^(?:CRITICAL|WARNING|UNKNOWN) (.*)(?:\n  Remedy: (.*))?/mg;
-
-	return pairs @findings if @findings;
 	my ($error) = $output =~ /.*^pg_leaderctl: error: (.*)/ms
 	  or return [ $output =~ /(.*)\n*\z/, undef ];
 
@@ -60,12 +62,12 @@ sub _take
 	return;
 }
 
-# Returns the steps of a sentence.  "was_met" of the case tells "Otherwise" of the condition before it.
+# Adds the steps of each alternative of a sentence to "branches" or "idle" of the case, whose "was_met" tells
+# "Otherwise" of the condition before it.
 sub _read_sentence
 {
 	my ($case, $sentence) = @_;
 	my $rest = lcfirst $sentence =~ s/\.$//r;
-	my @steps;
 
 	return if $rest =~ s/^otherwise,? // && $case->{was_met};
 	if (my $answer =
@@ -73,30 +75,51 @@ sub _read_sentence
 	{
 		return unless $case->{was_met} = $answer->[0];
 	}
-	while ($rest =~ s/^[,;:]? ?(?:and )?(?:then )?(?=.)//)
+	elsif (@{ $case->{branches} } && $rest !~ /^or /)
 	{
-		my $is_alternative = $rest =~ s/^or (?:else )?//;
-
-		last if $is_alternative && @steps;
-		my $meaning =
-		  _take(\$rest, $case, PgLeader::Operator::Phrases::actions())
-		  // die "the words \"$rest\" are not understood\n";
-		push @steps, @$meaning;
+		return;
 	}
-	return @steps;
+
+	my $joint = qr/^[,;:]? ?(?:and )?(?:then )?/;
+	while ($rest =~ s/$joint(?:or (?:else )?)?(?=.)//)
+	{
+		my @steps;
+
+		do
+		{
+			push @steps,
+			  @{ _take(\$rest, $case, PgLeader::Operator::Phrases::actions())
+				  // die "the words \"$rest\" are not understood\n" };
+		} while ($rest =~ s/$joint(?=.)// && $rest !~ /^or /);
+
+		if (any { !is_idle($_) } @steps)
+		{
+			push @{ $case->{branches} }, \@steps;
+		}
+		else
+		{
+			push @{ $case->{idle} }, @steps;
+		}
+	}
+	return;
 }
 
 =over
 
-=item PgLeader::Operator::Hints::steps($run, $truth)
+=item PgLeader::Operator::Hints::steps($run, $truth, $choose)
 
-Returns the steps that the output of a run calls for, which are none if no sentence applies.
-Dies if a hint is missing, or has unknown words.  The run has C<host>, C<status> and C<output>.
+Returns the steps that the output of a run calls for, which are none if no sentence applies.  The
+function gets the number of branches, and returns the index of one.  Dies if a hint is missing, or if
+there are unknown words and no branch.  The run has C<host>, C<status> and C<output>.
 L<PgLeader::Operator::Phrases> describes the truth and the steps.
 
 =item PgLeader::Operator::Hints::is_idle($step)
 
-Whether a step is only to wait or to try again.  Such a step counts only if no later sentence applies.
+Whether a step is only to wait or to try again.  Such a step counts only if no branch applies.
+
+=item PgLeader::Operator::Hints::words(@steps)
+
+Describes steps.
 
 =back
 
@@ -104,30 +127,34 @@ Whether a step is only to wait or to try again.  Such a step counts only if no l
 
 sub steps
 {
-	my ($run, $truth) = @_;
-	my @idle;
+	my ($run, $truth, $choose) = @_;
+	my (@idle, $unknown);
 
 	foreach my $advice (_advice(@$run{qw(status output)}))
 	{
 		my ($message, $hint) = @$advice;
 		my @named = uniq $message =~ /\b(?:db|10\.9\.0\.1)(\d)\b/g;
-		my $case  = {
+		my @branches;
+		my $case = {
 			%$truth,
-			here    => $run->{host},
-			message => $message,
-			named   => \@named
+			here     => $run->{host},
+			message  => $message,
+			named    => \@named,
+			choose   => $choose,
+			branches => \@branches,
+			idle     => \@idle
 		};
 
 		die 'there is no hint for: ' . ($message =~ s/\n*\z/\n/r)
 		  unless defined $hint;
-		foreach my $sentence (split /(?<=\.)  /, $hint)
+		foreach my $sentence (split /(?<=\.) +(?=[A-Z"])/, $hint)
 		{
-			my @steps = _read_sentence($case, $sentence);
-
-			return @steps if any { !is_idle($_) } @steps;
-			push @idle, @steps;
+			next if eval { _read_sentence($case, $sentence); 1 };
+			$unknown //= $@;
 		}
+		return @{ $branches[ $choose->(scalar @branches) ] } if @branches;
 	}
+	die $unknown if $unknown;
 	return @idle;
 }
 
@@ -135,6 +162,12 @@ sub is_idle
 {
 	my ($step) = @_;
 	return $step->[0] =~ /^(repeat|wait)$/;
+}
+
+sub words
+{
+	my (@steps) = @_;
+	return join '; ', map { "host $_->[1]: @$_[0, 2 .. $#$_]" } @steps;
 }
 
 1;

@@ -9,18 +9,23 @@ Each row has a pattern, and a function that gets the case and what the pattern h
 must say no more than its words do: it may look at the truth to find out whether there is a volume to
 mount, but not to choose a repair that the hint does not name.  The first row that fits counts.
 
-A case has these keys, of which the first three are the truth:
+A case has these keys, of which the first four are the truth:
 
   hosts   for each host, a hash with is_node, has_data, is_running, is_primary, is_missing (its
           volume), is_unreadable, is_stranger (to the keeper's cluster), is_copy (of another host's node),
-          the rows of its data, and its server's state and members
+          the rows of its data, its server's state and members, and the facts of the topics
   list    the hosts of the playbook
   keeper  the host whose data is wanted
+  wants_anything
+          whether the reader may have other aims than to get the cluster back, such as a drill
+  choose  a function that returns one of so many indexes
+  branches
+          those that the hint has had so far
   here    the host that has printed the hint
   message what has gone wrong
   named   the hosts that the message names
 
-A step is an array of a deed of L<PgLeader::Operator::Follower>, a host, and perhaps an argument.
+A step is an array of a deed of L<PgLeader::Operator::Deeds>, a host, and perhaps an argument.
 
 =cut
 
@@ -77,6 +82,38 @@ sub _refusing_node
 	  _subjects($case);
 }
 
+sub _members
+{
+	my ($case) = @_;
+	my $members = $case->{hosts}[ $case->{keeper} ]{members} // {};
+
+	return grep { $members->{$_} } keys @{ $case->{hosts} };
+}
+
+# The other hosts of the cluster that the message names, or else of the one that the data of this host names.
+sub _former_cluster
+{
+	my ($case) = @_;
+	my @named = (
+		@{ $case->{named} },
+		@{ $case->{hosts}[ $case->{here} ]{names} // [] });
+
+	return grep { $_ != $case->{here} } uniq @named,
+	  map { sort keys %{ $_->{members} // {} } } @{ $case->{hosts} }[@named];
+}
+
+# The host of a node that the hint calls by its ID, if it is in a cluster with this host.
+sub _host_of
+{
+	my ($case, $node) = @_;
+	my $hosts = $case->{hosts};
+
+	return grep {
+		($hosts->[$_]{node_id} // -1) == $node
+		  && $hosts->[$_]{members}{ $case->{here} }
+	} keys @$hosts;
+}
+
 sub _newcomers
 {
 	my ($case) = @_;
@@ -104,6 +141,9 @@ sub _is_missing  { return $_->{is_missing} }
 sub _is_locked   { return $_->{is_unreadable} }
 sub _is_stranger { return $_->{is_stranger} }
 sub _is_node     { return $_->{is_node} }
+sub _is_detoured { return $_->{uses_virtual_address} }
+sub _is_running  { return $_->{is_running} }
+sub _is_standby  { return $_->{has_data} && !$_->{is_primary} }
 sub _is_primary  { return $_->{is_primary} }
 sub _leads       { return ($_->{state} // '') eq 'primary' }
 sub _has_cluster { return _is_node() || _is_missing() }
@@ -159,6 +199,14 @@ sub _no        { return 0 }
 sub _nothing   { return }
 sub _is_wanted { return $_[0]{here} == $_[0]{keeper} }
 sub _is_spare  { return !_is_wanted(@_) }
+sub _maybe     { return $_[0]{choose}->(2) == 0 }
+sub _may_want  { return $_[0]{wants_anything} }
+
+sub _may_want_or_must
+{
+	my ($case) = @_;
+	return _may_want($case) || !@{ $case->{branches} };
+}
 
 sub _are_spare
 {
@@ -182,6 +230,41 @@ sub _is_majority_lost
 	  grep { _can_return() && !$_->{is_copy} } @{ $case->{hosts} }[@voters];
 
 	return @voters && @left <= @voters / 2;
+}
+
+# For each node, whether the keeper's server takes the password of its file.
+sub _accepted
+{
+	my ($case) = @_;
+	return $case->{hosts}[ $case->{keeper} ]{accepted} // {};
+}
+
+sub _is_role_changed
+{
+	my @verdicts = values %{ _accepted(@_) };
+	return grep({ !$_ } @verdicts) > @verdicts / 2;
+}
+
+sub _has_wrong_password
+{
+	my ($case, $host) = @_;
+	my $is_accepted = _accepted($case)->{ $host // $case->{here} };
+
+	return defined $is_accepted
+	  ? !$is_accepted && !_is_role_changed($case)
+	  : _is_spare($case);
+}
+
+# Runs a command with the join file of the keeper, or on the keeper with that of a node whose password is right.
+sub _run_with_other_file
+{
+	my ($case, $host, $command) = @_;
+	my $accepted = _accepted($case);
+	my $other = first { $_ != $host && $accepted->{$_} } sort keys %$accepted;
+
+	$command =~ s/\bFILE\b/FILE$other/
+	  if defined $other && !($accepted->{ $case->{keeper} } // 1);
+	return [ 'run', $host, $command ];
 }
 
 sub _is_access_denied
@@ -225,6 +308,35 @@ sub _set_same_value
 	return [ 'run', $case->{here}, "$command $name=$value" ];
 }
 
+# The standby has to stream from the primary, which is stopped first.
+sub _move_from_cluster
+{
+	my ($case)    = @_;
+	my @sources   = _former_cluster($case);
+	my @primaries = grep {
+			 $case->{hosts}[$_]{is_primary}
+		  && $case->{hosts}[$_]{is_running}
+	} @sources or return;
+
+	return (
+		_do('run', sub { @primaries }, \&_is_node)
+		  ->($case, 'pg_leaderctl pause'),
+		[ 'start',     $case->{here} ],
+		[ 'hand over', $case->{here}, join ' ', uniq @primaries, @sources ]);
+}
+
+# A drill is for a copy on a spare host.
+sub _block_copy
+{
+	my ($case) = @_;
+	my $here = $case->{here};
+
+	return
+	  if !$case->{hosts}[$here]{is_copy}
+	  || any { $_ == $here } @{ $case->{list} };
+	return [ 'block', $here ], [ 'add', $here, '--set=archive_mode=off' ];
+}
+
 sub _run_each
 {
 	my ($case, $commands) = @_;
@@ -239,6 +351,8 @@ my $permit = _do('permit', \&_here, \&_is_locked);
 #<<<
 my @conditions = (
 	# What is lost
+	qr/if it $lost(?=, add the same)/                  => _none(\&_former_cluster, \&_is_running),
+	qr/if that $lost/                                  => _none(\&_subjects, \&_hides_rows),
 	qr/if that data $lost/                             => _none(\&_subjects, \&_hides_rows),
 	qr/(?:only )?if (?:they|it|its host) $lost/        => _none(\&_subjects, \&_can_return),
 	qr/if (?:the whole|that) cluster $lost/            => _none(\&_keeper, \&_has_cluster),
@@ -248,7 +362,9 @@ my @conditions = (
 	qr/if their data $lost/                            => _none(\&_all, \&_hides_rows),
 
 	# What is there
-	qr/if that cluster still runs/                       => _any(\&_keeper, \&_leads),
+	qr/if primary_conninfo names a virtual address[^,]*/ => _any(\&_here, \&_is_detoured),
+	qr/for a member/                                     => _any(\&_here, \&_is_fellow),
+	qr/if (?:that|its) cluster still runs/                  => _any(\&_keeper, \&_leads),
 	qr/if that server is a node/                         => _any(\&_subjects, \&_is_node),
 	qr/if a volume with that cluster's data is missing/  => _any(\&_here, \&_is_missing),
 	qr/if volumes are missing on those hosts/            => _any(\&_all, \&_hides_rows),
@@ -256,7 +372,9 @@ my @conditions = (
 	qr/only if that server is in another .*? to be \w+/  => _none(\&_subjects, \&_is_fellow),
 	qr/if a volume belongs there/                        => _any(\&_here, \&_is_missing),
 	qr/if a command that made a cluster .*? interrupted/ => \&_is_alone,
-	qr/if only this node has a wrong password file/      => \&_is_spare,
+	qr/if only this node has a wrong password file/      => \&_has_wrong_password,
+	qr/if only (?:this node|db(\d)) fails/               => \&_has_wrong_password,
+	qr/if (?:the role|role pgleader)[\w' ]* was changed(?: by mistake| or has expired)?/ => \&_is_role_changed,
 
 	# What is wanted
 	qr/to (?:recover it, and )?make a new cluster from (?:it|that data(?: instead)?)/ => \&_is_wanted,
@@ -268,40 +386,68 @@ my @conditions = (
 	qr/to go on without that cluster/                                    => \&_is_wanted,
 	qr/if that server is meant/                                          => \&_is_wanted,
 	qr/if that standby is not needed/                                    => \&_are_spare,
-	qr/if this host takes its place|to take the place of that member/    => \&_yes,
+	qr/if this host takes its place/                                     => \&_maybe,
+	qr/to take the place of that member|to accept that risk/             => \&_yes,
 	qr/to replay everything|to go on without it|to finish it/            => \&_yes,
-	qr/to stop before a mistake|to restore (?:a single|only this) node/  => \&_no,
+	qr/to let the hosts choose again|to keep the data as it is/          => \&_yes,
+	qr/to (?:give up|discard) (?:the|any) commits that only [\w ]*ha\w+/ => \&_yes,
+	qr/to restore (?:a single|only this) node/                           => \&_is_spare,
+	qr/to make a separate cluster beside it/                             => \&_may_want_or_must,
+	qr/to stop before a mistake|to change that(?:, and its data)?/       => \&_may_want,
+	qr/if this node has commits that are missing there, [\w ]*/          => \&_is_spare,
+	qr/if the cluster is being taken apart|if it is meant to last/       => \&_no,
+	qr/if the shared value is to apply|if they do already/               => \&_no,
 	qr/if a node is to move/                                             => \&_no,
-	qr/for a (?:drill[^,]*|planned move)/                                => \&_no,
+	qr/for a (?:drill[^,]*|planned move)/                                => \&_may_want,
+	qr/to (?:take out only one node|remove all shared settings and rules)/ => \&_may_want,
 
 	# What does not happen in an episode.  The playbook has repeated any setup that was interrupted.
 	qr/if (?:that fails|this lasts|it does not start|it runs|they run)[^,]*/      => \&_no,
 	qr/if a command (?:is setting it up|such as .*? was interrupted on its host)/ => \&_no,
-	qr/if the role was changed by mistake|if role pgleader was changed/           => \&_no);
+	qr/if a node overrides it|if primary_conninfo has a role of your own/         => \&_no);
 
 my @actions = (
 	# Commands
 	qr/run "pg_leaderctl setup" again/                       => _do('repeat', \&_here),
 	qr/(?:run|repeat) (?:it|the command) (?:again|on all).*/ => _do('repeat', \&_here),
+	qr/run (?:it|the command) on node (\d+)/ => sub { map { [ 'try on', $_, $_[0]{here} ] } _host_of(@_) },
+	qr/allow (?:more|at least that much) time.*|try again.*/ => _do('repeat', \&_here),
+	qr/$run on all (?:their|its) hosts/                      => _do('repeat', \&_here),
+	qr/$run on each node, beginning with the primary/        => _do('run', sub { uniq _keeper(@_), _members(@_) }),
+	qr/remove it with $quoted/                               => _do('run', \&_keeper),
+	qr/$run with a lower number(?:, first)?/                 => sub { [ 'run', _keeper(@_), $_[1] =~ s/( N)?$/ 1/r ] },
+	qr/$run on (?:a restored backup|that host).*/            => \&_nothing,
 	qr/wait\b.*/                                             => _do('wait', \&_here),
 	qr/$run without --nodes and --secret-file/               => _do('run', \&_here),
 	qr/$run on a node to renew its join file, and copy that/ =>
 	  sub { [ 'run', _keeper(@_), $_[1] ], [ 'secret', _keeper(@_) ] },
 	qr/join the cluster of node \d+ with $quoted/            => _if(\&_is_spare, _do('run', \&_here)),
+	qr/$run there if it is a standby too/                    => _do('run', \&_subjects, \&_is_standby),
+	qr/(?:correct its password file: )?$run (?:here|on db(\d)|on its host), with another node's join file/ =>
+	  sub { _run_with_other_file($_[0], $_[2] // (_subjects($_[0]))[0], $_[1]) },
 	qr/$run there, to find out .*/                           => \&_nothing,
 	qr/$run on db(\d)/                                       => sub { [ 'run', $_[2], $_[1] ] },
 	qr/$run (?:there|on its host|on a new one)/              => _do('run', \&_subjects),
 	qr/$run on the (?:primary|leader)'s host/                => _do('run', \&_keeper),
 	qr/$run on (?:a node with data|a node|any node)/         => _do('run', \&_keeper),
 	qr/$run on the (?:newest standby|[\w ]*? newest data)/   => _do('run', \&_keeper),
-	qr/$run(?: here| if failover is on)?/                    => _do('run', \&_here),
+	qr/$run(?: here| first| if failover is on)?/                 => _do('run', \&_here),
 	qr/add a (?:third node[^:]*|voter): $run on its host/    => _do('run', \&_newcomers),
-	qr/add a voter, or run ($quoted(?: and $quoted)*)/       => \&_run_each,
+	qr/add a voter, or run ($quoted(?: and $quoted)*)(?! with)/       => \&_run_each,
 	qr/set the same value on all nodes, as with $quoted/     => \&_set_same_value,
 
 	# Options
+	qr/add --timeout=SECS, and stop that server while the command waits/ =>
+	  sub { [ 'hand over', _here(@_), (_subjects(@_))[0] ] },
+	qr/(?:accept that|end their sharing) with (--yes)/     => _do('add', \&_here),
+	qr/first let this standby stream, pause any failover, and begin with the primary/ => \&_move_from_cluster,
+	qr/add the same options with the values that .*/       => sub { [ 'add', _here(@_), '--set=archive_mode=on' ] },
+	qr/leave out (--[-\w]+)(?: here)?/                     => _do('omit', \&_here),
+	qr/add (--set=.*)/                                     =>
+	  sub { [ 'add', _here(@_), join ' ', $_[1] =~ /--set=[^ ,]*/g ] },
 	qr/(?:add|run the command (?:once )?with) (--[-\w=]+)/ => _do('add', \&_here),
 	qr/with (--replace-data), the directory is renamed.*/  => _if(\&_is_spare, _do('add', \&_here)),
+	qr/copy the file "cluster\.join" from the node directory of any node/ => _do('secret', \&_keeper),
 	qr/name a copy of "[^"]*cluster\.join" instead/        => _if(\&_is_wanted, _do('secret', \&_here)),
 	qr/give --secret-file a copy of its join file/         => _do('secret', sub { _refusing_node(@_) // () }),
 
@@ -314,6 +460,14 @@ my @actions = (
 	qr/list (?:the|its) primary.*, and start \w+ servers?/ =>
 	  _if(_any(\&_keeper, \&_is_primary), _do('start', \&_keeper, \&_is_down), _do('start', \&_here, \&_is_down)),
 	qr/stop the servers of all other nodes/                          => _do('stop', \&_other_nodes),
+	qr/stop all (?:servers of that cluster|its servers, including any witness)/ =>
+	  _do('stop', \&_former_cluster, \&_is_running),
+	qr/stop the servers of the other nodes/                          => _do('stop', \&_other_nodes, \&_is_running),
+	qr/(?:start|bring back) (?:all|the other|the missing|the) (?:nodes|voters)\b[^,]*/ =>
+	  _do('start', \&_all, \&_is_down_node),
+	qr/start (?:it|that node|db\d's server)(?: with [^,]*)?/         => _do('start', \&_subjects, \&_is_down),
+	qr/stop that server/                                             => _do('stop', \&_subjects, \&_is_running),
+	qr/stop this standby first/                                      => _do('stop', \&_here, \&_is_running),
 	qr/stop all its nodes/                                           => _do('stop', \&_other_nodes, \&_is_stranger),
 	qr/stop it(?!, and run)|stop its server(?=, and $run there)/     => sub { _do('stop', \&_subjects)->($_[0]) },
 	qr/stop (?:its server|the server|it|any server that uses it)/    => _do('stop', \&_here),
@@ -322,8 +476,30 @@ my @actions = (
 	qr/remove (recovery_min_apply_delay) first/                      => _do('unset', \&_here),
 	qr/remove the target first/ => sub { [ 'unset', $_[0]{here}, 'recovery_target' ] },
 
+	# Backups, standbys and drills
+	qr/restore it as a standby/                              => _if(\&_is_spare, _do('restore as a standby', \&_here)),
+	qr/set a recovery target, such as recovery_target_time/  => _do('set a target', \&_here),
+	qr/set recovery_target to "(immediate)" instead/         => _do('set a target', \&_here),
+	qr/put the target into the files/                        => \&_nothing,
+	qr/start the source of this standby, remove the delay, and restart the standby/ =>
+	  sub { _do('start', \&_former_cluster, \&_is_down)->($_[0]), [ 'unset', _here(@_), 'recovery_min_apply_delay' ],
+		  [ 'stop', _here(@_) ], [ 'start', _here(@_) ] },
+	qr/change it to the listed address, and reload/          => sub { [ 'stream from', _here(@_), _keeper(@_) ] },
+	qr/(?:leave it running|give them their own archive.*), and block its port on this host/ => \&_block_copy,
+
+	# Logins, secrets and tags
+	qr/first have all servers present their certificates, with "[^"]*"/ => _do('present certificates', \&_keeper),
+	qr/reload the server's configuration/                               => _do('reload', \&_all, \&_is_running),
+	qr/admit \S+ for replication in pg_hba\.conf of db(\d), and run .* there/ => sub { [ 'admit', $_[1] ] },
+	qr/add a line "host replication,.*" on every node, and reload/          => _do('admit', \&_all),
+	qr/give both nodes the same secret.*/ =>
+	  sub { _do('share secret', \&_members, \&_is_fellow)->($_[0], _keeper(@_)) },
+	qr/give each voter and witness a zone .*|spread the voters .*/ => _do('tag', \&_members, \&_is_running),
+
 	# Files
 	qr/mount (?:it|the volume with its data|its volume)/    => _do('mount', \&_subjects, \&_is_missing),
+	qr/remove "([^"]*pledge)" on each host/                 => _do('remove', \&_all),
+	qr/move the directory's contents away/                  => _remove(\&_here, 'data'),
 	qr/mount them/                                          => _do('mount', \&_all, \&_hides_rows),
 	qr/correct the cause/                                   => _if(\&_is_access_denied, $permit),
 	qr/give the server's user access to it.*/               => $permit,
@@ -332,13 +508,20 @@ my @actions = (
 	qr/move (?:it|the data) away|empty it/                  => _remove(\&_here, 'data'),
 	qr/move their data away/                                => _remove(\&_other_nodes, 'data'),
 	qr/move its data away/                                  => _remove(\&_subjects, 'data'),
-	qr/remove the node directory and pg_leader's settings/  => _remove(\&_here, 'node directory', 'settings'),
+	qr/remove the node directory(?:, the state directory)? and pg_leader's settings/ =>
+	  _remove(\&_here, 'node directory', 'settings'),
 	qr/remove the node directory on each host/              => _remove(\&_all, 'node directory'),
 
 	# Explanations, and what the DBA has done already
 	map { $_ => \&_nothing } (
 		qr/a cluster has one database|with that file, a rebuilt host cannot join|which may lose commits/,
 		qr/add a third node, which may be a witness|use at least three nodes|it takes two of them/,
+		qr/several nodes are rejected, so the password of their role was changed or has expired/,
+		qr/(?:see|check (?:that the server runs|the network)|its log says|unless a major upgrade) .*|none\b.*/,
+		qr/"pg_leaderctl \w+" (?:shows|lists|tries) .*|the nodes go on by themselves|give --secret-file that copy/,
+		qr/make sure that the target is written correctly|save them first|correct what the error names.*/,
+		qr/(?:it|the node) gets (?:the|its) role once it runs and has caught up|.* is starting or stopping/,
+		qr/restore a backup.*|add a voter|on a restored backup/,
 		qr/check that the join file is that of the right cluster/,
 		qr/correct the list|list the hosts of only one cluster|repeat that command/,
 		qr/name the copy with --secret-file/,
