@@ -66,7 +66,10 @@ sub _delayed_standby
 	my @members = $plan->chance(0.4) ? @production : 0;
 	my $host    = @members > 1       ? 3           : 1;
 	my $delay   = $plan->pick('1h', '1h', '10ms');
-	my $held    = $plan->pick('as it is', 'paused', ('with a target') x 3);
+	my $held    = $plan->pick(
+		'as it is', 'paused',
+		'with a target',
+		('paused, with a target') x 2);
 
 	$plan->intend([$host], @recoveries, 'init --force --yes');
 	return cluster(@members), step('restore point', \@members),
@@ -80,11 +83,10 @@ sub _delayed_standby
 	  && $plan->chance(0.5) ? { command => 'switchover', hosts => [0] } : (),
 	  step('dropped table',
 		\@members, $delay eq '1h' ? (spared => $host) : ()),
-	  $plan->chance(0.7)
-	  ? (step('checkpoint', [ @members, $host ]), step('rows', \@members))
-	  : (),
-	  $held eq 'paused' ? step('paused replay', [$host]) : (),
-	  $held eq 'with a target'
+	  $plan->chance(0.7) ? step('checkpoint',    [ @members, $host ]) : (),
+	  $held =~ /paused/  ? step('paused replay', [$host])             : (),
+	  step('rows', \@members),
+	  $held =~ /target/
 	  ? _target($plan, step('recovery target', [$host]))
 	  : (),
 	  $plan->chance(0.8) ? step('shutdown', \@members) : ();
