@@ -29,6 +29,8 @@ my @production = (0, 1, 2);
 
 my @recoveries = ('recover --yes', 'recover --yes', 'recover');
 
+my $at_once = 'with a restart and no delay';
+
 # What may happen to the source of a standby while a planned move waits for it.  Each gets the site and the source.
 my %meanwhile = (
 	'its source is stopped'   => sub { $_[0]->stop($_[1]) },
@@ -70,8 +72,11 @@ sub _delayed_standby
 		'as it is', 'paused',
 		'with a target',
 		('paused, with a target') x 2);
+	my $follows_recipe =
+	  $delay eq '1h' && $held !~ /target/ && $plan->chance(0.6);
 
 	$plan->intend([$host], @recoveries, 'init --force --yes');
+	$plan->intend_procedure('undo a mistake') if $follows_recipe;
 	return cluster(@members), step('restore point', \@members),
 	  step('rows', \@members),
 	  step(
@@ -88,16 +93,16 @@ sub _delayed_standby
 	  step('rows', \@members),
 	  $held =~ /target/
 	  ? _target($plan, step('recovery target', [$host]))
-	  : (),
-	  $plan->chance(0.8) ? step('shutdown', \@members) : ();
+	  : (), !$follows_recipe
+	  && $plan->chance(0.8) ? step('shutdown', \@members) : ();
 }
 
 sub _target
 {
 	my ($plan, $step) = @_;
 
-	$step->{target} = $plan->draw_target;
-	$step->{how} = $plan->chance(0.3) ? 'with a restart and no delay' : undef;
+	$step->{target} //= $plan->draw_target;
+	$step->{how}    //= $at_once if $plan->chance(0.3);
 	return $step;
 }
 
@@ -185,6 +190,17 @@ sub procedures
 					('recover --yes') x 2,
 					'recover --yes --set=archive_mode=off'),
 				[3]);
+		},
+		'undo a mistake' => sub {
+			my $hosts = $plan->{focus};
+
+			step(
+				'recovery target', $hosts,
+				how    => $at_once,
+				target => 'the last restore point by time'),
+			  step('shutdown', [ grep { !has($hosts, $_) } @production ]),
+			  step('reset of the archive settings', $hosts),
+			  $plan->command('recover --yes', $hosts);
 		},
 		'take over' => sub {
 			$standby->(),
@@ -294,6 +310,15 @@ sub _set_target
 	$site->unconfigure($host, 'recovery_min_apply_delay');
 	$site->stop($host);
 	$site->start($host);
+	PgLeader::Process::within(
+		5,
+		sub {
+			@{
+				$site->ask($host,
+					q{SELECT 1 WHERE pg_get_wal_replay_pause_state() = 'paused'}
+				) // []
+			};
+		});
 	return;
 }
 
