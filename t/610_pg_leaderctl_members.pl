@@ -169,7 +169,7 @@ changes_once('resume');
 $cluster->wait_for_roles;
 is(roles()->{$spare}, 'replica', 'alter changes a role');
 expect_check('two voters', [ servers() ],
-	1, qr/^critical quorum .*need each other.* -- Add a third node/);
+	1, qr/^critical quorum .*fewer than three.* -- Add a third node/);
 
 # --- A witness
 
@@ -182,7 +182,7 @@ expect_check(
 	'a node that has not started',
 	[ servers() ],
 	1,
-	qr/^critical node - 3: node 3 is down.*two voting nodes need each other.*--replace=id3/
+	qr/^critical node - 3: node 3 is down.*fewer than three voting nodes.*--replace=id3/
 );
 changes_once('alter', 3, "--address=127.0.0.1:$port");
 $cluster->{udp_ports}[3] = $port;
@@ -237,7 +237,7 @@ answers([ 'min-copies', 2 ], 0, qr/min_copies is 2/);
 expect_check(
 	'min_copies of all voters',
 	[ servers() ],
-	1, qr/^critical quorum .*needs 2 voters .* only 1 is ready/);
+	1, qr/^critical quorum .*only 1 of 2 needed standbys are ready/);
 answers([ 'alter', $standby, '--role=witness' ],
 	1, qr/pg_leaderctl min-copies/);
 changes_once('min-copies', 1);

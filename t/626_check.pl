@@ -276,7 +276,7 @@ kill 'CONT', $receiver;
 $database->stop('fast', $other);
 my $is_down = qr/^critical node - $other: node $other is down/;
 expect_check('a node is down', $all, 1,
-	qr/$is_down.*needs 2 nodes besides the leader, but only 1 is.*No such file.* -- Start its server/
+	qr/$is_down.*only 1 of 2 needed standbys are ready.*No such file.* -- Start its server/
 );
 my $name = $database->value($primary,
 	"SELECT name FROM pg_leader_get_servers() WHERE node_id = $other");

@@ -117,7 +117,7 @@ foreach my $version ('0.3', '0.4', '0.8')
 {
 	use_version($version);
 	my @findings = expect_check("$version: a voter is down", \@all, 1,
-		qr/^critical node - $stopped: .* is down.*needs 2 nodes besides the leader, but only 1 is/
+		qr/^critical node - $stopped: .* is down.*only 1 of 2 needed standbys are ready/
 	);
 	is_deeply([ grep { /^\w+ (?:note|quorum|role) / } @findings ],
 		[], '... which is not repeated');

@@ -11,6 +11,7 @@
  */
 #include "postgres.h"
 
+#include "common/member_findings.h"
 #include "common/size_text.h"
 #include "port/clock.h"
 #include "report/availability.h"
@@ -471,24 +472,18 @@ describe_conditions(Findings *findings, const AvailabilityFacts *facts)
 static void
 describe_redundancy(Findings *findings, const AvailabilityFacts *facts, const Readiness *readiness)
 {
-	const RaftMembership *membership = facts->membership;
-	int			voters = membership_count_role(membership, RAFT_NODE_VOTER);
+	bool		is_only_voter = membership_count_role(facts->membership, RAFT_NODE_VOTER) == 1;
+	Finding		shortage;
+	bool		has_shortage = member_findings_quorum(facts->membership, readiness, true, &shortage);
 
-	if (voters + membership_count_role(membership, RAFT_NODE_WITNESS) - 1 < readiness->majority)
-		findings_add(findings, FINDING_TOO_FEW_NODES, FINDING_NO_NODE,
-					 psprintf("a cluster of fewer than three %s does not survive the loss of its primary",
-							  membership_is_stored(membership) ? "voting nodes" : "nodes"));
-	else if (voters == 1)
+	if (has_shortage && (shortage.code == FINDING_TOO_FEW_NODES || !is_only_voter))
+		findings_append(findings, shortage);
+	else if (is_only_voter)
 		findings_add(findings, FINDING_ONLY_VOTER, FINDING_NO_NODE,
 					 "no other node can take over, as the primary is the only voter");
 	else if (readiness->lack == READINESS_LACKS_PRIORITY)
 		findings_add(findings, FINDING_STANDBYS_PRIORITY_0, FINDING_NO_NODE,
 					 "all standbys that could take over have priority 0");
-	else if (readiness->lack != READINESS_COMPLETE)
-		findings_add(findings, FINDING_TOO_FEW_STANDBYS, FINDING_NO_NODE,
-					 psprintf("the cluster might not survive the loss of its primary: "
-							  "only %d of %d needed standbys are ready",
-							  readiness->ready_voters, readiness->needed_voters));
 }
 
 void

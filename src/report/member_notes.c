@@ -9,7 +9,7 @@
  */
 #include "postgres.h"
 
-#include "common/readiness.h"
+#include "common/member_findings.h"
 #include "report/diagnosis.h"
 #include "report/member_notes.h"
 
@@ -75,37 +75,34 @@ obstacle(const MemberFacts *facts, int id)
 }
 
 /*
- * Returns whether the leader of a one-node cluster is postponing giving a second node the right to
+ * Returns whether the leader of a one-node cluster is postponing giving this second node the right to
  * vote until a third node is ready too.  This mirrors raise_roles() in raft/membership_plan.c.
  */
 static bool
-waits_for_third(const MemberFacts *facts)
+awaits_third(const MemberFacts *facts, int id)
 {
 	const RaftMembership *membership = facts->membership;
 	int			ready = 0;
 
-	for (int id = 0; id < membership->count; id++)
-		ready += membership->members[id].role < membership->members[id].wanted && obstacle(facts, id) == NULL;
+	if (obstacle(facts, id) != NULL || facts->view->leader_id == RAFT_NO_NODE)
+		return false;
+	for (int other = 0; other < membership->count; other++)
+		ready += membership->members[other].role < membership->members[other].wanted && obstacle(facts, other) == NULL;
 	return membership_majority(membership).needed == 1 && membership->min_copies == 1 && ready < 2;
 }
 
-/*
- * Returns a finding that says why a node does not yet have the role that the user has assigned to
- * it, its "wanted" role.
- */
-static Finding
+/* Returns a phrase for why a node does not yet have the role that the user has assigned to it, its "wanted" role. */
+static const char *
 why_not_raised(const MemberFacts *facts, int id)
 {
 	if (obstacle(facts, id) != NULL)
-		return finding_make(FINDING_ROLE_NOT_WANTED, id, obstacle(facts, id));
+		return obstacle(facts, id);
 	if (facts->view->leader_id == RAFT_NO_NODE)
-		return finding_make(FINDING_ROLE_NOT_WANTED, id, "there is no leader");
-	if (waits_for_third(facts))
-		return finding_make(FINDING_THIRD_NODE_NEEDED, id,
-							"waiting for a third node, as two nodes would each depend on the other");
-	return finding_make(FINDING_ROLE_NOT_WANTED, id,
-						facts->has_database && facts->membership->members[id].wanted == RAFT_NODE_VOTER ?
-						"catching up" : "waiting for the leader");
+		return "there is no leader";
+	if (awaits_third(facts, id))
+		return "waiting for a third node, as two nodes would each depend on the other";
+	return facts->has_database && facts->membership->members[id].wanted == RAFT_NODE_VOTER ?
+		"catching up" : "waiting for the leader";
 }
 
 void
@@ -114,7 +111,7 @@ member_notes_node(StringInfo text, const MemberFacts *facts, int id)
 	const RaftMember *member = &facts->membership->members[id];
 
 	if (member->role != member->wanted)
-		appendStringInfoString(text, why_not_raised(facts, id).text);
+		appendStringInfoString(text, why_not_raised(facts, id));
 	else if (id != facts->node_id)
 		(void) diagnosis_peer(text, facts->view, &facts->peers[id], facts->now_ns);
 	else if (facts->view->node_role == RAFT_NODE_NONE)
@@ -133,14 +130,11 @@ describe_roles(Findings *findings, const MemberFacts *facts)
 	for (int id = 0; id < facts->membership->count; id++)
 	{
 		const RaftMember *member = &facts->membership->members[id];
-		Finding		reason;
 
 		if (member->role == member->wanted || count++ >= ROLES_MAX)
 			continue;
-		reason = why_not_raised(facts, id);
-		findings_add(findings, reason.code, id,
-					 psprintf("node %d is a %s instead of a %s (%s)", id,
-							  membership_role_in_words(member), membership_wanted_in_words(member), reason.text));
+		findings_append(findings, member_findings_role(facts->membership, id, awaits_third(facts, id),
+													   why_not_raised(facts, id)));
 	}
 	if (count > ROLES_MAX)
 		findings_add(findings, FINDING_ROLE_NOT_WANTED, FINDING_NO_NODE,
@@ -151,31 +145,6 @@ describe_roles(Findings *findings, const MemberFacts *facts)
  * The cluster
  * ----------
  */
-
-/*
- * Adds a finding if there are fewer voters than min_copies, the least number of nodes that must
- * have each commit, or if commits are guaranteed on fewer nodes than intended.
- */
-static void
-describe_copies(Findings *findings, const RaftMembership *membership)
-{
-	int			copies = membership_copies(membership).needed;
-	int			voters = membership_count_role(membership, RAFT_NODE_VOTER);
-
-	if (voters < membership->min_copies)
-		findings_add(findings, FINDING_TOO_FEW_VOTERS, FINDING_NO_NODE,
-					 psprintf("commits wait because min_copies is %d, but only %d %s; "
-							  "pg_leader_alter_cluster() can lower it",
-							  membership->min_copies, voters,
-							  voters == 1 ? "node is a voter" : "nodes are voters"));
-	else if (copies == 1)
-		findings_add(findings, FINDING_ONE_COPY, FINDING_NO_NODE,
-					 "new commits are guaranteed to be on one node only");
-	else if (copies < readiness_wanted_copies(membership))
-		findings_add(findings, FINDING_FEWER_COPIES, FINDING_NO_NODE,
-					 psprintf("new commits are guaranteed to be on %d nodes instead of %d",
-							  copies, readiness_wanted_copies(membership)));
-}
 
 static bool
 is_restored(const MemberFacts *facts, int id)
@@ -267,24 +236,12 @@ describe_leaderless(Findings *findings, const MemberFacts *facts)
 							  force));
 }
 
-/*
- * Adds the finding that the cluster is paused, which turns automatic failover off.  If there is no
- * leader, the finding also says how to get one.
- */
-static void
-describe_pause(Findings *findings, const MemberFacts *facts, bool has_leader)
+static PausedLeader
+find_paused_leader(const MemberFacts *facts, bool has_leader)
 {
-	int			last = facts->membership->stamp.author;
-
 	if (has_leader)
-		findings_add(findings, FINDING_PAUSED, FINDING_NO_NODE,
-					 "the cluster is paused, so no other node takes over if the leader fails");
-	else
-		findings_add(findings, FINDING_PAUSED, FINDING_NO_NODE,
-					 psprintf("the cluster is paused, so only node %d can be elected: "
-							  "%s call pg_leader_alter_cluster(paused => false) on a voter",
-							  last, is_heard(facts, last) ? "it runs, and if it is not elected soon," :
-							  "start it, or"));
+		return PAUSED_LEADER_LEADS;
+	return is_heard(facts, facts->membership->stamp.author) ? PAUSED_LEADER_RUNS : PAUSED_LEADER_IS_DOWN;
 }
 
 /*
@@ -326,6 +283,7 @@ member_notes_cluster(Findings *findings, const MemberFacts *facts)
 {
 	const RaftView *view = facts->view;
 	bool		has_leader = view->leader_id != RAFT_NO_NODE || view->reported_leader_id != RAFT_NO_NODE;
+	Finding		shortage;
 
 	/*
 	 * Report nothing if the nodes are a fixed list in the settings, or if
@@ -341,7 +299,7 @@ member_notes_cluster(Findings *findings, const MemberFacts *facts)
 		return;
 	}
 	if (facts->membership->is_paused)
-		describe_pause(findings, facts, has_leader);
+		findings_append(findings, member_findings_pause(facts->membership, find_paused_leader(facts, has_leader)));
 
 	/*
 	 * A primary that has lost its majority remains the leader, but has no
@@ -349,7 +307,7 @@ member_notes_cluster(Findings *findings, const MemberFacts *facts)
 	 */
 	if (!has_leader || (view->role == RAFT_LEADER && view->acting_leader == RAFT_NO_NODE))
 		describe_leaderless(findings, facts);
-	if (facts->has_database && facts->commit_quorum)
-		describe_copies(findings, facts->membership);
+	if (facts->has_database && facts->commit_quorum && member_findings_copies(facts->membership, &shortage))
+		findings_append(findings, shortage);
 	describe_roles(findings, facts);
 }

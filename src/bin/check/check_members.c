@@ -10,8 +10,17 @@
 #include "bin/check/check.h"
 #include "bin/cluster/members.h"
 #include "bin/cluster/view.h"
+#include "common/member_findings.h"
 #include "common/remedy.h"
 #include "common/tags.h"
+
+/* Makes the text of a result of member_findings.h last as long as the check, and returns that finding. */
+static Finding
+adopt(CtlCheck *check, Finding finding)
+{
+	simple_ptr_list_append(&check->texts, unconstify(char *, finding.text));
+	return finding;
+}
 
 /* ----------
  * Roles
@@ -73,9 +82,8 @@ take_node(CtlCheck *check, int told_by, const PGresult *rows, int row)
 	member->wanted = read_role(wanted);
 	if (strcmp(role, wanted) == 0)
 		return;
-	finding = ctl_check_add(check, needs_third ? FINDING_THIRD_NODE_NEEDED : FINDING_ROLE_NOT_WANTED, CTL_NONE, id,
-							ctl_check_text(check, "node %d is a %s instead of a %s: %s", id,
-										   membership_role_in_words(member), membership_wanted_in_words(member), note));
+	finding = ctl_check_append(check, CTL_NONE,
+							   adopt(check, member_findings_role(&check->membership, id, needs_third, note)));
 	if (!needs_third)
 	{
 		finding->action = ACTION_AWAIT_ROLE;
@@ -95,8 +103,7 @@ ctl_check_members(CtlCheck *check, const CtlNode *told_by)
 	check->membership.min_copies = (int) ctl_view_number(told_by, CTL_STATUS_MIN_COPIES, 1);
 	check->membership.is_paused = paused && paused[0] == 't';
 	if (check->membership.is_paused)
-		ctl_check_add(check, FINDING_PAUSED, CTL_NONE, CTL_NONE,
-					  "the cluster is paused, so no other node takes over");
+		ctl_check_append(check, CTL_NONE, adopt(check, member_findings_pause(&check->membership, PAUSED_LEADER_LEADS)));
 	if (!ctl_view_is_stored(told_by))
 	{
 		make_nodes(check, check->member_count, RAFT_NODE_VOTER);
@@ -213,33 +220,21 @@ add_shortage(CtlCheck *check, Finding shortage)
 void
 ctl_check_copies(CtlCheck *check)
 {
-	int			voters = membership_count_role(&check->membership, RAFT_NODE_VOTER);
-	int			copies = membership_copies(&check->membership).needed;
 	int			wanted = readiness_wanted_copies(&check->membership);
 	Finding		shortage;
 
-	if (voters < check->membership.min_copies)
+	if (!member_findings_copies(&check->membership, &shortage))
+		return;
+	if (shortage.code == FINDING_TOO_FEW_VOTERS)
 	{
-		shortage = finding_make(FINDING_TOO_FEW_VOTERS, CTL_NONE,
-								ctl_check_text(check, "commits wait for %d voters, but the cluster has %d",
-											   check->membership.min_copies, voters));
 		shortage.action = ACTION_RESTORE_VOTERS;
-		shortage.argument = ctl_check_text(check, "%d", voters);
-		ctl_check_append(check, CTL_NONE, shortage);
+		shortage.argument = ctl_check_text(check, "%d", membership_count_role(&check->membership, RAFT_NODE_VOTER));
+		ctl_check_append(check, CTL_NONE, adopt(check, shortage));
+		return;
 	}
-	else if (copies == 1)
-	{
-		shortage = finding_make(FINDING_ONE_COPY, CTL_NONE,
-								"new commits are guaranteed to be on one node only, so no other node can take over");
-		if (wanted == 1 || count_wanted_voting(&check->membership) < 3)
-			advise_more_nodes(check, &shortage, wanted != 1);
-		add_shortage(check, shortage);
-	}
-	else if (copies < wanted)
-		add_shortage(check, finding_make(FINDING_FEWER_COPIES, CTL_NONE,
-										 ctl_check_text(check,
-														"new commits are guaranteed to be on %d nodes instead of %d",
-														copies, wanted)));
+	if (shortage.code == FINDING_ONE_COPY && (wanted == 1 || count_wanted_voting(&check->membership) < 3))
+		advise_more_nodes(check, &shortage, wanted != 1);
+	add_shortage(check, adopt(check, shortage));
 }
 
 /*
@@ -255,14 +250,28 @@ judge(const CtlCheck *check)
 	return readiness_judge(&check->membership, check->leader_id, facts, check->has_failover);
 }
 
-/* Returns a text which says that too few nodes of a kind, "node" or "voter", are ready for a failover. */
-static const char *
-describe_shortage(CtlCheck *check, const char *kind, int ready, int needed)
+/* Gives a finding of member_findings_quorum() another action if it is not enough to bring nodes back. */
+static void
+advise_on_quorum(CtlCheck *check, Finding *shortage, const Readiness *readiness)
 {
-	const char *supply = ready == 0 ? "none is" : ctl_check_text(check, "only %d %s", ready, ready == 1 ? "is" : "are");
+	bool		is_too_small = count_wanted_voting(&check->membership) < 3;
 
-	return ctl_check_text(check, "a failover needs %d %s%s besides the leader, but %s ready",
-						  needed, kind, needed == 1 ? "" : "s", supply);
+	if (shortage->code == FINDING_TOO_FEW_NODES && readiness->majority == 2 && check->is_stored)
+	{
+		if (is_too_small)
+			advise_more_nodes(check, shortage, true);
+	}
+	else if (readiness->lack == READINESS_LACKS_MAJORITY)
+	{
+		if (is_too_small)
+			shortage->action = ACTION_USE_THREE_NODES;
+	}
+	else if (membership_count_wanted(&check->membership, RAFT_NODE_VOTER) <= readiness->least_voters)
+	{
+		advise_more_nodes(check, shortage, false);
+		if (readiness->least_voters > 1)
+			shortage->next_action = ACTION_LOWER_MIN_COPIES;
+	}
 }
 
 /*
@@ -274,40 +283,14 @@ describe_shortage(CtlCheck *check, const char *kind, int ready, int needed)
 void
 ctl_check_quorum(CtlCheck *check)
 {
-	const RaftMembership *membership = &check->membership;
-	int			voting = membership_count_role(membership, RAFT_NODE_VOTER) +
-	membership_count_role(membership, RAFT_NODE_WITNESS);
 	Readiness	readiness = judge(check);
 	Finding		shortage;
 
 	check->lacks_quorum = readiness.lack == READINESS_LACKS_MAJORITY || readiness.lack == READINESS_LACKS_VOTERS;
-	if (voting == 2 && check->is_stored)
+	if (member_findings_quorum(&check->membership, &readiness, check->has_failover, &shortage))
 	{
-		shortage = finding_make(FINDING_TOO_FEW_NODES, CTL_NONE,
-								"the two voting nodes need each other: if either fails, there is no leader");
-		if (count_wanted_voting(membership) < 3)
-			advise_more_nodes(check, &shortage, true);
-		add_shortage(check, shortage);
-	}
-	else if (readiness.lack == READINESS_LACKS_MAJORITY)
-	{
-		shortage = finding_make(FINDING_TOO_FEW_STANDBYS, CTL_NONE,
-								describe_shortage(check, "node", readiness.ready_nodes, readiness.majority));
-		if (count_wanted_voting(membership) < 3)
-			shortage.action = ACTION_USE_THREE_NODES;
-		add_shortage(check, shortage);
-	}
-	else if (readiness.lack == READINESS_LACKS_VOTERS)
-	{
-		shortage = finding_make(FINDING_TOO_FEW_STANDBYS, CTL_NONE,
-								describe_shortage(check, "voter", readiness.ready_voters, readiness.least_voters));
-		if (membership_count_wanted(membership, RAFT_NODE_VOTER) <= readiness.least_voters)
-		{
-			advise_more_nodes(check, &shortage, false);
-			if (readiness.least_voters > 1)
-				shortage.next_action = ACTION_LOWER_MIN_COPIES;
-		}
-		add_shortage(check, shortage);
+		advise_on_quorum(check, &shortage, &readiness);
+		add_shortage(check, adopt(check, shortage));
 	}
 	else if (readiness.lack == READINESS_LACKS_PRIORITY && !check->has_failover)
 		ctl_check_add(check, FINDING_NO_SUCCESSOR, CTL_NONE, CTL_NONE,

@@ -122,8 +122,8 @@ static const Case cases[] = {
 	{3, ON_PRIMARY, {PRIORITY_0, FIRST_PRIORITY_0}, "all standbys that could take over have priority 0"},
 	{3, ON_STANDBY, {PRIORITY_0, FIRST_PRIORITY_0}, "all standbys that could take over have priority 0"},
 	{3, ON_PRIMARY, {NO_QUORUM_SETTING}, "a failover may lose commits because pg_leader.commit_quorum is off"},
-	{1, ON_PRIMARY, {NONE}, "a cluster of fewer than three nodes does not survive the loss of its primary"},
-	{2, ON_STANDBY, {NONE}, "a cluster of fewer than three nodes does not survive the loss of its primary"},
+	{1, ON_PRIMARY, {NONE}, "a cluster of fewer than three voting nodes does not survive the loss of its primary"},
+	{2, ON_STANDBY, {NONE}, "a cluster of fewer than three voting nodes does not survive the loss of its primary"},
 
 	/* Logins. */
 	{3, ON_PRIMARY, {REFUSED_BY_FIRST}, AT_RISK(1) "; node 2 cannot log in at node 1 for replication"},
