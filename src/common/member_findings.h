@@ -20,7 +20,7 @@ typedef enum PausedLeader
 	PAUSED_LEADER_LEADS,		/* or nothing else is known */
 	PAUSED_LEADER_RUNS,
 	PAUSED_LEADER_IS_DOWN
-}			PausedLeader;
+} PausedLeader;
 
 /* Returns the finding for a cluster that is paused. */
 extern Finding member_findings_pause(const RaftMembership *membership, PausedLeader leader);

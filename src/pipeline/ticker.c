@@ -23,6 +23,7 @@
 #include "auth/auth.h"
 #include "common/pg_prng.h"
 #include "failover/lifecycle/primary_changes.h"
+#include "failover/lifecycle/primary_end.h"
 #include "failover/lifecycle/startup.h"
 #include "failover/peer/member_name.h"
 #include "failover/replay/replay_lag.h"
@@ -275,7 +276,7 @@ end_input(void *context, const RaftInput *input, RaftResult result)
 	if (!guc_failover)
 		return;
 	database_read_message(&input->of.message, &ticker.publication.next.committed);
-	primary_changes_learn(&input->of.message);
+	primary_end_learn(&input->of.message);
 	replay_lag_learn(&input->of.message);
 	health_watch_learn(&input->of.message);
 	if (peer_status_learn(&shared_state->failover.status_table, &input->of.message))
@@ -338,7 +339,7 @@ send_message(const RaftMessage *message)
 	if (guc_failover)
 	{
 		peer_status_tell(&shared_state->failover.status_table, &completed);
-		primary_changes_tell(&ticker.drive.view, &completed);
+		primary_end_tell(&ticker.drive.view, &completed);
 		state_writes_tell(&completed);
 		replay_lag_tell(&completed);
 		health_watch_tell(&completed);

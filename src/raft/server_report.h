@@ -162,7 +162,7 @@ typedef struct RaftLeaderReport
 	uint8_t		trouble;		/* the HealthTrouble because of which the
 								 * leader resigns */
 	uint8_t		end_cause;		/* why the leader resigns, or would if it
-								 * exited now; see primary_changes.c */
+								 * exited now; see primary_end.c */
 	uint16_t	misfit;			/* HEARTBEAT: the leader's own RaftMisfit */
 	bool		tells_refusal;
 	uint64_t	refused_ms;		/* with tells_refusal: for how long the leader

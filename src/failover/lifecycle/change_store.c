@@ -20,6 +20,7 @@
 #include "common/server_files.h"
 #include "failover/lifecycle/change_store.h"
 #include "failover/wal/wal_message.h"
+#include "guc_values.h"
 #include "port/clock.h"
 #include "process/child_process.h"
 #include "process/periodic.h"
@@ -50,6 +51,16 @@ static const struct
 };
 
 static ChangeStore *history_store = NULL;
+
+PrimaryNode
+change_store_own_node(void)
+{
+	PrimaryNode node = {.id = guc_node_id,.address = members_current()->membership.members[guc_node_id].address};
+
+	(void) gethostname(node.host, sizeof(node.host) - 1);
+	node.host[strcspn(node.host, ".")] = '\0';
+	return node;
+}
 
 void
 change_store_add(PrimaryListKind kind, const PrimaryChange *line)

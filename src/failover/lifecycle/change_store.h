@@ -32,6 +32,9 @@ typedef struct ChangeStore
 /* For the postmaster: loads the lists from their files into "memory", which is shared and zeroed. */
 extern void change_store_prepare(ChangeStore *memory);
 
+/* Returns how a line of the history names this node. */
+extern PrimaryNode change_store_own_node(void);
+
 /* For the process that writes that list. */
 extern void change_store_add(PrimaryListKind kind, const PrimaryChange *line);
 

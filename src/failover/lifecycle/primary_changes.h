@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * primary_changes.h
- *		Makes the persistent history of the cluster, with a line for each change of primary and each pause of writes.
+ *		Makes the persistent history of the cluster, with a line for each change of primary.
  *
  * primary_changes.c explains the design.
  *
@@ -19,24 +19,8 @@
 extern Size primary_changes_size(void);
 extern void primary_changes_prepare(void);
 
-/*
- * For the ticker.  primary_changes_observe() is called in each turn, and notes until when this server accepts
- * writes, and its pauses.  primary_changes_tell() adds that time, and the cause of a resignation, to a message
- * that is otherwise ready to be sent.  primary_changes_learn() takes the same facts from a message that the core
- * has accepted.
- */
+/* For the ticker, in each turn: notes whether this node has created its cluster, and whether it accepts writes. */
 extern void primary_changes_observe(const RaftView *view);
-extern void primary_changes_tell(const RaftView *view, RaftMessage *message);
-extern void primary_changes_learn(const RaftMessage *message);
-
-/*
- * These write into the WAL why this primary is about to stop, for its successor's line of the history.  The
- * first records a switchover, and who has requested it by the ControlCall with that number.  A number of 0
- * means that there is no requester, and also withdraws an earlier record.  The second records a shutdown.
- * For the failover worker.
- */
-extern void primary_changes_observe_request(uint64 call_number);
-extern void primary_changes_observe_shutdown(void);
 
 /*
  * Adds the line for this node's promotion in "term", and writes the whole history into the WAL.  The failover

@@ -17,7 +17,7 @@
 #include "failover/data/origin.h"
 #include "failover/lifecycle/checkpoint.h"
 #include "failover/lifecycle/last_commits.h"
-#include "failover/lifecycle/primary_changes.h"
+#include "failover/lifecycle/primary_end.h"
 #include "failover/lifecycle/sessions.h"
 #include "failover/lifecycle/switchover.h"
 #include "failover/lifecycle/switchover_check.h"
@@ -308,10 +308,10 @@ switchover_close(const Turn *turn)
 		return TURN_URGENT_MS;
 
 	published = palloc(sizeof(*published));
-	primary_changes_observe_request(switchover->call_number);
+	primary_end_log_request(switchover->call_number);
 	if (hand_over(switchover->successor, switchover, published))
 		restart(switchover, published);
-	primary_changes_observe_request(0);
+	primary_end_log_request(0);
 	if (lifecycle_read().switchover.number == switchover->number)
 		switchover_check_refuse(switchover, psprintf("Node %d did not confirm the last WAL within %d s.  "
 													 "Sessions may have been terminated.",
@@ -456,7 +456,7 @@ switchover_at_shutdown(void)
 		return;
 	slots_settle();
 	(void) transition_make(SET_OF(ON_SHUTDOWN));
-	primary_changes_observe_shutdown();
+	primary_end_log_shutdown();
 	if (!make_short_checkpoint())
 	{
 		hand_over_at_shutdown();

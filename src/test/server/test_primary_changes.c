@@ -9,6 +9,8 @@
  */
 #include "failover/lifecycle/change_store.c"
 #include "failover/lifecycle/primary_changes.c"
+#include "failover/lifecycle/primary_end.c"
+#include "failover/lifecycle/write_pauses.c"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -58,7 +60,7 @@ hear(uint64 at_ms, RaftMessageType type, RaftLeaderReport report)
 	RaftMessage message = {.type = type,.subject_term = TERM,.of_leader = report,.data_state = RAFT_DATA_PRIMARY};
 
 	now_ms = at_ms;
-	primary_changes_learn(&message);
+	primary_end_learn(&message);
 }
 
 static int
@@ -66,6 +68,7 @@ set_up(void **state)
 {
 	shared = memset(&memory, 0, sizeof(memory));
 	history_store = &memory.store;
+	known = &memory.end;
 	hear(0, RAFT_MESSAGE_HEARTBEAT, TOLD(CAUSE_ENDED, 0));
 	return 0;
 }
@@ -78,7 +81,7 @@ assert_line(uint64 at_ms, TimeLineID parent, ChangeCause cause, int64 stopped_ms
 	PrimaryChange line = {.stopped_ms = -1};
 
 	now_ms = at_ms;
-	describe_end(&line, parent, &view);
+	primary_end_describe(&line, parent, &view);
 	assert_int_equal(line.cause, cause);
 	assert_int_equal(line.stopped_ms, stopped_ms);
 	assert_string_equal(line.requested_by, "");
@@ -113,7 +116,7 @@ test_only_the_newest_lines_are_kept(void **state)
 static void
 test_silence_counts_only_for_a_while(void **state)
 {
-	memory.farewell = (Farewell)
+	memory.end.farewell = (Farewell)
 	{
 		TERM, CAUSE_REQUEST, "a switchover that was under way"
 	};
@@ -125,7 +128,7 @@ test_silence_counts_only_for_a_while(void **state)
 static void
 test_first_resignation_counts(void **state)
 {
-	memory.farewell = (Farewell)
+	memory.end.farewell = (Farewell)
 	{
 		TERM - 1, CAUSE_REQUEST, "an earlier switchover"
 	};
@@ -154,8 +157,8 @@ test_primary_that_crashes_before_its_first_heartbeat(void **state)
 {
 	RaftMessage message = {.type = RAFT_MESSAGE_HEARTBEAT,.subject_term = TERM,.data_state = RAFT_DATA_STANDBY};
 
-	memset(&memory.heard, 0, sizeof(memory.heard));
-	primary_changes_learn(&message);
+	memset(&memory.end.heard, 0, sizeof(memory.end.heard));
+	primary_end_learn(&message);
 	assert_line(100, TERM, CAUSE_UNKNOWN, -1);
 
 	/*
@@ -167,14 +170,14 @@ test_primary_that_crashes_before_its_first_heartbeat(void **state)
 	/* The resignation at its exit repeats that heartbeat. */
 	message.type = RAFT_MESSAGE_RESIGN;
 	message.of_leader.end_cause = CAUSE_ENDED;
-	primary_changes_learn(&message);
+	primary_end_learn(&message);
 	assert_line(100, TERM, CAUSE_ENDED, -1);
 }
 
 static void
 test_primary_that_succeeds_itself_after_a_crash(void **state)
 {
-	memset(&memory.heard, 0, sizeof(memory.heard));
+	memset(&memory.end.heard, 0, sizeof(memory.end.heard));
 	assert_int_equal(setenv(CRASHED_VARIABLE, CppAsString2(TERM), 1), 0);
 	assert_line(100, TERM, CAUSE_ENDED, -1);
 	assert_line(100, TERM + 1, CAUSE_START, -1);

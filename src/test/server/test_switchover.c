@@ -25,7 +25,7 @@
 #include "access/xlog_internal.h"
 #include "error_fixture.h"
 #include "failover/data/origin.h"
-#include "failover/lifecycle/primary_changes.h"
+#include "failover/lifecycle/primary_end.h"
 #include "failover/server/dismissal.h"
 #include "failover/server/shutdown.h"
 #include "failover/server/walsenders.h"
@@ -235,12 +235,12 @@ origin_observe_shutdown(void)
 }
 
 void
-primary_changes_observe_request(uint64 call_number)
+primary_end_log_request(uint64 call_number)
 {
 }
 
 void
-primary_changes_observe_shutdown(void)
+primary_end_log_shutdown(void)
 {
 }
 
