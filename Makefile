@@ -1,5 +1,5 @@
 # Build, installation, and every developer command of pg_leader.
-# "make help" prints the lines that begin with "#:".
+# "make help" prints the first block of lines that begin with "#:", and with ALL=1 all of them.
 #
 #: pg_leader: high availability with automatic failover for PostgreSQL
 #:
@@ -20,6 +20,8 @@
 #:   make docs            the manual as a web site in build/site; fails on a broken link
 #:   make format          lay out C and Perl, renew typedefs.list and the generated pages
 #:   make lint            layout, layers, exports, static analysis, hygiene
+#:   make help ALL=1      also how to publish, all other tests, and the benchmarks
+
 #:
 #: Publish
 #:   make apt-repository  the packages for Debian 12 and 13 as a repository for apt, signed with
@@ -473,6 +475,6 @@ lint:
 	@$(DEV)/lint/lint.sh
 
 help:
-	@sed -n 's/^#: \{0,1\}//p' Makefile
+	@sed -n '$(if $(filter-out 0,$(ALL)),,/^$$/q; )s/^#: \{0,1\}//p' Makefile
 
 endif
