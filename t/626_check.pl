@@ -198,7 +198,8 @@ configure(
 	'pg_leader.priority = 0',
 	"pg_leader.initial_state = 'new'");
 configure($primary, 'pg_leader.commit_quorum = off');
-write_file($other, 'postgresql.auto.conf', "\ninclude 'hush'");
+write_file($other, 'postgresql.auto.conf',
+	"\nprimary_conninfo = 'password='hush''");
 @findings = expect_check(
 	'settings',
 	$all,
@@ -211,6 +212,7 @@ write_file($other, 'postgresql.auto.conf', "\ninclude 'hush'");
 	qr/^warning initial_state $one -: .* -- Remove line 6 of ".*auto\.conf"/,
 	qr/^critical commit_quorum $primary -: /,
 	qr/^warning note $primary -: .*a failover may lose commits.* -- Set pg_leader\.commit_quorum/,
+	qr/^critical note $other -: .*not survive a restart: syntax error .* line 2/,
 	qr/^warning configuration $other -: line 2 of /);
 is(scalar(grep { / settings - -: / } @findings),
 	3, '... but not those that describe the host');

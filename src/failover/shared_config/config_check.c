@@ -65,6 +65,9 @@
 /* How PostgreSQL reports a missing file of include_if_exists. */
 #define SKIPPED_FILE_SENTINEL	"skipping missing configuration file "
 
+/* What follows the number of the line in the message about a syntax error. */
+#define NEAR_TOKEN_SENTINEL		", near token "
+
 #define NAME_CHARACTERS			"abcdefghijklmnopqrstuvwxyz_0123456789"
 
 /*
@@ -480,8 +483,15 @@ take_line(Program *program, const char *line)
 	static const char *const labels[] = {"FATAL:  ", "LOG:  ", "DETAIL:  ", "CONTEXT:  "};
 	TrialOutput *output = program->context;
 	StringInfo	reason = output->reason;
+	const char *token = strstr(line, NEAR_TOKEN_SENTINEL);
 	const HbaRule *rule;
 
+	/*
+	 * A misplaced quotation mark makes a password the token of a syntax
+	 * error.
+	 */
+	if (token != NULL)
+		line = pnstrdup(line, token - line);
 	if (strcmp(line, TRY_CONFIG_JUDGES) == 0 || strcmp(line, TRY_CONFIG_PREPARES) == 0)
 	{
 		output->is_judging = strcmp(line, TRY_CONFIG_JUDGES) == 0;
