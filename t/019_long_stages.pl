@@ -20,17 +20,23 @@ system_or_bail(
 	'-c',
 	'cd "$0" && cp --parents "$@"',
 	$top,
-	qw(script/dev/environment.sh script/dev/mk/long.mk script/dev/test/check_long.sh),
+	qw(script/dev/environment.sh script/dev/test/long_keys.pl script/dev/test/check_long.sh),
 	$tree);
-append_to_file("$tree/script/dev/mk/long_parts.mk", <<'END');
-$(call part,slow,9,code,echo ran slow; test -e build/quick || sleep 600)
-$(call part,data,2,code,echo ran data; echo seed $(seed); printenv PARTS; true)
-$(call part,data-more,2,code,echo ran data-more; test ! -e build/broken)
-$(call part,pages/a,1,manual,echo ran pages/a)
-$(call part,pages/b,3,manual,echo ran pages/b; test ! -e build/edit || echo >>code.c)
+mkdir "$tree/$_" foreach qw(build t t/lib t/lib/Own);
+append_to_file("$tree/script/dev/test/long_parts.sh", <<'END');
+part slow 9 t/other.pl 'echo ran slow; test -e build/quick || sleep 600'
+part data 2 't/da*' "echo ran data; echo seed $seed; printenv PARTS; true"
+part data-more 2 t/other.pl 'echo ran data-more; test ! -e build/broken'
+part pages/a 1 t/pages.pl echo ran pages/a
+part pages/b 3 t/pages.pl 'echo ran pages/b; test ! -e build/edit || echo "int b;" >>code.c'
 END
-append_to_file("$tree/$_", "\n") foreach qw(code.c README.md);
-mkdir "$tree/build";
+append_to_file("$tree/$_->[0]", "$_->[1]\n")
+  foreach [ 'code.c', 'int a;' ], [ 'README.md', 'A page' ],
+  [ 't/other.pl',          '# Own::First is not used here.' ],
+  [ 't/data.pl',           'use Own::First;' ],
+  [ 't/pages.pl',          'follow("README.md");' ],
+  [ 't/lib/Own/First.pm',  'use Own::Second;' ],
+  [ 't/lib/Own/Second.pm', '1;' ];
 
 my $output;
 
@@ -48,7 +54,7 @@ sub long
 	  $output =~ /^ran (\S+)$/mg;
 }
 
-sub create { append_to_file("$tree/$_[0]", "\n"); return; }
+sub create { append_to_file("$tree/$_[0]", ($_[1] // '') . "\n"); return; }
 
 #
 # The choice
@@ -99,23 +105,31 @@ like(
 	'... and its failure is not forgotten');
 
 unlink "$tree/build/quick";
-like(long('STAGES=slow', 'AGAIN=1', 'MINUTES=0.03'),
+create('t/other.pl', '1;');
+like(long('STAGES=slow', 'MINUTES=0.03'),
 	qr/^not done:/, 'a part is stopped when the time is up');
 like(
 	$output,
 	qr/time is up.*^left    slow /ms,
 	'... and has neither passed nor failed');
 create('build/quick');
-is(long('MINUTES=100'), 'done: slow', 'the next run finishes');
+is(long('MINUTES=100'), 'done: data-more slow', 'the next run finishes');
 
 #
 # Changes of the tree
 #
-create('README.md');
+system_or_bail('rm', '-r', "$tree/build/long");
+is(long('MINUTES=0'), 'done:', 'the results do not need the build');
+create('code.c',    "/* A comment\n * on code. */");
+create('t/data.pl', '# A comment');
+is(long(), 'done:', 'comments void no result');
+create('README.md', 'More');
 is( long(),
 	'done: pages/a pages/b',
 	'after a change of the manual, only the parts that read it run again');
-create('code.c');
+create('t/lib/Own/Second.pm', '2;');
+is(long(), 'done: data', '... and so it is with a module of the tests');
+create('code.c', 'char *c = "/* text */";');
 is( long(),
 	'done: pages/a data data-more pages/b slow',
 	'after a change of the code, all do');
@@ -131,7 +145,26 @@ like(
 #
 command_like(
 	[ "$top/script/dev/test/check_long.sh", '--list' ],
-	qr/\Aupgrade\n.*^mutants\n.*^containers\n\z/ms,
+	qr/\Aupgrade\n.*^data\n.*^containers\n\z/ms,
 	'the upgrade and all other stages are listed');
+
+my %drawn;
+foreach my $seed (1 .. 3)
+{
+	local $ENV{SEED} = $seed;
+	my ($commands) =
+	  run_command([ "$top/script/dev/test/check_long.sh", '--commands' ]);
+	my $nemesis = join "\n", $commands =~ m{^data/.*}mg;
+
+	is_deeply(
+		[
+			grep { index($nemesis, $_) < 0 }
+			  qw(CONSUMERS=1 POWER=1 NODES=5 VERSIONS=cassert VERSIONS=19)
+		],
+		[],
+		"with seed $seed, the nemesis gets each option");
+	$drawn{ $nemesis =~ s/SEED=\d+//gr } = 1;
+}
+cmp_ok(scalar keys %drawn, '>', 1, '... in a combination of that seed');
 
 done_testing();

@@ -1,17 +1,18 @@
 #!/bin/bash
-# check_long.sh: runs the parts of "make check-long" that have not passed on this build yet, and
-# says what is left.  script/dev/mk/long_parts.mk lists them.
+# check_long.sh: runs the parts of "make check-long" that have not passed on this product yet, and
+# says what is left.  long_parts.sh lists them.
 #
 #	MINUTES=n		stop after that time, also within a part; with 0, only say what is left
 #	STAGES='...'	only these stages, or these parts
-#	SEED=n			for the random parts; otherwise one is drawn for each build, so that a
-#					part that has failed is not passed by mere luck
+#	SEED=n			for the random parts.  Otherwise the seed follows from the product, so that
+#					a part that has failed is not passed by mere luck
 #	AGAIN=1			also run those that have passed
 #
-# A build is known by a hash of the tree's files and of the versions of PostgreSQL and the compiler.
-# Its results are files in build/long.  The exit status is 0 only if all chosen parts have passed.
+# A result holds until the product, or the part's own tests or command, change.  The results are
+# kept in long_results.txt, which is to be committed; those for another SEED are in build/long.
+# The exit status is 0 only if all chosen parts have passed.
 #
-# "check_long.sh --list" prints the names of the stages.
+# "check_long.sh --list" prints the names of the stages, and "--commands" the command of each part.
 set -euo pipefail
 . "$(dirname "$0")/../environment.sh"
 
@@ -19,61 +20,97 @@ set -euo pipefail
 passed_on='PATH|HOME|USER|LOGNAME|LANG|TERM|TZ|TMPDIR|PG_CONFIG|CHROOTS?|MIRROR|TEST_DATA|NO_INSTALL'
 passed_on+='|(CONDA|MAMBA|SSL_|XDG_).*|.*_(proxy|PROXY|CA_BUNDLE)'
 
-# results_folder code|manual: a change of the manual keeps the results of parts that do not read it.
-results_folder()
+names=()
+declare -A minutes=() tests=() commands=() keys=()
+
+# shellcheck disable=SC2317 # called by long_parts.sh
+part()
 {
-	local left_out='^$'
-	[ "$1" = manual ] || left_out='^docs/|\.md$'
-	{
-		tree_files | grep -vE "$left_out" | LC_ALL=C sort | xargs -d '\n' sha1sum
-		"$PG_CONFIG" --version
-		gcc -dumpfullversion
-	} | sha1sum | sed -E "s|^(.{12}).*|build/long/$1-\\1|"
+	names+=("$1")
+	minutes[$1]=$2 tests[$1]=$3 commands[$1]=${*:4}
 }
 
-# Prints the minutes, the name and the target of each part.
-all_parts()
+# The choices of bash's own generator depend on its version.
+draws=0
+# shellcheck disable=SC2317 # called by long_parts.sh
+draw()
 {
-	env -u MAKEFLAGS make -s -f script/dev/mk/long.mk "${variables[@]}" list
+	local choices=("${@:2}") number
+	number=$(sha1sum <<<"$seed $draws" | cut -c 1-7)
+	draws=$((draws + 1))
+	printf -v "$1" %s "${choices[16#$number % ${#choices[@]}]}"
+}
+
+hashes()
+{
+	script/dev/test/long_keys.pl <(tree_files) "$@"
+}
+
+# find_keys NAME...: sets their "keys" for the present tree.
+find_keys()
+{
+	local name patterns=() found place=0
+	for name; do patterns+=("${tests[$name]}"); done
+	found=$(hashes "${patterns[@]}")
+	mapfile -t found <<<"$found"
+	for name; do
+		place=$((place + 1))
+		keys[$name]=$(sha1sum <<<"${found[place]} ${commands[$name]}" | cut -c 1-12)
+	done
+}
+
+# Prints "passed", "passed-after-failure" or "failed", if the part has a result under its present key.
+outcome_of()
+{
+	awk -v name="$1" -v key="${keys[$1]}" '$1 == name && $2 == key { print $3 }' "$results"
+}
+
+# record NAME OUTCOME MINUTES: replaces the result of a part.
+record()
+{
+	{
+		awk -v name="$1" '$1 != name' "$results"
+		echo "$1 ${keys[$1]} $2 $3"
+	} | LC_ALL=C sort >build/long/results.new
+	cat build/long/results.new >"$results"
 }
 
 stage_names()
 {
-	all_parts | cut -d ' ' -f 2 | cut -d / -f 1 | uniq
+	printf '%s\n' "${names[@]%%/*}" | awk '!seen[$0]++'
 }
 
-# Sets "parts" to the lines of all_parts that STAGES chooses, the shortest first.
+# Sets "chosen" to the parts that STAGES names, the shortest first.
 choose_parts()
 {
-	local all names name
-	all=$(all_parts)
-	names=${STAGES-}
-	read -ra names <<<"${names//[,$'\n']/ }"
-	[ ${#names[@]} -gt 0 ] || mapfile -t names < <(stage_names)
-	for name in "${names[@]}"; do
+	local all=" ${names[*]} " wanted name
+	wanted=${STAGES-}
+	read -ra wanted <<<"${wanted//[,$'\n']/ }"
+	[ ${#wanted[@]} -gt 0 ] || wanted=("${names[@]}")
+	for name in "${wanted[@]}"; do
 		[[ $all != *" $name"[/\ ]* ]] || continue
 		[[ $all != *" ${name%%/*}/"* ]] ||
 			die "there is no part \"$name\"; that stage has: $(grep -o " ${name%%/*}/[^ ]*" <<<"$all" | xargs)"
 		die "there is no stage \"$name\"; the stages are: $(stage_names | xargs)"
 	done
-	mapfile -t parts < <(
-		awk -v names=" ${names[*]} " '
-			{ split($2, path, "/") }
-			index(names, " " $2 " ") || index(names, " " path[1] " ")' <<<"$all" | sort -s -k 1,1n)
+	mapfile -t chosen < <(
+		for name in "${names[@]}"; do
+			[[ " ${wanted[*]} " != *" $name "* && " ${wanted[*]} " != *" ${name%%/*} "* ]] ||
+				echo "${minutes[$name]} $name"
+		done | sort -s -k 1,1n | cut -d ' ' -f 2)
 }
 
-# Makes the targets of the parts, for MINUTES at most.
-run_parts()
+# run_command COMMAND LIMIT: runs it for so many seconds at most, or without a limit if that is 0.
+run_command()
 {
-	local name environment=(OPTIMIZE=1 NO_SKIP=1) tenths status=0
+	local name environment=(OPTIMIZE=1 NO_SKIP=1) group tenths status=0
 	for name in $(compgen -e | grep -xE "$passed_on"); do
 		environment+=("$name=${!name}")
 	done
 
 	# timeout begins a process group, which the terminal's signals do not reach.  The shell would
 	# have a background job ignore INT and QUIT, which tests send.
-	env -i --default-signal=INT,QUIT "${environment[@]}" timeout "${MINUTES:-0}m" \
-		make -s -k -f script/dev/mk/long.mk "${variables[@]}" "${parts[@]##* }" &
+	env -i --default-signal=INT,QUIT "${environment[@]}" timeout "$2" bash -c "{ $1; } || exit 1" &
 	group=$!
 	trap 'kill "$group" 2>/dev/null' INT TERM HUP
 	wait "$group" || status=$?
@@ -84,47 +121,57 @@ run_parts()
 		sleep 0.1
 	done
 	trap - INT TERM HUP
-	[ "$status" -ne 124 ] || heading "The time is up, and so the last part was stopped."
+	return "$status"
+}
+
+# Runs the chosen parts that have not passed.  One that is interrupted has neither passed nor failed.
+run_parts()
+{
+	local limit left=0 name former key began status outcome
+	limit=$(awk "BEGIN { print int(${MINUTES:-0} * 60 + 0.999) }")
+	SECONDS=0
+	for name in "${chosen[@]}"; do
+		former=$(outcome_of "$name")
+		[[ $former != passed* || ${AGAIN:-0} == 1 ]] || continue
+		[ "$limit" -eq 0 ] || left=$((limit > SECONDS ? limit - SECONDS : 1))
+		heading "$name"
+		find_keys "$name"
+		key=${keys[$name]} began=$SECONDS status=0
+		run_command "${commands[$name]}" "$left" || status=$?
+		[ "$status" -ne 124 ] || heading "The time is up, and so the last part was stopped."
+		[ "$status" -le 1 ] || return 0
+
+		outcome=passed
+		[[ $former != *fail* ]] || outcome=passed-after-failure
+		[ "$status" -eq 0 ] || outcome=failed
+		find_keys "$name"
+		if [ "${keys[$name]}" = "$key" ]; then
+			record "$name" "$outcome" $(((SECONDS - began + 59) / 60))
+		else
+			echo "the tree has changed, so this result is not kept"
+		fi
+	done
 }
 
 # Fails if a part is left.
 report()
 {
-	local part minutes name target remark left=0 minutes_left=0
+	local name left=0 minutes_left=0
 	heading "make check-long, with SEED=$seed"
-	for part in "${parts[@]}"; do
-		read -r minutes name target <<<"$part"
-		if [ -e "$target" ]; then
-			remark=
-			[ ! -e "${target%.passed}.failed" ] || remark=', but has failed on this build before'
-			echo "passed  $name$remark"
-			continue
-		fi
+	for name in "${chosen[@]}"; do
+		case $(outcome_of "$name") in
+			passed) echo "passed  $name" && continue ;;
+			passed-after-failure) echo "passed  $name, but has failed on this product before" && continue ;;
+			failed) echo "FAILED  $name" ;;
+			*) echo "left    $name (about ${minutes[$name]} min)" ;;
+		esac
 		left=$((left + 1))
-		minutes_left=$((minutes_left + minutes))
-		if [ -e "${target%.passed}.failed" ]; then
-			echo "FAILED  $name"
-		else
-			echo "left    $name (about $minutes min)"
-		fi
+		minutes_left=$((minutes_left + ${minutes[$name]}))
 	done
-	echo "$((${#parts[@]} - left)) of ${#parts[@]} parts have passed on this build."
+	echo "$((${#chosen[@]} - left)) of ${#chosen[@]} parts have passed on this product."
 	[ "$left" -eq 0 ] || echo "The rest takes about $minutes_left min, and the next run goes on with it."
 	[ "$left" -eq 0 ]
 }
-
-case ${1-} in
-	--is-current)
-		[ "$(results_folder "$2")" = "${3%/seed-*}" ] || die "the tree has changed, so this result is not kept"
-		exit
-		;;
-	--list)
-		variables=(code=code manual=manual seed=1)
-		stage_names
-		exit
-		;;
-	?*) die "usage: check_long.sh [--list]" ;;
-esac
 
 [[ ${MINUTES:-0} =~ ^[0-9]+(\.[0-9]+)?$ ]] || die "\"$MINUTES\" is no number of minutes"
 [[ ${SEED:-1} =~ ^[1-9][0-9]{0,9}$ ]] || die "\"$SEED\" is no seed, which is a number of one to ten digits"
@@ -133,14 +180,26 @@ if [ -n "${TEST_DATA-}" ]; then
 	[ -d "$TEST_DATA" ] || die "TEST_DATA=$TEST_DATA is not a directory"
 	TEST_DATA=$(realpath "$TEST_DATA")
 fi
-code=$(results_folder code)
-seed=${SEED:-$(cat "$code/seed" 2>/dev/null || random_seed)}
-variables=("code=$code/seed-$seed" "manual=$(results_folder manual)/seed-$seed" "seed=$seed")
+product=$(hashes)
+seed=${SEED:-$((16#${product:0:7} + 1))}
+results=script/dev/test/long_results.txt
+[ -z "${SEED-}" ] || results=build/long/results-$SEED.txt
+. script/dev/test/long_parts.sh
+
+case ${1-} in
+	'') ;;
+	--list) stage_names && exit ;;
+	--commands) for name in "${names[@]}"; do echo "$name: ${commands[$name]}"; done && exit ;;
+	*) die "usage: check_long.sh [--list | --commands]" ;;
+esac
 choose_parts
+find_keys "${chosen[@]}"
 
 trap return_build_to_owner EXIT
-mkdir -p "$code"
-[ -n "${SEED-}" ] || echo "$seed" >"$code/seed"
-[ "${AGAIN:-0}" = 0 ] || rm -f "${parts[@]##* }"
-[[ ${MINUTES-} =~ ^[0.]+$ ]] || run_parts
+mkdir -p build/long
+[ -e "$results" ] || : >"$results"
+if [[ ! ${MINUTES-} =~ ^[0.]+$ ]]; then
+	run_parts
+	find_keys "${chosen[@]}"
+fi
 report
