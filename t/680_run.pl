@@ -160,7 +160,7 @@ append_to_file(data(1) . '/foreign', '');
 start($_) foreach 0 .. 2;
 says(
 	0,
-	qr/empty: $hosts[1]:$port has files in its volume$/m,
+	qr/empty\.  So far, $hosts[1]:$port has files in its volume\.$/m,
 	'a volume with any file is not empty');
 stop($_, 'INT') foreach 1, 2;
 unlink data(1) . '/foreign' or die;

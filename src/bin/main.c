@@ -122,6 +122,7 @@ await_login(Ctl *ctl)
 	SimpleStringList others = ctl_local_node_find(ctl);
 
 	wait.interval_us = LOGIN_INTERVAL_US;
+	wait.detail = "The directory of PGDATA has no node with a login for the other nodes.";
 	while (!ctl->local_node && ctl->servers->count == 1 && getenv("PGDATA") &&
 		   ctl_wait_for(&wait, "this node to join its cluster"))
 		others = ctl_local_node_find(ctl);

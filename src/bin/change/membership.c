@@ -427,6 +427,7 @@ await_verdict(Ctl *ctl, CtlSummary *summary, Outcome *outcome)
 		if (summary->leadership != CTL_LEADERSHIP_NAMED)
 			return true;
 		ctl_wait_set_default(&wait, limit_of(ctl, summary->told_by) / TRANSFER_LIMITS);
+		wait.detail = psprintf("Server %s still names a leader that does not answer.", summary->told_by->server->name);
 		if (!ctl_wait_for(&wait, "the leader to answer, or the other nodes to miss it"))
 			return true;
 	}

@@ -128,7 +128,7 @@ await_stop(Ctl *ctl, CtlNode *node)
 			return NULL;
 		if (node->state == CTL_ANSWERED ? !reason : !is_there || ctl_wait_is_over(&comeback))
 			return reason;
-		wait.detail = reason;
+		wait.detail = reason ? reason : node->message;
 	} while (ctl_wait_for(&wait, "the primary to grant the stop"));
 	return reason;
 }

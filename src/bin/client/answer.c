@@ -132,7 +132,8 @@ ctl_answer_await(PGconn *connection)
 		}
 		if (waited_us >= NOTICE_AFTER_US && !has_told)
 		{
-			ctl_say("waiting for an answer from the server at %s, port %s", PQhost(connection), PQport(connection));
+			ctl_say("waiting for an answer from the server at %s, port %s.  It has taken a statement, and is silent.",
+					PQhost(connection), PQport(connection));
 			has_told = true;
 		}
 	}

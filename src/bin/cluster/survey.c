@@ -142,14 +142,34 @@ ctl_survey_is_missing(const Ctl *ctl, const CtlNode *node)
 	return node->state != CTL_ANSWERED && !ctl_survey_lists(ctl, "witnesses", ctl_survey_node_id(node));
 }
 
+/* Returns a sentence on what the last survey has shown, for the case that no server reports any trouble. */
+static const char *
+describe_progress(const Ctl *ctl)
+{
+	const CtlNode *primary = ctl_survey_primary(ctl);
+
+	for (const CtlNode *node = ctl->nodes; primary && node < ctl->nodes + ctl->count; node++)
+	{
+		if (ctl_survey_has_data(ctl, node) &&
+			ctl_survey_number(node, "node_version") != ctl_survey_number(primary, "version"))
+			return psprintf("Server %s lacks the latest shared configuration.", node->server->name);
+	}
+	return primary ? "All servers answer, and none reports a problem." : "No server is the primary.";
+}
+
 bool
 ctl_survey_again(Ctl *ctl, CtlWait *wait, const char *awaited)
 {
+	const char *given = wait->detail;
+	bool		has_time;
+
 	wait->interval_us = PAUSE_US;
-	if (!ctl_wait_for(wait, awaited))
-		return false;
-	ask_during(ctl, wait);
-	return true;
+	wait->detail = given ? given : ctl_view_describe_troubles(ctl->nodes, ctl->count, describe_progress(ctl));
+	has_time = ctl_wait_for(wait, awaited);
+	wait->detail = given;
+	if (has_time)
+		ask_during(ctl, wait);
+	return has_time;
 }
 
 static bool

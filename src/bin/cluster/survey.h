@@ -60,7 +60,10 @@ extern CtlNode *ctl_survey_begin(Ctl *ctl);
  */
 extern bool ctl_survey_await_verdicts(Ctl *ctl, int64 default_us);
 
-/* Calls ctl_wait_for(), and then repeats the survey.  Returns false instead if the time is up. */
+/*
+ * Calls ctl_wait_for(), and then repeats the survey.  Returns false instead if the time is up.  Unless the wait has a
+ * reason, the last survey gives one.
+ */
 extern bool ctl_survey_again(Ctl *ctl, CtlWait *wait, const char *awaited);
 
 /*

@@ -339,6 +339,7 @@ ctl_ticket_take(const Ctl *ctl, const char *queue, int64 limit_us, bool (*is_int
 		ticket->told_leader_id = find_leader(ticket);
 	ticket->number = others.last_number + 1;
 	snprintf(awaited, sizeof(awaited), "another run of \"%s\"", queue);
+	wait.detail = "It has begun earlier, and such runs take turns.";
 	wait.quiet_us = 0;
 	while (announce(ticket, answer_us, &others) > 0 && others.is_one_ahead &&
 		   !(is_interrupted && is_interrupted()) && ctl_wait_for(&wait, ticket->is_silent ? NULL : awaited))

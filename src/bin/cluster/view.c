@@ -246,6 +246,22 @@ ctl_view_text(const CtlNode *node, const char *column)
 	return text ? text : "";
 }
 
+const char *
+ctl_view_describe_troubles(const CtlNode *nodes, int count, const char *otherwise)
+{
+	const char *text = NULL;
+
+	for (const CtlNode *node = nodes; node < nodes + count; node++)
+	{
+		const char *trouble = node->state == CTL_ANSWERED ? ctl_view_text(node, "note") : node->message;
+
+		if (trouble && trouble[0] != '\0')
+			text = psprintf("%s%sServer %s %s: %s", text ? text : "", text ? "  " : "", node->server->name,
+							node->state == CTL_ANSWERED ? "reports" : "gives no answer", trouble);
+	}
+	return text ? text : otherwise;
+}
+
 int64
 ctl_view_number(const CtlNode *node, int column, int64 otherwise)
 {

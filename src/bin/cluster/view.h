@@ -198,6 +198,9 @@ extern const char *ctl_view_field(const CtlNode *node, int column);
  */
 extern const char *ctl_view_text(const CtlNode *node, const char *column);
 
+/* Returns a sentence for each server that has not answered or has a note, or "otherwise" if there is none. */
+extern const char *ctl_view_describe_troubles(const CtlNode *nodes, int count, const char *otherwise);
+
 /* Returns a field of the first row as a number, or "otherwise" if the field is NULL or missing. */
 extern int64 ctl_view_number(const CtlNode *node, int column, int64 otherwise);
 

@@ -425,6 +425,7 @@ verify_and_commit(Ctl *ctl, ConfigChange *change)
 		is_sent = !answer && !ctl->dry_run;
 		if (is_sent)
 			answer = commit(ctl, change);
+		wait.detail = answer ? answer->message : NULL;
 	} while (answer && is_overtaken(change, answer, is_sent) && !is_interrupted &&
 			 ctl_wait_for(&wait, "other changes of the configuration"));
 

@@ -108,6 +108,7 @@ await_other_force(Restore *restore)
 {
 	CtlWait		wait = begin_wait();
 
+	wait.detail = "It has begun a new cluster, which has not admitted this node yet.";
 	while (is_follower(ask_local(restore, CTL_SQL(restore_state))))
 	{
 		if (!ctl_wait_for(&wait, "another node to finish its force"))
@@ -135,6 +136,7 @@ await_comparison(Restore *restore)
 			awaited = psprintf("%s to start", silent);
 		else if (ctl_sql_text(state, "newest")[0] == '\0' && ctl_sql_is(state, "hears_others"))
 			awaited = "all nodes to replay their WAL";
+		wait.detail = "It is not known yet which node has the newest data.";
 		if (!ctl_sql_is(state, "needs_force") || !awaited || !ctl_wait_for(&wait, awaited))
 			return state;
 		PQclear(state);
@@ -181,6 +183,7 @@ await_newest(Restore *restore, int id)
 	CtlWait		wait = ctl_wait_begin(HEARING_LIMIT_US);
 	PGconn	   *connection;
 
+	wait.detail = "It has the newest data, but does not answer or is not in contact with this node.";
 	while (!(connection = connect_to_newest(restore, id)) &&
 		   ctl_wait_for(&wait, psprintf("node %d to hear from this node", id)))
 	{
@@ -290,6 +293,8 @@ await_cluster(Restore *restore)
 	{
 		progress = ask_local(restore, CTL_SQL(restore_progress));
 		has_primary = has_primary || is_primary(restore->setup, progress);
+		wait.detail = has_primary ? psprintf("Not all have their roles yet: %s", ctl_sql_text(progress, "pending")) :
+			psprintf("No node is the primary yet.  %s", ctl_sql_text(progress, "note"));
 	} while ((!has_primary || ctl_sql_text(progress, "leader_id")[0] == '\0' ||
 			  ctl_sql_text(progress, "pending")[0] != '\0') &&
 			 ctl_wait_for(&wait, has_primary ? "the other nodes to follow" : "the new cluster to accept writes"));

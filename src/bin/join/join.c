@@ -308,6 +308,7 @@ await_turn(const Join *join)
 	const char *id = psprintf("%d", join->setup->listed_id);
 	CtlWait		wait = ctl_wait_begin_optional(TURN_LIMIT_US);
 
+	wait.detail = "One of them has not joined yet, and the IDs are to follow the order of the list.";
 	while (join->setup->listed_id > 0 &&
 		   !ctl_sql_is(ctl_sql(join->primary->connection, CTL_SQL(lower_ids_are_taken), id, NULL), "are_taken") &&
 		   ctl_wait_for(&wait, "the hosts that are listed earlier to get their IDs"))

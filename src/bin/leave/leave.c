@@ -285,6 +285,7 @@ await_stream(const Leave *leave, PGconn *own)
 {
 	CtlWait		wait = ctl_wait_begin(CTL_PRIMARY_LIMIT_US);
 
+	wait.detail = "Its replay stands still, and it receives no WAL.";
 	for (;;)
 	{
 		const PGresult *row = ctl_sql(own, CTL_SQL(stream_progress), NULL);

@@ -98,6 +98,7 @@ connect_to_current_primary(const Leave *leave)
 	CtlWait		wait = ctl_wait_begin(CTL_PRIMARY_LIMIT_US);
 	const CtlPrimary *primary = leave->primary;
 
+	wait.detail = "No server has answered as the primary since the connection to it was lost.";
 	for (;;)
 	{
 		PGconn	   *connection = primary ? ctl_primary_connect(leave->local, primary) : NULL;
@@ -142,6 +143,7 @@ restore_failover(void *argument)
 	wait = ctl_wait_begin(CTL_PRIMARY_LIMIT_US);
 	while (ctl_sql_integer(leave->cluster, "min_copies") > 1 && !ctl_sql_try(leader, statement, min_copies, NULL))
 	{
+		wait.detail = ctl_answer_error(leader);
 		if (!ctl_wait_for(&wait, "enough voters for min_copies"))
 			ctl_fail("could not restore min_copies", ctl_answer_error(leader),
 					 ctl_hint_with(HINT_RESTORE_MIN_COPIES, min_copies));
@@ -197,6 +199,7 @@ ctl_leave_end_failover(Leave *leave)
 	bool		has_begun = false;
 	bool		has_ended = false;
 
+	wait.detail = "The connection to it has failed.";
 	while (!has_ended)
 	{
 		PGconn	   *leader = leave->primary ? ctl_primary_connect(leave->local, leave->primary) :

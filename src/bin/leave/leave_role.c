@@ -36,6 +36,7 @@ prepare_witness(Leave *leave, PGconn *own, const PGresult *status)
 	LeaveRefusal refusal;
 
 	leave->role = AS_WITNESS;
+	wait.detail = "This witness still has its vote, and the cluster has a leader.";
 	while (leave->ctl->is_confirmed && ctl_sql_equals(status, "node_role", "witness") &&
 		   !ctl_sql_equals(status, "leader_id", "") &&
 		   ctl_wait_for(&wait, "\"pg_leaderctl leave\" on a node with data"))
@@ -108,6 +109,7 @@ check_is_heard(const Leave *leave, PGconn *own, PGconn *leader)
 {
 	CtlWait		wait = ctl_wait_begin(CTL_PRIMARY_LIMIT_US);
 
+	wait.detail = "The primary accepts its login, but it does not know that node as the leader.";
 	while (!ctl_sql_equals(ctl_sql_try(own, CTL_SQL(status_for_leave), NULL), "leader_id",
 						   psprintf("%d", leave->primary->node_id)) &&
 		   !ctl_leave_has_only_one_voter(leader))
@@ -257,6 +259,7 @@ await_release(const Leave *leave)
 	CtlWait		wait = ctl_wait_begin(CTL_PRIMARY_LIMIT_US);
 
 	wait.quiet_us = 0;
+	wait.detail = "The node has set it aside, and the archive may still lack it.";
 	while (ctl_held_wal_exists(leave->local) && ctl_wait_for(&wait, "the WAL that this node holds to be archived"))
 		;
 	ctl_held_wal_check(leave->local);
@@ -281,6 +284,7 @@ ctl_leave_choose_role(Leave *leave)
 		PQfinish(own);
 		if (is_decided)
 			return;
+		wait.detail = problems && problems[0] != '\0' ? problems : "This node knows none yet.";
 		if (ctl_wait_for(&wait, "a primary"))
 			continue;
 		if (leave->primary)

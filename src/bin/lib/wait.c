@@ -208,16 +208,31 @@ print_line(char *line)
 	pfree(line);
 }
 
+/* A reason may be a message of libpq's, which has several lines, so each break and its indentation become blanks. */
+static char *
+compose_line(const char *awaited, const char *reason)
+{
+	bool		has_reason = reason && reason[0] != '\0';
+	char	   *line = psprintf("waiting for %s%s%s", awaited, has_reason ? ".  " : "", has_reason ? reason : "");
+	char	   *end = line;
+
+	for (const char *place = line; *place != '\0'; place++)
+		*end++ = *place == '\n' || *place == '\t' ? ' ' : *place;
+	while (end[-1] == ' ')
+		end--;
+	*end = '\0';
+	return line;
+}
+
 void
 ctl_wait_announce(CtlWait *wait, const char *awaited)
 {
 	int64		now_us = ctl_clock_now_us();
-	bool		has_detail = wait->detail && wait->detail[0] != '\0';
 	char	   *line;
 
 	if (!awaited || now_us - wait->said_us < wait->quiet_us)
 		return;
-	line = psprintf("waiting for %s%s%s", awaited, has_detail ? ".  " : "", has_detail ? wait->detail : "");
+	line = compose_line(awaited, wait->detail);
 	if (digest_of_text(line) == wait->said && now_us - wait->said_us < REPETITION_US)
 	{
 		pfree(line);

@@ -9,9 +9,13 @@
  *
  *	while (!has_primary())
  *	{
+ *		wait.detail = describe_servers();
  *		if (!ctl_wait_for(&wait, "a primary"))
  *			ctl_fail("could not find a primary", NULL, NULL);
  *	}
+ *
+ * A line that says what is awaited has to give the reason, so each function that names it also sets "detail".  An
+ * obstacle that cannot pass is no reason to wait, but to fail.
  *
  * The last pause ends at the time limit, so the command looks once more at that moment, and never later.  If a
  * server does the waiting instead, its statement gets ctl_wait_end_us() as the deadline.
@@ -47,8 +51,7 @@ typedef struct CtlWait
 	int64		interval_us;	/* the first pause; later ones are longer */
 	int64		quiet_us;		/* the least time before a line, and between
 								 * two lines */
-	const char *detail;			/* sentences that the line is to end with, or
-								 * NULL */
+	const char *detail;			/* sentences on why the event is missing */
 
 	/* These are private to wait.c. */
 	int64		began_us;

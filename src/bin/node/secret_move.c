@@ -222,6 +222,7 @@ use_copies(const CtlLocal *local, SimpleStringList *originals, PGconn *connectio
 	ctl_plan_apply(NULL);
 	ctl_steps_keep();
 	ctl_postmaster_reload(local);
+	wait.detail = "It still uses the secrets in their former place.";
 	for (;;)
 	{
 		const PGresult *row = ctl_sql(connection, CTL_SQL(secrets_in_use), NULL);

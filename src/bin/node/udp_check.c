@@ -43,6 +43,7 @@ ctl_udp_check_sending(const CtlPrimary *primary, const CtlSetup *setup, int fd)
 	const char *before = ctl_sql_text(ctl_sql(primary->connection, DROPS_QUERY, NULL), "dropped");
 	CtlWait		wait = ctl_wait_begin(DATAGRAM_LIMIT_US);
 
+	wait.detail = psprintf("None has reached its UDP port %s, which may be closed.", address);
 	do
 	{
 		ctl_address_send(fd, address, UDP_PROBE);
@@ -58,6 +59,7 @@ ctl_udp_check_receiving(const CtlPrimary *primary, const CtlSetup *setup, int fd
 	struct pollfd awaited = {.fd = fd,.events = POLLIN};
 	CtlWait		wait = ctl_wait_begin(DATAGRAM_LIMIT_US);
 
+	wait.detail = psprintf("None has reached UDP port %d of this host, which may be closed.", setup->udp_port);
 	while (poll(&awaited, 1, 0) == 0)
 	{
 		if (!ctl_wait_for(&wait, "a datagram of the primary"))

@@ -81,6 +81,7 @@ connect_to_own(const CtlLocal *local)
 static void
 await_replay(CtlWait *wait, const char *conflict)
 {
+	wait->detail = conflict;
 	if (!ctl_wait_for(wait, "this node to replay its backlog of WAL"))
 		ctl_fail("could not ask for permission to stop this node", conflict, ctl_hint(HINT_AWAIT_REPLAY_OR_CONFIRM));
 }
@@ -168,6 +169,7 @@ find_primary(const Ctl *ctl, const CtlLocal *local, PGconn *own)
 			problems = psprintf("%s: it does not lead, and this node has followed a later primary", primary->name);
 			PQfinish(primary->connection);
 		}
+		wait.detail = problems;
 		if (!ctl_wait_for(&wait, "a primary"))
 			ctl_fail("could not find a primary to clone",
 					 psprintf("This node may have the only copy of acknowledged commits.\n%s", problems),
@@ -191,6 +193,7 @@ await_others(const Ctl *ctl, const CtlLocal *local, const CtlPrimary *primary, C
 		queue->has_others |= ctl_wait_observe_progress(&queue->patience, progress);
 	PQclear(rows);
 	PQfinish(connection);
+	queue->patience.detail = queue->whole.detail = "It is restarting or being cloned, so the cluster needs this one.";
 	return queue->has_others &&
 		ctl_wait_for(ctl_wait_is_over(&queue->patience) ? &queue->patience : &queue->whole, "another node to return");
 }
@@ -446,7 +449,7 @@ await_stream(const Ctl *ctl, CtlLocal *local, const CtlPrimary *primary)
 	CtlSetup	setup = {.ctl = ctl,.options = ctl->local,.local = local,.host = "localhost"};
 	PGconn	   *own;
 
-	ctl_say("the data is replaced; waiting for the server");
+	ctl_say("the data is replaced, and the server starts");
 	own = ctl_superuser_connect(local);
 	if (primary && primary->node_id < 0)
 		ctl_say("the primary does not run pg_leader: run \"pg_leaderctl leave\" here to follow it");

@@ -336,6 +336,7 @@ ctl_commands_repair_login(Ctl *ctl)
 		}
 		if (advance(&repair, &wait))
 			break;
+		wait.detail = repair.obstacle;
 		if (!ctl_wait_for(&wait, repair.is_made ? "a quorum to confirm the repair" : "a leader"))
 			ctl_fail(repair.is_made ? "the repair is made here, but no quorum has confirmed it" :
 					 "could not repair the login in time", repair.obstacle, ctl_hint(HINT_SEE_NODES_OR_RENEW_PASSWORD));

@@ -382,6 +382,8 @@ await_dispensable(Ctl *ctl, const CtlNode *node)
 		if (objection == OBJECTION_MIN_COPIES && !is_one_restarting(ctl))
 			ctl_fail(psprintf("cannot restart %s, as %s", name, objection_texts[objection]), NULL,
 					 ctl_hint(HINT_ADD_VOTER_OR_LOWER_COPIES));
+		wait.detail = extension.detail = objection == OBJECTION_NO_ANSWER ? NULL :
+			psprintf("It cannot yet, as %s.", objection_texts[objection]);
 		if (ask_again(ctl, ctl_wait_is_over(&extension) ? &extension : &wait,
 					  objection == OBJECTION_NO_ANSWER ? answer : dispensable))
 			continue;
@@ -448,6 +450,7 @@ call_restart(Ctl *ctl, const CtlNode *node, const char *former_start, bool is_pr
 	do
 	{
 		answer = ctl_survey_call(ctl, node, psprintf(RESTART_STATEMENT, former_start), ctl_wait_end_us(&wait));
+		wait.detail = answer->message;
 	} while (strcmp(answer->sqlstate, CTL_RECOVERY_CONFLICT) == 0 && ctl_wait_for(&wait, awaited));
 	if (answer->state == CTL_ANSWERED ||
 		(answer->state == CTL_UNREACHABLE && answer->sent && !answer->has_timed_out))

@@ -247,8 +247,9 @@ await_start(Run *run)
 	wait.quiet_us = 0;
 	if (!is_kept_from_starting(run))
 		ctl_clock_pause(RESTART_US);
+	wait.detail = "It is unfinished, so the server cannot start.  If it has ended, run it again in this container.";
 	while (is_kept_from_starting(run))
-		(void) ctl_wait_for(&wait, "\"pg_leaderctl upgrade\"; if it has ended, run it again in this container");
+		(void) ctl_wait_for(&wait, "\"pg_leaderctl upgrade\"");
 }
 
 /*

@@ -279,6 +279,7 @@ await_own_address(Run *run)
 	const char *awaited = psprintf("the name \"%s\" to lead to this host", run->self->host);
 	CtlWait		wait = begin_wait();
 
+	wait.detail = "It is unknown, or has the address of another.";
 	while (!ctl_address_is_local(run->self->host))
 		(void) ctl_wait_for(&wait, awaited);
 }
@@ -344,11 +345,13 @@ join(Run *run)
 static void
 say_obstacles(const Run *run, CtlWait *wait, const char *obstacles)
 {
-	char	   *awaited = obstacles[0] == '\0' ? psprintf("%s to create the cluster", run->nodes->name) :
-	psprintf("a server to join, or for all nodes to be empty: %s", obstacles);
+	char	   *awaited = psprintf("%s to create the cluster", run->nodes->name);
+	char	   *reason = psprintf("So far, %s.", obstacles[0] == '\0' ? "all nodes are empty" : obstacles);
 
-	ctl_wait_announce(wait, awaited);
+	wait->detail = reason;
+	ctl_wait_announce(wait, obstacles[0] == '\0' ? awaited : "a server to join, or for all nodes to be empty");
 	pg_free(awaited);
+	pg_free(reason);
 }
 
 /*

@@ -282,6 +282,7 @@ await_slow_start(const CtlLocal *local, int64 began_us)
 	if (waited_us < START_WAIT_S * US_PER_S)
 		return;
 	wait.quiet_us = 0;
+	wait.detail = "It was started, but has not written postmaster.pid yet.";
 	while (!ctl_postmaster_is_running(local) && (!local->unit || ctl_unit_may_be_starting()) &&
 		   ctl_wait_for(&wait, "the server to appear"))
 		;

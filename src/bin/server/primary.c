@@ -42,6 +42,8 @@
 #define CONNECT_TIMEOUT_S	5
 #define TIME_LIMITS			"connect_timeout=" CppAsString2(CONNECT_TIMEOUT_S) " " CTL_SQL_KEEPALIVES
 
+#define TLS_ATTEMPTS		5
+
 typedef struct Search
 {
 	SimpleStringList servers;	/* the candidates, as HOST:PORT */
@@ -725,6 +727,7 @@ ctl_primary_find_for_join(const Ctl *ctl, const CtlJoinFile *file, const char *t
 	const char *login = connstr_add(psprintf("%s user=" NODE_ROLE " dbname=postgres", tls), "password", file->password);
 	const char *first_host = ctl_address_split(file->servers.head->val, &port);
 	CtlPrimary *primary;
+	int			tls_failures = 0;
 
 	if (options->hosts || options->ports)
 		add_given(&search, options->hosts ? options->hosts : first_host, options->ports, port);
@@ -735,7 +738,14 @@ ctl_primary_find_for_join(const Ctl *ctl, const CtlJoinFile *file, const char *t
 	roster = make_roster(&search, login, ctl_roster_default_limit_us());
 	while ((primary = search_for_join(&search, roster, &wait)) == NULL)
 	{
+		bool		fails_in_tls = search.error && search.failure == LOGIN_FAILURE_TLS && !search.note;
 		bool		is_lasting = search.error && LOGIN_FAILURE_IS_LASTING(search.failure);
+
+		/* A handshake may fail by chance, but not again and again. */
+		tls_failures = fails_in_tls ? tls_failures + 1 : 0;
+		is_lasting |= tls_failures == TLS_ATTEMPTS;
+		wait.detail = search.note && search.error ? psprintf("%s\n%s", search.note, search.error) :
+			search.note ? search.note : search.error;
 
 		/*
 		 * If no server answers at all, the address is more likely wrong than
@@ -745,9 +755,7 @@ ctl_primary_find_for_join(const Ctl *ctl, const CtlJoinFile *file, const char *t
 			continue;
 		if (is_lasting || !search.note)
 			ctl_login_error_report(search.failed_server, search.failure, search.error);
-		ctl_fail("could not find a primary",
-				 search.error ? psprintf("%s\n%s", search.note, search.error) : search.note,
-				 ctl_hint(HINT_START_NODES_OR_RECOVER));
+		ctl_fail("could not find a primary", wait.detail, ctl_hint(HINT_START_NODES_OR_RECOVER));
 	}
 	read_history(&search, primary);
 

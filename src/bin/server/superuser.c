@@ -57,6 +57,7 @@ await_answer(const CtlLocal *local, char **error)
 
 		if (connection || !LOGIN_FAILURE_IS_ABSENCE(ctl_sql_login_failure()) || !ctl_wait_is_over(&attempt))
 			return connection;
+		wait.detail = *error;
 	} while (ctl_wait_for(&wait, "the local server to answer"));
 	ctl_fail("could not connect to the local server", *error, NULL);
 }
@@ -84,6 +85,7 @@ ctl_superuser_connect(const CtlLocal *local)
 		 */
 		ctl_postmaster_check_running(local);
 		refusals = PQpingParams(keywords, values, false) == PQPING_OK ? refusals + 1 : 0;
+		wait.detail = error;
 		if (refusals == 2 || !ctl_wait_for(&wait, "the local server to accept connections"))
 			ctl_fail("could not connect to the local server", error,
 					 ctl_hint(ctl_sql_login_failure() == LOGIN_FAILURE_FULL ?

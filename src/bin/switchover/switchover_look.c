@@ -104,6 +104,7 @@ bool
 ctl_switchover_look_again(Switchover *run, CtlWait *wait, const char *awaited)
 {
 	wait->interval_us = LOOK_INTERVAL_US;
+	wait->detail = ctl_view_describe_troubles(run->ctl->nodes, run->ctl->count, "No server accepts writes.");
 	if (ctl_supervisor_is_interrupted() || !ctl_wait_for(wait, awaited))
 		return false;
 	ctl_switchover_look(run, wait);

@@ -106,7 +106,12 @@ ctl_switchover_resume_poolers(Switchover *run)
 	{
 		all = true;
 		for (int i = 0; i < ctl->pooler_count; i++)
-			all = ctl_pgbouncer_resume(&ctl->poolers[i]) && all;
+		{
+			if (ctl_pgbouncer_resume(&ctl->poolers[i]))
+				continue;
+			all = false;
+			wait.detail = ctl->poolers[i].error;
+		}
 	} while (!all && ctl_wait_for(&wait, "PgBouncer to resume"));
 
 	if (ctl->pooler_count > 0 && (run->resumed_us > 0 || run->progress->requested_term == 0))

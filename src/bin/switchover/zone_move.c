@@ -124,6 +124,7 @@ may_try_again(CtlZoneMove *move)
 {
 	if (move->is_interrupted())
 		return refuse(move, NULL, NULL, "interrupted");
+	step_wait.detail = psprintf("The last attempt has failed: %s.  %s", move->message, move->detail);
 	return !is_final && ctl_wait_for(&step_wait, step_goal);
 }
 

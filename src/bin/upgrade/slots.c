@@ -104,6 +104,7 @@ ctl_upgrade_slots_await(const Upgrade *upgrade, const PGresult *slots)
 
 		if (!connection)
 			ctl_fail(psprintf("could not connect to database \"%s\"", field(slots, i, "database")), error, NULL);
+		wait.detail = psprintf("It is connected, but has not confirmed position %s.", end);
 		while (PQntuples(ctl_sql(connection, "SELECT FROM pg_replication_slots WHERE slot_name = $1 AND active"
 								 " AND confirmed_flush_lsn < $2::pg_lsn", name, end, NULL)) > 0 &&
 			   ctl_wait_for(&wait, psprintf("the consumer of slot \"%s\" to catch up", name)))

@@ -305,9 +305,24 @@ ctl_upgrade_begin_wait(void)
 	return wait;
 }
 
+/* Returns a sentence on each member, after one on a full volume. */
+static const char *
+describe_members(const Upgrade *upgrade)
+{
+	const char *text = ctl_upgrade_room_describe(upgrade);
+
+	for (const UpgradeMember *member = upgrade->members; member; member = member->next)
+		text = psprintf("%s%sNode %d %s.", text ? text : "", text ? "  " : "", member->id,
+						member->version == 0 ? "does not answer" :
+						psprintf("%s PostgreSQL %d", member->is_primary ? "is the primary with" :
+								 member->is_streaming ? "streams with" : "only runs", member->version));
+	return text ? text : "The server has not listed any members.";
+}
+
 void
 ctl_upgrade_wait(const Upgrade *upgrade, CtlWait *wait, const char *what, const char *hint)
 {
+	wait->detail = describe_members(upgrade);
 	if (!ctl_wait_for(wait, what))
 		ctl_fail(psprintf("gave up waiting for %s", what), ctl_upgrade_room_describe(upgrade), hint);
 }

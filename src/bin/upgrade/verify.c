@@ -297,6 +297,7 @@ verify_archive(const Upgrade *upgrade)
 
 		while (pg_str_endswith(*name, ".ready") && ctl_file_exists(path))
 		{
+			wait.detail = psprintf("The archiver has not dealt with \"%s\".", *name);
 			if (!ctl_wait_for(&wait, "the WAL to be archived"))
 				ctl_fail(psprintf("file \"%.*s\" is not archived", (int) (strlen(*name) - strlen(".ready")), *name),
 						 NULL, hint);

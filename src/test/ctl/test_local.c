@@ -494,7 +494,7 @@ test_server_is_started(void **state)
 		CASE("a watched start that fails shows the program's output",
 			 "refused: *could not start*its last words", "calls=watch start", "no process", "start fails"),
 		CASE("a server that appears late is awaited",
-			 "done: *to appear\nfree", "calls=start", "no process", "slow"),
+			 "done: *to appear.  It was started*\nfree", "calls=start", "no process", "slow"),
 		CASE("a server that its unit starts late is awaited",
 			 "done: *<start>*free", "calls=start", "no process", "slow", "unit"),
 		CASE("a private server has no TCP, no archiving and no hook",

@@ -37,7 +37,8 @@ ctl_sql_connect(const char *host, int port, const char *database, const char *us
 LoginFailure
 ctl_sql_login_failure(void)
 {
-	return holds("wrong password") ? LOGIN_FAILURE_PASSWORD : LOGIN_FAILURE_NOT_LISTENING;
+	return holds("wrong password") ? LOGIN_FAILURE_PASSWORD :
+		holds("wrong certificate") ? LOGIN_FAILURE_TLS : LOGIN_FAILURE_NOT_LISTENING;
 }
 
 bool
@@ -180,6 +181,13 @@ test_primary_of_the_join_file(void **state)
 		CASE("a wrong password ends the wait at once",
 			 "refused: *does not accept the password", "h0 is down", "wrong password", "--timeout=2",
 			 "expect no output waited"),
+		CASE("so does a handshake that fails again and again",
+			 "refused: *could not establish TLS", "h0 is down", "h2 is down", "wrong certificate", "--timeout=60",
+			 "expect no output waited"),
+		CASE("one that fails once does not",
+			 FOUND("h0"), "h0 is down", "h2 is down", "wrong certificate", "--timeout=2", "at pause: no h0 is down"),
+		CASE("the wait gives a node's note as its reason",
+			 "refused: waiting for a primary.  Server h2:5432 reports: Note.", "h0 is down"),
 		CASE("the primary of another cluster is refused",
 			 "refused: *belongs to cluster \"other\"", STATUS("h0", "5432", "t", "other")),
 		CASE("servers of two clusters with one name are refused",

@@ -314,8 +314,10 @@ test_a_line_is_printed_when_it_changes(void **state)
 	wait.detail = "It is down.";
 	ctl_wait_announce(&wait, "node 1");
 	ctl_wait_announce(&wait, "node 2");
+	wait.detail = "refused\n\tIs it up?\n";
+	ctl_wait_announce(&wait, "node 2");
 	assert_string_equal(lines, "0: waiting for node 1\n0: waiting for node 1.  It is down.\n"
-						"0: waiting for node 2.  It is down.\n");
+						"0: waiting for node 2.  It is down.\n0: waiting for node 2.  refused  Is it up?\n");
 }
 
 static void
