@@ -98,7 +98,13 @@ is($site->value(3, 'SHOW archive_mode'), 'off', '... and does not archive');
 $site->replace_hosts(3);
 
 my $standby = ($site->primary + 1) % 3;
+my $record  = $site->path($standby, '$PGDATA.pg_leader/state/config.own');
+$site->value($standby, "ALTER SYSTEM SET pg_leader.priority = 99");
+$site->wait_for(sub { slurp_file($record) =~ /priority = '99'/ },
+	'the node to record its priority');
 $site->follow($page, 'Restore one node', host => $standby);
+is($site->value($standby, 'SHOW pg_leader.priority'),
+	99, 'a restored node has its own settings');
 $site->check_rows('one node is restored');
 like(
 	slurp_file($site->path($standby, '$PGDATA/backup_label.old')),

@@ -21,6 +21,13 @@
 /* The prefix of the files about the shared configuration that a node keeps in its state directory. */
 #define STATE_CONFIG_PREFIX		"config."
 
+/*
+ * One of those files has the node's own settings, as lines of the form "NAME = 'VALUE'".  Those of postgresql.auto.conf
+ * follow the divider.
+ */
+#define STATE_OWN_SETTINGS_NAME	STATE_CONFIG_PREFIX "own"
+#define OWN_SETTINGS_DIVIDER	"# postgresql.auto.conf\n"
+
 /* In a change, and in the view pg_leader_config, the shared rules for logins appear as a setting of this name. */
 #define SHARED_HBA_NAME			"pg_hba.conf"
 

@@ -27,6 +27,7 @@
 #include "bin/node/host_facts.h"
 #include "bin/node/http_address.h"
 #include "bin/node/name.h"
+#include "bin/node/own_settings.h"
 #include "bin/node/patroni.h"
 #include "bin/node/secret_move.h"
 #include "bin/node/setup.h"
@@ -125,7 +126,8 @@ is_copy_of_other(const Join *join)
 static void
 plan_settings(const Join *join, bool inherits_all)
 {
-	const CtlSetup *setup = join->setup;
+	CtlSetup   *setup = join->setup;
+	bool		is_restored = !needs_new_data(join) && ctl_own_settings_plan(setup->local, is_copy_of_other(join));
 	CtlEditor  *editor = inherits_all ?
 	ctl_inherit_configuration(setup, join->primary) : ctl_local_editor(setup->local);
 	const char *workers = ctl_primary_get(join->primary, "setting", "max_worker_processes");
@@ -135,12 +137,9 @@ plan_settings(const Join *join, bool inherits_all)
 
 	if (join->data != DATA_UNUSED && !inherits_all)
 		ctl_setup_keep_command_line(setup->local, editor, join->superuser);
-	if (is_copy_of_other(join))
-	{
-		ctl_editor_unset(editor, "pg_leader.tags");
-		ctl_editor_unset(editor, "pg_leader.priority");
-	}
 	ctl_inherit_cluster_settings(setup, join->primary, editor);
+	if (is_restored && !setup->options->http_address && !ctl_setup_given(setup, HTTP_SETTING))
+		setup->http_address = ctl_editor_get(editor, HTTP_SETTING, "");
 	ctl_patroni_configure(setup->local, editor);
 	before = ctl_editor_get_integer(editor, "max_worker_processes", 0);
 	ctl_setup_configure(setup, editor);
@@ -603,6 +602,7 @@ plan_update(Join *join, const PGresult *self)
 	ctl_say("this server is node %d already", setup->node_id);
 	ctl_installation_find(local, local->version);
 	ctl_new_data_check_places(local, setup->options);
+	(void) ctl_own_settings_plan(local, false);
 	ctl_http_choose_address(setup, NULL);
 	keep_servers(setup);
 	ctl_setup_update(setup);

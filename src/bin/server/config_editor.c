@@ -327,6 +327,23 @@ ctl_editor_get(const CtlEditor *editor, const char *name, const char *otherwise)
 	return line ? line->value : otherwise;
 }
 
+const char *
+ctl_editor_get_own(const CtlEditor *editor, const char *name)
+{
+	File	   *file;
+	const Line *line = find(editor, name, &file);
+
+	return line ? line->value : NULL;
+}
+
+const char *
+ctl_editor_get_shared(const CtlEditor *editor, const char *name)
+{
+	const Line *line = find_only_in(editor->shared, NULL, name);
+
+	return line ? line->value : NULL;
+}
+
 int
 ctl_editor_get_integer(const CtlEditor *editor, const char *name, int otherwise)
 {

@@ -34,6 +34,10 @@ extern const char *ctl_editor_get(const CtlEditor *editor, const char *name, con
 extern int	ctl_editor_get_integer(const CtlEditor *editor, const char *name, int otherwise);
 extern bool ctl_editor_get_boolean(const CtlEditor *editor, const char *name, bool otherwise);
 
+/* These return a setting's value in the node's own files, and in the shared configuration, or NULL if it has none. */
+extern const char *ctl_editor_get_own(const CtlEditor *editor, const char *name);
+extern const char *ctl_editor_get_shared(const CtlEditor *editor, const char *name);
+
 /* Returns the value at the beginning of the text, unquoted as the server would read it in a configuration file. */
 extern char *ctl_editor_parse_value(const char *text);
 

@@ -44,6 +44,7 @@
 #include "bin/node/held_replay.h"
 #include "bin/node/host_facts.h"
 #include "bin/node/lost_extension.h"
+#include "bin/node/own_settings.h"
 #include "bin/node/patroni.h"
 #include "bin/output/hint.h"
 #include "bin/output/json.h"
@@ -517,7 +518,7 @@ choose_step(Run *run, CtlSetup *setup)
 		if (facts.is_creating)
 			ctl_fail("an earlier \"pg_leaderctl init\" is unfinished", NULL, ctl_hint(HINT_FINISH_SETUP));
 		if (starts)
-			ctl_postmaster_start_member(local, run->is_dry);
+			ctl_own_settings_start_member(local, run->is_dry);
 	}
 	ctl_setup_choose_tls(setup, setup->file->tls);
 	return decide(run, setup);

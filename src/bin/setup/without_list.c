@@ -15,6 +15,7 @@
 #include "bin/lib/files.h"
 #include "bin/lib/steps.h"
 #include "bin/node/host_facts.h"
+#include "bin/node/own_settings.h"
 #include "bin/output/hint.h"
 #include "bin/output/result.h"
 #include "bin/run/run.h"
@@ -204,7 +205,7 @@ resume_node(const CtlSetup *setup)
 	ctl_recovery_refuse(local);
 	ctl_installation_find(local, local->version);
 	if (!setup->ctl->dry_run)
-		ctl_postmaster_start_member(local, false);
+		ctl_own_settings_start_member(local, false);
 	connection = ctl_postmaster_is_running(local) ? ctl_superuser_try_connect(local, "postgres", &error) : NULL;
 	if (connection && PQntuples(ctl_sql_try(connection, CTL_SQL(cluster_given_up), NULL)) > 0)
 		ctl_fail("the cluster of this node has been given up for a new one", NULL, ctl_hint(HINT_JOIN_NEW_CLUSTER));

@@ -25,6 +25,8 @@
 
 #include "failover/guard/essentials.h"
 #include "failover/guard/preload_keeper.h"
+#include "failover/guard/settings_record.h"
+#include "guc_values.h"
 #include "internals/session_hook.h"
 #include "internals/shmem_hook.h"
 #include "internals/signal_hook.h"
@@ -176,6 +178,8 @@ preload_keeper_watch(void)
 	pg_write_barrier();
 	pg_atomic_write_u32(&reload_check->answered, number);
 
+	if (lost == NULL && !guc_witness)
+		settings_record_renew();
 	if (lost != NULL)
 		snprintf(note, sizeof(note),
 				 "This node would not survive a restart, and ignores reloads, "
