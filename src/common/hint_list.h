@@ -349,7 +349,11 @@ HINT(HINT_RENAME_CLUSTER,
 	 "For another name, [run \"pg_leaderctl leave\" on all nodes, and set the cluster up again|set up a new cluster].")
 HINT(HINT_NAME_OWN_ADDRESS,
 	 "Name an address of this host [with --address|in PG_LEADER_NODES].[--nodes:  Use that address in --nodes too, on "
-	 "all hosts.|]")
+	 "all hosts.|]  If a router translates the given address, add --set=pg_leader.listen_addresses='*' instead.")
+HINT(HINT_OMIT_REPLACED_OPTION,
+	 "Leave that option out.  If its value is the right one, use \"pg_leaderctl config set\" for {=NAME}.")
+HINT(HINT_END_OVERRIDE, "If the shared value is to apply, leave that option out, and run ALTER SYSTEM RESET {=NAME}.")
+HINT(HINT_DEMAND_TLS_EVERYWHERE, "Run \"pg_leaderctl setup {=OPTIONS}\" on each node, beginning with the primary.")
 HINT(HINT_LIMIT_LISTEN_ADDRESSES, "To open only some, list them with --set=listen_addresses=...")
 HINT(HINT_CHANGE_PORT_BY_HAND,
 	 "Change its configuration, and restart it.  \"pg_leaderctl alter\" tells the cluster of a new UDP address.")
@@ -475,8 +479,14 @@ HINT(HINT_LIST_PRIMARY_OR_RECOVER,
 HINT(HINT_CORRECT_LIST_OF_STANDBYS,
 	 "Correct the list.  If that standby is not needed, stop it, and move its data away.")
 HINT(HINT_LIST_SOURCE_OR_RECOVER,
-	 "List its primary as its primary_conninfo names it, and start both servers.  If that primary is lost or given "
-	 "up, run \"pg_leaderctl recover\" on the newest standby.")
+	 "List its primary's host, and start both servers.  If primary_conninfo names a virtual address or a proxy, change "
+	 "it to the listed address, and reload.  If that primary is lost or given up, run \"pg_leaderctl recover\" on the "
+	 "newest standby.")
+HINT(HINT_REMOVE_PLEDGES, "To let the hosts choose again, remove \"{=FILE}\" on each host, and run the command again.")
+HINT(HINT_PRESENT_CERTIFICATES_FIRST,
+	 "First have all servers present their certificates, with \"pg_leaderctl config set ssl=on ssl_cert_file=FILE "
+	 "ssl_key_file=FILE\", and run the command again.  If they do already, correct --sslrootcert, or the names in the "
+	 "certificates.")
 HINT(HINT_RECOVER_OR_MOVE_AWAY,
 	 "To make a new cluster from that data, run \"pg_leaderctl recover\".  If it is not needed, stop its server, and "
 	 "move it away.")
@@ -484,8 +494,9 @@ HINT(HINT_MOUNT_OR_START_OVER,
 	 "If a volume with that cluster's data is missing, mount it.  To start over, remove the node directory on each "
 	 "host, and run \"pg_leaderctl setup\" again.")
 HINT(HINT_KEEP_ONE_DATABASE,
-	 "A cluster has one database.  Start the servers that have never been used.  On other hosts whose data is not "
-	 "needed, stop the server, and move the data away.")
+	 "A cluster has one database.  If a server refuses the superuser, name one with -U, and put any password in a "
+	 "password file.  Start the servers that have never been used.  On other hosts whose data is not needed, stop the "
+	 "server, and move the data away.")
 HINT(HINT_OMIT_ROLE, "Leave out --role here.")
 HINT(HINT_LIST_WITH_PORT, "Write its entry of --nodes as HOST:PORT, on all hosts.")
 HINT(HINT_CORRECT_CREATOR, "Correct what the command reports on that host, and run it again on all hosts.")

@@ -19,6 +19,7 @@
 #include "bin/join/inherit.h"
 #include "bin/join/join.h"
 #include "bin/lib/address.h"
+#include "bin/lib/conninfo.h"
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
 #include "bin/lib/program.h"
@@ -543,6 +544,43 @@ ask_for_primary(const CtlSetup *setup, const char *server)
 	return ctl_primary_find_for_join(setup->ctl, &file, ctl_setup_tls(setup));
 }
 
+/* Returns the sslmode that libpq applies.  With an authority, it verifies the certificate in mode "require" too. */
+static const char *
+effective_sslmode(const char *tls)
+{
+	const char *sslmode = ctl_conninfo_get(tls, "sslmode");
+
+	return strcmp(sslmode, "require") == 0 && ctl_conninfo_get(tls, "sslrootcert")[0] != '\0' ? "verify-ca" : sslmode;
+}
+
+/*
+ * Warns if the cluster would verify certificates less than this server has done.  A plain primary has no
+ * primary_conninfo that would show the policy of its standbys, and a node does not use the connection service of one.
+ */
+static void
+warn_of_weaker_tls(const CtlSetup *setup, const char *of_primary)
+{
+	const char *tls = setup->file->tls;
+	const char *sslmode = effective_sslmode(tls);
+	const char *authority = ctl_conninfo_get(tls, "sslrootcert");
+	const char *own = ctl_editor_get(ctl_local_editor(setup->local), "primary_conninfo", "");
+
+	if (ctl_tls_strictness(sslmode) >= ctl_tls_strictness("require") &&
+		ctl_tls_strictness(sslmode) > ctl_tls_strictness(effective_sslmode(of_primary)))
+	{
+		pg_log_warning("this node uses sslmode \"%s\", but the primary will demand less when it becomes a standby",
+					   ctl_conninfo_get(tls, "sslmode"));
+		pg_log_warning_hint("%s", ctl_hint_with(HINT_DEMAND_TLS_EVERYWHERE,
+												psprintf("--sslmode=%s%s%s", ctl_conninfo_get(tls, "sslmode"),
+														 authority[0] != '\0' ? " --sslrootcert=" : "", authority)));
+	}
+	else if (sslmode[0] == '\0' && ctl_conninfo_get(own, "service")[0] != '\0' && ctl_identity_node_id(setup->local) < 0)
+	{
+		pg_log_warning("primary_conninfo loses its connection service, and with it any verification of certificates");
+		pg_log_warning_hint("%s", ctl_hint_with(HINT_DEMAND_TLS_EVERYWHERE, "--sslmode=MODE --sslrootcert=FILE"));
+	}
+}
+
 /*
  * Finds the primary, and chooses the options for TLS.  If the primary uses other options than the file from
  * which this node joins, as when TLS was turned on since the file was written, it connects again with those,
@@ -566,6 +604,7 @@ find_primary(Join *join)
 		join->primary = ask_for_primary(setup, join->primary->name);
 	}
 	ctl_say("the primary is %s", join->primary->name);
+	warn_of_weaker_tls(setup, of_primary ? of_primary : "");
 }
 
 /*

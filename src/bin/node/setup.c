@@ -368,6 +368,31 @@ configure_replication(const CtlSetup *setup, CtlEditor *editor)
 	configure_slots(setup, editor);
 }
 
+/*
+ * Sets the value that an option gives, and warns if the shared one differs.  If the node's own files have that value
+ * already, the option is only being repeated, and a shared value that has replaced it since stays in force.
+ */
+static void
+set_given(CtlEditor *editor, const char *name, const char *value)
+{
+	const char *shared = ctl_editor_get_shared(editor, name);
+	const char *own = ctl_editor_get_own(editor, name);
+
+	if (shared && strcmp(shared, value) != 0 && pg_strcasecmp(name, "shared_preload_libraries") != 0)
+	{
+		bool		stays = own && strcmp(own, value) == 0 && strcmp(ctl_editor_get(editor, name, ""), shared) == 0;
+
+		if (stays)
+			pg_log_warning("the shared value of %s stays in force, although an option gives another", name);
+		else
+			pg_log_warning("an option overrides the shared value of %s on this node", name);
+		pg_log_warning_hint("%s", ctl_hint_with(stays ? HINT_OMIT_REPLACED_OPTION : HINT_END_OVERRIDE, name));
+		if (stays)
+			return;
+	}
+	ctl_editor_set(editor, name, value);
+}
+
 /* Writes the HTTP address.  An empty one would override a shared address, so it is written only if it was asked for. */
 static void
 configure_http(const CtlSetup *setup, CtlEditor *editor)
@@ -376,7 +401,9 @@ configure_http(const CtlSetup *setup, CtlEditor *editor)
 
 	if (strcmp(ctl_editor_get(editor, HTTP_SETTING, ""), setup->http_address) == 0)
 		return;
-	if (setup->http_address[0] != '\0' || (option && option[0] != '\0') || ctl_setup_given(setup, HTTP_SETTING))
+	if ((option && option[0] != '\0') || ctl_setup_given(setup, HTTP_SETTING))
+		set_given(editor, HTTP_SETTING, setup->http_address);
+	else if (setup->http_address[0] != '\0')
 		ctl_editor_set(editor, HTTP_SETTING, setup->http_address);
 	else
 		ctl_editor_unset(editor, HTTP_SETTING);
@@ -396,8 +423,10 @@ has_given_value(const CtlSetup *setup, const CtlEditor *editor, const char *name
 	static const char *const off[] = {"off", "false", "no", "0", NULL};
 	const char *given = ctl_setup_given(setup, name);
 	const char *value = ctl_editor_get(editor, name, "");
+	const char *own = ctl_editor_get_own(editor, name);
 
-	return strcmp(value, given) == 0 || (strcmp(value, "on") == 0 && ctl_word_list_contains(given, on)) ||
+	return strcmp(value, given) == 0 || (own && strcmp(own, given) == 0) ||
+		(strcmp(value, "on") == 0 && ctl_word_list_contains(given, on)) ||
 		(value[0] == '\0' && ctl_word_list_contains(given, off));
 }
 
@@ -447,7 +476,7 @@ ctl_setup_configure(const CtlSetup *setup, CtlEditor *editor)
 	int			own_workers = OWN_WORKERS + (setup->http_address[0] != '\0' && !setup->options->join_file);
 
 	for (const SimpleStringListCell *cell = setup->options->settings.head; cell; cell = cell->next)
-		ctl_editor_set(editor, name_of(cell), strchr(cell->val, '=') + 1);
+		set_given(editor, name_of(cell), strchr(cell->val, '=') + 1);
 	configure_network(setup, editor);
 	if (!has_workers && !ctl_setup_given(setup, "max_worker_processes"))
 		set_number(editor, "max_worker_processes", own_workers + count_other_workers(editor, workers));
@@ -615,7 +644,7 @@ ctl_setup_update(CtlSetup *setup)
 		const char *present = ctl_editor_get(editor, name, NULL);
 
 		if (!ctl_word_list_contains(name, fixed) && (!present || strcmp(present, ctl_setup_given(setup, name)) != 0))
-			ctl_editor_set(editor, name, ctl_setup_given(setup, name));
+			set_given(editor, name, ctl_setup_given(setup, name));
 	}
 	if (ctl_setup_given(setup, "listen_addresses"))
 		configure_listening(setup, editor);

@@ -249,34 +249,30 @@ find_awaited(const Run *run, const Sighting *seen)
 static const char *
 describe_wait(const Run *run, RunStep step)
 {
-	const char *obstacles = ctl_roll_call_obstacles(run);
-
 	if (step == STEP_FOLLOW)
 		return psprintf("%s to create the cluster", list_used(run) ? list_used(run) : run->nodes->name);
-	return psprintf("a primary, or for all hosts to agree on a new cluster%s%s", obstacles[0] != '\0' ? ": " : "",
-					obstacles);
+	return "a primary, or for all hosts to agree on a new cluster";
 }
 
-/* Returns a sentence on why there is no primary, or NULL unless nodes have answered, and none holds the lease. */
+/* Returns sentences on why that roll call has not led to a cluster. */
 static const char *
-describe_leaderless(const Sighting *seen)
+describe_obstacles(const Run *run, RunStep step, const Sighting *seen)
 {
-	const Leaderless *node = &seen->leaderless;
+	const char *obstacles = ctl_roll_call_obstacles(run);
+	const char *text = step == STEP_FOLLOW ? "All hosts have answered, and that one has not begun yet." :
+	obstacles[0] != '\0' ? psprintf("So far, %s.", obstacles) : "The hosts have yet to confirm the creation.";
 
-	if (!node->name || seen->has_leader)
-		return NULL;
-	return node->note[0] != '\0' ? psprintf("The node at %s reports: %s.", node->name, node->note) :
-		psprintf("The node at %s is not the primary.", node->name);
+	if (run->volume == ANSWER_BOUND && ctl_file_exists(run->local->node_directory))
+		text = psprintf("%s  Node directory \"%s\" is left from a cluster.  %s", text, run->local->node_directory,
+						ctl_hint(HINT_MOUNT_OR_START_OVER));
+	return seen->refusal ? psprintf("%s  %s", text, seen->refusal) : text;
 }
 
-/* Returns sentences on a node directory that keeps this host out of a new cluster, or NULL. */
-static const char *
-describe_remains(const Run *run)
+/* Have nodes answered, of which none holds the lease? */
+static bool
+is_leaderless(const Sighting *seen)
 {
-	if (run->volume != ANSWER_BOUND || !ctl_file_exists(run->local->node_directory))
-		return NULL;
-	return psprintf("Node directory \"%s\" is left from a cluster.  %s", run->local->node_directory,
-					ctl_hint(HINT_MOUNT_OR_START_OVER));
+	return seen->leaderless.name && !seen->has_leader;
 }
 
 /* Fails for what would keep this host from becoming a node of any cluster. */
@@ -341,8 +337,8 @@ decide(Run *run, CtlSetup *setup)
 			run->volume = Min(run->volume, ANSWER_BOUND);
 		ctl_roll_call_begin(run);
 		awaited = find_awaited(run, &seen);
-		wait.detail = describe_leaderless(&seen);
-		if (wait.detail)
+		wait.detail = ctl_sighting_describe(&seen);
+		if (is_leaderless(&seen))
 			end = count_survivors(run, &seen);
 		else if (awaited)
 			answer_for(run, ROLL_CALL_US);
@@ -351,7 +347,7 @@ decide(Run *run, CtlSetup *setup)
 			step = call_roll(run);
 			awaited = describe_wait(run, step);
 			end = ctl_dead_end_find(run, step);
-			wait.detail = describe_remains(run);
+			wait.detail = describe_obstacles(run, step, &seen);
 		}
 
 		if (end)
@@ -381,7 +377,7 @@ decide(Run *run, CtlSetup *setup)
 	compare_secret(run, setup);
 	if (run->is_dry)
 	{
-		ctl_say("nothing was changed; without --dry-run, the command would wait for %s", awaited);
+		ctl_say("nothing was changed; without --dry-run, the command would wait for %s.  %s", awaited, wait.detail);
 		ctl_result_set_text("step", "wait");
 		return STEP_WAIT;
 	}
@@ -390,10 +386,9 @@ decide(Run *run, CtlSetup *setup)
 		ctl_fail(psprintf("gave up waiting for %s", awaited),
 				 psprintf("This host has agreed to that in file \"%s\".",
 						  ctl_local_node_file(run->local, RUN_PLEDGE_FILE)), ctl_hint(HINT_REPEAT_WITH_FORMER_LIST));
-	if (describe_leaderless(&seen))
-		ctl_fail(psprintf("gave up waiting for %s", awaited), wait.detail, ctl_hint(HINT_START_NODES_OR_RECOVER));
-	ctl_fail(psprintf("gave up waiting for %s", awaited), seen.refusal,
-			 ctl_hint(seen.refusal ? HINT_RUN_ON_ALL_HOSTS_OR_NAME_JOIN_FILE : HINT_RUN_ON_ALL_HOSTS));
+	ctl_fail(psprintf("gave up waiting for %s", awaited), wait.detail,
+			 ctl_hint(is_leaderless(&seen) ? HINT_START_NODES_OR_RECOVER :
+					  seen.refusal ? HINT_RUN_ON_ALL_HOSTS_OR_NAME_JOIN_FILE : HINT_RUN_ON_ALL_HOSTS));
 }
 
 /* ----------

@@ -17,6 +17,7 @@
 #include "bin/node/found_data.h"
 #include "bin/output/hint.h"
 #include "bin/server/identity.h"
+#include "bin/server/login_error.h"
 #include "bin/setup/sighting.h"
 #include "common/connstr.h"
 
@@ -95,6 +96,8 @@ observe_node(Sighting *seen, const CtlNode *server)
 	const PGresult *status = server->result;
 
 	seen->has_cluster = true;
+	if (ctl_sql_integer(status, "leader_port") != 0 && ctl_sql_text(status, "note")[0] == '\0')
+		seen->followed = ctl_address_join(ctl_sql_text(status, "leader_host"), ctl_sql_integer(status, "leader_port"));
 	if (ctl_sql_is(status, "is_leader"))
 		seen->has_leader = true;
 	else if (ctl_sql_text(status, "voters")[0] != '\0' && !ctl_sql_equals(status, "node_role", "removed"))
@@ -130,6 +133,7 @@ try_login(const Run *run, const CtlSetup *setup, const CtlJoinFile *file, const 
 	if (roster->count > 0)
 		ctl_roster_ask(roster, CTL_SQL(status_for_setup), wait, is_primary_found);
 	ctl_roster_end(roster);
+	seen.roster = roster;
 	for (const CtlNode *server = roster->nodes; server < roster->nodes + roster->count; server++)
 	{
 		LoginFailure failure = ctl_roster_failure(server);
@@ -174,26 +178,87 @@ needs_given_secret(const Run *run, const CtlSetup *setup, const char *server)
 						ctl_identity_node_id(run->local)) != FOUND_OWN_STATE;
 }
 
+/* Returns the server of that name, which may be NULL, if it has refused the login; otherwise NULL. */
+static const CtlNode *
+find_refusing(const Sighting *seen, const char *name)
+{
+	for (const CtlNode *server = seen->roster->nodes; server < seen->roster->nodes + seen->roster->count; server++)
+	{
+		if (name && pg_strcasecmp(name_of(server), name) == 0 && ctl_roster_failure(server) >= LOGIN_FAILURE_REFUSED)
+			return server;
+	}
+	return NULL;
+}
+
+/* Returns the primary that a node finds without the command's options for TLS, or NULL. */
+static const char *
+find_primary_as_before(const Run *run, const CtlSetup *setup, const CtlWait *wait)
+{
+	CtlLocalOptions options = *setup->options;
+	CtlJoinFile file = *setup->file;
+	CtlSetup	before = *setup;
+
+	options.tls = file.tls = "";
+	before.options = &options;
+	return try_login(run, &before, &file, wait).primary;
+}
+
+/*
+ * Fails if a server that has refused the login is known to be the primary.  Any other may be a plain one, whose host
+ * has yet to run the command.
+ */
+static void
+check_refusals(const Run *run, const CtlSetup *setup, const CtlWait *wait, const Sighting *seen)
+{
+	const CtlNode *primary = find_refusing(seen, seen->followed);
+
+	if (setup->options->tls[0] != '\0' && ctl_run_is_set_up(run->local))
+	{
+		const CtlNode *found = find_refusing(seen, find_primary_as_before(run, setup, wait));
+
+		if (found && ctl_roster_failure(found) == LOGIN_FAILURE_TLS)
+			ctl_fail(psprintf("the primary, %s, does not meet the new options for TLS", name_of(found)),
+					 ctl_roster_error(found), ctl_hint(HINT_PRESENT_CERTIFICATES_FIRST));
+	}
+	if (primary)
+		ctl_login_error_report(name_of(primary), ctl_roster_failure(primary), ctl_roster_error(primary));
+}
+
 Sighting
 ctl_sighting_look(const Run *run, CtlSetup *setup, const CtlWait *wait)
 {
 	Sighting	seen = try_login(run, setup, setup->file, wait);
-	Sighting	with_given;
 
 	if (strcmp(setup->file->password, run->file->password) == 0)
 	{
 		if (seen.primary && ctl_run_has_other_secret(run, setup->file) && needs_given_secret(run, setup, seen.primary))
 			setup->file = run->file;
-		return seen;
 	}
-	if (!seen.refusal)
-		return seen;
-	with_given = try_login(run, setup, run->file, wait);
-	if (with_given.primary)
+	else if (seen.refusal)
 	{
-		if (!seen.primary)
+		const Sighting with_given = try_login(run, setup, run->file, wait);
+
+		if (with_given.primary && !seen.primary)
 			setup->file = run->file;
-		observe_primary(&seen, with_given.primary, with_given.cluster_id);
+		if (with_given.primary)
+			observe_primary(&seen, with_given.primary, with_given.cluster_id);
 	}
+	if (!seen.primary && seen.refusal)
+		check_refusals(run, setup, wait, &seen);
 	return seen;
+}
+
+const char *
+ctl_sighting_describe(const Sighting *seen)
+{
+	const Leaderless *node = &seen->leaderless;
+
+	if (node->name && node->note[0] != '\0')
+		return psprintf("The node at %s reports: %s.", node->name, node->note);
+	if (node->name && !seen->has_leader)
+		return psprintf("The node at %s is not the primary.", node->name);
+	if (seen->has_leader)
+		return "A leader has been elected, and is not promoted yet.";
+	return seen->refusal ? seen->refusal : seen->has_busy_server ? "A listed server is not ready for a login." :
+		"No listed host has a node that answers.";
 }

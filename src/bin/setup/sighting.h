@@ -32,14 +32,20 @@ typedef struct Sighting
 	const char *refusal;		/* a sentence on one that will not, or NULL */
 	bool		refuses_self;	/* this host's own node refuses the role or
 								 * its password */
+	const Ctl  *roster;			/* the outcome of each login */
+	const char *followed;		/* the leader of a node that has nothing to
+								 * report, as HOST:PORT; or NULL */
 	Leaderless	leaderless;
 	bool		has_leader;		/* some node holds the lease */
 } Sighting;
 
 /*
- * Looks once for the primary of the listed hosts, and fails if they have those of several clusters.  If setup->file
- * has a node's own secrets, but only the given ones fit that primary, they take its place.
+ * Looks once for the primary of the listed hosts.  Fails if they have those of several clusters, or one that refuses
+ * this host.  If setup->file has a node's own secrets, but only the given ones fit that primary, they take its place.
  */
 extern Sighting ctl_sighting_look(const Run *run, CtlSetup *setup, const CtlWait *wait);
+
+/* Returns sentences on what the servers have answered, if none is the primary. */
+extern const char *ctl_sighting_describe(const Sighting *seen);
 
 #endif							/* CTL_SIGHTING_H */

@@ -359,6 +359,37 @@ test_member_that_is_set_up(void **state)
 	RUN_CASES(ctl_commands_join, member, dry_run, cases);
 }
 
+#define STREAMS(options)	"configure primary_conninfo = 'host=h0 " options "'"
+
+/* The primary has no configuration but what these facts give it. */
+const char *
+ctl_primary_get(const CtlPrimary *primary, const char *kind, const char *name)
+{
+	return fact(strcmp(name, "pg_wal") == 0 ? "primary's WAL" : psprintf("primary's %s", name), NULL);
+}
+
+static void
+test_weaker_verification_is_reported(void **state)
+{
+	static const Case cases[] = {
+		CASE("a standby that verifies names the command for a primary that does not",
+			 "done: *warning: *demand less*setup --sslmode=verify-full --sslrootcert=/ca",
+			 STREAMS("sslmode=verify-full sslrootcert=/ca")),
+		CASE("it is silent if the primary verifies too",
+			 OWN_DATA, STREAMS("sslmode=verify-full"), "primary's primary_conninfo=sslmode=verify-full",
+			 "expect no output warning"),
+		CASE("an authority makes mode \"require\" verify",
+			 "done: *demand less", STREAMS("sslmode=require sslrootcert=/ca"),
+			 "primary's primary_conninfo=sslmode=require"),
+		CASE("a standby that demands nothing is silent",
+			 OWN_DATA, STREAMS("sslmode=prefer"), "expect no output warning"),
+		CASE("the loss of a connection service is reported",
+			 "done: *warning: *loses its connection service", STREAMS("service=main"))
+	};
+
+	RUN_CASES(ctl_commands_join, standby, dry_run, cases);
+}
+
 /* Answers the query "members" with one member. */
 #define LOST(name, host) \
 	"answer members with a=0,b=0,c=off,d=test,id=2,host=" host ",udp_port=5433,port=5432,cluster=7,name=" name, \
@@ -1247,6 +1278,7 @@ main(void)
 		TEST(test_former_node_has_to_be_of_this_cluster),
 		TEST(test_server_is_recognized_as_a_member),
 		TEST(test_member_that_is_set_up),
+		TEST(test_weaker_verification_is_reported),
 		TEST(test_member_that_is_replaced),
 		TEST(test_state_and_files_of_the_host),
 		TEST(test_undoing),

@@ -12,6 +12,7 @@
 #include "bin/join/inherit.h"
 #include "bin/lib/hex.h"
 #include "bin/node/http_address.h"
+#include "bin/node/own_settings.h"
 #include "bin/run/run.h"
 #include "bin/server/node_secrets.h"
 #include "bin/server/plan.h"
@@ -590,6 +591,107 @@ test_only_an_update_writes_to_a_secret_elsewhere(void **state)
 	RUN_CASES(write_secret, by_hand, NULL, cases);
 }
 
+/* ----------
+ * A restored node, and a repeated option
+ * ----------
+ */
+
+static CtlExit
+restore(Ctl *ctl)
+{
+	CtlLocal   *local = ctl_local_find(ctl->local);
+
+	(void) ctl_own_settings_plan(local, holds("of another node"));
+	show_setting(local);
+	return CTL_YES;
+}
+
+#define RECORD(main, automatic) \
+	"create node/state/" STATE_OWN_SETTINGS_NAME " with text " main OWN_SETTINGS_DIVIDER automatic
+#define BACKUP(text)	"create " AUTO_FILE " with text " text
+#define TAGS			"name=pg_leader.tags"
+
+static void
+test_restored_node_keeps_its_own_settings(void **state)
+{
+	static const char *const restored[] = {
+		"create data/backup_label with text LABEL: daily", "create data/" TIMELINE_FILE,
+		"configure pg_leader.node_id = 1", BACKUP("pg_leader.tags = theirs\nwork_mem = theirs\n"), NULL
+	};
+	static const Case cases[] = {
+		CASE("recorded tags replace those of the backup",
+			 "done: *keeps its own*pg_leader.tags*<it's own>", TAGS, RECORD("", "pg_leader.tags = 'it\\047s own'\n")),
+		CASE("a setting that the node has not had is removed",
+			 "done: *keeps its own*work_mem*<unset>", RECORD("", "")),
+		CASE("so the value of the host's own files applies again",
+			 "done: *<own>", "configure work_mem = own", RECORD("work_mem = 'earlier'\n", "")),
+		CASE("a setting that the backup lacks comes back",
+			 "done: *<7>", "name=pg_leader.priority", RECORD("", "pg_leader.priority = '7'\n")),
+		CASE("an override of a shared value comes back",
+			 "done: *<own>", SHARED, RECORD("", "work_mem = 'own'\n")),
+		CASE("that of the backup does not stay",
+			 "done: *<shared>", SHARED, RECORD("work_mem = 'theirs'\n", "")),
+		CASE("equal settings are not mentioned",
+			 "done: <theirs>", RECORD("", "pg_leader.tags = 'theirs'\nwork_mem = 'theirs'\n")),
+		CASE("the other files of another node get the recorded values too",
+			 "done: *<own>", "of another node", "configure work_mem = theirs", RECORD("work_mem = 'own'\n", "")),
+		CASE("and lose the others",
+			 "done: *<unset>", "of another node", "configure work_mem = theirs", RECORD("", "")),
+		CASE("the backup keeps the command that fetches its WAL",
+			 "done: <theirs>", "name=restore_command", BACKUP("restore_command = theirs"),
+			 RECORD("", "restore_command = 'own'\n")),
+		CASE("a limit stays as high as the backup needs it",
+			 "done: *<200>", "name=max_connections", "max_connections setting=200",
+			 BACKUP("max_connections = 200"), RECORD("", "max_connections = '150'\n")),
+		CASE("a recorded file that is gone is not named",
+			 "done: <theirs>", "name=ssl_key_file", BACKUP("ssl_key_file = theirs"),
+			 RECORD("", "ssl_key_file = 'own'\n")),
+		CASE("one that exists is",
+			 "done: *<own>", "name=ssl_key_file", "create data/own", RECORD("", "ssl_key_file = 'own'\n")),
+
+		CASE("without a record, the tags are removed",
+			 "done: *has no record*pg_leader.tags*<unset>", TAGS),
+		CASE("so is the priority in any file of another node",
+			 "done: *<unset>", "name=pg_leader.priority", "of another node", "configure pg_leader.priority = 200"),
+		CASE("but not the tags in the files of a new host",
+			 "done: *<own>", TAGS, "of another node", "create data/postgresql.conf with text pg_leader.tags = own"),
+		CASE("what a clone would inherit stays",
+			 "done: *<theirs>", "expect no output work_mem"),
+		CASE("a record that a power failure has emptied is none",
+			 "done: *<theirs>", "create node/state/" STATE_OWN_SETTINGS_NAME),
+		CASE("a standby that runs does not get an old record",
+			 "done: *<theirs>", "of another node", RUNNING, RECORD("", "work_mem = 'own'\n")),
+
+		CASE("data that is no backup is left alone",
+			 "done: <theirs>", TAGS, "remove data/backup_label", RECORD("", "")),
+		CASE("so is the node's own clone",
+			 "done: <theirs>", TAGS, "create data/backup_label with text LABEL: " ARCHIVE_CLONE_LABEL),
+		CASE("and rewound data",
+			 "done: <theirs>", TAGS, "create data/backup_label with text BACKUP METHOD: pg_rewind"),
+		CASE("and the backup of a plain server",
+			 "done: <theirs>", TAGS, "remove data/" TIMELINE_FILE)
+	};
+
+	RUN_CASES(restore, restored, NULL, cases);
+}
+
+static void
+test_option_and_shared_value(void **state)
+{
+	static const char *const shared[] = {SHARED, NULL};
+	static const Case cases[] = {
+		CASE("a repeated option leaves the shared value that has replaced it",
+			 "done: *warning: the shared value of work_mem stays*<shared>", "--set=work_mem=own",
+			 "create " OWN_FILE " with text work_mem = own\ninclude_if_exists '" SHARED_CONFIG_FILE "'"),
+		CASE("a new one overrides that, with a warning",
+			 "done: *warning: an option overrides the shared value of work_mem*<own>", "--set=work_mem=own"),
+		CASE("an option with the shared value needs no warning",
+			 "done: <shared>", "--set=work_mem=shared")
+	};
+
+	RUN_CASES(configure, shared, NULL, cases);
+}
+
 int
 main(void)
 {
@@ -603,6 +705,8 @@ main(void)
 		TEST(test_replaced_directory_has_only_the_planned_files),
 		TEST(test_own_file_has_to_be_included_and_to_exist),
 		TEST(test_only_an_update_writes_to_a_secret_elsewhere),
+		TEST(test_restored_node_keeps_its_own_settings),
+		TEST(test_option_and_shared_value),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

@@ -52,7 +52,8 @@ ctl_roll_call_ask(const Run *run)
 
 /*
  * A fact such as "login at h2" has the row of that server, or says why the login fails.  For the password that a node
- * has of its own, "own login at h2" overrides it.  A row may leave out the role and the cluster.
+ * has of its own, "own login at h2" overrides it, and so does "verified login at h2" for sslmode "verify-full".  A row
+ * may leave out the role and the cluster.
  */
 void
 ctl_roster_ask(Ctl *roster, const char *query, const CtlWait *wait, CtlSettled settled)
@@ -66,10 +67,13 @@ ctl_roster_ask(Ctl *roster, const char *query, const CtlWait *wait, CtlSettled s
 
 		if (strcmp(ctl_conninfo_get(roster->node_login, "password"), "word") == 0)
 			login = fact(psprintf("own login at %s", server->server->host), login);
+		if (strcmp(ctl_conninfo_get(roster->node_login, "sslmode"), "verify-full") == 0)
+			login = fact(psprintf("verified login at %s", server->server->host), login);
 		server->state = strchr(login, '=') ? CTL_ANSWERED : CTL_UNREACHABLE;
 		server->result = strchr(login, '=') ?
 			make_rows(psprintf("%s,node_role=voter,cluster_id=,voters=,quorum=2,note=,is_leader=t", login)) : NULL;
 		server->failure = strcmp(login, "refused") == 0 ? LOGIN_FAILURE_PASSWORD :
+			strcmp(login, "unverified") == 0 ? LOGIN_FAILURE_TLS :
 			strcmp(login, "starting") == 0 ? LOGIN_FAILURE_NOT_READY : LOGIN_FAILURE_NOT_LISTENING;
 	}
 }
@@ -292,6 +296,9 @@ test_creation(void **state)
 		CASE("the creator goes on despite its own join file",
 			 CREATES, "create " PLEDGE " with text h1:5432/1", "create node/" NODE_JOIN_FILE,
 			 "create node/" CREATING_FILE),
+		CASE("it does not wait for a host whose database has come into use since",
+			 "refused: *earlier run has chosen this one*hint: *remove*" RUN_PLEDGE_FILE "*<report of failure>",
+			 "create " PLEDGE " with text h1:5432/1", "answer=used"),
 		CASE("the creator needs the other host's answer again",
 			 WAITS "*does not answer", "create " PLEDGE " with text h1:5432/1", "answer=none"),
 
@@ -457,11 +464,26 @@ test_member_stays_what_it_is(void **state)
 			 "expect no output <sent"),
 		CASE("a member without a primary waits, and creates no cluster",
 			 WAITS "a primary", "no login at h2"),
+		CASE("it says meanwhile why",
+			 "refused: *waiting for a primary.  The server at h2:5432*refuses", "login at h2=refused"),
+		CASE("a primary whose certificate fails the new options is not awaited",
+			 "refused: *does not meet the new options*config set ssl=on", "--tls=sslmode=verify-full",
+			 "verified login at h2=unverified", "expect no output wait"),
+		CASE("a server that may be a plain one is",
+			 WAITS "a primary", "--tls=sslmode=verify-full", "login at h2=refused", "verified login at h2=unverified"),
+		CASE("the node's own certificate is no obstacle",
+			 "done: *<join", "--tls=sslmode=verify-full", "verified login at h1=unverified"),
+		CASE("nor is a primary awaited that this node follows, and that refuses the login",
+			 "refused: *h2:5432 does not accept the password", "login at h2=refused",
+			 "login at h1=leader_host=h2,leader_port=5432,is_promoted=f", "expect no output wait"),
+		CASE("it is awaited if the node may have lost it",
+			 WAITS "a primary", "login at h2=refused",
+			 "login at h1=leader_host=h2,leader_port=5432,is_promoted=f,note=no stream"),
 		CASE("a member's old pledge is not given as the reason for waiting",
 			 WAITS "a primary", "no login at h2", "create " PLEDGE " with text h2:5432/1",
 			 "expect no output agreed to that"),
 		CASE("a dry run says that a member would wait for a primary",
-			 "done: *would wait for a primary\nchanged", "no login at h2", "--dry-run"),
+			 "done: *would wait for a primary.  No listed host*\nchanged", "no login at h2", "--dry-run"),
 		CASE("an interrupted creation is finished with the stored secret",
 			 "done: *<init with its own secret>", "create " PLEDGE " with text h1:5432/1", "create node/" CREATING_FILE,
 			 "expect no file " PLEDGE),
