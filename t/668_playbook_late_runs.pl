@@ -160,7 +160,14 @@ unlike($cluster->value(0, 'SELECT pg_leader_run_note(NULL)'),
 play([ 0 .. 2 ], qw(secret drop), \&file_of);
 is_deeply([ secrets() ], [$old], '"secret drop" takes it back');
 
-my $second = add_secret();
+# Node 2 has its configuration apart from its data for this step, and only PGDATA leads there.
+my ($data, $apart) =
+  ($cluster->node(2)->data_dir, PostgreSQL::Test::Utils::tempdir());
+append_to_file("$apart/postgresql.conf",
+	"data_directory = '$data'\ninclude '$data/moved.conf'\n");
+rename "$data/postgresql.conf", "$data/moved.conf" or die "rename: $!";
+my $second = do { local $ENV{PGDATA} = $apart; add_secret() };
+rename "$data/moved.conf", "$data/postgresql.conf" or die "rename: $!";
 isnt($second, $first, '... which does not follow from the old one');
 play([ 0 .. 2 ], 'secret', $_, \&file_of) foreach qw(use drop);
 is_deeply([ secrets() ],

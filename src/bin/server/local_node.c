@@ -608,7 +608,7 @@ ctl_local_node_find_user_of(const Ctl *ctl, const char *secret_file)
 		const HostNode *node = cell->val[0] != '\0' ? examine(ctl, &options, false) : NULL;
 
 		if (node && is_same_file(node->secret_file, secret_file))
-			return node->data_directory;
+			return cell->val;
 	}
 	return NULL;
 }

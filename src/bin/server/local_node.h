@@ -36,7 +36,10 @@ extern SimpleStringList ctl_local_node_find(Ctl *ctl);
  */
 extern void ctl_local_node_find_members(Ctl *ctl, SimpleStringList others);
 
-/* Returns the data directory of the node of this host whose pg_leader.secret_file is the given file, or NULL. */
+/*
+ * Returns the directory that selects the node of this host whose pg_leader.secret_file is the given file, or NULL.
+ * That is not its data directory if only the configuration's directory leads to it.
+ */
 extern const char *ctl_local_node_find_user_of(const Ctl *ctl, const char *secret_file);
 
 /*
