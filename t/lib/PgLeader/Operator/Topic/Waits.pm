@@ -58,11 +58,12 @@ sub steady_primary
 	} keys @$after;
 }
 
+# The line about the checkpoint is that of pg_basebackup.
 sub _bare_lines
 {
 	my ($judge, $run) = @_;
 	my @lines =
-	  ($run->{output} // '') =~ /^(?:pg_leaderctl: )?(waiting for .*)/mg
+	  ($run->{output} // '') =~ /^(?:pg_leaderctl: )?(waiting for (?!checkpoint$).*)/mg
 	  or return;
 
 	$judge->count('reason');
