@@ -30,6 +30,7 @@ use warnings;
 use Fcntl qw(SEEK_SET);
 use IPC::Run;
 use List::Util qw(all max);
+use PgLeader::Build;
 use PgLeader::Writer;
 use PostgreSQL::Test::Utils;
 use Time::HiRes qw(sleep time);
@@ -40,7 +41,7 @@ use constant AFTERMATH_SECONDS => 0.3;
 # Each attempt makes the servers fork, on the processors that the failover needs.
 use constant RECONNECT_MS => 5;
 
-# That matters more with the seven clients of measure_proxy().
+# That matters more with the many clients of measure_proxy().
 use constant PROXY_RECONNECT_MS => 20;
 
 # For measure_recovery(): its clients, how long their former throughput is measured, and for
@@ -57,17 +58,20 @@ my $clients = 0;
 my $folder;
 my %running;
 
-# Into a file: with a full pipe the client would wait for this program.
+# Into a file: with a full pipe the client would wait for this program.  With a kind, it is application.c.
 sub _start_client
 {
-	my ($connection, $pause_ms) = @_;
+	my ($connection, $pause_ms, $kind) = @_;
 
 	$folder //= PostgreSQL::Test::Utils::tempdir();
-	my $first  = ++$clients * ROWS_PER_CLIENT;
-	my $client = { path => "$folder/client$clients" };
+	my $first     = ++$clients * ROWS_PER_CLIENT;
+	my $client    = { path => "$folder/client$clients" };
+	my @arguments = ($connection, $first, $pause_ms);
 	append_to_file($client->{path}, '');
 	$client->{run} = IPC::Run::start(
-		PgLeader::Writer::command($connection, $first, $pause_ms),
+		$kind
+		? [ PgLeader::Build::program('application'), $kind, @arguments ]
+		: PgLeader::Writer::command(@arguments),
 		'<', '/dev/null', '>>', $client->{path}, '2>', '/dev/null');
 	return $running{$client} = $client;
 }
@@ -77,7 +81,7 @@ sub _parse
 	my ($line) = @_;
 	my %answer;
 
-	@answer{qw(row port time backend)} = split ' ', $line;
+	@answer{qw(row port time backend waited)} = split ' ', $line;
 	return \%answer;
 }
 
@@ -206,23 +210,22 @@ sub _verify_rows
 
 =over
 
-=item measure_proxy($database, $primary, $fault, $proxy, @servers)
+=item measure_proxy($database, $primary, $fault, $kind, $proxy, @servers)
 
-One client writes to each of the connection strings @servers, and a pool of clients to $proxy.
-Returns the milliseconds for which no server took a row, the longest pause of any client of the
-proxy, and the number of acknowledged rows that are lost.
+One client writes to each of the connection strings @servers, and F<application.c> of that kind
+to $proxy.  Returns the milliseconds for which no server took a row, the longest wait of any of
+the application's workers, and the number of acknowledged rows that are lost.
 
 =cut
 
 sub measure_proxy
 {
-	my ($database, $primary, $fault, $proxy, @servers) = @_;
-	my @direct = map { _start_client($_, PROXY_RECONNECT_MS) } @servers;
-	my @pool =
-	  map { _start_client($proxy, PROXY_RECONNECT_MS) } 1 .. POOL_SIZE;
+	my ($database, $primary, $fault, $kind, $proxy, @servers) = @_;
+	my @direct      = map { _start_client($_, PROXY_RECONNECT_MS) } @servers;
+	my $application = _start_client($proxy, PROXY_RECONNECT_MS, $kind);
 
 	_await_answer($database, $_, sub { 1 }, 'a first row')
-	  foreach $direct[$primary], @pool;
+	  foreach $direct[$primary], $application;
 
 	# The fault has to meet the health checks in any phase.
 	sleep WARM_UP_SECONDS + rand;
@@ -236,19 +239,23 @@ sub measure_proxy
 		},
 		'a row on another node');
 	_await_answer(
-		$database, $_,
+		$database, $application,
 		sub { $_[0]{time} > $resumed },
-		'a row through the proxy') foreach @pool;
+		'a row through the proxy');
 	sleep AFTERMATH_SECONDS;
 
-	my ($servers_ms, @proxy_ms) = map {
-		my ($from, $to) = _longest_gap($began, time, _commit_times(@$_));
-		1000 * ($to - $from);
-	} \@direct, map { [$_] } @pool;
-	my %rows =
-	  _verify_rows($database, map { _end_client($_) } @direct, @pool);
+	# It ends only when its slowest worker has committed.
+	$application->{run}->signal('TERM');
+	$application->{run}->finish or die "the application has failed\n";
 
-	return ($servers_ms, max(@proxy_ms), $rows{lost});
+	my ($from, $to) = _longest_gap($began, time, _commit_times(@direct));
+	my @answers = _end_client($application);
+	my $waited =
+	  max map { $_->{waited} } grep { $_->{time} > $began } @answers;
+	my %rows =
+	  _verify_rows($database, @answers, map { _end_client($_) } @direct);
+
+	return (1000 * ($to - $from), 1000 * $waited, $rows{lost});
 }
 
 =item end_clients()

@@ -1,8 +1,9 @@
 # proxy.pl ROUNDS: how much longer does an application wait through HAProxy than the servers take no writes?
 #
-# Three nodes with the default timeouts run on hosts of their own (PgLeader::Hosts).  Four clients write
-# through config/haproxy.cfg, and three others each try one server directly (PgLeaderOutage).  Each round has
-# a crash, a switchover, and the loss of a host, which falls silent as it would behind a router.
+# Three nodes with the default timeouts run on hosts of their own (PgLeader::Hosts).  An application writes
+# through config/haproxy.cfg, and three clients each try one server directly (PgLeaderOutage).  Each round has
+# a crash, a switchover, and the loss of a host, which falls silent as it would behind a router.  Each fault
+# meets each kind of t/programs/application.c in turn, and the slowest of its workers counts.
 #
 # Fails if an acknowledged row is lost.
 
@@ -81,25 +82,38 @@ my @faults = (
 		}
 	]);
 my %faults = @faults;
-my %ms;    # lists, by fault and column
+my @kinds  = (
+	session => 'keeps a connection',
+	request => 'connects for each request',
+	pool    => 'uses a pool');
+my %kinds = @kinds;
+my %ms;    # lists, by fault, kind and column
+
+sub measure
+{
+	my ($name,  $kind) = @_;
+	my ($cause, $undo) = @{ $faults{$name} };
+	my $primary = $database->wait_until_healthy;
+	my ($servers, $proxied, $lost) =
+	  PgLeaderOutage::measure_proxy($database, $primary,
+		sub { $cause->($primary) },
+		$kind, @connections);
+
+	report sprintf '%-10s  %-7s  servers %5.0f ms, through HAProxy %5.0f ms',
+	  $name, $kind, $servers, $proxied;
+	die "$lost acknowledged rows are lost\n" if $lost > 0;
+	push @{ $ms{$name}{$kind}[0] }, $servers;
+	push @{ $ms{$name}{$kind}[1] }, $proxied;
+	push @{ $ms{$name}{$kind}[2] }, $proxied - $servers;
+	$undo->($primary);
+	return;
+}
 
 foreach my $round (1 .. $ENV{PROXY_ROUNDS})
 {
 	foreach my $name (pairkeys @faults)
 	{
-		my ($cause, $undo) = @{ $faults{$name} };
-		my $primary = $database->wait_until_healthy;
-		my ($servers, $proxied, $lost) =
-		  PgLeaderOutage::measure_proxy($database, $primary,
-			sub { $cause->($primary) }, @connections);
-
-		report sprintf '%-10s  servers %5.0f ms, through HAProxy %5.0f ms',
-		  $name, $servers, $proxied;
-		die "$lost acknowledged rows are lost\n" if $lost > 0;
-		push @{ $ms{$name}[0] }, $servers;
-		push @{ $ms{$name}[1] }, $proxied;
-		push @{ $ms{$name}[2] }, $proxied - $servers;
-		$undo->($primary);
+		measure($name, $_) foreach pairkeys @kinds;
 	}
 }
 
@@ -107,17 +121,35 @@ report '';
 report
   "The longest pause between two commits: medians of $ENV{PROXY_ROUNDS}.";
 report '';
-report '| fault | servers, ms | through HAProxy, ms | difference, ms |';
-report '|---|---|---|---|';
+report
+  '| fault | client | servers, ms | through HAProxy, ms | difference, ms |';
+report '|---|---|---|---|---|';
 foreach my $name (pairkeys @faults)
 {
-	report "| $name | ",
-	  join(
-		' | ',
-		map { sprintf '%.0f (%.0f to %.0f)', median(@$_), min(@$_), max(@$_) }
-		  @{ $ms{$name} }),
-	  ' |';
+	foreach my $kind (pairkeys @kinds)
+	{
+		report "| $name | $kinds{$kind} | ", join(
+			' | ',
+			map {
+				sprintf '%.0f (%.0f to %.0f)', median(@$_), min(@$_),
+				  max(@$_)
+			} @{ $ms{$name}{$kind} }),
+		  ' |';
+	}
 }
+
+report '';
+report 'The slowest kind of client:';
+report '';
+report '| ', join(' | ', pairkeys @faults), ' |';
+report '|---|---|---|';
+report '| ', join(
+	' | ',
+	map {
+		sprintf '%.2f s',
+		  max(map { median(@{ $_->[1] }) } values %{ $ms{$_} }) / 1000
+	} pairkeys @faults),
+  ' |';
 
 $proxy->kill_kill;
 $database->wait_until_healthy;
