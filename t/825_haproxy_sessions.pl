@@ -183,6 +183,11 @@ sub new_case
 	return $case;
 }
 
+sub proxy_log
+{
+	return slurp_file("${logs}_$_[0]{number}.log");
+}
+
 # The cases that are over leave the processors to the next ones.  The first process has the nodes.
 sub stop_proxies
 {
@@ -436,6 +441,24 @@ foreach my $case (@idle)
 
 stop_proxies();
 
+# Only a proxy that has yet to find a primary lets a client wait.  Later, that would lengthen a failover.
+my @refusing = map {
+	new_case($_, 'no primary',
+		sub { s/inspect-delay 500ms/inspect-delay 1h/ or die })
+} @files;
+foreach my $case (@refusing)
+{
+	wait_for(sub { proxy_log($case) =~ m{primary/\w+1 is DOWN} },
+		'a primary');
+	set_status($case, 0, 503);
+}
+foreach my $case (@refusing)
+{
+	wait_for_refusal($case);
+	pass("$case->{name}: a client is refused at once");
+}
+stop_proxies();
+
 # A client is still connecting when its node goes down, and has no timeout of its own.
 my @connecting;
 foreach my $file (@files)
@@ -528,8 +551,7 @@ foreach my $case (@reloaded)
 		$case->{successor}->finish;
 		next;
 	}
-	wait_for(sub { slurp_file("${logs}_$case->{number}.log") =~ $sign },
-		"$case->{name}: its end");
+	wait_for(sub { proxy_log($case) =~ $sign }, "$case->{name}: its end");
 }
 connect_all('session', 0, @reloaded);
 foreach my $case (@reloaded)
@@ -679,8 +701,7 @@ foreach my $file (@files)
 		start_proxy($case);
 		ok( PgLeader::Process::poll(
 				sub {
-					slurp_file("${logs}_$case->{number}.log") =~
-					  /Cannot set $id/;
+					proxy_log($case) =~ /Cannot set $id/;
 				}),
 			"$file: HAProxy changes its $name");
 		next unless $file =~ /container/;
