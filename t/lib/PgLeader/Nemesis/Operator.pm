@@ -398,7 +398,7 @@ sub meaning
 		command  => $command,
 		forces   => scalar($command =~ /^recover|--force/),
 		replaces => scalar($command =~ /^reinit|--replace-data/),
-		$command eq 'init' ? (founds => []) : (),
+		$command =~ /^(init$|recover)/ ? (founds => []) : (),
 		$command =~ /^(leave|remove)|--replace=/
 		? (parts => [ $self->{site}->ids ])
 		: ());
