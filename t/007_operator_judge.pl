@@ -242,7 +242,7 @@ allows(
 	'... or one was promoted by hand',
 	[ plain(), $standby ],
 	recovery(1, 'unknown'),
-	[ plain(), $standby ],
+	[ plain(), member(members => undef) ],
 	{ parts => [1] },
 	both_commit());
 allows(
@@ -250,6 +250,12 @@ allows(
 	[ plain(), $standby ],
 	recovery(1, 'done', command => 'init --force --yes'),
 	both_commit());
+allows(
+	'... or a boot has promoted it after a refusal',
+	[ plain(), $standby ],
+	recovery(1, 'unknown'),
+	[ plain(), $standby ],
+	{}, both_commit());
 allows(
 	'a stopped copy may be a drill',
 	[ plain(), stopped_copy() ],

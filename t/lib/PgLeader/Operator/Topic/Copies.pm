@@ -417,7 +417,10 @@ sub _rivals
 	my @forced = actors($step);
 	my @rivals;
 
-	foreach my $host (grep { _is_held($before->[$_]) } @forced)
+	# If the command has made no node of a backup, a boot may still make a primary of it.
+	foreach
+	  my $host (grep { _is_held($before->[$_]) && $after->[$_]{is_node} }
+		@forced)
 	{
 		my $copy = $before->[$host];
 
