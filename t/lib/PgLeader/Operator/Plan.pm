@@ -381,9 +381,11 @@ sub draw
 		PgLeader::Operator::Topics::gather('layout', $self)
 	};
 	my %plan = (
-		layout    => $self->{layout},
-		situation => $self->{situation} = $self->pick(sort keys %ways_in),
-		steps     => []);
+		layout => $self->{layout},
+		situation => $self->{situation} = $self->pick(
+			sort(keys %ways_in),
+			PgLeader::Operator::Topics::gather('favorites')),
+		steps => []);
 
 	$plan{preparation} = [ $ways_in{ $plan{situation} }->($self) ];
 

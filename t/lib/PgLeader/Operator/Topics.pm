@@ -13,6 +13,7 @@ judge must be pure.  C<$plan> has the methods of L<PgLeader::Operator::Plan>, an
   layout($plan)             further keys and values of the layout
   title($layout)            words for them
   situations()              pairs of a name and a function that gets $plan and returns steps
+  favorites()               names of situations, each of which then has one more chance
   commands($plan)           pairs of a command and its weight
   events($plan)             pairs of an event and its weight
   procedures($plan)         pairs of a name and a function that returns the steps of a procedure

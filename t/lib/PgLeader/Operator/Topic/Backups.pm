@@ -78,6 +78,12 @@ sub situations
 		});
 }
 
+sub favorites
+{
+	return 'a cluster with a backup',
+	  ('a cluster with a backup and an archive') x 2;
+}
+
 sub events
 {
 	my ($plan) = @_;

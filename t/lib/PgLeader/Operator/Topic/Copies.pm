@@ -68,13 +68,15 @@ sub _delayed_standby
 	my @members = $plan->chance(0.4) ? @production : 0;
 	my $host    = @members > 1       ? 3           : 1;
 	my $delay   = $plan->pick('1h', '1h', '10ms');
-	my $held    = $plan->pick(
-		'as it is', 'paused',
-		'with a target',
-		('paused, with a target') x 2);
+	my $held    = $plan->weighted(
+		'as it is'              => 2,
+		'paused'                => 1,
+		'with a target'         => 2,
+		'paused, with a target' => $delay eq '1h' ? 1 : 10);
 	my $follows_recipe =
 	  $delay eq '1h' && $held !~ /target/ && $plan->chance(0.6);
 
+	$plan->{delayed} = $host;
 	$plan->intend([$host], @recoveries, 'init --force --yes');
 	$plan->intend_procedure('undo a mistake') if $follows_recipe;
 	return cluster(@members), step('restore point', \@members),
@@ -114,6 +116,12 @@ sub situations
 		  sub { _second_site($_[0], cluster(@production)) },
 		'a second site of a plain primary' =>
 		  sub { _second_site($_[0], step('database', [0])) });
+}
+
+sub favorites
+{
+	my %all = situations();
+	return sort(keys %all), 'a delayed standby';
 }
 
 sub commands
@@ -192,9 +200,17 @@ sub procedures
 				[3]);
 		},
 		'undo a mistake' => sub {
-			my $hosts = $plan->{focus};
+			my $hosts = [ $plan->{delayed} // 3 ];
 
-			step(
+			$plan->{delayed}
+			  ? ()
+			  : (
+				step(
+					'second site', $hosts,
+					delay => '1h',
+					note  => 'delayed by 1h'),
+				step('dropped table', \@production)),
+			  step(
 				'recovery target', $hosts,
 				how    => $at_once,
 				target => 'the last restore point by time'),
