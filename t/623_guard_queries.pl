@@ -272,6 +272,9 @@ my @table = (
 	# --- The primary and a standby
 	[ 'is_standby', $primary, 'is_standby=f', 'the primary' ],
 	[ 'is_standby', $standby, 'is_standby=t', 'a standby' ],
+	[ "is_rival($system)", "$primary user=pgleader", 'is_rival=t', 'the primary' ],
+	[ "is_rival($system)", $standby, 'is_rival=f', 'a standby' ],
+	[ "is_rival($system)", $witness, 'is_rival=f', 'another database' ],
 	map({ ([ $_, $primary, "$_=t", 'the primary' ], [ $_, $standby, "$_=f", 'a standby' ],
 			[ $_, $witness, qr/^$_=f?$/, 'a witness, which is not in recovery either' ]) }
 		qw(is_primary is_promoted is_leader)),
@@ -305,7 +308,8 @@ my @table = (
 	[ 'identify_system', "$primary replication=true", "systemid=$system,timeline=$timeline,*", 'the primary' ],
 	[ 'show(in_hot_standby)', "$standby replication=true", 'in_hot_standby=on', 'a standby' ],
 	[ 'known_leader', $standby, 'leader_id=0,node_count=4', 'a member' ],
-	[ 'node_id', $primary, 'node_id=0', 'the lowest ID' ],
+	[ 'node_id', $primary, 'node_id=0,is_leader=t', 'the lowest ID' ],
+	[ 'node_id', $standby, 'node_id=1,is_leader=f', 'a follower' ],
 	[ 'needs_of_joins', $primary, qr/^node_count=4,membership_version=[1-9]\d*,lacks_role=f$/, 'all is prepared' ],
 	[ 'wal_segment_size', $primary, 'setting=1048576', 'another size' ],
 	[ 'config_file', $primary, 'config_file=' . $cluster->node($primary)->data_dir . '/postgresql.conf', 'a node' ],

@@ -116,10 +116,9 @@ like(
 	'it does not clean up the archive of a running cluster');
 $site->run([3], 'rm "$PGDATA/pg_logical/pg_leader_servers"');
 like(
-	attempt(3, $drill),
-	qr/^3 .*does not name the servers.*add --yes/s,
-	'a backup of 0.4 needs a confirmation, also on a host of another cluster'
-);
+	attempt(3, "$drill --yes"),
+	qr/^1 .*does not name the servers.*archive_cleanup_command=/s,
+	'nor does a backup of 0.4, also on a host of another cluster');
 like(
 	attempt(3, "$drill --set=archive_cleanup_command="),
 	qr/^0 .*is the primary/s,
@@ -181,8 +180,8 @@ is(timelines_in_archive(), $timelines, '... which leaves the archive alone');
 
 # The recovery waits at its first segment.
 restore(0, $target,
-		"restore_command = 'touch $archive/waits; "
-	  . "until [ -e $archive/go ]; do sleep 0.1; done; cp $archive/%f %p'");
+		"restore_command = 'case %f in *.history) ;; *) touch $archive/waits; "
+	  . "until [ -e $archive/go ]; do sleep 0.1; done; esac; cp $archive/%f %p'");
 foreach my $sign ("$archive/waits", $site->path(0, '$PGDATA/standby.signal'))
 {
 	my $job = $site->start(0, "exec $force");

@@ -60,9 +60,21 @@ like(
 $site->run([4], "server stop\nconfigure hot_standby off\nserver start");
 like(
 	(attempt([4], 'pg_leaderctl recover --yes --timeout=600'))[0],
-	qr/^1 .*server db0:5432 is the source of this standby/s,
+	qr/^1 .*server db0:5432 of the former cluster is still running/s,
 	'... also if it cannot see the stream');
-$site->run([4], "server stop\nconfigure hot_standby on\nserver start");
+$site->run([4], <<'END');
+server stop
+configure hot_standby on
+printf '[source]\nhost=db0\nuser=unknown\n' > ~/.pg_service.conf
+configure primary_conninfo service=source
+server start
+END
+like(
+	(attempt([4], 'pg_leaderctl init --force --yes --timeout=600'))[0],
+	qr/^1 .*server db0:5432 of the former cluster is still running/s,
+	'... or if the source of its service refuses the login');
+$site->run([4], "configure primary_conninfo host=db0\nserver reload");
+await_source(4, 0);
 like(
 	$_,
 	qr/^1 .*does not stream from a listed host/s,
@@ -120,6 +132,10 @@ is_now(
 	'... once, and the history tells of the move too');
 await_source(0, 2);
 $site->check_rows('plain standbys follow', 0, 4);
+like(
+	(attempt([0], 'pg_leaderctl recover --yes --timeout=600'))[0],
+	qr/^1 .*server db2:5432, which streams .* has automatic failover/s,
+	'recover awaits no source that would have a successor');
 my ($checkpoint, $received) = $site->follow(
 	$page, 'Keep a way back',
 	blocks  => [ 1 .. 4 ],
@@ -127,6 +143,9 @@ my ($checkpoint, $received) = $site->follow(
 ) =~ m{\b([0-9A-F]+/[0-9A-F]+)$}mg;
 is($site->value(0, "SELECT pg_lsn '$received' > '$checkpoint'"),
 	't', 'the standby gets the shutdown checkpoint');
+is(slurp_file($site->path($_, '$PGDATA/start.conf')),
+	"disabled\n", "the server of db$_ is disabled")
+  foreach 1 .. 3;
 
 # "make check-deb" follows the sections about Patroni.
 is( join(

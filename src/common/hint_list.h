@@ -378,8 +378,8 @@ HINT(HINT_RESTORE_OR_UPDATE_EXTENSION,
 	 "If the extension was dropped, run \"pg_leaderctl setup\" on the primary's host.  If it is older, run ALTER "
 	 "EXTENSION pg_leader UPDATE there.")
 HINT(HINT_REACH_OR_STOP_SERVER,
-	 "Wait until it has started, or fix the network.  To go on without it, stop it.  For a drill on copies, leave it "
-	 "running, and block its port on this host.")
+	 "Wait until it has started, or fix the network.  To go on without it, stop it.  For a drill on copies, give them "
+	 "their own archive, turn off their hook and their subscriptions, and block its port on this host.")
 HINT(HINT_NEEDS_NO_FORCE, "A cluster with a leader needs no force.  If this node is cut off, fix the network.")
 HINT(HINT_RESTART_IT, "Restart it.")
 HINT(HINT_OVERRIDE_SHARED_SETTINGS,
@@ -415,15 +415,20 @@ HINT(HINT_RENEW_JOIN_FILE_FIRST,
 HINT(HINT_MOUNT_OR_RESTORE,
 	 "Mount its volume, or restore a backup there.  For an empty database, use \"pg_leaderctl setup\".")
 HINT(HINT_RECOVER_BACKUP,
-	 "To recover it, and make a new cluster from it, run \"pg_leaderctl recover\".  To restore a single node, restore "
-	 "it as a standby, and run \"pg_leaderctl setup --secret-file=FILE\" with a node's join file.")
+	 "If its cluster still runs, restore it as a standby, and run \"pg_leaderctl setup --secret-file=FILE\" with a "
+	 "node's join file.  To make a new cluster from that data, run \"pg_leaderctl recover\".")
 HINT(HINT_CONFIRM_SERVERS_DOWN, "Make sure that its servers are down, then add --yes.")
+HINT(HINT_SEPARATE_OR_DECIDE,
+	 "To make a separate cluster beside it, add{= the options that separate it}.  If it is permanently lost, add the "
+	 "same options with the values that the new cluster is to have.")
+HINT(HINT_NAME_SOURCES, "Write their hosts and ports into primary_conninfo.")
+#define OR_DRILL	"For a drill, stop this standby first, and leave out --timeout."
 HINT(HINT_STOP_SOURCE,
 	 "Stop that server, or run \"pg_leaderctl recover\" there if it is a standby too.  For a planned move, add "
-	 "--timeout=SECS, and stop that server while the command waits.  For a drill, stop this standby first.")
-HINT(HINT_STOP_IDLE_SOURCE,
-	 "Stop that server, and run the command again.  For a planned move, wait until this standby streams, and turn on "
-	 "its hot_standby.  For a drill, stop this standby first.")
+	 "--timeout=SECS, and stop that server while the command waits.  " OR_DRILL)
+HINT(HINT_STOP_ALL_SOURCES,
+	 "Stop all servers of that cluster, and run the command again.  For a planned move, first let this standby stream, "
+	 "pause any failover, and begin with the primary.  " OR_DRILL)
 
 /* A further node */
 HINT(HINT_OMIT_REPLACE,

@@ -22,6 +22,7 @@
 #define WRITE_PAUSES_FILE		"pg_logical/pg_leader_pauses"
 #define SERVER_LIST_FILE		"pg_logical/pg_leader_servers"
 #define RECOVERY_FILE			"pg_logical/pg_leader_recovery"
+#define TAKEOVER_FILE			"pg_logical/pg_leader_takeover"
 
 /* An empty file of that kind, by which "pg_leaderctl upgrade" asks for the planner's statistics. */
 #define UNANALYZED_FILE			"pg_stat/pg_leader_unanalyzed.stat"

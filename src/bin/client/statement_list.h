@@ -221,7 +221,8 @@ GUARD(secrets_in_use,
 /* Changes nothing, but fails if the server would refuse the force. */
 GUARD(try_force, "SELECT pg_leader_init(NULL::text, true)")
 
-GUARD(node_id, "SELECT node_id FROM pg_leader_status WHERE node_id >= 0")
+GUARD(node_id, "SELECT node_id, is_leader FROM pg_leader_status WHERE node_id >= 0")
+GUARD(is_rival, "SELECT NOT pg_is_in_recovery() AND system_identifier::text = $1 AS is_rival FROM pg_control_system()")
 QUERY(wal_position, "SELECT node_id, timeline, lsn FROM pg_leader_status")
 GUARD(other_peers, "SELECT node_id, host, reachable FROM pg_leader_peers WHERE NOT is_self")
 GUARD(reached_nodes,

@@ -112,6 +112,7 @@ ctl_creation_end(const CtlLocal *local)
 {
 	ctl_file_remove(ctl_local_node_file(local, CREATING_FILE));
 	ctl_file_remove(ctl_local_data_file(local, RECOVERY_FILE));
+	ctl_file_remove(ctl_local_data_file(local, TAKEOVER_FILE));
 }
 
 void

@@ -8,23 +8,19 @@
  */
 #include "postgres_fe.h"
 
-#include "bin/cluster/roster.h"
 #include "bin/init/force.h"
-#include "bin/init/former_servers.h"
 #include "bin/lib/address.h"
 #include "bin/lib/files.h"
+#include "bin/lib/presence.h"
 #include "bin/lib/steps.h"
 #include "bin/output/hint.h"
 #include "bin/output/say.h"
-#include "bin/server/access.h"
 #include "bin/server/postmaster.h"
 #include "bin/server/superuser.h"
+#include "catalog/pg_subscription_d.h"
 #include "common/refusal.h"
 #include "common/server_files.h"
 #include "common/shared_config.h"
-
-/* How long to wait for another server's answer to a ping. */
-#define PING_LIMIT_US	(5 * US_PER_S)
 
 static const CtlForceRefusal *
 refuse(const char *detail, const char *hint, const char *message)
@@ -45,82 +41,30 @@ ctl_force_fail_if(const CtlForceRefusal *refusal)
 }
 
 /*
- * Returns whether any row of "reached" has the value in the given column.  "reached" lists the nodes that are
- * in contact with the server from which "init --force" is to form a new cluster, with the columns node_id and
- * host, and may be NULL.
- */
-static bool
-is_among(const PGresult *reached, int column, const char *value)
-{
-	for (int row = 0; row < PQntuples(reached); row++)
-	{
-		if (strcmp(PQgetvalue(reached, row, column), value) == 0)
-			return true;
-	}
-	return false;
-}
-
-/*
- * Returns whether a server is running at HOST:PORT that is not among the nodes in "reached", which are those
- * in contact with the server from which a new cluster is to be formed.  A server that rejects connections
- * counts as running, since it may be replaying its WAL, and have no pg_leader workers yet.  "ping" is the
- * outcome of ctl_roster_ping().
- */
-static bool
-runs_unreached(const CtlSetup *setup, const char *server, LoginFailure ping, const PGresult *reached)
-{
-	int			port;
-	const char *host = ctl_address_split(server, &port);
-	char	   *error;
-	PGconn	   *connection;
-	PGresult   *status;
-	bool		has_told;
-
-	if (!CTL_ROSTER_RUNS(ping))
-		return false;
-	if (ping == LOGIN_FAILURE_NOT_READY)
-		return !is_among(reached, 1, host);
-	connection = ctl_sql_connect(host, port, "postgres", NODE_ROLE, setup->file->password,
-								 ctl_setup_tls(setup), &error);
-
-	status = connection ? ctl_sql_try(connection, CTL_SQL(node_id), NULL) : NULL;
-	has_told = connection && (status || ctl_sql_lacks_extension());
-	PQfinish(connection);
-
-	/*
-	 * A server that refuses the login or the query counts as running too.  It
-	 * may be a primary that has no free connection, or a newer password.
-	 */
-	if (!has_told)
-		return !is_among(reached, 1, host) && !(port == setup->pg_port && ctl_address_is_local(host));
-	return PQntuples(status) > 0 && !is_among(reached, 0, ctl_sql_text(status, "node_id"));
-}
-
-/*
- * Returns a reason to refuse "init --force" if any server in "servers" or in the node's join file is running,
- * but is not in "reached"; otherwise NULL.  The server from which the new cluster is to be formed cannot check
- * this itself: it knows only the nodes that it reaches by UDP, and a closed UDP port hides them.
+ * Returns a reason to refuse "init --force" if any server runs that "silent" or the node's files name, but that is not
+ * in "reached"; otherwise NULL.  The server from which the new cluster is to be formed cannot check this itself: it
+ * knows only the nodes that it reaches by UDP, and a closed UDP port hides them.
  */
 static const CtlForceRefusal *
-check_all_are_reached(const CtlSetup *setup, SimpleStringList *servers, const PGresult *reached)
+check_all_are_reached(const CtlSetup *setup, const SimpleStringList *silent, const PGresult *reached)
 {
-	const char *own = ctl_address_join(setup->host, setup->pg_port);
-	const LoginFailure *ping;
+	CtlFormerServers servers = ctl_former_servers_find(setup);
+	const char *name;
 
-	for (const SimpleStringListCell *cell = setup->file->servers.head; cell; cell = cell->next)
+	/* A server that is no node has the cluster of its data checked later. */
+	if (!reached)
+		servers.of_data = (SimpleStringList)
 	{
-		if (!simple_string_list_member(servers, cell->val))
-			simple_string_list_append(servers, cell->val);
-	}
-	ping = ctl_former_servers_ping(servers, PING_LIMIT_US);
-	for (const SimpleStringListCell *cell = servers->head; cell; cell = cell->next, ping++)
-	{
-		if (strcmp(cell->val, own) != 0 && runs_unreached(setup, cell->val, *ping, reached))
-			return refuse("It may belong to a cluster that has a leader, or have newer data.",
-						  ctl_hint(HINT_REACH_OR_STOP_SERVER),
-						  psprintf("server %s runs, but this node cannot reach it", cell->val));
-	}
-	return NULL;
+		0
+	};
+	servers.is_of_node = true;
+	servers.reached = reached;
+	ctl_former_servers_add(&servers.of_host, silent);
+	ctl_former_servers_add(&servers.of_host, &setup->file->servers);
+	if (ctl_former_servers_ask(setup, &servers, false, &name) <= FORMER_SILENT)
+		return NULL;
+	return refuse("It may belong to a cluster that has a leader, or have newer data.",
+				  ctl_hint(HINT_REACH_OR_STOP_SERVER), psprintf("server %s runs, but this node cannot reach it", name));
 }
 
 /* The SQLSTATE with which an older library refuses a null address.  No refusal of a force has it. */
@@ -203,6 +147,29 @@ ctl_force_check_alone(const CtlSetup *setup)
 	SimpleStringList servers = {0};
 
 	ctl_force_fail_if(check_all_are_reached(setup, &servers, NULL));
+}
+
+CtlFormerServers
+ctl_force_find_servers(const CtlSetup *setup, PGconn *connection)
+{
+	const CtlLocal *local = setup->local;
+	const CtlFormerServers none = {.is_origin_known = true};
+	CtlFormerServers servers = ctl_former_servers_find(setup);
+	struct stat catalog;
+
+	/* Any "init" takes a plain primary, as nothing shows it to be a copy. */
+	if (!ctl_file_exists(ctl_local_data_file(local, SERVER_LIST_FILE)) &&
+		!ctl_file_exists(ctl_local_data_file(local, "backup_label")) && (connection || !setup->is_recover))
+		return none;
+
+	/*
+	 * A server that is stopped has no subscriptions if their catalog is
+	 * empty. Its file has another name after a VACUUM FULL.
+	 */
+	servers.has_subscriptions = connection ? PQntuples(ctl_sql(connection, CTL_SQL(enabled_subscriptions), NULL)) > 0 :
+		!ctl_file_stat(ctl_local_data_file(local, "global/" CppAsString2(SubscriptionRelationId)), &catalog) ||
+		catalog.st_size > 0;
+	return servers;
 }
 
 const char *

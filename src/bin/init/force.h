@@ -11,7 +11,7 @@
 #ifndef CTL_FORCE_H
 #define CTL_FORCE_H
 
-#include "bin/node/setup.h"
+#include "bin/init/former_servers.h"
 
 /* init/force.c */
 
@@ -32,10 +32,13 @@ extern const CtlForceRefusal *ctl_force_check(const CtlSetup *setup, PGconn *con
 extern void ctl_force_fail_if(const CtlForceRefusal *refusal);
 
 /*
- * Fails if any other server named in the join file is running.  This replaces ctl_force_check() for a server
+ * Fails if any other server of this host's cluster is running.  This replaces ctl_force_check() for a server
  * that does not run pg_leader, and so can reach no node.
  */
 extern void ctl_force_check_alone(const CtlSetup *setup);
+
+/* Does ctl_former_servers_find() for data that needs no recovery.  "connection" is NULL unless it runs as a primary. */
+extern CtlFormerServers ctl_force_find_servers(const CtlSetup *setup, PGconn *connection);
 
 /*
  * These warn of what a force may lose, and exit with CTL_USAGE unless --yes or --dry-run was given.  The second is for

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * former_servers.c
- *		Keeps a new cluster that is made from a backup from harming a cluster that still runs.
+ *		Asks the servers beside which a forced cluster would be a second primary, or which it would harm.
  *
  *-------------------------------------------------------------------------
  */
@@ -10,21 +10,32 @@
 #include "bin/cluster/roster.h"
 #include "bin/init/former_servers.h"
 #include "bin/lib/address.h"
+#include "bin/lib/conninfo.h"
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
 #include "bin/node/found_data.h"
-#include "bin/node/rules.h"
 #include "bin/output/hint.h"
+#include "bin/server/access.h"
+#include "bin/server/control_file.h"
 #include "bin/server/identity.h"
 #include "bin/server/plan.h"
+#include "bin/server/postmaster.h"
 #include "common/server_files.h"
 #include "common/shared_config.h"
 
 #define HOOK_SETTING	"pg_leader.on_leader_change"
 #define CLEANUP_SETTING	"archive_cleanup_command"
 #define WORKERS_SETTING	"max_logical_replication_workers"
+
+/* How long the force of a node waits for an answer.  Its server has listened for the other nodes already. */
+#define NODE_LIMIT_US	(5 * US_PER_S)
+
+/* ----------
+ * Which servers there are
+ * ----------
+ */
 
 static void
 add_server(SimpleStringList *servers, const char *host, int port)
@@ -56,6 +67,36 @@ find_port(const char *list, const char *host, int udp_port)
 	return line ? (int) strtol(line + strlen(start), NULL, 10) : 0;
 }
 
+/* Adds the servers that primary_conninfo names, whether in a list or by a service.  Fails if libpq cannot tell them. */
+static void
+add_sources(const CtlLocal *local, SimpleStringList *servers)
+{
+	static const char *const naming[] = {"host*", "service", NULL};
+	const char *conninfo = ctl_editor_get(ctl_local_editor(local), "primary_conninfo", "");
+	const CtlConnectionArguments arguments = {.dbname = conninfo};
+	const char *service = getenv("PGSERVICE");
+	const CtlServers *sources;
+	char	   *error = NULL;
+
+	if (ctl_conninfo_select(conninfo, naming, true)[0] == '\0')
+		return;
+	if ((sources = ctl_servers_read(&arguments, &error)) == NULL)
+		ctl_fail(psprintf("could not find the servers that primary_conninfo names: %s", error), NULL,
+				 ctl_hint(HINT_NAME_SOURCES));
+
+	/* ctl_servers_read() leaves the service in the environment. */
+	(void) (service ? setenv("PGSERVICE", service, 1) : unsetenv("PGSERVICE"));
+	for (const CtlServer *source = sources->list; source < sources->list + sources->count; source++)
+	{
+		const char *host = source->hostaddr ? source->hostaddr : source->host;
+		int			port = (int) strtol(source->port, NULL, 10);
+
+		/* A backup that was taken on the primary's host leads to itself. */
+		if (!((is_absolute_path(host) || ctl_address_is_loopback(host)) && port == ctl_postmaster_port(local)))
+			add_server(servers, host, port);
+	}
+}
+
 CtlFormerServers
 ctl_former_servers_find(const CtlSetup *setup)
 {
@@ -64,6 +105,7 @@ ctl_former_servers_find(const CtlSetup *setup)
 	const char *list = text ? text : "";
 	FoundMembers members = ctl_found_members(setup->state_directory);
 	const char *owner = ctl_file_read(ctl_local_data_file(local, OWNER_FILE), NULL);
+	char	   *recorded = NULL;
 	CtlFormerServers servers = {0};
 
 	/*
@@ -73,7 +115,6 @@ ctl_former_servers_find(const CtlSetup *setup)
 	if (!members.addresses.head && ctl_path_within(ctl_local_data_file(local, INNER_NODE_DIRECTORY),
 												   ctl_identity_state_directory(local)))
 		members = ctl_found_members(ctl_identity_state_directory(local));
-	servers.is_one_cluster = owner && members.addresses.head && strtou64(owner, NULL, 10) == members.cluster_id;
 	for (char *rest = pg_strdup(list); rest;)
 	{
 		char	   *line = strsep(&rest, "\n");
@@ -83,6 +124,7 @@ ctl_former_servers_find(const CtlSetup *setup)
 		if (udp_port > 0)
 			add_node(setup, &servers.of_data, host, udp_port, find_port(list, host, udp_port));
 	}
+	add_sources(local, &servers.of_data);
 	for (const SimpleStringListCell *cell = members.addresses.head; cell; cell = cell->next)
 	{
 		int			udp_port;
@@ -96,9 +138,38 @@ ctl_former_servers_find(const CtlSetup *setup)
 	 * servers that have left the cluster long ago.
 	 */
 	if (!members.addresses.head)
-		servers.of_host = setup->file->servers;
+		ctl_former_servers_add(&servers.of_host, &setup->file->servers);
+
+	/* An interrupted run has passed the checks, and replaced the sources. */
+	servers.is_origin_known = ctl_file_exists(ctl_local_node_file(local, CREATING_FILE)) ||
+		(owner && members.addresses.head && strtou64(owner, NULL, 10) == members.cluster_id);
+	if (ctl_file_exists(ctl_local_data_file(local, RECOVERY_FILE)))
+		recorded = ctl_file_read(ctl_local_data_file(local, TAKEOVER_FILE), NULL);
+	servers.is_takeover = recorded != NULL;
+	while (recorded)
+	{
+		int			port;
+		const char *host = ctl_address_split(strsep(&recorded, "\n"), &port);
+
+		add_server(&servers.of_data, host, port);
+	}
 	return servers;
 }
+
+void
+ctl_former_servers_add(SimpleStringList *servers, const SimpleStringList *more)
+{
+	for (const SimpleStringListCell *cell = more->head; cell; cell = cell->next)
+	{
+		if (!simple_string_list_member(servers, cell->val))
+			simple_string_list_append(servers, cell->val);
+	}
+}
+
+/* ----------
+ * What the new cluster would share with them
+ * ----------
+ */
 
 /* A CtlRewriter that changes nothing, but adds each setting to a SimpleStringList, as NAME=VALUE. */
 static const char *
@@ -124,128 +195,207 @@ inherits_command(const CtlSetup *setup, const CtlEditor *editor, const char *nam
 		(!ctl_setup_given(setup, name) || simple_string_list_member(&shared, psprintf("%s=%s", name, command)));
 }
 
-static bool
-inherits_archive(const CtlSetup *setup, const CtlEditor *editor)
-{
-	return ctl_setup_archives(editor) &&
-		(inherits_command(setup, editor, "archive_command") || inherits_command(setup, editor, "archive_library"));
-}
-
 /*
- * Returns a sentence on how the planned cluster would harm the one that its data comes from, or NULL if it
- * would not.  Sets *options to the options that avoid all such harm.
+ * Returns a sentence on how the planned cluster would harm the one that its data comes from, or NULL if it would not.
+ * Sets *options to the options that avoid all such harm.  If no server of that cluster can be asked, the user decides,
+ * so a setting that option --set gives does not count.
  */
 static const char *
-find_harm(const CtlSetup *setup, const CtlFormerServers *servers, const char **options)
+find_harm(const CtlSetup *setup, const CtlFormerServers *servers, bool can_ask, const char **options)
 {
 	const CtlEditor *editor = ctl_local_editor(setup->local);
-	const RecoveryHarmFacts facts = {
-		.archives = inherits_archive(setup, editor),
-		.cleans_up = inherits_command(setup, editor, CLEANUP_SETTING),
-		.runs_hook = inherits_command(setup, editor, HOOK_SETTING),
-		.subscribes = servers->has_subscriptions && ctl_editor_get_integer(editor, WORKERS_SETTING, 1) > 0
+	const struct
+	{
+		const char *setting;
+		const char *harmless;
+		bool		applies;
+		const char *sentence;
+	}			harms[] = {
+		{"archive_mode", "off", ctl_setup_archives(editor) &&
+			(inherits_command(setup, editor, "archive_command") || inherits_command(setup, editor, "archive_library")),
+		"The new cluster would write into its archive."},
+		{CLEANUP_SETTING, "", inherits_command(setup, editor, CLEANUP_SETTING),
+		"The new cluster would remove files from its archive."},
+		{HOOK_SETTING, "", inherits_command(setup, editor, HOOK_SETTING),
+		"The new cluster would run its " HOOK_SETTING "."},
+		{WORKERS_SETTING, "0", servers->has_subscriptions && ctl_editor_get_integer(editor, WORKERS_SETTING, 1) > 0,
+		"The new cluster would take changes away from its subscriptions."}
 	};
+	const char *first = NULL;
 
-	*options = psprintf("%s%s%s%s", facts.archives ? " --set=archive_mode=off" : "",
-						facts.cleans_up ? " --set=" CLEANUP_SETTING "=" : "",
-						facts.runs_hook ? " --set=" HOOK_SETTING "=" : "",
-						facts.subscribes ? " --set=" WORKERS_SETTING "=0" : "");
-	return ctl_rules_recovery_harm(&facts);
+	*options = "";
+	for (size_t i = 0; i < lengthof(harms); i++)
+	{
+		if (!harms[i].applies || (!can_ask && ctl_setup_given(setup, harms[i].setting)))
+			continue;
+		first = first ? first : harms[i].sentence;
+		*options = psprintf("%s --set=%s=%s", *options, harms[i].setting, harms[i].harmless);
+	}
+	return first;
 }
 
+/* ----------
+ * Whether they run
+ * ----------
+ */
+
+/* A node that runs is known by its answer under its other addresses. */
 static bool
-is_own(const CtlSetup *setup, const char *server)
+is_own(const CtlSetup *setup, const CtlFormerServers *servers, const char *server)
 {
 	int			port;
 	const char *host = ctl_address_split(server, &port);
 
-	return port == setup->pg_port && (ctl_address_is_same(host, setup->host) || ctl_address_is_of_interface(host));
+	return port == setup->pg_port && (servers->is_of_node ? strcmp(host, setup->host) == 0 :
+									  ctl_address_is_same(host, setup->host) || ctl_address_is_of_interface(host));
 }
 
-const LoginFailure *
-ctl_former_servers_ping(const SimpleStringList *servers, int64 limit_us)
+/* Returns whether any row of the query "reached_nodes" has the value in that column. */
+static bool
+is_among(const PGresult *reached, int column, const char *value)
 {
-	CtlWait		wait = ctl_wait_backdate(ctl_wait_begin(limit_us));
+	for (int row = 0; row < PQntuples(reached); row++)
+	{
+		if (strcmp(PQgetvalue(reached, row, column), value) == 0)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Returns whether a running server is accounted for, as is the source whose shutdown will be awaited.  If a node is
+ * forced, so are the nodes in contact with it, none of which leads, and servers that are neither nodes nor primaries of
+ * this database.  One that is starting or refuses the login can only be judged by its host.  It may be a primary that
+ * has no free connection, or a newer password.
+ */
+static bool
+is_expected(const CtlSetup *setup, const CtlFormerServers *servers, const char *server, LoginFailure ping)
+{
+	int			port;
+	int			source_port = 0;
+	const char *host = ctl_address_split(server, &port);
+	const char *source = servers->awaits_source ? ctl_address_split(servers->source, &source_port) : NULL;
+	char	   *error;
+	PGconn	   *connection;
+	const PGresult *node;
+	bool		is_so;
+
+	if (!servers->is_of_node)
+		return source && port == source_port && ctl_address_is_same(host, source);
+	if (ping == LOGIN_FAILURE_NOT_READY)
+		return is_among(servers->reached, 1, host);
+	connection = ctl_sql_connect(host, port, "postgres", NODE_ROLE, setup->file->password, ctl_setup_tls(setup),
+								 &error);
+	node = connection ? ctl_sql_try(connection, CTL_SQL(node_id), NULL) : NULL;
+	if (PQntuples(node) > 0)
+		is_so = is_among(servers->reached, 0, ctl_sql_text(node, "node_id")) && !ctl_sql_is(node, "is_leader");
+	else if (node || (connection && ctl_sql_lacks_extension()))
+	{
+		node = ctl_sql_try(connection, CTL_SQL(is_rival), ctl_control_read(setup->local).system_identifier, NULL);
+		is_so = node && !ctl_sql_is(node, "is_rival");
+	}
+	else
+		is_so = is_among(servers->reached, 1, host) || (port == setup->pg_port && ctl_address_is_local(host));
+	PQfinish(connection);
+	return is_so;
+}
+
+FormerVerdict
+ctl_former_servers_ask(const CtlSetup *setup, const CtlFormerServers *servers, bool would_harm, const char **names)
+{
+	int64		limit_us = servers->is_of_node ? NODE_LIMIT_US : ctl_roster_default_limit_us();
 	bool		is_short = ctl_wait_limit_us(limit_us) > 0 && ctl_wait_limit_us(limit_us) < limit_us;
 	int64		ping_us = is_short ? ctl_wait_shortened_us(limit_us) : limit_us;
+	CtlWait		wait = ctl_wait_backdate(ctl_wait_begin(limit_us));
 	CtlWait		ping_wait = ctl_wait_begin_fixed(ping_us);
-	const LoginFailure *ping = ctl_roster_ping(servers, ping_us);
-	const LoginFailure *outcome = ping;
-	const char *silent = NULL;
+	FormerServerFacts facts = {
+		.takes_place = servers->is_of_node,.is_takeover = servers->is_takeover,.would_harm = would_harm
+	};
+	SimpleStringList of_host = servers->of_host;
+	SimpleStringList of_data = servers->of_data;
+	SimpleStringList all = {0};
+	SimpleStringList others = {0};
+	FormerVerdict worst = FORMER_NO_OBSTACLE;
+	bool		is_late;
+	bool		needs_answer = false;
+	const LoginFailure *ping;
 
-	for (const SimpleStringListCell *cell = servers->head; cell; cell = cell->next, outcome++)
+	ctl_former_servers_add(&all, &of_host);
+	ctl_former_servers_add(&all, &of_data);
+	for (const SimpleStringListCell *cell = all.head; cell; cell = cell->next)
 	{
-		if (!CTL_ROSTER_RUNS(*outcome) && *outcome != LOGIN_FAILURE_NOT_LISTENING)
-			silent = silent ? psprintf("%s, %s", silent, cell->val) : cell->val;
+		if (!is_own(setup, servers, cell->val))
+			simple_string_list_append(&others, cell->val);
+		else if (simple_string_list_member(&of_data, cell->val))
+			facts.takes_place = true;
+	}
+	ping = ctl_roster_ping(&others, ping_us);
+	is_late = ctl_wait_is_over(&ping_wait);
+	for (const SimpleStringListCell *cell = others.head; cell; cell = cell->next, ping++)
+	{
+		FormerVerdict verdict;
+
+		facts.is_of_host = simple_string_list_member(&of_host, cell->val);
+		facts.runs = CTL_ROSTER_RUNS(*ping);
+		facts.is_down = *ping == LOGIN_FAILURE_NOT_LISTENING;
+		facts.is_expected = facts.runs && is_expected(setup, servers, cell->val, *ping);
+		needs_answer |= ctl_rules_former_must_be_down(&facts);
+		verdict = ctl_rules_former_server(&facts);
+		if (verdict > worst)
+			*names = pg_strdup(cell->val);
+		else if (verdict == worst && verdict == FORMER_SILENT)
+			*names = psprintf("%s, %s", *names, cell->val);
+		worst = Max(worst, verdict);
 	}
 
 	/*
-	 * A ping may also have given up one address of a host too early, and then
-	 * have been refused at the next.
+	 * A short --timeout must not make a server count as silent.  A ping may
+	 * also have given up one address of a host too early, and then have been
+	 * refused at the next.
 	 */
-	if (is_short && ctl_wait_is_over(silent ? &wait : &ping_wait))
+	if (is_short && needs_answer && (worst == FORMER_SILENT ? ctl_wait_is_over(&wait) :
+									 worst < FORMER_SILENT && is_late))
 	{
-		ctl_wait_give_up(&wait, psprintf("an answer from %s", silent ? silent : "all addresses"));
+		ctl_wait_give_up(&wait, psprintf("an answer from %s", worst == FORMER_SILENT ? *names : "all addresses"));
 		ctl_fail("could not find out in time whether the other servers are running",
 				 psprintf("A server counts as silent only after %g s.", limit_us / 1e6),
 				 ctl_hint(HINT_ALLOW_TIME_TO_LISTEN));
 	}
-	return ping;
-}
-
-/*
- * Judges the outcome of a ping, and fails with the given detail and hint if the server runs.  Any answer counts,
- * also a refused login.  Returns true if its host reports that nothing listens at its port, and false if the host
- * is silent.
- */
-static bool
-is_stopped(const char *server, LoginFailure ping, const char *detail, const char *hint)
-{
-	if (CTL_ROSTER_RUNS(ping))
-		ctl_fail(psprintf("server %s of the former cluster is still running", server), detail, hint);
-	return ping == LOGIN_FAILURE_NOT_LISTENING;
+	return worst;
 }
 
 const char *
 ctl_former_servers_check(const CtlSetup *setup, const CtlFormerServers *servers)
 {
+	static bool has_warned = false;
+	bool		can_ask = servers->of_data.head || servers->is_origin_known;
 	const char *options;
-	const char *harm = find_harm(setup, servers, &options);
-	const char *hint = ctl_hint_with(HINT_STOP_OR_SEPARATE, options);
-	SimpleStringList of_host = servers->of_host;
-	SimpleStringList others = {0};
-	const LoginFailure *ping;
-	const char *silent = NULL;
+	const char *harm = find_harm(setup, servers, can_ask, &options);
+	const char *names = "";
+	FormerVerdict verdict = ctl_former_servers_ask(setup, servers, harm != NULL, &names);
+	bool		streams = servers->source && strcmp(names, servers->source) == 0;
+	const char *message = streams ? psprintf("server %s still streams to this standby", names) :
+	psprintf("server %s of the former cluster is still running", names);
 
-	for (const SimpleStringListCell *cell = of_host.head; cell; cell = cell->next)
+	if (verdict == FORMER_REPLACED)
+		ctl_fail(message, "The new cluster would take the place of that one.", ctl_hint(HINT_STOP_FORMER_CLUSTER));
+	if (verdict == FORMER_HARMED)
+		ctl_fail(message, harm, ctl_hint_with(HINT_STOP_OR_SEPARATE, options));
+
+	/* A dry run may precede the outage. */
+	if (verdict == FORMER_TAKEN_OVER && !setup->ctl->dry_run)
+		ctl_fail(message, CTL_SECOND_PRIMARY_DETAIL,
+				 ctl_hint(ctl_file_exists(ctl_local_data_file(setup->local, RECOVERY_FILE)) ? HINT_STOP_FORMER_CLUSTER :
+						  streams ? HINT_STOP_SOURCE : HINT_STOP_ALL_SOURCES));
+	if (harm && !can_ask)
+		ctl_fail("the data does not name the servers of its cluster, which may still run", harm,
+				 ctl_hint_with(HINT_SEPARATE_OR_DECIDE, options));
+	if ((verdict == FORMER_TAKEN_OVER || verdict == FORMER_RUNS_APART) && !has_warned)
 	{
-		if (!is_own(setup, cell->val))
-			simple_string_list_append(&others, cell->val);
+		pg_log_warning("%s", message);
+		pg_log_warning_detail("%s", verdict == FORMER_TAKEN_OVER ? CTL_SECOND_PRIMARY_DETAIL :
+							  "The new cluster is a separate copy, which the clients of that one must not reach.");
+		has_warned = true;
 	}
-	for (const SimpleStringListCell *cell = servers->of_data.head; cell; cell = cell->next)
-	{
-		if (harm && !simple_string_list_member(&of_host, cell->val) && !is_own(setup, cell->val))
-			simple_string_list_append(&others, cell->val);
-	}
-	ping = ctl_former_servers_ping(&others, ctl_roster_default_limit_us());
-	for (const SimpleStringListCell *cell = others.head; cell; cell = cell->next, ping++)
-	{
-		bool		is_of_host = simple_string_list_member(&of_host, cell->val);
-
-		if (!is_stopped(cell->val, *ping, is_of_host ? "The new cluster would take the place of that one." : harm,
-						is_of_host ? ctl_hint(HINT_STOP_FORMER_CLUSTER) : hint))
-			silent = silent ? psprintf("%s, %s", silent, cell->val) : cell->val;
-	}
-	if (silent)
-		return psprintf("There is no answer from %s.", silent);
-	return harm && !servers->is_one_cluster && !servers->of_data.head ?
-		"The backup does not name the servers of its cluster." : NULL;
-}
-
-void
-ctl_former_servers_check_source(const CtlSetup *setup)
-{
-	CtlFormerServers servers = {.of_data = ctl_former_servers_find(setup).of_data};
-
-	(void) ctl_former_servers_check(setup, &servers);
+	return verdict == FORMER_SILENT ? psprintf("There is no answer from %s.", names) : NULL;
 }

@@ -1,47 +1,59 @@
 /*-------------------------------------------------------------------------
  *
  * former_servers.h
- *		Keeps a new cluster that is made from a backup from harming a cluster that still runs.
+ *		Asks the servers beside which a forced cluster would be a second primary, or which it would harm.
  *
- * Two clusters may be affected, which are usually the same.  The one that this host has belonged to
- * must always be stopped, since the new cluster takes its place.  The one that the backup was taken
- * from must be stopped if the new cluster would use its archive, consume the slots of its subscriptions,
- * or run its hook, which may move a virtual IP address.  The node directory names the servers of the
- * first, and the data names those of the second (failover/data/server_list.h).
+ * Two clusters may be affected, which are usually the same.  The node directory names the servers of the one that this
+ * host has belonged to.  The one that the data comes from is named by the data (failover/data/server_list.h) and by
+ * primary_conninfo, and need not run pg_leader.  Every force asks all of these by ctl_former_servers_ask(), and again
+ * after each wait.  ctl_rules_former_server() decides which of them may run.
  *
  *-------------------------------------------------------------------------
  */
 #ifndef CTL_FORMER_SERVERS_H
 #define CTL_FORMER_SERVERS_H
 
+#include "bin/node/rules.h"
 #include "bin/node/setup.h"
-#include "common/login_failure.h"
 
-/* The servers of both clusters, as HOST:PORT.  The lists may include the local server. */
+#define CTL_SECOND_PRIMARY_DETAIL	"A new cluster would be a second primary, and would lack all later commits."
+
 typedef struct CtlFormerServers
 {
+	/* The servers of both clusters, as HOST:PORT, including the local one. */
 	SimpleStringList of_host;
 	SimpleStringList of_data;
-	bool		is_one_cluster; /* both are known to be the same cluster */
-	bool		has_subscriptions;	/* the data is known to have enabled ones */
+	bool		is_origin_known;	/* no server is missing although of_data
+									 * is empty */
+	bool		has_subscriptions;	/* the data may have enabled ones */
+
+	/* These are for a standby (standby_source.h). */
+	bool		is_takeover;
+	const char *source;			/* the server from which it streams, or NULL */
+	bool		awaits_source;
+
+	/* These are for a member, which is forced while its survivors run. */
+	bool		is_of_node;
+	const PGresult *reached;	/* the query "reached_nodes", or NULL */
 } CtlFormerServers;
 
-/* Reads the lists.  Call this after the node's address is chosen, and before a new join file is planned. */
+/* Reads the lists.  Call this after the node's address is chosen, and before its files are planned. */
 extern CtlFormerServers ctl_former_servers_find(const CtlSetup *setup);
 
-/*
- * Does what ctl_roster_ping() does, for a caller that makes a new cluster unless a server answers.  That must not
- * happen on less evidence because --timeout is below limit_us, so the command fails if a server is silent until then.
- */
-extern const LoginFailure *ctl_former_servers_ping(const SimpleStringList *servers, int64 limit_us);
+/* Appends to a list those of the other servers that it lacks. */
+extern void ctl_former_servers_add(SimpleStringList *servers, const SimpleStringList *more);
 
 /*
- * Fails if any of the servers runs that have to be stopped, judging by the planned configuration.  Returns NULL
- * if all are known to be stopped, or else a sentence that says which are not.
+ * Asks all servers at once, and returns the gravest verdict.  Sets *names to a server that has it, or to all silent
+ * ones.  Fails if --timeout is too short to call a server silent.
+ */
+extern FormerVerdict ctl_former_servers_ask(const CtlSetup *setup, const CtlFormerServers *servers, bool would_harm,
+											const char **names);
+
+/*
+ * Asks the servers, and fails if one runs that has to be stopped, judging by the planned configuration.  It also fails
+ * if that would harm servers that nothing names.  Returns NULL, or a sentence on those that are silent.
  */
 extern const char *ctl_former_servers_check(const CtlSetup *setup, const CtlFormerServers *servers);
-
-/* Makes the same check of the data's cluster alone, for a copy that needs no recovery.  Silent servers pass. */
-extern void ctl_former_servers_check_source(const CtlSetup *setup);
 
 #endif							/* CTL_FORMER_SERVERS_H */

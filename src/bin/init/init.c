@@ -69,10 +69,10 @@ check_host(const CtlSetup *setup, bool has_data)
 /*
  * Plans and verifies all changes for a server that is not a node yet.  "is_plain" says that it has a user's
  * data, and does not run pg_leader.  Returns a connection to such a server if it is running, and otherwise
- * NULL.
+ * NULL.  A force sets *servers.
  */
 static PGconn *
-plan_server(CtlSetup *setup, const CtlNewData *new_data, bool is_configured, bool is_plain)
+plan_server(CtlSetup *setup, const CtlNewData *new_data, bool is_configured, bool is_plain, CtlFormerServers *servers)
 {
 	const CtlLocal *local = setup->local;
 	const char *former_address = is_configured ? ctl_file_read(ctl_local_node_file(local, CREATING_FILE), NULL) : NULL;
@@ -108,6 +108,8 @@ plan_server(CtlSetup *setup, const CtlNewData *new_data, bool is_configured, boo
 	if (setup->options->force)
 		ctl_force_confirm(setup);
 	connection = is_plain ? ctl_plain_server_check(setup) : NULL;
+	if (setup->options->force)
+		*servers = ctl_force_find_servers(setup, connection);
 
 	control = new_data ? ctl_new_data_plan_initdb(new_data) : NULL;
 	editor = ctl_local_editor(local);
@@ -121,7 +123,7 @@ plan_server(CtlSetup *setup, const CtlNewData *new_data, bool is_configured, boo
 	}
 	ctl_creation_plan_files(setup, editor, former_address != NULL || local->is_private || setup->is_listed);
 	if (setup->options->force)
-		ctl_former_servers_check_source(setup);
+		(void) ctl_former_servers_check(setup, servers);
 	if (connection)
 		ctl_plain_server_examine(setup, connection);
 	ctl_patroni_start_at_boot(local);
@@ -284,6 +286,7 @@ init(CtlSetup *setup, const CtlJoinFile *secrets)
 	bool		creates = true;
 	bool		is_behind = false;
 	bool		is_forced;
+	CtlFormerServers servers = {0};
 
 	ctl_changes_refuse_upgrade(local);
 	if (new_data && !ctl_new_data_has_room(local))
@@ -341,7 +344,7 @@ init(CtlSetup *setup, const CtlJoinFile *secrets)
 	if (is_set_up)
 		creates = plan_node(setup, &connection, &is_behind);
 	else
-		connection = plan_server(setup, new_data, is_configured, is_plain);
+		connection = plan_server(setup, new_data, is_configured, is_plain, &servers);
 	if (is_behind)
 	{
 		PQfinish(connection);
@@ -387,6 +390,10 @@ init(CtlSetup *setup, const CtlJoinFile *secrets)
 		creates = PQntuples(ctl_sql(connection, CTL_SQL(any_member), NULL)) == 0 ||
 			(setup->options->force && !(is_resumed && ctl_sql_is(ctl_sql(connection, CTL_SQL(own_standing),
 																		 NULL), "is_alone")));
+
+		/* The start may have replayed much WAL. */
+		if (creates && setup->options->force)
+			(void) ctl_former_servers_check(setup, &servers);
 	}
 	if (creates)
 		ctl_creation_create_cluster(setup, connection, is_forced);

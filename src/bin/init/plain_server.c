@@ -138,6 +138,7 @@ ctl_plain_server_start(const CtlSetup *setup)
 {
 	CtlLocal   *local = setup->local;
 	const char *sockets = ctl_editor_get(ctl_local_editor(local), "unix_socket_directories", DEFAULT_PGSOCKET_DIR);
+	CtlLocal	started;
 	PGconn	   *connection;
 
 	if (!local->cluster)
@@ -147,7 +148,19 @@ ctl_plain_server_start(const CtlSetup *setup)
 	}
 	local->former_options = local->start_options;
 	ctl_postmaster_restore_on_failure(local);
-	ctl_postmaster_start(local);
+
+	/*
+	 * A copy still has the settings of its original, and must use neither its
+	 * archive nor its subscriptions.  A systemd unit takes no options.
+	 */
+	started = *local;
+	if (setup->options->force)
+	{
+		simple_string_list_append(&started.start_options, "--max_logical_replication_workers=0");
+		started.is_private = true;
+		started.unit = NULL;
+	}
+	ctl_postmaster_start(&started);
 	connection = ctl_superuser_connect(local);
 	ctl_plain_server_examine(setup, connection);
 	return connection;

@@ -35,18 +35,14 @@
 #include "bin/server/superuser.h"
 #include "common/timeline_history.h"
 
-/*
- * Does for a standby that is to be recovered what plan_server() does for one that is forced as it is.  Returns
- * whether the shutdown of its source has yet to be awaited.
- */
-static bool
-plan_standby(const CtlSetup *setup, StandbyRecovery how)
+/* Does for a standby that is to be recovered what plan_server() does for one that is forced as it is. */
+static void
+plan_standby(const CtlSetup *setup, StandbyRecovery how, CtlFormerServers *servers)
 {
 	CtlLocal   *local = setup->local;
 	bool		is_untouched = ctl_recovery_stage(local) == RECOVERY_NONE;
 	CtlEditor  *editor = ctl_local_editor(local);
 	PGconn	   *connection = NULL;
-	bool		awaits_source;
 
 	if ((ctl_identity_node_id(local) < 0 || !ctl_postmaster_is_running(local)) &&
 		!ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)))
@@ -59,10 +55,7 @@ plan_standby(const CtlSetup *setup, StandbyRecovery how)
 	}
 	if (is_untouched && ctl_postmaster_is_running(local) && !ctl_postmaster_is_starting(local))
 		connection = ctl_superuser_connect(local);
-	awaits_source = ctl_standby_source_check(setup, connection);
-	if (is_untouched && how == STANDBY_TO_END && !awaits_source && ctl_identity_node_id(local) < 0)
-		ctl_standby_source_say_loss(local);
-	ctl_force_confirm_standby(setup);
+	ctl_standby_source_plan(setup, servers, connection);
 	if (connection)
 		ctl_setup_keep_command_line(local, editor, connection);
 	else if (is_untouched && how == STANDBY_TO_END)
@@ -73,7 +66,6 @@ plan_standby(const CtlSetup *setup, StandbyRecovery how)
 		ctl_plain_server_examine(setup, connection);
 	PQfinish(connection);
 	ctl_patroni_start_at_boot(local);
-	return awaits_source;
 }
 
 bool
@@ -103,21 +95,30 @@ ctl_recover_by_replay(CtlSetup *setup, StandbyRecovery of_standby, bool has_new_
 {
 	CtlLocal   *local = setup->local;
 	CtlRecovery *recovery = ctl_recovery_begin(setup, of_standby);
+	bool		is_plain = ctl_recovery_stage(local) == RECOVERY_NONE && ctl_identity_node_id(local) < 0;
 	PGconn	   *connection;
-	bool		awaits_source;
 
 	if (!ctl_postmaster_is_running(local))
 		close(ctl_address_bind(setup->host, setup->udp_port, true));
 	ctl_postmaster_check_stop(local);
 	ctl_patroni_check_gone(local, NULL);
-	awaits_source = of_standby != STANDBY_NOT_RECOVERED && plan_standby(setup, of_standby);
+	if (of_standby != STANDBY_NOT_RECOVERED)
+		plan_standby(setup, of_standby, &recovery->servers);
 	ctl_recovery_plan_settings(setup, recovery);
 	ctl_creation_plan_files(setup, ctl_local_editor(local), recovery->keeps_state);
-	ctl_recovery_check(setup, recovery);
+	if (of_standby != STANDBY_NOT_RECOVERED)
+	{
+		(void) ctl_former_servers_check(setup, &recovery->servers);
+		if (is_plain && of_standby == STANDBY_TO_END && !recovery->servers.awaits_source)
+			ctl_standby_source_say_loss(local);
+		ctl_force_confirm_standby(setup);
+	}
+	else
+		ctl_recovery_check(setup, recovery);
 	ctl_setup_verify(setup, NULL);
 
 	/* The archive has nothing that a source which still streams lacks. */
-	if (recovery->restore_command[0] != '\0' && !awaits_source &&
+	if (recovery->restore_command[0] != '\0' && !recovery->servers.awaits_source &&
 		(ctl_local_is_standby(local) || ctl_file_exists(ctl_local_data_file(local, "recovery.signal")) ||
 		 (of_standby != STANDBY_NOT_RECOVERED && !is_plain_data_of_node(local))))
 		recovery->restore_command = ctl_restore_command_make_strict(local, recovery->restore_command);
@@ -127,14 +128,15 @@ ctl_recover_by_replay(CtlSetup *setup, StandbyRecovery of_standby, bool has_new_
 				"and make a new cluster from it");
 		return;
 	}
-	if (awaits_source)
-		ctl_standby_source_await(setup);
+	if (recovery->servers.awaits_source)
+		ctl_standby_source_await(setup, &recovery->servers);
 	if (of_standby == STANDBY_TO_TARGET && ctl_postmaster_is_running(local))
 		ctl_held_replay_check_again(local);
 
 	/* A recovery cannot be undone, so this is the point of no return. */
 	ctl_changes_begin(local, "recover");
 	ctl_steps_keep();
+	ctl_standby_source_record(local, &recovery->servers);
 	if (recovery->stage == RECOVERY_REPLAYING)
 	{
 		connection = ctl_recovery_replay(setup, recovery);

@@ -10,10 +10,10 @@
 #include <time.h>
 
 #include "bin/cluster/roster.h"
-#include "bin/init/former_servers.h"
 #include "bin/init/standby_source.h"
 #include "bin/lib/address.h"
 #include "bin/lib/clock.h"
+#include "bin/lib/files.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
 #include "bin/node/forked_wal.h"
@@ -22,61 +22,66 @@
 #include "bin/server/postmaster.h"
 #include "bin/server/primary.h"
 #include "bin/server/superuser.h"
+#include "common/server_files.h"
 
-#define STREAMS_DETAIL	"A new cluster would be a second primary, and would lack all later commits."
+/* How long a source that has shut down has to stay down.  A restart opens its port again well within that time. */
+#define RESTART_US	US_PER_S
 
 #define NO_LOSS_MESSAGE \
 "the WAL of this standby ends with the shutdown of its source, " \
 "so no commit is lost unless there has been a primary since"
 
-/*
- * Returns the source of a running standby that shows no stream, as HOST:PORT, if that would admit its walreceiver.  The
- * standby may be reconnecting or replaying its own WAL, or may accept no sessions.
- */
-static const char *
-find_idle_source(const CtlLocal *local)
+/* Does the source run with pg_leader's failover?  If it does not say, the standby's copy of its database does. */
+static bool
+has_failover(const CtlLocal *local, PGconn *standby)
 {
-	PGconn	   *source = ctl_postmaster_is_running(local) ? ctl_primary_connect_as_receiver(local) : NULL;
-	const char *name = source ? ctl_address_join(PQhost(source), (int) strtol(PQport(source), NULL, 10)) : NULL;
+	const CtlPrimary source = {.connection = ctl_primary_connect_as_receiver(local)};
+	const char *setting = source.connection ? ctl_primary_show(&source, "pg_leader.failover") : "";
+	bool		has_told = PQstatus(source.connection) == CONNECTION_OK;
 
-	PQfinish(source);
-	return name;
+	PQfinish(source.connection);
+	return has_told ? strcmp(setting, "on") == 0 : PQntuples(ctl_sql(standby, CTL_SQL(has_extension), NULL)) > 0;
 }
 
-/*
- * A walreceiver goes on "streaming" for wal_receiver_timeout after its source's host is lost, so the source has to
- * answer too.
- */
-bool
-ctl_standby_source_check(const CtlSetup *setup, PGconn *connection)
+static bool
+runs(const char *server, LoginFailure *ping)
 {
-	const PGresult *source = connection ? ctl_sql(connection, CTL_SQL(streaming_source), NULL) : NULL;
-	SimpleStringList servers = {0};
-	const char *idle;
-	const char *message;
+	SimpleStringList list = {0};
 
-	if (PQntuples(source) > 0)
-	{
-		LoginFailure ping;
+	simple_string_list_append(&list, server);
+	*ping = *ctl_roster_ping(&list, ctl_wait_shortened_us(ctl_roster_default_limit_us()));
+	return CTL_ROSTER_RUNS(*ping);
+}
 
-		simple_string_list_append(&servers,
-								  ctl_address_join(ctl_sql_text(source, "host"), ctl_sql_integer(source, "port")));
-		ping = *ctl_former_servers_ping(&servers, ctl_roster_default_limit_us());
-		if (!CTL_ROSTER_RUNS(ping))
-			return false;
-		if (setup->is_recover && !setup->ctl->dry_run && ctl_wait_limit_us(0) > 0)
-			return true;
-		message = psprintf("server %s still streams to this standby", servers.head->val);
-	}
-	else if ((idle = find_idle_source(setup->local)) != NULL)
-		message = psprintf("server %s is the source of this standby and still runs, but no stream can be seen", idle);
-	else
-		return false;
-	if (setup->is_recover && !setup->ctl->dry_run)
-		ctl_fail(message, STREAMS_DETAIL, ctl_hint(servers.head ? HINT_STOP_SOURCE : HINT_STOP_IDLE_SOURCE));
-	pg_log_warning("%s", message);
-	pg_log_warning_detail(STREAMS_DETAIL);
-	return false;
+void
+ctl_standby_source_plan(const CtlSetup *setup, CtlFormerServers *servers, PGconn *connection)
+{
+	const CtlLocal *local = setup->local;
+	const PGresult *stream = connection ? ctl_sql(connection, CTL_SQL(streaming_source), NULL) : NULL;
+	bool		is_planned = ctl_wait_limit_us(0) > 0;
+	SimpleStringList source = {0};
+	LoginFailure ping;
+
+	/* After an interruption, a server that runs is the command's own. */
+	if (!ctl_file_exists(ctl_local_data_file(local, RECOVERY_FILE)))
+		servers->is_takeover = ctl_postmaster_is_running(local) ||
+			(is_planned && !ctl_file_exists(ctl_local_data_file(local, "backup_label")));
+	if (PQntuples(stream) == 0)
+		return;
+	servers->source = ctl_address_join(ctl_sql_text(stream, "host"), ctl_sql_integer(stream, "port"));
+	simple_string_list_append(&source, servers->source);
+	ctl_former_servers_add(&servers->of_data, &source);
+
+	/*
+	 * A walreceiver goes on "streaming" for wal_receiver_timeout after its
+	 * source's host is lost, so the source has to answer too.
+	 */
+	servers->awaits_source = is_planned && !setup->ctl->dry_run && runs(servers->source, &ping);
+
+	/* Its cluster may have nodes of which this standby has never heard. */
+	if (servers->awaits_source && has_failover(local, connection))
+		ctl_fail(psprintf("server %s, which streams to this standby, has automatic failover", servers->source),
+				 "Another node would become the primary when it stops.", ctl_hint(HINT_STOP_ALL_SOURCES));
 }
 
 static WalEnding
@@ -88,23 +93,47 @@ read_ending(const CtlLocal *local)
 }
 
 void
-ctl_standby_source_await(const CtlSetup *setup)
+ctl_standby_source_await(const CtlSetup *setup, CtlFormerServers *servers)
 {
 	PGconn	   *connection = ctl_superuser_connect(setup->local);
 	CtlWait		wait = ctl_wait_begin(0);
+	bool		streams;
+	LoginFailure ping;
 
 	/* The operator waits for this line. */
 	wait.quiet_us = 0;
-	while (PQntuples(ctl_sql(connection, CTL_SQL(streaming_source), NULL)) > 0)
+	while ((streams = PQntuples(ctl_sql(connection, CTL_SQL(streaming_source), NULL)) > 0) ||
+		   (runs(servers->source, &ping) && ping == LOGIN_FAILURE_NOT_READY))
 	{
+		wait.detail = psprintf("Server %s %s.", servers->source, streams ? "still streams" : "is stopping or starting");
 		if (!ctl_wait_for(&wait, "the source of this standby to shut down"))
-			ctl_fail("the source still streams to this standby", STREAMS_DETAIL, ctl_hint(HINT_STOP_SOURCE));
+			ctl_fail(streams ? "the source still streams to this standby" : "the source of this standby still runs",
+					 CTL_SECOND_PRIMARY_DETAIL, ctl_hint(HINT_STOP_SOURCE));
 	}
 	PQfinish(connection);
+	wait = ctl_wait_begin_fixed(RESTART_US);
 	if (!read_ending(setup->local).is_shutdown)
 		ctl_fail("the stream to this standby has ended without a shutdown of its source",
 				 "The source may still run, or have commits that this standby lacks.", ctl_hint(HINT_STOP_SOURCE));
+	while (ctl_wait_for(&wait, NULL))
+		continue;
+	servers->source = NULL;
+	servers->awaits_source = false;
+	(void) ctl_former_servers_check(setup, servers);
 	ctl_say(NO_LOSS_MESSAGE);
+}
+
+void
+ctl_standby_source_record(const CtlLocal *local, const CtlFormerServers *servers)
+{
+	const char *lines = "";
+
+	for (const SimpleStringListCell *cell = servers->of_data.head; cell; cell = cell->next)
+		lines = psprintf("%s%s\n", lines, cell->val);
+	if (servers->is_takeover)
+		ctl_file_write(ctl_local_data_file(local, TAKEOVER_FILE), lines);
+	else
+		ctl_file_remove(ctl_local_data_file(local, TAKEOVER_FILE));
 }
 
 void

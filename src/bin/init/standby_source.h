@@ -4,28 +4,34 @@
  *		Tells what a new cluster from a plain standby loses, and keeps it from being made beside its source.
  *
  * The source is the server from which the standby streams.  It need not run pg_leader, and nothing will tell it of
- * the new cluster.
+ * the new cluster.  A standby takes over from it if the standby runs, or if --timeout asks for a planned move.  No
+ * server of the source's cluster may run then.  A standby that was stopped may also serve for a drill, like a backup.
  *
  *-------------------------------------------------------------------------
  */
 #ifndef CTL_STANDBY_SOURCE_H
 #define CTL_STANDBY_SOURCE_H
 
-#include "bin/node/setup.h"
+#include "bin/init/former_servers.h"
 
 /*
- * Fails if the source still streams to the running standby, or would; a dry run and "init --force" only warn.
- * "connection" is a superuser's, or NULL if the standby is stopped or accepts no connections.  With --timeout,
- * "recover" does not fail for a stream that it can see.  The result is true then, and the caller has to use
- * ctl_standby_source_await() before its first change.
+ * Adds to "servers" what the standby knows of its source.  "connection" is a superuser's, or NULL if the standby is
+ * stopped or accepts no connections.  With --timeout, a source that streams may go on running for now.  Then
+ * servers->awaits_source is set, and the caller has to use ctl_standby_source_await() before its first change.
  */
-extern bool ctl_standby_source_check(const CtlSetup *setup, PGconn *connection);
+extern void ctl_standby_source_plan(const CtlSetup *setup, CtlFormerServers *servers, PGconn *connection);
 
 /*
- * Waits until the source has shut down, and fails if the stream ends in any other way.  In a planned move, the
- * command can thus make its checks, which take seconds, while the database still serves.
+ * Waits until the source has shut down.  Fails if the stream ends in any other way, or if a server runs afterwards.  In
+ * a planned move, the command can thus make its checks, which take seconds, while the database still serves.
  */
-extern void ctl_standby_source_await(const CtlSetup *setup);
+extern void ctl_standby_source_await(const CtlSetup *setup, CtlFormerServers *servers);
+
+/*
+ * If the standby takes over, records the servers of its source in TAKEOVER_FILE.  A repeated command may find it
+ * stopped, as for a drill, and without its primary_conninfo.
+ */
+extern void ctl_standby_source_record(const CtlLocal *local, const CtlFormerServers *servers);
 
 /* Says which commits of the source the standby may lack, by the way in which its WAL ends. */
 extern void ctl_standby_source_say_loss(const CtlLocal *local);

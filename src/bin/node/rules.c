@@ -97,11 +97,22 @@ ctl_rules_force_replay(const HeldReplayFacts *facts)
 	return facts->has_target || (facts->has_timeline && verdict == REPLAY_ALL) ? REPLAY_TO_TARGET : verdict;
 }
 
-const char *
-ctl_rules_recovery_harm(const RecoveryHarmFacts *facts)
+bool
+ctl_rules_former_must_be_down(const FormerServerFacts *facts)
 {
-	return facts->archives ? "The new cluster would write into its archive." :
-		facts->cleans_up ? "The new cluster would remove files from its archive." :
-		facts->runs_hook ? "The new cluster would run its pg_leader.on_leader_change." :
-		facts->subscribes ? "The new cluster would take changes away from its subscriptions." : NULL;
+	return facts->is_of_host || facts->takes_place || facts->is_takeover || facts->would_harm;
+}
+
+FormerVerdict
+ctl_rules_former_server(const FormerServerFacts *facts)
+{
+	if (facts->is_down || facts->is_expected)
+		return FORMER_NO_OBSTACLE;
+	if (!ctl_rules_former_must_be_down(facts))
+		return facts->runs ? FORMER_RUNS_APART : FORMER_NO_OBSTACLE;
+	if (!facts->runs)
+		return FORMER_SILENT;
+	if (facts->is_takeover && !facts->is_of_host)
+		return FORMER_TAKEN_OVER;
+	return facts->is_of_host || facts->takes_place ? FORMER_REPLACED : FORMER_HARMED;
 }

@@ -119,16 +119,32 @@ typedef enum HeldReplay
 extern HeldReplay ctl_rules_join_replay(const HeldReplayFacts *facts);
 extern HeldReplay ctl_rules_force_replay(const HeldReplayFacts *facts);
 
-/* What a cluster that is made from a backup would take over from the cluster of that backup. */
-typedef struct RecoveryHarmFacts
+/* What a force knows of another server (init/former_servers.h). */
+typedef struct FormerServerFacts
 {
-	bool		archives;
-	bool		cleans_up;
-	bool		runs_hook;
-	bool		subscribes;
-} RecoveryHarmFacts;
+	bool		runs;			/* it has answered, if only with an error */
+	bool		is_down;		/* its host says that nothing listens there */
+	bool		is_expected;	/* the force deals with it in another way */
+	bool		is_of_host;		/* this host has been in its cluster */
+	bool		takes_place;	/* this server has an address of its cluster */
+	bool		is_takeover;	/* this standby is to succeed its source */
+	bool		would_harm;		/* they would share an archive or the like */
+} FormerServerFacts;
 
-/* Returns a sentence on how the new cluster would harm the former one, or NULL if it would not. */
-extern const char *ctl_rules_recovery_harm(const RecoveryHarmFacts *facts);
+/* The gravest comes last. */
+typedef enum FormerVerdict
+{
+	FORMER_NO_OBSTACLE,
+	FORMER_RUNS_APART,			/* the new cluster is a drill */
+	FORMER_SILENT,				/* the user has to confirm that it is down */
+
+	/* The others are refusals. */
+	FORMER_HARMED,
+	FORMER_TAKEN_OVER,
+	FORMER_REPLACED
+} FormerVerdict;
+
+extern bool ctl_rules_former_must_be_down(const FormerServerFacts *facts);
+extern FormerVerdict ctl_rules_former_server(const FormerServerFacts *facts);
 
 #endif							/* CTL_SETUP_RULES_H */

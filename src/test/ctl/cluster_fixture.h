@@ -90,7 +90,13 @@ ctl_primary_connect(const CtlLocal *local, const CtlPrimary *primary)
 const char *
 ctl_primary_show(const CtlPrimary *primary, const char *name)
 {
-	return "";
+	return fact(psprintf("%s of the primary", name), "");
+}
+
+PGconn *
+ctl_primary_connect_as_receiver(const CtlLocal *local)
+{
+	return ctl_primary_connect(local, NULL);
 }
 
 char *

@@ -137,6 +137,8 @@ ctl_postmaster_start(const CtlLocal *local)
 
 	event("start");
 	puts(ctl_identity_node_id(local) >= 0 ? "as a node" : "as a plain server");
+	if (holds("trace options") && local->is_private)
+		printf("<private %s>\n", local->start_options.tail->val);
 	if (holds("start fails") && !has_failed)
 	{
 		has_failed = true;

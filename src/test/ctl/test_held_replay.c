@@ -182,74 +182,24 @@ test_repeated_force_needs_the_target_too(void **state)
 	RUN_CASES(force_again, standby, NULL, cases);
 }
 
-/* The fact "source admits" names the host whose server would accept the standby's walreceiver. */
-PGconn *
-ctl_primary_connect_as_receiver(const CtlLocal *local)
-{
-	return holds("source admits") ? (PGconn *) pg_strdup(fact("source admits", NULL)) : NULL;
-}
-
-char *
-PQhost(const PGconn *conn)
-{
-	return pg_strdup((const char *) conn);
-}
-
-char *
-PQport(const PGconn *conn)
-{
-	return pg_strdup("5432");
-}
-
 static CtlExit
-check_source(Ctl *ctl)
+say_loss(Ctl *ctl)
 {
-	CtlSetup   *setup = ctl_setup_begin(ctl);
-
-	setup->is_recover = !holds("init");
-	if (ctl_standby_source_check(setup, TO_OWN))
-		ctl_standby_source_await(setup);
-	else
-		ctl_standby_source_say_loss(setup->local);
+	ctl_standby_source_say_loss(ctl_local_find(ctl->local));
 	return CTL_YES;
 }
 
-#define STREAMS		"answer streaming_source with host=h0,port=5432"
-#define AWAITED		RUNNING, STREAMS, "h0=running", "--timeout=30"
-#define IDLE		RUNNING, "source admits=h0"
-#define STREAM_ENDS	"at pause: answer streaming_source with no rows"
-
 static void
-test_source_has_to_be_gone(void **state)
+test_loss_is_told(void **state)
 {
 	static const Case cases[] = {
-		CASE("a source that streams is refused", "refused: *h0:5432 still streams", STREAMS, "h0=running"),
-		CASE("init --force only warns of it", "done: *warning: *still streams", STREAMS, "h0=running", "init"),
-		CASE("with --timeout, its shutdown is awaited",
-			 "done: *waiting for the source*no commit is lost", AWAITED, STREAM_ENDS, "shutdown"),
-		CASE("the stream must not end in another way", "refused: *without a shutdown", AWAITED, STREAM_ENDS),
-		CASE("nor may it go on",
-			 "refused: *waited 30.0 s for the source of this standby to shut down*still streams", AWAITED, "shutdown"),
-		CASE("a timeout of 0 is no wait", "refused: *h0:5432 still streams", AWAITED, "--timeout=0"),
-		CASE("nor does a dry run wait", "done: *warning: *still streams", AWAITED, "--dry-run"),
-		CASE("nor does init --force", "done: *warning: *still streams", AWAITED, "init"),
-		CASE("a lost host does not stream, whatever the walreceiver says",
-			 "done: the WAL", STREAMS, "h0=silent"),
-		CASE("a source that runs is refused although no stream can be seen",
-			 "refused: *h0:5432 is the source of this standby and still runs", IDLE),
-		CASE("--timeout does not await a source without a stream",
-			 "refused: *still runs", IDLE, "--timeout=30", "expect no output waiting"),
-		CASE("init --force only warns of a source without a stream", "done: *warning: *still runs", IDLE, "init"),
-		CASE("a source that does not admit the standby is no obstacle", "done: the WAL", RUNNING),
-		CASE("the source of a stopped standby is not asked", "done: the WAL", IDLE, STOPPED),
-		CASE("a failed query is no answer", "refused: ", "answer streaming_source with an error"),
 		CASE("a clean shutdown loses nothing", "done: *no commit is lost", "shutdown", "last transaction=86400"),
 		CASE("otherwise the last transaction is named",
 			 "done: *commits after 1970-01-02 00:00:00+00 may be lost", "last transaction=86400"),
 		CASE("there may be none", "done: *the latest commits may be lost", "no shutdown")
 	};
 
-	RUN_CASES(check_source, standby, NULL, cases);
+	RUN_CASES(say_loss, standby, NULL, cases);
 }
 
 static CtlExit
@@ -312,7 +262,7 @@ main(void)
 		TEST(test_force_needs_a_target),
 		TEST(test_force_obeys_a_target),
 		TEST(test_repeated_force_needs_the_target_too),
-		TEST(test_source_has_to_be_gone),
+		TEST(test_loss_is_told),
 		TEST(test_join_drops_nothing),
 		TEST(test_forms_of_a_time),
 	};

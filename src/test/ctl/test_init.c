@@ -10,19 +10,21 @@
 #include "postgres_fe.h"
 
 #include "bin/init/force.h"
+#include "bin/node/forked_wal.h"
 #include "bin/server/access.h"
 #include "bin/server/node_secrets.h"
 #include "cluster_fixture.h"
 #include "common/refusal.h"
 
 #define UNREACHED(host)	"refused: *server " host ":5432 runs, but this node cannot reach it"
+#define RIVAL(rows)		"answer is_rival on h0 with " rows
 
 /* The server is node 1.  It hears node 2, but not node 0. */
 #define BESIDE_OTHERS \
 	"configure port = 5432", "answer wal_position with node_id=1,timeline=3,lsn=0/1", \
 	"answer other_peers with node_id=0,host=h0,reachable=f|node_id=2,host=h2,reachable=t", \
 	"answer reached_nodes with node_id=2,host=h2|node_id=1,host=", \
-	"answer node_id on h0 with node_id=0", "answer node_id on h2 with node_id=2"
+	"answer node_id on h0 with node_id=0,is_leader=f", "answer node_id on h2 with node_id=2,is_leader=f"
 
 static const char *const node[] = {A_NODE, RUNNING, BESIDE_OTHERS, NULL};
 
@@ -96,9 +98,17 @@ test_force_needs_all_running_servers_in_reach(void **state)
 		CASE("a running server whose query fails prevents the force",
 			 UNREACHED("h0"), "h0=running", "answer node_id on h0 with an error"),
 		CASE("a running server without the extension does not prevent the force",
-			 "done: ", "h0=running", "answer node_id on h0 with an error", NO_SUCH_VIEW),
+			 "done: ", "h0=running", "answer node_id on h0 with an error", NO_SUCH_VIEW, RIVAL("is_rival=f")),
 		CASE("a running server that is no node does not prevent the force",
-			 "done: ", "h0=running", "answer node_id on h0 with no rows"),
+			 "done: ", "h0=running", "answer node_id on h0 with no rows", RIVAL("is_rival=f")),
+		CASE("it does if it is a primary of the same database",
+			 UNREACHED("h0"), "h0=running", "answer node_id on h0 with no rows", RIVAL("is_rival=t")),
+		CASE("so does one that does not tell",
+			 UNREACHED("h0"), "h0=running", "answer node_id on h0 with no rows", RIVAL("an error")),
+		CASE("a member is asked at the port that the data records",
+			 "refused: *server h3:6000 runs", "create data/" SERVER_LIST_FILE " with text h3 5433 6000", "h3=refusing"),
+		CASE("a leader with this node's ID is the original of this copy",
+			 UNREACHED("h3"), "listed=h3:5432", "h3=running", "answer node_id on h3 with node_id=1,is_leader=t"),
 		CASE("a node that is heard may be running",
 			 "done: ", "listed=h2:5432", "h2=running"),
 		CASE("a node that is heard may be starting",
@@ -111,13 +121,13 @@ test_force_needs_all_running_servers_in_reach(void **state)
 		CASE("a server of the join file that is down does not prevent the force",
 			 "done: ", "listed=h3:5432"),
 		CASE("a running node that only the join file names prevents the force",
-			 UNREACHED("h3"), "listed=h3:5432", "h3=running", "answer node_id on h3 with node_id=3"),
+			 UNREACHED("h3"), "listed=h3:5432", "h3=running", "answer node_id on h3 with node_id=3,is_leader=f"),
 
 		/* A short --timeout never makes a server count as silent. */
 		CASE("a timeout below five seconds is too short to call a server silent",
 			 "refused: *waited 3.0 s for an answer from h0:5432*only after 5 s", "h0=silent", "--timeout=3"),
 		CASE("too short a timeout names all servers that have not answered",
-			 "refused: *waited 4.0 s for an answer from h0:5432, h3", "listed=h3:1", "any server=silent",
+			 "refused: *waited 4.0 s for an answer from h0:5432, h2:5432, h3", "listed=h3:1", "any server=silent",
 			 "--timeout=4"),
 		CASE("a server that is down costs no time",
 			 "done: *<at 0.0 s>", "trace time", "--timeout=3"),
@@ -132,7 +142,7 @@ test_force_needs_all_running_servers_in_reach(void **state)
 		CASE("this server's own entry is passed over",
 			 "done: ", "listed=h1:5432", "h1=starting"),
 		CASE("an entry that answers with this node's ID is this server",
-			 "done: ", "listed=h3:5432", "h3=running", "answer node_id on h3 with node_id=1"),
+			 "done: ", "listed=h3:5432", "h3=running", "answer node_id on h3 with node_id=1,is_leader=f"),
 		CASE("a refused login at a local address and this port is this server's",
 			 "done: ", "listed=h1:5432", "h1=refusing", "own host=h3"),
 		CASE("a server at another port of this host is another server",
@@ -631,6 +641,8 @@ ctl_http_move_to_host(CtlSetup *setup)
 {
 }
 
+#define HARMLESS_COPY	"any server=running", "remove data/standby.signal", "configure archive_mode = off"
+
 static void
 test_backup_does_not_harm_its_cluster(void **state)
 {
@@ -691,27 +703,123 @@ test_backup_does_not_harm_its_cluster(void **state)
 		CASE("a copy must not write into the archive of a running cluster",
 			 "refused: *write into its archive", "any server=running"),
 		CASE("nor must a copy of a primary, which needs no recovery",
-			 "refused: *write into its archive", "any server=running", "remove data/standby.signal")
+			 "refused: *write into its archive", "any server=running", "remove data/standby.signal"),
+		CASE("such a copy may have subscriptions",
+			 "refused: *its subscriptions", HARMLESS_COPY, "create data/global/6100 with text rows"),
+		CASE("so may one whose catalog is not found",
+			 "refused: *its subscriptions", HARMLESS_COPY),
+		CASE("it has none if that catalog is empty",
+			 "done: *separate copy", HARMLESS_COPY, "create data/global/6100"),
+		CASE("such a copy first starts without its archive and its subscriptions",
+			 "done: *<private --max_logical_replication_workers=0>*<sent create_extension", "no --dry-run", "--yes",
+			 "remove data/standby.signal", "trace options"),
+		CASE("a server that is found after the start of such a copy prevents the cluster",
+			 "*write into its archive", "remove data/standby.signal", "no --dry-run", "--yes",
+			 "at start: any server=running", "report create_cluster as creation", "expect no output <creation"),
+		CASE("a plain primary keeps its archive, as with any init",
+			 "done: ", "remove data/standby.signal", "remove data/" SERVER_LIST_FILE)
 	};
 	static const Case of_recover[] = {
 		CASE("recover needs no --force",
 			 RECOVERED, "no --force"),
 		CASE("it makes no empty database",
 			 "refused: *no database to recover", "remove data"),
-		CASE("it refuses a standby whose source streams",
-			 "refused: *still streams", RUNNING, "answer streaming_source with host=h3,port=5432", "h3=running",
-			 "no --dry-run"),
-		CASE("it changes nothing while it waits for that source",
-			 "refused: *waited *still streams", RUNNING, "answer streaming_source with host=h3,port=5432",
-			 "h3=running", "--timeout=30", "--yes", "no --dry-run"),
-		CASE("its dry run only warns of that, so that it can precede the outage",
-			 "done: *still streams*would recover", RUNNING, "answer streaming_source with host=h3,port=5432",
-			 "h3=running")
+		CASE("it asks who else may use the archive of a plain primary that is stopped",
+			 "refused: *does not name the servers", "remove data/standby.signal", "remove data/" SERVER_LIST_FILE)
 	};
 
 	RUN_CASES(ctl_commands_init, backup, NULL, cases);
 	RUN_CASES(ctl_commands_init, copy, NULL, of_copy);
 	RUN_CASES(ctl_commands_recover, copy, NULL, of_recover);
+}
+
+/* The fact "shutdown" says that the WAL ends with that of the source. */
+WalEnding
+ctl_forked_wal_ending(const char *directory, const CtlControl *control)
+{
+	WalEnding	ending = {.is_shutdown = holds("shutdown")};
+
+	return ending;
+}
+
+#define STREAMS		"answer streaming_source with host=h0,port=5432"
+#define AWAITED		STREAMS, "--timeout=30"
+#define SHUTS_DOWN	"at pause: answer streaming_source with no rows", "shutdown"
+#define RUNS(host)	"server " host ":5432 of the former cluster is still running"
+#define TAKEOVER	"data/" TAKEOVER_FILE
+#define BEGUN		STOPPED, "create data/" RECOVERY_FILE, "configure recovery_target = immediate"
+
+static void
+test_source_has_to_be_gone(void **state)
+{
+	static const char *const standby[] = {
+		A_STANDBY, RUNNING, "--force", "--yes", "create data/pg_logical/", "Bytes per WAL segment=1048576",
+		"configure primary_conninfo = 'host=h0,h2'", "create data/" TIMELINE_FILE, "h0=running",
+		"report create_cluster as creation", NULL
+	};
+	static const Case cases[] = {
+		CASE("a source that streams is refused", "refused: *h0:5432 still streams", STREAMS),
+		CASE("that refusal needs no --yes", "refused: *h0:5432 still streams", STREAMS, "no --yes"),
+		CASE("so is one that only the stream names", "refused: *h0:5432 still streams", STREAMS,
+			 "configure primary_conninfo = ''"),
+		CASE("a dry run only warns, so that it can precede the outage",
+			 "done: *warning: *still streams*would recover", AWAITED, "--dry-run"),
+		CASE("a source without a stream is refused", "refused: *" RUNS("h0"), "h0=running"),
+		CASE("a source that refuses the login runs", "refused: *" RUNS("h0"), "h0=refusing"),
+		CASE("so does one that starts", "refused: *" RUNS("h0"), "h0=starting"),
+		CASE("any other server of the list counts", "refused: *" RUNS("h2"), "h0=down", "h2=running"),
+		CASE("so does one that the data names", "refused: *" RUNS("h3"), "h0=down", "h3=running",
+			 "create data/" SERVER_LIST_FILE " with text h3 5433 5432"),
+		CASE("a lost host does not stream, whatever the walreceiver says",
+			 "done: *may be lost*<creation", AWAITED, "h0=silent", "expect no file " TAKEOVER),
+		CASE("a failed query is no answer", "refused: ", "h0=down", "answer streaming_source with an error"),
+
+		/* A planned move */
+		CASE("with --timeout, the shutdown is awaited",
+			 "done: *waiting for the source*no commit is lost*<creation", AWAITED, SHUTS_DOWN, "at pause: h0=down"),
+		CASE("the source may take its time to exit",
+			 "done: *no commit is lost", AWAITED, SHUTS_DOWN, "at pause: h0=starting", "at pause: at pause: h0=down"),
+		CASE("the source's archive may be taken over",
+			 "done: *<creation", AWAITED, SHUTS_DOWN, "at pause: h0=down", "configure archive_mode = on",
+			 "configure archive_command = 'theirs'"),
+		CASE("the stream must not end in another way",
+			 "refused: *without a shutdown", AWAITED, SHUTS_DOWN, "no shutdown", "at pause: h0=down"),
+		CASE("nor may it go on", "refused: *waited 30.0 s for the source of this standby to shut down*still streams",
+			 AWAITED, "shutdown"),
+		CASE("a timeout of 0 is no wait", "refused: *h0:5432 still streams", STREAMS, "--timeout=0"),
+		CASE("a source without a stream is not awaited",
+			 "refused: *" RUNS("h0"), "--timeout=30", "expect no output waiting"),
+		CASE("nor is one that may have a successor",
+			 "refused: *" RUNS("h2"), AWAITED, "h2=running", "expect no output waiting"),
+		CASE("nor one with failover, whatever servers are known",
+			 "refused: *has automatic failover", AWAITED, "pg_leader.failover of the primary=on"),
+		CASE("a source that does not tell is judged by its database",
+			 "refused: *has automatic failover", AWAITED, "primary is down", "answer has_extension with a row"),
+		CASE("a source that restarts is refused before any change",
+			 "refused: *" RUNS("h0"), AWAITED, SHUTS_DOWN, "at pause: h0=down", "at pause: at pause: h0=running"),
+		CASE("so is a server that has started during the wait",
+			 "refused: *" RUNS("h2"), AWAITED, SHUTS_DOWN, "at pause: h0=down", "at pause: h2=running"),
+		CASE("a source that returns during the replay prevents the cluster",
+			 "failed: *" RUNS("h0"), "h0=down", "at start: h0=running", "expect no output <creation",
+			 "expect file " TAKEOVER " with text h0:5432\nh2:5432\n"),
+		CASE("the repeated command does not take that standby for a drill",
+			 "refused: *" RUNS("h0"), BEGUN, "create " TAKEOVER),
+		CASE("it remembers the source that primary_conninfo no longer names",
+			 "refused: *" RUNS("h0"), BEGUN, "create " TAKEOVER " with text h0:5432\n",
+			 "configure primary_conninfo = ''"),
+
+		/* A drill */
+		CASE("a standby that was stopped may serve for a drill", "done: *separate copy*<creation", STOPPED),
+		CASE("an interrupted drill goes on", "done: *separate copy*<creation", BEGUN, RUNNING),
+		CASE("the record of a takeover that has not begun is void",
+			 "done: *separate copy*<creation", STOPPED, "create " TAKEOVER),
+		CASE("a drill must not share the archive", "refused: *write into its archive", STOPPED,
+			 "configure archive_mode = on", "configure archive_command = 'theirs'"),
+		CASE("a planned move is no drill", "refused: *" RUNS("h0"), STOPPED, "--timeout=30")
+	};
+
+	RUN_CASES(ctl_commands_recover, standby, NULL, cases);
+	RUN_CASES(ctl_commands_init, standby, NULL, cases);
 }
 
 #define AS_INITDB_LEFT	"Latest checkpoint's NextOID=16384"
@@ -742,7 +850,7 @@ test_data_from_before_the_setup_is_recovered(void **state)
 		CASE("a node without failover is refused, and not recovered",
 			 "refused: *is a witness", "configure pg_leader.failover = off"),
 		CASE("a plain primary needs no recovery, although pg_leader.failover is on",
-			 FIRST_NODE, "configure pg_leader.node_id = -1"),
+			 FIRST_NODE, "configure pg_leader.node_id = -1", "create data/global/6100"),
 
 		/* A recovery that the user has asked for comes first. */
 		CASE("a standby from before the setup stops at its target",
@@ -858,6 +966,7 @@ main(void)
 		TEST(test_first_node_begins_without_an_old_vote),
 		TEST(test_node_is_forced_only_after_the_checks),
 		TEST(test_backup_does_not_harm_its_cluster),
+		TEST(test_source_has_to_be_gone),
 		TEST(test_data_from_before_the_setup_is_recovered),
 		TEST(test_new_database),
 	};

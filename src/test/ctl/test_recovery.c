@@ -15,7 +15,11 @@
 #include "common/shared_config.h"
 
 #define RECORD		"data/" RECOVERY_FILE
-#define SERVERS		"create data/" SERVER_LIST_FILE " with text h0 5433 5432\nh1 5433 5432\n"
+#define SERVERS		"create data/" SERVER_LIST_FILE " with text h0 5433 5432\n"
+#define AT_MEMBER	SERVERS "h1 5433 5432"
+#define UNNAMED		"remove data/" SERVER_LIST_FILE
+#define FROM(conninfo)	UNNAMED, "configure primary_conninfo = '" conninfo "'"
+#define SERVICES	"create services with text [main]\nhost=h0\nport=6000\n"
 #define RESTORED	"create data/pg_wal/archive_status/000000010000000000000007.done"
 #define SIX_PAUSES	"at pause: at pause: at pause: at pause: at pause: at pause: "
 #define ARCHIVES	"configure archive_mode = on", "configure archive_command = 'theirs'"
@@ -44,6 +48,8 @@ begin(Ctl *ctl)
 {
 	CtlSetup   *setup = ctl_setup_begin(ctl);
 
+	setenv("PGSERVICEFILE", on_host("services"), 1);
+	unsetenv("PGPORT");
 	setup->file = ctl_join_file_read(NULL);
 	if (holds("listed"))
 		simple_string_list_append(&setup->file->servers, fact("listed", NULL));
@@ -172,7 +178,15 @@ test_cluster_of_the_backup_is_not_harmed(void **state)
 	static const char *const elsewhere[] = {"remove node/state", SERVERS, "h0=running", NULL};
 	static const Case cases[] = {
 		CASE("a backup that shares nothing may be recovered beside its cluster",
-			 "done: "),
+			 "done: *warning: *h0:5432 of the former cluster is still running*separate copy"),
+		CASE("it needs no answer from that cluster",
+			 "done: ", "h0=silent", "--timeout=3", "expect no output warning"),
+		CASE("it may not be recovered at the address of a member",
+			 "refused: *h0:5432 of the former*take the place", AT_MEMBER),
+		CASE("a host at such an address needs --yes if a member is silent",
+			 "refused: *no answer from h0", AT_MEMBER, "h0=silent", "no --yes"),
+		CASE("it may replace a cluster that is down",
+			 "done: ", AT_MEMBER, "h0=down"),
 		CASE("the archive_command of a running cluster is refused",
 			 "refused: *write into its archive*add --set=archive_mode=off.", ARCHIVES),
 		CASE("the archive_library of a running cluster is refused",
@@ -193,8 +207,14 @@ test_cluster_of_the_backup_is_not_harmed(void **state)
 			 "done: ", ARCHIVES, "h0=down"),
 		CASE("the archive of a silent cluster needs --yes",
 			 "refused: *no answer from h0", ARCHIVES, "h0=silent", "no --yes"),
-		CASE("a backup that archives, and names no servers, needs --yes",
-			 "refused: *does not name the servers", ARCHIVES, "remove data/" SERVER_LIST_FILE, "no --yes"),
+		CASE("a backup that archives, and names no servers, is refused despite --yes",
+			 "refused: *does not name the servers*--set=archive_mode=off", ARCHIVES, UNNAMED),
+		CASE("the user can decide that it is to archive",
+			 "done: ", ARCHIVES, UNNAMED, "--set=archive_mode=on"),
+		CASE("that decision does not count against a server that runs",
+			 "refused: *write into its archive", ARCHIVES, "--set=archive_mode=on"),
+		CASE("an interrupted run has made that check",
+			 "done: ", ARCHIVES, UNNAMED, "create node/" CREATING_FILE " with text h1:5433"),
 		CASE("a backup that shares nothing need not name its servers",
 			 "done: ", "remove data/" SERVER_LIST_FILE),
 		CASE("the host's member list of the same cluster makes up for the backup's",
@@ -202,7 +222,29 @@ test_cluster_of_the_backup_is_not_harmed(void **state)
 			 "write state of cluster 7, node 1, roles voter voter voter"),
 		CASE("the member list of another cluster does not make up for the backup's",
 			 "refused: *does not name the servers", ARCHIVES, "remove data/" SERVER_LIST_FILE, "h0=down",
-			 "write state of cluster 6, node 1, roles voter voter voter", "no --yes"),
+			 "write state of cluster 6, node 1, roles voter voter voter"),
+
+		/* A plain server is known only by primary_conninfo. */
+		CASE("the source of a standby's backup is asked",
+			 "refused: *h0:5432 of the former*write into its archive", ARCHIVES, FROM("host=h0")),
+		CASE("the archive of a source that is down may be used",
+			 "done: ", ARCHIVES, FROM("host=h2")),
+		CASE("each host of a list is asked at its port",
+			 "refused: *h0:6000 of the former", ARCHIVES, FROM("host=h2,h0 port=5432,6000")),
+		CASE("a URI names hosts too",
+			 "refused: *h0:6000 of the former", ARCHIVES, FROM("postgresql://h2,h0:6000")),
+		CASE("an address outranks the name",
+			 "refused: *h0:5432 of the former", ARCHIVES, FROM("host=h2 hostaddr=h0")),
+		CASE("a service is looked up",
+			 "refused: *h0:6000 of the former", ARCHIVES, FROM("service=main"), SERVICES),
+		CASE("an unknown service is no answer",
+			 "refused: *could not find the servers", FROM("service=other"), SERVICES),
+		CASE("a login without a server names none",
+			 "refused: *does not name the servers", ARCHIVES, FROM("user=pgleader")),
+		CASE("nor does the socket of this server",
+			 "refused: *does not name the servers", ARCHIVES, FROM("host=/run/postgresql")),
+		CASE("another port of this host is another server",
+			 "refused: *localhost:6000 of the former", ARCHIVES, FROM("host=localhost port=6000"), "localhost=running"),
 
 		/* Each server counts, at its own port or at those that it may have. */
 		CASE("a server is asked at its recorded port",

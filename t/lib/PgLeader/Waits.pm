@@ -55,7 +55,7 @@ clean_up                        603                        the outcome of the sw
 ctl_answer_await                603                        an answer from the server at .+
 ctl_commands_change_config      603                        all nodes to apply the change
 ctl_commands_repair_login       603                        a leader
-ctl_former_servers_ping         603                        an answer from \S+:.+
+ctl_former_servers_ask          603                        an answer from \S+:.+
 ctl_leave_choose_role           603                        a primary
 ctl_primary_find_for_join       603                        a primary
 ctl_request_await               603                        the leader to make the change
@@ -86,7 +86,7 @@ check_is_heard                  ctl/test_leave             this server to hear t
 connect_to_current_primary      ctl/test_leave             a primary
 ctl_leave_end_failover          ctl/test_leave             the primary
 restore_failover                ctl/test_leave             enough voters for min_copies
-ctl_standby_source_await        ctl/test_held_replay       the source of this standby to shut down
+ctl_standby_source_await        ctl/test_init              the source of this standby to shut down
 ctl_recovery_await              ctl/test_recovery          the next segment of WAL
 fetch                           ctl/test_restore_command   an answer of the archive
 ctl_commands_reinit             ctl/test_reinit            another node to return
