@@ -103,4 +103,10 @@ if ($ENV{WAY_BACK})
 	};
 }
 
+# --- A server that is given up has to stay down, which takes Debian's layout
+
+$site->follow('migration.md', 'Keep a way back', blocks => [3]);
+like(($site->finish($site->start(3, 'server start')))[1],
+	qr/disabled/, 'a server that was given up cannot be started');
+
 done_testing();
