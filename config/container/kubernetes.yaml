@@ -2,9 +2,9 @@
 # in place of "pg_leader".  See docs/guide/containers.md.
 #
 # For TLS on port 8008, give the nodes a certificate as that page says, and the argument
-# --set=pg_leader.http_ssl=on.  Add "scheme: HTTPS" to each httpGet; the probes need no certificate
-# of their own, even with verify-ca.  Mount the authority in db-proxy, and name its file in the
-# variable CHECK_CA_FILE there; see haproxy.cfg.
+# --set=pg_leader.http_ssl=on.  Add "scheme: HTTPS" to each httpGet for that port; the probes need no
+# certificate of their own, even with verify-ca.  Mount the authority in db-proxy, and name its file
+# in the variable CHECK_CA_FILE there; see haproxy.cfg.
 
 # The nodes have to find each other before any is ready.
 apiVersion: v1
@@ -29,8 +29,6 @@ spec:
   replicas: 3
   # No node becomes ready alone.
   podManagementPolicy: Parallel
-  # Time for the proxies to learn a node's new address.  The majority does not depend on it.
-  minReadySeconds: 30
   selector:
     matchLabels: {app: db}
   template:
@@ -88,8 +86,13 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
+            # A server that hangs would use up all of the pod's own period.
+            terminationGracePeriodSeconds: 20
           readinessProbe:
             httpGet: {path: "/readiness?lag=16MB", port: 8008}
+            # DNS keeps a pod's former address for 30 s.  Until the proxies have the new one, no update or drain
+            # should make this node the primary.  The majority does not depend on it.
+            initialDelaySeconds: 35
             periodSeconds: 5
             timeoutSeconds: 3
           # Waits until the cluster can do without this node.
@@ -169,17 +172,27 @@ spec:
       matchLabels: {app.kubernetes.io/name: pg-leader}
 ---
 # A Service cannot select the primary unless a pod may change labels.  HAProxy asks the nodes.
+# Clients use the proxy on their own host, because a Service sends connections to the pods of a lost
+# host for most of a minute.
 apiVersion: apps/v1
-kind: Deployment
-metadata: {name: db-proxy}
+kind: DaemonSet
+metadata:
+  name: db-proxy
+  labels: {app: db-proxy}
 spec:
-  replicas: 2
+  # A proxy is stopped only when its successor is ready.
+  updateStrategy:
+    rollingUpdate: {maxSurge: 25%, maxUnavailable: 0}
   selector:
-    matchLabels: {app: db-proxy}
+    matchLabels: {app: db-proxy, app.kubernetes.io/name: pg-leader-proxy}
   template:
     metadata:
-      labels: {app: db-proxy}
+      labels: {app: db-proxy, app.kubernetes.io/name: pg-leader-proxy}
     spec:
+      # Each host that has clients needs a proxy, whatever its taints are.
+      nodeSelector: {kubernetes.io/os: linux}
+      tolerations:
+        - operator: Exists
       automountServiceAccountToken: false
       enableServiceLinks: false
       securityContext:
@@ -187,12 +200,6 @@ spec:
         runAsUser: 999
         runAsGroup: 999
         seccompProfile: {type: RuntimeDefault}
-      topologySpreadConstraints:
-        - topologyKey: kubernetes.io/hostname
-          maxSkew: 1
-          whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
-            matchLabels: {app: db-proxy}
       containers:
         - name: haproxy
           image: pg_leader
@@ -209,10 +216,21 @@ spec:
           ports:
             - {name: write, containerPort: 5000}
             - {name: read, containerPort: 5001}
-          # HAProxy closes the connections for writes until it has found the primary.
+          livenessProbe:
+            httpGet: {path: /liveness, port: 8404}
+            periodSeconds: 5
+            timeoutSeconds: 5
+            failureThreshold: 4
+            terminationGracePeriodSeconds: 1
+          # A proxy is ready once it has found a primary, and stays so during a failover.
           readinessProbe:
-            tcpSocket: {port: 5000}
-            initialDelaySeconds: 5
+            httpGet: {path: /readiness, port: 8404}
+            periodSeconds: 1
+            timeoutSeconds: 5
+          # Connections arrive until the host has noticed that this pod is leaving.
+          lifecycle:
+            preStop:
+              sleep: {seconds: 10}
           resources:
             requests: {cpu: 100m, memory: 128Mi}
           securityContext:
@@ -220,19 +238,12 @@ spec:
             readOnlyRootFilesystem: true
             capabilities: {drop: [ALL]}
 ---
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata: {name: db-proxy}
-spec:
-  maxUnavailable: 1
-  selector:
-    matchLabels: {app: db-proxy}
----
 apiVersion: v1
 kind: Service
 metadata: {name: db-write}
 spec:
-  selector: {app: db-proxy}
+  selector: {app: db-proxy, app.kubernetes.io/name: pg-leader-proxy}
+  internalTrafficPolicy: Local
   ports:
     - {name: postgresql, port: 5432, targetPort: write}
 ---
@@ -240,6 +251,7 @@ apiVersion: v1
 kind: Service
 metadata: {name: db-read}
 spec:
-  selector: {app: db-proxy}
+  selector: {app: db-proxy, app.kubernetes.io/name: pg-leader-proxy}
+  internalTrafficPolicy: Local
   ports:
     - {name: postgresql, port: 5432, targetPort: read}

@@ -237,7 +237,6 @@ sub start
 	{
 		my $description = $json->encode($self->{service});
 
-		$self->before_start;
 		push @{
 			$description eq ($self->{created} // '')
 			? \@same
@@ -295,18 +294,7 @@ sub stop
 {
 	my ($how, @containers) = @_;
 
-	if ($how eq 'stop')
-	{
-		my @hooks = map {
-			IPC::Run::start([ qw(podman exec), $_->{id}, $_->stop_hook ],
-				'<', '/dev/null', '>>', "$logs/hooks.log", '2>&1')
-		} grep { $_->stop_hook } @containers;
-
-		$_->finish
-		  or die "a hook has failed; see $logs/hooks.log\n"
-		  foreach @hooks;
-		_quietly(qw(podman stop), map { $_->{id} } @containers);
-	}
+	_quietly(qw(podman stop), map { $_->{id} } @containers) if $how eq 'stop';
 	kill 'KILL', grep { $_ } map { $_->{pid} } @containers if $how eq 'kill';
 	_quietly(qw(podman wait), map { $_->{id} } @containers);
 	inspect(@containers);
@@ -329,12 +317,6 @@ sub remove
 	return;
 }
 
-=item $container->before_start
-
-=item $container->stop_hook
-
-For subclasses: what to do before a start, and a command to run in the container before a stop.
-
 =item $container->is_healthy
 
 Runs its health check.
@@ -350,9 +332,6 @@ Its log since the last start.
 =back
 
 =cut
-
-sub before_start { return }
-sub stop_hook    { return }
 
 sub is_healthy
 {

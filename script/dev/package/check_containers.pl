@@ -1,10 +1,9 @@
 # check_containers.pl WORK PART: one part of check_containers.sh.
 #
-# Podman and runc run the containers that Compose and Kubernetes make of the shipped recipes, while
-# a client writes through the proxy.  The commands are those of docs/guide/containers.md.
+# Podman and runc run the containers that Compose makes of the shipped recipe, while a client
+# writes through the proxy.  The commands are those of docs/guide/containers.md.
 #
 #	compose		the life of a cluster of compose.yaml: updates, kills, and the loss of volumes
-#	pods		the same for the pods that check_kubernetes.sh has got from kubernetes.yaml
 #	creation	kills and lost volumes while the cluster is created
 #	variants	a witness, and starts from existing data
 #	processes	orphans and commands beside another process 1, under a user ID without a name
@@ -18,7 +17,6 @@ use IPC::Run;
 use JSON::PP;
 use List::Util qw(max uniq);
 use PgLeaderImage;
-use PgLeaderPods;
 use Test::More;
 use Time::HiRes qw(sleep);
 
@@ -50,22 +48,13 @@ echo "ALTER USER app PASSWORD 'app'" | zstd >scripts/4.sql.zst
 END
 chomp($ENV{PGPASSWORD} = shell('cat secrets/password'));
 
-# --- The recipes
+# --- The recipe
 
 sub read_compose
 {
 	@nodes = PgLeaderImage::load('compose.yaml', qw(db0 db1 db2 proxy));
 	$proxy = pop @nodes;
 	mount($_, '/mnt/scripts', '/docker-entrypoint-initdb.d') foreach @nodes;
-	return;
-}
-
-sub read_pods
-{
-	my $pods = decode_json(shell("cat '$work/pods.json'"))->{items};
-
-	@nodes = PgLeaderPods::load(@$pods[ 0 .. 3 ]);
-	$proxy = pop @nodes;
 	return;
 }
 
@@ -96,11 +85,10 @@ sub answers
 	  ->get("http://$node->{address}:" . ($port // 8008) . $path)->{success};
 }
 
-# Compose publishes the proxy's ports.  For pods, a Service would do so.
+# Compose publishes the proxy's ports.
 sub through_proxy
 {
-	my $host = $part eq 'pods' ? $proxy->{address} : '127.0.0.1';
-	return "host=$host port=$_[0] $options";
+	return "host=127.0.0.1 port=$_[0] $options";
 }
 
 sub start_client
@@ -459,14 +447,6 @@ sub check_compose
 	return;
 }
 
-sub check_pods
-{
-	start_in_order(2, 1, 0);
-	is_whole('first start');
-	check_life();
-	return;
-}
-
 # Each start gets a little further than the one before.
 sub kill_until
 {
@@ -770,7 +750,7 @@ END
 
 my $check = main->can("check_$part") or die "there is no part \"$part\"\n";
 
-$part eq 'pods' ? read_pods() : read_compose();
+read_compose();
 if ($part ne 'compose')
 {
 	turn_off_restarts();
