@@ -140,7 +140,7 @@ make_path(map { data($_) . '/lost+found' } 0, 1);
 start($_) foreach 0, 1;
 says(
 	0,
-	qr/empty: $hosts[2]:$port does not answer$/m,
+	qr/empty\.  So far, $hosts[2]:$port does not answer\.$/m,
 	'the first node waits for a silent one');
 
 foreach my $difference ("PG_LEADER_SECRET_FILE=$folder/other",
@@ -192,7 +192,7 @@ await(
 	'a verdict',
 	sub {
 		$socket->send($answer);
-		said(0) =~ /creates|empty: $hosts[2]:$port does not/;
+		said(0) =~ /creates|empty\.  So far, $hosts[2]:$port does not/;
 	});
 unlike(said(0), qr/creates/, 'an old answer does not count');
 stop(0, 'INT');
@@ -224,7 +224,7 @@ append_to_file("$folder/go", '');
 says(1, qr/agreed that/, 'a node pledges itself');
 says(
 	0,
-	qr/creating the cluster.*empty: $hosts[2]:$port does not answer/s,
+	qr/creating the cluster.*empty\.  So far, $hosts[2]:$port does not answer/s,
 	'the creator waits for all pledges');
 stop($_, 'KILL') foreach 0, 1;
 await(
@@ -237,7 +237,7 @@ rename "$folder/volume0", "$folder/unmounted" or die;
 start($_) foreach 0 .. 2;
 says(
 	0,
-	qr/empty: $hosts[1]:$port has no data, but knows/,
+	qr/empty\.  So far, $hosts[1]:$port has no data, but knows/,
 	'with another volume, the creator is refused');
 stop(0, 'INT');
 remove_tree("$folder/volume0");
@@ -347,7 +347,7 @@ remove_tree("$folder/volume0", "$folder/volume1", data(2));
 start($_) foreach 0 .. 2;
 says(
 	0,
-	qr/empty: $hosts[2]:$port has no data, but knows/,
+	qr/empty\.  So far, $hosts[2]:$port has no data, but knows/,
 	'one node directory is enough to prevent a second cluster');
 
 done_testing();
