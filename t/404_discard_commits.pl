@@ -11,6 +11,7 @@ use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Assert;
 use PgLeader::Cluster;
+use PgLeader::Ctl qw(ctl);
 use PgLeader::Runbook;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -223,6 +224,13 @@ $database->log_ok(
 	'... although a clone was due');
 unlike_now(join('', map { $database->log_of($_, $sizes{$_}) } @majority),
 	qr/BASE_BACKUP/, '... and no copy was made in vain');
+
+my ($exit, $table) = ctl(qw(config set work_mem=5MB -D),
+	$database->node($database->wait_for_primary)->data_dir);
+like(
+	"$exit $table",
+	qr/^0 .*waiting: .*keeps its data/s,
+	'"config set" names the survivor, but does not wait for it');
 
 $database->stop('immediate', @majority);
 $database->wait_for_sql($survivor,

@@ -111,6 +111,12 @@ ctl_survey_name(const Ctl *ctl, const CtlNode *node)
 }
 
 bool
+ctl_survey_has_finding(const CtlNode *node, FindingCode code)
+{
+	return strstr(ctl_view_text(node, "findings"), finding_kinds[code].name) != NULL;
+}
+
+bool
 ctl_survey_has_data(const Ctl *ctl, const CtlNode *node)
 {
 	for (const CtlNode *other = ctl->nodes; other < node; other++)

@@ -11,6 +11,7 @@
 
 #include "bin/cluster/view.h"
 #include "bin/lib/wait.h"
+#include "common/finding.h"
 
 /* Queries all nodes.  Each node that answers then has the columns of SURVEY_QUERY in survey.c. */
 extern void ctl_survey_ask(Ctl *ctl);
@@ -37,6 +38,9 @@ extern const char *ctl_survey_name(const Ctl *ctl, const CtlNode *node);
  * twice, only its first entry counts.
  */
 extern bool ctl_survey_has_data(const Ctl *ctl, const CtlNode *node);
+
+/* Does the node report this finding? */
+extern bool ctl_survey_has_finding(const CtlNode *node, FindingCode code);
 
 /* Has the node failed to answer?  A witness never counts as missing. */
 extern bool ctl_survey_is_missing(const Ctl *ctl, const CtlNode *node);

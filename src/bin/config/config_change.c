@@ -463,14 +463,16 @@ has_verdict(const CtlNode *node, const ConfigChange *change)
 
 /*
  * Is there a primary, and has each answering node with data applied or
- * refused this change of the shared configuration?
+ * refused this change of the shared configuration?  A node that refuses to
+ * rejoin cannot fetch it before an operator has decided, so it does not count.
  */
 static bool
 have_verdicts(const Ctl *ctl, const ConfigChange *change)
 {
 	for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count; node++)
 	{
-		if (ctl_survey_has_data(ctl, node) && !has_verdict(node, change))
+		if (ctl_survey_has_data(ctl, node) && !has_verdict(node, change) &&
+			!ctl_survey_has_finding(node, FINDING_REJOIN_REFUSED))
 			return false;
 	}
 	return ctl_survey_primary(ctl) != NULL;

@@ -34,7 +34,6 @@
 #include "bin/process/child.h"
 #include "bin/restart/commands.h"
 #include "bin/switchover/commands.h"
-#include "common/finding.h"
 #include "common/readiness.h"
 #include "pqexpbuffer.h"
 
@@ -137,17 +136,12 @@ has_restarted(const CtlNode *node)
 		ctl_survey_number(node, "uptime") < ctl_survey_asked_us() - ticket->began_us;
 }
 
-static bool
-has_finding(const CtlNode *node, FindingCode code)
-{
-	return strstr(ctl_view_text(node, "findings"), finding_kinds[code].name) != NULL;
-}
-
 /* Does the node report that its HTTP endpoint does not work as it is configured? */
 static bool
 has_bad_endpoint(const CtlNode *node)
 {
-	return has_finding(node, FINDING_HTTP_NOT_LISTENING) || has_finding(node, FINDING_HTTP_SSL_FAILED);
+	return ctl_survey_has_finding(node, FINDING_HTTP_NOT_LISTENING) ||
+		ctl_survey_has_finding(node, FINDING_HTTP_SSL_FAILED);
 }
 
 static Defects
@@ -162,7 +156,7 @@ find_defects(const CtlNode *node)
 static bool
 is_one_restarting(const Ctl *ctl)
 {
-	return has_finding(ctl_survey_primary(ctl), FINDING_RESTART_IN_PROGRESS);
+	return ctl_survey_has_finding(ctl_survey_primary(ctl), FINDING_RESTART_IN_PROGRESS);
 }
 
 /*
@@ -510,7 +504,8 @@ measure_pause(const Ctl *ctl, Pause *pause)
 {
 	const CtlNode *primary = ctl_survey_primary(ctl);
 
-	if (!primary || has_finding(primary, FINDING_COMMITS_WAITING) || has_finding(primary, FINDING_NO_LEASE))
+	if (!primary || ctl_survey_has_finding(primary, FINDING_COMMITS_WAITING) ||
+		ctl_survey_has_finding(primary, FINDING_NO_LEASE))
 	{
 		pause->is_open = true;
 		return;
@@ -646,7 +641,7 @@ choose_nodes(const Ctl *ctl)
 			continue;
 
 		/* An endpoint keeps its previous certificate only until a restart. */
-		if (has_finding(node, FINDING_HTTP_SSL_FAILED))
+		if (ctl_survey_has_finding(node, FINDING_HTTP_SSL_FAILED))
 		{
 			if (ctl->node_id < 0)
 				ctl_fail(psprintf("%s would have no HTTP endpoint after a restart", ctl_survey_name(ctl, node)),
