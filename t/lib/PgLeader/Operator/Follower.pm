@@ -28,6 +28,7 @@ use PgLeader::Limits;
 use PgLeader::Operator::Deeds;
 use PgLeader::Operator::Hints;
 use PgLeader::Operator::Judge;
+use PgLeader::Operator::Topic::Findings;
 use PgLeader::Operator::Truth;
 use PgLeader::Process;
 
@@ -72,6 +73,12 @@ sub follow
 
 	$self->{operator}
 	  ->announce('a DBA wants the data of host ' . $self->{truth}->keeper);
+	PgLeader::Operator::Topic::Findings::diagnose($self->{operator}, $_)
+	  foreach grep {
+		$_ == $self->{truth}->keeper
+		  || ($self->{observer}->answer($_)->{state} // 'plain') !~
+		  /^(plain|primary|streaming)$/
+	  } $self->{site}->ids;
 	$self->{deeds}->take([ [ 'unblock', $self->{truth}->keeper ] ]);
 	$self->_mount_unknown_volume;
 	return if eval { $self->_follow; 1 } || $self->{operator}->findings;

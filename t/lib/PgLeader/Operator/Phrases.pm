@@ -142,6 +142,7 @@ sub _is_locked   { return $_->{is_unreadable} }
 sub _is_stranger { return $_->{is_stranger} }
 sub _is_node     { return $_->{is_node} }
 sub _is_detoured { return $_->{uses_virtual_address} }
+sub _is_original { return _is_fellow() && !$_->{is_copy} }
 sub _is_running  { return $_->{is_running} }
 sub _is_standby  { return $_->{has_data} && !$_->{is_primary} }
 sub _is_primary  { return $_->{is_primary} }
@@ -362,6 +363,8 @@ my @conditions = (
 	qr/if their data $lost/                            => _none(\&_all, \&_hides_rows),
 
 	# What is there
+	qr/if a server refuses the superuser|if a router translates the given address/ => \&_no,
+	qr/only then(?= run "pg_leaderctl alter)/            => _none(\&_subjects, \&_is_original),
 	qr/if primary_conninfo names a virtual address[^,]*/ => _any(\&_here, \&_is_detoured),
 	qr/for a member/                                     => _any(\&_here, \&_is_fellow),
 	qr/if (?:that|its) cluster still runs/                  => _any(\&_keeper, \&_leads),
@@ -380,6 +383,8 @@ my @conditions = (
 	qr/to (?:recover it, and )?make a new cluster from (?:it|that data(?: instead)?)/ => \&_is_wanted,
 	qr/if (?:it is|its contents are) not needed/                         => \&_is_spare,
 	qr/on other hosts whose data is not needed/                          => \&_is_spare,
+	qr/to discard what only this node has(?=, set )/                     => \&_are_spare,
+	qr/to discard the primary's later commits instead/                   => \&_no,
 	qr/to discard what only this (?:server|node) has/                    => \&_is_spare,
 	qr/this server is the only node .*? nobody needs its data/           => \&_is_spare,
 	qr/if this node is really to move/                                   => \&_is_spare,
@@ -396,6 +401,7 @@ my @conditions = (
 	qr/to stop before a mistake|to change that(?:, and its data)?/       => \&_may_want,
 	qr/if this node has commits that are missing there, [\w ]*/          => \&_is_spare,
 	qr/if the cluster is being taken apart|if it is meant to last/       => \&_no,
+	qr/if its value is the right one/                                    => \&_no,
 	qr/if the shared value is to apply|if they do already/               => \&_no,
 	qr/if a node is to move/                                             => \&_no,
 	qr/for a (?:drill[^,]*|planned move)/                                => \&_may_want,
@@ -415,6 +421,7 @@ my @actions = (
 	qr/$run on all (?:their|its) hosts/                      => _do('repeat', \&_here),
 	qr/$run on each node, beginning with the primary/        => _do('run', sub { uniq _keeper(@_), _members(@_) }),
 	qr/remove it with $quoted/                               => _do('run', \&_keeper),
+	qr/set pg_leader\.allow_discard .* run (pg_leaderctl reinit) there/ => _do('run', \&_subjects),
 	qr/$run with a lower number(?:, first)?/                 => sub { [ 'run', _keeper(@_), $_[1] =~ s/( N)?$/ 1/r ] },
 	qr/$run on (?:a restored backup|that host).*/            => \&_nothing,
 	qr/wait\b.*/                                             => _do('wait', \&_here),
@@ -522,6 +529,8 @@ my @actions = (
 		qr/make sure that the target is written correctly|save them first|correct what the error names.*/,
 		qr/(?:it|the node) gets (?:the|its) role once it runs and has caught up|.* is starting or stopping/,
 		qr/restore a backup.*|add a voter|on a restored backup/,
+		qr/confirm on the host of \S+ that it has moved to that address|leave that option out/,
+		qr/compare this node's data with the primary's/,
 		qr/check that the join file is that of the right cluster/,
 		qr/correct the list|list the hosts of only one cluster|repeat that command/,
 		qr/name the copy with --secret-file/,

@@ -25,30 +25,42 @@ use constant REPORTS => 3;
 my $accusations = join '|', qw(node_down node_silent node_unfit node_not_ready
   not_listening udp_blocked isolated server_removed other_cluster not_a_member
   not_following stream_failed cluster_given_up leader_missing no_leader
-  no_majority);
+  no_majority node_id_shared several_primaries);
 
 sub events
 {
 	return 'diagnosis' => 4;
 }
 
+=over
+
+=item PgLeader::Operator::Topic::Findings::diagnose($operator, $host)
+
+Has the reports of a host judged, until one blames nobody or there are enough.
+
+=back
+
+=cut
+
+sub diagnose
+{
+	my ($operator, $host) = @_;
+
+	foreach my $command (qw(check list check))
+	{
+		my ($run) = $operator->site->run($PgLeader::Limits::answer_seconds,
+			[ $host, 'pg_leaderctl', $command, '--verbose' ]);
+
+		$run->{outcome} = 'unknown';
+		$operator->judge({ command => $command, runs => [$run] }, 1);
+		last if $run->{output} !~ /\[($accusations)\]/;
+	}
+	return;
+}
+
 sub actions
 {
-	return 'diagnosis' => sub {
-		my ($operator, undef, $host) = @_;
-
-		foreach my $command (qw(check list check))
-		{
-			my ($run) =
-			  $operator->site->run($PgLeader::Limits::answer_seconds,
-				[ $host, 'pg_leaderctl', $command, '--verbose' ]);
-
-			$run->{outcome} = 'unknown';
-			$operator->judge({ command => $command, runs => [$run] }, 1);
-			last if $run->{output} !~ /\[($accusations)\]/;
-		}
-		return;
-	};
+	return 'diagnosis' => sub { return diagnose($_[0], $_[2]) };
 }
 
 # Returns a text for each finding of a run that blames only healthy nodes of the cluster of its host.

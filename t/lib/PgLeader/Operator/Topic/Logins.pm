@@ -7,7 +7,8 @@ PgLeader::Operator::Topic::Logins - events in which logins and addresses change
 
 Somebody changes the nodes' password, damages a password file, or no longer admits the other hosts.
 Streams that are open go on, so the harm shows only later.  Plain standbys may also stream through a
-virtual address, which can move to any host.
+virtual address, which can move to any host.  This topic also has the manual's procedures that change
+the password, the secret and the address of a node.
 
 =cut
 
@@ -18,11 +19,13 @@ use warnings;
 
 use Digest::SHA qw(hmac_sha256 sha256);
 use MIME::Base64;
-use PgLeader::Operator::Plan;
+use PgLeader::Operator::Plan qw(cluster step);
 
 use constant VIRTUAL => '10.9.0.50';
 
 my $refusal = 'host replication all 10.9.0.0/24 reject';
+
+my @production = (0, 1, 2);
 
 my %fitting;
 
@@ -34,6 +37,10 @@ my %changes = (
 	'a wrong password file' => sub {
 		my ($site, $host) = @_;
 		_edit($site, $host, 'srv/*.pg_leader/pgpass', 's/[^:]*$/wrong/');
+	},
+	'a file with the new password' => sub {
+		my ($site, $host) = @_;
+		_edit($site, $host, 'srv/*.pg_leader/pgpass', 's/[^:]*$/changed/');
 	},
 	'no standby is admitted' => sub {
 		my ($site, $host) = @_;
@@ -50,18 +57,59 @@ sub _edit
 	return;
 }
 
+sub _behind_virtual_address
+{
+	my ($plan) = @_;
+
+	$plan->{layout}{has_virtual_address} = 1;
+	$plan->intend(\@production, 'setup');
+	return step('database', [0]), step('moved virtual address', [0]),
+	  step('plain standby', [ 1, 2 ], other => 0),
+	  step('stream through the virtual address', [ 1, 2 ]);
+}
+
 sub situations
 {
-	return 'plain standbys behind a virtual address' => sub {
-		my ($plan) = @_;
+	return (
+		'plain standbys behind a virtual address' =>
+		  \&_behind_virtual_address,
+		'a cluster whose logins and addresses change' => sub {
+			my ($plan) = @_;
 
-		$plan->{layout}{has_virtual_address} = 1;
-		$plan->intend([ 0 .. 2 ], 'setup');
-		return map { PgLeader::Operator::Plan::step(@$_) }[ 'database', [0] ],
-		  [ 'moved virtual address', [0] ],
-		  [ 'plain standby',         [ 1, 2 ], other => 0 ],
-		  [ 'stream through the virtual address', [ 1, 2 ] ];
-	};
+			$plan->intend(\@production, 'setup', 'switchover', 'restart');
+			$plan->intend_procedure(
+				'change the password',
+				'rotate the secret',
+				'move a node');
+			return cluster(@production);
+		});
+}
+
+sub procedures
+{
+	my ($plan) = @_;
+	my $renew = sub { $plan->command('setup --verbose', \@production) };
+
+	return (
+		'change the password' => sub {
+			map({ step('changed login', \@production, how => $_) }
+				'a new password',
+				'a file with the new password'),
+			  $renew->();
+		},
+		'rotate the secret' => sub {
+			map({ (     $plan->command("secret $_ FILE", \@production),
+						step('reload', \@production)) } qw(add use drop)),
+			  $renew->();
+		},
+		'move a node' => sub {
+			my ($host, $other) = $plan->shuffled(@production);
+
+			step('moved node', [ $host, 3 ], other => $host),
+			  $plan->command(
+				"alter db$host --address=10.9.0.13:5433 --name=db3",
+				[$other]);
+		});
 }
 
 sub events
@@ -79,11 +127,12 @@ sub complete
 	my ($plan, $step) = @_;
 	my $event = $step->{event} // return;
 
+	return
+	  if $event !~ /^(changed login|moved virtual address)$/ || $step->{how};
 	$step->{how} = $plan->pick(sort keys %changes)
 	  if $event eq 'changed login';
 	$step->{hosts} = [ $plan->pick(@{ $step->{hosts} }) ]
-	  if $event eq 'moved virtual address'
-	  || $event eq 'changed login' && $step->{how} ne 'a new password';
+	  if ($step->{how} // '') ne 'a new password';
 	return;
 }
 
@@ -120,9 +169,27 @@ sub _stream_from
 	return;
 }
 
+# The disk goes to a host with another address, which comes last.
+sub _move_node
+{
+	my ($operator, $step, $host) = @_;
+	my $site = $operator->site;
+
+	return 'destroys' if $host == $step->{other};
+	$site->stop($step->{other});
+	$site->repair($step->{other});
+	$site->copy($step->{other}, $host, 'whole');
+	$site->rebuild($step->{other}, 'bare');
+	$site->start($host);
+	return 'destroys';
+}
+
 sub actions
 {
 	return (
+		'moved node' => \&_move_node,
+		'reload'     =>
+		  sub { $_[0]->site->ask($_[2], 'SELECT pg_reload_conf()'); return },
 		'changed login' => sub {
 			my ($operator, $step, $host) = @_;
 

@@ -63,7 +63,8 @@ sub _bare_lines
 {
 	my ($judge, $run) = @_;
 	my @lines =
-	  ($run->{output} // '') =~ /^(?:pg_leaderctl: )?(waiting for (?!checkpoint$).*)/mg
+	  ($run->{output} // '') =~
+	  /^(?:pg_leaderctl: )?(waiting for (?!checkpoint$).*)/mg
 	  or return;
 
 	$judge->count('reason');
@@ -77,7 +78,7 @@ sub _needless_wait
 	my ($judge, $before, $step, $after, $run) = @_;
 	my ($awaited) =
 	  ($run->{output} // '') =~
-	  /(?:gave up waiting|waited [\d.]+ s) for (a primary|a leader)\b/
+	  /^(?:pg_leaderctl: )?(?:error: gave up waiting|waited [\d.]+ s) for (a primary|a leader)\b/m
 	  or return;
 
 	$judge->count('needless wait');
