@@ -88,12 +88,19 @@ $site->run(
 );
 is(backups(), 2, 'the schedule takes one more, on the next primary');
 
+$site->value($site->primary, 'CREATE TABLE deleted AS SELECT 42');
 my @archived = $site->wait_for_rows;
+my $moment   = $site->value($site->primary, 'SELECT now()');
+$site->value($site->primary, 'DROP TABLE deleted');
 $site->follow($page, 'Turn on archiving', blocks => [1]);
-$site->follow($page, 'Restore a copy',    host   => 3);
+$site->follow(
+	$page, 'Restore a copy',
+	host    => 3,
+	replace => { '2026-12-27 12:00:00+00' => $moment });
 $site->wait_for_value(3, 'SELECT pg_is_in_recovery()', 'f');
-is(join(' ', $site->missing(3, @archived)),
-	'', 'a restored copy has all archived rows');
+is($site->value(3, 'TABLE deleted'),
+	42, 'a restored copy has what was deleted');
+is(join(' ', $site->missing(3, @archived)), '', '... and all earlier rows');
 is($site->value(3, 'SHOW archive_mode'), 'off', '... and does not archive');
 $site->replace_hosts(3);
 
