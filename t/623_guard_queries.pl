@@ -240,6 +240,8 @@ my @table = (
 	[ 'secrets_in_use', 'plain', 'secret_file=,conninfo=', 'none' ],
 
 	# --- A plain standby that holds WAL back
+	[ 'replay_and_time(1970-01-01 00:00:01+00)', 'plain', 'replayed=*,time_us=1000000', 'a time' ],
+	[ 'replay_and_time(Jan 2 1970 UTC)', 'plain', 'replayed=*,time_us=86400000000', 'a time in any form' ],
 	[ 'held_replay', 'plain', 'is_paused=,is_delayed=f,has_target=f,*', 'a primary' ],
 	sub {
 		$plain->stop;

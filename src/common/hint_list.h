@@ -297,6 +297,8 @@ HINT(HINT_REPAIR_RESTORE_COMMAND,
 HINT(HINT_RESTORE_BACKUP_OR_FORGO_ARCHIVE,
 	 "Restore a backup, and run the command again.  To give up the commits that only the archive has, add "
 	 "--set=restore_command=.")
+HINT(HINT_RECOVER_IN_IDLE_CONTAINER,
+	 "Stop all containers, start this one with \"sleep infinity\" as its entry point, and run the command in it.")
 HINT(HINT_RECOVER_ALONE, "Stop the servers of the other nodes, and run the command on node {=ID}.")
 HINT(HINT_RESTORE_TARGET,
 	 "To stop before a mistake, set a recovery target, such as recovery_target_time.  To replay everything, empty the "

@@ -261,7 +261,7 @@ GUARD(awaits_force,
 	  " AND p.reachable AND code = 'nodes_restored'")
 
 QUERY(last_replayed_commit, "SELECT pg_last_xact_replay_timestamp() AS last, pg_last_wal_replay_lsn() AS lsn")
-QUERY(replay_and_time,
+GUARD(replay_and_time,
 	  "SELECT pg_last_wal_replay_lsn() - '0/0' AS replayed,"
 	  " (extract(epoch FROM nullif($1, '')::timestamptz) * 1000000)::bigint AS time_us")
 GUARD(streaming_source,

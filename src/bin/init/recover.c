@@ -29,6 +29,7 @@
 #include "bin/output/hint.h"
 #include "bin/output/say.h"
 #include "bin/server/changes.h"
+#include "bin/server/container.h"
 #include "bin/server/control_file.h"
 #include "bin/server/identity.h"
 #include "bin/server/postmaster.h"
@@ -100,7 +101,9 @@ ctl_recover_by_replay(CtlSetup *setup, StandbyRecovery of_standby, bool has_new_
 
 	if (!ctl_postmaster_is_running(local))
 		close(ctl_address_bind(setup->host, setup->udp_port, true));
-	ctl_postmaster_check_stop(local);
+	if (ctl_container_ends_with_server(local->node_directory, ctl_postmaster_pid(local)))
+		ctl_fail("cannot stop the server of a container", "This data has to be recovered without pg_leader first.",
+				 ctl_hint(HINT_RECOVER_IN_IDLE_CONTAINER));
 	ctl_patroni_check_gone(local, NULL);
 	if (of_standby != STANDBY_NOT_RECOVERED)
 		plan_standby(setup, of_standby, &recovery->servers);
@@ -198,7 +201,8 @@ lacks_wal(const CtlSetup *setup)
 	const CtlControl control = ctl_control_read(setup->local);
 	WalEnding	ending = ctl_forked_wal_ending(ctl_local_data_file(setup->local, "pg_wal"), &control);
 
-	return say_if_behind(ctl_restore_command_has_more(setup, ending.timeline, ending.end));
+	return ending.end == control.checkpoint ||
+		say_if_behind(ctl_restore_command_has_more(setup, ending.timeline, ending.end));
 }
 
 bool

@@ -7,11 +7,9 @@
  */
 #include "postgres_fe.h"
 
-#include "access/xlog_internal.h"
 #include "bin/init/force.h"
 #include "bin/init/recovery.h"
 #include "bin/lib/address.h"
-#include "bin/lib/directory.h"
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
@@ -25,13 +23,15 @@
 #include "bin/server/control_file.h"
 #include "bin/server/plan.h"
 #include "bin/server/postmaster.h"
+#include "bin/server/replay_progress.h"
 #include "bin/server/superuser.h"
 #include "common/shared_config.h"
 
 /* How long a recovery may stand still.  An archive in cold storage can be very slow. */
 #define STALL_LIMIT_US		(3600 * US_PER_S)
 
-/* The time between two lines of progress. */
+/* The time between two looks at its progress, and between two lines about that. */
+#define LOOK_INTERVAL_US		(US_PER_S / 2)
 #define PROGRESS_INTERVAL_US	(5 * US_PER_S)
 
 #define LISTEN_SETTING		"pg_leader.listen_addresses"
@@ -88,6 +88,7 @@ ctl_recovery_begin(CtlSetup *setup, StandbyRecovery of_standby)
 	recovery->stage = of_standby != STANDBY_NOT_RECOVERED ? RECOVERY_REPLAYING : ctl_recovery_stage(local);
 	recovery->of_standby = of_standby;
 	recovery->restore_command = ctl_restore_command_find(setup);
+	recovery->has_end_command = ctl_editor_get(ctl_local_editor(local), "recovery_end_command", "")[0] != '\0';
 	recovery->keeps_state = was_member(setup, &members);
 	if (recovery->keeps_state)
 	{
@@ -270,43 +271,52 @@ can_start_directly(const CtlLocal *local, const CtlRecovery *recovery)
 	return recovery->of_standby != STANDBY_NOT_RECOVERED && ctl_postmaster_is_running(local);
 }
 
-/* Returns the name of the last segment that the recovery has taken from the archive, or an empty string. */
-static char *
-last_restored_segment(const CtlLocal *local)
+/* Renews the wait if the recovery has advanced, and returns the segment that it is at. */
+static const char *
+observe_replay(const CtlLocal *local, CtlWait *wait)
 {
-	char	  **names = ctl_directory_list(ctl_local_data_file(local, XLOGDIR "/archive_status"));
-	char		last[XLOG_FNAME_LEN + 1] = "";
+	ReplayProgress progress = ctl_replay_progress_read(local);
 
-	for (char **name = names; *name; name++)
-	{
-		if (strspn(*name, "0123456789ABCDEF") == XLOG_FNAME_LEN && strcmp(*name + XLOG_FNAME_LEN, ".done") == 0 &&
-			strcmp(*name, last) > 0)
-			strlcpy(last, *name, sizeof(last));
-	}
-	return pg_strdup(last);
+	/* A standby that lacks WAL reads its last page again and again. */
+	if (progress.segment[0] != '\0' && ctl_file_exists(ctl_local_data_file(local, "standby.signal")))
+		progress.traffic = "";
+	(void) ctl_wait_observe_progress(wait, psprintf("%s%s", progress.segment, progress.traffic));
+	return progress.segment;
 }
 
 void
 ctl_recovery_await(const CtlLocal *local)
 {
-	CtlWait		wait = ctl_wait_begin(STALL_LIMIT_US);
-	CtlWait		next_look = ctl_wait_begin_fixed(PROGRESS_INTERVAL_US);
+	/* A timeout of 0 would leave no time in which progress could be seen. */
+	CtlWait		wait = ctl_wait_limit_us(STALL_LIMIT_US) > 0 ? ctl_wait_begin(STALL_LIMIT_US) :
+	ctl_wait_begin_fixed(PROGRESS_INTERVAL_US);
+	CtlWait		next_look = ctl_wait_begin_fixed(LOOK_INTERVAL_US);
+	CtlWait		next_line = ctl_wait_begin_fixed(PROGRESS_INTERVAL_US);
+	const char *segment = observe_replay(local, &wait);
+	const char *said = "";
+	bool		is_stalled = false;
 
 	while (ctl_postmaster_is_starting(local))
 	{
-		const char *segment;
-
-		if (ctl_wait_for(&wait, NULL) && !ctl_wait_is_over(&next_look))
+		if (is_stalled)
+		{
+			wait.detail = segment[0] != '\0' ? psprintf("It stands at WAL segment %s.", segment) :
+				"It has read no WAL yet.";
+			ctl_wait_give_up(&wait, "the recovery to go on");
+			ctl_fail("the recovery makes no progress", psprintf("%s  The server is left running.", wait.detail),
+					 ctl_hint_with(HINT_SEE_LOG_FILE, local->log_file));
+		}
+		(void) ctl_wait_for(&wait, NULL);
+		if (!ctl_wait_is_over(&wait) && !ctl_wait_is_over(&next_look))
 			continue;
 		ctl_wait_renew(&next_look);
-		segment = last_restored_segment(local);
-		if (ctl_wait_observe_progress(&wait, segment))
-			ctl_say("replaying WAL segment %s", segment);
-		else if (ctl_wait_is_over(&wait))
+		segment = observe_replay(local, &wait);
+		is_stalled = ctl_wait_is_over(&wait);
+		if (segment[0] != '\0' && strcmp(segment, said) != 0 && ctl_wait_is_over(&next_line))
 		{
-			ctl_wait_give_up(&wait, "the next segment of WAL");
-			ctl_fail("the recovery makes no progress", "The server is left running.",
-					 ctl_hint_with(HINT_SEE_LOG_FILE, local->log_file));
+			said = segment;
+			ctl_say("replaying WAL segment %s", said);
+			ctl_wait_renew(&next_line);
 		}
 	}
 }
@@ -358,6 +368,9 @@ ctl_recovery_replay(const CtlSetup *setup, const CtlRecovery *recovery)
 	last = ctl_sql_text(end, "last");
 	ctl_say("the recovery has ended%s%s%s%s", ctl_sql_text(end, "lsn")[0] != '\0' ? " at " : "",
 			ctl_sql_text(end, "lsn"), last[0] != '\0' ? ", with the transaction of " : "", last);
+	if (ctl_sql_text(end, "lsn")[0] != '\0' && recovery->restore_command[0] != '\0' && !recovery->has_end_command &&
+		!recovery->servers.awaits_source)
+		ctl_restore_command_warn_of_gap(local, recovery->restore_command);
 	return connection;
 }
 

@@ -218,9 +218,10 @@ check_not_passed(const CtlLocal *local)
 	WalTarget	target;
 	CtlControl	control;
 	const char *text = read_target(local, &target, &control);
-	TargetPlace place =
-	text[0] == '\0' ? TARGET_AHEAD : ctl_forked_wal_find_target(ctl_local_data_file(local, "pg_wal"), &control, &target);
+	TargetPlace place = TARGET_AHEAD;
 
+	if (text[0] != '\0')
+		place = ctl_forked_wal_find_target(ctl_local_data_file(local, "pg_wal"), &control, &target);
 	if (place == TARGET_PASSED || place == TARGET_MAYBE_PASSED)
 		ctl_fail(psprintf("this data has passed recovery target \"%s\"", text),
 				 place == TARGET_PASSED ? "A recovery cannot undo what has been replayed." :

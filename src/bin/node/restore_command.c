@@ -31,6 +31,11 @@
 /* The exit status by which WAL-G reports a missing file.  Other tools use 1. */
 #define WAL_G_MISSING	74
 
+/* Messages that show an error, although tools such as cp exit with the status of a missing file. */
+#define ERRORS \
+"Permission denied|Input/output error|Stale file handle|not connected|No space left|Connection refused|timed out|" \
+"No route to host"
+
 /* A CtlRewriter that changes nothing, but stores the value of restore_command. */
 static const char *
 take_command(const char *name, const char *value, void *command)
@@ -51,16 +56,17 @@ ctl_restore_command_find(const CtlSetup *setup)
 	return given ? given : ctl_editor_get(ctl_local_editor(setup->local), SETTING, command);
 }
 
-bool
-ctl_restore_command_says_missing(const char *name, int status, const char *output)
+/* Returns whether a command that has not delivered the file "name" says that the archive lacks it. */
+static bool
+says_missing(const char *name, int status, const char *output)
 {
-	static const int errors[] = {EACCES, EIO, ESTALE, ENOTCONN, ENOSPC, ECONNREFUSED, ETIMEDOUT, EHOSTUNREACH};
+	char	   *errors = pg_strdup(ERRORS);
 	const char *named = strstr(output, name);
 	const char *path = strncmp(output, "cp: ", strlen("cp: ")) == 0 ? strchr(output, '/') : NULL;
 
-	for (size_t i = 0; i < lengthof(errors); i++)
+	for (const char *error; (error = strsep(&errors, "|")) != NULL;)
 	{
-		if (strstr(output, strerror(errors[i])))
+		if (strstr(output, error))
 			return false;
 	}
 
@@ -141,7 +147,7 @@ fetch(const CtlLocal *local, const char *command, const char *name, int *status)
 		*status = (int) strtol(last_line, NULL, 10);
 		*last_line = '\0';
 		pg_strip_crlf(output);
-		if (*status == 0 || ctl_restore_command_says_missing(name, *status, output))
+		if (*status == 0 || says_missing(name, *status, output))
 			return *status == 0 ? contents : NULL;
 		output = psprintf("It has exited with status %d.%s%s", *status, output[0] != '\0' ? "\n" : "", output);
 	}
@@ -161,7 +167,9 @@ ctl_restore_command_make_strict(const CtlLocal *local, const char *command)
 	int			missing;
 
 	(void) fetch(local, command, "7FFFFFFF.history", &missing);
-	return psprintf("trap 's=$?; [ $s -le 1 ] || [ $s = %d ] || [ $s -gt 125 ] || exit 255' EXIT; %s",
+	return psprintf("errors=$PWD/" SCRATCH_PREFIX ".errors; trap 's=$?; cat <\"$errors\" >&9; "
+					"[ $s = 0 -o $s -gt 125 ] || { [ $s = 1 -o $s = %d ] && ! grep -qE \"" ERRORS "\" <\"$errors\"; } "
+					"|| s=255; rm \"$errors\"; exit $s' EXIT; exec 9>&2 2>\"$errors\"; export LC_ALL=C; %s",
 					missing, command);
 }
 
@@ -225,4 +233,24 @@ ctl_restore_command_has_more(const CtlSetup *setup, uint32 timeline, uint64 end)
 						  LSN_FORMAT_ARGS(fork), LSN_FORMAT_ARGS(end), timeline),
 				 ctl_hint(HINT_RESTORE_BACKUP_OR_FORGO_ARCHIVE));
 	return has_more;
+}
+
+/* The last line of the new timeline's history tells where the recovery has ended. */
+void
+ctl_restore_command_warn_of_gap(const CtlLocal *local, const char *command)
+{
+	const CtlControl control = ctl_control_read(local);
+	const char *history =
+	ctl_file_read(ctl_local_data_file(local, psprintf(XLOGDIR "/%08X.history", control.checkpoint_timeline)), NULL);
+	HistoryLine last = {0};
+	char		name[MAXFNAMELEN];
+
+	while (history && history_next_line(&history, &last))
+		;
+	if (!last.is_valid || !has_segment(local, command, last.timeline, last.end + control.segment_bytes) ||
+		has_segment(local, command, last.timeline, last.end))
+		return;
+	XLogFileName(name, last.timeline, last.end / control.segment_bytes, control.segment_bytes);
+	pg_log_warning("the recovery has ended at a gap in the archive");
+	pg_log_warning_detail("The archive lacks segment %s, but has the next, whose commits are lost.", name);
 }

@@ -19,9 +19,6 @@
  */
 extern const char *ctl_restore_command_find(const CtlSetup *setup);
 
-/* Returns whether a command that has not delivered the file "name" says that the archive lacks it. */
-extern bool ctl_restore_command_says_missing(const char *name, int status, const char *output);
-
 /* Fails unless the command works.  Returns it in a form whose errors stop a recovery, instead of ending it. */
 extern const char *ctl_restore_command_make_strict(const CtlLocal *local, const char *command);
 
@@ -30,5 +27,8 @@ extern const char *ctl_restore_command_make_strict(const CtlLocal *local, const 
  * timeline which such data cannot follow.
  */
 extern bool ctl_restore_command_has_more(const CtlSetup *setup, uint32 timeline, uint64 end);
+
+/* For a server that has just ended its recovery: warns if the archive goes on after a missing segment. */
+extern void ctl_restore_command_warn_of_gap(const CtlLocal *local, const char *command);
 
 #endif							/* CTL_RESTORE_COMMAND_H */

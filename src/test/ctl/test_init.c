@@ -11,6 +11,7 @@
 
 #include "bin/init/force.h"
 #include "bin/node/forked_wal.h"
+#include "bin/node/restore_command.h"
 #include "bin/server/access.h"
 #include "bin/server/node_secrets.h"
 #include "cluster_fixture.h"
@@ -737,7 +738,7 @@ test_backup_does_not_harm_its_cluster(void **state)
 WalEnding
 ctl_forked_wal_ending(const char *directory, const CtlControl *control)
 {
-	WalEnding	ending = {.is_shutdown = holds("shutdown")};
+	WalEnding	ending = {.is_shutdown = holds("shutdown"),.end = control->checkpoint + !holds("no WAL")};
 
 	return ending;
 }
@@ -822,6 +823,12 @@ test_source_has_to_be_gone(void **state)
 	RUN_CASES(ctl_commands_init, standby, NULL, cases);
 }
 
+bool
+ctl_restore_command_has_more(const CtlSetup *setup, uint32 timeline, uint64 end)
+{
+	return holds("archive has more");
+}
+
 #define AS_INITDB_LEFT	"Latest checkpoint's NextOID=16384"
 #define FORCED_AS_NODE	"done: *would make a new cluster from this node"
 #define ACCEPTED		"create data/" TIMELINE_FILE " with text 3"
@@ -843,6 +850,14 @@ test_data_from_before_the_setup_is_recovered(void **state)
 			 FORCED_AS_NODE, ACCEPTED),
 		CASE("a base backup that has never started is left to the node",
 			 FORCED_AS_NODE, "create data/backup_label"),
+		CASE("not if it lacks its WAL, for which the node would wait",
+			 RECOVERED, "create data/backup_label", "no WAL"),
+		CASE("nor if the archive has more",
+			 RECOVERED, "create data/backup_label", "archive has more"),
+		CASE("a node that is behind the archive is recovered",
+			 RECOVERED, ACCEPTED, "archive has more", "answer wal_position with node_id=1,timeline=3,lsn=0/1"),
+		CASE("not if it is a cluster of its own already",
+			 "done: ", ACCEPTED, "archive has more", SELF("h1:5433", "f", "t"), "expect no output would recover"),
 		CASE("the data of an interrupted join is left to the node",
 			 FORCED_AS_NODE, "create node/" JOINING_FILE),
 		CASE("a node with a fixed list of members is forced as it is",

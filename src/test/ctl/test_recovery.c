@@ -11,6 +11,7 @@
 
 #include "bin/init/force.h"
 #include "bin/init/recovery.h"
+#include "bin/server/replay_progress.h"
 #include "cluster_fixture.h"
 #include "common/shared_config.h"
 
@@ -20,7 +21,7 @@
 #define UNNAMED		"remove data/" SERVER_LIST_FILE
 #define FROM(conninfo)	UNNAMED, "configure primary_conninfo = '" conninfo "'"
 #define SERVICES	"create services with text [main]\nhost=h0\nport=6000\n"
-#define RESTORED	"create data/pg_wal/archive_status/000000010000000000000007.done"
+#define RESTORED	"segment=000000010000000000000007"
 #define SIX_PAUSES	"at pause: at pause: at pause: at pause: at pause: at pause: "
 #define ARCHIVES	"configure archive_mode = on", "configure archive_command = 'theirs'"
 
@@ -260,6 +261,18 @@ test_cluster_of_the_backup_is_not_harmed(void **state)
 	RUN_CASES(check, backup, elsewhere, cases);
 }
 
+/* While the fact "busy" holds, the server reads or writes. */
+ReplayProgress
+ctl_replay_progress_read(const CtlLocal *local)
+{
+	static int	bytes = 0;
+
+	return (ReplayProgress)
+	{
+		fact("segment", ""), psprintf("%d", bytes += holds("busy"))
+	};
+}
+
 /* Shows the options with which the server is started. */
 void
 ctl_postmaster_check_running(const CtlLocal *local)
@@ -327,7 +340,7 @@ test_replay(void **state)
 			 "done: ", "remove node/state", SERVERS, "h0=running", "answer enabled_subscriptions with a row",
 			 "configure max_logical_replication_workers = 0"),
 		CASE("the wait for WAL ends at --timeout",
-			 "failed: *waited 3.0 s for the next segment of WAL", "starting", "--timeout=3"),
+			 "failed: *waited 3.0 s for the recovery to go on", "starting", "--timeout=3"),
 		CASE("a replay without progress fails, and its server is left running",
 			 "failed: *makes no progress*left running", "starting"),
 		CASE("a short replay reports no progress",
@@ -336,9 +349,15 @@ test_replay(void **state)
 		CASE("a slow start without restored WAL is awaited",
 			 "done: ", "starting", SIX_PAUSES "no starting"),
 		CASE("a long replay reports its segment",
-			 "done: *replaying WAL segment 000000010000000000000007", "starting", RESTORED, SIX_PAUSES "no starting"),
+			 "done: *replaying WAL segment 000000010000000000000007", "starting", "busy", RESTORED,
+			 SIX_PAUSES "at pause: no starting"),
+		CASE("a replay that advances outlasts --timeout",
+			 "done: ", "starting", "busy", SIX_PAUSES "no starting", "--timeout=2"),
+		CASE("a standby that only polls for WAL does not",
+			 "failed: *no progress", "starting", "busy", RESTORED, "at start: create data/standby.signal",
+			 SIX_PAUSES "no starting", "--timeout=2"),
 		CASE("a replay that is stuck names its last segment",
-			 "failed: *replaying WAL segment 000000010000000000000007*no progress", "starting", RESTORED, "--timeout=1")
+			 "failed: *no progress*segment 000000010000000000000007", "starting", RESTORED, "--timeout=1")
 	};
 
 	RUN_CASES(recover, backup, NULL, cases);

@@ -82,13 +82,15 @@ test_error_is_no_answer(void **state)
 		CASE("so does that of WAL-G", "done: nothing", COMMAND("exit 74")),
 		CASE("a shell says so in words", "done: nothing", COMMAND("cat < $HOST/archive/%f > %p")),
 		CASE("a web server says 404", "done: nothing", COMMAND("echo error: 404; exit 22")),
-		CASE("another status is an error", NO_ANSWER "*status 103*no repository", COMMAND("echo no repository; exit 103")),
+		CASE("another status is an error",
+			 NO_ANSWER "*status 103*no repository", COMMAND("echo no repository; exit 103")),
 		CASE("so is another missing file", NO_ANSWER, COMMAND("cat < $HOST/key")),
 		CASE("so is a missing program", NO_ANSWER "*status 127", COMMAND("$HOST/fetch %f")),
 		CASE("so is a missing directory", NO_ANSWER, COMMAND("cp $HOST/unmounted/%f %p")),
 		CASE("so is status 1 with a reason", NO_ANSWER, COMMAND("echo Permission denied >&2; false")),
 		CASE("a command that hangs is given up at --timeout",
-			 "refused: *waited 3.0 s for an answer of the archive*could not ask", COMMAND("false"), "hangs", "--timeout=3")
+			 "refused: *waited 3.0 s for an answer of the archive*could not ask", COMMAND("false"),
+			 "hangs", "--timeout=3")
 	};
 
 	RUN_CASES(compare, node, NULL, cases);
@@ -98,10 +100,13 @@ test_error_is_no_answer(void **state)
 static CtlExit
 run_strictly(Ctl *ctl)
 {
-	const char *strict = ctl_restore_command_make_strict(ctl_local_find(ctl->local), "exit ${STATUS-74} # comment");
+	const CtlLocal *local = ctl_local_find(ctl->local);
+	const char *strict = ctl_restore_command_make_strict(local, "echo $WORDS >&2; exit ${STATUS-74} # comment");
 
 	setenv("STATUS", fact("status", NULL), 1);
-	printf("status %d.\n", WEXITSTATUS(system(strict)));
+	setenv("WORDS", fact("words", ""), 1);
+	fflush(stdout);
+	printf("status %d.\n", WEXITSTATUS(system(psprintf("cd %s; %s", local->data_directory, strict))));
 	return CTL_YES;
 }
 
@@ -109,14 +114,41 @@ static void
 test_error_stops_a_recovery(void **state)
 {
 	static const Case cases[] = {
-		CASE("a success stays one", "done: status 0.", "status=0"),
-		CASE("so does a missing file", "done: status 1.", "status=1"),
-		CASE("also in the command's own words", "done: status 74.", "status=74"),
-		CASE("another status becomes fatal", "done: status 255.", "status=2"),
-		CASE("that of a shutdown is kept", "done: status 143.", "status=143")
+		CASE("a success stays one", "done: *status 0.", "status=0"),
+		CASE("so does a missing file", "done: *status 1.", "status=1"),
+		CASE("also in the command's own words", "done: *status 74.", "status=74"),
+		CASE("another status becomes fatal", "done: *status 255.", "status=2"),
+		CASE("so does status 1 with a reason, which is logged",
+			 "done: *Input/output error*status 255.", "status=1", "words=Input/output error"),
+		CASE("that of a shutdown is kept", "done: *status 143.", "status=143")
 	};
 
 	RUN_CASES(run_strictly, node, NULL, cases);
+}
+
+static CtlExit
+look_for_gap(Ctl *ctl)
+{
+	const CtlSetup *setup = ctl_setup_begin(ctl);
+
+	ctl_restore_command_warn_of_gap(setup->local, ctl_restore_command_find(setup));
+	return CTL_YES;
+}
+
+#define ENDED \
+	"Latest checkpoint's TimeLineID=3", "create data/pg_wal/00000003.history with text 1 0/10\n\n2 0/300000\n"
+
+static void
+test_gap_is_reported(void **state)
+{
+	static const Case cases[] = {
+		CASE("a segment after a missing one shows a gap",
+			 "done: *gap in the archive*000000020000000000000003", ENDED, SEGMENT(2, 4)),
+		CASE("the end of the archive is none", "done: ", ENDED, SEGMENT(2, 2), "expect no output gap"),
+		CASE("nor is a target", "done: ", ENDED, SEGMENT(2, 3), SEGMENT(2, 4), "expect no output gap")
+	};
+
+	RUN_CASES(look_for_gap, node, archiving, cases);
 }
 
 int
@@ -126,6 +158,7 @@ main(void)
 		TEST(test_archive_may_have_more),
 		TEST(test_error_is_no_answer),
 		TEST(test_error_stops_a_recovery),
+		TEST(test_gap_is_reported),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

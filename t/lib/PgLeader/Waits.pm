@@ -87,7 +87,7 @@ connect_to_current_primary      ctl/test_leave             a primary
 ctl_leave_end_failover          ctl/test_leave             the primary
 restore_failover                ctl/test_leave             enough voters for min_copies
 ctl_standby_source_await        ctl/test_init              the source of this standby to shut down
-ctl_recovery_await              ctl/test_recovery          the next segment of WAL
+ctl_recovery_await              ctl/test_recovery          the recovery to go on
 fetch                           ctl/test_restore_command   an answer of the archive
 ctl_commands_reinit             ctl/test_reinit            another node to return
 ctl_commands_reinit             ctl/test_reinit            another node to return
