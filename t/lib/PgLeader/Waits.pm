@@ -14,8 +14,8 @@ source.
 
 =item PgLeader::Waits::gaps()
 
-Returns a line for each function whose waits differ from its rows, and for each row whose unit
-test does not expect its words.
+Returns a line for each function whose waits differ from its rows, for each row whose unit
+test does not expect its words, and for each function that gives no reason for a wait.
 
 =item PgLeader::Waits::of_tap()
 
@@ -114,9 +114,7 @@ sub _read
 	return scalar <$file>;
 }
 
-# Returns the name of the calling function for each call that begins a wait.  A function that returns a CtlWait is a
-# wrapper, and its callers count in its place.
-sub _callers
+sub _functions
 {
 	my @functions;
 
@@ -138,6 +136,24 @@ sub _callers
 			  };
 		}
 	}
+	return @functions;
+}
+
+# Returns a line for each function that says what it waits for, but sets no reason.  A callback gets that
+# with its wait.
+sub _without_reasons
+{
+	return map { "$_->{name}() gives no reason for its wait\n" } grep {
+			 $_->{body} =~ /\bctl_wait_(?:for|announce)\([^,]*,\s*+(?!NULL\))/
+		  && $_->{body} !~ /(?:\.|->)detail =|\*wait = argument;/
+	} @_;
+}
+
+# Returns the name of the calling function for each call that begins a wait.  A function that returns a CtlWait is a
+# wrapper, and its callers count in its place.
+sub _callers
+{
+	my @functions = @_;
 	my @wrappers =
 	  grep { $_->{type} eq 'CtlWait' && $_->{body} =~ /\bctl_wait_begin\(/ }
 	  @functions;
@@ -154,9 +170,11 @@ sub _callers
 
 sub gaps
 {
-	my (%surplus, @gaps);
+	my @functions = _functions();
+	my @gaps      = _without_reasons(@functions);
+	my %surplus;
 
-	$surplus{$_}++ foreach _callers();
+	$surplus{$_}++ foreach _callers(@functions);
 	foreach my $row (@rows)
 	{
 		my ($function, $test, $awaited) = @$row;
