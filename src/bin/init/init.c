@@ -27,6 +27,7 @@
 #include "bin/node/lost_extension.h"
 #include "bin/node/name.h"
 #include "bin/node/new_data.h"
+#include "bin/node/own_settings.h"
 #include "bin/node/patroni.h"
 #include "bin/node/setup.h"
 #include "bin/node/udp_check.h"
@@ -203,7 +204,7 @@ plan_node(CtlSetup *setup, PGconn **connection, bool *is_behind)
 	if (!ctl_editor_get_boolean(editor, "pg_leader.failover", false) || !setup->file->secret)
 		ctl_fail("this server is a witness, or runs pg_leader in another way",
 				 "The command needs a node with data, pg_leader.failover and pg_leader.secret_file.", NULL);
-	ctl_postmaster_start_member(setup->local, setup->ctl->dry_run);
+	ctl_own_settings_start_member(setup->local, setup->ctl->dry_run);
 	check_extension(setup->local);
 	*connection = ctl_setup_await_node(setup);
 	self = ctl_sql(*connection, CTL_SQL(own_standing), NULL);

@@ -17,6 +17,7 @@
 #include "bin/lib/word_list.h"
 #include "bin/node/found_data.h"
 #include "bin/node/http_address.h"
+#include "bin/node/own_settings.h"
 #include "bin/node/restore_command.h"
 #include "bin/output/hint.h"
 #include "bin/output/say.h"
@@ -105,6 +106,7 @@ ctl_recovery_begin(CtlSetup *setup, StandbyRecovery of_standby)
 	ctl_setup_choose_address(setup, address ? address : ctl_address_of_host());
 	ctl_http_choose_address(setup, NULL);
 	ctl_http_move_to_host(setup);
+	ctl_own_settings_plan_tags(setup->local, recovery->is_of_other_node);
 	recovery->servers = ctl_former_servers_find(setup);
 	return recovery;
 }
@@ -146,11 +148,6 @@ ctl_recovery_plan_settings(const CtlSetup *setup, const CtlRecovery *recovery)
 
 	if (shared)
 		ctl_editor_share(editor, shared);
-	if (recovery->is_of_other_node)
-	{
-		ctl_editor_unset(editor, "pg_leader.tags");
-		ctl_editor_unset(editor, "pg_leader.priority");
-	}
 	if (listening[0] != '\0' && strcmp(listening, "*") != 0 &&
 		!ctl_address_is_local(ctl_address_split(listening, &port)))
 		ctl_editor_unset(editor, LISTEN_SETTING);

@@ -574,7 +574,8 @@ warn_of_weaker_tls(const CtlSetup *setup, const char *of_primary)
 												psprintf("--sslmode=%s%s%s", ctl_conninfo_get(tls, "sslmode"),
 														 authority[0] != '\0' ? " --sslrootcert=" : "", authority)));
 	}
-	else if (sslmode[0] == '\0' && ctl_conninfo_get(own, "service")[0] != '\0' && ctl_identity_node_id(setup->local) < 0)
+	else if (sslmode[0] == '\0' && ctl_conninfo_get(own, "service")[0] != '\0' &&
+			 ctl_identity_node_id(setup->local) < 0)
 	{
 		pg_log_warning("primary_conninfo loses its connection service, and with it any verification of certificates");
 		pg_log_warning_hint("%s", ctl_hint_with(HINT_DEMAND_TLS_EVERYWHERE, "--sslmode=MODE --sslrootcert=FILE"));

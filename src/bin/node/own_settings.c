@@ -32,12 +32,13 @@ static const char *const never_inherited[] = {"pg_leader.tags", "pg_leader.prior
 typedef struct Replacement
 {
 	const CtlLocal *local;
+	bool		is_complete;	/* it concerns more than "never_inherited" */
 	const char *record;			/* the lines for the present file, or NULL if
 								 * there is no record */
 	bool		is_automatic;	/* that file is postgresql.auto.conf */
 	CtlEditor  *editor;
 	SimpleStringList names;		/* the settings that may have changed */
-}			Replacement;
+} Replacement;
 
 /* A clone or a rewind also leaves a label, but keeps the host's files. */
 static bool
@@ -49,8 +50,14 @@ is_restored(const CtlLocal *local)
 		ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)) && !ctl_postmaster_is_running(local);
 }
 
+static bool
+is_concerned(const Replacement *replacement, const char *name)
+{
+	return replacement->is_complete || ctl_word_list_contains(name, never_inherited);
+}
+
 static void
-observe_name(Replacement * replacement, const char *name)
+observe_name(Replacement *replacement, const char *name)
 {
 	if (!simple_string_list_member(&replacement->names, name))
 		simple_string_list_append(&replacement->names, name);
@@ -62,12 +69,21 @@ drop_foreign(const char *name, const char *value, void *context)
 {
 	Replacement *replacement = context;
 
-	if (ctl_word_list_contains(name, untouched) ||
-		(replacement->record ? strcasestr(replacement->record, psprintf("\n%s = ", name)) != NULL :
-		 !ctl_word_list_contains(name, never_inherited)))
+	if (!is_concerned(replacement, name) || ctl_word_list_contains(name, untouched) ||
+		(replacement->record && strcasestr(replacement->record, psprintf("\n%s = ", name))))
 		return value;
 	observe_name(replacement, name);
 	return NULL;
+}
+
+static void
+plan_drops(const char *path, Replacement *replacement)
+{
+	const char *text = ctl_plan_read(path, NULL);
+	const char *kept = ctl_editor_rewrite(text, drop_foreign, replacement);
+
+	if (strcmp(kept, text) != 0)
+		ctl_plan_write(path, kept);
 }
 
 /* A CtlRewriter for the record, which sets each value, unless that names a file which is gone with the data. */
@@ -81,7 +97,8 @@ set_own(const char *name, const char *value, void *context)
 	if (present && (ctl_word_list_contains(name, untouched) ||
 					(!replacement->is_automatic && strcmp(present, value) == 0)))
 		return value;
-	if (pg_str_endswith(name, "_file") && !ctl_file_exists(ctl_local_data_file(local, value)))
+	if (!is_concerned(replacement, name) ||
+		(pg_str_endswith(name, "_file") && !ctl_file_exists(ctl_local_data_file(local, value))))
 		return value;
 	ctl_editor_set_in(replacement->editor, replacement->is_automatic ? ctl_local_data_file(local, AUTOMATIC_FILE) :
 					  ctl_path(local->config_directory, OWN_CONFIG_FILE), name, value, 0);
@@ -91,7 +108,7 @@ set_own(const char *name, const char *value, void *context)
 
 /* Names the settings that have changed.  Values are left out, as they may be secret. */
 static void
-report(const Replacement * replacement, const CtlEditor *before, bool has_record)
+report(const Replacement *replacement, const CtlEditor *before, bool has_record)
 {
 	const CtlEditor *after = ctl_local_editor(replacement->local);
 	const char *names = NULL;
@@ -107,8 +124,8 @@ report(const Replacement * replacement, const CtlEditor *before, bool has_record
 		ctl_say("this node does not take over these settings of the backup, and has no record of its own: %s", names);
 }
 
-bool
-ctl_own_settings_plan(CtlLocal *local, bool is_of_other_node)
+static bool
+plan(CtlLocal *local, bool is_of_other_node, bool is_for_all)
 {
 	const char *automatic = ctl_local_data_file(local, AUTOMATIC_FILE);
 	Replacement replacement = {.local = local};
@@ -130,6 +147,7 @@ ctl_own_settings_plan(CtlLocal *local, bool is_of_other_node)
 	{
 		parts[false] = psprintf("\n%.*s", (int) (divider - record), record);
 		parts[true] = divider;
+		replacement.is_complete = is_for_all;
 	}
 
 	for (const SimpleStringListCell *cell = ctl_editor_paths(before).head; cell; cell = cell->next)
@@ -141,7 +159,7 @@ ctl_own_settings_plan(CtlLocal *local, bool is_of_other_node)
 
 		replacement.record = parts[is_automatic];
 		if (is_automatic || is_foreign)
-			ctl_plan_write(path, ctl_editor_rewrite(ctl_plan_read(path, NULL), drop_foreign, &replacement));
+			plan_drops(path, &replacement);
 	}
 	if (divider)
 	{
@@ -150,11 +168,24 @@ ctl_own_settings_plan(CtlLocal *local, bool is_of_other_node)
 			(void) ctl_editor_rewrite(parts[false], set_own, &replacement);
 		replacement.is_automatic = true;
 		(void) ctl_editor_rewrite(parts[true], set_own, &replacement);
-		(void) ctl_setup_raise_limits(local, NULL, replacement.editor, automatic);
+		if (is_for_all)
+			(void) ctl_setup_raise_limits(local, NULL, replacement.editor, automatic);
 		ctl_editor_save(replacement.editor);
 	}
 	report(&replacement, before, divider != NULL);
 	return divider != NULL;
+}
+
+bool
+ctl_own_settings_plan(CtlLocal *local, bool is_of_other_node)
+{
+	return plan(local, is_of_other_node, true);
+}
+
+void
+ctl_own_settings_plan_tags(CtlLocal *local, bool is_of_other_node)
+{
+	(void) plan(local, is_of_other_node, false);
 }
 
 void

@@ -21,7 +21,13 @@
  */
 extern bool ctl_own_settings_plan(CtlLocal *local, bool is_of_other_node);
 
-/* Does the same for a node that is set up, makes the changes, and calls ctl_postmaster_start_member(). */
+/*
+ * Does the same only for the tags and the priority.  This is for a recovery, before which the other settings may have
+ * been edited on purpose, as to spare an archive.
+ */
+extern void ctl_own_settings_plan_tags(CtlLocal *local, bool is_of_other_node);
+
+/* Gives a node that is set up its settings back at once, and calls ctl_postmaster_start_member(). */
 extern void ctl_own_settings_start_member(CtlLocal *local, bool dry_run);
 
 #endif							/* CTL_OWN_SETTINGS_H */

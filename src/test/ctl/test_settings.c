@@ -601,7 +601,10 @@ restore(Ctl *ctl)
 {
 	CtlLocal   *local = ctl_local_find(ctl->local);
 
-	(void) ctl_own_settings_plan(local, holds("of another node"));
+	if (holds("recovery"))
+		ctl_own_settings_plan_tags(local, false);
+	else
+		(void) ctl_own_settings_plan(local, holds("of another node"));
 	show_setting(local);
 	return CTL_YES;
 }
@@ -648,6 +651,12 @@ test_restored_node_keeps_its_own_settings(void **state)
 			 RECORD("", "ssl_key_file = 'own'\n")),
 		CASE("one that exists is",
 			 "done: *<own>", "name=ssl_key_file", "create data/own", RECORD("", "ssl_key_file = 'own'\n")),
+		CASE("a recovery takes the recorded tags",
+			 "done: *<own>", TAGS, "recovery", RECORD("", "pg_leader.tags = 'own'\n")),
+		CASE("but no other recorded value",
+			 "done: *<theirs>", "recovery", RECORD("", "work_mem = 'own'\n")),
+		CASE("and removes no other setting",
+			 "done: *<theirs>", "recovery", RECORD("", "")),
 
 		CASE("without a record, the tags are removed",
 			 "done: *has no record*pg_leader.tags*<unset>", TAGS),
