@@ -159,7 +159,7 @@ like(
 $site->run([ 1, 2 ], 'server stop');
 like(
 	attempt(0, "$force --yes"),
-	qr/^1 .*db3:5432 of the former cluster is still running/,
+	qr/^1 .*db3:5432 of the former cluster is still running/s,
 	'a witness has to be stopped too');
 $site->run([3], 'server stop');
 $site->run([2], 'ip address del 10.9.0.12/24 dev eth0');
