@@ -118,7 +118,7 @@ raise_lease(Drive *drive)
  * by the time the view has it.
  */
 static void
-show_less(Drive *drive)
+withdraw_ended_permissions(Drive *drive)
 {
 	const RaftAckTarget *confirms = &drive->view.confirms;
 
@@ -136,7 +136,7 @@ show_less(Drive *drive)
  * has changed.
  */
 static void
-show_commit_rule(Drive *drive)
+enforce_commit_rule(Drive *drive)
 {
 	RaftCommitRule rule;
 
@@ -164,7 +164,7 @@ is_broken(Drive *drive)
  * the core does not ask.
  */
 static bool
-tell_data(Drive *drive)
+feed_data_if_asked(Drive *drive)
 {
 	RaftInput	input;
 
@@ -207,7 +207,7 @@ forget_deferred(Drive *drive, int place)
  * last is needed.
  */
 static void
-hold(Drive *drive, const RaftMessage *message)
+defer_message(Drive *drive, const RaftMessage *message)
 {
 	for (int i = drive->deferred_count - 1; i >= 0; i--)
 	{
@@ -253,7 +253,7 @@ feed_keep_alive(Drive *drive)
 			(void) drive_feed(drive, &input);
 			return true;
 		}
-		hold(drive, &input.of.message);
+		defer_message(drive, &input.of.message);
 	}
 	drive->keep_alive_left = -1;
 	memset(&input, 0, sizeof(input));
@@ -305,9 +305,9 @@ drive_next(Drive *drive)
 			case PHASE_FED:
 				if (is_broken(drive))
 					return DRIVE_BROKEN;
-				show_less(drive);
-				show_commit_rule(drive);
-				if (tell_data(drive))
+				withdraw_ended_permissions(drive);
+				enforce_commit_rule(drive);
+				if (feed_data_if_asked(drive))
 					break;
 				return carry_out_decision(drive);
 			case PHASE_WRITING:

@@ -115,7 +115,7 @@ raft_reported_lsn(const RaftAckTarget *ack_target, const RaftStream *stream,
  * count.
  */
 static bool
-is_newest(const RaftReport *reports, int32_t count, int32_t place)
+is_of_newest_connection(const RaftReport *reports, int32_t count, int32_t place)
 {
 	int32_t		i;
 
@@ -150,7 +150,8 @@ raft_committed_lsn(const RaftReport *reports, int32_t count,
 		return 0;
 	for (i = 0; i < count; i++)
 	{
-		if (is_newest(reports, count, i) && reports[i].incarnation == rule->incarnations[reports[i].node_id])
+		if (is_of_newest_connection(reports, count, i) &&
+			reports[i].incarnation == rule->incarnations[reports[i].node_id])
 			reached[reports[i].node_id] = reports[i].lsn;
 	}
 	reached[rule->primary] = UINT64_MAX;

@@ -212,7 +212,7 @@ election_receive_heartbeat_reject(RaftNode *node, const RaftMessage *message)
  * request, which says that the very leader to which it was made has resigned from that term.
  */
 static RaftRefusal
-refusal_of(const RaftNode *node, const RaftMessage *message)
+refusal_in_any_term(const RaftNode *node, const RaftMessage *message)
 {
 	bool		promised = node->promise_leader != RAFT_NO_NODE &&
 	node->now_ns < node->promise_until_ns;
@@ -271,13 +271,13 @@ reply_to_candidate(RaftNode *node, const RaftMessage *message,
 void
 election_receive_pre_vote(RaftNode *node, const RaftMessage *message)
 {
-	RaftRefusal refusal = refusal_of(node, message);
+	RaftRefusal refusal = refusal_in_any_term(node, message);
 
 	if (message->subject_term <= node->wanted.term)
 		refusal = RAFT_REFUSAL_TERM;
 	else if (refusal == RAFT_REFUSAL_NONE)
 	{
-		if (!primary_has_data(node, message))
+		if (!primary_demand_data(node, message))
 			return;
 		refusal = primary_refusal(node, message);
 	}
@@ -315,7 +315,7 @@ election_receive_pre_vote(RaftNode *node, const RaftMessage *message)
 void
 election_receive_vote(RaftNode *node, const RaftMessage *message)
 {
-	RaftRefusal refusal = refusal_of(node, message);
+	RaftRefusal refusal = refusal_in_any_term(node, message);
 	uint64_t	term = message->subject_term;
 
 	if (refusal == RAFT_REFUSAL_PRIMARY && term > node->wanted.term)
@@ -324,7 +324,7 @@ election_receive_vote(RaftNode *node, const RaftMessage *message)
 		refusal = RAFT_REFUSAL_TERM;
 	else if (refusal == RAFT_REFUSAL_NONE)
 	{
-		if (!primary_has_data(node, message))
+		if (!primary_demand_data(node, message))
 			return;
 
 		/*
@@ -465,7 +465,7 @@ candidacy_end_ns(const RaftNode *node)
 
 /* Raises the time for which a candidate waits for slow voters to wait_ns, within the limit. */
 static void
-wait_for_voters(RaftNode *node, uint64_t wait_ns)
+extend_vote_wait(RaftNode *node, uint64_t wait_ns)
 {
 	uint64_t	limit_ns = VOTE_WAIT_LIMIT * node->config.timings.election_timeout_min_ns;
 
@@ -489,7 +489,7 @@ election_observe_vote_written(RaftNode *node, uint64_t took_ns)
 	{
 		node->asked_ns = node->now_ns;
 		node->candidacy_deadline_ns = node->now_ns + candidacy_duration_ns(node);
-		wait_for_voters(node, VOTE_WAIT_WRITES * took_ns);
+		extend_vote_wait(node, VOTE_WAIT_WRITES * took_ns);
 	}
 }
 
@@ -530,7 +530,7 @@ send_requests(RaftNode *node)
  * earlier one counts for it.
  */
 static void
-begin_round(RaftNode *node, RaftRole role, RaftReason reason)
+begin_candidacy(RaftNode *node, RaftRole role, RaftReason reason)
 {
 	int32_t		i;
 
@@ -579,7 +579,7 @@ static void
 begin_pre_vote(RaftNode *node)
 {
 	node->counters.pre_votes_begun++;
-	begin_round(node, RAFT_PRE_CANDIDATE, RAFT_REASON_ELECTION_TIMEOUT);
+	begin_candidacy(node, RAFT_PRE_CANDIDATE, RAFT_REASON_ELECTION_TIMEOUT);
 	quorum_set_add(&node->granted_by, node->config.node_id);
 	if (has_majority(node))
 		election_campaign(node, RAFT_REASON_ELECTION_TIMEOUT);
@@ -599,9 +599,9 @@ election_campaign(RaftNode *node, RaftReason reason)
 	node->wanted.vote = node->config.node_id;
 	node->term_leader = RAFT_NO_NODE;
 	persistence_want(node);
-	begin_round(node, RAFT_CANDIDATE, reason);
+	begin_candidacy(node, RAFT_CANDIDATE, reason);
 	node->campaigned_ns = node->asked_ns = node->now_ns;
-	wait_for_voters(node, VOTE_WAIT_TIMEOUTS * node->config.timings.election_timeout_min_ns);
+	extend_vote_wait(node, VOTE_WAIT_TIMEOUTS * node->config.timings.election_timeout_min_ns);
 	send_requests(node);
 }
 
@@ -611,7 +611,7 @@ election_campaign(RaftNode *node, RaftReason reason)
  * stop colliding.
  */
 static void
-fail_round(RaftNode *node)
+fail_candidacy(RaftNode *node)
 {
 	uint64_t	delta = timings_delta_ns(node);
 	uint64_t	pause_ns = 2 * delta;
@@ -740,7 +740,7 @@ receive_refusal(RaftNode *node, const RaftMessage *message)
 	}
 	meet_higher_term(node, message->term);
 	if (ours && node->role != RAFT_FOLLOWER && is_refused_by_too_many(node))
-		fail_round(node);
+		fail_candidacy(node);
 	else if (ours && node->role == RAFT_PRE_CANDIDATE)
 		give_way_to_primary(node, message);
 }
@@ -753,7 +753,7 @@ election_receive_pre_vote_reply(RaftNode *node, const RaftMessage *message)
 	else if (node->role == RAFT_PRE_CANDIDATE &&
 			 message->subject_term == node->wanted.term + 1 &&
 			 message->nonce == node->nonce && election_may_campaign(node) &&
-			 primary_has_data(node, message))
+			 primary_demand_data(node, message))
 		count_grant(node, message->from);
 }
 
@@ -785,8 +785,8 @@ election_expire(RaftNode *node)
 	{
 		/* The wait was too short for these voters, so the next one is longer. */
 		if (awaits_slow_voters(node))
-			wait_for_voters(node, 2 * node->vote_wait_ns);
-		fail_round(node);
+			extend_vote_wait(node, 2 * node->vote_wait_ns);
+		fail_candidacy(node);
 	}
 
 	if (node->role == RAFT_FOLLOWER && node->now_ns >= node->resume_by_ns)
@@ -815,7 +815,7 @@ election_tick(RaftNode *node)
 		if (node->role == RAFT_PRE_CANDIDATE && has_majority(node) &&
 			!awaits_primary(node))
 		{
-			if (primary_has_data(node, NULL))
+			if (primary_demand_data(node, NULL))
 				election_campaign(node, RAFT_REASON_ELECTION_TIMEOUT);
 		}
 		else if (node->now_ns >= node->resend_ns)
@@ -826,7 +826,7 @@ election_tick(RaftNode *node)
 		node->now_ns < node->election_deadline_ns)
 		return;
 
-	if (election_may_campaign(node) && !primary_has_data(node, NULL))
+	if (election_may_campaign(node) && !primary_demand_data(node, NULL))
 		return;
 	node->awaits_successor = false;
 	if (election_may_campaign(node) && cold_start_defers(node))

@@ -174,7 +174,7 @@ follow_on(RaftNode *node)
 void
 handover_receive_timeout_now(RaftNode *node, const RaftMessage *message)
 {
-	if (!primary_has_data(node, message) || !release(node, message))
+	if (!primary_demand_data(node, message) || !release(node, message))
 		return;
 	node->is_named_successor = true;
 	follow_on(node);
@@ -183,7 +183,7 @@ handover_receive_timeout_now(RaftNode *node, const RaftMessage *message)
 void
 handover_receive_resign(RaftNode *node, const RaftMessage *message)
 {
-	if (!primary_has_data(node, message) || !release(node, message))
+	if (!primary_demand_data(node, message) || !release(node, message))
 		return;
 	if (message->successor == node->config.node_id)
 		follow_on(node);

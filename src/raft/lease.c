@@ -341,7 +341,7 @@ lease_tick(RaftNode *node)
 	 */
 	if (node->has_lapsed && !probe_has_majority(node))
 		probe_again(node);
-	else if (primary_has_data(node, NULL))
+	else if (primary_demand_data(node, NULL))
 		send_round(node);
 	else
 		return;
@@ -487,7 +487,7 @@ lease_receive_heartbeat(RaftNode *node, const RaftMessage *message)
 		return;
 
 	/* The acknowledgement reports our WAL position, so that must be fresh. */
-	if (!primary_has_data(node, message))
+	if (!primary_demand_data(node, message))
 		return;
 
 	if (term > node->wanted.term)

@@ -229,7 +229,7 @@ exchange_observe_stamp(RaftNode *node, const RaftMessage *message)
 	 * Get the WAL position first: handling the message may need it, and this
 	 * node accepts no such input once a write of the state file is pending.
 	 */
-	if (!primary_has_data(node, message))
+	if (!primary_demand_data(node, message))
 		return false;
 	if (enter_stamp(node, &message->stamp))
 	{

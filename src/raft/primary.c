@@ -62,7 +62,7 @@ raft_asks_data(const RaftNode *node)
  * this state machine to read it, keeps the message, if any, to be handled again, and returns false.
  */
 bool
-primary_has_data(RaftNode *node, const RaftMessage *message)
+primary_demand_data(RaftNode *node, const RaftMessage *message)
 {
 	if (!node->config.failover || node->config.is_witness || node->is_data_fresh)
 		return true;
@@ -96,7 +96,7 @@ primary_learn_term(RaftNode *node)
  * has to reach again.
  */
 static void
-begin_mark(RaftNode *node)
+set_data_mark(RaftNode *node)
 {
 	RaftDataMark *mark = &node->wanted.data_mark;
 
@@ -112,7 +112,7 @@ begin_mark(RaftNode *node)
  * that the node can have reported before it was marked.
  */
 static void
-end_mark(RaftNode *node)
+clear_data_mark_if_whole(RaftNode *node)
 {
 	RaftDataMark *mark = &node->wanted.data_mark;
 
@@ -125,7 +125,7 @@ end_mark(RaftNode *node)
 
 /* Ends this node's leadership or candidacy. */
 static void
-give_up(RaftNode *node, RaftReason reason)
+stop_leading_or_campaigning(RaftNode *node, RaftReason reason)
 {
 	if (node->role == RAFT_LEADER)
 		handover_resign(node, succession_first(node), reason);
@@ -154,12 +154,12 @@ primary_take_data(RaftNode *node, const RaftData *data)
 	change_observe_data(node);
 	primary_learn_term(node);
 	if (node->is_data_leaving)
-		begin_mark(node);
+		set_data_mark(node);
 	else
-		end_mark(node);
+		clear_data_mark_if_whole(node);
 	if (!primary_runs(node) &&
 		!raft_may_lead(&node->data, &node->wanted.data_mark))
-		give_up(node, RAFT_REASON_DATA);
+		stop_leading_or_campaigning(node, RAFT_REASON_DATA);
 	standing_advance(node);
 	return RAFT_OK;
 }
@@ -185,7 +185,7 @@ primary_mark_data(RaftNode *node)
  * crash, and says nothing about them.
  */
 static void
-watch_promotion(RaftNode *node, const RaftMessage *heartbeat)
+note_vain_promotion(RaftNode *node, const RaftMessage *heartbeat)
 {
 	uint64_t	heard_ns;
 
@@ -223,7 +223,7 @@ primary_observe_leader(RaftNode *node, const RaftMessage *heartbeat)
 	if (heartbeat->data_state == RAFT_DATA_PRIMARY)
 		node->was_in_transfer = false;
 	node->has_heard_successor = true;
-	watch_promotion(node, heartbeat);
+	note_vain_promotion(node, heartbeat);
 	cold_start_end(node);
 	if (!mark->is_set || node->is_data_leaving ||
 		raft_is_known(&mark->bound) || !raft_is_known(&heartbeat->position))
@@ -305,7 +305,7 @@ primary_ack_target(const RaftNode *node)
 
 /* Is there a reachable voter with a priority above 0 that has all the WAL that this node has? */
 static bool
-is_dispensable(const RaftNode *node)
+has_peer_with_all_wal(const RaftNode *node)
 {
 	int32_t		i;
 
@@ -332,7 +332,7 @@ primary_may_campaign(const RaftNode *node)
 {
 	return raft_may_lead(&node->data, &node->wanted.data_mark) &&
 		node->data.position.timeline <= node->wanted.term &&
-		(node->config.timings.priority > 0 || !is_dispensable(node) || node->wanted.membership.is_paused);
+		(node->config.timings.priority > 0 || !has_peer_with_all_wal(node) || node->wanted.membership.is_paused);
 }
 
 /*
@@ -340,7 +340,7 @@ primary_may_campaign(const RaftNode *node)
  * less WAL, so it is the better candidate, and need not wait for its timer.
  */
 static void
-stand_instead(RaftNode *node)
+campaign_soon(RaftNode *node)
 {
 	uint64_t	soon_ns = node->now_ns +
 	raft_random_below(node, timings_delta_ns(node));
@@ -422,7 +422,7 @@ primary_refusal(RaftNode *node, const RaftMessage *message)
 	 * either.
 	 */
 	cold_start_end(node);
-	stand_instead(node);
+	campaign_soon(node);
 	return RAFT_REFUSAL_POSITION;
 }
 
@@ -525,7 +525,7 @@ raft_is_worth_another_promotion(const RaftNode *node)
  * copying from it.
  */
 static bool
-can_only_wait(const RaftNode *node)
+lacks_only_standbys(const RaftNode *node)
 {
 	int32_t		copies = 0;
 
@@ -557,7 +557,7 @@ primary_expire(RaftNode *node)
 
 	if (node->now_ns < primary_deadline(node))
 		return;
-	node->has_only_waited = can_only_wait(node);
+	node->has_only_waited = lacks_only_standbys(node);
 	if (node->has_only_waited || had_only_waited)
 	{
 		node->writable_by_ns = node->now_ns + node->config.promotion_timeout_ns;

@@ -527,7 +527,7 @@ extern void lease_receive_heartbeat_ack(RaftNode *node, const RaftMessage *messa
  * function must change nothing.  The core will then handle "message" again, or
  * repeat the tick if that is NULL.
  */
-extern bool primary_has_data(RaftNode *node, const RaftMessage *message);
+extern bool primary_demand_data(RaftNode *node, const RaftMessage *message);
 
 /* Does the server run as a primary, whether or not this node leads? */
 extern bool primary_runs(const RaftNode *node);

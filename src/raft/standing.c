@@ -478,7 +478,7 @@ standing_receive_term_query(RaftNode *node, const RaftMessage *message)
 {
 	RaftMessage report;
 
-	if (!primary_has_data(node, message))
+	if (!primary_demand_data(node, message))
 		return;
 	outbox_prepare(node, &report, RAFT_MESSAGE_TERM_REPORT, message->from);
 	report.nonce = message->nonce;

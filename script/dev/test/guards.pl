@@ -37,7 +37,7 @@ my $act = qr/\b(?: ctl_fail | pg_fatal | \w*refuse\w* | \w+_fail_if
 	| \w*(?:remove|rename|unlink|rmdir|rmtree|discard|set_aside|drop_former)\w*
 	| move(?:_\w+)? | keep_elsewhere | update_controlfile
 	| rejoin_files_(?:clear|return) | rejoin_tools_(?:recover|rewind|copy)
-	| go_on_with | rejoin_plan_write )\(
+	| record_next_step | rejoin_plan_write )\(
 	| \bereport\((?:ERROR|FATAL) | \bSTEP_(?:REWINDING|CLEAR|RETURN_FORMER);/x;
 
 my $parentheses = qr/(\((?:[^()]++|(?-1))*\))/;
@@ -171,7 +171,7 @@ sub add_guards
 		next
 		  if $branch !~ /\bif\b/
 		  && substr($function->{text}, $end + 1, length $branch) =~
-		  /%m|\bfail\(/;
+		  /%m|\b(?:fail|\w+_file_error)\(/;
 		add_expression($function, $start, $end, 0, 1)
 		  if $function->{is_rule}
 		  || $branches =~ $act

@@ -3,21 +3,21 @@
  * commits.c
  *		Keeps clients from being told of a commit that a later primary might not have.
  *
- * A commit is acknowledged when confirm(), in this file, returns: only then does PostgreSQL go on to tell the
- * client.  confirm() returns when walsenders_committed() (walsenders.c) has reached the commit record, that
+ * A commit is acknowledged when confirm_commit(), in this file, returns: only then does PostgreSQL go on to tell the
+ * client.  confirm_commit() returns when walsenders_committed() (walsenders.c) has reached the commit record, that
  * is, when a quorum has the record on disk.
  *
  * PostgreSQL alone reports success to a client that does not want to wait for standbys, or whose wait is
  * interrupted.  The commit then stands, and the next failover may lose it.  Here every commit waits, whatever
- * synchronous_commit says, unless the administrator permits otherwise (unconfirmed.h).  handle_event() sees the end
- * of each transaction:
+ * synchronous_commit says, unless the administrator permits otherwise (unconfirmed.h).
+ * handle_transaction_event() sees the end of each transaction:
  *
  *	before the commit	Wait if commits are slowed to the pace of replay (replay/replay_lag.c).
  *						Wait for the lease.  Make PostgreSQL wait for the standbys.
  *	if one of these		Disconnect the client instead of telling it "COMMIT", and go on
  *	two waits is		waiting.  The commit is now "abandoned", and still invisible.
  *	interrupted			After a mere cancel, first give the wait a moment to end.
- *	after both			confirm() counts the copies.  If they are too few, it notes in shared
+ *	after both			confirm_commit() counts the copies.  If they are too few, it notes in shared
  *						memory that a commit is "in doubt", that is, visible but not safe, and
  *						goes on waiting while it holds all its locks.
  *	nothing written		Wait until no commit is in doubt (certainty.h).  If a statement has
@@ -94,7 +94,7 @@
 #define CANCEL_GRACE_NS			CLOCK_NS_PER_S
 #define CANCEL_GRACE_BEATS		10
 
-/* The session's own values of the settings that begin_override() overrides during a commit. */
+/* The session's own values of the settings that override_settings() overrides during a commit. */
 typedef struct OwnSettings
 {
 	int			synchronous_commit;
@@ -204,7 +204,7 @@ hold_interrupts(void)
  * its own wait.
  */
 static bool
-is_given_up(void)
+is_interrupted_for_good(void)
 {
 	uint64		grace_ns = Max(CANCEL_GRACE_NS, CANCEL_GRACE_BEATS * guc_heartbeat_interval_ms * CLOCK_NS_PER_MS);
 
@@ -213,7 +213,7 @@ is_given_up(void)
 	return ProcDiePending || (canceled_ns != 0 && clock_elapsed_ns(canceled_ns, clock_now_ns()) >= grace_ns);
 }
 
-static void abandon(void);
+static void abandon_commit(void);
 
 /*
  * Lets a commit wait until this server holds the lease.  The client gets no error here, just as in the wait for the
@@ -238,8 +238,8 @@ await_lease(void)
 	{
 		bool		is_stopping = shared_state_worker_pid(WORKER_LAUNCHER) == 0 && shutdown_has_begun();
 
-		if (!is_abandoned && (is_stopping || is_given_up() || session_wait_has_client_left()))
-			abandon();
+		if (!is_abandoned && (is_stopping || is_interrupted_for_good() || session_wait_has_client_left()))
+			abandon_commit();
 		if (is_stopping)
 		{
 			process_flags_request_exit();
@@ -281,8 +281,8 @@ await_unconfirmed(void)
 	ConditionVariablePrepareToSleep(event);
 	while (!is_abandoned && !certainty_is_settled(end))
 	{
-		if (is_given_up() || session_wait_has_client_left())
-			abandon();
+		if (is_interrupted_for_good() || session_wait_has_client_left())
+			abandon_commit();
 		else
 			(void) ConditionVariableTimedSleep(event, SESSION_WAIT_INTERVAL_MS, WAIT_EVENT_SYNC_REP);
 	}
@@ -290,15 +290,15 @@ await_unconfirmed(void)
 }
 
 /*
- * Makes the coming commit wait for the standbys, by raising synchronous_commit until end_override().  SET and
+ * Makes the coming commit wait for the standbys, by raising synchronous_commit until restore_settings().  SET and
  * SHOW do not see the change.
  *
  * client_min_messages is raised too.  If the wait is interrupted, PostgreSQL warns the client, and with the
- * warning it would send its buffered output: results that look as if they were committed.  handle_message()
- * sees that warning all the same.
+ * warning it would send its buffered output: results that look as if they were committed.
+ * conceal_unconfirmed_commit() sees that warning all the same.
  */
 static void
-begin_override(void)
+override_settings(void)
 {
 	if (!guc_commit_quorum)
 		return;
@@ -310,9 +310,9 @@ begin_override(void)
 	setting_hook_force_client_min_messages(Max(client_min_messages, ERROR));
 }
 
-/* Restores the session's own settings after a commit or an abort, if begin_override() has overridden them. */
+/* Restores the session's own settings after a commit or an abort, if override_settings() has overridden them. */
 static void
-end_override(void)
+restore_settings(void)
 {
 	if (!is_overridden)
 		return;
@@ -329,7 +329,7 @@ end_override(void)
 
 /* Shuts down the connection to the client, which notices that at once, and receives none of the buffered output. */
 static void
-disconnect(void)
+disconnect_client(void)
 {
 	client_output_stop();
 	if (client_port_exists())
@@ -356,7 +356,7 @@ report_doubt(int level)
  * the log may hang.
  */
 static void
-abandon(void)
+abandon_commit(void)
 {
 	is_abandoned = true;
 	abandoned_begin();
@@ -370,7 +370,7 @@ abandon(void)
 	if (is_overridden)
 		setting_hook_force_client_min_messages(own_settings.client_min_messages);
 	report_doubt(WARNING_CLIENT_ONLY);
-	disconnect();
+	disconnect_client();
 	report_doubt(WARNING);
 }
 
@@ -392,9 +392,9 @@ end_abandoned(void)
 /*
  * Waits until a quorum has the WAL up to "end".
  *
- * An interrupt at most disconnects the client; see is_given_up().  The process keeps its locks and goes on waiting.
- * It gives up only when the server shuts down, which it recognizes by pg_leader's launcher process being gone; the
- * commit is then recorded as visible but unconfirmed.
+ * An interrupt at most disconnects the client; see is_interrupted_for_good().  The process keeps its locks and
+ * goes on waiting.  It gives up only when the server shuts down, which it recognizes by pg_leader's launcher process
+ * being gone; the commit is then recorded as visible but unconfirmed.
  */
 static void
 await_copies(XLogRecPtr end)
@@ -408,8 +408,8 @@ await_copies(XLogRecPtr end)
 		 */
 		if (!PostmasterIsAlive())
 			_exit(1);
-		if (!is_abandoned && is_given_up())
-			abandon();
+		if (!is_abandoned && is_interrupted_for_good())
+			abandon_commit();
 		if (is_abandoned && ProcDiePending && shared_state_worker_pid(WORKER_LAUNCHER) == 0)
 		{
 			certainty_raise_doubt(end);
@@ -434,7 +434,7 @@ await_copies(XLogRecPtr end)
  * wait here, as it may have been raised under any lock.  So it is withheld, and the client is disconnected.
  */
 static bool
-handle_message(ErrorData *message)
+conceal_unconfirmed_commit(ErrorData *message)
 {
 	static bool is_waiting = false;
 
@@ -454,7 +454,7 @@ handle_message(ErrorData *message)
 		message->sqlerrcode != ERRCODE_QUERY_CANCELED && certainty_has_read_doubtful())
 	{
 		message->output_to_client = false;
-		disconnect();
+		disconnect_client();
 		process_flags_request_exit();
 	}
 	return true;
@@ -472,7 +472,7 @@ handle_message(ErrorData *message)
  * reported for a transaction that has committed.
  */
 static bool
-confirm(XLogRecPtr end, bool is_visible)
+confirm_commit(XLogRecPtr end, bool is_visible)
 {
 	bool		has_waited = holds_interrupts;
 	bool		was_canceled;
@@ -489,7 +489,7 @@ confirm(XLogRecPtr end, bool is_visible)
 			shared_state_announce_change();
 	}
 	was_canceled = ((has_waited || is_overridden) && process_flags_take_cancel()) || canceled_ns != 0;
-	end_override();
+	restore_settings();
 	if (has_waited && ProcDiePending)
 		client_output_stop();
 	end_abandoned();
@@ -521,13 +521,13 @@ commits_begin_second_phase(void)
 	session_wait_until(is_lease_decided);
 	demand_lease();
 	process_flags_end_transaction_timeout();
-	begin_override();
+	override_settings();
 }
 
 void
 commits_end_second_phase(void)
 {
-	late_cancel_after_commit(confirm(XactLastRecEnd, true));
+	late_cancel_after_commit(confirm_commit(XactLastRecEnd, true));
 
 	/*
 	 * That record follows all that was read.  A further wait could be
@@ -553,7 +553,7 @@ static bool has_effect = false;
  * has seen is safe.
  */
 static void
-begin_end(bool prepares)
+before_commit(bool prepares)
 {
 	has_written = has_effect = false;
 
@@ -579,7 +579,7 @@ begin_end(bool prepares)
 		if (commit_pace_wait())
 			hold_interrupts();
 		if (prepares || !certainty_is_complete() || !unconfirmed_begin_commit())
-			begin_override();
+			override_settings();
 		await_lease();
 		has_written = !prepares;
 		return;
@@ -594,9 +594,9 @@ begin_end(bool prepares)
 
 /* Finishes the commit or PREPARE whose record ends at "end", and keeps a cancel or a timeout from denying it. */
 static void
-finish_end(XLogRecPtr end, bool is_visible)
+after_commit(XLogRecPtr end, bool is_visible)
 {
-	bool		was_canceled = confirm(end, is_visible);
+	bool		was_canceled = confirm_commit(end, is_visible);
 
 	if (has_effect)
 	{
@@ -625,15 +625,15 @@ end_of_prepare(void)
  * commits for them.
  */
 static void
-handle_event(XactEvent event, void *arg)
+handle_transaction_event(XactEvent event, void *arg)
 {
 	switch (event)
 	{
 		case XACT_EVENT_PRE_COMMIT:
-			begin_end(false);
+			before_commit(false);
 			break;
 		case XACT_EVENT_PRE_PREPARE:
-			begin_end(true);
+			before_commit(true);
 			break;
 		case XACT_EVENT_COMMIT:
 			certainty_forget_reads();
@@ -656,13 +656,13 @@ handle_event(XactEvent event, void *arg)
 			if (has_written && (lifecycle_has(GATE_ENDING) || !lifecycle_has(GATE_WRITE)))
 				XLogFlush(XactLastCommitEnd);
 			unconfirmed_end_transaction();
-			finish_end(XactLastCommitEnd, true);
+			after_commit(XactLastCommitEnd, true);
 			break;
 		case XACT_EVENT_PREPARE:
 			certainty_forget_reads();
 			means_to_write = false;
 			unconfirmed_end_transaction();
-			finish_end(end_of_prepare(), false);
+			after_commit(end_of_prepare(), false);
 			break;
 		case XACT_EVENT_ABORT:
 
@@ -671,7 +671,7 @@ handle_event(XactEvent event, void *arg)
 			means_to_write = is_transaction_exempt = holds_interrupts = false;
 			canceled_ns = 0;
 			unconfirmed_end_transaction();
-			end_override();
+			restore_settings();
 			end_abandoned();
 			late_cancel_end_transaction();
 			break;
@@ -683,9 +683,9 @@ handle_event(XactEvent event, void *arg)
 void
 commits_install(void)
 {
-	RegisterXactCallback(handle_event, NULL);
+	RegisterXactCallback(handle_transaction_event, NULL);
 	abandoned_install();
 	subscriber_reports_install();
 	log_hook_see_all_warnings();
-	log_hook_add_filter(handle_message);
+	log_hook_add_filter(conceal_unconfirmed_commit);
 }

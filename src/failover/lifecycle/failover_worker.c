@@ -114,7 +114,7 @@
  * written outside the cluster.
  */
 static RejoinNeed
-find_need(const Turn *turn)
+find_rejoin_need(const Turn *turn)
 {
 	return lifecycle_has(GATE_POSITION) ? turn->life.receiver.rejoin_need : REJOIN_FOREIGN;
 }
@@ -124,10 +124,10 @@ find_need(const Turn *turn)
  * leader as its source.
  */
 static bool
-demote_may_rejoin(const Turn *turn)
+may_rejoin_now(const Turn *turn)
 {
 	uint64		term = turn->published.raft.leader_term;
-	RejoinNeed	need = find_need(turn);
+	RejoinNeed	need = find_rejoin_need(turn);
 
 	if (need == REJOIN_NOT_NEEDED || turn->leader_id == RAFT_NO_NODE)
 		return false;
@@ -157,12 +157,12 @@ demote_may_rejoin(const Turn *turn)
  * The node confirms no more WAL until it has restarted, so it restarts even if neither is planned.
  */
 static long
-demote_await_mark(const Turn *turn)
+await_data_mark(const Turn *turn)
 {
 	if (!turn->life.is_marked)
 		return TURN_WATCH_MS;
-	if (turn->life.cause == ON_MAY_REJOIN && demote_may_rejoin(turn))
-		rejoin_plan_make(find_need(turn), turn->leader_id, turn->published.raft.leader_term);
+	if (turn->life.cause == ON_MAY_REJOIN && may_rejoin_now(turn))
+		rejoin_plan_make(find_rejoin_need(turn), turn->leader_id, turn->published.raft.leader_term);
 	(void) transition_make(SET_OF(ON_MARKED));
 	return 0;
 }
@@ -204,7 +204,7 @@ end_sessions(void)
  * managers report as a failure.
  */
 static long
-demote_restart(const Turn *turn)
+restart_as_standby(const Turn *turn)
 {
 	promote_await_end();
 	await_ticker(turn);
@@ -348,7 +348,7 @@ observe_standby(const Turn *turn)
 		EITHER(has_leader, ON_LEADER, ON_NO_LEADER) |
 		EITHER(follow_is_confirming(turn), ON_CONFIRMING, ON_NOT_CONFIRMING) |
 		EITHER(life->receiver.rejoin_need != REJOIN_NOT_NEEDED, ON_DIVERGED, ON_NOT_DIVERGED) |
-		EVENT_IF(needs_rejoin && demote_may_rejoin(turn), ON_MAY_REJOIN) |
+		EVENT_IF(needs_rejoin && may_rejoin_now(turn), ON_MAY_REJOIN) |
 		EVENT_IF(life->restart_request == ON_STANDBY_RESTART, ON_STANDBY_RESTART) |
 		EVENT_IF(follow_meets_torn_record(turn), ON_TORN_RECORD) |
 		EVENT_IF(has_leader && life->receiver.awaits_abandoned &&
@@ -378,7 +378,7 @@ is_telling_of_force(const Turn *turn)
  * transitions chooses the server's next state.
  */
 static ServerSet
-observe(const Turn *turn)
+observe_events(const Turn *turn)
 {
 	ServerSet	events = EVENT_IF(turn->granted_timeline != 0, ON_GRANTED) |
 	EVENT_IF(turn->published.raft.must_stop && !is_telling_of_force(turn), ON_DEPOSED) |
@@ -408,7 +408,7 @@ observe(const Turn *turn)
 
 /* Returns whether a request that was made at "asked_ns", or never if that is 0, is at most "duration_ns" old. */
 static bool
-is_in_force(const Turn *turn, uint64 asked_ns, uint64 duration_ns)
+is_request_in_force(const Turn *turn, uint64 asked_ns, uint64 duration_ns)
 {
 	return asked_ns != 0 && clock_elapsed_ns(asked_ns, turn->now_ns) <= duration_ns;
 }
@@ -419,14 +419,14 @@ is_in_force(const Turn *turn, uint64 asked_ns, uint64 duration_ns)
  * pg_leader.max_replay_lag.
  */
 static long
-follow(const Turn *turn)
+follow_and_hurry_replay(const Turn *turn)
 {
 	long		wait_ms = follow_leader(turn);
 
-	if (is_in_force(turn, turn->life.replay_now_ns, REPLAY_NOW_NS))
+	if (is_request_in_force(turn, turn->life.replay_now_ns, REPLAY_NOW_NS))
 		replay_unblock();
-	else if (is_in_force(turn, turn->life.cancel_asked_ns,
-						 CANCEL_HEARTBEATS * turn->published.raft.timings.heartbeat_interval_ns))
+	else if (is_request_in_force(turn, turn->life.cancel_asked_ns,
+								 CANCEL_HEARTBEATS * turn->published.raft.timings.heartbeat_interval_ns))
 		replay_cancel_holders();
 	else
 		return wait_ms;
@@ -438,7 +438,7 @@ follow(const Turn *turn)
  * loop.
  */
 static long
-act(const Turn *turn)
+run_state_action(const Turn *turn)
 {
 	switch (turn->life.state)
 	{
@@ -448,12 +448,12 @@ act(const Turn *turn)
 		case SERVER_CATCHING_UP:
 		case SERVER_STREAMING:
 		case SERVER_DIVERGED:
-			return follow(turn);
+			return follow_and_hurry_replay(turn);
 		case SERVER_MARKING:
-			return demote_await_mark(turn);
+			return await_data_mark(turn);
 		case SERVER_RESTARTING:
 		case SERVER_DEMOTING:
-			return demote_restart(turn);
+			return restart_as_standby(turn);
 		case SERVER_DRAINING:
 			return promote_drain(turn);
 		case SERVER_PROMOTING:
@@ -528,11 +528,11 @@ take_turn(Turn *turn)
 	if (!begin_turn(turn))
 	{
 		if (turn->life.state == SERVER_RESTARTING)
-			return act(turn);
+			return run_state_action(turn);
 		return transition_make(EVENT_IF(turn->life.has_start_failed, ON_FAILED_START)) ? 0 : TURN_IDLE_MS;
 	}
 	watch_progress(turn);
-	events = observe(turn);
+	events = observe_events(turn);
 	if (transition_make(events))
 	{
 		if (lifecycle_read().cause == ON_NO_PROGRESS)
@@ -544,7 +544,7 @@ take_turn(Turn *turn)
 	data_check_record_progress(&turn->published);
 	server_list_record(&turn->published);
 	follow_forget_failure(turn);
-	wait_ms = act(turn);
+	wait_ms = run_state_action(turn);
 	return finish_rejoin(turn) || turn->life.state != SERVER_STREAMING ?
 		wait_ms : Min(wait_ms, TURN_WATCH_MS);
 }

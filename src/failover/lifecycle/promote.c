@@ -79,7 +79,7 @@ static uint64 requested_ns = 0;
  * lock of the shared state, and only while the flag GATE_RECEIVE is set, which it is not during a promotion.
  */
 static bool
-has_stopped_receiving(const Turn *turn)
+stop_receiving(const Turn *turn)
 {
 	pid_t		pid = position_receiver_pid();
 
@@ -124,7 +124,7 @@ promote_drain(const Turn *turn)
 	 * damaged record it never would, because recovery keeps starting new
 	 * walreceivers.
 	 */
-	has_stopped = has_stopped_receiving(turn);
+	has_stopped = stop_receiving(turn);
 	tail = wal_tail_examine(&damage);
 	if (tail == WAL_TAIL_DAMAGED)
 		decline_promotion(damage);

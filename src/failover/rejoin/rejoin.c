@@ -70,7 +70,7 @@ static int	paused_s;
 
 /* Durably records the next step in the plan of the rewind or clone. */
 static void
-go_on_with(RejoinPlan *plan, RejoinStep step)
+record_next_step(RejoinPlan *plan, RejoinStep step)
 {
 	plan->step = step;
 	if (step == STEP_FAILED)
@@ -83,7 +83,7 @@ go_on_with(RejoinPlan *plan, RejoinStep step)
  * note will show it.
  */
 static bool
-has_failed(RejoinPlan *plan, const char *error)
+record_failure(RejoinPlan *plan, const char *error)
 {
 	if (error != NULL)
 		note_text_copy(plan->failure, error, sizeof(plan->failure));
@@ -120,7 +120,7 @@ has_waited_long(const RejoinPlan *plan)
 
 /* Returns the ID of the node that is asked first for its data, which is the leader if the plan's ID is valid. */
 static int
-first_node(const RejoinPlan *plan)
+first_node_to_ask(const RejoinPlan *plan)
 {
 	return plan->leader_id >= 0 && plan->leader_id < nodes->membership.count ? plan->leader_id : 0;
 }
@@ -137,7 +137,7 @@ address_source(RejoinPlan *plan, int node_id, RejoinSource *source)
 	source->timeouts = &plan->timeouts;
 	source->round = plan->round;
 	source->name = nodes->addresses[node_id];
-	source->port = plan->ports[plan->ports[node_id] != 0 ? node_id : first_node(plan)];
+	source->port = plan->ports[plan->ports[node_id] != 0 ? node_id : first_node_to_ask(plan)];
 	if (source->port == 0)
 		source->port = PostPortNumber;
 	return node_id != guc_node_id && source->port != REJOIN_NO_SOURCE &&
@@ -161,13 +161,13 @@ find_source(RejoinPlan *plan, bool is_logged, RejoinSource *best, bool *is_leade
 		RejoinSource source;
 		char	   *error;
 
-		if (!address_source(plan, (first_node(plan) + i) % count, &source))
+		if (!address_source(plan, (first_node_to_ask(plan) + i) % count, &source))
 			continue;
 		if ((error = rejoin_source_identify(&source)) != NULL)
 		{
 			if (i == 0)
 			{
-				(void) has_failed(plan, error);
+				(void) record_failure(plan, error);
 				*is_leader_full = source.is_busy;
 			}
 			if (is_logged)
@@ -264,7 +264,7 @@ is_still_there(const RejoinSource *source)
  * a rewind has set aside has passed this check, and has taken its record along.
  */
 static bool
-keeps_outside_data(RejoinPlan *plan, const RejoinLoss *loss)
+keep_outside_data(RejoinPlan *plan, const RejoinLoss *loss)
 {
 	OutsideLoss outside;
 
@@ -273,9 +273,9 @@ keeps_outside_data(RejoinPlan *plan, const RejoinLoss *loss)
 	outside = assess_outside(loss);
 	plan->obstacle = rejoin_rules_outside_obstacle(&outside);
 	if (plan->obstacle == OBSTACLE_NONE)
-		return has_failed(plan, outside.has_failed ? "WAL that may have commits cannot be read" : NULL);
+		return record_failure(plan, outside.has_failed ? "WAL that may have commits cannot be read" : NULL);
 	plan->acknowledged = outside.commits;
-	(void) has_failed(plan, psprintf(KEPT_DATA_SENTINEL "%s", rejoin_plan_describe_outside(plan)));
+	(void) record_failure(plan, psprintf(KEPT_DATA_SENTINEL "%s", rejoin_plan_describe_outside(plan)));
 	ereport(WARNING,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 			 errmsg("node %d refuses to discard data that the cluster has not written", guc_node_id),
@@ -294,7 +294,7 @@ keeps_outside_data(RejoinPlan *plan, const RejoinLoss *loss)
  * replaced.
  */
 static bool
-may_replace(RejoinPlan *plan, List *history, bool is_final)
+approve_replacement(RejoinPlan *plan, List *history, bool is_final)
 {
 	RejoinLoss	loss;
 
@@ -320,7 +320,7 @@ may_replace(RejoinPlan *plan, List *history, bool is_final)
 	}
 
 	/* A consent by pg_leader.allow_discard covers all that is lost. */
-	if (!loss.is_acknowledged && keeps_outside_data(plan, &loss))
+	if (!loss.is_acknowledged && keep_outside_data(plan, &loss))
 		return false;
 	if (!is_final)
 		return true;
@@ -352,7 +352,7 @@ is_rewind_ruled_out(RejoinPlan *plan, const char *error)
 		ereport(LOG,
 				(errmsg("node %d cannot be rewound", guc_node_id),
 				 errdetail_internal("%s", error)));
-	return has_failed(plan, error);
+	return record_failure(plan, error);
 }
 
 /* Returns how many voters have the WAL that the primary had at the last attempt, including the primary. */
@@ -377,7 +377,7 @@ count_copies(RejoinPlan *plan, const RejoinSource *primary)
  * that source, instead of counting the error towards a clone.
  */
 static bool
-waits_for(RejoinPlan *plan, const RejoinSource *source, const char *error)
+handle_source_error(RejoinPlan *plan, const RejoinSource *source, const char *error)
 {
 	int			needed = membership_copies(&nodes->membership).needed;
 
@@ -387,7 +387,7 @@ waits_for(RejoinPlan *plan, const RejoinSource *source, const char *error)
 		return false;
 	}
 	busy_at = source->position;
-	(void) has_failed(plan, error);
+	(void) record_failure(plan, error);
 	ereport(LOG,
 			(errmsg("the rewind of node %d waits for node %d", guc_node_id, source->node_id),
 			 errdetail_internal("%s", error)));
@@ -414,7 +414,7 @@ prepare_rewind(RejoinPlan *plan)
 		RejoinSource source;
 		const char *error;
 
-		if (!await_source(plan, PATIENCE_NS, &source) || !may_replace(plan, source.history, false))
+		if (!await_source(plan, PATIENCE_NS, &source) || !approve_replacement(plan, source.history, false))
 			return STEP_FAILED;
 		source.is_awaited = waits > 0;
 		error = rejoin_source_check_rewind(&source, plan->fork);
@@ -426,7 +426,7 @@ prepare_rewind(RejoinPlan *plan)
 			 */
 			if (is_rewind_ruled_out(plan, rejoin_files_check_rewind()))
 				return STEP_COPY;
-			if (!may_replace(plan, source.history, true))
+			if (!approve_replacement(plan, source.history, true))
 				return STEP_FAILED;
 			plan->is_lost = true;
 
@@ -437,7 +437,7 @@ prepare_rewind(RejoinPlan *plan)
 			plan->wasted_s = 0;
 			return STEP_REWINDING;
 		}
-		if (!waits_for(plan, &source, error))
+		if (!handle_source_error(plan, &source, error))
 			failures += is_still_there(&source);
 		else if (is_still_there(&source) && ++waits == REJOIN_ATTEMPTS)
 		{
@@ -493,7 +493,7 @@ rewind_data(RejoinPlan *plan)
 		const char *error;
 
 		if (!await_source(plan, REWIND_PATIENCE_NS, &source) || !rejoin_rules_is_primary(plan, &source) ||
-			!may_replace(plan, source.history, true))
+			!approve_replacement(plan, source.history, true))
 			break;
 		source.is_awaited = is_awaited;
 		error = rejoin_source_check_rewind(&source, plan->fork);
@@ -512,16 +512,16 @@ rewind_data(RejoinPlan *plan)
 				break;
 			rejoin_files_add_tablespaces(source.places);
 			plan->is_overwritten = true;
-			go_on_with(plan, STEP_COPY);
+			record_next_step(plan, STEP_COPY);
 			error = rejoin_tools_rewind(REJOIN_FORMER, &source, &is_untouched);
-			if (!has_failed(plan, error))
+			if (!record_failure(plan, error))
 				return finish_rewind(plan, &source);
 			if (!is_untouched)
 				break;
 			plan->is_overwritten = false;
-			go_on_with(plan, STEP_REWINDING);
+			record_next_step(plan, STEP_REWINDING);
 		}
-		is_awaited = error != NULL && waits_for(plan, &source, error);
+		is_awaited = error != NULL && handle_source_error(plan, &source, error);
 		failures += error != NULL && !is_awaited && is_still_there(&source);
 		pause_for(1);
 	}
@@ -544,7 +544,7 @@ is_clone_ruled_out(RejoinPlan *plan, const char *error)
 		ereport(LOG,
 				(errmsg("node %d cannot take a base backup", guc_node_id),
 				 errdetail_internal("%s", error)));
-	return has_failed(plan, error);
+	return record_failure(plan, error);
 }
 
 /*
@@ -576,7 +576,7 @@ find_near_standby(RejoinPlan *plan, const RejoinSource *primary, RejoinSource *s
  * missing.  Data that a failed rewind has overwritten is of no use, so it gives way to the clone if need be.
  */
 static bool
-has_room(RejoinPlan *plan, RejoinCopy *copy)
+make_room_for_copy(RejoinPlan *plan, RejoinCopy *copy)
 {
 	if (rejoin_tools_prepare_copy(copy, &plan->shortage))
 		return true;
@@ -590,7 +590,7 @@ has_room(RejoinPlan *plan, RejoinCopy *copy)
 			return true;
 	}
 	plan->obstacle = OBSTACLE_NO_ROOM;
-	(void) has_failed(plan, clone_rules_describe_shortage(&plan->shortage));
+	(void) record_failure(plan, clone_rules_describe_shortage(&plan->shortage));
 	ereport(WARNING,
 			(errcode(ERRCODE_DISK_FULL),
 			 errmsg("node %d has no room for a base backup", guc_node_id),
@@ -613,20 +613,20 @@ take_copy(RejoinPlan *plan, RejoinSource *source, const RejoinSource *primary)
 
 	if (is_clone_ruled_out(plan, program_check("pg_basebackup")) ||
 		is_clone_ruled_out(plan, rejoin_files_check_replace()) ||
-		!may_replace(plan, source->history, false))
+		!approve_replacement(plan, source->history, false))
 		return false;
 	rejoin_source_inspect(source);
 	if (is_clone_ruled_out(plan, source->obstacle))
 		return false;
 	rejoin_files_prepare_copy(source->places);
-	if (!has_room(plan, &copy))
+	if (!make_room_for_copy(plan, &copy))
 		return false;
 	ereport(LOG,
 			(errmsg("node %d takes a base backup of node %d", guc_node_id, source->node_id),
 			 rejoin_rules_is_primary(plan, source) ? 0 :
 			 primary != NULL ? errdetail("This standby is in the same zone, and keeps up with the primary.") :
 			 errdetail("No primary answers, and this standby has all WAL that this node has confirmed.")));
-	if (!has_failed(plan, rejoin_tools_copy(&copy)) && may_replace(plan, copy.history, true))
+	if (!record_failure(plan, rejoin_tools_copy(&copy)) && approve_replacement(plan, copy.history, true))
 		return true;
 	plan->wasted_s = clone_rules_add_waste(plan->wasted_s, copy.busy_s);
 	rejoin_files_prepare_copy(source->places);
@@ -719,31 +719,31 @@ carry_out_step(RejoinPlan *plan)
 	if (plan->step <= STEP_COPY)
 		(void) transition_make(SET_OF(plan->step == STEP_COPY ? ON_CLONE : ON_REWIND));
 	if (rejoin_rules_must_hold_wal(plan) &&
-		has_failed(plan, archive_held_collect(plan->is_foreign ? HELD_OF_FOREIGN_DATA : HELD_AT_REJOIN)))
-		go_on_with(plan, STEP_FAILED);
+		record_failure(plan, archive_held_collect(plan->is_foreign ? HELD_OF_FOREIGN_DATA : HELD_AT_REJOIN)))
+		record_next_step(plan, STEP_FAILED);
 	switch (plan->step)
 	{
 		case STEP_REWIND:
-			go_on_with(plan, prepare_rewind(plan));
+			record_next_step(plan, prepare_rewind(plan));
 			break;
 		case STEP_REWINDING:
-			go_on_with(plan, rewind_data(plan));
+			record_next_step(plan, rewind_data(plan));
 			break;
 		case STEP_COPY:
-			go_on_with(plan, clone_data(plan));
+			record_next_step(plan, clone_data(plan));
 			break;
 		case STEP_CLEAR:
 			rejoin_files_clear();
 			plan->is_lost = false;
-			go_on_with(plan, STEP_RETURN_COPY);
+			record_next_step(plan, STEP_RETURN_COPY);
 			break;
 		case STEP_RETURN_FORMER:
 			rejoin_files_return(REJOIN_FORMER);
-			go_on_with(plan, STEP_DONE);
+			record_next_step(plan, STEP_DONE);
 			break;
 		case STEP_RETURN_COPY:
 			rejoin_files_return(REJOIN_COPY);
-			go_on_with(plan, STEP_DONE);
+			record_next_step(plan, STEP_DONE);
 			break;
 		case STEP_DONE:
 		case STEP_FAILED:

@@ -45,7 +45,7 @@
  * the next start of the server goes on.  The failover worker removes the plan when the
  * node streams and confirms again.
  *
- * Nothing changes before may_replace() in rejoin.c knows that the source has all commits
+ * Nothing changes before approve_replacement() in rejoin.c knows that the source has all commits
  * which this node knows to be acknowledged or which were made outside the cluster, and has
  * saved the WAL that the source lacks (rejoin_loss.h, rejoin_save.h).  Otherwise the server
  * starts with its old data, and "note" says why.

@@ -46,7 +46,7 @@ static const char *const emptied[] = {EMPTIED_DIRECTORIES};
 
 /* Ends the postmaster with the error in errno, for an action on that path. */
 static void
-fail(const char *action, const char *path)
+exit_on_file_error(const char *action, const char *path)
 {
 	ereport(FATAL,
 			(errcode_for_file_access(),
@@ -62,7 +62,7 @@ exists(const char *path)
 	if (lstat(path, &found) == 0)
 		return true;
 	if (errno != ENOENT && errno != ENOTDIR)
-		fail("stat", path);
+		exit_on_file_error("stat", path);
 	return false;
 }
 
@@ -102,7 +102,7 @@ file_name(const char *path)
 
 /* Renames a file or directory out of the way, within its directory or into the data directory.  Returns its path. */
 static char *
-leave_behind(const char *path, bool at_top)
+put_out_of_the_way(const char *path, bool at_top)
 {
 	const char *name = file_name(path);
 	char	   *left = psprintf("%.*s" LEFT_PREFIX "%s." INT64_FORMAT, at_top ? 0 : (int) (name - path), path, name,
@@ -111,7 +111,7 @@ leave_behind(const char *path, bool at_top)
 	while (exists(left))
 		left = psprintf("%s_", left);
 	if (rename(path, left) != 0)
-		fail("remove", path);
+		exit_on_file_error("remove", path);
 	return left;
 }
 
@@ -119,7 +119,7 @@ leave_behind(const char *path, bool at_top)
 static void
 keep_elsewhere(const char *path, bool at_top)
 {
-	const char *left = leave_behind(path, at_top);
+	const char *left = put_out_of_the_way(path, at_top);
 
 	sync_directory(".");
 	ereport(WARNING,
@@ -139,7 +139,7 @@ remove_path(const char *path)
 	/* On a read-only file system, unlink() fails for a missing name too. */
 	if (!exists(path) || (is_directory(path) ? rmtree(path, true) : unlink(path) == 0 || errno == ENOENT))
 		return;
-	left = leave_behind(path, false);
+	left = put_out_of_the_way(path, false);
 	ereport(WARNING,
 			(errmsg("could not remove \"%s\", and renamed it to \"%s\"", path, left),
 			 errhint("The server does not need it.  Remove it.")));
@@ -149,7 +149,7 @@ static void
 make_directory(const char *path)
 {
 	if (MakePGDirectory(path) != 0 && errno != EEXIST)
-		fail("create directory", path);
+		exit_on_file_error("create directory", path);
 }
 
 /* Renames a file or directory.  "to" must not exist, or must be a file or an empty directory. */
@@ -157,7 +157,7 @@ static void
 move(const char *from, const char *to)
 {
 	if (rename(from, to) != 0)
-		fail("move", from);
+		exit_on_file_error("move", from);
 }
 
 /*
@@ -477,7 +477,7 @@ rejoin_files_add_tablespaces(List *leaders_places)
  * changes the link to that.
  */
 static void
-settle_tablespaces(const char *tablespaces)
+lift_copied_tablespaces(const char *tablespaces)
 {
 	static const char ending[] = "/" REJOIN_COPY;
 	ListCell   *cell;
@@ -506,7 +506,7 @@ settle_tablespaces(const char *tablespaces)
 		remove_from(place, REJOIN_COPY);
 		remove_path(new_link);
 		if (symlink(place, new_link) != 0)
-			fail("create symbolic link", new_link);
+			exit_on_file_error("create symbolic link", new_link);
 		move(new_link, path);
 	}
 	sync_directory(tablespaces);
@@ -528,7 +528,7 @@ rejoin_files_check_replace(void)
 
 /* Returns a clause if pg_rewind could not write in pg_wal or in a tablespace's location; otherwise NULL. */
 static char *
-check_place(const char *place)
+check_rewind_can_write(const char *place)
 {
 	if (access(place, R_OK | W_OK | X_OK) != 0)
 		return psprintf("\"%s\" cannot be written (%s)", place, strerror(errno));
@@ -544,7 +544,7 @@ rejoin_files_check_rewind(void)
 	foreach(cell, lcons(XLOGDIR, list_places(TABLESPACES)))
 	{
 		if (problem == NULL)
-			problem = check_place(lfirst(cell));
+			problem = check_rewind_can_write(lfirst(cell));
 	}
 	for (const char *const *name = DATABASE_FILES; *name != NULL && problem == NULL; name++)
 	{
@@ -637,7 +637,7 @@ rejoin_files_set_aside(void)
 	 */
 	if (!exists(link_to_wal) &&
 		symlink(psprintf("%s/" XLOGDIR, DataDir), link_to_wal) != 0)
-		fail("create symbolic link", link_to_wal);
+		exit_on_file_error("create symbolic link", link_to_wal);
 	sync_directory(REJOIN_FORMER "/global");
 	sync_directory(REJOIN_FORMER);
 	sync_directory(".");
@@ -734,7 +734,7 @@ rejoin_files_return(const char *directory)
 {
 	char	   *control = psprintf("%s/" CONTROL_FILE, directory);
 
-	settle_tablespaces(psprintf("%s/" TABLESPACES, directory));
+	lift_copied_tablespaces(psprintf("%s/" TABLESPACES, directory));
 	for (const char *const *name = DATABASE_FILES; *name != NULL; name++)
 	{
 		char	   *path = psprintf("%s/%s", directory, *name);

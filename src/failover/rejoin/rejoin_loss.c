@@ -32,7 +32,7 @@ read_control_file(void)
  * even if the WAL at the fork has been removed.
  */
 static bool
-has_passed(List *history, XLogRecPtr fork)
+may_have_wal_beyond(List *history, XLogRecPtr fork)
 {
 	ControlFileData *control = read_control_file();
 	WalScan		scan;
@@ -91,7 +91,7 @@ rejoin_loss_assess(TimeLineID own_timeline, bool is_foreign, List *other,
 	loss->fork = fork.lsn;
 	loss->is_fork_unknown = fork.timeline == 0 || (is_foreign && fork.timeline == own_timeline);
 	loss->has_own_wal = loss->is_fork_unknown;
-	if (!has_passed(loss->history, fork.lsn))
+	if (!may_have_wal_beyond(loss->history, fork.lsn))
 		return;
 	loss->has_own_wal = true;
 

@@ -203,7 +203,7 @@ rejoin_plan_describe_outside(const RejoinPlan *plan)
  * the cluster ("foreign") no walreceiver runs, so there a new term always allows a new attempt.
  */
 static bool
-has_failed(const RejoinPlan *plan, uint64 leader_term)
+is_failure_in_force(const RejoinPlan *plan, uint64 leader_term)
 {
 	List	   *own;
 	List	   *leaders;
@@ -244,7 +244,7 @@ rejoin_plan_obstacle(uint64 leader_term)
 	RejoinPlan	plan;
 	PostedNote	note = {FINDING_NOT_FOLLOWING};
 
-	if (!rejoin_plan_read(&plan) || !has_failed(&plan, leader_term))
+	if (!rejoin_plan_read(&plan) || !is_failure_in_force(&plan, leader_term))
 	{
 		if (guc_rejoin && is_paused())
 			note.text = "It cannot follow the leader, "
@@ -317,7 +317,7 @@ rejoin_plan_may_begin(uint64 leader_term)
 
 	if (!guc_rejoin || is_paused())
 		return false;
-	if (!rejoin_plan_read(&plan) || !has_failed(&plan, leader_term))
+	if (!rejoin_plan_read(&plan) || !is_failure_in_force(&plan, leader_term))
 		return true;
 	facts.may_discard = rejoin_plan_may_discard(&plan);
 	retry = rejoin_rules_retry(&plan, &facts);

@@ -47,7 +47,7 @@
 
 /* Logs the error in errno for an action on that path, and returns false. */
 static bool
-fail(const char *action, const char *path)
+log_file_error(const char *action, const char *path)
 {
 	ereport(LOG,
 			(errcode_for_file_access(),
@@ -120,7 +120,7 @@ make_room(int64 allowed)
 				(errmsg("removing saved WAL in \"%s\" to stay within pg_leader.max_saved_wal_size",
 						oldest)));
 		if (rename(oldest, INCOMPLETE) != 0)
-			return fail("rename directory", oldest);
+			return log_file_error("rename directory", oldest);
 		if (!remove_incomplete())
 			return false;
 	}
@@ -161,9 +161,9 @@ copy_wal_file(const char *name)
 	bool		is_copied;
 
 	if (from < 0)
-		return fail("open file", path);
+		return log_file_error("open file", path);
 	to = OpenTransientFile(psprintf(INCOMPLETE "/%s", name), O_WRONLY | O_CREAT | O_EXCL | PG_BINARY);
-	is_copied = (to >= 0 && copy_content(from, to)) || fail("save file", path);
+	is_copied = (to >= 0 && copy_content(from, to)) || log_file_error("save file", path);
 	if (to >= 0)
 		(void) CloseTransientFile(to);
 	(void) CloseTransientFile(from);
@@ -178,7 +178,7 @@ static bool
 copy_wal(List *history, const XLogSegNo *segments, int count, const char *history_file, const char *path)
 {
 	if (MakePGDirectory(INCOMPLETE) != 0)
-		return fail("create directory", INCOMPLETE);
+		return log_file_error("create directory", INCOMPLETE);
 	if (history_file != NULL && !copy_wal_file(history_file))
 		return false;
 	for (int i = 0; i < count; i++)
@@ -187,7 +187,7 @@ copy_wal(List *history, const XLogSegNo *segments, int count, const char *histor
 			return false;
 	}
 	fsync_fname(INCOMPLETE, true);
-	return rename(INCOMPLETE, path) == 0 || fail("rename directory", INCOMPLETE);
+	return rename(INCOMPLETE, path) == 0 || log_file_error("rename directory", INCOMPLETE);
 }
 
 /*
@@ -198,8 +198,8 @@ copy_wal(List *history, const XLogSegNo *segments, int count, const char *histor
  * it does not take the place of a segment.
  */
 static bool
-store(List *history, const XLogSegNo *segments, int count, int64 limit,
-	  const char *path)
+store_segments(List *history, const XLogSegNo *segments, int count, int64 limit,
+			   const char *path)
 {
 	int64		room = limit - (int64) count * wal_segment_size;
 	char		name[MAXFNAMELEN];
@@ -210,7 +210,7 @@ store(List *history, const XLogSegNo *segments, int count, int64 limit,
 	if (history_size > room)
 		history_size = 0;
 	if (MakePGDirectory(REJOIN_SAVED) != 0 && errno != EEXIST)
-		return fail("create directory", REJOIN_SAVED);
+		return log_file_error("create directory", REJOIN_SAVED);
 	if (access(path, F_OK) != 0 &&
 		!(remove_incomplete() && make_room(room - history_size) &&
 		  (count == 0 || copy_wal(history, segments, count, history_size > 0 ? name : NULL, path))))
@@ -276,7 +276,7 @@ count_commits(List *history, XLogRecPtr from, const XLogSegNo *segments, int cou
  * that has or may have commits could not be written.
  */
 static bool
-save(const RejoinLoss *loss, XLogRecPtr from, const char *path)
+save_wal_from(const RejoinLoss *loss, XLogRecPtr from, const char *path)
 {
 	List	   *history = loss->history;
 	int64		limit = (int64) guc_max_saved_wal_mb * 1024 * 1024;
@@ -304,7 +304,7 @@ save(const RejoinLoss *loss, XLogRecPtr from, const char *path)
 		segments += total - count;
 	if (count < total)
 		commits = count_commits(history, from, segments, count, &has_unread_wal);
-	if (!store(history, segments, count, limit, path))
+	if (!store_segments(history, segments, count, limit, path))
 	{
 		bool		may_have_commits = commits > 0 || has_unread_wal;
 
@@ -344,7 +344,7 @@ rejoin_save_wal(const RejoinLoss *loss, int64 planned_at_s)
 	XLogRecPtr	from = loss->is_fork_unknown ? InvalidXLogRecPtr : loss->fork;
 	char	   *path = directory_path(planned_at_s, from);
 
-	if (strcmp(path, reported) != 0 && !save(loss, from, path))
+	if (strcmp(path, reported) != 0 && !save_wal_from(loss, from, path))
 		return false;
 	strlcpy(reported, path, sizeof(reported));
 	return true;

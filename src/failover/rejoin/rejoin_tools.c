@@ -146,7 +146,7 @@ log_line(Program *program, const char *line)
  * that connects to no server; only the others have a time limit.
  */
 static char *
-run(Program *program, const RejoinSource *source, Output *output)
+run_program(Program *program, const RejoinSource *source, Output *output)
 {
 	program->take_line = log_line;
 	program->context = output;
@@ -192,8 +192,8 @@ write_service(const CloneLogin *login)
 }
 
 /*
- * Like run(), for a program that connects to the source of a rewind or clone.  It gets the passwords of the login,
- * and a time limit on its silence.
+ * Like run_program(), for a program that connects to the source of a rewind or clone.  It gets the passwords of
+ * the login, and a time limit on its silence.
  */
 static char *
 run_client(Program *program, const CloneLogin *login, const RejoinSource *source, Output *output)
@@ -208,7 +208,7 @@ run_client(Program *program, const CloneLogin *login, const RejoinSource *source
 	if (login->service != NULL)
 		error = write_service(login);
 	if (error == NULL)
-		error = run(program, source, output);
+		error = run_program(program, source, output);
 	(void) unlink(login->service_file);
 	return error;
 }
@@ -318,7 +318,7 @@ rejoin_tools_recover(const char *directory, TimeLineID timeline, XLogRecPtr fork
 		pass_setting(&postgres, standby_limit_names[i]);
 	limit_shared_memory(&postgres);
 	program_add(&postgres, "template1");
-	return run(&postgres, NULL, &output);
+	return run_program(&postgres, NULL, &output);
 }
 
 /*
@@ -327,7 +327,7 @@ rejoin_tools_recover(const char *directory, TimeLineID timeline, XLogRecPtr fork
  * page's header, and replay would reach it only with a further record, which an idle primary never writes.
  */
 static void
-await_last_record_only(const char *directory)
+lower_min_recovery_point(const char *directory)
 {
 	bool		is_sound;
 	ControlFileData *control = get_controlfile(directory, &is_sound);
@@ -344,7 +344,7 @@ await_last_record_only(const char *directory)
  * again.  After that, its end would make a clone necessary.
  */
 static bool
-awaits_source(Program *program, int idle_s)
+extend_wait_for_source(Program *program, int idle_s)
 {
 	const Output *output = program->context;
 
@@ -387,7 +387,7 @@ rejoin_tools_rewind(const char *directory, RejoinSource *source, bool *is_untouc
 	program_add(&rewind, "--source-server");
 	program_add(&rewind, login.conninfo);
 	program_add(&rewind, "--no-ensure-shutdown");
-	rewind.extends_timeout = awaits_source;
+	rewind.extends_timeout = extend_wait_for_source;
 	error = run_client(&rewind, &login, source, &output);
 	*is_untouched = error != NULL && !output.has_rewind_begun;
 	source->is_busy = error != NULL && (rewind.has_timed_out || is_transient(error));
@@ -402,13 +402,13 @@ rejoin_tools_rewind(const char *directory, RejoinSource *source, bool *is_untouc
 	if (error == NULL && access(psprintf("%s/" BACKUP_LABEL_FILE, directory), F_OK) != 0)
 		return pstrdup("pg_rewind has found nothing to do");
 	if (error == NULL)
-		await_last_record_only(directory);
+		lower_min_recovery_point(directory);
 	return error;
 }
 
 /* Returns whether the base backup in the given directory has this server's system identifier, and logs if not. */
 static bool
-is_same_database(const char *directory)
+check_same_database(const char *directory)
 {
 	bool		is_own_sound;
 	bool		is_copy_sound;
@@ -430,7 +430,7 @@ is_same_database(const char *directory)
  * the other nodes may need this node's vote, which they would lack until the end of the copy.
  */
 static bool
-has_primary(Program *program)
+watch_primary(Program *program)
 {
 	Output	   *output = program->context;
 
@@ -453,7 +453,7 @@ run_copy(Program *basebackup, RejoinCopy *copy)
 	if (copy->watched != NULL)
 	{
 		output.watch = rejoin_source_watch(copy->watched);
-		basebackup->goes_on = has_primary;
+		basebackup->goes_on = watch_primary;
 	}
 	error = run_client(basebackup, &copy->command.login, copy->source, &output);
 	if (copy->watched != NULL)
@@ -518,7 +518,7 @@ rejoin_tools_copy(RejoinCopy *copy)
 		program_add(&basebackup, *argument);
 	if ((error = run_copy(&basebackup, copy)) != NULL)
 		return error;
-	if (!is_same_database(REJOIN_COPY))
+	if (!check_same_database(REJOIN_COPY))
 		return pstrdup("the base backup is not of this database system");
 	if (!file_modes_adjust(REJOIN_COPY))
 		return psprintf("could not change the permissions of the base backup: %m");

@@ -106,7 +106,7 @@ walsenders_confirmed_by(int32 node_id, uint64 incarnation)
  * carries over only the WAL that was flushed when the rule changed.
  */
 static XLogRecPtr
-count_copies(XLogRecPtr own_lsn, XLogRecPtr flushed, bool needs_replay)
+position_with_quorum(XLogRecPtr own_lsn, XLogRecPtr flushed, bool needs_replay)
 {
 	const RaftCommitRule *rule = failover_state_rule(&shared_state->failover);
 	RaftReport	reports[RAFT_MAX_NODES];
@@ -155,7 +155,7 @@ walsenders_committed(void)
 	 */
 	if (own_lsn == 0 && pg_atomic_compare_exchange_u64(&failover->own_lsn, &own_lsn, flushed))
 		own_lsn = flushed;
-	counted = count_copies(own_lsn, flushed, false);
+	counted = position_with_quorum(own_lsn, flushed, false);
 
 	/*
 	 * Only ever raise the stored position.  The report of a standby that
@@ -169,7 +169,7 @@ walsenders_committed(void)
 XLogRecPtr
 walsenders_applied(XLogRecPtr committed)
 {
-	return count_copies(pg_atomic_read_u64(&shared_state->failover.own_lsn), committed, true);
+	return position_with_quorum(pg_atomic_read_u64(&shared_state->failover.own_lsn), committed, true);
 }
 
 bool

@@ -18,7 +18,7 @@
  * previous leader, so that this leader cannot commit what the next one may lack.  For this, a flush must be
  * published in shared memory before it is reported, and the acknowledgement target, which says whose records
  * may be confirmed, must be read after that.  PostgreSQL ensures the first (XLogWalRcvFlush()), and
- * failover_state.h the second.  confirmed_lsn() makes the decision.
+ * failover_state.h the second.  confirm_flush() makes the decision.
  *
  * When another node becomes the leader, the walreceiver sees its stream end, and the next stream comes from
  * the new leader.  The process is not replaced, as that would take longer than an election.
@@ -204,7 +204,7 @@ connect_to_leader(bool is_idle, char **problem)
 
 /* Makes the walreceiver's first connection, to the leader.  Returns false, and sets *problem, if that fails. */
 static bool
-connect_to(const char *conninfo, const char *name, char **problem)
+connect_first(const char *conninfo, const char *name, char **problem)
 {
 	/*
 	 * A walreceiver starts when recovery has reached the end of the local
@@ -327,7 +327,7 @@ end_stream(TimeLineID *next_timeline)
  * stream's start position.  On a new timeline that may never happen; see start_at_fork().
  */
 static char *
-identify(TimeLineID *timeline)
+identify_sender(TimeLineID *timeline)
 {
 	char	   *identifier = upstream_identify(timeline);
 	TimeLineID	replayed_timeline;
@@ -413,7 +413,7 @@ start_at_fork(UpstreamRequest *request, XLogRecPtr fork)
  * only when it has replayed all that is there.
  */
 static bool
-start(UpstreamRequest request)
+start_stream(UpstreamRequest request)
 {
 	TimeLineID	replayed_timeline;
 	XLogRecPtr	replayed = GetXLogReplayRecPtr(&replayed_timeline);
@@ -496,7 +496,7 @@ is_reincarnated(const RaftAckTarget *ack_target)
  * confirm.  If so, also notes that in is_obeyed.
  */
 static bool
-obeys_sender(void)
+is_sender_ack_target(void)
 {
 	RaftAckTarget ack_target = failover_state_ack_target(&shared_state->failover);
 
@@ -550,7 +550,7 @@ receive_or_leave(char **buffer, pgsocket *wait_fd)
  * two sees the other's change.
  */
 static int
-receive(char **buffer, pgsocket *wait_fd)
+receive_message(char **buffer, pgsocket *wait_fd)
 {
 	FailoverState *failover = &shared_state->failover;
 	RaftAckTarget ack_target;
@@ -579,7 +579,7 @@ receive(char **buffer, pgsocket *wait_fd)
 	is_first = pg_atomic_exchange_u64(&failover->taken, begin + length - WAL_HEADER_SIZE) == 0;
 	if (is_first)
 		divergence_clear();
-	if (!obeys_sender() && is_obeyed)
+	if (!is_sender_ack_target() && is_obeyed)
 	{
 		/* This message is dropped, so no vote has to wait for its flush. */
 		pg_atomic_write_u64(&failover->taken, is_first ? 0 : begin);
@@ -603,7 +603,7 @@ receive(char **buffer, pgsocket *wait_fd)
  * now belongs to that timeline.
  */
 static uint64
-confirmed_lsn(uint64 flushed)
+confirm_flush(uint64 flushed)
 {
 	RaftPosition confirmed = {.timeline = stream.timeline};
 	RaftAckTarget ack_target;
@@ -634,7 +634,7 @@ confirmed_lsn(uint64 flushed)
  * included, it would apply their catalog_xmin to all tables, because members stream without a slot.
  */
 static void
-omit_copies(char *feedback)
+omit_slot_copies(char *feedback)
 {
 	TransactionId own;
 	FullTransactionId next;
@@ -668,17 +668,17 @@ send_report(const char *report, int size)
 	 */
 	if (stream_end != STREAM_GOES_ON)
 		return;
-	(void) obeys_sender();
+	(void) is_sender_ack_target();
 	if (report[0] == FEEDBACK_TYPE &&
 		size >= FEEDBACK_CATALOG_XMIN + (int) sizeof(uint64) && size <= (int) sizeof(changed))
 	{
 		memcpy(changed, report, size);
-		omit_copies(changed);
+		omit_slot_copies(changed);
 		report = changed;
 	}
 	if (report[0] != REPORT_TYPE ||
 		size < REPORT_MIN_SIZE || size > (int) sizeof(changed) ||
-		confirmed_lsn(read_position(report, REPORT_FLUSHED)) != 0)
+		confirm_flush(read_position(report, REPORT_FLUSHED)) != 0)
 	{
 		upstream_send(report, size);
 		return;
@@ -700,12 +700,12 @@ void
 stream_install(void)
 {
 	static const UpstreamDriver driver = {
-		.connect = connect_to,
+		.connect = connect_first,
 		.describe = describe_connection,
-		.identify = identify,
-		.start = start,
+		.identify = identify_sender,
+		.start = start_stream,
 		.end = end_stream,
-		.receive = receive,
+		.receive = receive_message,
 		.send = send_report
 	};
 

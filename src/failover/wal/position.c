@@ -106,7 +106,7 @@ position_received(XLogRecPtr *replayed, TimeLineID *timeline)
  * server had.
  */
 static void
-read_standby(RaftData *data)
+read_standby_position(RaftData *data)
 {
 	TimeLineID	timeline;
 	XLogRecPtr	replayed;
@@ -174,7 +174,7 @@ position_read(RaftData *data)
 		if (granted == 0)
 			return;
 	}
-	read_standby(data);
+	read_standby_position(data);
 	if (granted != 0)
 		data->state = RAFT_DATA_PROMOTING;
 }
@@ -200,7 +200,7 @@ position_receiver_pid(void)
 
 /* Returns whether the walreceiver has flushed all WAL that it has received, or has exited. */
 static bool
-is_settled(void)
+has_flushed_all_taken(void)
 {
 	return position_receiver_pid() == 0 ||
 		wal_receiver_flushed(NULL, NULL) >= pg_atomic_read_u64(&shared_state->failover.taken);
@@ -209,6 +209,6 @@ is_settled(void)
 void
 position_settle(void)
 {
-	for (int i = 0; i < SETTLE_ATTEMPTS && !is_settled(); i++)
+	for (int i = 0; i < SETTLE_ATTEMPTS && !has_flushed_all_taken(); i++)
 		pg_usleep(SETTLE_INTERVAL_US);
 }

@@ -32,7 +32,7 @@
 
 /* Returns the oldest timeline of a history whose superseded file is kept. */
 static TimeLineID
-oldest_kept(List *history)
+oldest_kept_timeline(List *history)
 {
 	uint64		bytes = Min((uint64) max_wal_size_mb * 1024 * 1024 / 2, wal_files_room(XLOGDIR, 0));
 	uint64		kept = Max(bytes / wal_segment_size, LEAST_KEPT);
@@ -49,7 +49,7 @@ oldest_kept(List *history)
 bool
 wal_forks_write(List *history, XLogSegNo segment, const char *source, const char *new_file)
 {
-	TimeLineID	oldest = oldest_kept(history);
+	TimeLineID	oldest = oldest_kept_timeline(history);
 	ListCell   *cell;
 
 	foreach(cell, history)
@@ -77,7 +77,7 @@ void
 wal_forks_complete(TimeLineID timeline)
 {
 	List	   *history = readTimeLineHistory(timeline);
-	TimeLineID	oldest = oldest_kept(history);
+	TimeLineID	oldest = oldest_kept_timeline(history);
 	ListCell   *cell;
 
 	foreach(cell, history)
@@ -113,7 +113,7 @@ timeline_of_control_file(void)
  * "oldest", or it was renamed to ".partial" for the archive.
  */
 static bool
-is_dispensable(const char *name, List *history, TimeLineID oldest)
+is_superseded_and_unused(const char *name, List *history, TimeLineID oldest)
 {
 	TimeLineID	timeline;
 	XLogSegNo	segment;
@@ -171,15 +171,15 @@ wal_forks_trim(void)
 	if (list_length(history) <= LEAST_KEPT + 1)
 		return;
 
-	oldest = oldest_kept(history);
+	oldest = oldest_kept_timeline(history);
 	recovered = timeline_of_control_file();
 	directory = AllocateDir(XLOGDIR);
 	while ((entry = ReadDirExtended(directory, XLOGDIR, LOG)) != NULL)
 	{
 		const char *path;
 
-		if (!is_dispensable(entry->d_name, history, oldest) || wal_files_timeline_of(entry->d_name) == recovered ||
-			is_left_to_archiver(entry->d_name, history))
+		if (!is_superseded_and_unused(entry->d_name, history, oldest) ||
+			wal_files_timeline_of(entry->d_name) == recovered || is_left_to_archiver(entry->d_name, history))
 			continue;
 		path = psprintf(XLOGDIR "/%s", entry->d_name);
 		if (unlink(path) == 0)

@@ -122,7 +122,7 @@ awaited_after_rewind(XLogRecPtr position)
 	control.minRecoveryPoint = position;
 	files_write(XLOG_CONTROL_FILE, "");
 	update_controlfile(".", &control, false);
-	await_last_record_only(".");
+	lower_min_recovery_point(".");
 	assert_int_equal(is_control_synced, get_controlfile(".", &is_sound)->minRecoveryPoint != position);
 	return get_controlfile(".", &is_sound)->minRecoveryPoint;
 }
@@ -356,7 +356,7 @@ test_damaged_control_file_is_not_trusted(void **state)
 	program_lines = failure;
 	assert_non_null(rejoin_tools_recover("old", 1, PAGE(6)));
 	assert_true(files_exist("postmaster.pid") && !files_exist("old/postmaster.pid"));
-	await_last_record_only("old");
+	lower_min_recovery_point("old");
 	(void) get_controlfile("old", &is_sound);
 	assert_false(is_sound);
 }
