@@ -13,6 +13,7 @@
 #include "failover/server/walsenders.h"
 #include "failover/wal/position.h"
 #include "guc_values.h"
+#include "miscadmin.h"
 #include "pipeline/bootstrap.h"
 #include "pipeline/database.h"
 #include "port/clock.h"
@@ -36,6 +37,7 @@ database_tell_state(Drive *drive, DatabaseCarryOut carry_out)
 {
 	RaftInput	input = {RAFT_INPUT_DATA};
 	const RaftView *view = &drive->view;
+	bool		lacks_heartbeats;
 	bool		is_outdated;
 
 	commit_queue_follow_rule();
@@ -47,9 +49,11 @@ database_tell_state(Drive *drive, DatabaseCarryOut carry_out)
 	 * standby that does not vote nor a primary without its lease would ever
 	 * read it again, although WAL goes on being written and received.
 	 */
-	is_outdated = raft_compare_positions(&input.of.data.position, &view->data.position) != 0 &&
-		(view->role == RAFT_LEADER ? view->lease_end_ns <= clock_now_ns() :
-		 view->leader_id == RAFT_NO_NODE && input.of.data.state == RAFT_DATA_STANDBY);
+	if (view->role == RAFT_LEADER)
+		lacks_heartbeats = view->lease_end_ns <= clock_now_ns();
+	else
+		lacks_heartbeats = view->leader_id == RAFT_NO_NODE && input.of.data.state == RAFT_DATA_STANDBY;
+	is_outdated = lacks_heartbeats && raft_compare_positions(&input.of.data.position, &view->data.position) != 0;
 	if (input.of.data.state == view->data.state && !is_outdated)
 		return;
 	(void) drive_feed(drive, &input);
@@ -67,6 +71,7 @@ database_serve_promotion(Drive *drive, DatabaseCarryOut carry_out)
 	uint64		timeline = lifecycle_read().asked_timeline;
 	RaftInput	input = {RAFT_INPUT_PROMOTE};
 
+	Assert(shared_state_worker_pid(WORKER_TICKER) == MyProcPid);
 	if (timeline == 0)
 		return;
 	if (timeline == drive->view.promote_to)
@@ -85,6 +90,7 @@ database_mark_data(Drive *drive, DatabaseCarryOut carry_out)
 {
 	RaftInput	input = {RAFT_INPUT_MARK_DATA};
 
+	Assert(shared_state_worker_pid(WORKER_TICKER) == MyProcPid);
 	if (!lifecycle_has(GATE_MARK) || lifecycle_read().is_marked)
 		return;
 	(void) drive_feed(drive, &input);
@@ -245,7 +251,9 @@ database_complete_message(const RaftView *view, RaftMessage *message)
 	if (message->data_state == RAFT_DATA_STANDBY &&
 		peer_status_lacks(&shared_state->failover.status_table, guc_node_id) != 0)
 		message->flags |= RAFT_FLAG_RANKS_LAST;
-	return message->type != RAFT_MESSAGE_TERM_REPORT || bootstrap_complete(view, message);
+	if (message->type == RAFT_MESSAGE_TERM_REPORT)
+		return bootstrap_complete(view, message);
+	return true;
 }
 
 /*
@@ -257,6 +265,7 @@ void
 database_read_message(const RaftMessage *message, RaftPosition *committed)
 {
 	RaftPosition position = message->position;
+	bool		has_distance = message->commit_distance != 0 && message->commit_distance <= position.lsn;
 
 	if (message->type == RAFT_MESSAGE_HEARTBEAT && message->of_leader.hurries_replay &&
 		message->database == GetSystemIdentifier())
@@ -264,9 +273,7 @@ database_read_message(const RaftMessage *message, RaftPosition *committed)
 		LIFECYCLE_SET(replay_now_ns, clock_now_ns());
 		shared_state_announce_change();
 	}
-	if (message->commit_distance == 0 || message->commit_distance > position.lsn ||
-		position.timeline != message->subject_term ||
-		message->database != GetSystemIdentifier())
+	if (!has_distance || position.timeline != message->subject_term || message->database != GetSystemIdentifier())
 		return;
 	position.lsn -= message->commit_distance - 1;
 	if (raft_compare_positions(&position, committed) > 0)

@@ -6,6 +6,16 @@
  * Runs in the ticker, and in the simulator (src/test/sim).  It uses nothing
  * but the clock, the lease cell and the caller's callbacks.
  *
+ * The ticker is the one process that runs the core.  After each input,
+ * drive_next() withdraws the lease and the standby's permission to confirm WAL
+ * if they have ended, then reads the WAL position, then has the state file
+ * written, and only then lets messages leave.  The callback set_ack_target()
+ * returns when the walreceiver is sure to see the new target, and the ticker
+ * calls drive_written() only when the file is synced.
+ *
+ * The lease is the time for which a majority has promised to elect no other
+ * node.  A commit that waits for a quorum is safe without it.
+ *
  *-------------------------------------------------------------------------
  */
 #include "postgres.h"
@@ -131,10 +141,6 @@ withdraw_ended_permissions(Drive *drive)
 	drive->calls->set_ack_target(drive->context, confirms);
 }
 
-/*
- * Puts a leader's commit rule, which says which standbys must confirm a commit, into force if it
- * has changed.
- */
 static void
 enforce_commit_rule(Drive *drive)
 {
@@ -148,21 +154,17 @@ enforce_commit_rule(Drive *drive)
 	drive->calls->set_commit_rule(drive->context, &rule);
 }
 
-/* Checks the invariants of the Raft state.  If one is broken, revokes the lease and returns true. */
-static bool
-is_broken(Drive *drive)
+/* If an invariant of the Raft state is broken, sets drive->fault and revokes the lease. */
+static void
+check_invariants(Drive *drive)
 {
 	if (drive->fault == NULL)
 		drive->fault = raft_check(drive->node);
 	if (drive->fault != NULL)
 		drive_end(drive);
-	return drive->fault != NULL;
 }
 
-/*
- * Reads the WAL position and passes it to the Raft core, if the core asks for it.  Returns false if
- * the core does not ask.
- */
+/* Returns whether the core has asked.  A permission to confirm WAL that has ended must be withdrawn by now. */
 static bool
 feed_data_if_asked(Drive *drive)
 {
@@ -170,6 +172,7 @@ feed_data_if_asked(Drive *drive)
 
 	if (!raft_asks_data(drive->node))
 		return false;
+	Assert(drive->confirms.term == drive->view.confirms.term);
 	input.type = RAFT_INPUT_DATA;
 	drive->calls->read_data(drive->context, &input.of.data);
 	(void) drive_feed(drive, &input);
@@ -245,8 +248,10 @@ feed_keep_alive(Drive *drive)
 
 	if (drive->keep_alive_left < 0 || !raft_keeps_alive(drive->node))
 		return false;
-	while (drive->keep_alive_left > 0 && drive->calls->take(drive->context, &input.of.message))
+	while (drive->keep_alive_left > 0)
 	{
+		if (!drive->calls->take(drive->context, &input.of.message))
+			break;
 		drive->keep_alive_left--;
 		if (raft_is_keep_alive(drive->node, &input.of.message))
 		{
@@ -303,7 +308,8 @@ drive_next(Drive *drive)
 		switch ((DrivePhase) drive->phase)
 		{
 			case PHASE_FED:
-				if (is_broken(drive))
+				check_invariants(drive);
+				if (drive->fault != NULL)
 					return DRIVE_BROKEN;
 				withdraw_ended_permissions(drive);
 				enforce_commit_rule(drive);
@@ -331,6 +337,7 @@ drive_next(Drive *drive)
 bool
 drive_keep_alive(Drive *drive)
 {
+	Assert(drive->phase == PHASE_WRITING);
 	if (!raft_keeps_alive(drive->node))
 		return false;
 	drive->is_keeping_alive = true;
@@ -350,6 +357,7 @@ drive_written(Drive *drive, uint64 took_ns)
 {
 	RaftInput	input;
 
+	Assert(drive->phase == PHASE_WRITING);
 	input.type = RAFT_INPUT_PERSISTED;
 	input.of.storage_ns = took_ns;
 	(void) drive_feed(drive, &input);
@@ -360,6 +368,7 @@ drive_write_failed(Drive *drive)
 {
 	RaftInput	input;
 
+	Assert(drive->phase == PHASE_WRITING);
 	input.type = RAFT_INPUT_PERSIST_FAILED;
 	(void) drive_feed(drive, &input);
 }
@@ -370,7 +379,9 @@ drive_renew(Drive *drive, RaftDurable *record)
 	RaftInput	input;
 
 	input.type = RAFT_INPUT_RENEW;
-	if (!raft_wants_renewal(drive->node) || drive_feed(drive, &input) != RAFT_OK)
+	if (!raft_wants_renewal(drive->node))
+		return false;
+	if (drive_feed(drive, &input) != RAFT_OK)
 		return false;
 	raft_renewal(drive->node, record);
 	return true;

@@ -103,17 +103,15 @@ uint64_t
 raft_reported_lsn(const RaftAckTarget *ack_target, const RaftStream *stream,
 				  uint64_t flushed_lsn)
 {
-	if (ack_target->term == 0 || stream->timeline != ack_target->term ||
-		stream->sender != ack_target->leader || !stream->is_on_history)
+	bool		is_from_target = ack_target->term != 0 && stream->sender == ack_target->leader;
+	bool		is_of_its_term = stream->timeline == ack_target->term;
+
+	if (!is_from_target || !is_of_its_term || !stream->is_on_history)
 		return 0;
 	return flushed_lsn;
 }
 
-/*
- * Is reports[place] from the newest connection of its node?  An older
- * connection may be broken without the primary knowing it yet, and must not
- * count.
- */
+/* An older connection of a node may be broken without the primary knowing it yet, and must not count. */
 static bool
 is_of_newest_connection(const RaftReport *reports, int32_t count, int32_t place)
 {

@@ -9,8 +9,15 @@
  *
  * The leader of term T writes timeline T and no other.  So a timeline has one
  * writer, and a node that has a record of that timeline has all the WAL that
- * its writer had before that record. docs/internals/correctness.md, "Data",
- * has the proof.
+ * its writer had before that record.
+ *
+ * A commit is acknowledged when a quorum has it, and every majority that elects
+ * a later leader includes a node of that quorum.  That node has confirmed the
+ * commit before it entered the later term, and has read its position after
+ * that.  If its data was replaced in between, it votes by the bound of its mark
+ * instead.  Either way it refuses a candidate that is behind the commit.  So
+ * the winner's WAL ends at or after the commit on the same timeline, or on a
+ * later one, whose leader had the commit by the same argument.
  *
  *-------------------------------------------------------------------------
  */
@@ -185,7 +192,16 @@ typedef struct RaftReport
 	uint64_t	incarnation;	/* of the node that has connected */
 } RaftReport;
 
-/* The rule that says which standbys' reports make a record committed. */
+/*
+ * The rule that says which standbys' reports make a record committed.
+ *
+ * A quorum is at least as many voters as make a majority of voters and
+ * witnesses, or all voters if they are fewer.  A candidate is a voter, so each
+ * majority that elects it has a voter of the quorum.  A change of the
+ * membership keeps that true: it adds or removes one node at most, commits
+ * need both quorums meanwhile, and it takes effect only when the new quorum has
+ * all earlier WAL.
+ */
 typedef struct RaftCommitRule
 {
 	int32_t		primary;

@@ -11,6 +11,14 @@
  * proposed, never clears a vote within its term, and never grants a vote while
  * its promise to another leader is in force.
  *
+ * A node has one vote in a term, and a leader needs a majority, so a term has
+ * one leader at most.  The rules change node->wanted, and persistence_want()
+ * has that written to the state file, after which it is node->durable.  No
+ * message that depends on it leaves before then, so a crash cannot take a vote
+ * back.  A node that has lost that file neither votes nor confirms WAL
+ * (standing_takes_part()) until it has learned every other node's term, and
+ * its data is then marked.
+ *
  *-------------------------------------------------------------------------
  */
 #include "raft_node.h"
@@ -109,12 +117,19 @@ static bool
 is_free_to_campaign(const RaftNode *node)
 {
 	const RaftMembership *membership = &node->wanted.membership;
+	bool		may_in_pause = membership->stamp.author == node->config.node_id ||
+	node->is_named_successor || node->is_resuming;
 
 	if (membership_is_given_up(membership))
 		return false;
-	return exchange_role(node, node->config.node_id) == RAFT_NODE_VOTER &&
-		(!membership->is_paused || membership->stamp.author == node->config.node_id ||
-		 node->is_named_successor || node->is_resuming);
+	return exchange_role(node, node->config.node_id) == RAFT_NODE_VOTER && (!membership->is_paused || may_in_pause);
+}
+
+/* Is this node still bound by its promise to a leader to vote for no other node? */
+static bool
+is_promised(const RaftNode *node)
+{
+	return node->promise_leader != RAFT_NO_NODE && node->now_ns < node->promise_until_ns;
 }
 
 /*
@@ -125,12 +140,12 @@ is_free_to_campaign(const RaftNode *node)
 bool
 election_may_campaign(const RaftNode *node)
 {
-	return standing_takes_part(node) && !node->abstains &&
-		(node->config.failover ? primary_may_campaign(node) :
-		 node->config.timings.priority > 0) &&
-		(node->promise_leader == RAFT_NO_NODE ||
-		 node->now_ns >= node->promise_until_ns) &&
-		node->wanted.term + 1 < raft_term_limit(node) && is_free_to_campaign(node);
+	bool		may_vote = standing_takes_part(node) && !node->abstains && !is_promised(node);
+	bool		has_next_term = node->wanted.term + 1 < raft_term_limit(node);
+
+	if (!may_vote || !has_next_term || !is_free_to_campaign(node))
+		return false;
+	return node->config.failover ? primary_may_campaign(node) : node->config.timings.priority > 0;
 }
 
 /*
@@ -214,8 +229,7 @@ election_receive_heartbeat_reject(RaftNode *node, const RaftMessage *message)
 static RaftRefusal
 refusal_in_any_term(const RaftNode *node, const RaftMessage *message)
 {
-	bool		promised = node->promise_leader != RAFT_NO_NODE &&
-	node->now_ns < node->promise_until_ns;
+	bool		promised = is_promised(node);
 	bool		released = (message->flags & RAFT_FLAG_HAS_TOKEN) != 0 &&
 	message->token_leader == node->promise_leader &&
 	message->token_term == node->promise_term;
@@ -563,12 +577,13 @@ static bool
 awaits_primary(const RaftNode *node)
 {
 	int32_t		leader = node->term_leader;
+	bool		has_resigned = node->released_leader == leader && node->released_term == node->wanted.term;
+	bool		has_answered;
 
-	return node->config.failover && node->role == RAFT_PRE_CANDIDATE &&
-		leader != RAFT_NO_NODE && node->now_ns < node->patient_until_ns &&
-		node->peers[leader].refusal == RAFT_REFUSAL_NONE &&
-		!quorum_set_has(&node->granted_by, leader) &&
-		!(node->released_leader == leader && node->released_term == node->wanted.term);
+	if (!node->config.failover || node->role != RAFT_PRE_CANDIDATE || leader == RAFT_NO_NODE)
+		return false;
+	has_answered = node->peers[leader].refusal != RAFT_REFUSAL_NONE || quorum_set_has(&node->granted_by, leader);
+	return !has_answered && !has_resigned && node->now_ns < node->patient_until_ns;
 }
 
 /*
@@ -691,13 +706,11 @@ is_refused_by_too_many(const RaftNode *node)
 	for (i = 0; i < node->config.node_count; i++)
 	{
 		const RaftPeer *peer = &node->peers[i];
+		bool		refuses = peer->refusal != RAFT_REFUSAL_NONE && !quorum_set_has(&node->granted_by, i);
+		bool		may_relent = is_refused_for_a_time(peer) && peer->ask_again_ns < node->candidacy_deadline_ns;
 
-		if (i == node->config.node_id || peer->refusal == RAFT_REFUSAL_NONE ||
-			quorum_set_has(&node->granted_by, i) ||
-			(is_refused_for_a_time(peer) &&
-			 peer->ask_again_ns < node->candidacy_deadline_ns))
-			continue;
-		quorum_set_remove(&majority.members, i);
+		if (i != node->config.node_id && refuses && !may_relent)
+			quorum_set_remove(&majority.members, i);
 	}
 	return quorum_set_count(&majority.members) < majority.needed;
 }
@@ -711,9 +724,10 @@ is_refused_by_too_many(const RaftNode *node)
 static void
 give_way_to_primary(RaftNode *node, const RaftMessage *message)
 {
-	if (!node->config.failover || message->from != node->term_leader ||
-		message->role != RAFT_LEADER || message->term != node->wanted.term ||
-		node->deferrals >= DEFERRALS_LIMIT)
+	bool		is_from_leader = message->from == node->term_leader && message->role == RAFT_LEADER &&
+	message->term == node->wanted.term;
+
+	if (!node->config.failover || !is_from_leader || node->deferrals >= DEFERRALS_LIMIT)
 		return;
 	node->deferrals++;
 	election_become_follower(node, RAFT_REASON_ROUND_FAILED);
@@ -748,13 +762,16 @@ receive_refusal(RaftNode *node, const RaftMessage *message)
 void
 election_receive_pre_vote_reply(RaftNode *node, const RaftMessage *message)
 {
+	bool		is_awaited = node->role == RAFT_PRE_CANDIDATE &&
+	message->subject_term == node->wanted.term + 1 && message->nonce == node->nonce;
+
 	if ((message->flags & RAFT_FLAG_GRANTED) == 0)
 		receive_refusal(node, message);
-	else if (node->role == RAFT_PRE_CANDIDATE &&
-			 message->subject_term == node->wanted.term + 1 &&
-			 message->nonce == node->nonce && election_may_campaign(node) &&
-			 primary_demand_data(node, message))
-		count_grant(node, message->from);
+	else if (is_awaited && election_may_campaign(node))
+	{
+		if (primary_demand_data(node, message))
+			count_grant(node, message->from);
+	}
 }
 
 void
@@ -826,20 +843,20 @@ election_tick(RaftNode *node)
 		node->now_ns < node->election_deadline_ns)
 		return;
 
-	if (election_may_campaign(node) && !primary_demand_data(node, NULL))
-		return;
-	node->awaits_successor = false;
-	if (election_may_campaign(node) && cold_start_defers(node))
-		return;
 	if (election_may_campaign(node))
-		begin_pre_vote(node);
+	{
+		if (!primary_demand_data(node, NULL))
+			return;
+		node->awaits_successor = false;
+		if (!cold_start_defers(node))
+			begin_pre_vote(node);
+	}
 	else
 	{
+		node->awaits_successor = false;
 		raft_set_leader(node, RAFT_NO_NODE, 0, RAFT_REASON_ELECTION_TIMEOUT);
 		election_arm(node);
-		if (standing_takes_part(node) && !node->abstains &&
-			node->promise_leader != RAFT_NO_NODE &&
-			node->promise_until_ns > node->now_ns)
+		if (standing_takes_part(node) && !node->abstains && is_promised(node))
 			node->election_deadline_ns = node->promise_until_ns +
 				raft_random_below(node, timings_delta_ns(node));
 	}

@@ -17,7 +17,13 @@
  * - A node that is about to vote first stops confirming records of the old
  *   term, and only then reads its WAL position.
  *
- * docs/internals/correctness.md, "Data", has the reasons.
+ * A heartbeat obeys the same two rules as a request for a vote: a standby reads
+ * its position before it enters a higher term, and a primary resigns instead.
+ * A position is fresh only for the input for which it was read.
+ *
+ * The rest of the server sees three results, as fields of RaftView: "confirms"
+ * is primary_ack_target(), "promote_to" is primary_promote_to(), and
+ * "must_stop" is primary_must_stop(), which leads to a restart as a standby.
  *
  *-------------------------------------------------------------------------
  */
@@ -48,7 +54,8 @@ primary_must_stop(const RaftNode *node)
 }
 
 /* ----------
- * What the caller reports about the data ----------
+ * What the caller reports about the data
+ * ----------
  */
 
 bool
@@ -107,10 +114,6 @@ set_data_mark(RaftNode *node)
 	persistence_want(node);
 }
 
-/*
- * Clears the mark which says that the data may be incomplete, if the data again has all the WAL
- * that the node can have reported before it was marked.
- */
 static void
 clear_data_mark_if_whole(RaftNode *node)
 {
@@ -123,7 +126,6 @@ clear_data_mark_if_whole(RaftNode *node)
 	persistence_want(node);
 }
 
-/* Ends this node's leadership or candidacy. */
 static void
 stop_leading_or_campaigning(RaftNode *node, RaftReason reason)
 {
@@ -216,6 +218,7 @@ void
 primary_observe_leader(RaftNode *node, const RaftMessage *heartbeat)
 {
 	RaftDataMark *mark = &node->wanted.data_mark;
+	bool		lacks_bound = mark->is_set && !raft_is_known(&mark->bound);
 
 	if (!node->config.failover)
 		return;
@@ -225,15 +228,15 @@ primary_observe_leader(RaftNode *node, const RaftMessage *heartbeat)
 	node->has_heard_successor = true;
 	note_vain_promotion(node, heartbeat);
 	cold_start_end(node);
-	if (!mark->is_set || node->is_data_leaving ||
-		raft_is_known(&mark->bound) || !raft_is_known(&heartbeat->position))
+	if (!lacks_bound || node->is_data_leaving || !raft_is_known(&heartbeat->position))
 		return;
 	mark->bound = heartbeat->position;
 	persistence_want(node);
 }
 
 /* ----------
- * What is reported to peers ----------
+ * What is reported to peers
+ * ----------
  */
 
 /*
@@ -274,11 +277,13 @@ primary_tell(const RaftNode *node, RaftMessage *message)
 static bool
 may_confirm(const RaftNode *node)
 {
-	return node->config.failover && !primary_runs(node) && !node->is_data_leaving &&
-		standing_takes_part(node) && node->wanted.term == node->durable.term &&
-		raft_may_confirm(&node->wanted.data_mark) &&
-		raft_may_confirm(&node->durable.data_mark) &&
-		!(node->has_waiting && node->waiting.type == RAFT_MESSAGE_VOTE);
+	bool		is_standby = node->config.failover && !primary_runs(node);
+	bool		knows_its_term = standing_takes_part(node) && node->wanted.term == node->durable.term;
+	bool		is_data_whole = raft_may_confirm(&node->wanted.data_mark) &&
+	raft_may_confirm(&node->durable.data_mark) && !node->is_data_leaving;
+	bool		is_voting = node->has_waiting && node->waiting.type == RAFT_MESSAGE_VOTE;
+
+	return is_standby && knows_its_term && is_data_whole && !is_voting;
 }
 
 /*
@@ -312,10 +317,10 @@ has_peer_with_all_wal(const RaftNode *node)
 	for (i = 0; i < node->config.node_count; i++)
 	{
 		const RaftPeer *peer = &node->peers[i];
+		bool		is_voter = exchange_role(node, i) == RAFT_NODE_VOTER && peer->standing == RAFT_MEMBER;
+		bool		may_lead = is_voter && peer->priority > 0 && peer->data_state == RAFT_DATA_STANDBY;
 
-		if (probe_is_in_touch(node, peer) && peer->priority > 0 &&
-			exchange_role(node, i) == RAFT_NODE_VOTER &&
-			peer->standing == RAFT_MEMBER && peer->data_state == RAFT_DATA_STANDBY &&
+		if (may_lead && probe_is_in_touch(node, peer) &&
 			raft_compare_positions(&peer->position, &node->data.position) >= 0)
 			return true;
 	}
@@ -385,8 +390,10 @@ is_of_minority_database(const RaftNode *node, const RaftMessage *candidate)
 static bool
 is_flushing_more(const RaftNode *node, const RaftPosition *candidate)
 {
-	return node->term_leader == RAFT_NO_NODE && candidate->timeline == node->data.position.timeline &&
-		candidate->lsn < node->data.flushing_lsn && node->now_ns - node->flushing_since_ns < FLUSH_WAIT_NS;
+	bool		is_more = candidate->lsn < node->data.flushing_lsn &&
+	candidate->timeline == node->data.position.timeline;
+
+	return node->term_leader == RAFT_NO_NODE && is_more && node->now_ns - node->flushing_since_ns < FLUSH_WAIT_NS;
 }
 
 /*

@@ -3,6 +3,10 @@
  * lifecycle_rules.c
  *		The tables of the states, events and transitions of a server's life cycle.
  *
+ * A state's gates tell the other processes what they may do.  With GATE_POSITION the node has a WAL position
+ * to vote by, with GATE_RECEIVE the walreceiver may connect, and with GATE_MARK the ticker has to mark the
+ * data.  Writes wait with GATE_OPENING, pass with GATE_WRITE, and are refused otherwise; both need the lease.
+ *
  *-------------------------------------------------------------------------
  */
 #include <stddef.h>

@@ -198,18 +198,22 @@ hold_interrupts(void)
 	process_flags_end_transaction_timeout();
 }
 
-/*
- * Returns whether the commit's wait has been interrupted for good.  A cancel, which may be a driver's timeout, can
- * meet any commit, so it leaves the cluster a moment in which to answer.  It is consumed here, as PostgreSQL does in
- * its own wait.
- */
+/* Consumes a pending cancel, as PostgreSQL does in its own wait, and notes when the first one has come. */
+static void
+consume_cancel(void)
+{
+	bool		is_canceled = process_flags_take_cancel();
+
+	if (is_canceled && canceled_ns == 0)
+		canceled_ns = clock_now_ns();
+}
+
+/* A cancel, which may be a driver's timeout, can meet any commit, so it leaves the cluster a moment to answer. */
 static bool
 is_interrupted_for_good(void)
 {
 	uint64		grace_ns = Max(CANCEL_GRACE_NS, CANCEL_GRACE_BEATS * guc_heartbeat_interval_ms * CLOCK_NS_PER_MS);
 
-	if (process_flags_take_cancel() && canceled_ns == 0)
-		canceled_ns = clock_now_ns();
 	return ProcDiePending || (canceled_ns != 0 && clock_elapsed_ns(canceled_ns, clock_now_ns()) >= grace_ns);
 }
 
@@ -238,6 +242,8 @@ await_lease(void)
 	{
 		bool		is_stopping = shared_state_worker_pid(WORKER_LAUNCHER) == 0 && shutdown_has_begun();
 
+		if (!is_abandoned && !is_stopping)
+			consume_cancel();
 		if (!is_abandoned && (is_stopping || is_interrupted_for_good() || session_wait_has_client_left()))
 			abandon_commit();
 		if (is_stopping)
@@ -281,6 +287,7 @@ await_unconfirmed(void)
 	ConditionVariablePrepareToSleep(event);
 	while (!is_abandoned && !certainty_is_settled(end))
 	{
+		consume_cancel();
 		if (is_interrupted_for_good() || session_wait_has_client_left())
 			abandon_commit();
 		else
@@ -310,7 +317,6 @@ override_settings(void)
 	setting_hook_force_client_min_messages(Max(client_min_messages, ERROR));
 }
 
-/* Restores the session's own settings after a commit or an abort, if override_settings() has overridden them. */
 static void
 restore_settings(void)
 {
@@ -358,6 +364,7 @@ report_doubt(int level)
 static void
 abandon_commit(void)
 {
+	Assert(!is_abandoned);
 	is_abandoned = true;
 	abandoned_begin();
 
@@ -390,7 +397,8 @@ end_abandoned(void)
 }
 
 /*
- * Waits until a quorum has the WAL up to "end".
+ * Waits until a quorum has the WAL up to "end".  certainty_is_settled() is walsenders_have_committed(), unless the
+ * administrator turns pg_leader.commit_quorum off meanwhile.
  *
  * An interrupt at most disconnects the client; see is_interrupted_for_good().  The process keeps its locks and
  * goes on waiting.  It gives up only when the server shuts down, which it recognizes by pg_leader's launcher process
@@ -408,6 +416,8 @@ await_copies(XLogRecPtr end)
 		 */
 		if (!PostmasterIsAlive())
 			_exit(1);
+		if (!is_abandoned)
+			consume_cancel();
 		if (!is_abandoned && is_interrupted_for_good())
 			abandon_commit();
 		if (is_abandoned && ProcDiePending && shared_state_worker_pid(WORKER_LAUNCHER) == 0)
@@ -475,7 +485,7 @@ static bool
 confirm_commit(XLogRecPtr end, bool is_visible)
 {
 	bool		has_waited = holds_interrupts;
-	bool		was_canceled;
+	bool		was_canceled = false;
 
 	if (is_overridden && !certainty_is_settled(end))
 	{
@@ -488,7 +498,9 @@ confirm_commit(XLogRecPtr end, bool is_visible)
 		if (is_visible)
 			shared_state_announce_change();
 	}
-	was_canceled = ((has_waited || is_overridden) && process_flags_take_cancel()) || canceled_ns != 0;
+	if (has_waited || is_overridden)
+		was_canceled = process_flags_take_cancel();
+	was_canceled |= canceled_ns != 0;
 	restore_settings();
 	if (has_waited && ProcDiePending)
 		client_output_stop();
@@ -576,9 +588,13 @@ before_commit(bool prepares)
 	if (prepares ||
 		(XactLastRecEnd != InvalidXLogRecPtr && TransactionIdIsValid(GetTopTransactionIdIfAny())))
 	{
+		bool		may_skip_quorum = false;
+
 		if (commit_pace_wait())
 			hold_interrupts();
-		if (prepares || !certainty_is_complete() || !unconfirmed_begin_commit())
+		if (!prepares && certainty_is_complete())
+			may_skip_quorum = unconfirmed_begin_commit();
+		if (!may_skip_quorum)
 			override_settings();
 		await_lease();
 		has_written = !prepares;
@@ -683,6 +699,7 @@ handle_transaction_event(XactEvent event, void *arg)
 void
 commits_install(void)
 {
+	Assert(!IsUnderPostmaster);
 	RegisterXactCallback(handle_transaction_event, NULL);
 	abandoned_install();
 	subscriber_reports_install();

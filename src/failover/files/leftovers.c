@@ -16,7 +16,18 @@
 #include "common/database_walk.h"
 #include "failover/files/leftovers.h"
 #include "internals/server_slot.h"
+#include "miscadmin.h"
 #include "storage/fd.h"
+
+static bool
+is_directory_without_state(const char *path)
+{
+	struct stat found;
+
+	if (lstat(path, &found) != 0 || !S_ISDIR(found.st_mode))
+		return false;
+	return lstat(psprintf("%s/state", path), &found) != 0 && errno == ENOENT;
+}
 
 /* Removes the directory of such a slot.  If it has foreign files, it is moved into the data directory instead. */
 static void
@@ -57,11 +68,8 @@ remove_half_removed_slots(const char *slots)
 	while ((entry = ReadDirExtended(directory, slots, DEBUG1)) != NULL)
 	{
 		const char *path = psprintf("%s/%s", slots, entry->d_name);
-		struct stat found;
 
-		if (server_slot_name_is_valid(entry->d_name) &&
-			lstat(path, &found) == 0 && S_ISDIR(found.st_mode) &&
-			lstat(psprintf("%s/state", path), &found) != 0 && errno == ENOENT)
+		if (server_slot_name_is_valid(entry->d_name) && is_directory_without_state(path))
 			remove_slot(path, entry->d_name);
 	}
 	FreeDir(directory);
@@ -70,5 +78,6 @@ remove_half_removed_slots(const char *slots)
 void
 leftovers_remove(const char *directory)
 {
+	Assert(!IsUnderPostmaster);
 	remove_half_removed_slots(psprintf("%s/pg_replslot", directory));
 }

@@ -14,7 +14,8 @@
  * PostgreSQL can promote a standby, but cannot turn a primary back into one.  So a server's "life", the time
  * from one start to the next, runs one way, and includes one leadership at most:
  *
- * 1. The server always starts as a standby.  The postmaster rewinds or clones first, if that is due.
+ * 1. The server always starts as a standby, since the postmaster creates standby.signal before
+ *    recovery.  It rewinds or clones first, if that is due.
  * 2. Once its data is checked (data/data_check.c), the node has a WAL position, and follows the
  *    leader.  Queries and pauses on the standby are not allowed to hold that up.
  * 3. An elected node stops receiving, replays all that it has, and asks the ticker whether it
@@ -159,6 +160,7 @@ may_rejoin_now(const Turn *turn)
 static long
 await_data_mark(const Turn *turn)
 {
+	Assert(lifecycle_has(GATE_MARK));
 	if (!turn->life.is_marked)
 		return TURN_WATCH_MS;
 	if (turn->life.cause == ON_MAY_REJOIN && may_rejoin_now(turn))
@@ -191,8 +193,14 @@ end_sessions(void)
 {
 	uint64		end_ns = clock_now_ns() + CLOCK_NS_PER_S;
 
-	while (sessions_signal(SESSIONS_ALL, SIGTERM) > 0 && clock_now_ns() < end_ns)
+	for (;;)
+	{
+		int			remaining = sessions_signal(SESSIONS_ALL, SIGTERM);
+
+		if (remaining <= 0 || clock_now_ns() >= end_ns)
+			break;
 		pg_usleep(TURN_URGENT_MS * 1000L);
+	}
 }
 
 /*
@@ -206,6 +214,7 @@ end_sessions(void)
 static long
 restart_as_standby(const Turn *turn)
 {
+	Assert(turn->life.state == SERVER_RESTARTING || turn->life.state == SERVER_DEMOTING);
 	promote_await_end();
 	await_ticker(turn);
 	if (shutdown_is_under_way())
@@ -298,11 +307,11 @@ static bool
 finish_rejoin(const Turn *turn)
 {
 	TimeLineID	timeline;
+	bool		follows;
 
 	(void) GetXLogReplayRecPtr(&timeline);
-	if (RecoveryInProgress() &&
-		(turn->life.state != SERVER_STREAMING || !HotStandbyActive() ||
-		 timeline != turn->published.raft.leader_term))
+	follows = turn->life.state == SERVER_STREAMING && timeline == turn->published.raft.leader_term;
+	if (RecoveryInProgress() && !(follows && HotStandbyActive()))
 		return false;
 	rejoin_plan_finish();
 	return true;
@@ -342,35 +351,41 @@ observe_standby(const Turn *turn)
 	const Lifecycle *life = &turn->life;
 	bool		has_leader = turn->leader_id != RAFT_NO_NODE;
 	bool		needs_rejoin = life->state == SERVER_DIVERGED || life->state == SERVER_FOREIGN;
+	ServerSet	of_data = observe_data(turn);
+	bool		meets_torn_record = follow_meets_torn_record(turn);
 
-	return observe_data(turn) |
+	return of_data |
 		EITHER(turn->published.raft.promote_to != 0, ON_ELECTED, ON_NOT_ELECTED) |
 		EITHER(has_leader, ON_LEADER, ON_NO_LEADER) |
 		EITHER(follow_is_confirming(turn), ON_CONFIRMING, ON_NOT_CONFIRMING) |
 		EITHER(life->receiver.rejoin_need != REJOIN_NOT_NEEDED, ON_DIVERGED, ON_NOT_DIVERGED) |
 		EVENT_IF(needs_rejoin && may_rejoin_now(turn), ON_MAY_REJOIN) |
 		EVENT_IF(life->restart_request == ON_STANDBY_RESTART, ON_STANDBY_RESTART) |
-		EVENT_IF(follow_meets_torn_record(turn), ON_TORN_RECORD) |
+		EVENT_IF(meets_torn_record, ON_TORN_RECORD) |
 		EVENT_IF(has_leader && life->receiver.awaits_abandoned &&
 				 turn->now_ns - started_ns >= LEAST_LIFE_NS, ON_ABANDONED_TIMELINE) |
 		EVENT_IF(lifecycle_is_overdue(life->state, turn->now_ns - life->progress_ns), ON_NO_PROGRESS);
 }
 
 /*
- * Returns true for one second after this node has learned that another node has forced a new cluster (as with
- * "init --force"), and so has given this cluster up.  A primary has no lease any more then, but delays its
- * restart: its ticker process has yet to inform the other nodes, and a restart would make them elect a successor
- * instead.
+ * Returns the event ON_DEPOSED if this primary no longer leads.
+ *
+ * The event is delayed by one second if another node has forced a new cluster (as with "recover"), and so has given
+ * this one up.  The primary has no lease any more then, but its ticker process has yet to inform the other nodes, and
+ * a restart would make them elect a successor instead.
  */
-static bool
-is_telling_of_force(const Turn *turn)
+static ServerSet
+observe_deposition(const Turn *turn)
 {
 	static uint64 until_ns = 0;
-	const RaftMembership *membership = &members_current()->membership;
+	const RaftMembership *membership;
 
+	if (!turn->published.raft.must_stop)
+		return 0;
+	membership = &members_current()->membership;
 	if (until_ns == 0 && membership_is_given_up(membership) && membership->stamp.author != guc_node_id)
 		until_ns = turn->now_ns + CLOCK_NS_PER_S;
-	return turn->now_ns < until_ns;
+	return EVENT_IF(turn->now_ns >= until_ns, ON_DEPOSED);
 }
 
 /*
@@ -380,8 +395,7 @@ is_telling_of_force(const Turn *turn)
 static ServerSet
 observe_events(const Turn *turn)
 {
-	ServerSet	events = EVENT_IF(turn->granted_timeline != 0, ON_GRANTED) |
-	EVENT_IF(turn->published.raft.must_stop && !is_telling_of_force(turn), ON_DEPOSED) |
+	ServerSet	events = EVENT_IF(turn->granted_timeline != 0, ON_GRANTED) | observe_deposition(turn) |
 	EVENT_IF(standby_limits_need_restart(), ON_LOW_SETTING) |
 	EVENT_IF(turn->life.has_start_failed, ON_FAILED_START);
 
@@ -545,8 +559,9 @@ take_turn(Turn *turn)
 	server_list_record(&turn->published);
 	follow_forget_failure(turn);
 	wait_ms = run_state_action(turn);
-	return finish_rejoin(turn) || turn->life.state != SERVER_STREAMING ?
-		wait_ms : Min(wait_ms, TURN_WATCH_MS);
+	if (finish_rejoin(turn))
+		return wait_ms;
+	return turn->life.state == SERVER_STREAMING ? Min(wait_ms, TURN_WATCH_MS) : wait_ms;
 }
 
 static long

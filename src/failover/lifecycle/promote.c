@@ -72,8 +72,8 @@
 static uint64 requested_ns = 0;
 
 /*
- * Returns whether no more WAL can arrive, and replay has gone as far as it can.  If that is not so yet, this
- * ends the walreceiver and hurries replay.
+ * Ends the walreceiver and hurries replay.  Returns true once no more WAL can arrive, and replay has gone as far
+ * as it can.
  *
  * An idle walreceiver, one that is still waiting for a leader, may stay.  It ceases to be idle only under the
  * lock of the shared state, and only while the flag GATE_RECEIVE is set, which it is not during a promotion.
@@ -83,6 +83,7 @@ stop_receiving(const Turn *turn)
 {
 	pid_t		pid = position_receiver_pid();
 
+	Assert(!lifecycle_has(GATE_RECEIVE));
 	if (pid != 0 && turn->life.receiver.idle_pid == pid)
 		return true;
 	follow_end_receiver();
@@ -116,13 +117,17 @@ promote_drain(const Turn *turn)
 	bool		has_stopped;
 	WalTail		tail;
 
+	Assert(shared_state_worker_pid(WORKER_FAILOVER) == MyProcPid);
+	Assert(turn->life.state == SERVER_DRAINING);
 	if (turn->life.asked_timeline != 0)
 		return TURN_URGENT_MS;
 
 	/*
 	 * Examine the remaining WAL even if receiving has not stopped.  At a
 	 * damaged record it never would, because recovery keeps starting new
-	 * walreceivers.
+	 * walreceivers.  The tail is empty when no whole record is left to
+	 * replay, so the new timeline forks after every commit that this node
+	 * has.
 	 */
 	has_stopped = stop_receiving(turn);
 	tail = wal_tail_examine(&damage);
@@ -166,6 +171,7 @@ provide_next_segment(TimeLineID timeline)
 long
 promote_request(const Turn *turn)
 {
+	Assert(turn->life.state == SERVER_PROMOTING && turn->granted_timeline != 0);
 	if (requested_ns == 0)
 	{
 		standby_signal_begin_promotion();
@@ -226,6 +232,7 @@ await_summarizer(void)
 void
 promote_install(void)
 {
+	Assert(!IsUnderPostmaster);
 	redo_hook_at_end(await_summarizer);
 }
 
@@ -289,6 +296,8 @@ promote_open(const Turn *turn)
 	static bool has_checkpoint = false;
 	TimeLineID	timeline = (TimeLineID) turn->granted_timeline;
 
+	Assert(turn->life.state == SERVER_AWAITING_QUORUM);
+	Assert(!RecoveryInProgress() && GetWALInsertionTimeLine() == timeline);
 	if (own_lsn == InvalidXLogRecPtr)
 	{
 		own_lsn = GetFlushRecPtr(NULL);
@@ -339,9 +348,10 @@ promote_await_end(void)
 
 	if (RecoveryInProgress() && requested_ns == 0 && !PromoteIsTriggered())
 		return;
-	while (!process_table_has_wal_writer() && !standby_limits_need_restart() && !ShutdownRequestPending &&
-		   clock_now_ns() < deadline_ns)
+	while (!process_table_has_wal_writer() && clock_now_ns() < deadline_ns)
 	{
+		if (standby_limits_need_restart() || ShutdownRequestPending)
+			break;
 		if (RecoveryInProgress())
 			replay_unblock();
 		replay_wake();

@@ -31,6 +31,7 @@
 #include "failover/wal/timelines.h"
 #include "failover/wal/wal_scan.h"
 #include "guc_values.h"
+#include "miscadmin.h"
 #include "port/clock.h"
 #include "postmaster/postmaster.h"
 #include "process/program.h"
@@ -78,16 +79,12 @@ record_next_step(RejoinPlan *plan, RejoinStep step)
 	rejoin_plan_write(plan);
 }
 
-/*
- * Returns whether "error" is not NULL, and if so stores it in the plan, from where the node's status
- * note will show it.
- */
-static bool
+/* The node's status note will show the error. */
+static void
 record_failure(RejoinPlan *plan, const char *error)
 {
-	if (error != NULL)
-		note_text_copy(plan->failure, error, sizeof(plan->failure));
-	return error != NULL;
+	Assert(error != NULL);
+	note_text_copy(plan->failure, error, sizeof(plan->failure));
 }
 
 /*
@@ -101,7 +98,8 @@ pause_for(int seconds)
 {
 	for (int i = 0; i < seconds; i++)
 	{
-		if (restart_is_reload_pending() || ++paused_s > SECS_PER_HOUR)
+		paused_s++;
+		if (restart_is_reload_pending() || paused_s > SECS_PER_HOUR)
 			restart_server();
 		rejoin_tools_pause(1);
 	}
@@ -126,10 +124,10 @@ first_node_to_ask(const RejoinPlan *plan)
 }
 
 /*
- * Fills in *source with the address of a node's server, and returns whether that node may have data to take.
- * For a node whose port is unknown, the leader's port is assumed, or else this node's.
+ * Fills in *source with the address of a node's server.  For a node whose port is unknown, the leader's port is
+ * assumed, or else this node's.
  */
-static bool
+static void
 address_source(RejoinPlan *plan, int node_id, RejoinSource *source)
 {
 	memset(source, 0, sizeof(*source));
@@ -140,8 +138,13 @@ address_source(RejoinPlan *plan, int node_id, RejoinSource *source)
 	source->port = plan->ports[plan->ports[node_id] != 0 ? node_id : first_node_to_ask(plan)];
 	if (source->port == 0)
 		source->port = PostPortNumber;
-	return node_id != guc_node_id && source->port != REJOIN_NO_SOURCE &&
-		membership_role(&nodes->membership, node_id) != RAFT_NODE_NONE;
+}
+
+static bool
+may_have_data(const RejoinSource *source)
+{
+	return source->node_id != guc_node_id && source->port != REJOIN_NO_SOURCE &&
+		membership_role(&nodes->membership, source->node_id) != RAFT_NODE_NONE;
 }
 
 /*
@@ -161,13 +164,15 @@ find_source(RejoinPlan *plan, bool is_logged, RejoinSource *best, bool *is_leade
 		RejoinSource source;
 		char	   *error;
 
-		if (!address_source(plan, (first_node_to_ask(plan) + i) % count, &source))
+		address_source(plan, (first_node_to_ask(plan) + i) % count, &source);
+		if (!may_have_data(&source))
 			continue;
-		if ((error = rejoin_source_identify(&source)) != NULL)
+		error = rejoin_source_identify(&source);
+		if (error != NULL)
 		{
 			if (i == 0)
 			{
-				(void) record_failure(plan, error);
+				record_failure(plan, error);
 				*is_leader_full = source.is_busy;
 			}
 			if (is_logged)
@@ -261,21 +266,27 @@ is_still_there(const RejoinSource *source)
 /*
  * Returns whether the old data has to be kept because the loss includes something that the cluster has not
  * written.  If so, plan->obstacle says why, except after a failed read, which is retried like any failure.  Data that
- * a rewind has set aside has passed this check, and has taken its record along.
+ * a rewind has set aside has passed this check, and has taken its record along.  If acknowledged commits are lost,
+ * the operator has consented by pg_leader.allow_discard, which covers all that is lost.
  */
 static bool
 keep_outside_data(RejoinPlan *plan, const RejoinLoss *loss)
 {
 	OutsideLoss outside;
 
-	if (plan->is_lost || reinit_request_is_pending())
+	if (loss->is_acknowledged || plan->is_lost || reinit_request_is_pending())
 		return false;
 	outside = assess_outside(loss);
 	plan->obstacle = rejoin_rules_outside_obstacle(&outside);
 	if (plan->obstacle == OBSTACLE_NONE)
-		return record_failure(plan, outside.has_failed ? "WAL that may have commits cannot be read" : NULL);
+	{
+		if (!outside.has_failed)
+			return false;
+		record_failure(plan, "WAL that may have commits cannot be read");
+		return true;
+	}
 	plan->acknowledged = outside.commits;
-	(void) record_failure(plan, psprintf(KEPT_DATA_SENTINEL "%s", rejoin_plan_describe_outside(plan)));
+	record_failure(plan, psprintf(KEPT_DATA_SENTINEL "%s", rejoin_plan_describe_outside(plan)));
 	ereport(WARNING,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 			 errmsg("node %d refuses to discard data that the cluster has not written", guc_node_id),
@@ -318,9 +329,7 @@ approve_replacement(RejoinPlan *plan, List *history, bool is_final)
 						 rejoin_plan_name_fork(plan))));
 		return false;
 	}
-
-	/* A consent by pg_leader.allow_discard covers all that is lost. */
-	if (!loss.is_acknowledged && keep_outside_data(plan, &loss))
+	if (keep_outside_data(plan, &loss))
 		return false;
 	if (!is_final)
 		return true;
@@ -341,18 +350,20 @@ approve_replacement(RejoinPlan *plan, List *history, bool is_final)
  * ----------
  */
 
-/*
- * Returns whether "error" is not NULL, and if so logs it as an obstacle to the rewind and stores it in the
- * plan.
- */
-static bool
-is_rewind_ruled_out(RejoinPlan *plan, const char *error)
+static void
+report_rewind_obstacle(RejoinPlan *plan, const char *error)
 {
-	if (error != NULL)
-		ereport(LOG,
-				(errmsg("node %d cannot be rewound", guc_node_id),
-				 errdetail_internal("%s", error)));
-	return record_failure(plan, error);
+	ereport(LOG,
+			(errmsg("node %d cannot be rewound", guc_node_id),
+			 errdetail_internal("%s", error)));
+	record_failure(plan, error);
+}
+
+static RejoinStep
+fall_back_to_clone(RejoinPlan *plan, const char *error)
+{
+	report_rewind_obstacle(plan, error);
+	return STEP_COPY;
 }
 
 /* Returns how many voters have the WAL that the primary had at the last attempt, including the primary. */
@@ -365,11 +376,25 @@ count_copies(RejoinPlan *plan, const RejoinSource *primary)
 	{
 		RejoinSource standby;
 
-		copies += id != primary->node_id && membership_role(&nodes->membership, id) == RAFT_NODE_VOTER &&
-			address_source(plan, id, &standby) && rejoin_source_identify(&standby) == NULL &&
-			raft_compare_positions(&standby.position, &busy_at) >= 0;
+		if (id == primary->node_id || membership_role(&nodes->membership, id) != RAFT_NODE_VOTER)
+			continue;
+		address_source(plan, id, &standby);
+		if (!may_have_data(&standby))
+			continue;
+		if (rejoin_source_identify(&standby) == NULL)
+			copies += raft_compare_positions(&standby.position, &busy_at) >= 0;
 	}
 	return copies;
+}
+
+static bool
+is_worth_waiting_for(RejoinPlan *plan, const RejoinSource *source)
+{
+	if (!source->is_busy)
+		return false;
+	if (!has_waited_long(plan))
+		return true;
+	return !source->may_stay_busy && count_copies(plan, source) >= membership_copies(&nodes->membership).needed;
 }
 
 /*
@@ -379,15 +404,13 @@ count_copies(RejoinPlan *plan, const RejoinSource *primary)
 static bool
 handle_source_error(RejoinPlan *plan, const RejoinSource *source, const char *error)
 {
-	int			needed = membership_copies(&nodes->membership).needed;
-
-	if (!source->is_busy || (has_waited_long(plan) && (source->may_stay_busy || count_copies(plan, source) < needed)))
+	if (!is_worth_waiting_for(plan, source))
 	{
-		(void) is_rewind_ruled_out(plan, error);
+		report_rewind_obstacle(plan, error);
 		return false;
 	}
 	busy_at = source->position;
-	(void) record_failure(plan, error);
+	record_failure(plan, error);
 	ereport(LOG,
 			(errmsg("the rewind of node %d waits for node %d", guc_node_id, source->node_id),
 			 errdetail_internal("%s", error)));
@@ -403,18 +426,28 @@ static RejoinStep
 prepare_rewind(RejoinPlan *plan)
 {
 	int			waits = 0;
+	const char *error;
 
-	if (is_rewind_ruled_out(plan, program_check("pg_rewind")) ||
-		is_rewind_ruled_out(plan, rejoin_files_check_replace()) ||
-		is_rewind_ruled_out(plan, rejoin_files_check_rewind()) ||
-		is_rewind_ruled_out(plan, archive_held_evacuate()))
-		return STEP_COPY;
+	error = program_check("pg_rewind");
+	if (error != NULL)
+		return fall_back_to_clone(plan, error);
+	error = rejoin_files_check_replace();
+	if (error != NULL)
+		return fall_back_to_clone(plan, error);
+	error = rejoin_files_check_rewind();
+	if (error != NULL)
+		return fall_back_to_clone(plan, error);
+	error = archive_held_evacuate();
+	if (error != NULL)
+		return fall_back_to_clone(plan, error);
 	for (int failures = 0; failures < REJOIN_ATTEMPTS;)
 	{
 		RejoinSource source;
-		const char *error;
+		bool		is_awaited;
 
-		if (!await_source(plan, PATIENCE_NS, &source) || !approve_replacement(plan, source.history, false))
+		if (!await_source(plan, PATIENCE_NS, &source))
+			return STEP_FAILED;
+		if (!approve_replacement(plan, source.history, false))
 			return STEP_FAILED;
 		source.is_awaited = waits > 0;
 		error = rejoin_source_check_rewind(&source, plan->fork);
@@ -424,8 +457,9 @@ prepare_rewind(RejoinPlan *plan)
 			 * The source may have taken minutes to get ready, and pg_rewind
 			 * would remove any foreign file that has appeared meanwhile.
 			 */
-			if (is_rewind_ruled_out(plan, rejoin_files_check_rewind()))
-				return STEP_COPY;
+			error = rejoin_files_check_rewind();
+			if (error != NULL)
+				return fall_back_to_clone(plan, error);
 			if (!approve_replacement(plan, source.history, true))
 				return STEP_FAILED;
 			plan->is_lost = true;
@@ -437,9 +471,12 @@ prepare_rewind(RejoinPlan *plan)
 			plan->wasted_s = 0;
 			return STEP_REWINDING;
 		}
-		if (!handle_source_error(plan, &source, error))
+		is_awaited = handle_source_error(plan, &source, error);
+		if (is_awaited)
+			waits += is_still_there(&source);
+		else
 			failures += is_still_there(&source);
-		else if (is_still_there(&source) && ++waits == REJOIN_ATTEMPTS)
+		if (waits == REJOIN_ATTEMPTS)
 		{
 			plan->obstacle = OBSTACLE_BUSY_SOURCE;
 			return STEP_FAILED;
@@ -465,9 +502,8 @@ finish_rewind(RejoinPlan *plan, const RejoinSource *source)
 	scan = wal_scan_records(source->history, plan->fork, plan->fork + 1);
 	if (scan.end > plan->fork)
 		return STEP_RETURN_FORMER;
-	(void) is_rewind_ruled_out(plan, scan.has_failed ? "the WAL that follows the fork cannot be read" :
-							   "the source has removed the WAL that follows the fork");
-	return STEP_COPY;
+	return fall_back_to_clone(plan, scan.has_failed ? "the WAL that follows the fork cannot be read" :
+							  "the source has removed the WAL that follows the fork");
 }
 
 /*
@@ -482,18 +518,22 @@ static RejoinStep
 rewind_data(RejoinPlan *plan)
 {
 	bool		is_awaited = false;
+	const char *error;
 
 	rejoin_files_set_aside();
-	if (is_rewind_ruled_out(plan, rejoin_tools_recover(REJOIN_FORMER, plan->timeline, plan->fork)))
-		return STEP_COPY;
+	error = rejoin_tools_recover(REJOIN_FORMER, plan->timeline, plan->fork);
+	if (error != NULL)
+		return fall_back_to_clone(plan, error);
 	for (int failures = 0; failures < REJOIN_ATTEMPTS;)
 	{
 		RejoinSource source;
 		bool		is_untouched;
-		const char *error;
 
-		if (!await_source(plan, REWIND_PATIENCE_NS, &source) || !rejoin_rules_is_primary(plan, &source) ||
-			!approve_replacement(plan, source.history, true))
+		if (!await_source(plan, REWIND_PATIENCE_NS, &source))
+			break;
+		if (!rejoin_rules_is_primary(plan, &source))
+			break;
+		if (!approve_replacement(plan, source.history, true))
 			break;
 		source.is_awaited = is_awaited;
 		error = rejoin_source_check_rewind(&source, plan->fork);
@@ -508,20 +548,24 @@ rewind_data(RejoinPlan *plan)
 			 * A foreign file may have appeared during these waits, or while
 			 * the server was stopped in this step.
 			 */
-			if (is_rewind_ruled_out(plan, rejoin_files_check_former()))
-				break;
+			error = rejoin_files_check_former();
+			if (error != NULL)
+				return fall_back_to_clone(plan, error);
 			rejoin_files_add_tablespaces(source.places);
 			plan->is_overwritten = true;
 			record_next_step(plan, STEP_COPY);
 			error = rejoin_tools_rewind(REJOIN_FORMER, &source, &is_untouched);
-			if (!record_failure(plan, error))
+			if (error == NULL)
 				return finish_rewind(plan, &source);
+			record_failure(plan, error);
 			if (!is_untouched)
 				break;
 			plan->is_overwritten = false;
 			record_next_step(plan, STEP_REWINDING);
 		}
-		is_awaited = error != NULL && handle_source_error(plan, &source, error);
+		is_awaited = false;
+		if (error != NULL)
+			is_awaited = handle_source_error(plan, &source, error);
 		failures += error != NULL && !is_awaited && is_still_there(&source);
 		pause_for(1);
 	}
@@ -533,18 +577,13 @@ rewind_data(RejoinPlan *plan)
  * ----------
  */
 
-/*
- * Returns whether "error" is not NULL, and if so logs it as an obstacle to the clone and stores it in the
- * plan.
- */
-static bool
-is_clone_ruled_out(RejoinPlan *plan, const char *error)
+static void
+report_clone_obstacle(RejoinPlan *plan, const char *error)
 {
-	if (error != NULL)
-		ereport(LOG,
-				(errmsg("node %d cannot take a base backup", guc_node_id),
-				 errdetail_internal("%s", error)));
-	return record_failure(plan, error);
+	ereport(LOG,
+			(errmsg("node %d cannot take a base backup", guc_node_id),
+			 errdetail_internal("%s", error)));
+	record_failure(plan, error);
 }
 
 /*
@@ -561,8 +600,12 @@ find_near_standby(RejoinPlan *plan, const RejoinSource *primary, RejoinSource *s
 		return false;
 	for (int id = 0; id < nodes->membership.count; id++)
 	{
-		if (id != primary->node_id && address_source(plan, id, standby) && rejoin_source_is_near(standby, primary) &&
-			rejoin_source_identify(standby) == NULL && rejoin_rules_may_stand_in(plan, standby, primary, &committed))
+		address_source(plan, id, standby);
+		if (id == primary->node_id || !may_have_data(standby) || !rejoin_source_is_near(standby, primary))
+			continue;
+		if (rejoin_source_identify(standby) != NULL)
+			continue;
+		if (rejoin_rules_may_stand_in(plan, standby, primary, &committed))
 		{
 			plan->primary_at = primary->position;
 			return true;
@@ -590,7 +633,7 @@ make_room_for_copy(RejoinPlan *plan, RejoinCopy *copy)
 			return true;
 	}
 	plan->obstacle = OBSTACLE_NO_ROOM;
-	(void) record_failure(plan, clone_rules_describe_shortage(&plan->shortage));
+	record_failure(plan, clone_rules_describe_shortage(&plan->shortage));
 	ereport(WARNING,
 			(errcode(ERRCODE_DISK_FULL),
 			 errmsg("node %d has no room for a base backup", guc_node_id),
@@ -610,14 +653,23 @@ take_copy(RejoinPlan *plan, RejoinSource *source, const RejoinSource *primary)
 {
 	/* A node without usable data cannot vote sooner by giving its copy up. */
 	RejoinCopy	copy = {.source = source,.watched = plan->is_lost ? NULL : primary};
+	const char *error = program_check("pg_basebackup");
 
-	if (is_clone_ruled_out(plan, program_check("pg_basebackup")) ||
-		is_clone_ruled_out(plan, rejoin_files_check_replace()) ||
-		!approve_replacement(plan, source->history, false))
+	if (error == NULL)
+		error = rejoin_files_check_replace();
+	if (error != NULL)
+	{
+		report_clone_obstacle(plan, error);
+		return false;
+	}
+	if (!approve_replacement(plan, source->history, false))
 		return false;
 	rejoin_source_inspect(source);
-	if (is_clone_ruled_out(plan, source->obstacle))
+	if (source->obstacle != NULL)
+	{
+		report_clone_obstacle(plan, source->obstacle);
 		return false;
+	}
 	rejoin_files_prepare_copy(source->places);
 	if (!make_room_for_copy(plan, &copy))
 		return false;
@@ -626,7 +678,10 @@ take_copy(RejoinPlan *plan, RejoinSource *source, const RejoinSource *primary)
 			 rejoin_rules_is_primary(plan, source) ? 0 :
 			 primary != NULL ? errdetail("This standby is in the same zone, and keeps up with the primary.") :
 			 errdetail("No primary answers, and this standby has all WAL that this node has confirmed.")));
-	if (!record_failure(plan, rejoin_tools_copy(&copy)) && approve_replacement(plan, copy.history, true))
+	error = rejoin_tools_copy(&copy);
+	if (error != NULL)
+		record_failure(plan, error);
+	else if (approve_replacement(plan, copy.history, true))
 		return true;
 	plan->wasted_s = clone_rules_add_waste(plan->wasted_s, copy.busy_s);
 	rejoin_files_prepare_copy(source->places);
@@ -718,9 +773,16 @@ carry_out_step(RejoinPlan *plan)
 	restart_tell_state(is_rewind ? SERVER_REWINDING : SERVER_CLONING);
 	if (plan->step <= STEP_COPY)
 		(void) transition_make(SET_OF(plan->step == STEP_COPY ? ON_CLONE : ON_REWIND));
-	if (rejoin_rules_must_hold_wal(plan) &&
-		record_failure(plan, archive_held_collect(plan->is_foreign ? HELD_OF_FOREIGN_DATA : HELD_AT_REJOIN)))
-		record_next_step(plan, STEP_FAILED);
+	if (rejoin_rules_must_hold_wal(plan))
+	{
+		const char *error = archive_held_collect(plan->is_foreign ? HELD_OF_FOREIGN_DATA : HELD_AT_REJOIN);
+
+		if (error != NULL)
+		{
+			record_failure(plan, error);
+			record_next_step(plan, STEP_FAILED);
+		}
+	}
 	switch (plan->step)
 	{
 		case STEP_REWIND:
@@ -756,6 +818,7 @@ rejoin_carry_out(const MemberList *members, OutsideAssessor assessor)
 {
 	RejoinPlan	plan;
 
+	Assert(!IsUnderPostmaster);
 	rejoin_counts_load();
 	if (!rejoin_plan_read(&plan) || !rejoin_rules_is_under_way(&plan))
 	{

@@ -53,9 +53,14 @@
  * Why the vote is safe
  *
  * Before the first byte of its data changes, the node has durably recorded how far that data
- * had come (RAFT_INPUT_MARK_DATA).  It has no vote during a rejoin, so it does not wait for a
- * primary that may need this vote: it starts with its old data, or else with a copy of a
- * standby.
+ * had come (RAFT_INPUT_MARK_DATA).  That mark is in the state file, which no rejoin replaces, and
+ * the node votes by it until its new data has come as far.  It has no vote during a rejoin, so
+ * it does not wait for a primary that may need this vote: it starts with its old data, or else
+ * with a copy of a standby that has reached the mark's bound.
+ *
+ * A rewind discards only the WAL after the point at which the leader's timeline forks, and a
+ * leader has all acknowledged commits before that point.  So the source can lack such a commit
+ * only after something that the guarantee does not cover, such as the loss of a majority's data.
  *
  * What the other nodes do
  *

@@ -44,7 +44,6 @@
  */
 static const char *const emptied[] = {EMPTIED_DIRECTORIES};
 
-/* Ends the postmaster with the error in errno, for an action on that path. */
 static void
 exit_on_file_error(const char *action, const char *path)
 {
@@ -135,9 +134,14 @@ static void
 remove_path(const char *path)
 {
 	const char *left;
+	bool		is_gone = true;
+
+	Assert(!IsUnderPostmaster);
 
 	/* On a read-only file system, unlink() fails for a missing name too. */
-	if (!exists(path) || (is_directory(path) ? rmtree(path, true) : unlink(path) == 0 || errno == ENOENT))
+	if (exists(path))
+		is_gone = is_directory(path) ? rmtree(path, true) : unlink(path) == 0 || errno == ENOENT;
+	if (is_gone)
 		return;
 	left = put_out_of_the_way(path, false);
 	ereport(WARNING,
@@ -156,6 +160,7 @@ make_directory(const char *path)
 static void
 move(const char *from, const char *to)
 {
+	Assert(!IsUnderPostmaster);
 	if (rename(from, to) != 0)
 		exit_on_file_error("move", from);
 }
@@ -635,9 +640,11 @@ rejoin_files_set_aside(void)
 	 * directory with the data that is set aside gets a link to it, which
 	 * pg_rewind follows.
 	 */
-	if (!exists(link_to_wal) &&
-		symlink(psprintf("%s/" XLOGDIR, DataDir), link_to_wal) != 0)
-		exit_on_file_error("create symbolic link", link_to_wal);
+	if (!exists(link_to_wal))
+	{
+		if (symlink(psprintf("%s/" XLOGDIR, DataDir), link_to_wal) != 0)
+			exit_on_file_error("create symbolic link", link_to_wal);
+	}
 	sync_directory(REJOIN_FORMER "/global");
 	sync_directory(REJOIN_FORMER);
 	sync_directory(".");
@@ -734,6 +741,7 @@ rejoin_files_return(const char *directory)
 {
 	char	   *control = psprintf("%s/" CONTROL_FILE, directory);
 
+	Assert(strcmp(directory, REJOIN_FORMER) == 0 || strcmp(directory, REJOIN_COPY) == 0);
 	lift_copied_tablespaces(psprintf("%s/" TABLESPACES, directory));
 	for (const char *const *name = DATABASE_FILES; *name != NULL; name++)
 	{

@@ -5,6 +5,9 @@
  *
  * Runs in the postmaster.
  *
+ * progress_read_committed() is the last commit position that this node has counted as the primary, or heard
+ * from one.  It is stored apart from the data, and may be too low, but never too high.
+ *
  *-------------------------------------------------------------------------
  */
 #include "postgres.h"
@@ -83,6 +86,7 @@ rejoin_loss_assess(TimeLineID own_timeline, bool is_foreign, List *other,
 	XLogRecPtr	committed;
 	WalScan		scan;
 
+	Assert(!IsUnderPostmaster);
 	memset(loss, 0, sizeof(*loss));
 	loss->history = wal_history_read(XLOGDIR, own_timeline);
 	if (loss->history == NIL)

@@ -212,11 +212,15 @@ is_failure_in_force(const RejoinPlan *plan, uint64 leader_term)
 		return plan->step == STEP_FAILED;
 	if (rejoin_rules_still_lacks_room(plan, (int64) time(NULL)))
 		return true;
-	return (plan->obstacle == OBSTACLE_ACKNOWLEDGED || plan->obstacle == OBSTACLE_OUTSIDE) && !plan->is_foreign &&
-		timelines_of_data() == plan->timeline &&
-		(own = wal_history_read(XLOGDIR, plan->timeline)) != NIL &&
-		(leaders = wal_history_read(XLOGDIR, (TimeLineID) leader_term)) != NIL &&
-		(list_length(leaders) == 1 || wal_history_fork(own, leaders).lsn == plan->fork);
+	if (plan->obstacle != OBSTACLE_ACKNOWLEDGED && plan->obstacle != OBSTACLE_OUTSIDE)
+		return false;
+	if (plan->is_foreign || timelines_of_data() != plan->timeline)
+		return false;
+	own = wal_history_read(XLOGDIR, plan->timeline);
+	if (own == NIL)
+		return false;
+	leaders = wal_history_read(XLOGDIR, (TimeLineID) leader_term);
+	return leaders != NIL && (list_length(leaders) == 1 || wal_history_fork(own, leaders).lsn == plan->fork);
 }
 
 static bool
@@ -351,6 +355,8 @@ rejoin_plan_make(RejoinNeed need, int32 leader_id, uint64 leader_term)
 		.is_foreign = need == REJOIN_FOREIGN
 	};
 
+	/* The mark has to be on disk before a plan that changes the data. */
+	Assert(lifecycle_read().is_marked);
 	if (plan.is_lost)
 		ereport(LOG,
 				(errmsg("node %d still cannot follow its leader after a rewind, and takes a base backup",

@@ -58,7 +58,9 @@ log_file_error(const char *action, const char *path)
 static bool
 remove_incomplete(void)
 {
-	return access(INCOMPLETE, F_OK) != 0 || rmtree(INCOMPLETE, true);
+	if (access(INCOMPLETE, F_OK) != 0)
+		return true;
+	return rmtree(INCOMPLETE, true);
 }
 
 /* Returns the size of a file, or 0 if it has none. */
@@ -163,7 +165,9 @@ copy_wal_file(const char *name)
 	if (from < 0)
 		return log_file_error("open file", path);
 	to = OpenTransientFile(psprintf(INCOMPLETE "/%s", name), O_WRONLY | O_CREAT | O_EXCL | PG_BINARY);
-	is_copied = (to >= 0 && copy_content(from, to)) || log_file_error("save file", path);
+	is_copied = to >= 0 && copy_content(from, to);
+	if (!is_copied)
+		(void) log_file_error("save file", path);
 	if (to >= 0)
 		(void) CloseTransientFile(to);
 	(void) CloseTransientFile(from);
@@ -179,15 +183,34 @@ copy_wal(List *history, const XLogSegNo *segments, int count, const char *histor
 {
 	if (MakePGDirectory(INCOMPLETE) != 0)
 		return log_file_error("create directory", INCOMPLETE);
-	if (history_file != NULL && !copy_wal_file(history_file))
-		return false;
+	if (history_file != NULL)
+	{
+		if (!copy_wal_file(history_file))
+			return false;
+	}
 	for (int i = 0; i < count; i++)
 	{
 		if (!copy_wal_file(wal_files_name(history, segments[i])))
 			return false;
 	}
 	fsync_fname(INCOMPLETE, true);
-	return rename(INCOMPLETE, path) == 0 || log_file_error("rename directory", INCOMPLETE);
+	if (rename(INCOMPLETE, path) != 0)
+		return log_file_error("rename directory", INCOMPLETE);
+	return true;
+}
+
+/* Like copy_wal(), but first removes older saved WAL until at most "allowed" bytes are left. */
+static bool
+make_room_and_copy_wal(List *history, const XLogSegNo *segments, int count, const char *history_file,
+					   const char *path, int64 allowed)
+{
+	if (!remove_incomplete())
+		return false;
+	if (!make_room(allowed))
+		return false;
+	if (count == 0)
+		return true;
+	return copy_wal(history, segments, count, history_file, path);
 }
 
 /*
@@ -211,12 +234,14 @@ store_segments(List *history, const XLogSegNo *segments, int count, int64 limit,
 		history_size = 0;
 	if (MakePGDirectory(REJOIN_SAVED) != 0 && errno != EEXIST)
 		return log_file_error("create directory", REJOIN_SAVED);
-	if (access(path, F_OK) != 0 &&
-		!(remove_incomplete() && make_room(room - history_size) &&
-		  (count == 0 || copy_wal(history, segments, count, history_size > 0 ? name : NULL, path))))
+	if (access(path, F_OK) != 0)
 	{
-		(void) remove_incomplete();
-		return false;
+		if (!make_room_and_copy_wal(history, segments, count, history_size > 0 ? name : NULL, path,
+									room - history_size))
+		{
+			(void) remove_incomplete();
+			return false;
+		}
 	}
 	fsync_fname(REJOIN_SAVED, true);
 	fsync_fname(".", true);
@@ -344,8 +369,12 @@ rejoin_save_wal(const RejoinLoss *loss, int64 planned_at_s)
 	XLogRecPtr	from = loss->is_fork_unknown ? InvalidXLogRecPtr : loss->fork;
 	char	   *path = directory_path(planned_at_s, from);
 
-	if (strcmp(path, reported) != 0 && !save_wal_from(loss, from, path))
-		return false;
+	Assert(!IsUnderPostmaster);
+	if (strcmp(path, reported) != 0)
+	{
+		if (!save_wal_from(loss, from, path))
+			return false;
+	}
 	strlcpy(reported, path, sizeof(reported));
 	return true;
 }

@@ -148,6 +148,7 @@ log_line(Program *program, const char *line)
 static char *
 run_program(Program *program, const RejoinSource *source, Output *output)
 {
+	Assert(!IsUnderPostmaster);
 	program->take_line = log_line;
 	program->context = output;
 	if (program_run(program))
@@ -248,8 +249,10 @@ find_end_without_replay(const char *directory, const ControlFileData *control, T
 	List	   *history;
 	WalScan		scan;
 
-	if (!rejoin_rules_may_omit_replay(control, timeline, has_backup_label) ||
-		(history = wal_history_read(XLOGDIR, timeline)) == NIL)
+	if (!rejoin_rules_may_omit_replay(control, timeline, has_backup_label))
+		return InvalidXLogRecPtr;
+	history = wal_history_read(XLOGDIR, timeline);
+	if (history == NIL)
 		return InvalidXLogRecPtr;
 	scan = wal_scan_records(history, control->checkPoint, HISTORY_NO_END);
 	return rejoin_rules_end_without_replay(control, &scan, fork);
@@ -289,8 +292,13 @@ rejoin_tools_recover(const char *directory, TimeLineID timeline, XLogRecPtr fork
 	Program		postgres;
 	Output		output = {0};
 
-	if (is_sound && (rejoin_rules_is_shut_down(control) || close_without_replay(directory, control, timeline, fork)))
-		return NULL;
+	if (is_sound)
+	{
+		if (rejoin_rules_is_shut_down(control))
+			return NULL;
+		if (close_without_replay(directory, control, timeline, fork))
+			return NULL;
+	}
 	ereport(LOG,
 			(errmsg("replaying WAL in single-user mode to prepare for pg_rewind")));
 	leftovers_remove(directory);
@@ -348,7 +356,9 @@ extend_wait_for_source(Program *program, int idle_s)
 {
 	const Output *output = program->context;
 
-	if (!output->has_rewind_begun || idle_s >= BEGUN_REWIND_WAIT_S || !rejoin_source_tell_wait(output->rewind_source))
+	if (!output->has_rewind_begun || idle_s >= BEGUN_REWIND_WAIT_S)
+		return false;
+	if (!rejoin_source_tell_wait(output->rewind_source))
 		return false;
 	ereport(LOG,
 			(errmsg("the rewind of node %d waits for node %d", guc_node_id, output->rewind_source->node_id),
@@ -516,7 +526,8 @@ rejoin_tools_copy(RejoinCopy *copy)
 	program_begin(&basebackup, "pg_basebackup");
 	for (const char *const *argument = copy->command.arguments; *argument != NULL; argument++)
 		program_add(&basebackup, *argument);
-	if ((error = run_copy(&basebackup, copy)) != NULL)
+	error = run_copy(&basebackup, copy);
+	if (error != NULL)
 		return error;
 	if (!check_same_database(REJOIN_COPY))
 		return pstrdup("the base backup is not of this database system");

@@ -6,6 +6,10 @@
  *
  * Runs in any process that has shared memory.
  *
+ * FailoverState.followers has the process ID of one walsender for each node.  A walsender enters itself there
+ * when its standby has proved which member it is, and after the previous one has exited.  Its "flushed" is the
+ * flush position in that standby's last report.
+ *
  *-------------------------------------------------------------------------
  */
 #include "postgres.h"
@@ -153,16 +157,22 @@ walsenders_committed(void)
 	 * will do, since the timeline's first record is flushed before recovery
 	 * ends.
 	 */
-	if (own_lsn == 0 && pg_atomic_compare_exchange_u64(&failover->own_lsn, &own_lsn, flushed))
-		own_lsn = flushed;
+	if (own_lsn == 0)
+	{
+		if (pg_atomic_compare_exchange_u64(&failover->own_lsn, &own_lsn, flushed))
+			own_lsn = flushed;
+	}
 	counted = position_with_quorum(own_lsn, flushed, false);
 
 	/*
 	 * Only ever raise the stored position.  The report of a standby that
 	 * disconnects no longer counts, but the standby still has the WAL.
 	 */
-	while (known < counted && !pg_atomic_compare_exchange_u64(&failover->committed, &known, counted))
-		;
+	while (known < counted)
+	{
+		if (pg_atomic_compare_exchange_u64(&failover->committed, &known, counted))
+			break;
+	}
 	return Max(known, counted);
 }
 

@@ -182,7 +182,7 @@ static bool
 connect_to_leader(bool is_idle, char **problem)
 {
 	StreamSource source;
-	bool		is_connected;
+	bool		is_connected = false;
 
 	stream_source_await(&source, is_idle);
 	stream.sender = source.node_id;
@@ -194,8 +194,8 @@ connect_to_leader(bool is_idle, char **problem)
 	 */
 	pg_atomic_write_u64(&shared_state->failover.leaving, 0);
 	*problem = conninfo_check(own_conninfo);
-	is_connected = *problem == NULL &&
-		upstream_connect(stream_source_conninfo(own_conninfo, &source), own_name, problem);
+	if (*problem == NULL)
+		is_connected = upstream_connect(stream_source_conninfo(own_conninfo, &source), own_name, problem);
 	stream_source_observe_attempt(&source, is_connected);
 	if (!is_connected)
 		report_failure(source.node_id, *problem);
@@ -406,8 +406,8 @@ start_at_fork(UpstreamRequest *request, XLogRecPtr fork)
 
 /*
  * Starts a stream, after checking that this server's WAL is part of the sender's history.  If it is not,
- * divergence_check() does not return.  A server that was ahead of its new leader, or has replayed past the
- * fork, has different WAL than that leader, though it may have as many bytes.
+ * divergence_check() does not return.  It asks for a rewind instead.  A server that was ahead of its new leader,
+ * or has replayed past the fork, has different WAL than that leader, though it may have as many bytes.
  *
  * The replay position serves as the end of this server's WAL, because the startup process asks for a stream
  * only when it has replayed all that is there.
@@ -417,6 +417,10 @@ start_stream(UpstreamRequest request)
 {
 	TimeLineID	replayed_timeline;
 	XLogRecPtr	replayed = GetXLogReplayRecPtr(&replayed_timeline);
+	bool		has_file;
+	bool		is_in_first_segment;
+
+	Assert(MyBackendType == B_WAL_RECEIVER);
 
 	/*
 	 * Nothing has been replayed yet if the data is a backup without WAL,
@@ -446,10 +450,10 @@ start_stream(UpstreamRequest request)
 	 * at the replay position instead.  Otherwise the sender's WAL, which may
 	 * be damaged, would overwrite WAL that replay has verified.
 	 */
-	if ((has_received(stream.timeline, replayed) ||
-		 (stream.timeline == replayed_timeline && was_replayed_from(replayed_timeline, replayed))) &&
-		request.start < replayed &&
-		XLByteInSeg(replayed, request.start / wal_segment_size, wal_segment_size))
+	has_file = has_received(stream.timeline, replayed) ||
+		(stream.timeline == replayed_timeline && was_replayed_from(replayed_timeline, replayed));
+	is_in_first_segment = XLByteInSeg(replayed, request.start / wal_segment_size, wal_segment_size);
+	if (has_file && is_in_first_segment && request.start < replayed)
 		request.start = replayed;
 	else if (stream.timeline > replayed_timeline)
 		start_at_fork(&request, replayed);
@@ -491,19 +495,13 @@ is_reincarnated(const RaftAckTarget *ack_target)
 		pg_atomic_read_u64(&shared_state->failover.incarnation) != own_incarnation;
 }
 
-/*
- * Returns whether the sender is this node's acknowledgement target, that is, the leader whose WAL it may
- * confirm.  If so, also notes that in is_obeyed.
- */
+/* The acknowledgement target is the leader whose WAL this node may confirm. */
 static bool
 is_sender_ack_target(void)
 {
 	RaftAckTarget ack_target = failover_state_ack_target(&shared_state->failover);
 
-	if (ack_target.term == 0 || ack_target.leader != stream.sender)
-		return false;
-	is_obeyed = true;
-	return true;
+	return ack_target.term != 0 && ack_target.leader == stream.sender;
 }
 
 /*
@@ -579,7 +577,9 @@ receive_message(char **buffer, pgsocket *wait_fd)
 	is_first = pg_atomic_exchange_u64(&failover->taken, begin + length - WAL_HEADER_SIZE) == 0;
 	if (is_first)
 		divergence_clear();
-	if (!is_sender_ack_target() && is_obeyed)
+	if (is_sender_ack_target())
+		is_obeyed = true;
+	else if (is_obeyed)
 	{
 		/* This message is dropped, so no vote has to wait for its flush. */
 		pg_atomic_write_u64(&failover->taken, is_first ? 0 : begin);
@@ -608,6 +608,7 @@ confirm_flush(uint64 flushed)
 	RaftPosition confirmed = {.timeline = stream.timeline};
 	RaftAckTarget ack_target;
 
+	Assert(MyBackendType == B_WAL_RECEIVER);
 	if (!is_joined)
 	{
 		if (!stream.is_on_history || flushed <= stream_begin)
@@ -661,6 +662,8 @@ static void
 send_report(const char *report, int size)
 {
 	char		changed[128];
+	bool		fits = size <= (int) sizeof(changed);
+	bool		is_withheld = false;
 
 	/*
 	 * Send nothing if the stream has been left or never began, as the sender
@@ -668,17 +671,17 @@ send_report(const char *report, int size)
 	 */
 	if (stream_end != STREAM_GOES_ON)
 		return;
-	(void) is_sender_ack_target();
-	if (report[0] == FEEDBACK_TYPE &&
-		size >= FEEDBACK_CATALOG_XMIN + (int) sizeof(uint64) && size <= (int) sizeof(changed))
+	if (is_sender_ack_target())
+		is_obeyed = true;
+	if (report[0] == FEEDBACK_TYPE && size >= FEEDBACK_CATALOG_XMIN + (int) sizeof(uint64) && fits)
 	{
 		memcpy(changed, report, size);
 		omit_slot_copies(changed);
 		report = changed;
 	}
-	if (report[0] != REPORT_TYPE ||
-		size < REPORT_MIN_SIZE || size > (int) sizeof(changed) ||
-		confirm_flush(read_position(report, REPORT_FLUSHED)) != 0)
+	if (report[0] == REPORT_TYPE && size >= REPORT_MIN_SIZE && fits)
+		is_withheld = confirm_flush(read_position(report, REPORT_FLUSHED)) == 0;
+	if (!is_withheld)
 	{
 		upstream_send(report, size);
 		return;
@@ -709,5 +712,6 @@ stream_install(void)
 		.send = send_report
 	};
 
+	Assert(!IsUnderPostmaster);
 	upstream_install(&driver);
 }

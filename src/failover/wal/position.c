@@ -7,6 +7,10 @@
  * Runs in the ticker, before each decision that depends on the position.  position.h says which
  * functions are for other processes.
  *
+ * After a start, a standby has no position, and so no vote, until the failover worker opens
+ * GATE_POSITION.  It does so when all local WAL is replayed, nothing but the cluster has written the
+ * data, and the data is marked or has all the WAL that the node has recorded as confirmed.
+ *
  *-------------------------------------------------------------------------
  */
 #include "postgres.h"
@@ -30,6 +34,7 @@ position_observe_incomplete(XLogRecPtr replayed, XLogRecPtr end)
 {
 	FailoverState *failover = &shared_state->failover;
 
+	Assert(shared_state_worker_pid(WORKER_FAILOVER) == MyProcPid);
 	if (end <= position_caught_up(replayed))
 		return;
 
@@ -209,6 +214,7 @@ has_flushed_all_taken(void)
 void
 position_settle(void)
 {
+	Assert(shared_state_worker_pid(WORKER_TICKER) == MyProcPid);
 	for (int i = 0; i < SETTLE_ATTEMPTS && !has_flushed_all_taken(); i++)
 		pg_usleep(SETTLE_INTERVAL_US);
 }

@@ -58,6 +58,7 @@ timelines_join(TimeLineID timeline)
 {
 	Marker		marker;
 
+	Assert(MyBackendType == B_WAL_RECEIVER || MyBackendType == B_BG_WORKER);
 	if (timeline > timelines_read_marker(&marker))
 		marker_file_write(TIMELINE_FILE, timeline, marker.rest);
 }
@@ -97,6 +98,8 @@ timelines_clean(void)
 	struct dirent *entry;
 	DIR		   *directory;
 	int			count = 0;
+
+	Assert(!IsUnderPostmaster);
 
 	/*
 	 * No timeline is recorded if pg_leader has never managed this database.

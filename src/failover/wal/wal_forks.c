@@ -21,6 +21,7 @@
 #include "failover/wal/wal_history.h"
 #include "internals/control_file.h"
 #include "internals/summarizer.h"
+#include "miscadmin.h"
 #include "postmaster/pgarch.h"
 #include "storage/fd.h"
 
@@ -30,7 +31,6 @@
 /* The files of so many former timelines are kept, whatever the settings and the disk say. */
 #define LEAST_KEPT			3
 
-/* Returns the oldest timeline of a history whose superseded file is kept. */
 static TimeLineID
 oldest_kept_timeline(List *history)
 {
@@ -56,6 +56,7 @@ wal_forks_write(List *history, XLogSegNo segment, const char *source, const char
 	{
 		const TimeLineHistoryEntry *entry = lfirst(cell);
 		char		path[MAXPGPATH];
+		bool		is_written;
 
 		if (entry->tli < oldest)
 			break;
@@ -63,8 +64,10 @@ wal_forks_write(List *history, XLogSegNo segment, const char *source, const char
 		if (entry->begin / wal_segment_size != segment || entry->tli >= wal_files_timeline(history, segment) ||
 			access(path, F_OK) == 0)
 			continue;
-		if (!wal_files_copy(source, new_file, (int) (entry->end % wal_segment_size)) ||
-			!wal_files_install(new_file, entry->tli, segment, LOG))
+		is_written = wal_files_copy(source, new_file, (int) (entry->end % wal_segment_size));
+		if (is_written)
+			is_written = wal_files_install(new_file, entry->tli, segment, LOG);
+		if (!is_written)
 		{
 			(void) unlink(new_file);
 			return false;
@@ -155,6 +158,8 @@ wal_forks_trim(void)
 	List	   *history;
 	DIR		   *directory;
 	struct dirent *entry;
+
+	Assert(MyBackendType == B_BG_WORKER);
 
 	/*
 	 * A standby receives a new timeline's file from its beginning.  Only
