@@ -87,6 +87,10 @@ like(
 	'a survivor replays the archive');
 is(join(' ', $site->missing($survivor, @archived)),
 	'', '... and has all archived rows');
+like(
+	$site->run([$survivor], 'grep ^server= $PGDATA.pg_leader/cluster.join'),
+	qr/\Aserver=db$survivor:\d+\s*\z/,
+	'... and its join file names no former server');
 $site->run([$survivor], 'server stop');
 
 # --- Backups, on a member's host

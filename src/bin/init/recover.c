@@ -108,6 +108,9 @@ ctl_recover_by_replay(CtlSetup *setup, StandbyRecovery of_standby, bool has_new_
 	if (of_standby != STANDBY_NOT_RECOVERED)
 		plan_standby(setup, of_standby, &recovery->servers);
 	ctl_recovery_plan_settings(setup, recovery);
+
+	/* The join file must not lead a new node to the former cluster. */
+	setup->file->servers.head = setup->file->servers.tail = NULL;
 	ctl_creation_plan_files(setup, ctl_local_editor(local), recovery->keeps_state);
 	if (of_standby != STANDBY_NOT_RECOVERED)
 	{
