@@ -195,6 +195,20 @@ chmod 0600, "$data/pg_leader.conf";
 halt($second);
 my $third = server('third');
 set_up_ok($third, 'join', $file, '--replace=1');
+$second->start;
+undef $second->{_pid};
+my $hosts  = join ',', map { $_->host } $second, $first;
+my $ports  = join ',', map { $_->port } $second, $first;
+my $report = (ctl(qw(check --verbose -h), $hosts, '-p', $ports))[1];
+like(
+	$report,
+	qr/another server has taken its place \[server_removed\]/,
+	'check tells a replaced node that it is one');
+unlike(
+	$report,
+	qr/\[(udp_blocked|isolated|no_majority)\]/,
+	'... and does not take it for its successor');
+halt($second);
 is((ctl('leave', '-D', $second->data_dir))[0],
 	0, 'a replaced node leaves without --yes');
 is_now(sql('SELECT wanted_role FROM pg_leader_nodes WHERE node_id = 1'),

@@ -46,10 +46,24 @@ status_of(const CtlCheck *check, int server, CtlStatusColumn column)
 	return text ? text : "";
 }
 
+/* Does the cluster have this server's node at another address, and does another server answer for it? */
+static bool
+is_replaced(const CtlCheck *check, int server, int id)
+{
+	for (int other = 0; other < check->ctl->count && check->ctl->nodes[server].server->may_be_replaced; other++)
+	{
+		if (ctl_view_number(&check->ctl->nodes[other], CTL_STATUS_NODE_ID, CTL_NONE) == id &&
+			strcmp(status_of(check, server, CTL_STATUS_STARTED_AT),
+				   status_of(check, other, CTL_STATUS_STARTED_AT)) != 0)
+			return true;
+	}
+	return false;
+}
+
 /*
  * Determines which node of the cluster an answering server represents.  Adds a
- * finding instead if the server was removed, belongs to another cluster, or
- * shares its node ID with another server.
+ * finding instead if the server was removed or replaced, belongs to another
+ * cluster, or shares its node ID with another server.
  */
 static void
 identify_server(CtlCheck *check, int server, const CtlSummary *summary)
@@ -65,6 +79,11 @@ identify_server(CtlCheck *check, int server, const CtlSummary *summary)
 	{
 		ctl_check_add(check, FINDING_SERVER_REMOVED, server, CTL_NONE,
 					  "it was removed from the cluster, or was never added");
+		return;
+	}
+	if (is_replaced(check, server, id))
+	{
+		ctl_check_add(check, FINDING_SERVER_REMOVED, server, CTL_NONE, "another server has taken its place");
 		return;
 	}
 	if (!ctl_view_same_cluster(node, summary) || id < 0 || id >= check->membership.count)

@@ -26,6 +26,9 @@ typedef struct CtlServer
 	int			node_id;		/* -1: not known */
 	bool		is_found;		/* found by this program, not named by the
 								 * user */
+	char	   *own_address;	/* that of its node, in its own membership, if
+								 * it knows no leader; or NULL */
+	bool		may_be_replaced;	/* the cluster has its node at another one */
 	char	   *identity;		/* an SQL condition which proves that this is
 								 * the expected node; or NULL */
 	const char *login;			/* a connection string that overrides the

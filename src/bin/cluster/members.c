@@ -300,10 +300,42 @@ has_server(const Ctl *ctl, int count, int node_id)
 {
 	for (int i = 0; i < count; i++)
 	{
-		if (ctl->nodes[i].server->node_id == node_id)
+		if (ctl->nodes[i].server->node_id == node_id && !ctl->nodes[i].server->may_be_replaced)
 			return true;
 	}
 	return false;
+}
+
+/* Returns the UDP address that an answer has for a node, allocated, or NULL. */
+static char *
+address_in(const CtlNode *node, int node_id)
+{
+	for (int row = 0; ctl_view_field(node, MEMBER_ID) && row < PQntuples(node->result); row++)
+	{
+		if (number_in(node->result, row, MEMBER_ID) == node_id)
+			return psprintf("%s:%s", PQgetvalue(node->result, row, MEMBER_HOST),
+							PQgetvalue(node->result, row, MEMBER_UDP_PORT));
+	}
+	return NULL;
+}
+
+/*
+ * Finds out whether another server may have taken the place of this one, which
+ * nobody would have told it.  It may also have moved.  Its answer need not be
+ * of the same round as the reporter's.
+ */
+static void
+compare_address(CtlServer *server, const CtlNode *node, const CtlNode *reporter)
+{
+	char	   *address = worth_of(reporter) >= OF_FOLLOWER ? address_in(reporter, server->node_id) : NULL;
+
+	if (node->state == CTL_ANSWERED)
+	{
+		pg_free(server->own_address);
+		server->own_address = ctl_view_field(node, REPORTER_LEADER_ID) ? NULL : address_in(node, server->node_id);
+	}
+	server->may_be_replaced = address && server->own_address && strcmp(address, server->own_address) != 0;
+	pg_free(address);
 }
 
 /*
@@ -332,6 +364,7 @@ identify_given(const Ctl *ctl, const CtlNode *reporter)
 			if (ctl->members[m].port != 0 && is_at(&ctl->members[m], server))
 				server->node_id = ctl->members[m].node_id;
 		}
+		compare_address(server, &ctl->nodes[i], reporter);
 	}
 	return is_one_cluster;
 }
@@ -347,7 +380,7 @@ show_local_address(const Ctl *ctl)
 	CtlServer  *server = ctl->servers->list;
 	const CtlMember *member = find_member(ctl, server->node_id);
 
-	if (ctl->local_node && member && !is_at(member, server))
+	if (ctl->local_node && member && !is_at(member, server) && !server->may_be_replaced)
 	{
 		CtlServer  *shown = ctl_servers_make(member->host, server->port);
 
@@ -413,7 +446,7 @@ add_missing(Ctl *ctl, const CtlNode *reporter)
 /*
  * Returns an upper bound for the number of distinct nodes among the servers.
  * Two servers count as one if they have the same host and port, or answer with
- * the same node ID.
+ * the same node ID.  One that may have been replaced does not count.
  */
 static int
 count_distinct(const CtlNode *nodes, int count)
@@ -427,7 +460,7 @@ count_distinct(const CtlNode *nodes, int count)
 		while (strcmp(nodes[first].server->name, nodes[i].server->name) != 0 &&
 			   ctl_view_number(&nodes[first], REPORTER_ID, -1) != ctl_view_number(&nodes[i], REPORTER_ID, -2))
 			first++;
-		distinct += first == i;
+		distinct += first == i && !nodes[i].server->may_be_replaced;
 	}
 	return distinct;
 }
