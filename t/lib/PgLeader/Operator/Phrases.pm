@@ -291,14 +291,30 @@ sub _restart
 	return map { ([ 'stop', $_ ], [ 'start', $_ ]) } _subjects($case);
 }
 
-# The DBA chooses the highest of plain numbers, and otherwise the value that most nodes have.
+sub _differing
+{
+	my ($case) = @_;
+	return $case->{message} =~ /([\w.]+) differs/;
+}
+
+sub _overriders
+{
+	my ($case) = @_;
+	my ($name) = _differing($case);
+
+	return grep { $case->{hosts}[$_]{overrides}{$name} } _members($case);
+}
+
+# The DBA chooses the highest of plain numbers, and otherwise the value that most nodes have, or else the keeper's.
 sub _set_same_value
 {
 	my ($case, $command) = @_;
-	my ($name) = $case->{message} =~ /([\w.]+) differs/;
+	my ($name) = _differing($case);
 	my @values = $case->{message} =~ /"([^"]*)" on /g;
 	my %count;
 
+	return if _overriders($case);
+	return [ 'share', $case->{keeper}, $name ] unless @values;
 	$count{$_}++ foreach @values;
 	my $most = max values %count;
 	my $value =
@@ -363,6 +379,7 @@ my @conditions = (
 	qr/if their data $lost/                            => _none(\&_all, \&_hides_rows),
 
 	# What is there
+	qr/if a node overrides it/                           => sub { !!_overriders(@_) },
 	qr/if a server refuses the superuser|if a router translates the given address/ => \&_no,
 	qr/only then(?= run "pg_leaderctl alter)/            => _none(\&_subjects, \&_is_original),
 	qr/if primary_conninfo names a virtual address[^,]*/ => _any(\&_here, \&_is_detoured),
@@ -410,7 +427,7 @@ my @conditions = (
 	# What does not happen in an episode.  The playbook has repeated any setup that was interrupted.
 	qr/if (?:that fails|this lasts|it does not start|it runs|they run)[^,]*/      => \&_no,
 	qr/if a command (?:is setting it up|such as .*? was interrupted on its host)/ => \&_no,
-	qr/if a node overrides it|if primary_conninfo has a role of your own/         => \&_no);
+	qr/if primary_conninfo has a role of your own/                               => \&_no);
 
 my @actions = (
 	# Commands
@@ -441,6 +458,7 @@ my @actions = (
 	qr/$run(?: here| first| if failover is on)?/                 => _do('run', \&_here),
 	qr/add a (?:third node[^:]*|voter): $run on its host/    => _do('run', \&_newcomers),
 	qr/add a voter, or run ($quoted(?: and $quoted)*)(?! with)/       => \&_run_each,
+	qr/run ALTER SYSTEM RESET there/ => sub { map { [ 'reset', $_, _differing(@_) ] } _overriders(@_) },
 	qr/set the same value on all nodes, as with $quoted/     => \&_set_same_value,
 
 	# Options

@@ -16,7 +16,7 @@ package PgLeader::Operator::Topic::Findings;
 use strict;
 use warnings;
 
-use List::Util qw(all uniq);
+use List::Util qw(uniq);
 use PgLeader::Limits;
 use PgLeader::Operator::Topic::Waits;
 
@@ -63,7 +63,8 @@ sub actions
 	return 'diagnosis' => sub { return diagnose($_[0], $_[2]) };
 }
 
-# Returns a text for each finding of a run that blames only healthy nodes of the cluster of its host.
+# Returns a text for each finding of a run that blames only healthy nodes of one cluster.  A host that is not in that
+# cluster may fail to reach them, but must not report its own troubles under their names.
 sub _blames
 {
 	my ($before, $after, $run) = @_;
@@ -71,14 +72,17 @@ sub _blames
 		PgLeader::Operator::Topic::Waits::steady_primary($before, $after, @_)
 		  // -1;
 	};
-	my $primary = $primary_of->($run->{host});
 
-	return if $primary < 0;
 	return map {
-		my ($code) = /\[($accusations)\]$/;
-		my @named = uniq sort { $a <=> $b } /\b(?:db|10\.9\.0\.1)(\d)\b/g;
+		my ($code)    = /\[($accusations)\]$/;
+		my @named     = uniq sort { $a <=> $b } /\b(?:db|10\.9\.0\.1)(\d)\b/g;
+		my @primaries = uniq map  { $primary_of->($_) } @named;
 
-		$code && @named && (all { $primary_of->($_) == $primary } @named)
+			 $code
+		  && @primaries == 1
+		  && $primaries[0] >= 0
+		  && ($primary_of->($run->{host}) == $primaries[0]
+			|| /^\[\w+\] db\d: /)
 		  ? "$code blames host @named"
 		  : ();
 	  } ($run->{output} =~ s/\n  (?!Remedy: )/ /gr) =~

@@ -10,6 +10,7 @@ by C<ALTER SYSTEM>, as in the guide.  Their values tell whose they are.  The fac
 
   owners        for each of these settings that has such a value in its server, the host whose it is
   stored_owner  the host whose zone is in its postgresql.auto.conf
+  overrides     the names of the shared settings that its postgresql.auto.conf has too
   is_backup     whether its data is a base backup that has not been started
   is_shared     whether the work_mem of its server is that of the shared configuration
 
@@ -21,6 +22,7 @@ use strict;
 use warnings;
 
 use List::Util qw(any);
+use PgLeader::Limits;
 use PgLeader::Operator::Plan;
 
 # In each value, N stands for the host.
@@ -88,22 +90,42 @@ sub prepared
 
 sub deeds
 {
-	return 'tag' => \&_give;
+	return (
+		'tag'   => \&_give,
+		'reset' => sub {
+			my ($operator, $host, $name) = @_;
+
+			$operator->site->ask($host, $_)
+			  foreach "ALTER SYSTEM RESET $name", 'SELECT pg_reload_conf()';
+			return;
+		},
+		'share' => sub {
+			my ($operator, $host, $name) = @_;
+			my $answer =
+			  $operator->site->ask($host, "SELECT current_setting('$name')")
+			  or return;
+
+			$operator->site->run(
+				$PgLeader::Limits::answer_seconds,
+				[
+					$host, qw(pg_leaderctl config set),
+					"$name=$answer->[0][0]"
+				]);
+			return;
+		});
 }
 
 sub examine
 {
 	my ($site, $id, $facts) = @_;
-	my $data  = $site->disk($id) . '/srv/data';
+	my $own   = $site->data_file($id, 'postgresql.auto.conf');
 	my @names = sort keys %values;
 
-	$facts->{is_backup} = -e "$data/backup_label";
-	if (open my $file, '<', "$data/postgresql.auto.conf")
-	{
-		($facts->{stored_owner}) =
-		  map { /^[^#]*zone=zone(\d)/ } readline $file;
-		close $file;
-	}
+	$facts->{is_backup} = $site->data_file($id, 'backup_label') ne '';
+	($facts->{stored_owner}) = $own =~ /^[^#\n]*zone=zone(\d)/m;
+	$facts->{overrides}{$_} = 1
+	  foreach grep { $own =~ /^\Q$_\E\b/m }
+	  $site->data_file($id, 'pg_leader.shared.conf') =~ /^([\w.]+) *=/mg;
 
 	my $answer = $facts->{members} && $site->ask(
 		$id,

@@ -10,6 +10,9 @@ cannot pass.  The clock cannot tell that on a busy machine, but the hosts can: a
 wait for if it has followed the same one all the time, and that has committed before and afterwards.  If the
 command cannot log in there, it has to say so at once.
 
+Hosts may also wait for each other, if they have agreed on a creator that has then refused.  Only hints
+lead out of that, so this topic has a situation for the DBA.
+
 =cut
 
 package PgLeader::Operator::Topic::Waits;
@@ -18,6 +21,56 @@ use strict;
 use warnings;
 
 use List::Util qw(any first);
+use PgLeader::Limits;
+use PgLeader::Operator::Plan qw(step);
+
+sub situations
+{
+	return 'a first attempt has failed, and another host has the database' =>
+	  sub {
+		my ($plan) = @_;
+
+		$plan->intend([ 0 .. 2 ], 'setup');
+		return step('refused creation', [0]),
+		  map { step($_, [1]) } 'repair and boot', 'rows';
+	  };
+}
+
+# An unlogged table makes the database a used one, of which no cluster is made without a further option.
+sub _refuse_creation
+{
+	my ($operator, undef, $host) = @_;
+	my $site   = $operator->site;
+	my $secret = $site->private_file('secret', sprintf "%064d\n", 0);
+
+	$site->rebuild($_) foreach 0 .. 2;
+	$site->start($host);
+	$site->ask(
+		$host,
+		'CREATE UNLOGGED TABLE leftover ()',
+		$PgLeader::Limits::answer_seconds);
+	$site->run(
+		$PgLeader::Limits::answer_seconds,
+		map {
+			[
+				$_,
+				qw(pg_leaderctl setup),
+				'--nodes=10.9.0.10,10.9.0.11,10.9.0.12',
+				"--secret-file=$secret",
+				$site->options($_, 'setup')
+			]
+		} 0 .. 2);
+	$site->ask(
+		$host,
+		'DROP TABLE leftover',
+		$PgLeader::Limits::answer_seconds);
+	return;
+}
+
+sub actions
+{
+	return 'refused creation' => \&_refuse_creation;
+}
 
 sub _stays
 {
