@@ -3,7 +3,7 @@
 #   make dist PG_CONFIG=/usr/pgsql-17/bin/pg_config
 #   rpmbuild -bb --define 'pgmajorversion 17' --define "_sourcedir $PWD/build" rpm/pg_leader.spec
 #
-# The package has been built, on Debian and with Debian's PostgreSQL 15 behind those paths.  It has
+# The package is built and installed in a test, on Debian and with Debian's PostgreSQL behind those paths.  It has
 # not been installed on Red Hat or any of its relatives, and nothing has been tried under SELinux.
 
 %{!?pgmajorversion: %{error:choose a PostgreSQL, as with --define 'pgmajorversion 17'}}

@@ -26,6 +26,7 @@
 #	containers	make check-containers, except micromamba
 #	repository	make apt-repository
 #	dist	make dist
+#	rpm	the test of the RPM
 #	versions	make check-versions, except micromamba, which is not installed from here
 #	cassert	make check-versions VERSIONS=cassert
 #	unpacked	programs from a later release of Debian, as for make check-versions VERSIONS=19
@@ -295,6 +296,13 @@ need_set()
 			need_set build
 			need git "packs the last commit" has_command git
 			need unzip "unpacks the distribution, to try it" has_command unzip
+			;;
+		rpm)
+			need_set check
+			need rpm "builds and installs the package" has_command rpmbuild
+			need zip "packs its source" has_command zip
+			need unzip "unpacks that" has_command unzip
+			need go-md2man "makes the man page" has_command go-md2man
 			;;
 		versions)
 			need_set check

@@ -107,4 +107,5 @@ draw debian '' DEBIAN=13
 part patroni 12 $dev/package/check_deb.sh "make check-deb PARTS='patroni move' $debian"
 draw debian '' DEBIAN=13
 part ansible 20 $dev/package/check_deb.sh "make check-deb PARTS=ansible $debian"
+part rpm 4 $dev/package/check_rpm.sh $dev/package/check_rpm.sh
 part containers 31 $dev/package/check_containers.sh make check-containers
