@@ -49,6 +49,21 @@ members_current(void)
 	return &copy;
 }
 
+bool
+members_await_current(void)
+{
+	Assert(find_shared() != NULL);
+	for (int i = 0; i < CHANGE_READ_ATTEMPTS; i++)
+	{
+		uint64		changes = pg_atomic_read_u64(&attached->changes.value);
+
+		if (changes == 0 || members_changes() >= changes)
+			return true;
+		pg_usleep(CHANGE_READ_PAUSE_US);
+	}
+	return false;
+}
+
 uint64
 members_changes(void)
 {

@@ -36,6 +36,12 @@ extern void members_attach(SharedMembers *shared);
  */
 extern const MemberList *members_current(void);
 
+/*
+ * Waits a moment until that copy is up to date, and returns whether it is.  A new process needs this before a lasting
+ * decision, because it has inherited the copy that the postmaster took at the start of the server.
+ */
+extern bool members_await_current(void);
+
 /* Returns a number that changes whenever the result of members_current() does. */
 extern uint64 members_changes(void);
 

@@ -349,6 +349,11 @@ standby_auth_admit(void)
 	 */
 	const char *name = client_port_application_name();
 
+	/* By an older list, a member's stream would never be counted. */
+	if (!members_await_current())
+		ereport(FATAL,
+				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
+				 errmsg("the membership of the cluster is being changed")));
 	if (member_name_node(name) != RAFT_NO_NODE)
 	{
 		admit_member(name);

@@ -131,13 +131,40 @@ test_node_is_alone_only_by_the_members_of_its_view(void **state)
 	assert_false(members_is_alone(&member));
 }
 
+/* The ticker ends its write during that many pauses of the reader, or never if this is 0. */
+static int	pauses_left;
+
+void
+pg_usleep(long microsec)
+{
+	if (--pauses_left == 0)
+		change_end(&shared_state->members.changes);
+}
+
+static void
+test_reader_can_await_a_list_that_is_being_written(void **state)
+{
+	MemberList	list = {.membership = {.stamp = member.stamp,.count = 1}};
+
+	members_publish(&list);
+	change_begin(&shared_state->members.changes);
+	shared_state->members.list.membership.count = 3;
+	assert_false(members_await_current());
+	assert_int_equal(members_count(), 1);
+
+	pauses_left = 2;
+	assert_true(members_await_current());
+	assert_int_equal(members_count(), 3);
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(test_markers_name_cluster_and_database, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_guard_is_told_from_a_signal_file, set_up, tear_down),
-		cmocka_unit_test_setup_teardown(test_node_is_alone_only_by_the_members_of_its_view, set_up, tear_down)
+		cmocka_unit_test_setup_teardown(test_node_is_alone_only_by_the_members_of_its_view, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(test_reader_can_await_a_list_that_is_being_written, set_up, tear_down)
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);
