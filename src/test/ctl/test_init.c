@@ -201,6 +201,8 @@ test_node_with_the_newest_data_is_forced(void **state)
 			 "done: *<force there>*node 2 is the primary", "expect no file " MARKER),
 		CASE("this node is forced if it has the newest data",
 			 "done: *<force here>", RESTORED("1", ALL_HEARD)),
+		CASE("no node is forced if the archive has more",
+			 "refused: *node 2 has the newest data, but lacks WAL", "archive has more"),
 		CASE("the force needs --yes",
 			 "refused: *not confirmed", "no --yes"),
 		CASE("a dry run forces nobody",
