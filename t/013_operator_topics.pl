@@ -82,11 +82,13 @@ sub command
 	};
 }
 
+sub report { return command('check', "WARNING $_[0]\n", is_lasting => 1) }
+
 my $pair     = [ primary(), member() ];
 my $gave_up  = "pg_leaderctl: error: gave up waiting for a primary\n";
 my $in_vain  = command('setup', $gave_up);
 my $setup    = command('setup', '');
-my $is_down  = command('check', "WARNING [node] db0 is down [node_down]\n");
+my $is_down  = report('[node] db0 is down [node_down]');
 my $lagging  = [ primary(), member(tables    => []) ];
 my $own      = [ primary(), member(owners    => { 'pg_leader.tags' => 1 }) ];
 my $foreign  = [ primary(), member(owners    => { 'pg_leader.tags' => 0 }) ];
@@ -119,20 +121,14 @@ my @rows = (
 	[ '', '... or if it does not get the commits', $lagging, $in_vain, $lagging ],
 	[ '', '... or for another cluster', $pair, command('setup', $gave_up, told => [ 3, 4 ]), $pair ],
 
-	[ 'blame', 'no finding blames a healthy node', $pair, ($is_down, $pair) x 3 ],
-	[ 'blame', '... nor does one of "list"',
-		$pair, (command('list', "WARNING [node] db0 is\n  down [node_down]\n  Remedy: Wait.\n"), $pair) x 3 ],
-	[ 'blame', '... nor does a host that was replaced',
-		$lagging, (command('check', "WARNING [note] db0: it is cut off [isolated]\n"), $lagging) x 3 ],
-	[ '', '... although that may fail to reach it', $lagging, ($is_down, $lagging) x 3 ],
-	[ '', 'a finding may be wrong for a moment',
-		$pair, ($is_down, $pair) x 2, command('check', ''), $pair, $is_down, $pair ],
-	[ '', 'a finding may blame a node that gets no commits',
-		$lagging, (command('check', "WARNING [node] db1 is down [node_down]\n"), $lagging) x 3 ],
-	[ '', '... or name another host besides',
-		$pair, (command('check', "WARNING [udp] db0 does not hear db2 [udp_blocked]\n"), $pair) x 3 ],
-	[ '', '... or be about something else',
-		$pair, (command('check', "WARNING [settings] db0 needs a restart [restart_pending]\n"), $pair) x 3 ],
+	[ 'blame', 'no finding blames a healthy node', $pair, $is_down, $pair ],
+	[ '', '... except for a moment', $pair, { %$is_down, is_lasting => 0 }, $pair ],
+	[ 'blame', '... nor does one of "list"', $pair, report("[node] db0 is\n  down [node_down]\n  Remedy: No."), $pair ],
+	[ 'blame', '... nor does a replaced host', $lagging, report('[note] db0: it is cut off [isolated]'), $lagging ],
+	[ '', '... although that may fail to reach it', $lagging, $is_down, $lagging ],
+	[ '', 'a finding may blame a node without commits', $lagging, report('[node] db1 is down [node_down]'), $lagging ],
+	[ '', '... or name another host besides', $pair, report('[udp] db0 does not hear db2 [udp_blocked]'), $pair ],
+	[ '', '... or be about something else', $pair, report('[note] db0: restart it [restart_pending]'), $pair ],
 
 	[ '', 'a node keeps its own settings', $own, $setup, $own ],
 	[ 'own settings', '... and does not lose them', $own, command('reinit', '', replaces => 1), $pair ],

@@ -7,7 +7,7 @@ PgLeader::Operator::Topic::Findings - the promise that no finding blames a healt
 
 A node is healthy if it is a primary that commits, or streams those commits.  A finding blames it if
 it says that the node is down, cut off, or no member, and names no other host that could be at fault.
-On a busy machine that may be true for a moment, so it counts only if three reports in a row have it.
+On a busy machine that may be true for a moment, so it counts only in a step with C<is_lasting>.
 
 =cut
 
@@ -16,16 +16,32 @@ package PgLeader::Operator::Topic::Findings;
 use strict;
 use warnings;
 
-use List::Util qw(uniq);
+use List::Util qw(all any uniq);
 use PgLeader::Limits;
 use PgLeader::Operator::Topic::Waits;
-
-use constant REPORTS => 3;
+use PgLeader::Process;
 
 my $accusations = join '|', qw(node_down node_silent node_unfit node_not_ready
   not_listening udp_blocked isolated server_removed other_cluster not_a_member
   not_following stream_failed cluster_given_up leader_missing no_leader
   no_majority node_id_shared several_primaries);
+
+# Returns a hash for each finding of that kind, with its "code", the "hosts" that it names, and whether it is
+# reported as a node's "own".
+sub _accusations
+{
+	my ($run) = @_;
+
+	return grep { $_->{code} && @{ $_->{hosts} } } map {
+		+{
+			code  => (/\[($accusations)\]$/)[0] // '',
+			hosts =>
+			  [ uniq sort { $a <=> $b } /\b(?:db|10\.9\.0\.1)(\d)\b/g ],
+			own => scalar(/^\[\w+\] db\d: /)
+		}
+	  } ($run->{output} =~ s/\n  (?!Remedy: )/ /gr) =~
+	  /^(?:CRITICAL|WARNING) (.*)/mg;
+}
 
 sub events
 {
@@ -36,7 +52,7 @@ sub events
 
 =item PgLeader::Operator::Topic::Findings::diagnose($operator, $host)
 
-Has the reports of a host judged, until one blames nobody or there are enough.
+Runs C<check> or C<list> on a host until it accuses no node that seems to work, and has the last run judged.
 
 =back
 
@@ -45,16 +61,27 @@ Has the reports of a host judged, until one blames nobody or there are enough.
 sub diagnose
 {
 	my ($operator, $host) = @_;
+	my $command = (qw(check list))[ $operator->choose(2) ];
+	my $works   = sub {
+		($operator->observer->answer(@_)->{state} // '') =~
+		  /^(primary|streaming)$/;
+	};
+	my $run;
+	my $has_passed = PgLeader::Process::within(
+		$PgLeader::Limits::answer_seconds / 3,
+		sub {
+			($run) = $operator->site->run($PgLeader::Limits::answer_seconds,
+				[ $host, 'pg_leaderctl', $command, '--verbose' ]);
+			return !any {
+				all { $works->($_) }
+				  @{ $_->{hosts} }
+			} _accusations($run);
+		});
 
-	foreach my $command (qw(check list check))
-	{
-		my ($run) = $operator->site->run($PgLeader::Limits::answer_seconds,
-			[ $host, 'pg_leaderctl', $command, '--verbose' ]);
-
-		$run->{outcome} = 'unknown';
-		$operator->judge({ command => $command, runs => [$run] }, 1);
-		last if $run->{output} !~ /\[($accusations)\]/;
-	}
+	$run->{outcome} = 'unknown';
+	$operator->judge(
+		{ command => $command, runs => [$run], is_lasting => !$has_passed },
+		0);
 	return;
 }
 
@@ -63,45 +90,34 @@ sub actions
 	return 'diagnosis' => sub { return diagnose($_[0], $_[2]) };
 }
 
-# Returns a text for each finding of a run that blames only healthy nodes of one cluster.  A host that is not in that
-# cluster may fail to reach them, but must not report its own troubles under their names.
-sub _blames
+# A host that is not in the cluster, as after a replacement, may fail to reach its nodes.  But it must not report
+# its own troubles under their names.
+sub promises
 {
-	my ($before, $after, $run) = @_;
+	my ($judge, $before, $step, $after) = @_;
 	my $primary_of = sub {
 		PgLeader::Operator::Topic::Waits::steady_primary($before, $after, @_)
 		  // -1;
 	};
+	my @broken;
 
-	return map {
-		my ($code)    = /\[($accusations)\]$/;
-		my @named     = uniq sort { $a <=> $b } /\b(?:db|10\.9\.0\.1)(\d)\b/g;
-		my @primaries = uniq map  { $primary_of->($_) } @named;
-
-			 $code
-		  && @primaries == 1
-		  && $primaries[0] >= 0
-		  && ($primary_of->($run->{host}) == $primaries[0]
-			|| /^\[\w+\] db\d: /)
-		  ? "$code blames host @named"
-		  : ();
-	  } ($run->{output} =~ s/\n  (?!Remedy: )/ /gr) =~
-	  /^(?:CRITICAL|WARNING) (.*)/mg;
-}
-
-sub promises
-{
-	my ($judge, $before, $step, $after) = @_;
-	my $former = $judge->{ +__PACKAGE__ } // {};
-
-	return if ($step->{command} // '') !~ /^(check|list)\b/;
+	return unless defined $step->{is_lasting};
 	$judge->count('blame');
+	foreach my $run ($step->{is_lasting} ? @{ $step->{runs} } : ())
+	{
+		foreach my $finding (_accusations($run))
+		{
+			my ($primary, @others) =
+			  uniq map { $primary_of->($_) } @{ $finding->{hosts} };
 
-	my %counts = map { $_ => 1 + ($former->{$_} // 0) }
-	  map { _blames($before, $after, $_) } @{ $step->{runs} };
-	$judge->{ +__PACKAGE__ } = \%counts;
-	return map { "blame: $_, which is healthy" }
-	  grep { $counts{$_} == REPORTS } sort keys %counts;
+			push @broken,
+			  "blame: $finding->{code} blames host @{ $finding->{hosts} }, which is healthy"
+			  if $primary >= 0
+			  && !@others
+			  && ($finding->{own} || $primary_of->($run->{host}) == $primary);
+		}
+	}
+	return @broken;
 }
 
 1;
