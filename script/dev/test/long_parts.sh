@@ -1,11 +1,11 @@
 # shellcheck shell=bash
-# long_parts.sh: the parts of "make check-long".  check_long.sh sources this file, and provides $seed and these functions:
+# long_parts.sh: the parts of "make check-long".  check_long.sh sources this file, and provides $seed and:
 #
 #	part NAME MINUTES TESTS COMMAND...
 #	draw VARIABLE CHOICE...
 #
-# NAME is that of a stage, or STAGE/PART.  MINUTES is a guess for two processors; the shortest parts run first, so that a
-# short run has a result too.  TESTS names the files and folders where the part's own tests begin (see long_keys.pl).
+# NAME is that of a stage, or STAGE/PART.  MINUTES is a guess for two processors; the shortest parts run first, so that
+# a short run has a result too.  TESTS names the files and folders where the part's own tests begin (see long_keys.pl).
 # No part should take much more than half an hour, because one that is interrupted has to begin again.
 #
 # Rare combinations are drawn from the seed and not listed, so that each release meets other ones.
