@@ -565,6 +565,9 @@ warn_of_weaker_tls(const CtlSetup *setup, const char *of_primary)
 	const char *authority = ctl_conninfo_get(tls, "sslrootcert");
 	const char *own = ctl_editor_get(ctl_local_editor(setup->local), "primary_conninfo", "");
 
+	/* The other hosts may be getting the same option at this moment. */
+	if (ctl_conninfo_get(setup->options->tls, "sslmode")[0] != '\0')
+		return;
 	if (ctl_tls_strictness(sslmode) >= ctl_tls_strictness("require") &&
 		ctl_tls_strictness(sslmode) > ctl_tls_strictness(effective_sslmode(of_primary)))
 	{

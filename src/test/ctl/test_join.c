@@ -381,6 +381,8 @@ test_weaker_verification_is_reported(void **state)
 		CASE("an authority makes mode \"require\" verify",
 			 "done: *demand less", STREAMS("sslmode=require sslrootcert=/ca"),
 			 "primary's primary_conninfo=sslmode=require"),
+		CASE("a mode that an option gives is no surprise",
+			 OWN_DATA, "--tls=sslmode=verify-full", "expect no output warning"),
 		CASE("a standby that demands nothing is silent",
 			 OWN_DATA, STREAMS("sslmode=prefer"), "expect no output warning"),
 		CASE("the loss of a connection service is reported",
