@@ -185,7 +185,11 @@ ctl_own_settings_plan(CtlLocal *local, bool is_of_other_node)
 void
 ctl_own_settings_plan_tags(CtlLocal *local, bool is_of_other_node)
 {
-	(void) plan(local, is_of_other_node, false);
+	/* A rebuilt host cannot tell whose files the backup has brought. */
+	bool		may_be_of_other = is_restored(local) && strcmp(local->config_directory, local->data_directory) == 0 &&
+	!ctl_file_exists(ctl_local_node_file(local, NODE_STATE "/" STATE_FILE_NAME));
+
+	(void) plan(local, is_of_other_node || may_be_of_other, false);
 }
 
 void

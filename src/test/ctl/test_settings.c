@@ -655,7 +655,11 @@ test_restored_node_keeps_its_own_settings(void **state)
 			 "done: *<own>", TAGS, "recovery", RECORD("", "pg_leader.tags = 'own'\n")),
 		CASE("but no other recorded value",
 			 "done: *<theirs>", "recovery", RECORD("", "work_mem = 'own'\n")),
-		CASE("and removes no other setting",
+		CASE("on a rebuilt host, it removes the tags from all files of the backup",
+			 "done: *has no record*<unset>", TAGS, "recovery", "configure pg_leader.tags = main"),
+		CASE("a member knows that those files are its own",
+			 "done: *<main>", TAGS, "recovery", "configure pg_leader.tags = main", "create node/state/state"),
+		CASE("a recovery removes no other setting",
 			 "done: *<theirs>", "recovery", RECORD("", "")),
 
 		CASE("without a record, the tags are removed",
