@@ -1,4 +1,5 @@
 # Alert rules for pg_leader.  They need the job name and the label "cluster" of prometheus.yml.
+# The annotation "manual" names the page that says what to do.
 groups:
   - name: pg_leader
     rules:
@@ -12,6 +13,7 @@ groups:
           severity: critical
         annotations:
           summary: 'Cluster {{ $labels.cluster }} has no primary'
+          manual: docs/guide/troubleshooting.md#there-is-no-primary
 
       # The nodes are scraped at different moments, so a switchover can look like this for one interval.
       - alert: PgLeaderTwoPrimaries
@@ -21,6 +23,7 @@ groups:
           severity: critical
         annotations:
           summary: '{{ $value }} servers of cluster {{ $labels.cluster }} accept writes'
+          manual: docs/guide/troubleshooting.md#a-node-has-commits-that-the-primary-lacks
 
       # More than one node has accepted writes lately.  No counter would do, as a former primary restarts.
       - alert: PgLeaderPrimaryChanged
@@ -29,6 +32,7 @@ groups:
           severity: info
         annotations:
           summary: 'The primary of cluster {{ $labels.cluster }} has changed: see pg_leaderctl history'
+          manual: docs/guide/monitoring.md#why-the-primary-changed
 
       # Each failover is over too soon for the other rules.  The nodes keep restarting, and miss scrapes.
       - alert: PgLeaderCrashLoop
@@ -37,6 +41,7 @@ groups:
           severity: warning
         annotations:
           summary: 'The primary of cluster {{ $labels.cluster }} fails again and again: see pg_leaderctl history'
+          manual: docs/guide/troubleshooting.md#the-primary-crashes-again-and-again
 
       - alert: PgLeaderNodeDown
         expr: up{job="pg_leader"} == 0
@@ -45,6 +50,7 @@ groups:
           severity: warning
         annotations:
           summary: '{{ $labels.instance }} does not answer'
+          manual: docs/guide/troubleshooting.md#a-server-does-not-start
 
       # By cluster, so that a change of the primary does not restart the wait.
       - alert: PgLeaderRedundancyLost
@@ -57,6 +63,7 @@ groups:
           severity: warning
         annotations:
           summary: 'Cluster {{ $labels.cluster }} might not survive the loss of its primary'
+          manual: docs/guide/troubleshooting.md#find-the-cause
 
       - alert: PgLeaderReplayLag
         expr: pg_leader_replay_lag_bytes > 256 * 1024 * 1024
@@ -65,6 +72,7 @@ groups:
           severity: warning
         annotations:
           summary: '{{ $labels.instance }} has yet to replay {{ $value | humanize1024 }}B of WAL'
+          manual: docs/guide/monitoring.md#the-time-of-a-failover
 
       # Five seconds more than pg_leader.max_replay_lag allows.  That is 0 while it is off.
       - alert: PgLeaderFailoverSlow
@@ -76,6 +84,7 @@ groups:
           severity: warning
         annotations:
           summary: 'A failover of cluster {{ $labels.cluster }} would take {{ $value | humanizeDuration }}'
+          manual: docs/guide/monitoring.md#the-time-of-a-failover
 
       # A node restarts between attempts, and misses scrapes.  It stays "diverged" or "foreign data"
       # if it refuses to discard commits, or may not rejoin.
@@ -90,6 +99,7 @@ groups:
           severity: warning
         annotations:
           summary: '{{ $labels.instance }} cannot rejoin the cluster'
+          manual: docs/guide/troubleshooting.md#a-node-has-commits-that-the-primary-lacks
 
       - alert: PgLeaderArchiveStuck
         expr: max by (cluster) (pg_leader_archive_backlog_age_seconds) > 300
@@ -98,6 +108,7 @@ groups:
           severity: warning
         annotations:
           summary: 'WAL of cluster {{ $labels.cluster }} has waited {{ $value | humanizeDuration }} to be archived'
+          manual: docs/guide/backup.md#turn-on-archiving
 
       - alert: PgLeaderSlotKeepsWal
         expr: max by (cluster, slot) (pg_leader_slot_wal_kept_bytes) > 8 * 1024 * 1024 * 1024
@@ -106,6 +117,7 @@ groups:
           severity: warning
         annotations:
           summary: 'Slot {{ $labels.slot }} of cluster {{ $labels.cluster }} keeps {{ $value | humanize1024 }}B of WAL'
+          manual: docs/guide/slots.md#forgotten-slots
 
       # The node's own limits, which depend on the size of the volume; or a volume that will be full
       # within four hours if it goes on filling as it did in the last hour.
@@ -120,6 +132,7 @@ groups:
           severity: warning
         annotations:
           summary: '{{ $labels.instance }} is running out of disk space'
+          manual: docs/guide/troubleshooting.md#a-disk-is-full
 
       - alert: PgLeaderDiskFull
         expr: |
@@ -130,6 +143,7 @@ groups:
           severity: critical
         annotations:
           summary: '{{ $labels.instance }} has a full disk'
+          manual: docs/guide/troubleshooting.md#a-disk-is-full
 
       - alert: PgLeaderWraparound
         expr: min by (cluster, kind) (pg_leader_ids_left) < 100e6
@@ -138,6 +152,7 @@ groups:
           severity: warning
         annotations:
           summary: 'Cluster {{ $labels.cluster }} refuses writes after {{ $value | humanize }} more {{ $labels.kind }} IDs'
+          manual: docs/guide/troubleshooting.md#transaction-ids-have-run-out
 
       # Whatever else is wrong, such as a pause that was forgotten.
       - alert: PgLeaderNote
@@ -147,3 +162,4 @@ groups:
           severity: warning
         annotations:
           summary: 'Cluster {{ $labels.cluster }} reports a problem: see pg_leaderctl list'
+          manual: docs/guide/troubleshooting.md#find-the-cause

@@ -30,9 +30,13 @@ is( PgLeader::Metrics::promtool(
 		'rules', "$FindBin::RealBin/programs/prometheus_alerts_test.yml"),
 	'',
 	'the rules fire when they should, and only then');
-my @listed = slurp_file("$FindBin::RealBin/../docs/guide/monitoring.md") =~
-  /^\| `PgLeader(\w+)`/mg;
-is_deeply([ sort @listed ], \@alerts, 'the manual lists the alerts');
+my %listed = slurp_file("$FindBin::RealBin/../docs/guide/monitoring.md") =~
+  /^\| \[`PgLeader(\w+)`\]\((.*?)\)/mg;
+s{^#}{monitoring.md#} foreach values %listed;
+is_deeply([ sort keys %listed ], \@alerts, 'the manual lists the alerts');
+is_deeply(
+	{ $rules =~ m{- alert: PgLeader(\w+).*?manual: docs/guide/(\S+)}sg },
+	\%listed, '... with the pages that the rules name');
 
 my $database = PgLeader::Cluster->new(
 	wal_segment_mb => 1,

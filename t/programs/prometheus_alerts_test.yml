@@ -39,9 +39,13 @@ tests:
         alertname: PgLeaderNoPrimary
         exp_alerts:
           - exp_labels: {cluster: never_promoted, severity: critical}
-            exp_annotations: {summary: 'Cluster never_promoted has no primary'}
+            exp_annotations:
+              summary: 'Cluster never_promoted has no primary'
+              manual: docs/guide/troubleshooting.md#there-is-no-primary
           - exp_labels: {cluster: no_answer, severity: critical}
-            exp_annotations: {summary: 'Cluster no_answer has no primary'}
+            exp_annotations:
+              summary: 'Cluster no_answer has no primary'
+              manual: docs/guide/troubleshooting.md#there-is-no-primary
 
   - name: several primaries
     interval: 30s
@@ -67,16 +71,24 @@ tests:
         alertname: PgLeaderTwoPrimaries
         exp_alerts:
           - exp_labels: {cluster: rebuilt, severity: critical}
-            exp_annotations: {summary: '2 servers of cluster rebuilt accept writes'}
+            exp_annotations:
+              summary: '2 servers of cluster rebuilt accept writes'
+              manual: docs/guide/troubleshooting.md#a-node-has-commits-that-the-primary-lacks
       - eval_time: 5m
         alertname: PgLeaderPrimaryChanged
         exp_alerts:
           - exp_labels: {cluster: switchover, severity: info}
-            exp_annotations: {summary: 'The primary of cluster switchover has changed: see pg_leaderctl history'}
+            exp_annotations:
+              summary: 'The primary of cluster switchover has changed: see pg_leaderctl history'
+              manual: docs/guide/monitoring.md#why-the-primary-changed
           - exp_labels: {cluster: crash, severity: info}
-            exp_annotations: {summary: 'The primary of cluster crash has changed: see pg_leaderctl history'}
+            exp_annotations:
+              summary: 'The primary of cluster crash has changed: see pg_leaderctl history'
+              manual: docs/guide/monitoring.md#why-the-primary-changed
           - exp_labels: {cluster: rebuilt, severity: info}
-            exp_annotations: {summary: 'The primary of cluster rebuilt has changed: see pg_leaderctl history'}
+            exp_annotations:
+              summary: 'The primary of cluster rebuilt has changed: see pg_leaderctl history'
+              manual: docs/guide/monitoring.md#why-the-primary-changed
       - eval_time: 14m
         alertname: PgLeaderPrimaryChanged
 
@@ -94,7 +106,9 @@ tests:
         alertname: PgLeaderCrashLoop
         exp_alerts:
           - exp_labels: {cluster: loop, severity: warning}
-            exp_annotations: {summary: 'The primary of cluster loop fails again and again: see pg_leaderctl history'}
+            exp_annotations:
+              summary: 'The primary of cluster loop fails again and again: see pg_leaderctl history'
+              manual: docs/guide/troubleshooting.md#the-primary-crashes-again-and-again
       - eval_time: 7m
         alertname: PgLeaderCrashLoop
 
@@ -110,7 +124,9 @@ tests:
         alertname: PgLeaderNodeDown
         exp_alerts:
           - exp_labels: {cluster: main, instance: dead, job: pg_leader, severity: warning}
-            exp_annotations: {summary: 'dead does not answer'}
+            exp_annotations:
+              summary: 'dead does not answer'
+              manual: docs/guide/troubleshooting.md#a-server-does-not-start
 
   - name: redundancy lost
     interval: 30s
@@ -149,9 +165,13 @@ tests:
         alertname: PgLeaderRedundancyLost
         exp_alerts:
           - exp_labels: {cluster: new_primary, severity: warning}
-            exp_annotations: {summary: 'Cluster new_primary might not survive the loss of its primary'}
+            exp_annotations:
+              summary: 'Cluster new_primary might not survive the loss of its primary'
+              manual: docs/guide/troubleshooting.md#find-the-cause
           - exp_labels: {cluster: one_copy, severity: warning}
-            exp_annotations: {summary: 'Cluster one_copy might not survive the loss of its primary'}
+            exp_annotations:
+              summary: 'Cluster one_copy might not survive the loss of its primary'
+              manual: docs/guide/troubleshooting.md#find-the-cause
 
   - name: lag
     interval: 30s
@@ -167,7 +187,9 @@ tests:
         alertname: PgLeaderReplayLag
         exp_alerts:
           - exp_labels: {cluster: main, instance: behind, severity: warning}
-            exp_annotations: {summary: 'behind has yet to replay 512MiB of WAL'}
+            exp_annotations:
+              summary: 'behind has yet to replay 512MiB of WAL'
+              manual: docs/guide/monitoring.md#the-time-of-a-failover
 
   - name: slow failover
     interval: 30s
@@ -185,7 +207,9 @@ tests:
         alertname: PgLeaderFailoverSlow
         exp_alerts:
           - exp_labels: {cluster: unbounded, severity: warning}
-            exp_annotations: {summary: 'A failover of cluster unbounded would take 20s'}
+            exp_annotations:
+              summary: 'A failover of cluster unbounded would take 20s'
+              manual: docs/guide/monitoring.md#the-time-of-a-failover
 
   - name: rejoin failing
     interval: 30s
@@ -211,9 +235,13 @@ tests:
         alertname: PgLeaderRejoinFailing
         exp_alerts:
           - exp_labels: {cluster: main, instance: retries, severity: warning}
-            exp_annotations: {summary: 'retries cannot rejoin the cluster'}
+            exp_annotations:
+              summary: 'retries cannot rejoin the cluster'
+              manual: docs/guide/troubleshooting.md#a-node-has-commits-that-the-primary-lacks
           - exp_labels: {cluster: main, instance: refuses, severity: warning}
-            exp_annotations: {summary: 'refuses cannot rejoin the cluster'}
+            exp_annotations:
+              summary: 'refuses cannot rejoin the cluster'
+              manual: docs/guide/troubleshooting.md#a-node-has-commits-that-the-primary-lacks
 
   - name: archive stuck
     interval: 30s
@@ -232,7 +260,9 @@ tests:
         alertname: PgLeaderArchiveStuck
         exp_alerts:
           - exp_labels: {cluster: stuck, severity: warning}
-            exp_annotations: {summary: 'WAL of cluster stuck has waited 7m 0s to be archived'}
+            exp_annotations:
+              summary: 'WAL of cluster stuck has waited 7m 0s to be archived'
+              manual: docs/guide/backup.md#turn-on-archiving
 
   - name: slot keeps WAL
     interval: 30s
@@ -249,7 +279,9 @@ tests:
         alertname: PgLeaderSlotKeepsWal
         exp_alerts:
           - exp_labels: {cluster: main, slot: forgotten, severity: warning}
-            exp_annotations: {summary: 'Slot forgotten of cluster main keeps 10GiB of WAL'}
+            exp_annotations:
+              summary: 'Slot forgotten of cluster main keeps 10GiB of WAL'
+              manual: docs/guide/slots.md#forgotten-slots
 
   - name: disk space low
     interval: 1m
@@ -280,9 +312,13 @@ tests:
         alertname: PgLeaderDiskSpaceLow
         exp_alerts:
           - exp_labels: {cluster: main, instance: low, severity: warning}
-            exp_annotations: {summary: 'low is running out of disk space'}
+            exp_annotations:
+              summary: 'low is running out of disk space'
+              manual: docs/guide/troubleshooting.md#a-disk-is-full
           - exp_labels: {cluster: main, instance: filling, severity: warning}
-            exp_annotations: {summary: 'filling is running out of disk space'}
+            exp_annotations:
+              summary: 'filling is running out of disk space'
+              manual: docs/guide/troubleshooting.md#a-disk-is-full
 
   - name: disk full
     interval: 30s
@@ -300,7 +336,9 @@ tests:
         alertname: PgLeaderDiskFull
         exp_alerts:
           - exp_labels: {cluster: main, instance: full, severity: critical}
-            exp_annotations: {summary: 'full has a full disk'}
+            exp_annotations:
+              summary: 'full has a full disk'
+              manual: docs/guide/troubleshooting.md#a-disk-is-full
 
   - name: wraparound
     interval: 30s
@@ -317,7 +355,9 @@ tests:
         alertname: PgLeaderWraparound
         exp_alerts:
           - exp_labels: {cluster: main, kind: transaction, severity: warning}
-            exp_annotations: {summary: 'Cluster main refuses writes after 50M more transaction IDs'}
+            exp_annotations:
+              summary: 'Cluster main refuses writes after 50M more transaction IDs'
+              manual: docs/guide/troubleshooting.md#transaction-ids-have-run-out
 
   - name: note
     interval: 30s
@@ -336,4 +376,6 @@ tests:
         alertname: PgLeaderNote
         exp_alerts:
           - exp_labels: {cluster: paused, severity: warning}
-            exp_annotations: {summary: 'Cluster paused reports a problem: see pg_leaderctl list'}
+            exp_annotations:
+              summary: 'Cluster paused reports a problem: see pg_leaderctl list'
+              manual: docs/guide/troubleshooting.md#find-the-cause
