@@ -85,20 +85,30 @@ sub follow
 	return "hints: $@" =~ s/\n\z//r;
 }
 
-# No hint can lead to a volume of which no host has a trace, so the manual asks to mount it beforehand.
+# No hint can lead to a volume of which no host has a trace, so the manual asks to mount it beforehand.  A database
+# that has come into use beneath the mount point is no trace of it.
 sub _mount_unknown_volume
 {
 	my ($self) = @_;
 	my $keeper = $self->{truth}->keeper;
+	my @hosts  = ($keeper);
 
-	return
-	  if !$self->{site}->is_missing($keeper)
-	  || any
+	return unless $self->{site}->is_missing($keeper);
+	if (@{ $self->{observer}->examine($keeper)->{in_sight} })
 	{
-		PgLeader::Operator::Judge::shows_data($self->{observer}->examine($_))
-	} @{ $self->{list} };
-	$self->{operator}->announce("    the manual says: host $keeper: mount");
-	$self->{deeds}->take([ [ 'mount', $keeper ] ]);
+		@hosts = grep { $self->{site}->is_missing($_) } @{ $self->{list} };
+	}
+	elsif (
+		any
+		{
+			PgLeader::Operator::Judge::shows_data(
+				$self->{observer}->examine($_))
+		} @{ $self->{list} })
+	{
+		return;
+	}
+	$self->{operator}->announce("    the manual says: host @hosts: mount");
+	$self->{deeds}->take([ map { [ 'mount', $_ ] } @hosts ]);
 	return;
 }
 

@@ -411,6 +411,7 @@ my @conditions = (
 	qr/if this host takes its place/                                     => \&_maybe,
 	qr/to take the place of that member|to accept that risk/             => \&_yes,
 	qr/to replay everything|to go on without it|to finish it/            => \&_yes,
+	qr/to (?:create a cluster|make a cluster of the primary and its standbys)/ => \&_yes,
 	qr/to let the hosts choose again|to keep the data as it is/          => \&_yes,
 	qr/to (?:give up|discard) (?:the|any) commits that only [\w ]*ha\w+/ => \&_yes,
 	qr/to restore (?:a single|only this) node/                           => \&_is_spare,
