@@ -266,6 +266,32 @@ take_shared_settings(const CtlSetup *setup, const CtlPrimary *primary, CtlEditor
 	ctl_editor_share(editor, text ? text : "");
 }
 
+/*
+ * Copies the settings by which the primary of a drill keeps away from production.  The shared configuration of a drill,
+ * and the files of a backup, still have production's values.
+ */
+static void
+take_separations(const CtlSetup *setup, const CtlPrimary *primary, CtlEditor *editor)
+{
+	bool		is_backup = ctl_file_exists(ctl_local_data_file(setup->local, "backup_label"));
+
+	for (int row = 0; row < PQntuples(primary->configuration); row++)
+	{
+		const char *name = PQgetvalue(primary->configuration, row, 1);
+		const char *value = PQgetvalue(primary->configuration, row, 2);
+		const char *shared = ctl_editor_get_shared(editor, name);
+		bool		overrides_shared = shared && strcmp(shared, value) != 0;
+
+		if (!is_of_kind(primary, row, "setting") || !ctl_setup_separates(name, value) || ctl_setup_given(setup, name))
+			continue;
+		if ((overrides_shared || is_backup) && strcmp(ctl_editor_get(editor, name, ""), value) != 0)
+		{
+			ctl_say("this node gets the primary's setting %s = '%s'", name, value);
+			ctl_editor_set(editor, name, value);
+		}
+	}
+}
+
 void
 ctl_inherit_cluster_settings(const CtlSetup *setup, const CtlPrimary *primary, CtlEditor *editor)
 {
@@ -277,6 +303,7 @@ ctl_inherit_cluster_settings(const CtlSetup *setup, const CtlPrimary *primary, C
 			set_like_primary(setup, primary, editor, name);
 	}
 	take_shared_settings(setup, primary, editor);
+	take_separations(setup, primary, editor);
 	for (int i = 0; i < lengthof(transient); i++)
 	{
 		const char *value = inherited_value(setup, primary, transient[i].name);

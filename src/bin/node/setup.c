@@ -214,6 +214,17 @@ ctl_setup_archives(const CtlEditor *editor)
 		pg_strcasecmp(ctl_editor_get(editor, "archive_mode", ""), "always") == 0;
 }
 
+bool
+ctl_setup_separates(const char *name, const char *value)
+{
+	static const char *const separations[] = {
+		"archive_mode=off", "archive_cleanup_command=", "pg_leader.on_leader_change=",
+		"max_logical_replication_workers=0", NULL
+	};
+
+	return ctl_word_list_contains(psprintf("%s=%s", name, value), separations);
+}
+
 static void
 set_number(CtlEditor *editor, const char *name, int value)
 {
@@ -386,7 +397,8 @@ set_given(CtlEditor *editor, const char *name, const char *value)
 			pg_log_warning("the shared value of %s stays in force, although an option gives another", name);
 		else
 			pg_log_warning("an option overrides the shared value of %s on this node", name);
-		pg_log_warning_hint("%s", ctl_hint_with(stays ? HINT_OMIT_REPLACED_OPTION : HINT_END_OVERRIDE, name));
+		if (stays || !ctl_setup_separates(name, value))
+			pg_log_warning_hint("%s", ctl_hint_with(stays ? HINT_OMIT_REPLACED_OPTION : HINT_END_OVERRIDE, name));
 		if (stays)
 			return;
 	}
