@@ -428,6 +428,9 @@ HINT(HINT_NAME_SOURCES, "Write their hosts and ports into primary_conninfo.")
 HINT(HINT_STOP_SOURCE,
 	 "Stop that server, or run \"pg_leaderctl recover\" there if it is a standby too.  For a planned move, add "
 	 "--timeout=SECS, and stop that server while the command waits.  " OR_DRILL)
+HINT(HINT_PAUSE_AND_STOP_SOURCES,
+	 "Run \"pg_leaderctl pause\" there, stop all servers of that cluster, beginning with the primary, and run the "
+	 "command again.  " OR_DRILL)
 HINT(HINT_STOP_ALL_SOURCES,
 	 "Stop all servers of that cluster, and run the command again.  For a planned move, first let this standby stream, "
 	 "pause any failover, and begin with the primary.  " OR_DRILL)

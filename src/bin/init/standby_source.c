@@ -81,7 +81,7 @@ ctl_standby_source_plan(const CtlSetup *setup, CtlFormerServers *servers, PGconn
 	/* Its cluster may have nodes of which this standby has never heard. */
 	if (servers->awaits_source && has_failover(local, connection))
 		ctl_fail(psprintf("server %s, which streams to this standby, has automatic failover", servers->source),
-				 "Another node would become the primary when it stops.", ctl_hint(HINT_STOP_ALL_SOURCES));
+				 "Another node would become the primary when it stops.", ctl_hint(HINT_PAUSE_AND_STOP_SOURCES));
 }
 
 static WalEnding

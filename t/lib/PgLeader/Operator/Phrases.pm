@@ -549,6 +549,7 @@ my @actions = (
 		qr/(?:it|the node) gets (?:the|its) role once it runs and has caught up|.* is starting or stopping/,
 		qr/restore a backup.*|add a voter|on a restored backup/,
 		qr/confirm on the host of \S+ that it has moved to that address|leave that option out/,
+		qr/beginning with the primary/,
 		qr/compare this node's data with the primary's/,
 		qr/check that the join file is that of the right cluster/,
 		qr/correct the list|list the hosts of only one cluster|repeat that command/,
