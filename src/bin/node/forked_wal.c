@@ -183,25 +183,71 @@ take_any_record(WalCursor *cursor, XLogRecord *record, char *body, uint64 size)
 	return cursor->timeline != 0;
 }
 
-/* Returns the time of a commit or an abort since 1970, which is the first field after the headers; otherwise 0. */
-static int64
-time_of_end(const XLogRecord *record, const char *bytes)
+/* Returns where the data of a commit or an abort begins, after the headers; NULL for any other record. */
+static const uint8 *
+data_of_end(const XLogRecord *record, const char *bytes)
 {
 	const uint8 *body = (const uint8 *) bytes;
 	uint8		operation = record->xl_info & XLOG_XACT_OPMASK;
-	TimestampTz ended;
 
 	if (record->xl_rmid != RM_XACT_ID ||
 		(operation != XLOG_XACT_COMMIT && operation != XLOG_XACT_COMMIT_PREPARED &&
 		 operation != XLOG_XACT_ABORT && operation != XLOG_XACT_ABORT_PREPARED))
-		return 0;
+		return NULL;
 	if (*body == XLR_BLOCK_ID_ORIGIN)
 		body += 1 + sizeof(uint16);
 	if (*body == XLR_BLOCK_ID_TOPLEVEL_XID)
 		body += 1 + sizeof(TransactionId);
-	body += *body == XLR_BLOCK_ID_DATA_SHORT ? SizeOfXLogRecordDataHeaderShort : SizeOfXLogRecordDataHeaderLong;
-	memcpy(&ended, body, sizeof(ended));
+	return body + (*body == XLR_BLOCK_ID_DATA_SHORT ? SizeOfXLogRecordDataHeaderShort : SizeOfXLogRecordDataHeaderLong);
+}
+
+/* Returns the time of a commit or an abort since 1970; otherwise 0. */
+static int64
+time_of_end(const XLogRecord *record, const char *body)
+{
+	const uint8 *data = data_of_end(record, body);
+	TimestampTz ended;
+
+	if (!data)
+		return 0;
+	memcpy(&ended, data, sizeof(ended));
 	return ended + EPOCH_OFFSET_US;
+}
+
+/*
+ * Returns whether the record that the cursor has just taken ends that transaction.  The ID of a prepared one is sought
+ * from the record's end, as the fields before it differ between versions.  Only its name and its origin may follow it.
+ */
+static bool
+ends_transaction(const WalCursor *cursor, const XLogRecord *record, const char *body, TransactionId xid)
+{
+	const uint8 *data = data_of_end(record, body);
+	uint32		flags = 0;
+	char		tail[sizeof(xid) + GIDSIZE];
+	uint64		length;
+	size_t		end;
+	WalCursor	again;
+
+	if (data && (record->xl_info & XLOG_XACT_HAS_INFO))
+		memcpy(&flags, data + sizeof(TimestampTz), sizeof(flags));
+	if (!(flags & XACT_XINFO_HAS_TWOPHASE))
+		return data && record->xl_xid == xid;
+	length = record->xl_tot_len - (flags & XACT_XINFO_HAS_ORIGIN ? sizeof(xl_xact_origin) : 0);
+	end = Min(length, sizeof(tail));
+	again = *cursor;
+	again.position = cursor->begin;
+	if (!take_bytes(&again, NULL, length - end) || !take_bytes(&again, tail, end))
+		return false;
+	if (flags & XACT_XINFO_HAS_GID)
+	{
+		/* The name has no zero, but the ID before it need not have one. */
+		for (end--; end > sizeof(xid) && tail[end - 1] != '\0'; end--)
+		{
+			if (memcmp(tail + end - sizeof(xid), &xid, sizeof(xid)) == 0)
+				return true;
+		}
+	}
+	return memcmp(tail + end - sizeof(xid), &xid, sizeof(xid)) == 0;
 }
 
 static bool
@@ -219,8 +265,13 @@ is_stop(const WalCursor *cursor, const XLogRecord *record, const char *body, con
 	if (target->name[0] != '\0')
 		return is_xlog_record(record, XLOG_RESTORE_POINT) && strncmp(point, target->name, MAXFNAMELEN) == 0;
 	if (target->xid != 0)
-		return record->xl_rmid == RM_XACT_ID && record->xl_xid == target->xid;
-	return target->lsn != 0 ? cursor->previous >= target->lsn : time_of_end(record, body) > target->time_us;
+		return ends_transaction(cursor, record, body, target->xid);
+	if (target->lsn == 0)
+		return time_of_end(record, body) > target->time_us - target->is_exclusive;
+
+	/* The position of a page's first record is after the page's header. */
+	return cursor->begin + (cursor->begin % cursor->segment_bytes == 0 ? SizeOfXLogLongPHD :
+							cursor->begin % XLOG_BLCKSZ == 0 ? SizeOfXLogShortPHD : 0) >= target->lsn;
 }
 
 /*
@@ -265,6 +316,7 @@ ctl_forked_wal_find_target(const char *directory, const CtlControl *control, con
 {
 	WalCursor	cursor = {directory, control->segment_bytes, control->checkpoint_timeline, control->checkpoint};
 	TargetPlace earlier = find_before_checkpoint(directory, control, target);
+	bool		stops_before = target->time_us != 0 || (target->is_exclusive && target->name[0] == '\0');
 	char		body[BODY_BYTES] = {0};
 	XLogRecord	record;
 
@@ -273,9 +325,8 @@ ctl_forked_wal_find_target(const char *directory, const CtlControl *control, con
 		return earlier;
 	while (take_any_record(&cursor, &record, body, sizeof(body)))
 	{
-		/* A recovery to a time stops before its record, and others after it. */
 		if (is_stop(&cursor, &record, body, target))
-			return (target->time_us != 0 ? cursor.position > control->min_recovery_point :
+			return (stops_before ? cursor.position > control->min_recovery_point :
 					cursor.position >= control->min_recovery_point) ? TARGET_AHEAD : TARGET_PASSED;
 	}
 	return earlier;

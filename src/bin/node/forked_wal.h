@@ -34,7 +34,8 @@ typedef struct WalTarget
 	const char *name;			/* of a restore point; never NULL */
 	uint32		xid;
 	uint64		lsn;
-	int64		time_us;		/* since 1970; the last moment that is kept */
+	int64		time_us;		/* since 1970 */
+	bool		is_exclusive;	/* recovery_target_inclusive is off */
 } WalTarget;
 
 typedef enum TargetPlace

@@ -167,7 +167,8 @@ read_target(const CtlLocal *local, WalTarget *target, CtlControl *control)
 
 	*target = (WalTarget)
 	{
-		name, (uint32) strtou64(xid, NULL, 0)
+		name, (uint32) strtou64(xid, NULL, 0),
+			.is_exclusive = !ctl_editor_get_boolean(editor, "recovery_target_inclusive", true)
 	};
 	if (text[0] == '\0')
 		return text;
@@ -192,8 +193,6 @@ read_target(const CtlLocal *local, WalTarget *target, CtlControl *control)
 		pg_log_warning_hint("%s", ctl_hint(HINT_WRITE_UTC_OFFSET));
 		return "";
 	}
-	if (stamp[0] != '\0' && !ctl_editor_get_boolean(editor, "recovery_target_inclusive", true))
-		target->time_us--;
 	return text;
 }
 

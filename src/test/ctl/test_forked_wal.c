@@ -83,9 +83,27 @@ test_only_whole_records_count(void **state)
 #define AT(record)		(BEGIN + SizeOfXLogLongPHD + (record) * RECORD_BYTES)
 #define SECOND(n)		"", 0, 0, (WAL_EPOCH_S + (n)) * USECS_PER_SEC
 
+/* The ID of a prepared transaction, which has no zero byte. */
+#define PREPARED		0x41424344
+
+/* Turns a commit into that of PREPARED.  With wal_level "logical", its name and its origin follow the ID. */
+static void
+add_prepared_id(char *data, bool is_logical)
+{
+	const uint32 flags = XACT_XINFO_HAS_TWOPHASE | (is_logical ? XACT_XINFO_HAS_GID | XACT_XINFO_HAS_ORIGIN : 0);
+	const TransactionId xid = PREPARED;
+	char	   *end = data + RECORD_BYTES - SizeOfXLogRecord - SizeOfXLogRecordDataHeaderShort;
+
+	memcpy(data + sizeof(TimestampTz), &flags, sizeof(flags));
+	if (is_logical)
+		end = memcpy(end - sizeof(xl_xact_origin) - sizeof("name"), "name", sizeof("name"));
+	memcpy(end - sizeof(xid), &xid, sizeof(xid));
+}
+
 /*
- * Writes a record for each letter: a commit, the restore point "noon", a checkpoint, or another one.  Record N is of
- * second 10 * N, and of transaction 100 + N.  No transaction before 100 is still running at a checkpoint.
+ * Writes a record for each letter: a commit, the restore point "noon", a checkpoint, invalidations, the commit of
+ * PREPARED in its two forms ("t" and "T"), or another one.  Record N is of second 10 * N, and of transaction 100 + N.
+ * No transaction before 100 is still running at a checkpoint.
  */
 static void
 write_kinds(const char *directory, const char *kinds)
@@ -97,10 +115,15 @@ write_kinds(const char *directory, const char *kinds)
 	memcpy(bytes, &page, sizeof(page));
 	for (int i = 0; kinds[i] != '\0'; i++)
 	{
+		static const uint8 infos[128] = {
+			['c'] = XLOG_XACT_COMMIT,['p'] = XLOG_RESTORE_POINT,['.'] = XLOG_RESTORE_POINT,
+			['k'] = XLOG_CHECKPOINT_ONLINE,['i'] = XLOG_XACT_INVALIDATIONS,
+			['t'] = XLOG_XACT_COMMIT_PREPARED | XLOG_XACT_HAS_INFO,
+			['T'] = XLOG_XACT_COMMIT_PREPARED | XLOG_XACT_HAS_INFO
+		};
 		const XLogRecord record = {
-			RECORD_BYTES, 100 + i, AT(i - 1),
-			kinds[i] == 'k' ? XLOG_CHECKPOINT_ONLINE : kinds[i] == 'c' ? XLOG_XACT_COMMIT : XLOG_RESTORE_POINT,
-			kinds[i] == 'c' ? RM_XACT_ID : kinds[i] == '.' ? RM_HEAP_ID : RM_XLOG_ID
+			RECORD_BYTES, 100 + i, AT(i - 1), infos[(int) kinds[i]],
+			strchr("citT", kinds[i]) ? RM_XACT_ID : kinds[i] == '.' ? RM_HEAP_ID : RM_XLOG_ID
 		};
 		const xl_restore_point point = {10 * i * USECS_PER_SEC, "noon"};
 		const CheckPoint checkpoint = {.time = WAL_EPOCH_S + 10 * i,.oldestActiveXid = 100};
@@ -113,6 +136,8 @@ write_kinds(const char *directory, const char *kinds)
 			memcpy(place, &checkpoint, sizeof(checkpoint));
 		else
 			memcpy(place, &point, sizeof(point));
+		if (strchr("tT", kinds[i]))
+			add_prepared_id(place, kinds[i] == 'T');
 	}
 	ctl_file_write_bytes(psprintf("%s/000000010000000000000003", directory), bytes, sizeof(bytes), 0);
 }
@@ -141,6 +166,17 @@ test_target_has_to_lie_ahead(void **state)
 		{"replay may have passed a commit", "kc.", 3, TARGET_PASSED, {"", 101}},
 		{"so may the checkpoint have", "cck", 3, TARGET_PASSED, {"", 100}},
 		{"a checkpoint shows that an older transaction has ended", "k", 1, TARGET_PASSED, {"", 99}},
+		{"replay may stand at a commit", "kc", 2, TARGET_AHEAD, {"", 101}},
+		{"not if that is to be left out", "kc", 2, TARGET_PASSED, {"", 101,.is_exclusive = true}},
+		{"then it has to stand before it", "kc", 1, TARGET_AHEAD, {"", 101,.is_exclusive = true}},
+		{"a restore point is never left out", "kp", 2, TARGET_AHEAD, {"noon",.is_exclusive = true}},
+		{"other records of a transaction do not end it", "ki.", 3, TARGET_NOT_FOUND, {"", 101}},
+		{"a prepared transaction ends with its commit", "kt", 1, TARGET_AHEAD, {"", PREPARED}},
+		{"that may have its name", "kT", 1, TARGET_AHEAD, {"", PREPARED}},
+		{"another prepared transaction is not found", "ktT", 1, TARGET_NOT_FOUND, {"", PREPARED + 1}},
+		{"replay may have passed that commit too", "kT.", 3, TARGET_PASSED, {"", PREPARED}},
+		{"a position that is left out must not be replayed", "k.", 2, TARGET_PASSED, {"", 0, AT(1), 0, true}},
+		{"nor a commit at a time that is left out", "kcc", 2, TARGET_PASSED, {SECOND(10), true}},
 		{"a position is found", "k.", 1, TARGET_AHEAD, {"", 0, AT(1)}},
 		{"a later one is not", "k.", 1, TARGET_NOT_FOUND, {"", 0, AT(1) + 1}},
 		{"replay may stand at a position", ".k", 2, TARGET_AHEAD, {"", 0, AT(0) + 1}},

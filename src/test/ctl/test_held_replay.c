@@ -49,7 +49,8 @@ ctl_forked_wal_find_target(const char *directory, const CtlControl *control, con
 	const char *place = fact("place", target->time_us != 0 ? "ahead" : "nowhere");
 
 	if (holds("show target"))
-		printf("time " INT64_FORMAT ", replayed " UINT64_FORMAT "\n", target->time_us, control->min_recovery_point);
+		printf("%s " INT64_FORMAT ", replayed " UINT64_FORMAT "\n", target->is_exclusive ? "before" : "time",
+			   target->time_us, control->min_recovery_point);
 	return strcmp(place, "ahead") == 0 ? TARGET_AHEAD : strcmp(place, "passed") == 0 ? TARGET_PASSED :
 		strcmp(place, "unknown") == 0 ? TARGET_MAYBE_PASSED : TARGET_NOT_FOUND;
 }
@@ -125,8 +126,8 @@ test_force_obeys_a_target(void **state)
 		CASE("a running server tells how far it has replayed, and reads any form of a time",
 			 "done: time 5, replayed 77", RUNNING, "answer replay_and_time with replayed=77,time_us=5",
 			 "configure recovery_target_time = 'Jan 1 2026'", "show target"),
-		CASE("a time that is not inclusive keeps one moment less",
-			 "done: time 86399999999,", "configure recovery_target_time = '1970-01-02'", "show target",
+		CASE("a target need not be inclusive",
+			 "done: before 86400000000,", "configure recovery_target_time = '1970-01-02'", "show target",
 			 "configure recovery_target_inclusive = off"),
 		CASE("a backup without a signal file stops at its target too",
 			 "done: to the target", TARGET, "remove data/standby.signal", "create data/backup_label", ARCHIVE),
