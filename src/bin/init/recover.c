@@ -57,6 +57,13 @@ plan_standby(const CtlSetup *setup, StandbyRecovery how, CtlFormerServers *serve
 	if (is_untouched && ctl_postmaster_is_running(local) && !ctl_postmaster_is_starting(local))
 		connection = ctl_superuser_connect(local);
 	ctl_standby_source_plan(setup, servers, connection);
+	if (is_untouched && how == STANDBY_TO_END && ctl_identity_node_id(local) < 0 && !servers->awaits_source)
+	{
+		const CtlControl control = ctl_control_read(local);
+		WalEnding	ending = ctl_forked_wal_ending(ctl_local_data_file(local, "pg_wal"), &control);
+
+		ctl_restore_command_check_timeline(setup, ending.timeline, ending.end);
+	}
 	if (connection)
 		ctl_setup_keep_command_line(local, editor, connection);
 	else if (is_untouched && how == STANDBY_TO_END)

@@ -7,6 +7,8 @@
  */
 #include "postgres_fe.h"
 
+#include <fnmatch.h>
+
 #include "access/xlog_internal.h"
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
@@ -28,7 +30,7 @@
 #define FETCHED_FILE	XLOGDIR "/" SCRATCH_PREFIX ".fetched"
 #define OUTPUT_FILE		SCRATCH_PREFIX ".output"
 
-/* The exit status by which WAL-G reports a missing file.  Other tools use 1. */
+/* The exit status by which WAL-G reports a missing file.  Other tools use 1, which is that of its errors. */
 #define WAL_G_MISSING	74
 
 /* Messages that show an error, although tools such as cp exit with the status of a missing file. */
@@ -73,6 +75,10 @@ says_missing(const char *name, int status, const char *output)
 	/* The archive's directory is gone, as with a volume that is not mounted. */
 	if (path && path[-1] == '\'' && path < named && named[-1] == '/' && !ctl_file_exists(pnstrdup(path, named - path)))
 		return false;
+
+	/* WAL-G's messages have a date.  Its early versions always exit with 1. */
+	if (status == 1 && fnmatch("*ERROR: [0-9][0-9][0-9][0-9]/[0-9][0-9]/*", output, 0) == 0)
+		return named && strstr(named, "does not exist");
 
 	/* A shell's redirection, rsync and curl have statuses of their own. */
 	return status <= 1 || status == WAL_G_MISSING ||
@@ -168,9 +174,9 @@ ctl_restore_command_make_strict(const CtlLocal *local, const char *command)
 
 	(void) fetch(local, command, "7FFFFFFF.history", &missing);
 	return psprintf("errors=$PWD/" SCRATCH_PREFIX ".errors; trap 's=$?; cat <\"$errors\" >&9; "
-					"[ $s = 0 -o $s -gt 125 ] || { [ $s = 1 -o $s = %d ] && ! grep -qE \"" ERRORS "\" <\"$errors\"; } "
+					"[ $s = 0 -o $s -gt 125 ] || { [ $s = %d -o $s = %d ] && ! grep -qE \"" ERRORS "\" <\"$errors\"; } "
 					"|| s=255; rm \"$errors\"; exit $s' EXIT; exec 9>&2 2>\"$errors\"; export LC_ALL=C; %s",
-					missing, command);
+					missing, missing == WAL_G_MISSING ? missing : 1, command);
 }
 
 static bool
@@ -184,9 +190,12 @@ has_segment(const CtlLocal *local, const char *command, uint32 timeline, uint64 
 	return fetch(local, command, name, &status) != NULL;
 }
 
-/* An archived segment is complete, so the one in which the WAL ends has more. */
-bool
-ctl_restore_command_has_more(const CtlSetup *setup, uint32 timeline, uint64 end)
+/*
+ * An archived segment is complete, so the one in which the WAL ends has more.  If "has_more" is true already, no
+ * segment is asked for.
+ */
+static bool
+compare_archive(const CtlSetup *setup, uint32 timeline, uint64 end, bool has_more)
 {
 	const CtlLocal *local = setup->local;
 	const char *command = ctl_restore_command_find(setup);
@@ -195,7 +204,6 @@ ctl_restore_command_has_more(const CtlSetup *setup, uint32 timeline, uint64 end)
 	uint32		newest = timeline;
 	uint64		fork = end;
 	HistoryLine line;
-	bool		has_more;
 	int			status;
 
 	if (command[0] == '\0')
@@ -212,7 +220,7 @@ ctl_restore_command_has_more(const CtlSetup *setup, uint32 timeline, uint64 end)
 			newest = next;
 		}
 	}
-	has_more = has_segment(local, command, timeline, end);
+	has_more = has_more || has_segment(local, command, timeline, end);
 
 	/* The data has what the newest timeline lacks, unless this is its end. */
 	for (uint32 ancestor = 0; history_next_line(&history, &line);)
@@ -233,6 +241,18 @@ ctl_restore_command_has_more(const CtlSetup *setup, uint32 timeline, uint64 end)
 						  LSN_FORMAT_ARGS(fork), LSN_FORMAT_ARGS(end), timeline),
 				 ctl_hint(HINT_RESTORE_BACKUP_OR_FORGO_ARCHIVE));
 	return has_more;
+}
+
+bool
+ctl_restore_command_has_more(const CtlSetup *setup, uint32 timeline, uint64 end)
+{
+	return compare_archive(setup, timeline, end, false);
+}
+
+void
+ctl_restore_command_check_timeline(const CtlSetup *setup, uint32 timeline, uint64 end)
+{
+	(void) compare_archive(setup, timeline, end, true);
 }
 
 /* The last line of the new timeline's history tells where the recovery has ended. */

@@ -28,6 +28,12 @@ extern const char *ctl_restore_command_make_strict(const CtlLocal *local, const 
  */
 extern bool ctl_restore_command_has_more(const CtlSetup *setup, uint32 timeline, uint64 end);
 
+/*
+ * Fails if the archive has the history of such a timeline.  A recovery would follow that, and either drop WAL that the
+ * standby has received, or fail when that is no standby any more.
+ */
+extern void ctl_restore_command_check_timeline(const CtlSetup *setup, uint32 timeline, uint64 end);
+
 /* For a server that has just ended its recovery: warns if the archive goes on after a missing segment. */
 extern void ctl_restore_command_warn_of_gap(const CtlLocal *local, const char *command);
 

@@ -775,6 +775,8 @@ test_source_has_to_be_gone(void **state)
 			 "create data/" SERVER_LIST_FILE " with text h3 5433 5432"),
 		CASE("a lost host does not stream, whatever the walreceiver says",
 			 "done: *may be lost*<creation", AWAITED, "h0=silent", "expect no file " TAKEOVER),
+		CASE("a timeline of the archive that it cannot follow is refused before any change",
+			 "refused: *cannot follow", "h0=down", "archive has forked"),
 		CASE("a failed query is no answer", "refused: ", "h0=down", "answer streaming_source with an error"),
 
 		/* A planned move */
@@ -829,6 +831,13 @@ bool
 ctl_restore_command_has_more(const CtlSetup *setup, uint32 timeline, uint64 end)
 {
 	return holds("archive has more");
+}
+
+void
+ctl_restore_command_check_timeline(const CtlSetup *setup, uint32 timeline, uint64 end)
+{
+	if (holds("archive has forked"))
+		pg_fatal("this data cannot follow");
 }
 
 #define AS_INITDB_LEFT	"Latest checkpoint's NextOID=16384"

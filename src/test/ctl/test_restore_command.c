@@ -39,7 +39,11 @@ ctl_program_watch(const char *const *arguments, int64 interval_us, bool (*goes_o
 static CtlExit
 compare(Ctl *ctl)
 {
-	puts(ctl_restore_command_has_more(ctl_setup_begin(ctl), 2, 0x300100) ? "more" : "nothing");
+	const CtlSetup *setup = ctl_setup_begin(ctl);
+
+	if (holds("plain standby"))
+		ctl_restore_command_check_timeline(setup, 2, 0x300100);
+	puts(ctl_restore_command_has_more(setup, 2, 0x300100) ? "more" : "nothing");
 	return CTL_YES;
 }
 
@@ -60,6 +64,10 @@ test_archive_may_have_more(void **state)
 		CASE("so is one with other ancestors",
 			 "refused: *cannot follow", HISTORY(3, "1 0/100100"), SEGMENT(3, 1)),
 		CASE("such a timeline without WAL is no obstacle", "done: nothing", HISTORY(3, "2 0/200100")),
+		CASE("it is one for a plain standby, which would follow it",
+			 "refused: *cannot follow", HISTORY(3, "2 0/200100"), "plain standby"),
+		CASE("that can follow one which forks off at its end",
+			 "done: nothing", HISTORY(3, "2 0/300100"), "plain standby"),
 		CASE("--set does without the archive", "done: nothing", SEGMENT(2, 3), "--set=restore_command=")
 	};
 	static const Case of_shared[] = {
@@ -80,6 +88,10 @@ test_error_is_no_answer(void **state)
 	static const Case cases[] = {
 		CASE("status 1 means a missing file", "done: nothing", COMMAND("false")),
 		CASE("so does that of WAL-G", "done: nothing", COMMAND("exit 74")),
+		CASE("its early versions say so in words",
+			 "done: nothing", COMMAND("echo ERROR: 2027/01/05 Archive %f does not exist.; false")),
+		CASE("its status 1 is an error otherwise",
+			 NO_ANSWER, COMMAND("echo ERROR: 2027/01/05 Failed to find any configured storage; false")),
 		CASE("a shell says so in words", "done: nothing", COMMAND("cat < $HOST/archive/%f > %p")),
 		CASE("a web server says 404", "done: nothing", COMMAND("echo error: 404; exit 22")),
 		CASE("another status is an error",
@@ -96,13 +108,16 @@ test_error_is_no_answer(void **state)
 	RUN_CASES(compare, node, NULL, cases);
 }
 
-/* The command says "missing" with status 74 at first, and then exits with that of the fact "status". */
+/* The command says "missing" with the status of the fact "missing" at first, and then exits with that of "status". */
 static CtlExit
 run_strictly(Ctl *ctl)
 {
 	const CtlLocal *local = ctl_local_find(ctl->local);
-	const char *strict = ctl_restore_command_make_strict(local, "echo $WORDS >&2; exit ${STATUS-74} # comment");
+	const char *strict;
 
+	setenv("STATUS", fact("missing", "1"), 1);
+	setenv("WORDS", "7FFFFFFF.history: No such file", 1);
+	strict = ctl_restore_command_make_strict(local, "echo $WORDS >&2; exit $STATUS # comment");
 	setenv("STATUS", fact("status", NULL), 1);
 	setenv("WORDS", fact("words", ""), 1);
 	fflush(stdout);
@@ -116,7 +131,10 @@ test_error_stops_a_recovery(void **state)
 	static const Case cases[] = {
 		CASE("a success stays one", "done: *status 0.", "status=0"),
 		CASE("so does a missing file", "done: *status 1.", "status=1"),
-		CASE("also in the command's own words", "done: *status 74.", "status=74"),
+		CASE("also in the command's own words", "done: *status 23.", "status=23", "missing=23"),
+		CASE("status 1 is accepted beside those", "done: *status 1.", "status=1", "missing=23"),
+		CASE("WAL-G has its own", "done: *status 74.", "status=74", "missing=74"),
+		CASE("its status 1 becomes fatal", "done: *status 255.", "status=1", "missing=74"),
 		CASE("another status becomes fatal", "done: *status 255.", "status=2"),
 		CASE("so does status 1 with a reason, which is logged",
 			 "done: *Input/output error*status 255.", "status=1", "words=Input/output error"),
