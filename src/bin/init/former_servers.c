@@ -27,6 +27,7 @@
 
 #define HOOK_SETTING	"pg_leader.on_leader_change"
 #define CLEANUP_SETTING	"archive_cleanup_command"
+#define END_SETTING		"recovery_end_command"
 #define WORKERS_SETTING	"max_logical_replication_workers"
 
 /* How long the force of a node waits for an answer.  Its server has listened for the other nodes already. */
@@ -140,6 +141,8 @@ ctl_former_servers_find(const CtlSetup *setup)
 	if (!members.addresses.head)
 		ctl_former_servers_add(&servers.of_host, &setup->file->servers);
 
+	servers.cleans_at_end = strstr(ctl_editor_get(ctl_local_editor(local), END_SETTING, ""), "%r") != NULL;
+
 	/* An interrupted run has passed the checks, and replaced the sources. */
 	servers.is_origin_known = ctl_file_exists(ctl_local_node_file(local, CREATING_FILE)) ||
 		(owner && members.addresses.head && strtou64(owner, NULL, 10) == members.cluster_id);
@@ -215,6 +218,8 @@ find_harm(const CtlSetup *setup, const CtlFormerServers *servers, bool can_ask, 
 			(inherits_command(setup, editor, "archive_command") || inherits_command(setup, editor, "archive_library")),
 		"The new cluster would write into its archive."},
 		{CLEANUP_SETTING, "", inherits_command(setup, editor, CLEANUP_SETTING),
+		"The new cluster would remove files from its archive."},
+		{END_SETTING, "", servers->cleans_at_end && !ctl_setup_given(setup, END_SETTING),
 		"The new cluster would remove files from its archive."},
 		{HOOK_SETTING, "", inherits_command(setup, editor, HOOK_SETTING),
 		"The new cluster would run its " HOOK_SETTING "."},

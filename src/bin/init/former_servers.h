@@ -26,6 +26,7 @@ typedef struct CtlFormerServers
 	bool		is_origin_known;	/* no server is missing although of_data
 									 * is empty */
 	bool		has_subscriptions;	/* the data may have enabled ones */
+	bool		cleans_at_end;	/* its recovery_end_command uses %r */
 
 	/* These are for a standby (standby_source.h). */
 	bool		is_takeover;

@@ -23,6 +23,7 @@
 #define SERVICES	"create services with text [main]\nhost=h0\nport=6000\n"
 #define RESTORED	"segment=000000010000000000000007"
 #define SIX_PAUSES	"at pause: at pause: at pause: at pause: at pause: at pause: "
+#define CLEANS_AT_END	"configure recovery_end_command = 'pg_archivecleanup theirs %r'"
 #define ARCHIVES	"configure archive_mode = on", "configure archive_command = 'theirs'"
 
 static const char *const backup[] = {A_NODE, "create data/recovery.signal", "create data/pg_logical/", NULL};
@@ -204,6 +205,11 @@ test_cluster_of_the_backup_is_not_harmed(void **state)
 			 "refused: *remove files from its archive", "configure archive_cleanup_command = 'theirs'"),
 		CASE("the hook of a running cluster is refused",
 			 "refused: *run its pg_leader.on_leader_change", "configure pg_leader.on_leader_change = 'theirs'"),
+		CASE("a recovery_end_command that cleans the archive is refused",
+			 "refused: *remove files from its archive*--set=recovery_end_command=.", CLEANS_AT_END),
+		CASE("that option turns it off", "done: ", CLEANS_AT_END, "--set=recovery_end_command="),
+		CASE("one without the oldest needed file is the restore's own",
+			 "done: ", "configure recovery_end_command = 'rm -r staged'"),
 		CASE("the archive of a cluster that is down may be used",
 			 "done: ", ARCHIVES, "h0=down"),
 		CASE("the archive of a silent cluster needs --yes",
