@@ -140,8 +140,12 @@ plan(CtlLocal *local, bool is_of_other_node, bool is_for_all)
 	before = ctl_local_editor(local);
 	has_foreign_files = is_of_other_node && ctl_editor_get(before, "pg_leader.node_id", NULL);
 
-	/* A standby that runs has been configured since the record was made. */
-	record = ctl_postmaster_is_running(local) ? NULL :
+	/*
+	 * A standby that runs has been configured since the record was made, and
+	 * a record in the data directory has come with the backup.
+	 */
+	record = ctl_postmaster_is_running(local) ||
+		(is_of_other_node && ctl_path_within(local->data_directory, local->node_directory)) ? NULL :
 		ctl_file_read(ctl_local_node_file(local, NODE_STATE "/" STATE_OWN_SETTINGS_NAME), NULL);
 	if ((divider = record ? strstr(record, OWN_SETTINGS_DIVIDER) : NULL) != NULL)
 	{

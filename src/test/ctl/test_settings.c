@@ -672,6 +672,10 @@ test_restored_node_keeps_its_own_settings(void **state)
 			 "done: *<theirs>", "expect no output work_mem"),
 		CASE("a record that a power failure has emptied is none",
 			 "done: *<theirs>", "create node/state/" STATE_OWN_SETTINGS_NAME),
+		CASE("so is one that has come with another node's backup",
+			 "done: *has no record*<unset>", TAGS, "of another node", "node directory=data/inner",
+			 "create data/inner/state/" STATE_OWN_SETTINGS_NAME " with text " OWN_SETTINGS_DIVIDER
+			 "pg_leader.tags = 'theirs'\n"),
 		CASE("a standby that runs does not get an old record",
 			 "done: *<theirs>", "of another node", RUNNING, RECORD("", "work_mem = 'own'\n")),
 
