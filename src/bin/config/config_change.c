@@ -418,7 +418,9 @@ verify_and_commit(Ctl *ctl, ConfigChange *change)
 		compose(ctl, change);
 		if (!change->names.head)
 			return;
-		differs = change->differences.head || is_refused(ctl);
+
+		/* With the first version, each node begins to include the file. */
+		differs = change->differences.head || is_refused(ctl) || change->compared == 0;
 		memset(&warnings, 0, sizeof(warnings));
 		change->signature = sign(ctl, change->changes, change->compared);
 		answer = verify(ctl, change, &warnings);
