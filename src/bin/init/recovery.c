@@ -318,11 +318,23 @@ ctl_recovery_await(const CtlLocal *local)
 	}
 }
 
+/* A plain primary must not be rolled forward from an archive, nor must data whose recovery has ended. */
+static bool
+has_wal_to_replay(const CtlLocal *local, bool is_repeated)
+{
+	if (ctl_local_is_standby(local) || ctl_file_exists(ctl_local_data_file(local, "recovery.signal")) ||
+		ctl_file_exists(ctl_local_data_file(local, "backup_label")))
+		return true;
+	return !is_repeated && ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE));
+}
+
 PGconn *
 ctl_recovery_replay(const CtlSetup *setup, const CtlRecovery *recovery)
 {
 	const CtlLocal *local = setup->local;
 	const char *signal_file = ctl_local_data_file(local, "recovery.signal");
+	const char *record = ctl_file_read(ctl_local_data_file(local, RECOVERY_FILE), NULL);
+	bool		is_repeated = record && record[0] == '\0';
 	CtlLocal	started = describe_private_start(setup, recovery);
 	PGconn	   *connection;
 	const char *state;
@@ -339,11 +351,10 @@ ctl_recovery_replay(const CtlSetup *setup, const CtlRecovery *recovery)
 							 "The recovery has archived nothing, and the former cluster can still be started.\n"
 							 "Run the command again to go on.  For another target, first restore the backup again.\n");
 
-	/* A plain primary must not be rolled forward from an archive. */
-	if (recovery->of_standby != STANDBY_NOT_RECOVERED &&
-		(ctl_local_is_standby(local) || ctl_file_exists(signal_file) ||
-		 ctl_file_exists(ctl_local_data_file(local, "backup_label")) ||
-		 ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE))))
+	/* The server of an interrupted run may end the recovery at any moment. */
+	if (is_repeated)
+		ctl_postmaster_keep_stopped(local);
+	if (recovery->of_standby != STANDBY_NOT_RECOVERED && has_wal_to_replay(local, is_repeated))
 		ctl_held_replay_request_recovery(local, recovery->of_standby);
 	ctl_file_write(ctl_local_data_file(local, RECOVERY_FILE), "");
 	ctl_postmaster_keep_stopped(local);
