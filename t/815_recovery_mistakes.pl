@@ -180,8 +180,9 @@ is(timelines_in_archive(), $timelines, '... which leaves the archive alone');
 
 # The recovery waits at its first segment.
 restore(0, $target,
-		"restore_command = 'case %f in *.history) ;; *) touch $archive/waits; "
-	  . "until [ -e $archive/go ]; do sleep 0.1; done; esac; cp $archive/%f %p'");
+	"restore_command = 'case %f in *.history) ;; *) touch $archive/waits; "
+	  . "until [ -e $archive/go ]; do sleep 0.1; done; esac; cp $archive/%f %p'"
+);
 foreach my $sign ("$archive/waits", $site->path(0, '$PGDATA/standby.signal'))
 {
 	my $job = $site->start(0, "exec $force");

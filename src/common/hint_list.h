@@ -422,7 +422,7 @@ HINT(HINT_RECOVER_BACKUP,
 HINT(HINT_CONFIRM_SERVERS_DOWN, "Make sure that its servers are down, then add --yes.")
 HINT(HINT_SEPARATE_OR_DECIDE,
 	 "To make a separate cluster beside it, add{= the options that separate it}.  If it is permanently lost, add the "
-	 "same options with the values that the new cluster is to have.")
+	 "same options with the values that the new cluster is to have, such as --set=archive_mode=on.")
 HINT(HINT_NAME_SOURCES, "Write their hosts and ports into primary_conninfo.")
 #define OR_DRILL	"For a drill, stop this standby first, and leave out --timeout."
 HINT(HINT_STOP_SOURCE,

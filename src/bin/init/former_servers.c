@@ -68,19 +68,23 @@ find_port(const char *list, const char *host, int udp_port)
 	return line ? (int) strtol(line + strlen(start), NULL, 10) : 0;
 }
 
-/* Adds the servers that primary_conninfo names, whether in a list or by a service.  Fails if libpq cannot tell them. */
-static void
+/*
+ * Adds the servers that primary_conninfo names, whether in a list or by a service.  Fails if libpq cannot tell them.
+ * Returns whether one of them is named in a way that means the same on every host.
+ */
+static bool
 add_sources(const CtlLocal *local, SimpleStringList *servers)
 {
-	static const char *const naming[] = {"host*", "service", NULL};
+	static const char *const naming[] = {"host*", "port", "service", NULL};
 	const char *conninfo = ctl_editor_get(ctl_local_editor(local), "primary_conninfo", "");
 	const CtlConnectionArguments arguments = {.dbname = conninfo};
 	const char *service = getenv("PGSERVICE");
 	const CtlServers *sources;
 	char	   *error = NULL;
+	bool		has_remote = false;
 
 	if (ctl_conninfo_select(conninfo, naming, true)[0] == '\0')
-		return;
+		return false;
 	if ((sources = ctl_servers_read(&arguments, &error)) == NULL)
 		ctl_fail(psprintf("could not find the servers that primary_conninfo names: %s", error), NULL,
 				 ctl_hint(HINT_NAME_SOURCES));
@@ -91,11 +95,14 @@ add_sources(const CtlLocal *local, SimpleStringList *servers)
 	{
 		const char *host = source->hostaddr ? source->hostaddr : source->host;
 		int			port = (int) strtol(source->port, NULL, 10);
+		bool		is_local = is_absolute_path(host) || ctl_address_is_loopback(host);
 
 		/* A backup that was taken on the primary's host leads to itself. */
-		if (!((is_absolute_path(host) || ctl_address_is_loopback(host)) && port == ctl_postmaster_port(local)))
+		if (!is_local || port != ctl_postmaster_port(local))
 			add_server(servers, host, port);
+		has_remote |= !is_local;
 	}
+	return has_remote;
 }
 
 CtlFormerServers
@@ -108,6 +115,8 @@ ctl_former_servers_find(const CtlSetup *setup)
 	const char *owner = ctl_file_read(ctl_local_data_file(local, OWNER_FILE), NULL);
 	char	   *recorded = NULL;
 	CtlFormerServers servers = {0};
+	bool		has_list;
+	bool		has_remote_source;
 
 	/*
 	 * A node whose secrets were moved out of the data directory has left its
@@ -125,7 +134,10 @@ ctl_former_servers_find(const CtlSetup *setup)
 		if (udp_port > 0)
 			add_node(setup, &servers.of_data, host, udp_port, find_port(list, host, udp_port));
 	}
-	add_sources(local, &servers.of_data);
+	has_list = servers.of_data.head != NULL;
+	has_remote_source = add_sources(local, &servers.of_data);
+	servers.may_name_wrong_host = !has_list && !has_remote_source &&
+		ctl_file_exists(ctl_local_data_file(local, "backup_label"));
 	for (const SimpleStringListCell *cell = members.addresses.head; cell; cell = cell->next)
 	{
 		int			udp_port;
@@ -373,7 +385,7 @@ const char *
 ctl_former_servers_check(const CtlSetup *setup, const CtlFormerServers *servers)
 {
 	static bool has_warned = false;
-	bool		can_ask = servers->of_data.head || servers->is_origin_known;
+	bool		can_ask = (servers->of_data.head && !servers->may_name_wrong_host) || servers->is_origin_known;
 	const char *options;
 	const char *harm = find_harm(setup, servers, can_ask, &options);
 	const char *names = "";

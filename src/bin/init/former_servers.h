@@ -25,6 +25,8 @@ typedef struct CtlFormerServers
 	SimpleStringList of_data;
 	bool		is_origin_known;	/* no server is missing although of_data
 									 * is empty */
+	bool		may_name_wrong_host;	/* a backup names only "localhost", or
+										 * the like */
 	bool		has_subscriptions;	/* the data may have enabled ones */
 	bool		cleans_at_end;	/* its recovery_end_command uses %r */
 

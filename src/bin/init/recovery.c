@@ -212,10 +212,12 @@ describe_private_start(const CtlSetup *setup, const CtlRecovery *recovery)
 												 Max(prepared,
 													 ctl_editor_get_integer(planned, "max_prepared_transactions", 0))));
 
-	/* The checkpoints must leave the WAL that the other standbys lack. */
-	if (recovery->of_standby != STANDBY_NOT_RECOVERED)
-		simple_string_list_append(&options,
-								  psprintf("--wal_keep_size=%s", ctl_editor_get(planned, "wal_keep_size", "1GB")));
+	/*
+	 * The checkpoints must leave the WAL that other standbys lack, and any
+	 * that is not archived, which an archive recovery would not spare.
+	 */
+	simple_string_list_append(&options,
+							  psprintf("--wal_keep_size=%s", ctl_editor_get(planned, "wal_keep_size", "1GB")));
 	for (const SimpleStringListCell *cell = setup->options->settings.head; cell; cell = cell->next)
 		simple_string_list_append(&options, psprintf("--%s", cell->val));
 	for (size_t i = 0; i < lengthof(fixed); i++)
@@ -318,6 +320,25 @@ ctl_recovery_await(const CtlLocal *local)
 	}
 }
 
+/* Says where the recovery has ended.  The server no longer knows that if it has done so in an interrupted run. */
+static void
+report_end(const CtlLocal *local, const CtlRecovery *recovery, PGconn *connection, bool is_repeated)
+{
+	const PGresult *end = ctl_sql(connection, CTL_SQL(last_replayed_commit), NULL);
+	const char *lsn = ctl_sql_text(end, "lsn");
+	const char *last = ctl_sql_text(end, "last");
+
+	if (last[0] != '\0')
+		ctl_say("the recovery has ended at %s, with the transaction of %s", lsn, last);
+	else if (is_repeated)
+		ctl_say("the recovery has ended; \"%s\" has its position and its last transaction", local->log_file);
+	else
+		ctl_say("the recovery has ended%s%s", lsn[0] != '\0' ? " at " : "", lsn);
+	if ((lsn[0] != '\0' || is_repeated) && recovery->restore_command[0] != '\0' && !recovery->has_end_command &&
+		!recovery->servers.awaits_source)
+		ctl_restore_command_warn_of_gap(local, recovery->restore_command);
+}
+
 /* A plain primary must not be rolled forward from an archive, nor must data whose recovery has ended. */
 static bool
 has_wal_to_replay(const CtlLocal *local, bool is_repeated)
@@ -338,8 +359,6 @@ ctl_recovery_replay(const CtlSetup *setup, const CtlRecovery *recovery)
 	CtlLocal	started = describe_private_start(setup, recovery);
 	PGconn	   *connection;
 	const char *state;
-	const PGresult *end;
-	const char *last;
 
 	if (local->cluster && can_start_directly(local, recovery))
 		started.cluster = NULL;
@@ -372,13 +391,7 @@ ctl_recovery_replay(const CtlSetup *setup, const CtlRecovery *recovery)
 	ctl_recovery_await(&started);
 	ctl_postmaster_check_running(&started);
 	connection = ctl_superuser_connect(&started);
-	end = ctl_sql(connection, CTL_SQL(last_replayed_commit), NULL);
-	last = ctl_sql_text(end, "last");
-	ctl_say("the recovery has ended%s%s%s%s", ctl_sql_text(end, "lsn")[0] != '\0' ? " at " : "",
-			ctl_sql_text(end, "lsn"), last[0] != '\0' ? ", with the transaction of " : "", last);
-	if (ctl_sql_text(end, "lsn")[0] != '\0' && recovery->restore_command[0] != '\0' && !recovery->has_end_command &&
-		!recovery->servers.awaits_source)
-		ctl_restore_command_warn_of_gap(local, recovery->restore_command);
+	report_end(local, recovery, connection, is_repeated);
 	return connection;
 }
 

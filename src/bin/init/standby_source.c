@@ -97,14 +97,16 @@ ctl_standby_source_await(const CtlSetup *setup, CtlFormerServers *servers)
 {
 	PGconn	   *connection = ctl_superuser_connect(setup->local);
 	CtlWait		wait = ctl_wait_begin(0);
-	bool		streams;
 	LoginFailure ping;
 
 	/* The operator waits for this line. */
 	wait.quiet_us = 0;
-	while ((streams = PQntuples(ctl_sql(connection, CTL_SQL(streaming_source), NULL)) > 0) ||
-		   (runs(servers->source, &ping) && ping == LOGIN_FAILURE_NOT_READY))
+	for (;;)
 	{
+		bool		streams = PQntuples(ctl_sql(connection, CTL_SQL(streaming_source), NULL)) > 0;
+
+		if (!streams && !(runs(servers->source, &ping) && ping == LOGIN_FAILURE_NOT_READY))
+			break;
 		wait.detail = psprintf("Server %s %s.", servers->source, streams ? "still streams" : "is stopping or starting");
 		if (!ctl_wait_for(&wait, "the source of this standby to shut down"))
 			ctl_fail(streams ? "the source still streams to this standby" : "the source of this standby still runs",
@@ -116,7 +118,7 @@ ctl_standby_source_await(const CtlSetup *setup, CtlFormerServers *servers)
 		ctl_fail("the stream to this standby has ended without a shutdown of its source",
 				 "The source may still run, or have commits that this standby lacks.", ctl_hint(HINT_STOP_SOURCE));
 	while (ctl_wait_for(&wait, NULL))
-		continue;
+		;
 	servers->source = NULL;
 	servers->awaits_source = false;
 	(void) ctl_former_servers_check(setup, servers);

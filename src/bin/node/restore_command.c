@@ -223,15 +223,14 @@ compare_archive(const CtlSetup *setup, uint32 timeline, uint64 end, bool has_mor
 	has_more = has_more || has_segment(local, command, timeline, end);
 
 	/* The data has what the newest timeline lacks, unless this is its end. */
-	for (uint32 ancestor = 0; history_next_line(&history, &line);)
+	while (history_next_line(&history, &line))
 	{
 		if (line.timeline > timeline)
 			has_more = has_more || has_segment(local, command, line.timeline, Min(fork, end));
+		else if (line.timeline < timeline)
+			fork = Min(line.end, end - 1);
 		else
-		{
-			ancestor = line.timeline;
-			fork = ancestor == timeline ? line.end : Min(line.end, end - 1);
-		}
+			fork = line.end;
 	}
 	if (newest != timeline)
 		has_more = has_more || has_segment(local, command, newest, Min(fork, end));

@@ -252,6 +252,13 @@ test_cluster_of_the_backup_is_not_harmed(void **state)
 			 "refused: *does not name the servers", ARCHIVES, FROM("host=/run/postgresql")),
 		CASE("another port of this host is another server",
 			 "refused: *localhost:6000 of the former", ARCHIVES, FROM("host=localhost port=6000"), "localhost=running"),
+		CASE("a port alone names a server of this host",
+			 "refused: *:6000 of the former", ARCHIVES, FROM("port=6000"), "any server=running"),
+		CASE("a standby's source on this host may be down",
+			 "done: ", ARCHIVES, FROM("host=localhost port=6000"), "localhost=down"),
+		CASE("but a backup may have been taken on another host",
+			 "refused: *does not name the servers", ARCHIVES, FROM("host=localhost port=6000"), "localhost=down",
+			 "create data/backup_label"),
 
 		/* Each server counts, at its own port or at those that it may have. */
 		CASE("a server is asked at its recorded port",
@@ -292,7 +299,7 @@ static CtlExit
 recover(Ctl *ctl)
 {
 	CtlSetup   *setup = begin(ctl);
-	CtlRecovery *recovery = ctl_recovery_begin(setup, STANDBY_NOT_RECOVERED);
+	CtlRecovery *recovery = ctl_recovery_begin(setup, holds("standby") ? STANDBY_TO_TARGET : STANDBY_NOT_RECOVERED);
 
 	ctl_recovery_end(setup, recovery, ctl_recovery_replay(setup, recovery));
 	return CTL_YES;
@@ -334,6 +341,14 @@ test_replay(void **state)
 			 "done: ", "remove data/recovery.signal", STATE "in crash recovery", "expect no file data/recovery.signal"),
 		CASE("a server that was promoted is not recovered again",
 			 "done: ", "remove data/recovery.signal", STATE "in production", "expect no file data/recovery.signal"),
+		CASE("a repetition goes on with the recovery of a standby",
+			 "done: ", "standby", "create " RECORD, "remove data/standby.signal", "expect file data/recovery.signal"),
+		CASE("but not if the interrupted run's server has just ended it",
+			 "done: *ended; *has its position", "standby", "create " RECORD, "remove data/standby.signal",
+			 "at hold after changes: remove data/recovery.signal", "at hold: remove data/recovery.signal",
+			 STATE "shut down", "answer last_replayed_commit with lsn=,last=", "expect no file data/recovery.signal"),
+		CASE("a recovery keeps WAL that may not be archived",
+			 "done: *wal_keep_size=1GB"),
 		CASE("a member that starts during the replay leaves the recovery unfinished",
 			 "failed: *still running", "at start: h0=running", "expect empty file " RECORD,
 			 "expect file data/" TIMELINE_FILE),
