@@ -30,7 +30,7 @@ my $set       = "$apps/statefulsets/db";
 my @nodes     = qw(db-0 db-1 db-2);
 my $manual    = shell('cat docs/guide/containers.md CHANGELOG.md');
 my $manifest  = shell('cat config/container/kubernetes.yaml');
-my $clients   = shell('cat script/dev/package/kubernetes_clients.yaml');
+my $clients   = shell('cat script/dev/package/kubernetes_clients.yml');
 my $has_limit = $part ne 'pods';
 my ($since, $database, $fewest_ready);
 
@@ -394,27 +394,14 @@ sub check_hangs
 	return;
 }
 
-# Both times that the primary's host is lost, a node that has just returned can succeed it.
-sub check_lost_hosts
-{
-	my $primary = primary();
-	my @others  = grep { $_ ne $primary } @nodes;
-
-	lose_host(host_of($primary), "the primary's host");
-	lose_host(spare_host(),      'a host without a node');
-	make_primary($others[1]);
-	lose_host(host_of($others[0]), "a standby's host");
-	lose_host(host_of($others[1]), "the next primary's host");
-	return;
-}
-
 sub lose_host
 {
-	my ($host, $about) = @_;
+	my ($host, $about, $is_lasting) = @_;
 	my $is_up = sub { is_ready(api(GET => "/api/v1/nodes/$host")) };
 
 	power_off($host);
-	await("Kubernetes to miss $host", sub { !$is_up->() });
+	await("Kubernetes to miss $host", sub { !$is_up->() }) if $is_lasting;
+	await_rows(grep { $_ ne $host } all_hosts());
 	rows_ok("$about is lost", $host);
 	power_on($host);
 	await("$host to return", $is_up);
@@ -422,6 +409,20 @@ sub lose_host
 	await_nodes();
 	await_proxies();
 	rows_ok('that host returns', $host);
+	return;
+}
+
+# Two of the hosts return before Kubernetes has missed them.  A node that has just returned can succeed the primary.
+sub check_lost_hosts
+{
+	my $primary = primary();
+	my @others  = grep { $_ ne $primary } @nodes;
+
+	lose_host(spare_host(), 'a host without a node');
+	lose_host(host_of($primary), "the primary's host", 'lasting');
+	make_primary($others[1]);
+	lose_host(host_of($others[0]), "a standby's host", 'lasting');
+	lose_host(host_of($others[1]), "the next primary's host");
 	return;
 }
 
