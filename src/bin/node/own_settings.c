@@ -42,12 +42,31 @@ typedef struct Replacement
 
 /* A clone or a rewind also leaves a label, but keeps the host's files. */
 static bool
+has_label(const CtlLocal *local, const char *name)
+{
+	const char *label = ctl_file_read(ctl_local_data_file(local, name), NULL);
+
+	return label && !strstr(label, ARCHIVE_CLONE_LABEL) && !strstr(label, "pg_rewind");
+}
+
+static bool
 is_restored(const CtlLocal *local)
 {
-	const char *label = ctl_file_read(ctl_local_data_file(local, "backup_label"), NULL);
+	return has_label(local, "backup_label") && ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)) &&
+		!ctl_postmaster_is_running(local);
+}
 
-	return label && !strstr(label, ARCHIVE_CLONE_LABEL) && !strstr(label, "pg_rewind") &&
-		ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)) && !ctl_postmaster_is_running(local);
+/*
+ * Has an interrupted "recover" begun to replay a node's backup?  It changes the settings only afterwards.  Its server
+ * may still run, and renames the label, and the end of the recovery removes TIMELINE_FILE.
+ */
+static bool
+is_being_recovered(const CtlLocal *local)
+{
+	return ctl_file_exists(ctl_local_data_file(local, RECOVERY_FILE)) &&
+		(has_label(local, "backup_label") || has_label(local, "backup_label.old")) &&
+		(ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)) ||
+		 ctl_file_exists(ctl_local_data_file(local, OWNER_FILE)));
 }
 
 static bool
@@ -133,9 +152,10 @@ plan(CtlLocal *local, bool is_of_other_node, bool is_for_all)
 	const char *record;
 	const char *divider;
 	const char *parts[2] = {NULL, NULL};	/* by "is_automatic" */
+	bool		is_resumed = !is_for_all && is_being_recovered(local);
 	bool		has_foreign_files;
 
-	if (!is_of_other_node && !is_restored(local))
+	if (!is_of_other_node && !is_resumed && !is_restored(local))
 		return false;
 	before = ctl_local_editor(local);
 	has_foreign_files = is_of_other_node && ctl_editor_get(before, "pg_leader.node_id", NULL);
@@ -144,7 +164,7 @@ plan(CtlLocal *local, bool is_of_other_node, bool is_for_all)
 	 * A standby that runs has been configured since the record was made, and
 	 * a record in the data directory has come with the backup.
 	 */
-	record = ctl_postmaster_is_running(local) ||
+	record = (ctl_postmaster_is_running(local) && !is_resumed) ||
 		(is_of_other_node && ctl_path_within(local->data_directory, local->node_directory)) ? NULL :
 		ctl_file_read(ctl_local_node_file(local, NODE_STATE "/" STATE_OWN_SETTINGS_NAME), NULL);
 	if ((divider = record ? strstr(record, OWN_SETTINGS_DIVIDER) : NULL) != NULL)
@@ -190,7 +210,8 @@ void
 ctl_own_settings_plan_tags(CtlLocal *local, bool is_of_other_node)
 {
 	/* A rebuilt host cannot tell whose files the backup has brought. */
-	bool		may_be_of_other = is_restored(local) && strcmp(local->config_directory, local->data_directory) == 0 &&
+	bool		may_be_of_other = (is_restored(local) || is_being_recovered(local)) &&
+	strcmp(local->config_directory, local->data_directory) == 0 &&
 	!ctl_file_exists(ctl_local_node_file(local, NODE_STATE "/" STATE_FILE_NAME));
 
 	(void) plan(local, is_of_other_node || may_be_of_other, false);

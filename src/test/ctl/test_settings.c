@@ -613,6 +613,8 @@ restore(Ctl *ctl)
 	"create node/state/" STATE_OWN_SETTINGS_NAME " with text " main OWN_SETTINGS_DIVIDER automatic
 #define BACKUP(text)	"create " AUTO_FILE " with text " text
 #define TAGS			"name=pg_leader.tags"
+#define REPLAYED		"recovery", "remove data/backup_label", "create data/backup_label.old with text LABEL: daily"
+#define BEGUN			"create data/" RECOVERY_FILE
 
 static void
 test_restored_node_keeps_its_own_settings(void **state)
@@ -659,6 +661,14 @@ test_restored_node_keeps_its_own_settings(void **state)
 			 "done: *has no record*<unset>", TAGS, "recovery", "configure pg_leader.tags = main"),
 		CASE("a member knows that those files are its own",
 			 "done: *<main>", TAGS, "recovery", "configure pg_leader.tags = main", "create node/state/state"),
+		CASE("a repeated recovery removes them too, although its server has renamed the label, and still runs",
+			 "done: *has no record*<unset>", TAGS, REPLAYED, BEGUN, RUNNING, "configure pg_leader.tags = main"),
+		CASE("it also does so when the replay has ended",
+			 "done: *<unset>", TAGS, REPLAYED, BEGUN, "remove data/" TIMELINE_FILE, "create data/" OWNER_FILE),
+		CASE("on a member's host, it takes the recorded tags",
+			 "done: *<own>", TAGS, REPLAYED, BEGUN, RUNNING, RECORD("", "pg_leader.tags = 'own'\n")),
+		CASE("an old label means nothing before a recovery has begun",
+			 "done: <theirs>", TAGS, REPLAYED),
 		CASE("a recovery removes no other setting",
 			 "done: *<theirs>", "recovery", RECORD("", "")),
 
