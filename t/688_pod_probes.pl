@@ -72,6 +72,11 @@ $cluster->start_database;
 typed_ok($cluster, 2, [qw(prepare-stop --json)], 0, qr/"changed":true/,
 	'a witness gets a grant');
 is_refused(1, 'restart of node 2\b.* is not over', 'a standby waits for it');
+typed_ok(
+	$cluster, 0, [qw(switchover --timeout=6)],
+	1,
+	qr/timed out before.*restart is granted to node 2\b/s,
+	'so does a switchover, which says why');
 
 # The command logs in as that role if the superuser has another name than the server's owner.
 my $may_call =

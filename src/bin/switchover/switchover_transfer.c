@@ -126,6 +126,17 @@ await_successor(Switchover *run, int node_id, bool is_backdated)
 									 HINT_NAME_ALL_SERVERS));
 }
 
+/* Returns the note of a primary that has withdrawn its check, in which a lasting obstacle shows, or NULL. */
+static const char *
+ask_for_obstacle(const Ctl *ctl, CtlNode *primary)
+{
+	if (primary->state != CTL_REFUSED)
+		return NULL;
+	ctl_query_ask(ctl->servers, primary, 1, "SELECT note FROM pg_leader_status",
+				  ctl_clock_now_us() + ctl_wait_least_answer_us(ctl->limit_us), NULL, NULL);
+	return primary->state == CTL_ANSWERED ? ctl_view_describe_troubles(primary, 1, NULL) : NULL;
+}
+
 bool
 ctl_switchover_prepare(Switchover *run)
 {
@@ -161,8 +172,8 @@ ctl_switchover_prepare(Switchover *run)
 	if (ctl_wait_is_over(&wait))
 		ctl_wait_give_up(&wait, "the primary to check its successor");
 	if (former->state != CTL_UNREACHABLE && ctl_wait_is_over(&wait))
-		return ctl_switchover_fail(run, CTL_NO, pg_strdup("timed out before the switchover began"), NULL,
-								   ctl_hint(HINT_ALLOW_MORE_TIME));
+		return ctl_switchover_fail(run, CTL_NO, pg_strdup("timed out before the switchover began"),
+								   ask_for_obstacle(ctl, former), ctl_hint(HINT_ALLOW_MORE_TIME));
 	if (former->state != CTL_ANSWERED)
 		return ctl_switchover_fail_at_node(run, former->state == CTL_REFUSED ? CTL_NO : CTL_CANNOT_TELL, former);
 	run->successor_id = (int) ctl_view_number(former, 0, -1);
