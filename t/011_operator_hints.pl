@@ -42,7 +42,7 @@ my $set_same =
 my $streams = error(
 	'server 10.9.0.10:5432 still streams to this standby',
 	'Stop that server, or run "pg_leaderctl recover" there if it is a standby too.  '
-	  . 'For a planned move, add --timeout=SECS, and stop that server while the command waits.  '
+	  . 'For a planned move, allow enough time with --timeout=SECS, and stop that server while the command waits.  '
 	  . 'For a drill, stop this standby first.');
 my $no_start = 'Correct the cause, and run the command again.';
 

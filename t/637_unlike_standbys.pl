@@ -63,7 +63,7 @@ $database->set($one, http_address => '', priority => 200);
 $database->start($one);
 $database->note_ok(
 	$one,
-	qr/does not listen for HTTP, unlike the primary/,
+	qr/does not listen for HTTP, unlike the primary, as it started without/,
 	'a standby without an endpoint says so');
 verdict_is(
 	$one,

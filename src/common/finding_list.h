@@ -31,7 +31,8 @@ FINDING(FINDING_RESULT_UNKNOWN, "result_unknown", "note", SEVERITY_WARNING,
 		"Look for a volume or a name server that does not respond, and check that the host can start processes.  "
 		"The server log names the process.")
 FINDING(FINDING_HTTP_NOT_LISTENING, "http_not_listening", "note", SEVERITY_WARNING,
-		"Correct pg_leader.http_address, or free the port.",
+		"Correct pg_leader.http_address, or free the port.  "
+		"If a new address awaits a restart, run \"pg_leaderctl restart --pending\".",
 		.topics = TOPIC(NOTE_HTTP))
 FINDING(FINDING_HTTP_SSL_FAILED, "http_ssl_failed", "note", SEVERITY_WARNING,
 		"Correct the file or the setting that the error names, and reload.  "

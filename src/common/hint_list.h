@@ -416,6 +416,7 @@ HINT(HINT_RENEW_JOIN_FILE_FIRST,
 	 "node, with the primary's join file.")
 HINT(HINT_MOUNT_OR_RESTORE,
 	 "Mount its volume, or restore a backup there.  For an empty database, use \"pg_leaderctl setup\".")
+HINT(HINT_MOUNT_OR_KEEP_THAT_DATA, "If the wrong volume is mounted, mount the right one.  " OR_KEEP_THAT_DATA)
 HINT(HINT_RECOVER_BACKUP,
 	 "If its cluster still runs, restore it as a standby, and run \"pg_leaderctl setup --secret-file=FILE\" with a "
 	 "node's join file.  To make a new cluster from that data, run \"pg_leaderctl recover\".")
@@ -426,8 +427,8 @@ HINT(HINT_SEPARATE_OR_DECIDE,
 HINT(HINT_NAME_SOURCES, "Write their hosts and ports into primary_conninfo.")
 #define OR_DRILL	"For a drill, stop this standby first, and leave out --timeout."
 HINT(HINT_STOP_SOURCE,
-	 "Stop that server, or run \"pg_leaderctl recover\" there if it is a standby too.  For a planned move, add "
-	 "--timeout=SECS, and stop that server while the command waits.  " OR_DRILL)
+	 "Stop that server, or run \"pg_leaderctl recover\" there if it is a standby too.  For a planned move, allow "
+	 "enough time with --timeout=SECS, and stop that server while the command waits.  " OR_DRILL)
 HINT(HINT_PAUSE_AND_STOP_SOURCES,
 	 "Run \"pg_leaderctl pause\" there, stop all servers of that cluster, beginning with the primary, and run the "
 	 "command again.  " OR_DRILL)

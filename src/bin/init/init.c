@@ -156,13 +156,16 @@ forget_former_servers(const CtlSetup *setup)
  * hand with pg_leader.cluster may have an older one, or none.
  */
 static void
-check_extension(const CtlLocal *local)
+check_extension(const CtlSetup *setup)
 {
-	PGconn	   *connection = ctl_superuser_connect(local);
+	PGconn	   *connection = ctl_superuser_connect(setup->local);
 
 	if (!ctl_sql_is(ctl_sql(connection, CTL_SQL(has_recent_extension), NULL), "is_there"))
+	{
+		ctl_recovery_refuse_other_database(setup);
 		ctl_fail(psprintf("database \"postgres\" lacks version %s of extension pg_leader", PG_LEADER_VERSION), NULL,
 				 ctl_hint(HINT_RESTORE_OR_UPDATE_EXTENSION));
+	}
 	PQfinish(connection);
 }
 
@@ -205,7 +208,7 @@ plan_node(CtlSetup *setup, PGconn **connection, bool *is_behind)
 		ctl_fail("this server is a witness, or runs pg_leader in another way",
 				 "The command needs a node with data, pg_leader.failover and pg_leader.secret_file.", NULL);
 	ctl_own_settings_start_member(setup->local, setup->ctl->dry_run);
-	check_extension(setup->local);
+	check_extension(setup);
 	*connection = ctl_setup_await_node(setup);
 	self = ctl_sql(*connection, CTL_SQL(own_standing), NULL);
 	address = ctl_sql_text(self, "address");

@@ -55,6 +55,24 @@ ctl_recovery_refuse(const CtlLocal *local)
 				 ctl_hint(HINT_RECOVER_BACKUP));
 }
 
+/* Returns whether the state directory is known to belong to the local database, or with !is_same to another. */
+static bool
+is_state_of(const CtlSetup *setup, bool is_same)
+{
+	const char *database = ctl_file_read(ctl_path(setup->state_directory, STATE_DATABASE_NAME), NULL);
+
+	return database && database[0] != '\0' &&
+		(strstr(database, psprintf(" %s", ctl_control_read(setup->local).system_identifier)) != NULL) == is_same;
+}
+
+void
+ctl_recovery_refuse_other_database(const CtlSetup *setup)
+{
+	if (is_state_of(setup, false))
+		ctl_fail(psprintf("the data in \"%s\" is not the database of this node's cluster",
+						  setup->local->data_directory), NULL, ctl_hint(HINT_MOUNT_OR_KEEP_THAT_DATA));
+}
+
 /* ----------
  * The plan
  * ----------
@@ -68,11 +86,10 @@ static bool
 was_member(const CtlSetup *setup, const FoundMembers *members)
 {
 	const CtlLocal *local = setup->local;
-	const char *database = ctl_file_read(ctl_path(setup->state_directory, STATE_DATABASE_NAME), NULL);
 	int			port;
 
-	return members->own_address && database && ctl_file_exists(ctl_local_node_file(local, NODE_SECRET_FILE)) &&
-		strstr(database, psprintf(" %s", ctl_control_read(local).system_identifier)) &&
+	return members->own_address && ctl_file_exists(ctl_local_node_file(local, NODE_SECRET_FILE)) &&
+		is_state_of(setup, true) &&
 		(ctl_address_is_local(ctl_address_split(members->own_address, &port)) ||
 		 !ctl_path_within(local->data_directory, local->node_directory));
 }

@@ -320,8 +320,11 @@ decide(Run *run, CtlSetup *setup)
 		if (seen.primary || (run->is_addressed && seen.refusal && !seen.has_cluster && !seen.has_busy_server))
 			return STEP_FOLLOW;
 		if (is_member && seen.refuses_self && !seen.has_cluster && !seen.has_busy_server)
+		{
+			ctl_recovery_refuse_other_database(setup);
 			ctl_fail("no node accepts the nodes' login, not even that of this host", seen.refusal,
 					 ctl_hint(HINT_FINISH_OR_REPAIR_LOGIN));
+		}
 		if (run->failed_creator)
 			ctl_fail(psprintf("%s could not create the cluster", run->failed_creator), NULL,
 					 ctl_hint(HINT_CORRECT_CREATOR));

@@ -397,7 +397,7 @@ compare_describe(Findings *findings)
 	if (guc_http_name.port == 0 && members_current()->membership.members[guc_node_id].wanted == RAFT_NODE_VOTER &&
 		peer_status_lacks_endpoint(&shared_state->failover.status_table, guc_node_id))
 		findings_add(findings, FINDING_HTTP_NOT_LISTENING, guc_node_id,
-					 "it does not listen for HTTP, unlike the primary, as pg_leader.http_address is not set");
+					 "it does not listen for HTTP, unlike the primary, as it started without pg_leader.http_address");
 	compare_observe_password();
 	if (ends_within(EXPIRY_OF_PASSWORD, WARNING_SECONDS))
 	{

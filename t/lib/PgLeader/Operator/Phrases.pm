@@ -13,7 +13,7 @@ A case has these keys, of which the first four are the truth:
 
   hosts   for each host, a hash with is_node, has_data, is_running, is_primary, is_missing (its
           volume), is_unreadable, is_stranger (to the keeper's cluster), is_copy (of another host's node),
-          the rows of its data, its server's state and members, and the facts of the topics
+          needs_recover, the rows of its data, its server's state and members, and the facts of the topics
   list    the hosts of the playbook
   keeper  the host whose data is wanted
   wants_anything
@@ -222,13 +222,15 @@ sub _is_alone
 	return keys %{ $case->{hosts}[ $case->{here} ]{members} // {} } == 1;
 }
 
+# A node is also lost if a backup for an archive recovery has taken the place of its data.
 sub _is_majority_lost
 {
 	my ($case) = @_;
 	my $roles  = $case->{hosts}[ $case->{keeper} ]{members} // {};
 	my @voters = grep { $roles->{$_} ne 'replica' } keys %$roles;
 	my @left =
-	  grep { _can_return() && !$_->{is_copy} } @{ $case->{hosts} }[@voters];
+	  grep { _can_return() && !$_->{is_copy} && !$_->{needs_recover} }
+	  @{ $case->{hosts} }[@voters];
 
 	return @voters && @left <= @voters / 2;
 }
@@ -390,6 +392,7 @@ my @conditions = (
 	qr/if volumes are missing on those hosts/            => _any(\&_all, \&_hides_rows),
 	qr/if it has other data by now/                      => _none(\&_subjects, \&_is_node),
 	qr/only if that server is in another .*? to be \w+/  => _none(\&_subjects, \&_is_fellow),
+	qr/if the wrong volume is mounted/                   => _any(\&_here, \&_is_missing),
 	qr/if a volume belongs there/                        => _any(\&_here, \&_is_missing),
 	qr/if a command that made a cluster .*? interrupted/ => \&_is_alone,
 	qr/if only this node has a wrong password file/      => \&_has_wrong_password,
@@ -412,6 +415,7 @@ my @conditions = (
 	qr/to take the place of that member|to accept that risk/             => \&_yes,
 	qr/to replay everything|to go on without it|to finish it/            => \&_yes,
 	qr/to (?:create a cluster|make a cluster of the primary and its standbys)/ => \&_yes,
+	qr/if a new address awaits a restart/                                => \&_yes,
 	qr/to let the hosts choose again|to keep the data as it is/          => \&_yes,
 	qr/to (?:give up|discard) (?:the|any) commits that only [\w ]*ha\w+/ => \&_yes,
 	qr/to restore (?:a single|only this) node/                           => \&_is_spare,
@@ -464,7 +468,7 @@ my @actions = (
 	qr/set the same value on all nodes, as with $quoted/     => \&_set_same_value,
 
 	# Options
-	qr/add --timeout=SECS, and stop that server while the command waits/ =>
+	qr/allow enough time with --timeout=SECS, and stop that server while the command waits/ =>
 	  sub { [ 'hand over', _here(@_), (_subjects(@_))[0] ] },
 	qr/(?:accept that|end their sharing) with (--yes)/     => _do('add', \&_here),
 	qr/first let this standby stream, pause any failover, and begin with the primary/ => \&_move_from_cluster,
@@ -524,7 +528,7 @@ my @actions = (
 	qr/give each voter and witness a zone .*|spread the voters .*/ => _do('tag', \&_members, \&_is_running),
 
 	# Files
-	qr/mount (?:it|the volume with its data|its volume)/    => _do('mount', \&_subjects, \&_is_missing),
+	qr/mount (?:it|the volume with its data|its volume|the right one)/ => _do('mount', \&_subjects, \&_is_missing),
 	qr/remove "([^"]*pledge)" on each host/                 => _do('remove', \&_all),
 	qr/move the directory's contents away/                  => _remove(\&_here, 'data'),
 	qr/mount them/                                          => _do('mount', \&_all, \&_hides_rows),
@@ -550,7 +554,7 @@ my @actions = (
 		qr/(?:it|the node) gets (?:the|its) role once it runs and has caught up|.* is starting or stopping/,
 		qr/restore a backup.*|add a voter|on a restored backup/,
 		qr/confirm on the host of \S+ that it has moved to that address|leave that option out/,
-		qr/beginning with the primary/,
+		qr/beginning with the primary|correct pg_leader\.http_address, or free the port/,
 		qr/compare this node's data with the primary's/,
 		qr/check that the join file is that of the right cluster/,
 		qr/correct the list|list the hosts of only one cluster|repeat that command/,

@@ -67,7 +67,8 @@ sub _look_at
 	my $facts   = $observer->examine($id);
 	my %is_kept = map { $_ => 1 } $observer->acknowledged;
 
-	my $has_signal = any { /\.signal$/ } keys %{ $facts->{files} };
+	my $has_signal    = any { /\.signal$/ } keys %{ $facts->{files} };
+	my $needs_recover = any { /recovery\.signal$/ } keys %{ $facts->{files} };
 
 	delete @is_kept{ $observer->dropped };
 	return {
@@ -77,6 +78,7 @@ sub _look_at
 		is_primary => defined $facts->{is_standby}
 		? !$facts->{is_standby}
 		: $facts->{has_data} && !$has_signal,
+		needs_recover => $needs_recover,
 		is_missing    => $site->is_missing($id),
 		is_unreadable => $site->is_unreadable($id)
 	};
