@@ -67,6 +67,10 @@ my @rows = (
 	[ '... and of other values the usual one',
 		finding('a.b differs: "1500ms" on db2, "4s" on db0, "4s" on db1', $set_same),
 		'*primary standby', 'run 1 pg_leaderctl config set a.b=4s' ],
+	[ 'all differing settings are corrected at once, but nothing else',
+		finding('m differs: "1" on db0, "2" on db1 [setting_differs]', $set_same) . $down
+		  . finding('n differs: "3" on db0, "4" on db1 [setting_differs]', $set_same),
+		'*primary standby stopped', 'run 1 pg_leaderctl config set m=2; run 1 pg_leaderctl config set n=4' ],
 	[ 'a wrong command is not corrected', error('no primary', 'Run "pg_leaderctl pause".'),
 		'*plain plain', 'run 1 pg_leaderctl pause' ],
 	[ '"Otherwise" is for a condition that does not hold',

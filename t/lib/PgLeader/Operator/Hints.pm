@@ -128,7 +128,7 @@ Describes steps.
 sub steps
 {
 	my ($run, $truth, $choose) = @_;
-	my (@idle, $unknown);
+	my (@idle, @equalizing, $unknown);
 
 	foreach my $advice (_advice(@$run{qw(status output)}))
 	{
@@ -144,7 +144,9 @@ sub steps
 			branches => \@branches,
 			idle     => \@idle
 		};
+		my $differs = $message =~ /\[setting_differs\]/;
 
+		next if @equalizing && !$differs;
 		die 'there is no hint for: ' . ($message =~ s/\n*\z/\n/r)
 		  unless defined $hint;
 		foreach my $sentence (split /(?<=\.) +(?=[A-Z"])/, $hint)
@@ -152,9 +154,15 @@ sub steps
 			next if eval { _read_sentence($case, $sentence); 1 };
 			$unknown //= $@;
 		}
-		return @{ $branches[ $choose->(scalar @branches) ] } if @branches;
+		next unless @branches;
+		my @steps = @{ $branches[ $choose->(scalar @branches) ] };
+
+		# Settings do not depend on each other, so all that differ are corrected at once.
+		return @steps unless $differs;
+		push @equalizing, @steps;
 	}
-	die $unknown if $unknown;
+	return @equalizing if @equalizing;
+	die $unknown       if $unknown;
 	return @idle;
 }
 

@@ -426,14 +426,14 @@ my @conditions = (
 	qr/if the extension was dropped|if it is older/                      => \&_no,
 	qr/if its value is the right one/                                    => \&_no,
 	qr/if the shared value is to apply|if they do already/               => \&_no,
-	qr/if a node is to move/                                             => \&_no,
+	qr/if a node is to move|for an empty database/                       => \&_no,
 	qr/for a (?:drill[^,]*|planned move)/                                => \&_may_want,
 	qr/to (?:take out only one node|remove all shared settings and rules)/ => \&_may_want,
 
 	# What does not happen in an episode.  The playbook has repeated any setup that was interrupted.
 	qr/if (?:that fails|this lasts|it does not start|it runs|they run)[^,]*/      => \&_no,
 	qr/if a command (?:is setting it up|such as .*? was interrupted on its host)/ => \&_no,
-	qr/if primary_conninfo has a role of your own/                               => \&_no);
+	qr/if primary_conninfo has a role of your own|if this node is cut off/       => \&_no);
 
 my @actions = (
 	# Commands
@@ -558,7 +558,7 @@ my @actions = (
 		qr/compare this node's data with the primary's/,
 		qr/check that the join file is that of the right cluster/,
 		qr/correct the list|list the hosts of only one cluster|repeat that command/,
-		qr/name the copy with --secret-file/,
+		qr/name the copy with --secret-file|a cluster with a leader needs no force|"status" shows .*/,
 		qr/a setting that is named above can be corrected with --set|give up the present one/,
 		qr/if a stop by systemctl would wait for its turn, add "--job-mode=ignore-requirements"/,
 		qr/change the cluster's secret with "pg_leaderctl secret"/,
