@@ -232,7 +232,7 @@ ends_transaction(const WalCursor *cursor, const XLogRecord *record, const char *
 		memcpy(&flags, data + sizeof(TimestampTz), sizeof(flags));
 	if (!(flags & XACT_XINFO_HAS_TWOPHASE))
 		return data && record->xl_xid == xid;
-	length = record->xl_tot_len - (flags & XACT_XINFO_HAS_ORIGIN ? sizeof(xl_xact_origin) : 0);
+	length = record->xl_tot_len - ((flags & XACT_XINFO_HAS_ORIGIN) ? sizeof(xl_xact_origin) : 0);
 	end = Min(length, sizeof(tail));
 	again = *cursor;
 	again.position = cursor->begin;
