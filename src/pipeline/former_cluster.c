@@ -43,10 +43,10 @@ former_cluster_remember(const RaftMembership *next)
 	pg_atomic_write_u64(&shared_state->leaving_cluster, creates ? present->cluster_id : 0);
 
 	/*
-	 * Return unless "init --force" is ending a cluster in which this node
-	 * counts.  Either "next" is that cluster's last membership, or it is the
-	 * first of a new cluster that this node has created, which it can only
-	 * have done by forcing it.
+	 * Return unless "recover" is ending a cluster in which this node counts.
+	 * Either "next" is that cluster's last membership, or it is the first of
+	 * a new cluster that this node has created, which it can only have done
+	 * by forcing it.
 	 */
 	if (!membership_is_stored(present) || membership_is_given_up(present) ||
 		shared_state->published.raft.node_role == RAFT_NODE_NONE ||

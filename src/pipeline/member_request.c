@@ -357,8 +357,8 @@ member_request_watch(const Drive *drive)
 
 	/*
 	 * If a new cluster has just taken this node in, restart the time for
-	 * which it listens for a leader, so that a waiting "init --force" does
-	 * not take that cluster's leader for dead.
+	 * which it listens for a leader, so that a waiting "recover" does not
+	 * take that cluster's leader for dead.
 	 */
 	if (drive->view.cluster_id != listening_cluster_id && drive->view.node_role == RAFT_NODE_NONE)
 		listening_since_ns = clock_now_ns();

@@ -305,7 +305,7 @@ give_up_cluster(RaftNode *node, uint64_t address, uint64_t term)
 }
 
 /*
- * Begins to force a new cluster from this node, as for "init --force".  The new cluster is created
+ * Begins to force a new cluster from this node, as for "recover".  The new cluster is created
  * at once if no peer is running.  Otherwise this node first stores a last membership, which ends
  * the old cluster and spreads to the peers.  After an earlier force it always does, and gives all
  * peers time to answer, since a silent one may have left for the cluster of that force.

@@ -140,7 +140,7 @@ log_status(StateFileStatus on_disk, StateFileStatus status, const RaftDurable *d
 }
 
 /*
- * If "pg_leaderctl init --force" has just recovered this data from a backup (bin/init/recovery.h), raises the
+ * If "pg_leaderctl recover" has just recovered this data from a backup (bin/init/recovery.h), raises the
  * term as far past the data's timeline as a force would.  The new cluster's timelines then stay clear of those
  * that the former cluster would take, and send to the same archive, if it were ever started again.
  */

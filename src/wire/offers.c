@@ -244,7 +244,7 @@ offers_challenge(OfferTable *table, const RaftMessage *message, uint64_t source,
 }
 
 /*
- * Makes the answer to a member list that was offered by a cluster which "init --force" has
+ * Makes the answer to a member list that was offered by a cluster which "recover" has
  * replaced.  The list is rewritten so that the node which has forced the new cluster is its only
  * voter, which tells the old cluster that it has ended.  Returns false if the list needs no answer.
  *

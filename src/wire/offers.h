@@ -7,7 +7,7 @@
  * table.
  *
  * A node "offers" its member list by sending it to a peer.  A list's "stamp" is its term and version.
- * A "force" (pg_leaderctl init --force) replaces a cluster by a new one, and so "gives up" the old
+ * A "force" (pg_leaderctl recover) replaces a cluster by a new one, and so "gives up" the old
  * cluster, whose "last membership" then lets no node campaign.
  *
  * A snapshot of a member's disk has all that the member has: the secret, the incarnation, even

@@ -59,8 +59,8 @@ ctl_request_ask_who_leads(Ctl *ctl, CtlSummary *summary, Outcome *outcome)
 	{
 		/*
 		 * Summarize the answers again without the servers of another cluster,
-		 * such as one that "init --force" has replaced, since one of them may
-		 * have the same node ID as our leader.
+		 * such as one that "recover" has replaced, since one of them may have
+		 * the same node ID as our leader.
 		 */
 		ctl_view_exclude_foreign(ctl->nodes, ctl->count, ctl_view_text(summary->told_by, "cluster_id"));
 		*summary = ctl_view_judge(ctl->nodes, ctl->count);

@@ -398,8 +398,8 @@ merge_findings(CtlCheck *check)
 
 	/*
 	 * If the cluster has no leader, and a finding says that it was given up
-	 * (replaced by a new cluster, as with "init --force"), keep only that
-	 * finding.  All others follow from it, and their remedies would mislead.
+	 * (replaced by a new cluster, as with "recover"), keep only that finding.
+	 * All others follow from it, and their remedies would mislead.
 	 */
 	for (int i = 0; check->leader_id == CTL_NONE && i < check->finding_count; i++)
 	{

@@ -369,7 +369,7 @@ count_up(const CtlCheck *check, RaftNodeRole least)
 
 /*
  * Gives the finding a last resort for nodes that are permanently lost.  It may
- * suggest any node with data, because "init --force", which forms a new cluster
+ * suggest any node with data, because "recover", which forms a new cluster
  * from one node, itself refuses a node that is not the best one.
  */
 static void

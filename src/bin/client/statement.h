@@ -15,7 +15,7 @@
 
 /*
  * An SQL expression for the cluster's ID, which is NULL before version 0.4.
- * After "init --force", only this ID distinguishes the new cluster from the
+ * After "recover", only this ID distinguishes the new cluster from the
  * old one: both have the same name, and use the same node IDs.
  */
 #define CTL_CLUSTER_ID \

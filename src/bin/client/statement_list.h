@@ -214,7 +214,7 @@ GUARD(secrets_in_use,
 	  " current_setting('primary_conninfo') AS conninfo")
 
 /* ----------
- * "init --force"
+ * "recover"
  * ----------
  */
 

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * force.c
- *		Checks whether "init --force" is safe, and explains what it would do.  The server has the
+ *		Checks whether "recover" is safe, and explains what it would do.  The server has the
  *		last word.
  *
  *-------------------------------------------------------------------------
@@ -41,7 +41,7 @@ ctl_force_fail_if(const CtlForceRefusal *refusal)
 }
 
 /*
- * Returns a reason to refuse "init --force" if any server runs that "silent" or the node's files name, but that is not
+ * Returns a reason to refuse "recover" if any server runs that "silent" or the node's files name, but that is not
  * in "reached"; otherwise NULL.  The server from which the new cluster is to be formed cannot check this itself: it
  * knows only the nodes that it reaches by UDP, and a closed UDP port hides them.
  */
@@ -71,7 +71,7 @@ check_all_are_reached(const CtlSetup *setup, const SimpleStringList *silent, con
 #define NULL_IS_REFUSED		"22023"
 
 /*
- * Asks the server whether it would agree to form a new cluster, as for "init --force", by calling
+ * Asks the server whether it would agree to form a new cluster, as for "recover", by calling
  * pg_leader_init() without an address, which changes nothing.  Returns NULL if it would, or else the reason
  * for its refusal.
  */
@@ -189,7 +189,7 @@ ctl_force_shared_settings(const CtlLocal *local)
 }
 
 /*
- * Warns that the cluster that "init --force" forms keeps the cluster-wide settings that are stored in this
+ * Warns that the cluster that "recover" forms keeps the cluster-wide settings that are stored in this
  * data, if there are any.  A restored backup brings them back, and they may name the archive of a cluster that
  * is still running.
  */

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * force.h
- *		The checks and steps that "init --force" adds to "init".
+ *		The checks and steps that "recover" adds to "init".
  *
  * A force makes a new cluster from one node's data, without the consent of a majority of the old
  * cluster.
@@ -56,7 +56,7 @@ extern const char *ctl_force_shared_settings(const CtlLocal *local);
 /* init/force_restored.c */
 
 /*
- * Carries out "init --force" on a node that is set up, if it is one of several restored nodes: forces the node
+ * Carries out "recover" on a node that is set up, if it is one of several restored nodes: forces the node
  * with the newest data, waits for the others to follow, and returns true.  Returns false if that does not
  * apply, and then the caller can force only the local node.
  */

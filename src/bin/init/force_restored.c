@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * force_restored.c
- *		Carries out "init --force" among nodes that were restored from backups, or moved.
+ *		Carries out "recover" among nodes that were restored from backups, or moved.
  *
  * The servers compare their data, and the finding "nodes_restored" names the node that has the newest
  * (raft/restore.c).  The command calls pg_leader_init() on that node, whichever host the command runs
@@ -91,7 +91,7 @@ await_listening(Restore *restore)
 
 /*
  * Returns whether, by a row of the query "restore_state", another node has begun to form a new cluster
- * ("init --force") that is yet to admit the local node.
+ * ("recover") that is yet to admit the local node.
  */
 static bool
 is_follower(const PGresult *state)
@@ -100,7 +100,7 @@ is_follower(const PGresult *state)
 }
 
 /*
- * Waits until another node has finished forming a new cluster by "init --force".  Returns false if it has not
+ * Waits until another node has finished forming a new cluster by "recover".  Returns false if it has not
  * in time, as that node may be lost.
  */
 static bool
@@ -194,7 +194,7 @@ await_newest(Restore *restore, int id)
 }
 
 /*
- * Returns whether an "init --force" on another host has already formed the new cluster.  This waits a few
+ * Returns whether a "recover" on another host has already formed the new cluster.  This waits a few
  * seconds for the local server to learn so.
  */
 static bool
@@ -212,7 +212,7 @@ is_overtaken(Restore *restore)
 
 /*
  * Forms a new cluster from node "id", which has the newest data, after checking that this is allowed.  Also
- * returns if an "init --force" on another host has formed the cluster first, and otherwise fails.  A dry run
+ * returns if a "recover" on another host has formed the cluster first, and otherwise fails.  A dry run
  * exits here.
  */
 static void
@@ -315,7 +315,7 @@ await_cluster(Restore *restore)
  */
 
 /*
- * Returns whether the options would change the local node's settings or addresses.  Then "init --force" may
+ * Returns whether the options would change the local node's settings or addresses.  Then "recover" may
  * form the new cluster only from this node, as any other would run without those changes, such as a copy's own
  * archive_command.
  */

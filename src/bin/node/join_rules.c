@@ -105,7 +105,7 @@ ctl_join_rules_standby(const JoinStandbyFacts *facts)
 
 /*
  * Returns whether the local data belongs to the primary's cluster, or to one that this cluster has replaced
- * when it was formed by "init --force".  OWNER_FILE has the ID of the cluster, two numbers that identify the
+ * when it was formed by "recover".  OWNER_FILE has the ID of the cluster, two numbers that identify the
  * file, and the IDs of the replaced clusters.  A node of a cluster with a fixed pg_leader.cluster has no such
  * file, and is accepted.
  */
@@ -125,7 +125,7 @@ is_of_cluster(const char *own, const char *of_primary)
 }
 
 /*
- * The data of a former node must not contain WAL of another cluster.  If "init --force" has formed a new
+ * The data of a former node must not contain WAL of another cluster.  If "recover" has formed a new
  * cluster from each of two surviving nodes, they can get the same timeline from the same position on, and then
  * neither the server nor pg_rewind could tell their WAL apart.  Also, a cluster that was replaced in that way
  * may have gone on running.

@@ -115,7 +115,7 @@ typedef enum HeldReplay
 	REPLAY_TARGET_NOT_IN_FILES
 } HeldReplay;
 
-/* Decide how far "join" and "init --force" may replay the WAL of a standby. */
+/* Decide how far "join" and "recover" may replay the WAL of a standby. */
 extern HeldReplay ctl_rules_join_replay(const HeldReplayFacts *facts);
 extern HeldReplay ctl_rules_force_replay(const HeldReplayFacts *facts);
 

@@ -65,7 +65,7 @@ ctl_switchover_look(Switchover *run, const CtlWait *wait)
 /*
  * Checks that all servers belong to the primary's cluster, and records a
  * failure if not.  "rival" is a second primary, or NULL.  Servers of a former
- * cluster that "init --force" has replaced are no failure, and are only
+ * cluster that "recover" has replaced are no failure, and are only
  * excluded from further queries.
  */
 static bool

@@ -156,7 +156,7 @@ has_primary(const CtlNode *asked, int count, const void *about)
  * node ID.  Returns false if the servers belong to several clusters, or two
  * of them are the same node.  A server of another cluster is only excluded
  * from further queries if it knows no leader, and either a second node
- * confirms this primary, or "init --force" has replaced that cluster.
+ * confirms this primary, or "recover" has replaced that cluster.
  */
 static bool
 take_answers(CtlZoneMove *move)

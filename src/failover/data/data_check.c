@@ -251,8 +251,8 @@ check_unclaimed(const PublishedState *published)
 		return DATA_UNCHECKED;
 
 	/*
-	 * So does a node whose data "pg_leaderctl init --force" has recovered
-	 * from a backup, and is about to make a new cluster from.
+	 * So does a node whose data "pg_leaderctl recover" has recovered from a
+	 * backup, and is about to make a new cluster from.
 	 */
 	if (view->leader_id == RAFT_NO_NODE && access(RECOVERY_FILE, F_OK) == 0)
 		return DATA_UNCHECKED;

@@ -5,7 +5,7 @@
  *
  * The membership is in the state directory, which no backup has.  By SERVER_LIST_FILE, a backup that
  * is restored on any host still leads to the cluster that it was taken from, so that "pg_leaderctl
- * init --force" can find out whether that cluster runs (bin/init/former_servers.h).  No server
+ * recover" can find out whether that cluster runs (bin/init/former_servers.h).  No server
  * decides anything by the file.
  *
  * The file has a line for each member: its host, its UDP port, and its TCP port or else 0, separated
