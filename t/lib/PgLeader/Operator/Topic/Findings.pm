@@ -110,6 +110,11 @@ sub promises
 			my ($primary, @others) =
 			  uniq map { $primary_of->($_) } @{ $finding->{hosts} };
 
+			# A primary with a wrong password file commits, but cannot become a standby.
+			next
+			  if $primary >= 0
+			  && any { !($after->[$primary]{accepted}{$_} // 1) }
+			  @{ $finding->{hosts} };
 			push @broken,
 			  "blame: $finding->{code} blames host @{ $finding->{hosts} }, which is healthy"
 			  if $primary >= 0
