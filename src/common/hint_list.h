@@ -516,6 +516,9 @@ HINT(HINT_REPEAT_WITH_FORMER_LIST,
 	 "reports.")
 HINT(HINT_RUN_ON_ALL_HOSTS,
 	 "Run the command on all listed hosts, with the same list and secret, and open their ports to each other.")
+HINT(HINT_MOUNT_OR_RUN_ON_ALL_HOSTS,
+	 "If the volume with this node's data is missing, mount that volume.  Otherwise run the command on all listed "
+	 "hosts, with the same list and secret, and open their ports to each other.")
 HINT(HINT_NAME_OR_CHANGE_SECRET,
 	 "With that file, a rebuilt host cannot join.  Name a copy of \"{=FILE}\" instead, or change the cluster's secret "
 	 "with \"pg_leaderctl secret\".")

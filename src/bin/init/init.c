@@ -162,7 +162,7 @@ check_extension(const CtlSetup *setup)
 
 	if (!ctl_sql_is(ctl_sql(connection, CTL_SQL(has_recent_extension), NULL), "is_there"))
 	{
-		ctl_recovery_refuse_other_database(setup);
+		ctl_recovery_refuse_other_data(setup);
 		ctl_fail(psprintf("database \"postgres\" lacks version %s of extension pg_leader", PG_LEADER_VERSION), NULL,
 				 ctl_hint(HINT_RESTORE_OR_UPDATE_EXTENSION));
 	}

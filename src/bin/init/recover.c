@@ -193,7 +193,9 @@ is_unused(const CtlLocal *local)
 {
 	const CtlControl control = ctl_control_read(local);
 
-	return control.next_oid <= FirstNormalObjectId && strcmp(control.state, "in production") != 0;
+	/* After a crash, a node's start changes the state without a checkpoint. */
+	return control.next_oid <= FirstNormalObjectId && strcmp(control.state, "in production") != 0 &&
+		ctl_forked_wal_ending(ctl_local_data_file(local, "pg_wal"), &control).last_transaction_us == 0;
 }
 
 static bool

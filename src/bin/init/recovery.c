@@ -55,22 +55,25 @@ ctl_recovery_refuse(const CtlLocal *local)
 				 ctl_hint(HINT_RECOVER_BACKUP));
 }
 
-/* Returns whether the state directory is known to belong to the local database, or with !is_same to another. */
+/* Returns whether the state directory has recorded the system identifier of the local data. */
 static bool
-is_state_of(const CtlSetup *setup, bool is_same)
+has_recorded_database(const CtlSetup *setup)
 {
 	const char *database = ctl_file_read(ctl_path(setup->state_directory, STATE_DATABASE_NAME), NULL);
 
-	return database && database[0] != '\0' &&
-		(strstr(database, psprintf(" %s", ctl_control_read(setup->local).system_identifier)) != NULL) == is_same;
+	return database && strstr(database, psprintf(" %s", ctl_control_read(setup->local).system_identifier));
 }
 
 void
-ctl_recovery_refuse_other_database(const CtlSetup *setup)
+ctl_recovery_refuse_other_data(const CtlSetup *setup)
 {
-	if (is_state_of(setup, false))
-		ctl_fail(psprintf("the data in \"%s\" is not the database of this node's cluster",
-						  setup->local->data_directory), NULL, ctl_hint(HINT_MOUNT_OR_KEEP_THAT_DATA));
+	const CtlLocal *local = setup->local;
+
+	/* A member writes OWNER_FILE before that record, so older data lacks it. */
+	if (ctl_file_exists(ctl_path(setup->state_directory, STATE_DATABASE_NAME)) &&
+		(!has_recorded_database(setup) || !ctl_file_exists(ctl_local_data_file(local, OWNER_FILE))))
+		ctl_fail(psprintf("the data in \"%s\" is not from this node's cluster", local->data_directory), NULL,
+				 ctl_hint(HINT_MOUNT_OR_KEEP_THAT_DATA));
 }
 
 /* ----------
@@ -89,7 +92,7 @@ was_member(const CtlSetup *setup, const FoundMembers *members)
 	int			port;
 
 	return members->own_address && ctl_file_exists(ctl_local_node_file(local, NODE_SECRET_FILE)) &&
-		is_state_of(setup, true) &&
+		has_recorded_database(setup) &&
 		(ctl_address_is_local(ctl_address_split(members->own_address, &port)) ||
 		 !ctl_path_within(local->data_directory, local->node_directory));
 }

@@ -47,8 +47,8 @@ extern CtlRecoveryStage ctl_recovery_stage(const CtlLocal *local);
 /* Fails if the data is in the midst of a recovery.  This is for the commands that would not finish that. */
 extern void ctl_recovery_refuse(const CtlLocal *local);
 
-/* Fails if a node's state is that of another database than its data, which explains a missing role or extension. */
-extern void ctl_recovery_refuse_other_database(const CtlSetup *setup);
+/* Fails if a node's data is another database, or older than its cluster, which explains a missing role or extension. */
+extern void ctl_recovery_refuse_other_data(const CtlSetup *setup);
 
 /* Chooses the node's ID, addresses and secret, and finds the servers of the former cluster. */
 extern CtlRecovery *ctl_recovery_begin(CtlSetup *setup, StandbyRecovery of_standby);

@@ -275,6 +275,14 @@ is_leaderless(const Sighting *seen)
 	return seen->leaderless.name && !seen->has_leader;
 }
 
+/* Is a node's configuration all that is left of it?  Its volume may be missing, with a package's database beneath. */
+static bool
+is_only_configured(const CtlLocal *local)
+{
+	return ctl_identity_node_id(local) >= 0 && !ctl_file_exists(ctl_local_node_file(local, NODE_SECRET_FILE)) &&
+		!ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE));
+}
+
 /* Fails for what would keep this host from becoming a node of any cluster. */
 static void
 check_own_part(const Run *run, const CtlSetup *setup)
@@ -321,7 +329,7 @@ decide(Run *run, CtlSetup *setup)
 			return STEP_FOLLOW;
 		if (is_member && seen.refuses_self && !seen.has_cluster && !seen.has_busy_server)
 		{
-			ctl_recovery_refuse_other_database(setup);
+			ctl_recovery_refuse_other_data(setup);
 			ctl_fail("no node accepts the nodes' login, not even that of this host", seen.refusal,
 					 ctl_hint(HINT_FINISH_OR_REPAIR_LOGIN));
 		}
@@ -391,7 +399,8 @@ decide(Run *run, CtlSetup *setup)
 						  ctl_local_node_file(run->local, RUN_PLEDGE_FILE)), ctl_hint(HINT_REPEAT_WITH_FORMER_LIST));
 	ctl_fail(psprintf("gave up waiting for %s", awaited), wait.detail,
 			 ctl_hint(is_leaderless(&seen) ? HINT_START_NODES_OR_RECOVER :
-					  seen.refusal ? HINT_RUN_ON_ALL_HOSTS_OR_NAME_JOIN_FILE : HINT_RUN_ON_ALL_HOSTS));
+					  seen.refusal ? HINT_RUN_ON_ALL_HOSTS_OR_NAME_JOIN_FILE :
+					  is_only_configured(run->local) ? HINT_MOUNT_OR_RUN_ON_ALL_HOSTS : HINT_RUN_ON_ALL_HOSTS));
 }
 
 /* ----------

@@ -604,7 +604,7 @@ test_node_is_forced_only_after_the_checks(void **state)
 		CASE("a node with too old an extension is refused",
 			 "refused: *lacks version", "answer has_recent_extension with is_there=f"),
 		CASE("another database in the place of its own is named as the cause",
-			 "refused: *not the database of this node's cluster", "answer has_recent_extension with is_there=f",
+			 "refused: *not from this node's cluster", "answer has_recent_extension with is_there=f",
 			 "create node/state/" STATE_DATABASE_NAME " with text 1 999"),
 		CASE("a node that does not know its own address has lost its state",
 			 "refused: *has lost its state", SELF("", "f", "f")),
@@ -745,6 +745,7 @@ ctl_forked_wal_ending(const char *directory, const CtlControl *control)
 {
 	WalEnding	ending = {.is_shutdown = holds("shutdown"),.end = control->checkpoint + !holds("no WAL")};
 
+	ending.last_transaction_us = holds("commit in the WAL");
 	return ending;
 }
 
@@ -899,6 +900,8 @@ test_data_from_before_the_setup_is_recovered(void **state)
 			 RECOVERED, "Latest checkpoint's NextOID=16385"),
 		CASE("a database that was not shut down may have objects that only its WAL shows",
 			 RECOVERED, AS_INITDB_LEFT, STATE "in production"),
+		CASE("so may one that has been started as a standby since",
+			 RECOVERED, AS_INITDB_LEFT, STATE "shut down in recovery", "commit in the WAL"),
 		CASE("the new database of an interrupted init is accepted, although it is unused",
 			 FIRST_NODE, AS_INITDB_LEFT, "create data/pg_leader.copy/complete/", "create node/" CREATING_FILE),
 

@@ -258,6 +258,9 @@ test_creation(void **state)
 			 STUCK "not a database*<report of failure>", "create data/notes"),
 		CASE("a former node's data creates no cluster",
 			 STUCK "former node*pg_leaderctl recover", UNUSED, "create data/" TIMELINE_FILE),
+		CASE("a node of which only the configuration is left may lack its volume",
+			 WAITS "*mount that volume", UNUSED, "answer=none",
+			 "configure shared_preload_libraries = 'pg_leader'", "configure pg_leader.node_id = 1"),
 		CASE("a host with a join file creates no cluster",
 			 STUCK "Node directory*start over", "create node/" NODE_JOIN_FILE),
 		CASE("a host with a state directory creates no cluster, even from a used database",
@@ -378,6 +381,7 @@ test_no_host_waits_in_vain(void **state)
 }
 
 #define LEADS(leader, is_promoted)	"login at h2=leader_host=" leader ",leader_port=5432,is_promoted=" is_promoted
+#define RECORDED		"create node/state/" STATE_DATABASE_NAME " with text 1 42", "Database system identifier=42"
 #define THIRD_REFUSES	"--nodes=h1:5432,h2:5432,h3:5432", "login at h3=refused", "datagrams=" NODE_MESSAGE
 
 static void
@@ -661,8 +665,13 @@ test_lost_majority(void **state)
 			 "refused: *not even that of this host*was interrupted*repair-login", "login at h1=refused",
 			 "login at h2=refused"),
 		CASE("another database in the place of its own is named as the cause",
-			 "refused: *not the database of this node's cluster*pg_leaderctl recover", "login at h1=refused",
+			 "refused: *not from this node's cluster*pg_leaderctl recover", "login at h1=refused",
 			 "login at h2=refused", "create node/state/" STATE_DATABASE_NAME " with text 1 999"),
+		CASE("so is data from before the cluster",
+			 "refused: *not from this node's cluster", "login at h1=refused", "login at h2=refused", RECORDED,
+			 "remove data/" OWNER_FILE),
+		CASE("but not the node's own data",
+			 "refused: *not even that of this host", "login at h1=refused", "login at h2=refused", RECORDED),
 		CASE("it waits for a primary if another node accepts the password",
 			 WAITS "a primary", "login at h1=refused", LEADS("h2", "f")),
 		CASE("it also waits if another server is starting, and may yet accept it",
