@@ -92,9 +92,9 @@ $(TESTS:%=%.o): CFLAGS += -Wno-unused-parameter -O0
 
 $(SERVER_TESTS:%=%.o) $(SERVER_OBJS): CFLAGS += $(SERVER_CFLAGS)
 
-# As in src/bin/Makefile.  No test asks for a version.
+# As in src/bin/Makefile, but with assertions.  No test asks for a version.
 $(CTL_TESTS:%=%.o) $(CTL_OBJS): CFLAGS += $(SERVER_CFLAGS) -DFRONTEND -Dpg_log_generic=ctl_message_log \
-	-DPG_LEADER_VERSION='"0.0"' -DPG_LEADER_MEMBERS='{"", 0, 0}'
+	-DUSE_ASSERT_CHECKING -DPG_LEADER_VERSION='"0.0"' -DPG_LEADER_MEMBERS='{"", 0, 0}'
 
 # To instrument these takes longer than all their tests, so only
 # "check_core.sh commands" does, in a BUILD of its own.
