@@ -350,9 +350,15 @@ ctl_sql_lacks_extension(void)
 }
 
 const char *
+ctl_sql_value(const PGresult *rows, int row, const char *column)
+{
+	return PQgetvalue(rows, row, PQfnumber(rows, column));
+}
+
+const char *
 ctl_sql_text(const PGresult *rows, const char *column)
 {
-	return PQntuples(rows) > 0 ? PQgetvalue(rows, 0, PQfnumber(rows, column)) : "";
+	return PQntuples(rows) > 0 ? ctl_sql_value(rows, 0, column) : "";
 }
 
 int

@@ -67,6 +67,9 @@ extern const char *ctl_sql_error_field(int field);
  */
 extern bool ctl_sql_lacks_extension(void);
 
+/* Returns the text in the named column of a row, which has to exist. */
+extern const char *ctl_sql_value(const PGresult *rows, int row, const char *column);
+
 /*
  * These read the named column of the first row.  Its text is empty if the
  * value is NULL, or if there is no row.

@@ -67,8 +67,8 @@ ctl_leave_plan_end_of_failover(Leave *leave, PGconn *leader)
 		return false;
 	for (int row = 0; row < PQntuples(others); row++)
 	{
-		if (PQgetvalue(others, row, 1)[0] != 't')
-			pg_log_warning("node %s is down, and may have to be cloned again", PQgetvalue(others, row, 0));
+		if (ctl_sql_value(others, row, "reachable")[0] != 't')
+			pg_log_warning("node %s is down, and may have to be cloned again", ctl_sql_value(others, row, "node_id"));
 	}
 	if (!ctl->is_confirmed && !ctl->dry_run)
 		ctl_fail("leaving ends automatic failover for the whole cluster",
@@ -138,8 +138,8 @@ restore_failover(void *argument)
 		return;
 	ctl_say("giving the other nodes their roles back");
 	for (int row = PQntuples(leave->others) - 1; row >= 0; row--)
-		ctl_sql(leader, CTL_SQL(restore_role), PQgetvalue(leave->others, row, 0), PQgetvalue(leave->others, row, 2),
-				NULL);
+		ctl_sql(leader, CTL_SQL(restore_role), ctl_sql_value(leave->others, row, "node_id"),
+				ctl_sql_value(leave->others, row, "wanted_role"), NULL);
 	wait = ctl_wait_begin(CTL_PRIMARY_LIMIT_US);
 	while (ctl_sql_integer(leave->cluster, "min_copies") > 1 && !ctl_sql_try(leader, statement, min_copies, NULL))
 	{
@@ -188,7 +188,7 @@ demote_others(const Leave *leave, PGconn *leader)
 	if (works && ctl_sql_integer(status, "min_copies") > 1)
 		works = ctl_sql_try(leader, CTL_SQL(require_one_copy), NULL) != NULL;
 	for (int row = 0; works && row < PQntuples(leave->others); row++)
-		works = ctl_sql_try(leader, CTL_SQL(make_replica), PQgetvalue(leave->others, row, 0), NULL) != NULL;
+		works = ctl_sql_try(leader, CTL_SQL(make_replica), ctl_sql_value(leave->others, row, "node_id"), NULL) != NULL;
 	return works;
 }
 

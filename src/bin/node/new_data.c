@@ -429,7 +429,7 @@ ctl_new_data_plan_clone(CtlNewData *data, const CtlLocalOptions *options, const 
 		int			row = 0;
 
 		while (row < PQntuples(rows) &&
-			   strcmp(ctl_path("/", PQgetvalue(rows, row, 1)), mapping_part(cell->val, false)) != 0)
+			   strcmp(ctl_path("/", ctl_sql_value(rows, row, "path")), mapping_part(cell->val, false)) != 0)
 			row++;
 		if (row == PQntuples(rows))
 			pg_fatal("server %s has no tablespace in \"%s\"", primary->name, mapping_part(cell->val, false));
@@ -437,7 +437,7 @@ ctl_new_data_plan_clone(CtlNewData *data, const CtlLocalOptions *options, const 
 	}
 	place_wal(data, options->wal_directory, primary);
 	for (int row = 0; row < PQntuples(rows); row++)
-		place_tablespace(data, PQgetvalue(rows, row, 0), PQgetvalue(rows, row, 1), given[row]);
+		place_tablespace(data, ctl_sql_value(rows, row, "oid"), ctl_sql_value(rows, row, "path"), given[row]);
 
 	/*
 	 * If an interrupted run has left a part of its clone, the free space can
