@@ -40,7 +40,7 @@
  * Each node records its phase (upgrade.h).  The way back passes through the same phases as the way forward, so
  * the command and its option --undo can each continue wherever either was interrupted.  An error undoes the
  * node's steps until its new server runs.  The way back works on a full disk, and from the exchange on so does the
- * way forward.  Both only warn of files that they cannot remove (room.c).
+ * way forward (room.c).  Both only warn of files that they cannot remove.
  *
  *-------------------------------------------------------------------------
  */

@@ -33,16 +33,6 @@ wal_of(const Upgrade *upgrade, const char *version)
 	return psprintf("%s/pg_wal/" VOLUME_WORK "/%s", upgrade->local->data_directory, version);
 }
 
-char *
-ctl_upgrade_new_file(const Upgrade *upgrade, const char *path)
-{
-	const char *data = upgrade->local->data_directory;
-
-	if (path_is_prefix_of_path("pg_wal", path))
-		return psprintf("%s/pg_wal/" VOLUME_WORK "/" WORK_NEW "%s", data, path + strlen("pg_wal"));
-	return psprintf("%s/" UPGRADE_DIRECTORY "/" WORK_NEW "/%s", data, path);
-}
-
 /* ----------
  * Moving
  * ----------

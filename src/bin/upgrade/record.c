@@ -33,12 +33,6 @@ static const struct
 	FIELD(was_unpaused, 'n')
 };
 
-char *
-ctl_upgrade_path(const Upgrade *upgrade, const char *name)
-{
-	return psprintf("%s/" UPGRADE_DIRECTORY "/%s", upgrade->local->data_directory, name);
-}
-
 UpgradeRecord
 ctl_upgrade_record_parse(char *text)
 {

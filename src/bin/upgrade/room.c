@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * room.c
- *		Keeps a full disk, or a file that cannot be removed, from stopping an upgrade halfway.
+ *		Keeps a full disk from stopping an upgrade halfway.
  *
  * A *reserve* is a file that is removed when its volume is nearly full.  It makes room for the records, and for the
  * start and the promotion of the server.
@@ -22,7 +22,6 @@
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
-#include "bin/output/hint.h"
 #include "bin/upgrade/upgrade.h"
 #include "common/file_perm.h"
 
@@ -153,14 +152,4 @@ ctl_upgrade_room_make(const Upgrade *upgrade)
 		if (stat(paths[i], &reserve) == 0 && ctl_upgrade_tree_room(ctl_path_parent(paths[i])) < reserve.st_size)
 			(void) ctl_upgrade_discard(paths[i]);
 	}
-}
-
-bool
-ctl_upgrade_discard(const char *path)
-{
-	if (ctl_file_try_remove(path))
-		return true;
-	pg_log_warning("could not remove \"%s\": %m", path);
-	pg_log_warning_hint("%s", ctl_hint(HINT_REMOVE_LEFTOVER));
-	return false;
 }

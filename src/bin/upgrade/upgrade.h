@@ -3,7 +3,8 @@
  * upgrade.h
  *		The state of "pg_leaderctl upgrade", and the functions that its files share.
  *
- * commands.h describes the design, and explains the terms *shadow*, *placeholder*, *kit* and *sealed*.
+ * commands.h describes the design, and explains the terms *shadow*, *placeholder*, *kit* and *sealed*.  Each file
+ * calls only those that precede it here, and upgrade.c comes last.
  *
  *-------------------------------------------------------------------------
  */
@@ -145,18 +146,6 @@ typedef struct Upgrade
 	size_t		relation_count;
 } Upgrade;
 
-/* upgrade/record.c */
-
-/* Returns the path of an entry of the work directory. */
-extern char *ctl_upgrade_path(const Upgrade *upgrade, const char *name);
-
-/* Returns the record in a text, or an empty one for NULL.  The text is modified. */
-extern UpgradeRecord ctl_upgrade_record_parse(char *text);
-extern char *ctl_upgrade_record_format(const UpgradeRecord *record);
-
-/* Durably writes the record, with the given phase. */
-extern void ctl_upgrade_record(Upgrade *upgrade, UpgradePhase phase);
-
 /* upgrade/rules.c: decisions that depend on nothing but their arguments */
 
 /* For how long the former primary has to be silent before another node campaigns in the paused cluster. */
@@ -264,23 +253,13 @@ extern bool ctl_upgrade_rules_moves_wal(const char *name, bool is_out);
 /* Tells whether a node forgets which database it has had when that of the given version is put in place. */
 extern bool ctl_upgrade_rules_forgets_database(const UpgradeRecord *record, int64 version);
 
-/* upgrade/room.c */
+/* upgrade/work.c */
 
-/* Fails unless there is room for the copies of the catalogs.  Only the first call measures that. */
-extern void ctl_upgrade_room_verify_data(Upgrade *upgrade);
+/* Returns the path of an entry of the work directory. */
+extern char *ctl_upgrade_path(const Upgrade *upgrade, const char *name);
 
-/* Fails if pg_wal has a volume of its own, and that has too little room. */
-extern void ctl_upgrade_room_verify_wal(const Upgrade *upgrade);
-
-/* Returns a sentence that names a volume without room for a WAL segment, or NULL. */
-extern char *ctl_upgrade_room_describe(const Upgrade *upgrade);
-
-/* These create the reserve of pg_wal if that needs one, and both reserves. */
-extern void ctl_upgrade_room_reserve_wal(const Upgrade *upgrade);
-extern void ctl_upgrade_room_reserve(const Upgrade *upgrade);
-
-/* Removes each reserve whose volume is nearly full. */
-extern void ctl_upgrade_room_make(const Upgrade *upgrade);
+/* Returns where a file of the new database, given by its path in a data directory, waits to be put in place. */
+extern char *ctl_upgrade_new_file(const Upgrade *upgrade, const char *path);
 
 /* Removes a file or a directory that nothing needs any more.  If that fails, warns, and returns false. */
 extern bool ctl_upgrade_discard(const char *path);
@@ -357,6 +336,42 @@ extern PGconn *ctl_upgrade_private_connect(const Upgrade *upgrade, const char *d
 /* Ends any server that an interrupted run has left, and removes WORK_SCRATCH like ctl_upgrade_discard(). */
 extern bool ctl_upgrade_private_discard(const Upgrade *upgrade);
 
+/* upgrade/shadow.c */
+
+/* Returns the bytes that the shadow needs. */
+extern int64 ctl_upgrade_shadow_size(const Upgrade *upgrade);
+
+/* These make the shadow of the stopped server, and of the running one. */
+extern void ctl_upgrade_shadow_stopped(const Upgrade *upgrade);
+extern void ctl_upgrade_shadow_running(const Upgrade *upgrade);
+
+/* upgrade/room.c */
+
+/* Fails unless there is room for the copies of the catalogs.  Only the first call measures that. */
+extern void ctl_upgrade_room_verify_data(Upgrade *upgrade);
+
+/* Fails if pg_wal has a volume of its own, and that has too little room. */
+extern void ctl_upgrade_room_verify_wal(const Upgrade *upgrade);
+
+/* Returns a sentence that names a volume without room for a WAL segment, or NULL. */
+extern char *ctl_upgrade_room_describe(const Upgrade *upgrade);
+
+/* These create the reserve of pg_wal if that needs one, and both reserves. */
+extern void ctl_upgrade_room_reserve_wal(const Upgrade *upgrade);
+extern void ctl_upgrade_room_reserve(const Upgrade *upgrade);
+
+/* Removes each reserve whose volume is nearly full. */
+extern void ctl_upgrade_room_make(const Upgrade *upgrade);
+
+/* upgrade/record.c */
+
+/* Returns the record in a text, or an empty one for NULL.  The text is modified. */
+extern UpgradeRecord ctl_upgrade_record_parse(char *text);
+extern char *ctl_upgrade_record_format(const UpgradeRecord *record);
+
+/* Durably writes the record, with the given phase. */
+extern void ctl_upgrade_record(Upgrade *upgrade, UpgradePhase phase);
+
 /* upgrade/survey.c */
 
 /* Reads the membership from the local server, and asks each member's server for its state. */
@@ -385,26 +400,6 @@ extern CtlWait ctl_upgrade_begin_wait(void);
 
 /* Calls ctl_wait_for().  Fails, with the hint, when the time is up. */
 extern void ctl_upgrade_wait(const Upgrade *upgrade, CtlWait *wait, const char *what, const char *hint);
-
-/* upgrade/verify.c */
-
-/* Fails unless the node's files have a layout that can be upgraded.  Changes nothing. */
-extern void ctl_upgrade_verify_layout(Upgrade *upgrade);
-
-/* Fails unless the new version can run this node's database and configuration on this host. */
-extern void ctl_upgrade_verify_host(Upgrade *upgrade);
-
-/* Fails if the running primary has anything that the upgrade would lose. */
-extern void ctl_upgrade_verify_primary(const Upgrade *upgrade);
-
-/* upgrade/shadow.c */
-
-/* Returns the bytes that the shadow needs. */
-extern int64 ctl_upgrade_shadow_size(const Upgrade *upgrade);
-
-/* These make the shadow of the stopped server, and of the running one. */
-extern void ctl_upgrade_shadow_stopped(const Upgrade *upgrade);
-extern void ctl_upgrade_shadow_running(const Upgrade *upgrade);
 
 /* upgrade/slots.c */
 
@@ -458,10 +453,18 @@ extern bool ctl_upgrade_kit_fetch(const Upgrade *upgrade, const UpgradeMember *s
 /* Unpacks the kit into WORK_NEW.  Returns the sorted paths of the relations that have to be linked there. */
 extern char **ctl_upgrade_kit_unpack(const Upgrade *upgrade, size_t *count);
 
-/* upgrade/exchange.c */
+/* upgrade/debian.c */
 
-/* Returns where a file of the new database, given by its path in a data directory, waits to be put in place. */
-extern char *ctl_upgrade_new_file(const Upgrade *upgrade, const char *path);
+/* Finds the server like ctl_local_find(), also while Debian's directories are half renamed, and reads the record. */
+extern void ctl_upgrade_debian_find(Upgrade *upgrade);
+
+/* Plans the new names of a Debian cluster's directories in the record, and fails if they cannot be given. */
+extern void ctl_upgrade_debian_plan(Upgrade *upgrade);
+
+/* Gives the directories the names of the new version, or of the old one, and sets upgrade->local to match. */
+extern void ctl_upgrade_debian_move(Upgrade *upgrade, bool is_forward);
+
+/* upgrade/exchange.c */
 
 /* Syncs the files that wait to be put in place, and records that they are complete. */
 extern void ctl_upgrade_exchange_begin(Upgrade *upgrade);
@@ -477,16 +480,16 @@ extern void ctl_upgrade_exchange_examine(Upgrade *upgrade);
 extern bool ctl_upgrade_remove_old(const Upgrade *upgrade);
 extern bool ctl_upgrade_remove_new(const Upgrade *upgrade);
 
-/* upgrade/debian.c */
+/* upgrade/verify.c */
 
-/* Finds the server like ctl_local_find(), also while Debian's directories are half renamed, and reads the record. */
-extern void ctl_upgrade_debian_find(Upgrade *upgrade);
+/* Fails unless the node's files have a layout that can be upgraded.  Changes nothing. */
+extern void ctl_upgrade_verify_layout(Upgrade *upgrade);
 
-/* Plans the new names of a Debian cluster's directories in the record, and fails if they cannot be given. */
-extern void ctl_upgrade_debian_plan(Upgrade *upgrade);
+/* Fails unless the new version can run this node's database and configuration on this host. */
+extern void ctl_upgrade_verify_host(Upgrade *upgrade);
 
-/* Gives the directories the names of the new version, or of the old one, and sets upgrade->local to match. */
-extern void ctl_upgrade_debian_move(Upgrade *upgrade, bool is_forward);
+/* Fails if the running primary has anything that the upgrade would lose. */
+extern void ctl_upgrade_verify_primary(const Upgrade *upgrade);
 
 /* upgrade/lead.c */
 
@@ -500,6 +503,11 @@ extern char *ctl_upgrade_lead_obstacle(const Upgrade *upgrade);
 extern void ctl_upgrade_lead(Upgrade *upgrade);
 extern void ctl_upgrade_lead_witness(Upgrade *upgrade);
 
+/* upgrade/clone.c */
+
+/* Takes a standby to UPGRADE_LEAVING by a base backup of the new version's primary. */
+extern void ctl_upgrade_clone(Upgrade *upgrade, const UpgradeMember *primary);
+
 /* upgrade/follow.c */
 
 /* Disconnects the sessions that hold up replay on this standby, if any do. */
@@ -507,10 +515,5 @@ extern void ctl_upgrade_clear_way(const Upgrade *upgrade);
 
 /* Takes a standby to UPGRADE_LEAVING, and returns NULL; or returns a phrase on what it has to wait for. */
 extern const char *ctl_upgrade_follow(Upgrade *upgrade);
-
-/* upgrade/clone.c */
-
-/* Takes a standby to UPGRADE_LEAVING by a base backup of the new version's primary. */
-extern void ctl_upgrade_clone(Upgrade *upgrade, const UpgradeMember *primary);
 
 #endif							/* CTL_UPGRADE_H */

@@ -100,6 +100,7 @@ static bool lacks_fallocate(void);
 #include "bin/upgrade/tree.c"
 #include "bin/upgrade/upgrade.c"
 #include "bin/upgrade/verify.c"
+#include "bin/upgrade/work.c"
 
 #undef write
 #undef read
