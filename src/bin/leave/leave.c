@@ -80,7 +80,7 @@ is_role(const Leave *leave, const char *role)
  * longer keeps WAL for the standbys.  A witness, which has no data, is only made read-only.
  */
 static void
-plan_settings(const Leave *leave)
+plan_replication_settings(const Leave *leave)
 {
 	CtlEditor  *editor = leave->editor;
 
@@ -121,7 +121,7 @@ plan_unsharing(const CtlLocal *local, CtlEditor *editor)
  * interrupted run.
  */
 static void
-plan_files(const Leave *leave, bool is_node)
+plan_configuration(const Leave *leave, bool is_node)
 {
 	CtlEditor  *editor = leave->editor;
 	const char *libraries = ctl_editor_libraries(editor, false);
@@ -137,7 +137,7 @@ plan_files(const Leave *leave, bool is_node)
 		 * may be in several files, and the changes do no harm while pg_leader
 		 * still runs.
 		 */
-		plan_settings(leave);
+		plan_replication_settings(leave);
 		ctl_editor_save(editor);
 		ctl_plan_next_stage();
 
@@ -177,6 +177,7 @@ check_stopped_primary(const Leave *leave)
 	};
 	LeaveRefusal refusal = ctl_rules_leave_as_primary(&facts);
 
+	Assert(ctl_postmaster_is_kept_stopped());
 	if (refusal == LEAVE_NOT_PRIMARY)
 		ctl_fail("the server did not stop as the primary, so it still runs pg_leader", NULL, NULL);
 	if (refusal == LEAVE_NOT_ONLY_VOTER)
@@ -190,10 +191,11 @@ check_stopped_primary(const Leave *leave)
  * which has no data, stays stopped.  After this function, a failure of the command is no longer undone.
  */
 static void
-switch_off(const Leave *leave, bool is_node)
+restart_without_pg_leader(const Leave *leave, bool is_node)
 {
 	CtlLocal   *local = leave->local;
 
+	Assert(!leave->ctl->dry_run);
 	ctl_postmaster_restore_on_failure(local);
 	ctl_postmaster_keep_stopped(local);
 	if (is_role(leave, AS_STANDBY) && !ctl_file_exists(ctl_local_data_file(local, "standby.signal")))
@@ -228,8 +230,11 @@ static void
 remove_state(const char *directory)
 {
 	int			fd = ctl_file_open(ctl_path(directory, STATE_LOCK_NAME), O_RDONLY);
+	bool		is_in_use = false;
 
-	if (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) != 0)
+	if (fd >= 0)
+		is_in_use = flock(fd, LOCK_EX | LOCK_NB) != 0;
+	if (is_in_use)
 		pg_log_warning("state directory \"%s\" is in use, and is not removed", directory);
 	else
 	{
@@ -246,13 +251,26 @@ remove_state(const char *directory)
  * server.
  */
 static void
-remove_files(const Leave *leave)
+remove_own_files(const Leave *leave)
 {
 	const CtlLocal *local = leave->local;
 
+	/* The configuration no longer runs pg_leader, which would need these. */
+	Assert(ctl_identity_node_id(local) < 0);
 	remove_state(ctl_local_data_file(local, ctl_editor_get(leave->editor, FORMER_STATE, "pg_leader")));
 	ctl_fates_remove(IN_DATA_DIRECTORY, local->data_directory, LEAVE_REMOVES, NULL);
 	ctl_fates_remove(IN_NODE_DIRECTORY, local->node_directory, LEAVE_REMOVES, NULL);
+}
+
+/* Returns false at the first statement that fails. */
+static bool
+try_to_drop_extension(PGconn *own)
+{
+	if (!ctl_sql_try(own, CTL_SQL(hide_notices), NULL))
+		return false;
+	if (!ctl_sql_try(own, CTL_SQL(drop_shared_config), NULL))
+		return false;
+	return ctl_sql_try(own, CTL_SQL(drop_extension), NULL) != NULL;
 }
 
 /* Drops the extension on the primary, if that is possible.  Fails if the server turns out to be a standby. */
@@ -270,9 +288,7 @@ drop_extension(PGconn *own)
 	if (PQserverVersion(own) >= 170000 &&
 		PQntuples(ctl_sql(own, CTL_SQL(logical_slots), NULL)) > 0)
 		ctl_say("the extension stays in database \"postgres\", whose logical slots would have to consume its removal");
-	else if (!ctl_sql_try(own, CTL_SQL(hide_notices), NULL) ||
-			 !ctl_sql_try(own, CTL_SQL(drop_shared_config), NULL) ||
-			 !ctl_sql_try(own, CTL_SQL(drop_extension), NULL))
+	else if (!try_to_drop_extension(own))
 		pg_log_warning("could not drop the extension: %s", ctl_answer_error(own));
 }
 
@@ -305,12 +321,12 @@ await_stream(const Leave *leave, PGconn *own)
  * until it streams.
  */
 static void
-finish(const Leave *leave)
+finish_leaving(const Leave *leave)
 {
 	const CtlLocal *local = leave->local;
 	PGconn	   *own = is_role(leave, AS_WITNESS) ? NULL : ctl_superuser_connect(local);
 
-	remove_files(leave);
+	remove_own_files(leave);
 	if (is_role(leave, AS_PRIMARY))
 		drop_extension(own);
 	ctl_editor_dissolve(ctl_local_editor(local), "pg_leaderctl.*");
@@ -322,10 +338,12 @@ finish(const Leave *leave)
 	if (is_role(leave, AS_STANDBY))
 		await_stream(leave, own);
 	PQfinish(own);
-	ctl_say(is_role(leave, AS_PRIMARY) ?
-			"this server is a plain primary; other nodes receive no WAL until they have left too" :
-			is_role(leave, AS_STANDBY) ? "this server is a plain standby, and streams from the primary" :
-			"this witness is stopped; it has no data, so its directory can be deleted");
+	if (is_role(leave, AS_PRIMARY))
+		ctl_say("this server is a plain primary; other nodes receive no WAL until they have left too");
+	else if (is_role(leave, AS_STANDBY))
+		ctl_say("this server is a plain standby, and streams from the primary");
+	else
+		ctl_say("this witness is stopped; it has no data, so its directory can be deleted");
 }
 
 /* ----------
@@ -389,8 +407,8 @@ ctl_commands_leave(Ctl *ctl)
 		 * Remove a pg_leader.conf that is no longer included, if a run was
 		 * interrupted just before it would have removed the file.
 		 */
-		if (!ctl_editor_has_own_file(editor) && (left = ctl_file_read(own_file, NULL)) != NULL &&
-			strstr(left, LEAVING_SETTING))
+		left = ctl_editor_has_own_file(editor) ? NULL : ctl_file_read(own_file, NULL);
+		if (left && strstr(left, LEAVING_SETTING))
 		{
 			ctl_result_mark_changed();
 			if (!ctl->dry_run)
@@ -416,7 +434,7 @@ ctl_commands_leave(Ctl *ctl)
 		ctl_leave_choose_role(&leave);
 		warn_of_proxies(&leave);
 	}
-	plan_files(&leave, is_node);
+	plan_configuration(&leave, is_node);
 	ctl_trial_run(local, NULL, &ctl->local->settings);
 	ctl_trial_end();
 	if (leave.others)
@@ -432,7 +450,7 @@ ctl_commands_leave(Ctl *ctl)
 	ctl_changes_begin(local, "leave");
 	if (leave.others)
 		ctl_leave_end_failover(&leave);
-	switch_off(&leave, is_node);
-	finish(&leave);
+	restart_without_pg_leader(&leave, is_node);
+	finish_leaving(&leave);
 	return CTL_YES;
 }

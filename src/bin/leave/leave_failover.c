@@ -98,6 +98,7 @@ connect_to_current_primary(const Leave *leave)
 	CtlWait		wait = ctl_wait_begin(CTL_PRIMARY_LIMIT_US);
 	const CtlPrimary *primary = leave->primary;
 
+	Assert(primary != NULL);
 	wait.detail = "No server has answered as the primary since the connection to it was lost.";
 	for (;;)
 	{
@@ -141,7 +142,9 @@ restore_failover(void *argument)
 		ctl_sql(leader, CTL_SQL(restore_role), ctl_sql_value(leave->others, row, "node_id"),
 				ctl_sql_value(leave->others, row, "wanted_role"), NULL);
 	wait = ctl_wait_begin(CTL_PRIMARY_LIMIT_US);
-	while (ctl_sql_integer(leave->cluster, "min_copies") > 1 && !ctl_sql_try(leader, statement, min_copies, NULL))
+	if (ctl_sql_integer(leave->cluster, "min_copies") <= 1)
+		return;
+	while (!ctl_sql_try(leader, statement, min_copies, NULL))
 	{
 		wait.detail = ctl_answer_error(leader);
 		if (!ctl_wait_for(&wait, "enough voters for min_copies"))
@@ -166,7 +169,9 @@ ctl_leave_has_ended_elsewhere(const Leave *leave)
 			(primary && primary->node_id < 0 && primary->timeline == leave->primary->timeline);
 		if (primary)
 			PQfinish(primary->connection);
-		if (primary || has_ended || !ctl_wait_for(&wait, NULL))
+		if (primary || has_ended)
+			break;
+		if (!ctl_wait_for(&wait, NULL))
 			break;
 	}
 	PQfinish(own);
@@ -192,33 +197,51 @@ demote_others(const Leave *leave, PGconn *leader)
 	return works;
 }
 
+/* Fails with the reason why failover has not ended.  "leader" is NULL if the primary has not been reached. */
+static void
+refuse_unended_failover(const Leave *leave, PGconn *leader, bool is_demoted)
+{
+	if (!leader)
+		pg_fatal("could not connect to the primary, %s", leave->primary->name);
+	if (!is_demoted || PQstatus(leader) != CONNECTION_OK)
+		ctl_fail("could not make the other nodes replicas", ctl_answer_error(leader), NULL);
+	ctl_fail("somebody else has changed the membership meanwhile", NULL, ctl_hint(HINT_RETRY));
+}
+
 void
 ctl_leave_end_failover(Leave *leave)
 {
 	CtlWait		wait = ctl_wait_begin(CTL_PRIMARY_LIMIT_US);
 	bool		has_begun = false;
-	bool		has_ended = false;
 
+	Assert(leave->cluster != NULL && leave->others != NULL);
+	Assert(leave->ctl->is_confirmed && !leave->ctl->dry_run);
 	wait.detail = "The connection to it has failed.";
-	while (!has_ended)
+	for (;;)
 	{
 		PGconn	   *leader = leave->primary ? ctl_primary_connect(leave->local, leave->primary) :
 		connect_to_own_primary(leave);
 		bool		is_demoted;
+		bool		has_ended;
 
 		if (leader && !has_begun)
 			ctl_steps_on_failure(restore_failover, leave);
 		has_begun |= leader != NULL;
 		is_demoted = demote_others(leave, leader);
-		has_ended = (is_demoted && ctl_leave_has_only_one_voter(leader)) || ctl_leave_has_ended_elsewhere(leave);
-		if (!has_ended && (!leave->primary || PQstatus(leader) == CONNECTION_OK || !ctl_wait_for(&wait, "the primary")))
+		has_ended = is_demoted && ctl_leave_has_only_one_voter(leader);
+		if (!has_ended)
+			has_ended = ctl_leave_has_ended_elsewhere(leave);
+		if (has_ended)
 		{
-			if (!leader)
-				pg_fatal("could not connect to the primary, %s", leave->primary->name);
-			if (!is_demoted || PQstatus(leader) != CONNECTION_OK)
-				ctl_fail("could not make the other nodes replicas", ctl_answer_error(leader), NULL);
-			ctl_fail("somebody else has changed the membership meanwhile", NULL, ctl_hint(HINT_RETRY));
+			PQfinish(leader);
+			return;
 		}
+
+		/* Only a standby that has lost its connection tries again. */
+		if (!leave->primary || PQstatus(leader) == CONNECTION_OK)
+			refuse_unended_failover(leave, leader, is_demoted);
+		if (!ctl_wait_for(&wait, "the primary"))
+			refuse_unended_failover(leave, leader, is_demoted);
 		PQfinish(leader);
 	}
 }

@@ -38,9 +38,12 @@ prepare_witness(Leave *leave, PGconn *own, const PGresult *status)
 	leave->role = AS_WITNESS;
 	wait.detail = "This witness still has its vote, and the cluster has a leader.";
 	while (leave->ctl->is_confirmed && ctl_sql_equals(status, "node_role", "witness") &&
-		   !ctl_sql_equals(status, "leader_id", "") &&
-		   ctl_wait_for(&wait, "\"pg_leaderctl leave\" on a node with data"))
+		   !ctl_sql_equals(status, "leader_id", ""))
+	{
+		if (!ctl_wait_for(&wait, "\"pg_leaderctl leave\" on a node with data"))
+			break;
 		status = ctl_sql(own, CTL_SQL(status_for_leave), NULL);
+	}
 	refusal = ctl_rules_leave_as_witness(ctl_sql_text(status, "node_role"), !ctl_sql_equals(status, "leader_id", ""),
 										 leave->ctl->is_confirmed);
 	if (refusal != LEAVE_ALLOWED)
@@ -55,7 +58,7 @@ prepare_witness(Leave *leave, PGconn *own, const PGresult *status)
  * rest, and sends it at once even if there is no newer WAL.
  */
 static char *
-check_stream(PGconn *replication, int timeline, const char *lsn)
+find_streaming_error(PGconn *replication, int timeline, const char *lsn)
 {
 	uint64		position = 0;
 	char	   *bytes = NULL;
@@ -69,10 +72,14 @@ check_stream(PGconn *replication, int timeline, const char *lsn)
 							 ctl_statement_fill(CTL_SQL(start_replication), lsn, psprintf("%d", timeline), NULL));
 	if (PQresultStatus(result) == PGRES_COPY_BOTH)
 	{
-		int			length;
+		int			length = PQgetCopyData(replication, &bytes, true);
 
-		while ((length = PQgetCopyData(replication, &bytes, true)) == 0 && ctl_answer_await(replication))
-			;
+		while (length == 0)
+		{
+			if (!ctl_answer_await(replication))
+				break;
+			length = PQgetCopyData(replication, &bytes, true);
+		}
 		if (length <= 0)
 			result = length == -1 ? ctl_answer_take(replication) : NULL;
 	}
@@ -83,19 +90,28 @@ check_stream(PGconn *replication, int timeline, const char *lsn)
 	return strsep(&error, "\n");
 }
 
+typedef struct LeaveListing
+{
+	bool		is_outside;		/* the membership certainly lacks this node */
+	bool		has_failed;		/* either server has given no answer */
+} LeaveListing;
+
 /*
- * Returns whether the leader's membership lacks the local node's ID at its address.  Only the leader can tell,
- * since a node is not informed when another host takes its place.  Sets *has_failed if either query fails.
+ * Asks whether the leader's membership has the local node's ID at its address.  Only the leader can tell, since a
+ * node is not informed when another host takes its place.
  */
-static bool
-is_outside(PGconn *own, PGconn *leader, bool *has_failed)
+static LeaveListing
+ask_for_listing(PGconn *own, PGconn *leader)
 {
 	const PGresult *self = ctl_sql_try(own, CTL_SQL(own_member), NULL);
 	const PGresult *listed = PQntuples(self) == 0 ? NULL :
 	ctl_sql_try(leader, CTL_SQL(is_member), ctl_sql_text(self, "node_id"), ctl_sql_text(self, "address"), NULL);
+	const LeaveListing listing = {
+		.is_outside = listed && PQntuples(listed) == 0,
+		.has_failed = !self || (PQntuples(self) > 0 && !listed)
+	};
 
-	*has_failed |= !self || (PQntuples(self) > 0 && !listed);
-	return listed && PQntuples(listed) == 0;
+	return listing;
 }
 
 /*
@@ -105,7 +121,7 @@ is_outside(PGconn *own, PGconn *leader, bool *has_failed)
  * get the primary's datagrams.
  */
 static bool
-check_is_heard(const Leave *leave, PGconn *own, PGconn *leader)
+await_hearing_primary(const Leave *leave, PGconn *own, PGconn *leader)
 {
 	CtlWait		wait = ctl_wait_begin(CTL_PRIMARY_LIMIT_US);
 
@@ -134,12 +150,19 @@ consult_primary(Leave *leave, PGconn *own, PGconn *leader)
 {
 	if (leader)
 	{
-		bool		has_failed = false;
+		LeaveListing before_wait;
+		LeaveListing after_wait;
 
-		if (!ctl_leave_is_primary_node(leader) ||
-			(!is_outside(own, leader, &has_failed) && !check_is_heard(leave, own, leader)))
+		if (!ctl_leave_is_primary_node(leader))
 			return false;
-		if (is_outside(own, leader, &has_failed))
+		before_wait = ask_for_listing(own, leader);
+		if (!before_wait.is_outside)
+		{
+			if (!await_hearing_primary(leave, own, leader))
+				return false;
+		}
+		after_wait = ask_for_listing(own, leader);
+		if (after_wait.is_outside)
 		{
 			ctl_say("this server is no longer a member, so the cluster goes on");
 			return true;
@@ -147,7 +170,13 @@ consult_primary(Leave *leave, PGconn *own, PGconn *leader)
 		if (PQstatus(own) != CONNECTION_OK)
 			return false;
 		if (ctl_leave_may_end_failover(leader))
-			return !has_failed && ctl_leave_plan_end_of_failover(leave, leader);
+		{
+			bool		has_failed = before_wait.has_failed || after_wait.has_failed;
+
+			if (has_failed)
+				return false;
+			return ctl_leave_plan_end_of_failover(leave, leader);
+		}
 		if (PQstatus(leader) != CONNECTION_OK)
 			return false;
 	}
@@ -177,7 +206,8 @@ prepare_standby(Leave *leave, PGconn *own, const PGresult *status, char **proble
 	(void) ctl_setup_raise_limits(leave->local, primary, leave->editor,
 								  ctl_path(leave->local->config_directory, OWN_CONFIG_FILE));
 	if (!ctl_sql_equals(status, "lsn", "") && !ctl_sql_equals(status, "server_state", "streaming"))
-		error = check_stream(primary->connection, ctl_sql_integer(status, "timeline"), ctl_sql_text(status, "lsn"));
+		error = find_streaming_error(primary->connection, ctl_sql_integer(status, "timeline"),
+									 ctl_sql_text(status, "lsn"));
 	has_answered = PQstatus(primary->connection) == CONNECTION_OK;
 	*problems = ctl_answer_error(primary->connection);
 	PQfinish(primary->connection);
@@ -192,8 +222,9 @@ prepare_standby(Leave *leave, PGconn *own, const PGresult *status, char **proble
 	if (!status)
 		ctl_fail("the command needs version 0.3 of the extension", NULL, ctl_hint(HINT_CREATE_OR_UPDATE_EXTENSION));
 	connection = ctl_primary_connect(leave->local, primary);
-	has_answered = (connection || LOGIN_FAILURE_IS_LASTING(ctl_sql_login_failure())) &&
-		consult_primary(leave, own, connection);
+	has_answered = connection || LOGIN_FAILURE_IS_LASTING(ctl_sql_login_failure());
+	if (has_answered)
+		has_answered = consult_primary(leave, own, connection);
 	*problems = connection ? ctl_answer_error(connection) : "It does not accept a connection to database \"postgres\".";
 	PQfinish(connection);
 	return has_answered;
@@ -204,7 +235,7 @@ prepare_standby(Leave *leave, PGconn *own, const PGresult *status, char **proble
  * standby or a witness.  Returns whether it has succeeded; if not, *problems says why.
  */
 static bool
-try_to_prepare(Leave *leave, PGconn *own, const CtlWait *wait, char **problems)
+try_to_choose_role(Leave *leave, PGconn *own, const CtlWait *wait, char **problems)
 {
 	const PGresult *status = ctl_sql_try(own, CTL_SQL(status_for_leave), NULL);
 
@@ -229,8 +260,11 @@ try_to_prepare(Leave *leave, PGconn *own, const CtlWait *wait, char **problems)
 
 		leave->role = AS_PRIMARY;
 		leave->state_directory = ctl_local_data_file(leave->local, ctl_sql_text(setting, "path"));
-		if (setting && ctl_leave_plan_end_of_failover(leave, own))
-			return true;
+		if (setting)
+		{
+			if (ctl_leave_plan_end_of_failover(leave, own))
+				return true;
+		}
 		*problems = ctl_answer_error(own);
 		return false;
 	}
@@ -246,7 +280,9 @@ try_to_prepare(Leave *leave, PGconn *own, const CtlWait *wait, char **problems)
 		(ctl_sql_equals(status, "server_state", "recovering") && ctl_sql_equals(status, "lsn", "")))
 		return false;
 	leave->primary = ctl_primary_find_for_standby(leave->ctl, leave->local, own, wait, problems);
-	return leave->primary && prepare_standby(leave, own, status, problems);
+	if (!leave->primary)
+		return false;
+	return prepare_standby(leave, own, status, problems);
 }
 
 /*
@@ -254,14 +290,17 @@ try_to_prepare(Leave *leave, PGconn *own, const CtlWait *wait, char **problems)
  * archive at each start, usually only until it hears from the new primary.
  */
 static void
-await_release(const Leave *leave)
+await_held_wal_archived(const Leave *leave)
 {
 	CtlWait		wait = ctl_wait_begin(CTL_PRIMARY_LIMIT_US);
 
 	wait.quiet_us = 0;
 	wait.detail = "The node has set it aside, and the archive may still lack it.";
-	while (ctl_held_wal_exists(leave->local) && ctl_wait_for(&wait, "the WAL that this node holds to be archived"))
-		;
+	while (ctl_held_wal_exists(leave->local))
+	{
+		if (!ctl_wait_for(&wait, "the WAL that this node holds to be archived"))
+			break;
+	}
 	ctl_held_wal_check(leave->local);
 }
 
@@ -277,10 +316,10 @@ ctl_leave_choose_role(Leave *leave)
 		PGconn	   *own = ctl_superuser_connect(leave->local);
 		bool		is_decided;
 
-		await_release(leave);
+		await_held_wal_archived(leave);
 		if (is_first)
 			wait = ctl_wait_begin(CTL_PRIMARY_LIMIT_US);
-		is_decided = try_to_prepare(leave, own, &wait, &problems);
+		is_decided = try_to_choose_role(leave, own, &wait, &problems);
 		PQfinish(own);
 		if (is_decided)
 			return;

@@ -28,7 +28,7 @@
 
 /*
  * Added to the data directory's path, this names the file that records the moves.  The file has a line for
- * CtlFormerData.suffix, one for CtlFormerData.kept, and three for each volume.
+ * CtlFormerData.suffix, one for CtlFormerData.kept, and three for each CtlFormerVolume.
  */
 #define RECORD_SUFFIX	".replacing"
 
@@ -39,7 +39,7 @@
 
 /* A link to a mount point does not count as one, since it can be moved like any file. */
 static DirectoryFacts
-examine(const char *path)
+examine_directory(const char *path)
 {
 	DirectoryFacts facts = {.is_link = ctl_file_read_link(path) != NULL};
 
@@ -82,7 +82,8 @@ ctl_former_data_plan(const CtlLocal *local, const char *state_directory)
 	char		suffix[32];
 
 	ctl_held_wal_check(local);
-	if (!ctl_rules_may_set_aside(examine(local->data_directory), examine(ctl_local_data_file(local, "pg_wal")),
+	if (!ctl_rules_may_set_aside(examine_directory(local->data_directory),
+								 examine_directory(ctl_local_data_file(local, "pg_wal")),
 								 ctl_path_within(local->data_directory, local->node_directory) != NULL))
 		ctl_fail(psprintf("cannot rename data directory \"%s\"", local->data_directory),
 				 "It or its pg_wal is a mount point, or it holds the node directory, or its parent is not writable.",
@@ -122,14 +123,14 @@ is_of_server(const char *name)
 
 /* Returns whether "name", in the directory that "link" points to, is a part of the WAL or of the tablespace. */
 static bool
-belongs_to(const char *link, const char *name)
+is_part_of_volume(const char *link, const char *name)
 {
 	return strcmp(link, "pg_wal") == 0 ? is_of_wal(name) : is_tablespace(name);
 }
 
 /* Returns whether a path in /proc leads to that file.  The process may have ended, or be another user's. */
 static bool
-leads_to(const char *of_process, const char *path)
+process_path_leads_to(const char *of_process, const char *path)
 {
 	struct stat reached;
 	struct stat wanted;
@@ -143,18 +144,29 @@ leads_to(const char *of_process, const char *path)
  * if this data directory is a copy, which has the links of its source.
  */
 static bool
-is_shared(const CtlLocal *local, const char *link)
+is_used_by_other_server(const CtlLocal *local, const char *link)
 {
 	for (char **process = ctl_directory_list("/proc"); *process; process++)
 	{
 		const char *directory = psprintf("/proc/%s/cwd", *process);
 
-		if (leads_to(ctl_path(directory, link), ctl_local_data_file(local, link)) &&
-			!leads_to(directory, local->data_directory) &&
+		if (process_path_leads_to(ctl_path(directory, link), ctl_local_data_file(local, link)) &&
+			!process_path_leads_to(directory, local->data_directory) &&
 			ctl_file_look(ctl_path(directory, "postmaster.pid")) != CTL_ABSENT)
 			return true;
 	}
 	return false;
+}
+
+static void
+append_volume(CtlFormerData *former, CtlFormerVolume volume)
+{
+	CtlFormerVolume **end = &former->volumes;
+
+	while (*end)
+		end = &(*end)->next;
+	*end = pg_malloc(sizeof(CtlFormerVolume));
+	**end = volume;
 }
 
 /*
@@ -168,11 +180,12 @@ ctl_former_data_vacate(CtlFormerData *former, const char *link)
 {
 	const CtlLocal *local = former->local;
 	const char *target = ctl_file_read_link(ctl_local_data_file(local, link));
-	const char *place;
+	CtlFormerVolume volume = {.link = link,.target = target,.place = target};
 	bool		has_other_files = false;
 	int			tablespaces = 0;
 
-	if (!target || ctl_path_within(local->data_directory, target) || is_shared(local, link))
+	Assert(strcmp(link, "pg_wal") == 0 || path_is_prefix_of_path("pg_tblspc", link));
+	if (!target || ctl_path_within(local->data_directory, target) || is_used_by_other_server(local, link))
 		return NULL;
 	if (access(target, W_OK) != 0)
 		ctl_fail(psprintf("cannot use \"%s\", to which \"%s\" leads: %m", target, ctl_local_data_file(local, link)),
@@ -182,22 +195,22 @@ ctl_former_data_vacate(CtlFormerData *former, const char *link)
 		const char *path = ctl_path(target, *name);
 
 		/* A directory has to be writable to get another parent. */
-		if (belongs_to(link, *name) && !ctl_directory_is_writable(path) && errno != ENOTDIR)
+		if (is_part_of_volume(link, *name) && !ctl_directory_is_writable(path) && errno != ENOTDIR)
 			pg_fatal("cannot write to directory \"%s\": %m", path);
-		has_other_files |= !belongs_to(link, *name);
+		has_other_files |= !is_part_of_volume(link, *name);
 		tablespaces += is_tablespace(*name);
 	}
 	if (tablespaces > 1)
 		ctl_fail(psprintf("\"%s\" holds tablespaces of several versions of PostgreSQL", target), NULL,
 				 ctl_hint(HINT_MAP_TABLESPACE));
-	place = ctl_rules_may_rename(examine(target)) && !has_other_files ?
-		target : ctl_path(target, strrchr(link, '/') ? strrchr(link, '/') + 1 : link);
-	if (place != target && ctl_directory_list(place)[0])
-		pg_fatal("directory \"%s\" is not empty", place);
-	simple_string_list_append(&former->volumes, link);
-	simple_string_list_append(&former->volumes, target);
-	simple_string_list_append(&former->volumes, place);
-	return place;
+	if (!ctl_rules_may_rename(examine_directory(target)) || has_other_files)
+	{
+		volume.place = ctl_path(target, strrchr(link, '/') ? strrchr(link, '/') + 1 : link);
+		if (ctl_directory_list(volume.place)[0])
+			pg_fatal("directory \"%s\" is not empty", volume.place);
+	}
+	append_volume(former, volume);
+	return volume.place;
 }
 
 /* ----------
@@ -226,7 +239,6 @@ ctl_former_data_read(const CtlLocal *local)
 {
 	char	   *rest = ctl_file_read(record_path(local), NULL);
 	CtlFormerData *former;
-	int			count = 0;
 
 	if (!rest)
 		return NULL;
@@ -234,21 +246,30 @@ ctl_former_data_read(const CtlLocal *local)
 	former->local = local;
 	former->suffix = strsep(&rest, "\n");
 	former->kept = strsep(&rest, "\n");
-	for (; rest && *rest != '\0'; count++)
-		simple_string_list_append(&former->volumes, strsep(&rest, "\n"));
-	if (!rest || former->suffix[0] != '.' || count % 3 != 0)
+	while (rest && *rest != '\0')
+	{
+		CtlFormerVolume volume = {0};
+
+		volume.link = strsep(&rest, "\n");
+		volume.target = strsep(&rest, "\n");
+		volume.place = strsep(&rest, "\n");
+		append_volume(former, volume);
+	}
+
+	/* "rest" is NULL if a line is missing, or lacks its end. */
+	if (!rest || former->suffix[0] != '.')
 		pg_fatal("file \"%s\" is damaged", record_path(local));
 	return former;
 }
 
 /*
  * Returns the directory in which the old files of an external pg_wal or tablespace are kept while the data
- * directory is being replaced.  "link" is the first of that location's three entries in former->volumes.
+ * directory is being replaced.
  */
 static char *
-aside_of(const CtlFormerData *former, const SimpleStringListCell *link)
+aside_path(const CtlFormerData *former, const CtlFormerVolume *volume)
 {
-	return psprintf("%s%s", link->next->next->val, former->suffix);
+	return psprintf("%s%s", volume->place, former->suffix);
 }
 
 /*
@@ -259,11 +280,11 @@ aside_of(const CtlFormerData *former, const SimpleStringListCell *link)
 void
 ctl_former_data_check_volumes(const CtlFormerData *former)
 {
-	for (const SimpleStringListCell *link = former->volumes.head; link; link = link->next->next->next)
+	for (const CtlFormerVolume *volume = former->volumes; volume; volume = volume->next)
 	{
-		if (ctl_file_exists(ctl_former_data_path(former)) && !ctl_file_exists(aside_of(former, link)))
-			ctl_fail(psprintf("directory \"%s\" is missing", aside_of(former, link)),
-					 psprintf("An interrupted run has moved %s there.", link->val),
+		if (ctl_file_exists(ctl_former_data_path(former)) && !ctl_file_exists(aside_path(former, volume)))
+			ctl_fail(psprintf("directory \"%s\" is missing", aside_path(former, volume)),
+					 psprintf("An interrupted run has moved %s there.", volume->link),
 					 ctl_hint_with(HINT_MOUNT_OR_DELETE, ctl_former_data_path(former)));
 	}
 }
@@ -273,13 +294,13 @@ ctl_former_data_check_volumes(const CtlFormerData *former)
  * data.  They are empty once the old data is back in its place.
  */
 static void
-remove_directories(const CtlFormerData *former)
+remove_empty_volume_directories(const CtlFormerData *former)
 {
-	for (const SimpleStringListCell *link = former->volumes.head; link; link = link->next->next->next)
+	for (const CtlFormerVolume *volume = former->volumes; volume; volume = volume->next)
 	{
-		(void) rmdir(aside_of(former, link));
-		if (strcmp(link->next->next->val, link->next->val) != 0)
-			(void) rmdir(link->next->next->val);
+		(void) rmdir(aside_path(former, volume));
+		if (strcmp(volume->place, volume->target) != 0)
+			(void) rmdir(volume->place);
 	}
 }
 
@@ -287,19 +308,20 @@ remove_directories(const CtlFormerData *former)
 static void
 move_volumes(const CtlFormerData *former, bool is_back)
 {
-	for (const SimpleStringListCell *link = former->volumes.head; link; link = link->next->next->next)
+	/* A later run has to know of these moves. */
+	Assert(ctl_file_exists(record_path(former->local)));
+	for (const CtlFormerVolume *volume = former->volumes; volume; volume = volume->next)
 	{
-		const char *target = link->next->val;
-		const char *aside = aside_of(former, link);
-		const char *from = is_back ? aside : target;
-		const char *to = is_back ? target : aside;
+		const char *aside = aside_path(former, volume);
+		const char *from = is_back ? aside : volume->target;
+		const char *to = is_back ? volume->target : aside;
 
 		for (char **name = ctl_directory_list(from); *name; name++)
 		{
-			if (belongs_to(link->val, *name))
+			if (is_part_of_volume(volume->link, *name))
 				ctl_file_rename(ctl_path(from, *name), ctl_path(to, *name));
 		}
-		ctl_file_write_link(ctl_path(ctl_former_data_path(former), link->val), to);
+		ctl_file_write_link(ctl_path(ctl_former_data_path(former), volume->link), to);
 	}
 }
 
@@ -308,7 +330,7 @@ move_volumes(const CtlFormerData *former, bool is_back)
  * start up to that moment.
  */
 static void
-refuse_server(const CtlFormerData *former)
+refuse_started_server(const CtlFormerData *former)
 {
 	CtlLocal	renamed = *former->local;
 
@@ -322,6 +344,8 @@ ctl_former_data_set_aside(const CtlFormerData *former)
 {
 	PQExpBuffer text = createPQExpBuffer();
 
+	Assert(ctl_postmaster_is_kept_stopped());
+
 	/*
 	 * Check again that this node keeps no WAL segments which the archive may
 	 * lack.  The server may have set some aside since the command's first
@@ -329,13 +353,13 @@ ctl_former_data_set_aside(const CtlFormerData *former)
 	 */
 	ctl_held_wal_check(former->local);
 	appendPQExpBuffer(text, "%s\n%s\n", former->suffix, former->kept);
-	for (const SimpleStringListCell *cell = former->volumes.head; cell; cell = cell->next)
-		appendPQExpBuffer(text, "%s\n", cell->val);
+	for (const CtlFormerVolume *volume = former->volumes; volume; volume = volume->next)
+		appendPQExpBuffer(text, "%s\n%s\n%s\n", volume->link, volume->target, volume->place);
 	ctl_file_write(record_path(former->local), text->data);
-	for (const SimpleStringListCell *link = former->volumes.head; link; link = link->next->next->next)
-		ctl_directory_make(aside_of(former, link));
+	for (const CtlFormerVolume *volume = former->volumes; volume; volume = volume->next)
+		ctl_directory_make(aside_path(former, volume));
 	ctl_file_rename(former->local->data_directory, ctl_former_data_path(former));
-	refuse_server(former);
+	refuse_started_server(former);
 	move_volumes(former, false);
 }
 
@@ -356,7 +380,7 @@ ctl_former_data_put_back(const CtlFormerData *former)
 		ctl_file_rename(ctl_former_data_path(former), directory);
 	}
 	if (!ctl_file_exists(ctl_former_data_path(former)))
-		remove_directories(former);
+		remove_empty_volume_directories(former);
 	ctl_file_remove(record_path(former->local));
 }
 
@@ -384,8 +408,11 @@ static void
 link_tree(const char *from, const char *to)
 {
 	struct stat found;
+	bool		is_linked = false;
 
-	if (lstat(from, &found) != 0 || !link_entry(from, to, found.st_mode))
+	if (lstat(from, &found) == 0)
+		is_linked = link_entry(from, to, found.st_mode);
+	if (!is_linked)
 		pg_log_warning("could not take over \"%s\": %m", from);
 	else if (S_ISDIR(found.st_mode))
 	{
@@ -426,7 +453,7 @@ ctl_former_data_give_up(const CtlFormerData *former)
 	}
 	ctl_say("renamed the former data directory to \"%s\"; delete it when you no longer need it",
 			ctl_former_data_path(former));
-	for (const SimpleStringListCell *link = former->volumes.head; link; link = link->next->next->next)
-		ctl_say("its %s is in \"%s\"", link->val, aside_of(former, link));
+	for (const CtlFormerVolume *volume = former->volumes; volume; volume = volume->next)
+		ctl_say("its %s is in \"%s\"", volume->link, aside_path(former, volume));
 	ctl_file_remove(record_path(former->local));
 }

@@ -14,19 +14,22 @@
 
 #include "bin/server/local.h"
 
+/* A directory outside the data directory that has the old WAL or a tablespace. */
+typedef struct CtlFormerVolume
+{
+	struct CtlFormerVolume *next;
+	const char *link;			/* the name of its link in the data directory */
+	const char *target;			/* the target of that link */
+	const char *place;			/* the directory that the clone will use */
+} CtlFormerVolume;
+
 typedef struct CtlFormerData
 {
 	const CtlLocal *local;
 	const char *suffix;			/* added to each directory that is set aside */
 	const char *kept;			/* an entry of the data directory that moves
 								 * on to the new data, or "" */
-
-	/*
-	 * Three entries for each volume with WAL or a tablespace: the name of its
-	 * link in the data directory, the link's target, and the directory that
-	 * the clone will use.
-	 */
-	SimpleStringList volumes;
+	CtlFormerVolume *volumes;
 } CtlFormerData;
 
 /*

@@ -107,7 +107,7 @@ ctl_found_may_have_standbys(const CtlLocal *local)
 
 /* Returns whether there is a database that has never been a node's, and that awaits no archive recovery. */
 static bool
-is_plain(const CtlLocal *local)
+is_plain_database(const CtlLocal *local)
 {
 	return ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")) && ctl_identity_node_id(local) < 0 &&
 		!ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)) &&
@@ -117,20 +117,20 @@ is_plain(const CtlLocal *local)
 bool
 ctl_found_is_plain_primary(const CtlLocal *local)
 {
-	return is_plain(local) && !ctl_file_exists(ctl_local_data_file(local, "standby.signal"));
+	return is_plain_database(local) && !ctl_file_exists(ctl_local_data_file(local, "standby.signal"));
 }
 
 bool
 ctl_found_is_plain_standby(const CtlLocal *local)
 {
-	return is_plain(local) && ctl_file_exists(ctl_local_data_file(local, "standby.signal"));
+	return is_plain_database(local) && ctl_file_exists(ctl_local_data_file(local, "standby.signal"));
 }
 
 static JoinHistory
 read_history(const CtlLocal *local, uint32 timeline)
 {
 	const char *text = ctl_file_read(ctl_local_data_file(local, psprintf("pg_wal/%08X.history", timeline)), NULL);
-	JoinHistory history = {timeline, text ? text : ""};
+	JoinHistory history = {.timeline = timeline,.text = text ? text : ""};
 
 	return history;
 }
@@ -143,11 +143,11 @@ static ForkedWal
 find_forked_wal(const CtlLocal *local, const CtlPrimary *primary, int64 segment_bytes, uint32 first_timeline)
 {
 	const char *directory = ctl_local_data_file(local, "pg_wal");
-	const JoinHistory of_primary = {primary->timeline, primary->history};
-	uint32		timeline = first_timeline - 1;
+	const JoinHistory of_primary = {.timeline = primary->timeline,.text = primary->history};
 	ForkedWal	wal = {0};
 
-	while (!wal.exists && (timeline = ctl_forked_wal_next_timeline(directory, timeline)) != 0)
+	for (uint32 timeline = ctl_forked_wal_next_timeline(directory, first_timeline - 1); timeline != 0;
+		 timeline = ctl_forked_wal_next_timeline(directory, timeline))
 	{
 		const JoinHistory own = read_history(local, timeline);
 		uint64		fork = ctl_join_rules_fork(&own, &of_primary);
@@ -156,6 +156,8 @@ find_forked_wal(const CtlLocal *local, const CtlPrimary *primary, int64 segment_
 			wal.exists = true;
 		else if (fork != JOIN_NO_FORK)
 			wal = ctl_forked_wal_read(directory, segment_bytes, timeline, fork);
+		if (wal.exists)
+			break;
 	}
 	return wal;
 }
@@ -174,7 +176,7 @@ check_standby(const CtlLocal *local, const CtlPrimary *primary)
 		.checkpoint = control.checkpoint,
 		.min_recovery_point = control.min_recovery_point,
 		.own = read_history(local, timeline),
-		.of_primary = {primary->timeline, primary->history},
+		.of_primary = {.timeline = primary->timeline,.text = primary->history},
 		.has_forked_wal = forked.exists
 	};
 	JoinRefusal refusal = ctl_join_rules_standby(&facts);
@@ -281,7 +283,7 @@ check_former_node(const CtlSetup *setup, const CtlPrimary *primary, bool is_memb
 		.owner = ctl_file_read(ctl_local_data_file(local, OWNER_FILE), NULL),
 		.primarys_owner = primary->owner,
 		.own = read_history(local, (uint32) strtoul(record ? record : "", NULL, 10)),
-		.of_primary = {primary->timeline, primary->history},
+		.of_primary = {.timeline = primary->timeline,.text = primary->history},
 		.is_member = is_member,
 		.replaces_member = setup->node_id >= 0,
 		.has_secret = secret != NULL,
@@ -303,6 +305,19 @@ check_former_node(const CtlSetup *setup, const CtlPrimary *primary, bool is_memb
 				 ctl_hint(HINT_REPLACE_DATA));
 	if (refusal == JOIN_ONLY_AS_STANDBY)
 		check_standby(local, primary);
+}
+
+static void
+refuse_unfit_data(const CtlLocal *local, bool is_same_database)
+{
+	const char *detail = NULL;
+
+	if (is_same_database)
+		ctl_fail(psprintf("\"%s\" holds the cluster's data, which a witness does not have", local->data_directory),
+				 NULL, ctl_hint(HINT_REPLACE_DATA));
+	if (!ctl_postmaster_is_running(local) && ctl_found_is_plain_primary(local))
+		detail = "If it has never been used, start its server, which can tell that, and run the command again.";
+	ctl_fail(psprintf("\"%s\" holds another database", local->data_directory), detail, ctl_hint(HINT_REPLACE_DATA));
 }
 
 FoundData
@@ -331,11 +346,7 @@ ctl_found_data(const CtlSetup *setup, const CtlPrimary *primary, bool is_member)
 				 psprintf("It has no PG_VERSION, but holds \"%s\".", ctl_directory_list(local->data_directory)[0]),
 				 ctl_hint(HINT_EMPTY_OR_NAME_DIRECTORY));
 	if (data == DATA_UNFIT)
-		ctl_fail(psprintf(facts.is_same_database ? "\"%s\" holds the cluster's data, which a witness does not have" :
-						  "\"%s\" holds another database", local->data_directory),
-				 facts.is_same_database || ctl_postmaster_is_running(local) || !ctl_found_is_plain_primary(local) ?
-				 NULL : "If it has never been used, start its server, which can tell that, and run the command again.",
-				 ctl_hint(HINT_REPLACE_DATA));
+		refuse_unfit_data(local, facts.is_same_database);
 	if (data == DATA_NODE && !setup->is_witness)
 		check_former_node(setup, primary, is_member);
 	if (data == DATA_STANDBY)

@@ -62,9 +62,10 @@ ctl_new_data_has_room(const CtlLocal *local)
 
 	for (char **name = ctl_directory_list(local->data_directory); *name; name++)
 	{
-		if (!ctl_word_list_contains(*name, harmless) &&
-			!own_files_has_fate(IN_DATA_DIRECTORY, *name, CLONE_CLEARS | CLONE_TOLERATES) &&
-			!(has_cloned && strcmp(*name, TABLESPACE_STAND_INS) == 0))
+		bool		is_own_file = own_files_has_fate(IN_DATA_DIRECTORY, *name, CLONE_CLEARS | CLONE_TOLERATES);
+		bool		is_stand_ins = strcmp(*name, TABLESPACE_STAND_INS) == 0;
+
+		if (!ctl_word_list_contains(*name, harmless) && !is_own_file && !(has_cloned && is_stand_ins))
 			return false;
 	}
 	return true;
@@ -80,7 +81,7 @@ ctl_new_data_has_room(const CtlLocal *local)
  * empty before, so their contents may be removed.
  */
 static SimpleStringList
-read_own_places(const CtlLocal *local)
+read_unfinished_places(const CtlLocal *local)
 {
 	SimpleStringList list = {0};
 	char	   *rest = ctl_new_data_is_fresh(local) ? NULL : ctl_file_read(ctl_local_data_file(local, PLACES), NULL);
@@ -91,7 +92,7 @@ read_own_places(const CtlLocal *local)
 }
 
 static void
-remove_work(const CtlLocal *local)
+remove_work_directory(const CtlLocal *local)
 {
 	/*
 	 * First remove PLACES, the list of the directories for WAL and
@@ -105,9 +106,9 @@ remove_work(const CtlLocal *local)
 
 /* Removes what an unfinished initdb or base backup has left.  Does nothing if the directory has complete data. */
 static void
-clean(const CtlLocal *local)
+remove_unfinished_data(const CtlLocal *local)
 {
-	SimpleStringList own = read_own_places(local);
+	SimpleStringList own = read_unfinished_places(local);
 
 	if (ctl_new_data_is_fresh(local) || !ctl_new_data_has_room(local))
 		return;
@@ -117,7 +118,7 @@ clean(const CtlLocal *local)
 		ctl_file_remove(ctl_local_data_file(local, TABLESPACE_STAND_INS));
 	ctl_fates_remove(IN_DATA_DIRECTORY, local->data_directory, CLONE_CLEARS, NULL);
 	ctl_file_remove(ctl_local_data_file(local, LOG_NAMES));
-	remove_work(local);
+	remove_work_directory(local);
 }
 
 bool
@@ -134,7 +135,7 @@ void
 ctl_new_data_end(const CtlLocal *local)
 {
 	if (ctl_new_data_is_fresh(local))
-		remove_work(local);
+		remove_work_directory(local);
 }
 
 /*
@@ -142,7 +143,7 @@ ctl_new_data_end(const CtlLocal *local)
  * files have not all been moved up yet.
  */
 static bool
-is_complete(const CtlLocal *local)
+has_complete_data_to_move(const CtlLocal *local)
 {
 	return ctl_file_exists(ctl_local_data_file(local, COMPLETE "/PG_VERSION"));
 }
@@ -158,7 +159,7 @@ ctl_new_data_is_clone(const CtlLocal *local, const char *directory)
 bool
 ctl_new_data_is_interrupted(const CtlLocal *local)
 {
-	return is_complete(local) || ctl_former_data_read(local);
+	return has_complete_data_to_move(local) || ctl_former_data_read(local);
 }
 
 /*
@@ -174,9 +175,9 @@ ctl_new_data_resume(const CtlLocal *local)
 
 	if (former)
 		ctl_former_data_check_volumes(former);
-	if (!is_complete(local))
+	if (!has_complete_data_to_move(local))
 	{
-		clean(local);
+		remove_unfinished_data(local);
 		if (former)
 			ctl_former_data_put_back(former);
 		return;
@@ -206,19 +207,28 @@ gains_group_access(const CtlLocal *local)
 		(found.st_mode & S_IXGRP) == 0;
 }
 
+/* Returns the permissions that a file of the old data directory gets in the new one. */
+static mode_t
+carried_mode(const CtlLocal *local, const struct stat *file, bool is_of_tls)
+{
+	mode_t		mode = file->st_mode & DEFFILEMODE;
+
+	if (file->st_uid != geteuid())
+		return S_IRUSR | S_IWUSR;
+	return !is_of_tls && gains_group_access(local) ? mode | S_IRGRP : mode;
+}
+
 /*
  * Plans to recreate in the new data directory a file or directory that lies in the old one.  "named" may be
  * NULL.  A file for TLS that is a link to the outside stays a link, since a certificate is often renewed there.
  * Such a file also never gains group access with the directory, as it may be a key.
  */
 static void
-carry_over(const CtlLocal *local, const char *named, bool is_of_tls)
+plan_carrying_over(const CtlLocal *local, const char *named, bool is_of_tls)
 {
 	const char *path = ctl_path_respell(local->data_directory, named);
 	const char *target = path && is_of_tls ? ctl_file_read_link(path) : NULL;
 	struct stat found;
-	const char *bytes;
-	size_t		length;
 
 	if (!path || !ctl_path_below(local->data_directory, path) || !ctl_file_stat(path, &found))
 		return;
@@ -229,11 +239,16 @@ carry_over(const CtlLocal *local, const char *named, bool is_of_tls)
 		if (!is_of_tls)
 			ctl_plan_directory(ctl_path("/", path));
 		for (char **name = ctl_directory_list(path); *name && is_of_tls; name++)
-			carry_over(local, ctl_path(path, *name), true);
+			plan_carrying_over(local, ctl_path(path, *name), true);
 	}
-	else if ((bytes = ctl_file_read(path, &length)) != NULL)
-		ctl_plan_write_bytes(path, bytes, length, found.st_uid != geteuid() ? S_IRUSR | S_IWUSR :
-							 (found.st_mode & DEFFILEMODE) | (!is_of_tls && gains_group_access(local) ? S_IRGRP : 0));
+	else
+	{
+		size_t		length;
+		const char *bytes = ctl_file_read(path, &length);
+
+		if (bytes)
+			ctl_plan_write_bytes(path, bytes, length, carried_mode(local, &found, is_of_tls));
+	}
 }
 
 void
@@ -253,23 +268,24 @@ ctl_new_data_plan_host_files(const CtlNewData *data, const char *tls)
 	for (size_t i = 0; i < lengthof(lists) && data->keeps_files; i++)
 	{
 		for (const SimpleStringListCell *cell = lists[i].head; cell; cell = cell->next)
-			carry_over(local, cell->val, false);
+			plan_carrying_over(local, cell->val, false);
 	}
 	for (const SimpleStringListCell *cell = hosts_paths.head; cell; cell = cell->next)
-		carry_over(local, cell->val, false);
+		plan_carrying_over(local, cell->val, false);
 	for (const SimpleStringListCell *cell = certificates.head; cell; cell = cell->next)
-		carry_over(local, cell->val, true);
+		plan_carrying_over(local, cell->val, true);
 	for (const char *const *name = ctl_tls_settings; *name; name++)
-		carry_over(local, ctl_tls_path(*name, ctl_editor_get(editor, *name, NULL), local->data_directory), true);
+		plan_carrying_over(local, ctl_tls_path(*name, ctl_editor_get(editor, *name, NULL), local->data_directory),
+						   true);
 	for (const char *const *keyword = ctl_tls_parameters; *keyword; keyword++)
-		carry_over(local, ctl_conninfo_get(tls, *keyword), true);
+		plan_carrying_over(local, ctl_conninfo_get(tls, *keyword), true);
 }
 
 void
 ctl_new_data_keep_tls_file(const CtlLocal *local, const char *path)
 {
 	if (path && !ctl_plan_exists(ctl_path_respell(local->data_directory, path)))
-		carry_over(local, path, true);
+		plan_carrying_over(local, path, true);
 }
 
 const char *
@@ -327,7 +343,7 @@ has_place(const SimpleStringList *places, const char *place)
 static const char *
 find_obstacle(CtlNewData *data, const char *place)
 {
-	SimpleStringList own = read_own_places(data->local);
+	SimpleStringList own = read_unfinished_places(data->local);
 
 	if (ctl_path_within(data->local->data_directory, place))
 		return "is within the data directory";
@@ -344,7 +360,7 @@ find_obstacle(CtlNewData *data, const char *place)
  * directory, or if the user has named another directory in "given".
  */
 static const char *
-own_place(const CtlNewData *data, const char *link, const char *given)
+vacate_former_place(const CtlNewData *data, const char *link, const char *given)
 {
 	const char *target = data->former ? ctl_file_read_link(ctl_local_data_file(data->local, link)) : NULL;
 
@@ -359,12 +375,20 @@ own_place(const CtlNewData *data, const char *link, const char *given)
 static void
 place_wal(CtlNewData *data, const char *given, const CtlPrimary *primary)
 {
-	const char *place = own_place(data, "pg_wal", given);
+	const char *place = vacate_former_place(data, "pg_wal", given);
 	const char *obstacle = NULL;
 
-	if (!place && (place = given ? given : ctl_primary_get(primary, "path", "pg_wal")) != NULL)
-		obstacle = !given && !ctl_file_is_in_reach(ctl_path_parent(place)) ?
-			"does not exist" : find_obstacle(data, place);
+	if (!place && given)
+	{
+		place = given;
+		obstacle = find_obstacle(data, place);
+	}
+	else if (!place)
+	{
+		place = ctl_primary_get(primary, "path", "pg_wal");
+		if (place)
+			obstacle = ctl_file_is_in_reach(ctl_path_parent(place)) ? find_obstacle(data, place) : "does not exist";
+	}
 	if (obstacle && given)
 		pg_fatal("WAL directory \"%s\" %s", place, obstacle);
 	if (obstacle)
@@ -385,9 +409,9 @@ place_wal(CtlNewData *data, const char *given, const CtlPrimary *primary)
 static void
 place_tablespace(CtlNewData *data, const char *oid, const char *path, const char *given)
 {
-	const char *place = own_place(data, psprintf("pg_tblspc/%s", oid), given);
+	const char *place = vacate_former_place(data, psprintf("pg_tblspc/%s", oid), given);
 	const char *stand_in = strstr(path, "/" TABLESPACE_STAND_INS "/");
-	const char *obstacle;
+	const char *obstacle = NULL;
 
 	/*
 	 * If the primary keeps this tablespace inside its data directory, because
@@ -396,12 +420,16 @@ place_tablespace(CtlNewData *data, const char *oid, const char *path, const char
 	 */
 	if (!place && !given && stand_in)
 		place = ctl_local_data_file(data->local, stand_in + 1);
-	if (!place && (obstacle = find_obstacle(data, place = given ? given : path)) != NULL)
+	if (!place)
+	{
+		place = given ? given : path;
+		obstacle = find_obstacle(data, place);
+	}
+	if (obstacle)
 		ctl_fail(psprintf("tablespace directory \"%s\" %s", place, obstacle), NULL,
 				 ctl_hint(HINT_CORRECT_OR_MAP_TABLESPACE));
 	ctl_say_detail("put tablespace %s into \"%s\"", oid, place);
-	simple_string_list_append(&data->layout.tablespaces, oid);
-	simple_string_list_append(&data->layout.tablespaces, place);
+	ctl_room_add_tablespace(&data->layout, oid, place);
 	simple_string_list_append(&data->places, place);
 }
 
@@ -481,7 +509,7 @@ ctl_new_data_check_places(const CtlLocal *local, const CtlLocalOptions *options)
  */
 
 static void
-take_back(void *argument)
+resume_after_failure(void *argument)
 {
 	ctl_new_data_resume(((const CtlNewData *) argument)->local);
 }
@@ -497,20 +525,21 @@ remove_if_empty(void *directory)
  * data.  The directory keeps its group, which may be that of a backup program.
  */
 static char *
-begin(CtlNewData *data)
+prepare_empty_directory(CtlNewData *data)
 {
 	const CtlLocal *local = data->local;
 	struct stat former = {.st_gid = (gid_t) -1};
 
 	if (!ctl_file_stat(local->data_directory, &former))
 		ctl_steps_on_failure(remove_if_empty, local->data_directory);
-	ctl_steps_on_failure(take_back, data);
+	ctl_steps_on_failure(resume_after_failure, data);
 	if (data->former)
 		ctl_former_data_set_aside(data->former);
-	clean(local);
+	remove_unfinished_data(local);
 	ctl_directory_make(local->data_directory);
-	if ((chown(local->data_directory, (uid_t) -1, former.st_gid) != 0 && errno != EPERM) ||
-		chmod(local->data_directory, pg_dir_create_mode | (former.st_mode & S_ISGID)) != 0)
+	if (chown(local->data_directory, (uid_t) -1, former.st_gid) != 0 && errno != EPERM)
+		pg_fatal("could not change permissions of directory \"%s\": %m", local->data_directory);
+	if (chmod(local->data_directory, pg_dir_create_mode | (former.st_mode & S_ISGID)) != 0)
 		pg_fatal("could not change permissions of directory \"%s\": %m", local->data_directory);
 	ctl_directory_make(ctl_local_data_file(local, WORK));
 	return ctl_local_data_file(local, UNFINISHED);
@@ -521,7 +550,7 @@ begin(CtlNewData *data)
  * the data from its subdirectory into the data directory.
  */
 static void
-finish(const CtlNewData *data)
+put_data_in_place(const CtlNewData *data)
 {
 	const CtlLocal *local = data->local;
 	const char *directory = ctl_local_data_file(local, UNFINISHED);
@@ -550,7 +579,10 @@ run_statements(const CtlLocal *local, const char *directory, const char *const *
 	char	   *output;
 
 	for (; *statements; statements++)
+	{
+		Assert(strchr(*statements, '\n') == NULL);
 		appendPQExpBuffer(text, "%s\n", *statements);
+	}
 	ctl_file_write(path, text->data);
 	if (!ctl_program_feed(arguments, path, &output))
 		ctl_fail("could not prepare the new database", output, NULL);
@@ -579,7 +611,7 @@ void
 ctl_new_data_initdb(CtlNewData *data, const char *const *statements)
 {
 	const CtlLocal *local = data->local;
-	const char *directory = begin(data);
+	const char *directory = prepare_empty_directory(data);
 	const char *role = ctl_user_is_in_container() ? ctl_user_chosen_role() : NULL;
 
 	/*
@@ -599,7 +631,7 @@ ctl_new_data_initdb(CtlNewData *data, const char *const *statements)
 	if (data->is_for_users)
 		skip_system_oids(local, directory);
 	run_statements(local, directory, statements);
-	finish(data);
+	put_data_in_place(data);
 }
 
 /* Returns the connection string for pg_basebackup. */
@@ -620,12 +652,13 @@ make_conninfo(const CtlNewData *data, const CtlPrimary *source, const char *tls)
 static void
 add_tablespaces(CloneRequest *request, const CtlClonePlaces *layout, const CtlPrimary *source)
 {
-	for (const SimpleStringListCell *oid = layout->tablespaces.head; oid; oid = oid->next->next)
+	for (int i = 0; i < layout->tablespace_count; i++)
 	{
-		const char *path = ctl_sql_text(ctl_sql(source->connection, CTL_SQL(tablespace_path), oid->val, NULL), "path");
+		const CtlTablespacePlace *own = &layout->tablespaces[i];
+		const char *path = ctl_sql_text(ctl_sql(source->connection, CTL_SQL(tablespace_path), own->oid, NULL), "path");
 
 		if (path[0] != '\0')
-			clone_command_add_tablespace(request, atooid(oid->val), path, oid->next->val, oid->next->val);
+			clone_command_add_tablespace(request, atooid(own->oid), path, own->directory, own->directory);
 	}
 }
 
@@ -645,6 +678,8 @@ copy_server(const CtlNewData *data, const CtlPrimary *source, const char *tls, c
 	};
 	CloneCommand command;
 	PQExpBuffer list = createPQExpBuffer();
+
+	Assert(!data->must_check_room);
 
 	/*
 	 * Record the directories for WAL and tablespaces, and check again that
@@ -718,18 +753,20 @@ ctl_new_data_clone(CtlNewData *data, const CtlPrimary *primary, const CtlPrimary
 		"postgresql.auto.conf", "postgresql.base.conf*", "patroni.dynamic.json", "lost+found", NULL
 	};
 	const CtlLocal *local = data->local;
-	const char *directory = begin(data);
+	const char *directory = prepare_empty_directory(data);
 	const char *stall;
+	bool		is_copied = false;
 
 	check_room(data, primary);
-	if (standby && !copy_server(data, standby, tls, &stall))
+	if (standby)
+		is_copied = copy_server(data, standby, tls, &stall);
+	if (standby && !is_copied)
 	{
 		pg_log_warning("could not clone the standby at %s, so the primary is cloned instead", standby->name);
-		clean(local);
+		remove_unfinished_data(local);
 		ctl_directory_make(ctl_local_data_file(local, WORK));
-		standby = NULL;
 	}
-	if (!standby)
+	if (!is_copied)
 		copy_primary(data, primary, tls);
 
 	/*
@@ -749,5 +786,5 @@ ctl_new_data_clone(CtlNewData *data, const CtlPrimary *primary, const CtlPrimary
 	ctl_file_write(ctl_path(directory, "postgresql.auto.conf"), "");
 	ctl_file_write(ctl_path(directory, "standby.signal"), "");
 	ctl_file_write(ctl_path(directory, JOIN_VERIFIED_FILE), "");
-	finish(data);
+	put_data_in_place(data);
 }

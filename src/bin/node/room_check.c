@@ -62,6 +62,15 @@ ctl_room_refuse(const CloneShortage *shortage)
 }
 
 void
+ctl_room_add_tablespace(CtlClonePlaces *places, const char *oid, const char *directory)
+{
+	const CtlTablespacePlace added = {.oid = oid,.directory = directory};
+
+	places->tablespaces = pg_realloc(places->tablespaces, (places->tablespace_count + 1) * sizeof(added));
+	places->tablespaces[places->tablespace_count++] = added;
+}
+
+void
 ctl_room_check(PGconn *source, const CtlLocal *local, const CtlClonePlaces *places)
 {
 	CloneRequest request = {
@@ -71,8 +80,9 @@ ctl_room_check(PGconn *source, const CtlLocal *local, const CtlClonePlaces *plac
 	};
 	CloneShortage shortage;
 
-	for (const SimpleStringListCell *oid = places->tablespaces.head; oid; oid = oid->next->next)
-		clone_command_add_tablespace(&request, atooid(oid->val), NULL, oid->next->val, NULL);
+	for (int i = 0; i < places->tablespace_count; i++)
+		clone_command_add_tablespace(&request, atooid(places->tablespaces[i].oid), NULL,
+									 places->tablespaces[i].directory, NULL);
 	ctl_room_measure(source, &request);
 	if (clone_command_lacks_room(&request, &shortage))
 		ctl_room_refuse(&shortage);

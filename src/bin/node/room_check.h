@@ -14,13 +14,22 @@
 #include "common/clone_command.h"
 #include "libpq-fe.h"
 
+/* The directory that a clone fills with a tablespace. */
+typedef struct CtlTablespacePlace
+{
+	const char *oid;
+	const char *directory;
+} CtlTablespacePlace;
+
 /* Where a clone puts what is not in its data directory. */
 typedef struct CtlClonePlaces
 {
 	const char *wal;			/* NULL: in the data directory */
-	SimpleStringList tablespaces;	/* two entries for each: its OID, and its
-									 * directory */
+	CtlTablespacePlace *tablespaces;
+	int			tablespace_count;
 } CtlClonePlaces;
+
+extern void ctl_room_add_tablespace(CtlClonePlaces *places, const char *oid, const char *directory);
 
 /*
  * Fails if a volume is too full for a clone of the server at the other end of "source".  Warns if that cannot

@@ -79,7 +79,7 @@ connect_to_own(const CtlLocal *local)
 
 /* Pauses after a conflict with recovery, whose error is given, or fails if the time is up. */
 static void
-await_replay(CtlWait *wait, const char *conflict)
+pause_for_replay(CtlWait *wait, const char *conflict)
 {
 	wait->detail = conflict;
 	if (!ctl_wait_for(wait, "this node to replay its backlog of WAL"))
@@ -102,7 +102,7 @@ connect_despite_replay(const CtlLocal *local)
 
 		if (own != NULL || !ctl_sql_login_has_conflicted())
 			return own;
-		await_replay(&wait, error);
+		pause_for_replay(&wait, error);
 	}
 	return NULL;
 }
@@ -183,7 +183,7 @@ find_primary(const Ctl *ctl, const CtlLocal *local, PGconn *own)
  * time is up.
  */
 static bool
-await_others(const Ctl *ctl, const CtlLocal *local, const CtlPrimary *primary, CloneQueue *queue)
+pause_for_other_node(const Ctl *ctl, const CtlLocal *local, const CtlPrimary *primary, CloneQueue *queue)
 {
 	PGconn	   *connection = ctl->dry_run ? NULL : ctl_primary_connect(local, primary);
 	PGresult   *rows = connection ? ctl_sql_try(connection, CTL_SQL(progress_of_others), NULL) : NULL;
@@ -194,8 +194,10 @@ await_others(const Ctl *ctl, const CtlLocal *local, const CtlPrimary *primary, C
 	PQclear(rows);
 	PQfinish(connection);
 	queue->patience.detail = queue->whole.detail = "It is restarting or being cloned, so the cluster needs this one.";
-	return queue->has_others &&
-		ctl_wait_for(ctl_wait_is_over(&queue->patience) ? &queue->patience : &queue->whole, "another node to return");
+	if (!queue->has_others)
+		return false;
+	return ctl_wait_for(ctl_wait_is_over(&queue->patience) ? &queue->patience : &queue->whole,
+						"another node to return");
 }
 
 /*
@@ -204,7 +206,7 @@ await_others(const Ctl *ctl, const CtlLocal *local, const CtlPrimary *primary, C
  * a node that is needed in any case, which is acceptable for a restart, but a clone takes much longer.
  */
 static CtlPrimary *
-check_primary(const Ctl *ctl, const CtlLocal *local, CloneQueue *queue)
+await_dispensability(const Ctl *ctl, const CtlLocal *local, CloneQueue *queue)
 {
 	for (;;)
 	{
@@ -220,7 +222,7 @@ check_primary(const Ctl *ctl, const CtlLocal *local, CloneQueue *queue)
 		PQfinish(primary->connection);
 		if (ctl_rules_may_reinit(&facts))
 			return primary;
-		if (!await_others(ctl, local, primary, queue))
+		if (!pause_for_other_node(ctl, local, primary, queue))
 			ctl_fail("the primary needs this node",
 					 "Too few other nodes run, so writes would stop until the clone is complete.",
 					 ctl_hint(HINT_START_NODES_OR_CONFIRM));
@@ -240,19 +242,25 @@ request_grant(const CtlLocal *local)
 {
 	CtlWait		wait = ctl_wait_begin(REPLAY_PATIENCE_US);
 	const char *conflict = NULL;
-	PGconn	   *own;
 
-	while ((own = connect_despite_replay(local)) != NULL && !ctl_sql_try(own, CTL_SQL(permit_restart), NULL))
+	for (;;)
 	{
+		PGconn	   *own = connect_despite_replay(local);
+
+		if (!own)
+			return NULL;
+		if (ctl_sql_try(own, CTL_SQL(permit_restart), NULL))
+		{
+			PQfinish(own);
+			return NULL;
+		}
 		if (strcmp(ctl_sql_error_field(PG_DIAG_SQLSTATE), CTL_RECOVERY_CONFLICT) == 0)
 			conflict = ctl_answer_error(own);
 		else if (conflict == NULL || PQstatus(own) == CONNECTION_OK)
 			return own;
 		PQfinish(own);
-		await_replay(&wait, conflict);
+		pause_for_replay(&wait, conflict);
 	}
-	PQfinish(own);
-	return NULL;
 }
 
 /*
@@ -263,14 +271,14 @@ request_grant(const CtlLocal *local)
 static void
 await_grant(const Ctl *ctl, const CtlLocal *local, const CtlPrimary *primary, CloneQueue *queue)
 {
-	PGconn	   *own;
 	bool		was_lost = false;
 
-	while ((own = request_grant(local)) != NULL)
+	Assert(!ctl->dry_run);
+	for (PGconn *own = request_grant(local); own; own = request_grant(local))
 	{
 		bool		is_refused = PQstatus(own) == CONNECTION_OK;
 
-		if (!await_others(ctl, local, primary, queue))
+		if (!pause_for_other_node(ctl, local, primary, queue))
 		{
 			if (is_refused || was_lost)
 				ctl_fail(is_refused ? "the primary needs this node" : "could not ask for permission to stop this node",
@@ -301,10 +309,7 @@ check_room(const CtlLocal *local, PGconn *primary)
 		ctl_file_exists(ctl_local_data_file(local, REJOIN_PLAN_FILE)))
 		return;
 	for (char **oid = ctl_directory_list(links); *oid; oid++)
-	{
-		simple_string_list_append(&places.tablespaces, *oid);
-		simple_string_list_append(&places.tablespaces, ctl_path(links, *oid));
-	}
+		ctl_room_add_tablespace(&places, *oid, ctl_path(links, *oid));
 	ctl_room_check(primary, local, &places);
 }
 
@@ -313,7 +318,7 @@ check_room(const CtlLocal *local, PGconn *primary)
  * stopped.  A node with tags may find a standby of its zone to copy instead.
  */
 static void
-check_slot(const CtlLocal *local, PGconn *primary)
+check_free_slot(const CtlLocal *local, PGconn *primary)
 {
 	if (ctl_editor_get(ctl_local_editor(local), "pg_leader.tags", "")[0] == '\0' &&
 		ctl_sql_is(ctl_sql(primary, CTL_SQL(slots_are_taken), NULL), "are_taken"))
@@ -337,7 +342,7 @@ check_layout(const CtlLocal *local)
  * of the other nodes, so that the server can find a standby of its zone.
  */
 static void
-plan_request(const CtlLocal *local, const CtlPrimary *primary)
+plan_clone_request(const CtlLocal *local, const CtlPrimary *primary)
 {
 	PGconn	   *connection = ctl_primary_connect(local, primary);
 	char	   *text = psprintf("%d %u %d", Max(primary->node_id, 0), primary->timeline, primary->port);
@@ -345,7 +350,7 @@ plan_request(const CtlLocal *local, const CtlPrimary *primary)
 
 	if (connection)
 	{
-		check_slot(local, connection);
+		check_free_slot(local, connection);
 		check_room(local, connection);
 	}
 	if (connection && primary->node_id >= 0)
@@ -380,7 +385,7 @@ report_progress(PGconn *primary)
 }
 
 static bool
-is_requested(const CtlLocal *local)
+is_clone_requested(const CtlLocal *local)
 {
 	return ctl_file_exists(ctl_local_data_file(local, REINIT_REQUEST_FILE));
 }
@@ -404,7 +409,7 @@ follow_clone(void *argument)
 		report->reported_us = ctl_clock_now_us();
 	}
 	if (report->connection && ctl_clock_now_us() - report->reported_us >= REPORT_INTERVAL_US &&
-		is_requested(report->local))
+		is_clone_requested(report->local))
 	{
 		report_progress(report->connection);
 		report->reported_us = ctl_clock_now_us();
@@ -418,7 +423,7 @@ await_clone(const CtlLocal *local, CloneReport *report)
 	CtlWait		wait = ctl_wait_begin_fixed(CTL_WAIT_FOREVER);
 	const char *failure;
 
-	while (is_requested(local))
+	while (is_clone_requested(local))
 	{
 		ctl_postmaster_check_running(local);
 		follow_clone(report);
@@ -426,7 +431,8 @@ await_clone(const CtlLocal *local, CloneReport *report)
 	}
 	PQfinish(report->connection);
 	ctl_steps_set_unfinished(NULL);
-	if ((failure = ctl_file_read(ctl_local_data_file(local, REINIT_FAILURE_FILE), NULL)) == NULL)
+	failure = ctl_file_read(ctl_local_data_file(local, REINIT_FAILURE_FILE), NULL);
+	if (!failure)
 		return;
 	ctl_file_remove(ctl_local_data_file(local, REINIT_FAILURE_FILE));
 	ctl_fail("could not clone the primary", failure, ctl_hint_with(HINT_DATA_KEPT, local->log_file));
@@ -465,7 +471,7 @@ await_stream(const Ctl *ctl, CtlLocal *local, const CtlPrimary *primary)
  * start, but it has to finish the clone.
  */
 static void
-undo_start(void *argument)
+refuse_undo_in_clone(void *argument)
 {
 	CtlLocal   *local = argument;
 
@@ -499,8 +505,8 @@ ctl_commands_reinit(Ctl *ctl)
 	{
 		ctl_postmaster_check_stop(local);
 		check_layout(local);
-		primary = check_primary(ctl, local, &queue);
-		plan_request(local, primary);
+		primary = await_dispensability(ctl, local, &queue);
+		plan_clone_request(local, primary);
 	}
 	ctl_trial_run(local, NULL, &ctl->local->settings);
 	ctl_trial_end();
@@ -531,7 +537,7 @@ ctl_commands_reinit(Ctl *ctl)
 		ctl_file_remove(ctl_local_data_file(local, REINIT_FAILURE_FILE));
 		ctl_plan_apply(NULL);
 	}
-	ctl_steps_on_failure(undo_start, local);
+	ctl_steps_on_failure(refuse_undo_in_clone, local);
 	report.primary = primary;
 	local->while_starting = follow_clone;
 	local->while_starting_argument = &report;

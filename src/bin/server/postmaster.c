@@ -63,6 +63,9 @@
 /* The file by which this command keeps the server from starting, or -1. */
 static int	start_lock = -1;
 
+/* Whether ctl_postmaster_keep_stopped() is in effect, even if the file system has no such lock. */
+static bool is_kept_stopped = false;
+
 /* Returns the line of postmaster.pid with the given number, counted from 1; an empty string if it is missing. */
 static char *
 read_lock_line(const CtlLocal *local, int number)
@@ -403,6 +406,13 @@ ctl_postmaster_keep_stopped(const CtlLocal *local)
 	ctl_postmaster_allow_start();
 	start_lock = fd;
 	ctl_postmaster_stop(local);
+	is_kept_stopped = true;
+}
+
+bool
+ctl_postmaster_is_kept_stopped(void)
+{
+	return is_kept_stopped;
 }
 
 void
@@ -411,6 +421,7 @@ ctl_postmaster_allow_start(void)
 	if (start_lock >= 0)
 		close(start_lock);
 	start_lock = -1;
+	is_kept_stopped = false;
 }
 
 void

@@ -52,6 +52,7 @@ extern void ctl_postmaster_stop(const CtlLocal *local);
  * the server, calls ctl_postmaster_allow_start(), or ends.  Call it again when the data has been replaced.
  */
 extern void ctl_postmaster_keep_stopped(const CtlLocal *local);
+extern bool ctl_postmaster_is_kept_stopped(void);
 extern void ctl_postmaster_allow_start(void);
 
 /*
