@@ -21,7 +21,7 @@
 #include <unistd.h>
 
 #include "bin/change/commands.h"
-#include "bin/client/answer.h"
+#include "bin/client/sql.h"
 #include "bin/cluster/members.h"
 #include "bin/cluster/print.h"
 #include "bin/lib/clock.h"

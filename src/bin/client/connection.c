@@ -21,7 +21,7 @@
 
 #define CANCEL_INTERVAL_US	100000
 
-/* A connection whose login has succeeded. */
+/* A connection whose login has succeeded, and which belongs to nodes. */
 typedef struct OpenSession
 {
 	struct OpenSession *next;
@@ -231,6 +231,7 @@ leave_route(const CtlServers *servers, CtlNode *node, LoginFailure failure)
 		node->first_failure = is_full ? pg_strdup(node->full_error) :
 			login_failure_text(PQerrorMessage(node->connection));
 		node->first_cause = failure;
+		node->has_conflicted = login_failure_is_conflict(PQerrorMessage(node->connection));
 	}
 	node->was_full |= is_full;
 	node->login.as_walsender = false;
@@ -244,68 +245,64 @@ leave_route(const CtlServers *servers, CtlNode *node, LoginFailure failure)
 	}
 }
 
-CtlRetry
-ctl_connection_judge_login(CtlLogin *login, LoginFailure *failure)
+/*
+ * Goes on after a walsender's login at a full server has failed for a reason that says nothing about an ordinary
+ * one.  That is tried again after a pause, but only a few times.
+ */
+static void
+pause_at_full_server(const CtlServers *servers, CtlNode *node)
 {
-	if (*failure == LOGIN_FAILURE_TRANSACTION_TIMEOUT && !login->limits_transactions)
+	node->login.as_walsender = false;
+	node->login.full_count++;
+	if (node->login.full_count == LOGIN_ATTEMPTS_IF_FULL)
 	{
-		login->limits_transactions = true;
-		return CTL_RETRY_NOW;
+		leave_route(servers, node, LOGIN_FAILURE_FULL);
+		return;
 	}
-	if (!login->as_walsender)
-	{
-		login->as_walsender = *failure == LOGIN_FAILURE_FULL;
-		return login->as_walsender ? CTL_RETRY_NOW : CTL_RETRY_NEVER;
-	}
-	if (LOGIN_FAILURE_REJECTS_CLIENT(*failure))
-		return CTL_RETRY_NEVER;
-	*failure = LOGIN_FAILURE_FULL;
-	login->as_walsender = false;
-	return ++login->full_count < LOGIN_ATTEMPTS_IF_FULL ? CTL_RETRY_AFTER_PAUSE : CTL_RETRY_NEVER;
+	ctl_connection_end(node);
+	node->state = CTL_PAUSING;
+	node->resume_us = ctl_clock_now_us() + LOGIN_PAUSE_IF_FULL_US;
 }
 
 /*
  * Goes on after a failed login.  The same route is retried without startup
  * options if the server is a connection pooler that rejects them (unless the
- * caller needs a session of its own), or if ctl_connection_judge_login() says
- * so.  Otherwise the next route is tried.  Returns true if the server is full,
- * and the node now shares another's session.
+ * caller needs a session of its own), with transaction_timeout turned off if
+ * that has ended the login, and as a walsender if the server is full.
+ * Otherwise the next route is tried.  Returns true if the server is full, and
+ * the node now shares another's session.
  */
 static bool
 handle_failed_login(const CtlServers *servers, CtlNode *node)
 {
 	LoginFailure failure = login_failure_of(node->connection);
 
-	if (!node->is_pooler && failure == LOGIN_FAILURE_OPTIONS)
+	if (failure == LOGIN_FAILURE_OPTIONS && !node->is_pooler && node->owner == CTL_OWNED_BY_NODE)
 	{
 		node->is_pooler = true;
 		if (node->changes_session)
 			ctl_connection_give_up(node, "it is a connection pooler");
 		else
 			take_route(servers, node, node->route);
-		return false;
 	}
-	if (failure == LOGIN_FAILURE_FULL && !node->login.as_walsender)
+	else if (failure == LOGIN_FAILURE_TRANSACTION_TIMEOUT && !node->login.limits_transactions)
+	{
+		node->login.limits_transactions = true;
+		take_route(servers, node, node->route);
+	}
+	else if (failure == LOGIN_FAILURE_FULL && !node->login.as_walsender)
 	{
 		if (!node->is_pooler && share_session(node))
 			return true;
 		pg_free(node->full_error);
 		node->full_error = login_failure_text(PQerrorMessage(node->connection));
+		node->login.as_walsender = true;
+		take_route(servers, node, node->route);
 	}
-	switch (ctl_connection_judge_login(&node->login, &failure))
-	{
-		case CTL_RETRY_NEVER:
-			leave_route(servers, node, failure);
-			break;
-		case CTL_RETRY_NOW:
-			take_route(servers, node, node->route);
-			break;
-		case CTL_RETRY_AFTER_PAUSE:
-			ctl_connection_end(node);
-			node->state = CTL_PAUSING;
-			node->resume_us = ctl_clock_now_us() + LOGIN_PAUSE_IF_FULL_US;
-			break;
-	}
+	else if (node->login.as_walsender && !LOGIN_FAILURE_REJECTS_CLIENT(failure))
+		pause_at_full_server(servers, node);
+	else
+		leave_route(servers, node, failure);
 	return false;
 }
 
@@ -317,11 +314,12 @@ static void
 connect_to(const CtlServers *servers, CtlNode *node, const char *hostaddr)
 {
 	char	   *addresses = hostaddr ? pg_strdup(hostaddr) : NULL;
+	const char *options = node->login.limits_transactions ?
+	CTL_SESSION_OPTIONS CTL_NO_TRANSACTION_TIMEOUT : CTL_SESSION_OPTIONS;
 
 	pg_free(node->addresses);
 	node->addresses = addresses;
-	node->connection = ctl_servers_connect(servers, node->route, addresses, node->is_pooler ? NULL :
-										   CTL_LOGIN_OPTIONS(node->login, CTL_SESSION_OPTIONS),
+	node->connection = ctl_servers_connect(servers, node->route, addresses, node->is_pooler ? NULL : options,
 										   node->login.as_walsender);
 	if (!node->connection)
 		ctl_connection_give_up(node, "out of memory");
@@ -407,7 +405,8 @@ continue_to_connect(const CtlServers *servers, CtlNode *node)
 		case PGRES_POLLING_OK:
 			login_end(node->connection);
 			node->version = PQserverVersion(node->connection);
-			add_session(node);
+			if (node->owner == CTL_OWNED_BY_NODE)
+				add_session(node);
 			if (PQsetnonblocking(node->connection, 1) == 0)
 				return true;
 			ctl_connection_give_up(node, PQerrorMessage(node->connection));

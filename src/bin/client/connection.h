@@ -41,6 +41,14 @@ typedef enum CtlState
 	CTL_UNREACHABLE				/* no connection, or no answer in time */
 } CtlState;
 
+/* Whose session a node works with.  A command keeps one itself for a transaction or for replication (sql.h). */
+typedef enum CtlSessionOwner
+{
+	CTL_OWNED_BY_NODE,
+	CTL_OPENED_FOR_CALLER,		/* see ctl_query_log_in() */
+	CTL_LENT_BY_CALLER			/* see ctl_query_borrow() */
+} CtlSessionOwner;
+
 /* How the next login at a server is to be made, as a result of those that have failed.  At first, all is zero. */
 typedef struct CtlLogin
 {
@@ -51,17 +59,11 @@ typedef struct CtlLogin
 	int			full_count;		/* how often the server has had no room */
 } CtlLogin;
 
-typedef enum CtlRetry
-{
-	CTL_RETRY_NEVER,
-	CTL_RETRY_NOW,
-	CTL_RETRY_AFTER_PAUSE		/* of LOGIN_PAUSE_IF_FULL_US */
-} CtlRetry;
-
 /* A server that is queried, and the outcome of the last query. */
 typedef struct CtlNode
 {
 	const CtlServer *server;
+	CtlSessionOwner owner;
 	CtlState	state;
 	PGresult   *result;			/* the rows, if CTL_ANSWERED */
 	char	   *message;		/* one line that says why there are no rows */
@@ -98,6 +100,7 @@ typedef struct CtlNode
 								 * before the first login */
 	char	   *first_failure;	/* libpq's whole message about the first route
 								 * that failed, or NULL */
+	bool		has_conflicted; /* that was a conflict with recovery */
 
 	/* The remaining fields are private to query.c and connection.c. */
 	const CtlServer *route;		/* the route that is in use */
@@ -134,15 +137,6 @@ typedef struct CtlNode
 	pid_t		canceler;		/* the child that sends cancel requests; not
 								 * positive: none */
 } CtlNode;
-
-/*
- * Decides whether a login that has failed is tried again, and updates *login.  If a walsender's login has failed for
- * a reason that says nothing about an ordinary one, *failure becomes LOGIN_FAILURE_FULL.  sql.c follows this rule too.
- */
-extern CtlRetry ctl_connection_judge_login(CtlLogin *login, LoginFailure *failure);
-
-/* Returns the startup options that the login needs. */
-#define CTL_LOGIN_OPTIONS(login, options)	((login).limits_transactions ? options CTL_NO_TRANSACTION_TIMEOUT : options)
 
 /*
  * Begins to connect by the server's first route.  Afterwards the node is

@@ -126,14 +126,23 @@ forget_answer(CtlNode *node)
 }
 
 /*
- * Could the server's transaction_timeout end this new session before the
- * statements that we put in front of each query have turned the setting off?
+ * Could the server's transaction_timeout end this new session before its first
+ * message has turned the setting off, or has shown that it is off?
  */
 static bool
 may_time_out(const CtlNode *node)
 {
-	return node->looks_up && !node->login.limits_transactions && !node->is_pooler &&
-		node->version >= CTL_TRANSACTION_TIMEOUT_VERSION;
+	return (node->looks_up || node->owner == CTL_OPENED_FOR_CALLER) && !node->login.limits_transactions &&
+		!node->is_pooler && node->version >= CTL_TRANSACTION_TIMEOUT_VERSION;
+}
+
+/* Does this result of a new session show that transaction_timeout may have been on? */
+static bool
+shows_transaction_timeout(const CtlNode *node, const PGresult *result)
+{
+	if (node->owner == CTL_OPENED_FOR_CALLER)
+		return PQntuples(result) != 1 || strcmp(PQgetvalue(result, 0, 0), "0") != 0;
+	return PQntuples(result) == 1 && node->results == 1 && !PQgetisnull(result, 0, 0);
 }
 
 /*
@@ -141,13 +150,20 @@ may_time_out(const CtlNode *node)
  * connection was a reused one or another node's, since the server may merely
  * have been restarted in between, or if transaction_timeout may have ended the
  * session.  Otherwise the node becomes unreachable with the given message.
+ * The owner of a lent connection gets the server's last error, if there is one.
  */
 static void
 handle_disconnect(const CtlServers *servers, CtlNode *node, const char *message)
 {
-	PQclear(node->result);
-	node->result = NULL;
-	if (node->reused || node->is_guest || may_time_out(node))
+	if (node->owner == CTL_LENT_BY_CALLER)
+	{
+		if (!node->result && !PQisBusy(node->connection))
+			node->result = PQgetResult(node->connection);
+		if (PQresultStatus(node->result) != PGRES_FATAL_ERROR)
+			forget_answer(node);
+		node->state = CTL_UNREACHABLE;
+	}
+	else if (node->reused || node->is_guest || may_time_out(node))
 	{
 		node->login.limits_transactions |= may_time_out(node);
 		forget_answer(node);
@@ -196,7 +212,8 @@ invoker(void)
  * that set up the transaction.  If we do not know the extension's schema,
  * version and privileges yet, it then only looks them up.  Otherwise it has
  * expressions that fail if the extension has changed or the server is not the
- * expected node, and then the query itself.
+ * expected node, and then the query itself.  A session for the caller, which
+ * may be one for replication, is at most asked for its transaction_timeout.
  */
 static void
 send_query(const CtlServers *servers, CtlNode *node)
@@ -204,15 +221,18 @@ send_query(const CtlServers *servers, CtlNode *node)
 	PQExpBuffer text;
 	bool		sent;
 
-	if (!node->query)
-	{
-		node->state = CTL_ANSWERED;
-		return;
-	}
-	text = createPQExpBuffer();
 	node->state = CTL_ASKING;
 	node->lost = false;
 	node->results = 0;
+	if (!node->query)
+	{
+		if (node->owner != CTL_OPENED_FOR_CALLER || !may_time_out(node))
+			node->state = CTL_ANSWERED;
+		else if (!PQsendQuery(node->connection, "SHOW transaction_timeout"))
+			handle_disconnect(servers, node, PQerrorMessage(node->connection));
+		return;
+	}
+	text = createPQExpBuffer();
 	node->looks_up = !ctl_extension_prepare(node->extension, node->query);
 	if (node->route->identity && !ctl_extension_prepare(node->extension, node->route->identity))
 		node->looks_up = true;
@@ -264,9 +284,9 @@ error_field(const PGresult *result, int field)
 }
 
 /*
- * libpq's notice receiver.  Keeps the last warning in the node, and drops all
- * other notices.  It also drops the shutdown warnings (SQLSTATE 57P..), which
- * a primary sends when it restarts after it has handed over to another node.
+ * libpq's notice receiver.  Keeps the last warning in the node, if there is one, and drops all other notices.  It
+ * also drops the shutdown warnings (SQLSTATE 57P..), which a primary sends when it restarts after it has handed over
+ * to another node.
  */
 static void
 receive_notice(void *arg, const PGresult *notice)
@@ -275,7 +295,9 @@ receive_notice(void *arg, const PGresult *notice)
 	const char *severity = PQresultErrorField(notice, PG_DIAG_SEVERITY_NONLOCALIZED);
 	const char *sqlstate = PQresultErrorField(notice, PG_DIAG_SQLSTATE);
 
-	if (severity && strcmp(severity, "WARNING") == 0 && !(sqlstate && strncmp(sqlstate, "57P", strlen("57P")) == 0))
+	if (!node || (sqlstate && strncmp(sqlstate, "57P", strlen("57P")) == 0))
+		return;
+	if (severity && strcmp(severity, "WARNING") == 0)
 	{
 		pg_free(node->warning);
 		node->warning = error_field(notice, PG_DIAG_MESSAGE_PRIMARY);
@@ -306,7 +328,7 @@ take_error(CtlNode *node, const PGresult *result)
  * Processes one result of the current message.  A message has several
  * statements, so this keeps only the row that describes the installed
  * extension, the rows of the caller's query, or the first error, and frees
- * any other result.
+ * any other result.  In a caller's session, it keeps the last one.
  */
 static void
 take_result(CtlNode *node, PGresult *result)
@@ -317,14 +339,18 @@ take_result(CtlNode *node, PGresult *result)
 	node->results += rows;
 
 	/*
-	 * The first result comes from our statement that turns
-	 * transaction_timeout off.  A non-null value shows that the setting was
-	 * on, and may have been about to end the session.  Treat the connection
-	 * as lost, so that we log in again with the setting turned off.
+	 * If transaction_timeout was on, it may have been about to end the
+	 * session.  Treat the connection as lost, so that we log in again with
+	 * the setting turned off.
 	 */
-	if (rows && node->results == 1 && may_time_out(node) && !PQgetisnull(result, 0, 0))
+	if (may_time_out(node) && shows_transaction_timeout(node, result))
 		node->lost = true;
-	if (!node->message && rows && node->looks_up && node->results == EXTENSION_RESULT)
+	if (node->owner != CTL_OWNED_BY_NODE)
+	{
+		PQclear(node->result);
+		node->result = result;
+	}
+	else if (!node->message && rows && node->looks_up && node->results == EXTENSION_RESULT)
 		node->extension = result;
 	else if (!node->message && rows && node->results == QUESTION_RESULT)
 		node->result = result;
@@ -388,7 +414,7 @@ conclude(const CtlServers *servers, CtlNode *node)
 {
 	ctl_connection_stop_canceling(node);
 	node->is_guest = false;
-	if (!node->message && (node->looks_up || !node->extension))
+	if (!node->message && node->query && (node->looks_up || !node->extension))
 		send_query(servers, node);
 	else if (!node->message)
 		node->state = CTL_ANSWERED;
@@ -421,19 +447,20 @@ conclude(const CtlServers *servers, CtlNode *node)
 static void
 continue_to_ask(const CtlServers *servers, CtlNode *node)
 {
-	PGresult   *result;
-
 	if (PQconsumeInput(node->connection) == 1 && PQflush(node->connection) >= 0)
 	{
 		while (!node->lost && !PQisBusy(node->connection))
 		{
-			result = PQgetResult(node->connection);
-			if (!result)
+			PGresult   *result = PQgetResult(node->connection);
+			bool		is_last = !result || PQresultStatus(result) == PGRES_COPY_BOTH;
+
+			if (result)
+				take_result(node, result);
+			if (is_last)
 			{
 				conclude(servers, node);
 				return;
 			}
-			take_result(node, result);
 		}
 		if (!node->lost && PQstatus(node->connection) == CONNECTION_OK)
 			return;
@@ -517,17 +544,14 @@ go_on(const CtlServers *servers, CtlNode *node)
 	}
 }
 
-/*
- * Waits until a descriptor of some node is ready or its pause is over, but not
- * beyond until_us, and advances the nodes that are ready.
- */
-static void
-wait_and_go_on(const CtlServers *servers, CtlNode *nodes, int count, int64 until_us)
+bool
+ctl_query_advance(const CtlServers *servers, CtlNode *nodes, int count, int64 until_us)
 {
 	struct pollfd *awaited = pg_malloc(count * sizeof(struct pollfd));
 	CtlNode   **awaited_nodes = pg_malloc(count * sizeof(CtlNode *));
 	int			awaited_count = 0;
 	int64		left_us;
+	bool		is_ready;
 	int			i;
 
 	/*
@@ -544,13 +568,11 @@ wait_and_go_on(const CtlServers *servers, CtlNode *nodes, int count, int64 until
 	}
 
 	left_us = Max(0, until_us - ctl_clock_now_us());
-	if (poll(awaited, awaited_count, (int) Min((left_us + 999) / 1000, INT_MAX)) > 0)
+	is_ready = poll(awaited, awaited_count, (int) Min((left_us + 999) / 1000, INT_MAX)) > 0;
+	for (i = 0; is_ready && i < awaited_count; i++)
 	{
-		for (i = 0; i < awaited_count; i++)
-		{
-			if (awaited[i].revents != 0)
-				go_on(servers, awaited_nodes[i]);
-		}
+		if (awaited[i].revents != 0)
+			go_on(servers, awaited_nodes[i]);
 	}
 	for (i = 0; i < count; i++)
 	{
@@ -559,6 +581,7 @@ wait_and_go_on(const CtlServers *servers, CtlNode *nodes, int count, int64 until
 	}
 	pg_free(awaited);
 	pg_free(awaited_nodes);
+	return is_ready;
 }
 
 static bool
@@ -583,7 +606,7 @@ drain_pending(const CtlServers *servers, CtlNode *nodes, int count)
 	int64		until_us = ctl_clock_now_us() + PARTING_US;
 
 	while (is_any_under_way(nodes, count) && ctl_clock_now_us() < until_us)
-		wait_and_go_on(servers, nodes, count, until_us);
+		(void) ctl_query_advance(servers, nodes, count, until_us);
 }
 
 /*
@@ -676,7 +699,7 @@ ask(const CtlServers *servers, CtlNode *nodes, int count, const bool *chosen,
 
 	while (!enough && (until_us = apply_deadlines(servers, nodes, count, limit_us)) != 0)
 	{
-		wait_and_go_on(servers, nodes, count, until_us);
+		(void) ctl_query_advance(servers, nodes, count, until_us);
 		enough = settled && settled(nodes, count, about);
 	}
 
@@ -738,6 +761,28 @@ ctl_query_act(const CtlServers *servers, CtlNode *node, const char *statement,
 			  int64 deadline_us)
 {
 	ask(servers, node, 1, NULL, statement, false, deadline_us, NULL, NULL);
+}
+
+PGconn *
+ctl_query_log_in(const CtlServers *servers, CtlNode *node, int64 deadline_us)
+{
+	PGconn	   *connection;
+
+	node->owner = CTL_OPENED_FOR_CALLER;
+	ask(servers, node, 1, NULL, NULL, false, deadline_us, NULL, NULL);
+	connection = node->connection;
+	node->connection = NULL;
+	(void) PQsetNoticeReceiver(connection, receive_notice, NULL);
+	return connection;
+}
+
+void
+ctl_query_borrow(CtlNode *node, PGconn *connection)
+{
+	node->owner = CTL_LENT_BY_CALLER;
+	node->state = CTL_ASKING;
+	node->connection = connection;
+	continue_to_ask(NULL, node);
 }
 
 /*
@@ -859,7 +904,7 @@ ctl_query_repeat(const CtlServers *servers, CtlNode *nodes, int count,
 		}
 		enough = news && settled(nodes, count, about);
 		if (!enough)
-			wait_and_go_on(servers, asked, count, until_us);
+			(void) ctl_query_advance(servers, asked, count, until_us);
 	}
 
 	if (enough)

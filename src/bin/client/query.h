@@ -54,6 +54,24 @@ extern void ctl_query_ask_aside(const CtlServers *servers, const CtlNode *nodes,
 extern void ctl_query_act(const CtlServers *servers, CtlNode *node,
 						  const char *statement, int64 deadline_us);
 
+/*
+ * Logs in at the node's server, and returns a connection that then belongs to the caller.  After a failure, this
+ * returns NULL, and the node says why.
+ */
+extern PGconn *ctl_query_log_in(const CtlServers *servers, CtlNode *node, int64 deadline_us);
+
+/*
+ * Lets a new node receive the answer to what the caller has sent on such a connection.  The node is CTL_ASKING until
+ * CtlNode.result has the last result, as PQexec() would return it.  That may be NULL if the connection is lost.
+ */
+extern void ctl_query_borrow(CtlNode *node, PGconn *connection);
+
+/*
+ * Waits until a descriptor of some node is ready or its pause is over, but not beyond until_us, and advances the nodes
+ * that are ready.  Returns whether any descriptor was.  "servers" may be NULL for borrowed connections.
+ */
+extern bool ctl_query_advance(const CtlServers *servers, CtlNode *nodes, int count, int64 until_us);
+
 /* The parameters of ctl_query_repeat().  Times are in microseconds. */
 typedef struct CtlRepetition
 {

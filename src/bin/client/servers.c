@@ -365,6 +365,19 @@ ctl_servers_read(const CtlConnectionArguments *arguments, char **error)
 	return NULL;
 }
 
+CtlServers *
+ctl_servers_parse(const char *conninfo, char **error)
+{
+	const CtlConnectionArguments arguments = {.dbname = conninfo};
+	const char *service = getenv("PGSERVICE");
+	CtlServers *servers;
+
+	*error = NULL;
+	servers = ctl_servers_read(&arguments, error);
+	(void) (service ? setenv("PGSERVICE", service, 1) : unsetenv("PGSERVICE"));
+	return servers;
+}
+
 /*
  * Root's home directory and groups, which are saved while root acts as the
  * owner of a server.  Root does so only while libpq connects, for peer
@@ -456,11 +469,13 @@ ctl_servers_connect(const CtlServers *servers, const CtlServer *server,
 		if (option->val && !contains(per_server, option->keyword))
 			ADD(option->keyword, option->val);
 	}
+	ADD("target_session_attrs", "any");
+	ADD("client_encoding", "UTF8");
+	if (as_walsender)
+		ADD("replication", "database");
 	for (option = login; option && option->keyword; option++)
 		ADD(option->keyword, option->val);
 	ADD("options", all_options);
-	if (as_walsender)
-		ADD("replication", "database");
 
 	if (hostaddr && server->host)
 	{
@@ -480,8 +495,6 @@ ctl_servers_connect(const CtlServers *servers, const CtlServer *server,
 	ADD("host", hosts ? hosts : server->host);
 	ADD("hostaddr", hostaddr ? hostaddr : server->hostaddr);
 	ADD("port", server->port);
-	ADD("target_session_attrs", "any");
-	ADD("client_encoding", "UTF8");
 #undef ADD
 
 	begin_as_user(server);

@@ -88,12 +88,15 @@ extern bool ctl_servers_is_connection_string(const char *text);
 extern CtlServers *ctl_servers_read(const CtlConnectionArguments *arguments,
 									char **error);
 
+/* The same for a connection string that is not the user's, and whose service must not stay in the environment. */
+extern CtlServers *ctl_servers_parse(const char *conninfo, char **error);
+
 /*
  * Starts a non-blocking connection to one server.  hostaddr is the
  * comma-separated list of addresses that its host was resolved to, or NULL if
  * there was nothing to resolve.  "options", which may be NULL, are put before
  * the user's startup options.  With "as_walsender", the session is that of a
- * walsender which can run SQL.
+ * walsender which can run SQL, unless the server's login is for replication.
  */
 extern PGconn *ctl_servers_connect(const CtlServers *servers,
 								   const CtlServer *server,

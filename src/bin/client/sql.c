@@ -1,22 +1,27 @@
 /*-------------------------------------------------------------------------
  *
  * sql.c
- *		Runs statements on one server, and waits for each within the limits of answer.h.
+ *		Runs statements in one session at one server.
+ *
+ * query.c logs in and receives the answers, as it does for several servers.  But each statement is sent alone, without
+ * the others that query.c puts into the same transaction, since it may begin one itself, or be unable to run in one.
  *
  *-------------------------------------------------------------------------
  */
 #include "postgres_fe.h"
 
 #include <ctype.h>
+#include <sys/socket.h>
 
-#include "bin/client/connection.h"
-#include "bin/client/extension.h"
+#include "bin/client/query.h"
 #include "bin/client/session.h"
 #include "bin/client/sql.h"
 #include "bin/lib/clock.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
 #include "bin/output/hint.h"
+#include "bin/output/result.h"
+#include "bin/output/say.h"
 #include "common/connstr.h"
 #include "pqexpbuffer.h"
 
@@ -24,11 +29,33 @@
 
 #define CONNECT_TIMEOUT_S	5
 
+/*
+ * The default limit for an answer.  It exceeds the statement_timeout of these sessions, so that a working server
+ * reports its own error first.
+ */
+#define LONGEST_US		(130 * US_PER_S)
+
+/*
+ * The lower bound of the limit.  A command may go on without a server that has exceeded the limit, and must not do
+ * so merely because its host is busy.
+ */
+#define SHORTEST_US		(10 * US_PER_S)
+
+#define NOTICE_AFTER_US	(15 * US_PER_S)
+#define LOOK_INTERVAL_US	250000
+
 /* How often a statement is sent to a standby that cancels it, and the pause in between. */
 #define CONFLICT_ATTEMPTS	20
 #define CONFLICT_PAUSE_US	50000
 
-#define SESSION_OPTIONS CTL_SESSION_OPTIONS " -c search_path=" CTL_SEARCH_PATH " -c statement_timeout=2min"
+/* The startup options that these sessions have besides CTL_SESSION_OPTIONS. */
+#define SESSION_OPTIONS "-c search_path=" CTL_SEARCH_PATH " -c statement_timeout=2min"
+
+/*
+ * The application_name is fixed, because a primary without a quorum recognizes this program by it, and does not make
+ * the session wait.  The client encoding is SQL_ASCII, so that paths and the contents of files are not converted.
+ */
+#define SESSION_PARAMETERS "application_name=pg_leaderctl client_encoding=SQL_ASCII"
 
 /* SQLSTATEs.  The extension's functions raise the last one on a server that is no node. */
 #define UNDEFINED_TABLE		"42P01"
@@ -37,112 +64,78 @@
 
 static PGresult *last_error;
 static LoginFailure last_login_failure;
+static const char *last_login_error = "";
 static bool last_login_has_conflicted;
 
-/*
- * A notice processor that discards everything, such as the warning that a
- * server sends when it restarts.
+static int64 given_us = -1;
+static bool expects_work = false;
+
+/* The last connection that was abandoned after a timeout, and the limit that it exceeded. */
+static const PGconn *overdue = NULL;
+static int64 overdue_limit_us;
+
+/* ----------
+ * Logging in
+ * ----------
  */
+
+/* Records why the node has not logged in.  A server that has not let it in by the time limit counts as absent. */
 static void
-ignore_notice(void *argument, const char *message)
+record_login_failure(const CtlNode *node)
 {
-}
-
-PGresult *
-ctl_sql_command(PGconn *connection, const char *command)
-{
-	return PQsendQuery(connection, command) ? ctl_answer_take(connection) : NULL;
-}
-
-/* Is transaction_timeout set in this session, or did that setting make the login fail? */
-static bool
-limits_transactions(PGconn *connection)
-{
-	PGresult   *row;
-	bool		limits;
-
-	if (PQserverVersion(connection) < CTL_TRANSACTION_TIMEOUT_VERSION)
-		return login_failure_of(connection) == LOGIN_FAILURE_TRANSACTION_TIMEOUT;
-	row = ctl_sql_command(connection, "SHOW transaction_timeout");
-	limits = strcmp(ctl_sql_text(row, "transaction_timeout"), "0") != 0;
-	PQclear(row);
-	return limits;
-}
-
-/*
- * Connects with the given startup options.  The application_name is fixed,
- * because a primary without a quorum recognizes this program by it, and does
- * not make the session wait.  The client encoding is SQL_ASCII, so that paths
- * and the contents of files are not converted.
- */
-static PGconn *
-open_with(const char *conninfo, const char *options)
-{
-	const char *const keywords[] = {"dbname", "options", "application_name", "client_encoding", NULL};
-	const char *const values[] = {conninfo, options, "pg_leaderctl", "SQL_ASCII", NULL};
-	PGconn	   *connection = login_connect(PQconnectStartParams(keywords, values, true));
-
-	ctl_answer_begin(connection, ctl_sql_connect_timeout() * US_PER_S);
-	PQsetNoticeProcessor(connection, ignore_notice, NULL);
-	return connection;
-}
-
-/* Logs in once, and sets last_login_failure.  A session that has a transaction_timeout counts as a failure. */
-static PGconn *
-open_once(const char *conninfo, const CtlLogin *login)
-{
-	PGconn	   *connection = open_with(conninfo, CTL_LOGIN_OPTIONS(*login, SESSION_OPTIONS));
-	bool		is_limited = !login->limits_transactions && limits_transactions(connection);
-
-	last_login_failure = ctl_answer_is_overdue(connection) ? LOGIN_FAILURE_TIMEOUT :
-		is_limited ? LOGIN_FAILURE_TRANSACTION_TIMEOUT : login_failure_of(connection);
-	last_login_has_conflicted = login_failure_is_conflict(PQerrorMessage(connection));
-	return connection;
-}
-
-static bool
-is_walsender(PGconn *connection)
-{
-	PQconninfoOption *options = PQconninfo(connection);
-	bool		is_set = options && connstr_option(options, "replication") != NULL;
-
-	PQconninfoFree(options);
-	return is_set;
+	if (node->has_timed_out)
+	{
+		last_login_failure = node->timeout_cause == LOGIN_FAILURE_SLOW ? LOGIN_FAILURE_NETWORK : node->timeout_cause;
+		last_login_error = psprintf("connection to server at %s failed: %s", node->server->name, node->message);
+	}
+	else
+	{
+		last_login_failure = Max(node->failure, LOGIN_FAILURE_NETWORK);
+		last_login_error = pg_strdup(node->first_failure ? node->first_failure : node->message);
+	}
+	last_login_has_conflicted = node->has_conflicted;
 }
 
 PGconn *
 ctl_sql_open(const char *conninfo)
 {
-	CtlLogin	login = {0};
-	PGconn	   *ordinary = NULL;	/* the last login as the caller wants it */
+	char	   *error;
+	CtlServers *servers = ctl_servers_parse(conninfo, &error);
+	PGconn	   *connection = NULL;
+	const char *wanted;
+	long		limit_s;
 
-	for (;;)
+	last_login_has_conflicted = false;
+	if (!servers)
 	{
-		PGconn	   *connection = open_once(login.as_walsender && !is_walsender(ordinary) ?
-										   psprintf("%s replication=database", conninfo) : conninfo, &login);
-		CtlRetry	retry = CTL_RETRY_NEVER;
-
-		if (!login.as_walsender)
-		{
-			PQfinish(ordinary);
-			ordinary = connection;
-		}
-		if (last_login_failure != LOGIN_FAILURE_NONE)
-			retry = ctl_connection_judge_login(&login, &last_login_failure);
-
-		/* The error of a full server is that of the ordinary login. */
-		if (connection != ordinary && (retry != CTL_RETRY_NEVER || last_login_failure == LOGIN_FAILURE_FULL))
-			PQfinish(connection);
-		else if (connection != ordinary)
-		{
-			PQfinish(ordinary);
-			return connection;
-		}
-		if (retry == CTL_RETRY_NEVER)
-			return ordinary;
-		if (retry == CTL_RETRY_AFTER_PAUSE)
-			ctl_clock_pause(LOGIN_PAUSE_IF_FULL_US);
+		last_login_failure = LOGIN_FAILURE_NETWORK;
+		last_login_error = error;
+		return NULL;
 	}
+	servers->limits_each_address = true;
+	servers->session_options = pg_strdup(SESSION_OPTIONS);
+	wanted = connstr_option(servers->options, "target_session_attrs");
+	limit_s = servers->connect_timeout_s > 0 ? servers->connect_timeout_s : ctl_sql_connect_timeout();
+
+	/* Here several hosts are alternatives, as they are for libpq. */
+	for (int i = 0; i < servers->count && !connection; i++)
+	{
+		CtlNode		node = {.server = &servers->list[i]};
+
+		servers->list[i].login = connstr_add(SESSION_PARAMETERS, "target_session_attrs", wanted ? wanted : "any");
+		connection = ctl_query_log_in(servers, &node, ctl_clock_now_us() + limit_s * US_PER_S);
+		if (!connection)
+			record_login_failure(&node);
+		ctl_query_end(&node, 1);
+	}
+	PQconninfoFree(servers->options);
+	if (connection)
+		last_login_failure = LOGIN_FAILURE_NONE;
+
+	/* The connection may have the address of one that has timed out. */
+	if (overdue == connection)
+		overdue = NULL;
+	return connection;
 }
 
 LoginFailure
@@ -182,13 +175,159 @@ ctl_sql_connect(const char *host, int port, const char *database, const char *us
 			conninfo = connstr_add(conninfo, keywords[i], values[i]);
 	}
 	connection = ctl_sql_open(conninfo);
-	if (PQstatus(connection) != CONNECTION_OK)
-	{
-		*error = ctl_answer_error(connection);
-		PQfinish(connection);
-		return NULL;
-	}
+	if (!connection)
+		*error = pg_strdup(last_login_error);
 	return connection;
+}
+
+/* ----------
+ * Waiting for an answer
+ * ----------
+ */
+
+void
+ctl_answer_set_timeout(int64 timeout_us)
+{
+	given_us = timeout_us;
+}
+
+/*
+ * Returns the time limit for one answer: --timeout, but not less than a lower
+ * bound.  The bound is higher for a superuser's session, in which the commands
+ * make the local server do work that may take long.
+ */
+int64
+ctl_answer_limit_us(const PGconn *connection)
+{
+	const char *is_superuser = PQparameterStatus(connection, "is_superuser");
+
+	if (given_us < 0)
+		return LONGEST_US;
+	return Max(given_us, is_superuser && strcmp(is_superuser, "on") == 0 ? LONGEST_US : SHORTEST_US);
+}
+
+void
+ctl_answer_expect_work(bool is_expected)
+{
+	expects_work = is_expected;
+}
+
+static char *
+describe_silence(const PGconn *connection, int64 silent_us)
+{
+	return psprintf("the server at %s, port %s, has not answered for %g s", PQhost(connection), PQport(connection),
+					silent_us / 1000 / 1e3);
+}
+
+/*
+ * Returns after how long a silence --timeout ends the whole command, which matters if that is before the limit for the
+ * answer.  The caller does not get a lost connection then, as it might conclude something from that.  The option
+ * does not break off a change that has begun, or its undoing.  However short it is, an answer gets a part of the
+ * time that a login may take.
+ */
+static int64
+find_patience_us(void)
+{
+	if (given_us <= 0 || expects_work || ctl_result_has_changed() || ctl_steps_have_begun())
+		return CTL_WAIT_FOREVER;
+	return Max(given_us, ctl_wait_least_answer_us(ctl_sql_connect_timeout() * US_PER_S));
+}
+
+/* Waits until the server has sent more to the node that has borrowed the connection, or has exceeded its limit. */
+static void
+await_input(CtlNode *node, PGconn *connection)
+{
+	int64		start_us = ctl_clock_now_us();
+	int64		limit_us = ctl_answer_limit_us(connection);
+	int64		patience_us = find_patience_us();
+	CtlWait		wait = ctl_wait_begin(limit_us);
+	bool		has_told = false;
+
+	while (!ctl_query_advance(NULL, node, 1, ctl_clock_now_us() + LOOK_INTERVAL_US))
+	{
+		int64		waited_us = ctl_clock_now_us() - start_us;
+
+		if (waited_us >= limit_us)
+		{
+			overdue = connection;
+			overdue_limit_us = limit_us;
+
+			/* Make libpq see the connection as closed. */
+			(void) shutdown(PQsocket(connection), SHUT_RDWR);
+			(void) ctl_query_advance(NULL, node, 1, 0);
+			return;
+		}
+		if (waited_us >= patience_us)
+		{
+			ctl_wait_give_up(&wait, psprintf("an answer from the server at %s, port %s", PQhost(connection),
+											 PQport(connection)));
+			ctl_fail(describe_silence(connection, patience_us), NULL, ctl_hint(HINT_ALLOW_MORE_TIME));
+		}
+		if (waited_us >= NOTICE_AFTER_US && !has_told)
+		{
+			ctl_say("waiting for an answer from the server at %s, port %s.  It has taken a statement, and is silent.",
+					PQhost(connection), PQport(connection));
+			has_told = true;
+		}
+	}
+}
+
+bool
+ctl_answer_await(PGconn *connection)
+{
+	CtlNode		node = {.owner = CTL_LENT_BY_CALLER,.state = CTL_ASKING,.connection = connection};
+
+	await_input(&node, connection);
+	PQclear(node.result);
+	return PQstatus(connection) == CONNECTION_OK;
+}
+
+PGresult *
+ctl_answer_take(PGconn *connection)
+{
+	CtlNode		node = {0};
+
+	ctl_query_borrow(&node, connection);
+	while (node.state == CTL_ASKING)
+		await_input(&node, connection);
+	return node.result;
+}
+
+bool
+ctl_answer_is_overdue(const PGconn *connection)
+{
+	return connection && connection == overdue && PQstatus(connection) == CONNECTION_BAD;
+}
+
+char *
+ctl_answer_error(const PGconn *connection)
+{
+	if (!connection)
+		return pg_strdup(last_login_error);
+	if (ctl_answer_is_overdue(connection))
+		return describe_silence(connection, overdue_limit_us);
+	return login_failure_text(PQerrorMessage(connection));
+}
+
+/* ----------
+ * Statements
+ * ----------
+ */
+
+PGresult *
+ctl_sql_command(PGconn *connection, const char *command)
+{
+	return PQsendQuery(connection, command) ? ctl_answer_take(connection) : NULL;
+}
+
+static bool
+is_walsender(PGconn *connection)
+{
+	PQconninfoOption *options = PQconninfo(connection);
+	bool		is_set = options && connstr_option(options, "replication") != NULL;
+
+	PQconninfoFree(options);
+	return is_set;
 }
 
 /*

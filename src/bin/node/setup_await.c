@@ -8,7 +8,7 @@
  */
 #include "postgres_fe.h"
 
-#include "bin/client/answer.h"
+#include "bin/client/sql.h"
 #include "bin/client/extension.h"
 #include "bin/cluster/old_words.h"
 #include "bin/cluster/view.h"

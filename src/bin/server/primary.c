@@ -470,7 +470,7 @@ ctl_primary_login(const CtlLocal *local)
 	return ctl_tls_resolve(own_parameters(local), local->data_directory, local->data_directory);
 }
 
-/* Connects to a server with the local primary_conninfo and further parameters.  The connection may have failed. */
+/* Connects to a server with the local primary_conninfo and further parameters.  Returns NULL if that fails. */
 static PGconn *
 connect_with(const CtlLocal *local, const CtlPrimary *primary, const char *parameters)
 {
@@ -481,12 +481,7 @@ connect_with(const CtlLocal *local, const CtlPrimary *primary, const char *param
 PGconn *
 ctl_primary_connect(const CtlLocal *local, const CtlPrimary *primary)
 {
-	PGconn	   *connection = connect_with(local, primary, "dbname=postgres");
-
-	if (PQstatus(connection) == CONNECTION_OK)
-		return connection;
-	PQfinish(connection);
-	return NULL;
+	return connect_with(local, primary, "dbname=postgres");
 }
 
 PGconn *
@@ -494,16 +489,11 @@ ctl_primary_connect_as_receiver(const CtlLocal *local)
 {
 	static const char *const of_server[] = {"host*", "port", "target_session_attrs", NULL};
 	const char *own = ctl_editor_get(ctl_local_editor(local), "primary_conninfo", "");
-	PGconn	   *connection;
 
 	if (ctl_conninfo_get(own, "host")[0] == '\0' && ctl_conninfo_get(own, "hostaddr")[0] == '\0')
 		return NULL;
-	connection = ctl_sql_open(psprintf(TIME_LIMITS " %s %s replication=true", ctl_conninfo_select(own, of_server, true),
-									   ctl_primary_login(local)));
-	if (PQstatus(connection) == CONNECTION_OK)
-		return connection;
-	PQfinish(connection);
-	return NULL;
+	return ctl_sql_open(psprintf(TIME_LIMITS " %s %s replication=true", ctl_conninfo_select(own, of_server, true),
+								 ctl_primary_login(local)));
 }
 
 /* The SQLSTATE for a setting that the server does not have. */

@@ -19,7 +19,7 @@
 /* The servers that a ticket asks are simulated below. */
 #define ctl_query_ask_some ask_simulated_servers
 
-#include "bin/client/answer.h"
+#include "bin/client/sql.h"
 #include "bin/cluster/roster.h"
 #include "bin/cluster/ticket.c"
 #include "bin/lib/steps.h"
@@ -186,7 +186,6 @@ test_a_silent_session_ends_a_command_that_has_changed_nothing(void **state)
 		PGconn	   *connection = PQconnectStart(psprintf("host=127.0.0.1 port=%d user=u", port));
 
 		begin(rows[i].timeout_ms);
-		ctl_answer_begin(connection, 6000 * MS);
 		has_changed = rows[i].has_changed;
 		has_steps = rows[i].has_steps;
 		ctl_answer_expect_work(rows[i].is_work);
@@ -313,6 +312,7 @@ main(void)
 		TABLE_TEST(test_a_ticket_gives_up_only_servers_that_may_be_hung),
 	};
 
+	setenv("PGCONNECT_TIMEOUT", "6", 1);
 	pg_logging_init("test");
 	pg_logging_set_level(PG_LOG_OFF);
 	cmocka_set_message_output(CM_OUTPUT_TAP);

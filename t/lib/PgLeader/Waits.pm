@@ -41,6 +41,7 @@ ask_voters                      603                        a voter to be elected
 await_answer                    603                        the local server to answer
 await_dispensable               603                        the cluster to be able to do without \S+
 await_dispensable               603                        the cluster to be able to do without \S+
+await_input                     603                        an answer from the server at .+
 await_login                     603                        this node to join its cluster
 await_missing                   603                        \S+ to answer
 await_missing                   603                        a node that is restarting
@@ -52,7 +53,6 @@ call_restart                    603                        the primary to grant 
 change_primary                  603                        a primary for PgBouncer
 change_primary                  603                        the successor to become the primary
 clean_up                        603                        the outcome of the switchover
-ctl_answer_await                603                        an answer from the server at .+
 ctl_commands_change_config      603                        all nodes to apply the change
 ctl_commands_repair_login       603                        a leader
 ctl_former_servers_ask          603                        an answer from \S+:.+
