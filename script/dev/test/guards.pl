@@ -27,7 +27,7 @@ my $folder = 'src/test/mutants';
 my $work   = 'build/guards';
 
 my $sources =
-  'src/bin/{init,join,leave,node,reinit,repair_login,run,server,setup,upgrade}/*.c '
+  'src/bin/{init,join,leave,node,reinit,repair_login,roll_call,run,server,setup,upgrade}/*.c '
   . 'src/failover/rejoin/*.c src/common/{clone_*,database_*,start_lock}.c';
 my $tests = $ENV{TEST}
   // 'src/test/{ctl/test_,server/test_{clone,database_names,rejoin,upgrade}}*.c';

@@ -183,6 +183,14 @@ ctl_host_facts_read(const CtlLocal *local, HostLook look)
 	return facts;
 }
 
+bool
+ctl_host_facts_is_set_up(const CtlLocal *local)
+{
+	return ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")) && ctl_identity_node_id(local) >= 0 &&
+		ctl_file_exists(ctl_local_node_file(local, NODE_SECRET_FILE)) &&
+		!ctl_file_exists(ctl_local_node_file(local, JOINING_FILE));
+}
+
 /* ----------
  * The refusals
  * ----------

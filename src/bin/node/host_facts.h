@@ -23,6 +23,9 @@ typedef enum HostLook
 /* Returns the facts.  Fails if a file of the server or the node cannot be examined. */
 extern HostFacts ctl_host_facts_read(const CtlLocal *local, HostLook look);
 
+/* Returns whether the server is a node whose setup is complete. */
+extern bool ctl_host_facts_is_set_up(const CtlLocal *local);
+
 /* Fails if new data would take the place of a member's data that may only be out of sight. */
 extern void ctl_host_facts_check_loss(const CtlSetup *setup, const HostFacts *facts);
 

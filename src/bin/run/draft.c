@@ -198,6 +198,16 @@ ctl_draft_publish(const Run *run)
 	ctl_file_remove(ctl_local_data_file(run->local, DRAFT_FLAG));
 }
 
+/*
+ * Returns whether a draft may be removed.  "last_start" is the text of its postmaster.opts, or NULL.  A server that has
+ * listened on TCP was started by somebody else, and may have data that is needed.
+ */
+static bool
+may_discard(const char *last_start)
+{
+	return !last_start || last_start[0] == '\0' || strstr(last_start, "\"" CTL_NO_TCP_OPTION "\"");
+}
+
 static void
 remove_all_but(const char *directory, const char *const *kept)
 {
@@ -220,7 +230,7 @@ ctl_draft_discard(Run *run)
 
 	if (!ctl_file_exists(flag))
 		return;
-	if (!ctl_run_rules_may_discard(ctl_file_read(ctl_local_data_file(local, "postmaster.opts"), NULL)))
+	if (!may_discard(ctl_file_read(ctl_local_data_file(local, "postmaster.opts"), NULL)))
 		ctl_fail(psprintf("the unfinished database in \"%s\" has been started by other means", local->data_directory),
 				 "It may have data that is needed.", ctl_hint(HINT_SAVE_AND_EMPTY_VOLUME));
 	ctl_say("removing the unfinished database");

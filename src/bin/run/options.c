@@ -26,9 +26,7 @@
 #include "bin/lib/word_list.h"
 #include "bin/node/http_address.h"
 #include "bin/run/run.h"
-#include "bin/server/identity.h"
 #include "bin/server/installation.h"
-#include "bin/server/node_secrets.h"
 #include "bin/server/plan.h"
 #include "bin/server/trial.h"
 
@@ -264,22 +262,6 @@ remove_settings(const CtlSetup *given, const SimpleStringList *lines)
  * ----------
  */
 
-CtlSetup *
-ctl_run_options_begin(const Run *run)
-{
-	CtlSetup   *setup = ctl_setup_begin(run->ctl);
-
-	setup->file = ctl_node_secrets_read(setup->local);
-	if (!setup->file->secret || !setup->file->password)
-		pg_fatal("node directory \"%s\" lacks the secret or the password", setup->local->node_directory);
-	setup->host = run->self->host;
-	setup->pg_port = run->self->port;
-	setup->udp_port = ctl_identity_udp_port(setup->local);
-	setup->is_witness = ctl_editor_get_boolean(ctl_local_editor(setup->local), "pg_leader.witness", false);
-	setup->is_update = true;
-	return setup;
-}
-
 /*
  * Does unix_socket_directories have to be set?  That is so if it is not set,
  * and this user ID or image cannot use PostgreSQL's default directory.
@@ -324,7 +306,7 @@ ctl_run_options_apply(Run *run)
 		if (cell->val[0] != '-')
 			simple_string_list_append(&run->options.settings, cell->val);
 	}
-	setup = ctl_run_options_begin(run);
+	setup = ctl_run_volume_begin_update(run);
 	ctl_installation_find(setup->local, setup->local->version);
 	given = *setup;
 	given.options = &all;

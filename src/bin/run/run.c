@@ -9,7 +9,6 @@
  */
 #include "postgres_fe.h"
 
-#include <netdb.h>
 #include <unistd.h>
 
 #include "bin/cluster/roster.h"
@@ -17,25 +16,19 @@
 #include "bin/lib/address.h"
 #include "bin/lib/clock.h"
 #include "bin/lib/files.h"
-#include "bin/lib/hex.h"
 #include "bin/lib/program.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
+#include "bin/node/host_facts.h"
 #include "bin/node/new_data.h"
 #include "bin/output/hint.h"
 #include "bin/output/say.h"
 #include "bin/run/commands.h"
 #include "bin/run/run.h"
 #include "bin/server/container.h"
-#include "bin/server/identity.h"
 #include "bin/server/installation.h"
 #include "bin/server/node_secrets.h"
 #include "bin/server/postmaster.h"
-#include "common/secret_format.h"
-#include "common/string.h"
-
-#define HOST_CHARACTERS		"abcdefghijklmnopqrstuvwxyz0123456789_.:-"
-#define HOST_MAX_BYTES		253
 
 #define RETRY_MAX_ROUNDS	10
 #define PING_LIMIT_US		(2 * US_PER_S)
@@ -47,192 +40,10 @@
 #define FOUND_SERVER		10
 #define MAY_FOUND			11
 
-#define refuse(hint, ...) \
-	do { \
-		pg_log_error(__VA_ARGS__); \
-		pg_log_error_hint("%s", hint); \
-		exit(CTL_USAGE); \
-	} while (0)
-
-/* What messages call the list of nodes and the file with the secret. */
-#define LIST_NAME(run)		((run)->is_on_host ? "option --nodes" : "PG_LEADER_NODES")
-#define SECRET_NAME(run)	((run)->is_on_host ? "option --secret-file" : "PG_LEADER_SECRET_FILE")
-
-/* ----------
- * The list and the secret
- * ----------
- */
-
-/*
- * Parses the list of nodes into run->nodes, and mixes the list into run->key,
- * the key that signs the datagrams between starting nodes.  Exits if the list
- * is invalid.
- */
-static void
-read_nodes(Run *run, const char *list)
-{
-	const char *hint = ctl_hint(HINT_LIST_ALL_NODES);
-	char	   *rest = pg_strdup(list ? list : "");
-
-	run->nodes = pg_malloc0((strlen(rest) + 1) * sizeof(RunNode));
-	for (char *place = rest; *place != '\0'; place++)
-		*place = (char) pg_ascii_tolower(*place);
-	while (rest)
-	{
-		const char *entry = strsep(&rest, ", \t\n");
-		RunNode    *node = &run->nodes[run->count];
-
-		if (entry[0] == '\0')
-			continue;
-		node->host = ctl_address_split(entry, &node->port);
-		if (node->port == 0 && strcmp(entry, node->host) == 0)
-			(void) ctl_address_split(psprintf(":%s", getenv("PGPORT") ? getenv("PGPORT") : DEF_PGPORT_STR),
-									 &node->port);
-		node->name = ctl_address_join(node->host, node->port);
-		if (node->port == 0 || node->port == PG_UINT16_MAX || node->host[0] == '\0' ||
-			strlen(node->host) > HOST_MAX_BYTES ||
-			node->host[strspn(node->host, HOST_CHARACTERS)] != '\0' ||
-			simple_string_list_member(&run->file->servers, node->name))
-			refuse(hint, "entry \"%s\" of %s is invalid or repeated", entry, LIST_NAME(run));
-		simple_string_list_append(&run->file->servers, node->name);
-		run->key = ctl_hex_sign(run->key, strlen(run->key), node->name);
-		run->count++;
-	}
-
-	/*
-	 * A single node has no other to ask, so it could not distinguish its
-	 * first start from the loss of its data volume.
-	 */
-	if (run->count < 2)
-		refuse(hint, "%s must list at least two nodes", LIST_NAME(run));
-}
-
-/* Sets run->self to an entry that leads to this host, and returns the number of such entries. */
-static int
-find_self_by_address(Run *run)
-{
-	int			matches = 0;
-
-	for (RunNode *node = run->nodes; node < run->nodes + run->count; node++)
-	{
-		if (ctl_address_is_local(node->host))
-		{
-			run->self = node;
-			matches++;
-		}
-	}
-	return matches;
-}
-
-/*
- * Finds this node's entry in the list, by "address" or the host name, and exits
- * unless exactly one matches.  A host may also be listed by one of its
- * addresses.  A node that the list lacks would not be asked whether it has data
- * before a cluster is created, so a second cluster could be created beside its
- * data.
- */
-static void
-find_self(Run *run, const char *address)
-{
-	char		name[NI_MAXHOST] = "";
-	int			matches = 0;
-
-	if (address)
-		strlcpy(name, address, sizeof(name));
-	if (name[0] == '\0')
-		(void) gethostname(name, sizeof(name) - 1);
-	for (RunNode *node = run->nodes; node < run->nodes + run->count; node++)
-	{
-		if (pg_strcasecmp(name, node->name) == 0 ||
-			(pg_strncasecmp(name, node->host, strlen(name)) == 0 && strchr(".", node->host[strlen(name)])))
-		{
-			run->self = node;
-			matches++;
-		}
-	}
-	if (matches == 0 && run->is_on_host && !address)
-		matches = find_self_by_address(run);
-	if (matches != 1)
-		refuse(ctl_hint(HINT_LIST_OWN_ENTRY),
-			   "%s has %s entry for \"%s\"", LIST_NAME(run), matches == 0 ? "no" : "more than one", name);
-	run->self->token = ctl_hex_random();
-	run->self->role = pg_strdup(run->options.role ? run->options.role : "voter");
-	if (run->self == run->nodes && strcmp(run->self->role, "voter") != 0)
-		refuse(ctl_hint(HINT_LIST_VOTER_FIRST), "the first node of %s must be a voter", LIST_NAME(run));
-	run->options.address = run->self->host;
-	run->options.pg_port = run->self->port;
-}
-
-static void
-check_settings(const Run *run)
-{
-	const CtlSetup setup = {.options = &run->options};
-
-	if (ctl_setup_given(&setup, "port") || ctl_setup_given(&setup, "pg_leader.port"))
-		refuse(ctl_hint(HINT_LIST_PORT), "option --set cannot choose a port");
-	for (const SimpleStringListCell *cell = run->options.settings.head; cell; cell = cell->next)
-	{
-		if (strchr(cell->val, '\n'))
-			refuse(ctl_hint(HINT_WRITE_ONE_LINE), "a value of option --set has a line break");
-	}
-}
-
-/*
- * Reads the file at "path", which is a one-line secret or a join file (the
- * secret and the password that "init" writes for new nodes), into run->file.
- * Derives run->key, which signs the datagrams between starting nodes.
- */
-static void
-read_secret(Run *run, const char *path)
-{
-	const char *hint = ctl_hint(HINT_GIVE_SECRET);
-	const CtlSetup setup = {.options = &run->options};
-	const char *name = ctl_setup_given(&setup, "pg_leader.cluster_name");
-	char	   *text = path ? ctl_file_read_input(path) : NULL;
-	CtlJoinFile *file = run->file = pg_malloc0(sizeof(CtlJoinFile));
-
-	if (!path)
-		refuse(hint, "%s must name a file that exists", SECRET_NAME(run));
-	if (!text)
-		refuse(hint, "file \"%s\" of %s does not exist", path, SECRET_NAME(run));
-	if (secret_is_line(text, pg_strip_crlf(text)))
-	{
-		file->cluster_name = name ? name : "pg_leader";
-		file->secret = psprintf("%s\n", text);
-		file->secret_length = strlen(file->secret);
-		file->password = ctl_hex_sign(text, strlen(text), "password");
-	}
-	else if (!ctl_join_file_parse(text, file))
-		refuse(hint, "file \"%s\" is neither one line of %d to %d characters, nor a join file", path,
-			   AUTH_SECRET_MIN_BYTES, AUTH_SECRET_MAX_BYTES);
-	file->servers.head = file->servers.tail = NULL;
-	run->key = ctl_hex_sign(file->secret, file->secret_length, "roll call");
-}
-
-void
-ctl_run_read_arguments(Run *run, Ctl *ctl, const char *nodes, const char *secret_file, const char *address)
-{
-	run->ctl = ctl;
-	run->options = *ctl->local;
-	ctl->local = &run->options;
-	check_settings(run);
-	read_secret(run, secret_file);
-	read_nodes(run, nodes);
-	find_self(run, address);
-}
-
 /* ----------
  * The volume
  * ----------
  */
-
-bool
-ctl_run_is_set_up(const CtlLocal *local)
-{
-	return ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")) && ctl_identity_node_id(local) >= 0 &&
-		ctl_file_exists(ctl_local_node_file(local, NODE_SECRET_FILE)) &&
-		!ctl_file_exists(ctl_local_node_file(local, JOINING_FILE));
-}
 
 /*
  * Records in a file that this node belongs to a cluster, so that it never
@@ -387,20 +198,6 @@ call_roll(Run *run)
 }
 
 /*
- * The ID in this node's own pledge file is reused, since others may have agreed
- * to it at an earlier start.  An ID that names another creator, as it can after
- * a change of the list, is not reused.
- */
-const char *
-ctl_run_choose_creation(const Run *run)
-{
-	const char *pledge = ctl_file_read(ctl_local_node_file(run->local, RUN_PLEDGE_FILE), NULL);
-	const char *own = psprintf("%s/", run->self->name);
-
-	return pledge && strncmp(pledge, own, strlen(own)) == 0 ? pledge : psprintf("%s%s", own, ctl_hex_random());
-}
-
-/*
  * Creates the cluster's first database in a child process, as a draft that no
  * client can reach yet, and records the ID of this attempt to create the
  * cluster.  If that fails, cleans up and ends the program.
@@ -427,7 +224,7 @@ set_up(Run *run)
 	ctl_run_options_announce(run);
 	ctl_new_data_share_failures();
 	if (run->self == run->nodes)
-		run->creation = ctl_run_choose_creation(run);
+		run->creation = ctl_roll_call_choose_creation(run);
 	for (;;)
 	{
 		if (call_roll(run) == FOUND_SERVER)
@@ -455,12 +252,6 @@ set_up(Run *run)
  * ----------
  */
 
-bool
-ctl_run_has_other_secret(const Run *run, const CtlJoinFile *own)
-{
-	return own->secret && strcmp(ctl_join_file_checksum(own), ctl_join_file_checksum(run->file)) != 0;
-}
-
 /*
  * Ends the program if the data volume belongs to another entry of
  * PG_LEADER_NODES: the server would pose as that node, at an address where no
@@ -475,7 +266,7 @@ check_identity(const Run *run)
 	if (own->servers.head && pg_strcasecmp(own->servers.head->val, run->self->name) != 0)
 		ctl_fail(psprintf("the volume is that of %s, but this node is %s", own->servers.head->val, run->self->name),
 				 NULL, ctl_hint(HINT_MOUNT_OWN_VOLUME));
-	if (ctl_run_has_other_secret(run, own))
+	if (ctl_host_list_has_other_secret(run, own))
 	{
 		pg_log_warning("this node keeps its secret, which is not that of PG_LEADER_SECRET_FILE");
 		pg_log_warning_detail("With that file, a node that has lost its volume cannot join.");
@@ -489,8 +280,8 @@ ctl_commands_run(Ctl *ctl)
 	char	   *password = getenv("POSTGRES_PASSWORD");
 
 	ctl_run_process_begin(&run);
-	ctl_run_read_arguments(&run, ctl, getenv("PG_LEADER_NODES"), getenv("PG_LEADER_SECRET_FILE"),
-						   getenv("PG_LEADER_ADDRESS"));
+	ctl_host_list_read(&run, ctl, getenv("PG_LEADER_NODES"), getenv("PG_LEADER_SECRET_FILE"),
+					   getenv("PG_LEADER_ADDRESS"));
 	ctl_draft_read_variables();
 	ctl_volume_owner_prepare(&run);
 	run.local = ctl_local_find(&run.options);
@@ -499,7 +290,7 @@ ctl_commands_run(Ctl *ctl)
 	ctl_run_volume_take(&run);
 
 	require(&run, ctl_draft_discard);
-	if (!ctl_run_is_set_up(run.local))
+	if (!ctl_host_facts_is_set_up(run.local))
 	{
 		set_up(&run);
 		ctl_run_volume_clear_data(&run);

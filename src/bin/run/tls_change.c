@@ -254,7 +254,7 @@ try_to_finish(Run *run, bool reports)
 		report_obstacle(present, wanted, obstacle);
 	if (obstacle)
 		return false;
-	setup = ctl_run_options_begin(run);
+	setup = ctl_run_volume_begin_update(run);
 	plan_parameters(run, setup, wanted, wanted);
 	(void) ctl_access_plan(setup->local, setup->file, setup->options);
 	ctl_plan_next_stage();

@@ -33,6 +33,7 @@
 #include "bin/server/identity.h"
 #include "bin/server/lock_files.h"
 #include "bin/server/node_directory.h"
+#include "bin/server/node_secrets.h"
 #include "bin/server/postmaster.h"
 #include "common/file_perm.h"
 
@@ -229,4 +230,20 @@ ctl_run_volume_take(Run *run)
 	point_to_nested_data(local);
 	ctl_run_volume_clear_data(run);
 	ctl_run_volume_clear_sockets(run);
+}
+
+CtlSetup *
+ctl_run_volume_begin_update(const Run *run)
+{
+	CtlSetup   *setup = ctl_setup_begin(run->ctl);
+
+	setup->file = ctl_node_secrets_read(setup->local);
+	if (!setup->file->secret || !setup->file->password)
+		pg_fatal("node directory \"%s\" lacks the secret or the password", setup->local->node_directory);
+	setup->host = run->self->host;
+	setup->pg_port = run->self->port;
+	setup->udp_port = ctl_identity_udp_port(setup->local);
+	setup->is_witness = ctl_editor_get_boolean(ctl_local_editor(setup->local), "pg_leader.witness", false);
+	setup->is_update = true;
+	return setup;
 }

@@ -63,7 +63,7 @@ ctl_dead_end_find(const Run *run, RunStep step)
 		return dead_end("a listed host has a standby of another database",
 						psprintf("The database that is in use is this host's, and not that of %s.",
 								 list_standbys(run, run->database)), ctl_hint(HINT_CORRECT_LIST_OF_STANDBYS));
-	if (step == STEP_FOLLOW && run->pledge && strcmp(run->pledge, ctl_run_choose_creation(run)) == 0)
+	if (step == STEP_FOLLOW && run->pledge && strcmp(run->pledge, ctl_roll_call_choose_creation(run)) == 0)
 		return dead_end("another host would now create the cluster, but an earlier run has chosen this one",
 						"No host changes its choice by itself, since two clusters could then be created.",
 						ctl_hint_with(HINT_REMOVE_PLEDGES, ctl_local_node_file(local, RUN_PLEDGE_FILE)));

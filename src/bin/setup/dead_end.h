@@ -8,7 +8,7 @@
 #ifndef CTL_DEAD_END_H
 #define CTL_DEAD_END_H
 
-#include "bin/run/run.h"
+#include "bin/roll_call/roll_call.h"
 
 typedef struct DeadEnd
 {

@@ -8,7 +8,7 @@
  * joins that.  A server that merely runs is no sign of a cluster, as it is for "run", because most
  * hosts have a plain one.
  *
- * As long as it finds no cluster, the host takes part in the roll call of run/run.h, with these steps:
+ * As long as it finds no cluster, the host takes part in the roll call (roll_call/roll_call.h):
  *
  * 1. All hosts answer, within one roll call, that they have no database, an unused one, or one in use.
  *    The creator is the one host whose database is in use, or else the first.  Plain standbys have to
@@ -50,7 +50,7 @@
 #include "bin/output/json.h"
 #include "bin/output/result.h"
 #include "bin/output/say.h"
-#include "bin/run/run.h"
+#include "bin/roll_call/roll_call.h"
 #include "bin/server/changes.h"
 #include "bin/server/identity.h"
 #include "bin/server/installation.h"
@@ -100,7 +100,7 @@ answer_for(Run *run, int64 time_us)
 static RunPledge
 find_pledge(const Run *run)
 {
-	return !run->pledge ? PLEDGE_NONE : strcmp(run->pledge, ctl_run_choose_creation(run)) == 0 ?
+	return !run->pledge ? PLEDGE_NONE : strcmp(run->pledge, ctl_roll_call_choose_creation(run)) == 0 ?
 		PLEDGE_OWN : PLEDGE_OTHER;
 }
 
@@ -119,8 +119,8 @@ call_roll(Run *run)
 		answers[i] = run->nodes[i].answer;
 		standby_of[i] = run->nodes[i].standby_of;
 	}
-	step = ctl_run_rules_step(answers, standby_of, run->count, (int) (run->self - run->nodes), run->database,
-							  find_pledge(run));
+	step = ctl_roll_call_rules_step(answers, standby_of, run->count, (int) (run->self - run->nodes), run->database,
+									find_pledge(run));
 	pg_free(standby_of);
 	pg_free(answers);
 	return run->is_addressed ? STEP_WAIT : step;
@@ -301,7 +301,7 @@ check_own_part(const Run *run, const CtlSetup *setup)
 static RunStep
 decide(Run *run, CtlSetup *setup)
 {
-	bool		is_member = ctl_run_is_set_up(run->local);
+	bool		is_member = ctl_host_facts_is_set_up(run->local);
 	bool		holds_port = ctl_identity_node_id(run->local) >= 0 && ctl_postmaster_is_running(run->local);
 	CtlWait		wait = ctl_wait_begin(run->is_dry ? DRY_RUN_LIMIT_US : LIMIT_US);
 	const char *awaited = NULL;
@@ -380,7 +380,7 @@ decide(Run *run, CtlSetup *setup)
 		if (step == STEP_CREATE)
 			return step;
 		if (step == STEP_PLEDGE)
-			ctl_roll_call_pledge(run, ctl_run_choose_creation(run));
+			ctl_roll_call_pledge(run, ctl_roll_call_choose_creation(run));
 		run->has_draft = step >= STEP_PLEDGE;
 		ctl_wait_announce(&wait, awaited);
 	} while (!ctl_wait_is_over(&wait));
@@ -435,7 +435,7 @@ report_difference(const char *option, const char *warning, const char *hint)
 static void
 compare_secret(const Run *run, const CtlSetup *setup)
 {
-	if (ctl_run_has_other_secret(run, setup->file))
+	if (ctl_host_list_has_other_secret(run, setup->file))
 		report_difference("--secret-file", "this node keeps its secret, which is not that of option --secret-file",
 						  ctl_hint_with(HINT_NAME_OR_CHANGE_SECRET, ctl_local_node_file(run->local, NODE_JOIN_FILE)));
 	else if (strcmp(setup->file->password, run->file->password) != 0)
@@ -507,7 +507,7 @@ choose_step(Run *run, CtlSetup *setup)
 	if (ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")))
 		ctl_installation_find(local, local->version);
 	run->pledge = ctl_file_read(ctl_local_node_file(local, RUN_PLEDGE_FILE), NULL);
-	if (ctl_run_is_set_up(local))
+	if (ctl_host_facts_is_set_up(local))
 	{
 		bool		starts = !run->options.replace_data;
 
@@ -541,7 +541,7 @@ ctl_commands_setup(Ctl *ctl)
 
 	if (!ctl->local->nodes)
 		return ctl_without_list_set_up(ctl);
-	ctl_run_read_arguments(run, ctl, ctl->local->nodes, ctl->local->secret_file, ctl->local->address);
+	ctl_host_list_read(run, ctl, ctl->local->nodes, ctl->local->secret_file, ctl->local->address);
 	run->is_dry = ctl->dry_run;
 	setup = ctl_setup_begin(ctl);
 	setup->file = run->file;

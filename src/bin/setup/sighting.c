@@ -15,6 +15,7 @@
 #include "bin/lib/files.h"
 #include "bin/lib/steps.h"
 #include "bin/node/found_data.h"
+#include "bin/node/host_facts.h"
 #include "bin/output/hint.h"
 #include "bin/server/identity.h"
 #include "bin/server/login_error.h"
@@ -73,7 +74,7 @@ is_primary_found(const CtlNode *servers, int count, const void *about)
 static bool
 may_be_node(const CtlLocal *local)
 {
-	return ctl_run_is_set_up(local) ||
+	return ctl_host_facts_is_set_up(local) ||
 		(ctl_identity_node_id(local) >= 0 && ctl_file_exists(ctl_local_node_file(local, JOINING_FILE)));
 }
 
@@ -212,7 +213,7 @@ check_refusals(const Run *run, const CtlSetup *setup, const CtlWait *wait, const
 {
 	const CtlNode *primary = find_refusing(seen, seen->followed);
 
-	if (setup->options->tls[0] != '\0' && ctl_run_is_set_up(run->local))
+	if (setup->options->tls[0] != '\0' && ctl_host_facts_is_set_up(run->local))
 	{
 		const CtlNode *found = find_refusing(seen, find_primary_as_before(run, setup, wait));
 
@@ -231,7 +232,8 @@ ctl_sighting_look(const Run *run, CtlSetup *setup, const CtlWait *wait)
 
 	if (strcmp(setup->file->password, run->file->password) == 0)
 	{
-		if (seen.primary && ctl_run_has_other_secret(run, setup->file) && needs_given_secret(run, setup, seen.primary))
+		if (seen.primary && ctl_host_list_has_other_secret(run, setup->file) &&
+			needs_given_secret(run, setup, seen.primary))
 			setup->file = run->file;
 	}
 	else if (seen.refusal)

@@ -9,7 +9,7 @@
 #define CTL_SIGHTING_H
 
 #include "bin/lib/wait.h"
-#include "bin/run/run.h"
+#include "bin/roll_call/host_list.h"
 
 /* A node that has admitted this host, and does not hold the lease. */
 typedef struct Leaderless

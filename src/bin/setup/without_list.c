@@ -18,7 +18,7 @@
 #include "bin/node/own_settings.h"
 #include "bin/output/hint.h"
 #include "bin/output/result.h"
-#include "bin/run/run.h"
+#include "bin/roll_call/roll_call.h"
 #include "bin/server/changes.h"
 #include "bin/server/identity.h"
 #include "bin/server/installation.h"
@@ -198,7 +198,7 @@ resume_node(const CtlSetup *setup)
 	char	   *error;
 	PGconn	   *connection;
 
-	if (setup->options->replace_data || !ctl_run_is_set_up(local) ||
+	if (setup->options->replace_data || !ctl_host_facts_is_set_up(local) ||
 		ctl_file_exists(ctl_local_node_file(local, CREATING_FILE)))
 		return;
 	ctl_changes_refuse_upgrade(local);

@@ -5,7 +5,7 @@
  *
  * If this broke, there could be two clusters on one list of nodes, or an empty one beside a database that is in use.
  *
- * The hosts decide by the rules of bin/run/rules.c, and otherwise do what setup_command.c, run.c and roll_call.c do.
+ * The hosts decide by the rules of roll_call/rules.c, and otherwise do what setup_command.c, run.c and roll_call.c do.
  * Any step of a host may take any time.  A datagram may be lost, late or repeated.  A host may be cut off, be
  * interrupted, lose its data, or be rebuilt, also while its former self still runs.  Only one host is never
  * rebuilt, which is all that the commands rely on.
@@ -20,7 +20,7 @@
 
 #include <cmocka.h>
 
-#include "bin/run/rules.h"
+#include "bin/roll_call/rules.h"
 
 #define SEEDS			4000
 #define EVENTS			2500
@@ -162,7 +162,7 @@ begin_round(World *world, Host *host)
 		if (node != host->node && !host->is_cut_off)
 			send_datagram(world, question);
 	}
-	host->answers[host->node] = ctl_run_rules_answer(host->volume, pledge_of(host), own_creation(host));
+	host->answers[host->node] = ctl_roll_call_rules_answer(host->volume, pledge_of(host), own_creation(host));
 	host->standby_of[host->node] = standby_of(host);
 }
 
@@ -181,8 +181,8 @@ receive(World *world, Host *host, const Datagram *datagram)
 		}
 		return;
 	}
-	reply.answer = ctl_run_rules_answer(host->volume, pledge_of(host),
-										host->creation[0] != '\0' ? host->creation : datagram->about);
+	reply.answer = ctl_roll_call_rules_answer(host->volume, pledge_of(host),
+											  host->creation[0] != '\0' ? host->creation : datagram->about);
 	if (reply.answer == ANSWER_EMPTY && datagram->token == host->token)
 	{
 		strlcpy(host->pledge, datagram->about, ID_BYTES);
@@ -222,7 +222,7 @@ start(World *world, Host *host)
 	};
 
 	host->activity = host->data == NODE_DATA ? SERVING : CALLING;
-	host->volume = ctl_run_rules_volume(&facts);
+	host->volume = ctl_roll_call_rules_volume(&facts);
 	host->wants_pledges = false;
 	host->token = ++world->last_id;
 	if (world->is_run && host->node == 0)
@@ -270,8 +270,8 @@ finds_cluster(const World *world, const Host *host)
 static void
 end_round_of_setup(World *world, Host *host)
 {
-	RunStep		step = ctl_run_rules_step(host->answers, host->standby_of, world->count, host->node, host->database,
-										  kind_of_pledge(host));
+	RunStep		step = ctl_roll_call_rules_step(host->answers, host->standby_of, world->count, host->node,
+												host->database, kind_of_pledge(host));
 	bool		refuses = step == STEP_REFUSE || step == STEP_LACK_PRIMARY || step == STEP_REFUSE_STANDBY;
 
 	if (step == STEP_PLEDGE)
@@ -287,7 +287,7 @@ end_round_of_run(const World *world, Host *host)
 {
 	for (int node = 0; node < world->count; node++)
 	{
-		if (host->node != 0 || ctl_run_rules_is_obstacle(host->answers[node], host->wants_pledges))
+		if (host->node != 0 || ctl_roll_call_rules_is_obstacle(host->answers[node], host->wants_pledges))
 			return;
 	}
 	if (host->wants_pledges)

@@ -14,7 +14,7 @@
 #include <sys/vfs.h>
 
 #include "bin/node/host_facts.h"
-#include "bin/run/rules.h"
+#include "bin/roll_call/rules.h"
 #include "host_fixture.h"
 
 #define EMPTY			"done: "
@@ -75,7 +75,7 @@ static CtlExit
 tell_answer(Ctl *ctl)
 {
 	const HostFacts facts = ctl_host_facts_read(ctl_local_find(ctl->local), HOST_LOOK_AROUND);
-	RunAnswer	volume = ctl_run_rules_volume(&facts);
+	RunAnswer	volume = ctl_roll_call_rules_volume(&facts);
 
 	if (volume != ANSWER_EMPTY)
 		pg_fatal("the host %s", volume == ANSWER_BOUND ? "is bound" : "has data");

@@ -122,10 +122,10 @@ test_cluster_is_created_only_on_empty_volumes(void **state)
 static void
 test_pledge_does_not_hide_data_or_a_draft(void **state)
 {
-	assert_int_equal(ctl_run_rules_answer(ANSWER_EMPTY, "h2:5432/1", "h1:5432/1"), ANSWER_BOUND);
-	assert_int_equal(ctl_run_rules_answer(ANSWER_IN_USE, "h2:5432/1", "h1:5432/1"), ANSWER_BOUND);
-	assert_int_equal(ctl_run_rules_answer(ANSWER_HAS_DATA, "h2:5432/1", "h1:5432/1"), ANSWER_HAS_DATA);
-	assert_int_equal(ctl_run_rules_answer(ANSWER_PLEDGED, "h2:5432/1", "h1:5432/1"), ANSWER_PLEDGED);
+	assert_int_equal(ctl_roll_call_rules_answer(ANSWER_EMPTY, "h2:5432/1", "h1:5432/1"), ANSWER_BOUND);
+	assert_int_equal(ctl_roll_call_rules_answer(ANSWER_IN_USE, "h2:5432/1", "h1:5432/1"), ANSWER_BOUND);
+	assert_int_equal(ctl_roll_call_rules_answer(ANSWER_HAS_DATA, "h2:5432/1", "h1:5432/1"), ANSWER_HAS_DATA);
+	assert_int_equal(ctl_roll_call_rules_answer(ANSWER_PLEDGED, "h2:5432/1", "h1:5432/1"), ANSWER_PLEDGED);
 }
 
 static int	reporting_socket;
@@ -207,7 +207,7 @@ test_pledges(void **state)
 static CtlExit
 tell_whether_set_up(Ctl *ctl)
 {
-	return ctl_run_is_set_up(begin(ctl)->local) ? CTL_YES : CTL_NO;
+	return ctl_host_facts_is_set_up(begin(ctl)->local) ? CTL_YES : CTL_NO;
 }
 
 static void

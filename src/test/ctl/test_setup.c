@@ -13,7 +13,7 @@
 #include "bin/lib/hex.h"
 #include "bin/node/found_data.h"
 #include "bin/output/result.h"
-#include "bin/run/run.h"
+#include "bin/roll_call/roll_call.h"
 #include "bin/server/access.h"
 #include "bin/server/node_secrets.h"
 #include "bin/setup/commands.h"

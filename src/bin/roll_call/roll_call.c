@@ -7,8 +7,8 @@
  * A datagram is text: the fields below, each followed by a blank, and their
  * signature.  The key depends on the secret and on the list of nodes.  An
  * answer repeats the round of its question, and a request for a pledge (see
- * run.h) or a report of failure repeats the token of an answer, so a late or
- * replayed datagram has no effect.
+ * roll_call.h) or a report of failure repeats the token of an answer, so a late
+ * or replayed datagram has no effect.
  *
  * A plain standby adds STANDBY_SIGN and its system identifier to the word of
  * its answer.  A version that knows nothing of standbys takes that for no answer.
@@ -29,7 +29,7 @@
 #include "bin/node/host_facts.h"
 #include "bin/node/udp_check.h"
 #include "bin/output/say.h"
-#include "bin/run/run.h"
+#include "bin/roll_call/roll_call.h"
 #include "bin/server/control_file.h"
 #include "bin/server/postmaster.h"
 #include "pqexpbuffer.h"
@@ -127,7 +127,7 @@ examine_volume(Run *run)
 
 	run->is_stray_standby = facts.is_plain_standby && !follows_listed_host(run);
 	facts.is_plain_standby &= !run->is_stray_standby;
-	volume = ctl_run_rules_volume(&facts);
+	volume = ctl_roll_call_rules_volume(&facts);
 	run->volume = run->has_draft ? ANSWER_PLEDGED : volume;
 	run->database = volume == ANSWER_IN_USE || facts.is_plain_standby ?
 		strtou64(ctl_control_read(run->local).system_identifier, NULL, 10) : 0;
@@ -176,7 +176,7 @@ ctl_roll_call_begin(Run *run)
 	run->round = ctl_hex_random();
 	for (int i = 0; i < run->count; i++)
 		run->nodes[i].answer = ANSWER_NONE;
-	run->self->answer = ctl_run_rules_answer(run->volume, run->pledge, own_creation(run));
+	run->self->answer = ctl_roll_call_rules_answer(run->volume, run->pledge, own_creation(run));
 }
 
 void
@@ -208,6 +208,20 @@ ctl_roll_call_report_failure(const Run *run)
 	}
 }
 
+/*
+ * The ID in this node's own pledge file is reused, since others may have agreed
+ * to it at an earlier start.  An ID that names another creator, as it can after
+ * a change of the list, is not reused.
+ */
+const char *
+ctl_roll_call_choose_creation(const Run *run)
+{
+	const char *pledge = ctl_file_read(ctl_local_node_file(run->local, RUN_PLEDGE_FILE), NULL);
+	const char *own = psprintf("%s/", run->self->name);
+
+	return pledge && strncmp(pledge, own, strlen(own)) == 0 ? pledge : psprintf("%s%s", own, ctl_hex_random());
+}
+
 void
 ctl_roll_call_pledge(Run *run, const char *creation)
 {
@@ -230,8 +244,8 @@ ctl_roll_call_pledge(Run *run, const char *creation)
 static RunAnswer
 answer_question(Run *run, char *const *fields)
 {
-	RunAnswer	answer = ctl_run_rules_answer(run->volume, run->pledge,
-											  run->creation ? run->creation : fields[FIELD_ABOUT]);
+	RunAnswer	answer = ctl_roll_call_rules_answer(run->volume, run->pledge,
+													run->creation ? run->creation : fields[FIELD_ABOUT]);
 
 	if (answer != ANSWER_EMPTY || strcmp(fields[FIELD_TOKEN], run->self->token) != 0 || run->is_dry)
 		return answer;
@@ -321,7 +335,7 @@ ctl_roll_call_obstacles(const Run *run)
 	initPQExpBuffer(&text);
 	for (const RunNode *node = run->nodes; node < run->nodes + run->count; node++)
 	{
-		if (ctl_run_rules_is_obstacle(node->answer, run->has_draft) &&
+		if (ctl_roll_call_rules_is_obstacle(node->answer, run->has_draft) &&
 			!(run->is_on_host && node->answer == ANSWER_IN_USE))
 			appendPQExpBuffer(&text, "%s%s %s", text.len > 0 ? "; " : "", node == run->self ? "this node" : node->name,
 							  describe_answer(run, node));

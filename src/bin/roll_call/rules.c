@@ -1,19 +1,17 @@
 /*-------------------------------------------------------------------------
  *
  * rules.c
- *		The decisions of "run" and "setup": whether a node is empty, which node creates the cluster, and
- *		which files may be removed from a volume.
+ *		The decisions of "run" and "setup": whether a node is empty, and which node creates the cluster.
  *
  *-------------------------------------------------------------------------
  */
 #include "postgres_fe.h"
 
-#include "bin/run/rules.h"
-#include "bin/server/local.h"
+#include "bin/roll_call/rules.h"
 
 /* A node without data is still bound to its cluster if anything else on its host shows that. */
 RunAnswer
-ctl_run_rules_volume(const HostFacts *facts)
+ctl_roll_call_rules_volume(const HostFacts *facts)
 {
 	if ((facts->has_files && !facts->is_plain && !facts->is_plain_standby) ||
 		facts->is_half_replaced || facts->has_data_elsewhere)
@@ -24,7 +22,7 @@ ctl_run_rules_volume(const HostFacts *facts)
 }
 
 RunAnswer
-ctl_run_rules_answer(RunAnswer volume, const char *pledge, const char *creation)
+ctl_roll_call_rules_answer(RunAnswer volume, const char *pledge, const char *creation)
 {
 	RunAnswer	if_agreed = volume == ANSWER_EMPTY ? ANSWER_PLEDGED : volume;
 
@@ -34,7 +32,7 @@ ctl_run_rules_answer(RunAnswer volume, const char *pledge, const char *creation)
 }
 
 bool
-ctl_run_rules_is_obstacle(RunAnswer answer, bool has_draft)
+ctl_roll_call_rules_is_obstacle(RunAnswer answer, bool has_draft)
 {
 	return answer < (has_draft ? ANSWER_PLEDGED : ANSWER_EMPTY);
 }
@@ -46,8 +44,8 @@ ctl_run_rules_is_obstacle(RunAnswer answer, bool has_draft)
  * A standby answers as an empty node does, since it never creates a cluster.  But only its own database may become one.
  */
 RunStep
-ctl_run_rules_step(const RunAnswer *answers, const uint64 *standby_of, int count, int self, uint64 database,
-				   RunPledge pledge)
+ctl_roll_call_rules_step(const RunAnswer *answers, const uint64 *standby_of, int count, int self, uint64 database,
+						 RunPledge pledge)
 {
 	bool		has_standby = false;
 	bool		has_foreign_standby = false;
@@ -82,11 +80,4 @@ ctl_run_rules_step(const RunAnswer *answers, const uint64 *standby_of, int count
 	if (pledge == PLEDGE_NONE)
 		return STEP_PLEDGE;
 	return have_all_agreed ? STEP_CREATE : STEP_ASK;
-}
-
-/* A server that has listened on TCP was started by somebody else, and may have data that is needed. */
-bool
-ctl_run_rules_may_discard(const char *last_start)
-{
-	return !last_start || last_start[0] == '\0' || strstr(last_start, "\"" CTL_NO_TCP_OPTION "\"");
 }

@@ -1,15 +1,14 @@
 /*-------------------------------------------------------------------------
  *
  * rules.h
- *		The decisions of "run" and "setup": whether a node is empty, which node creates the cluster, and
- *		which files may be removed from a volume.
+ *		The decisions of "run" and "setup": whether a node is empty, and which node creates the cluster.
  *
- * The functions are pure.  run.h explains the terms *draft* and *pledge*.
+ * The functions are pure.  roll_call.h explains the term *pledge*, and run/run.h the term *draft*.
  *
  *-------------------------------------------------------------------------
  */
-#ifndef CTL_RUN_RULES_H
-#define CTL_RUN_RULES_H
+#ifndef CTL_ROLL_CALL_RULES_H
+#define CTL_ROLL_CALL_RULES_H
 
 #include "bin/node/host_rules.h"
 
@@ -53,25 +52,22 @@ typedef enum RunStep
 } RunStep;
 
 /* Returns what the volume holds, disregarding any pledge. */
-extern RunAnswer ctl_run_rules_volume(const HostFacts *facts);
+extern RunAnswer ctl_roll_call_rules_volume(const HostFacts *facts);
 
 /*
  * Returns what a node with that volume answers when asked about "creation", the ID of an attempt to create a
  * cluster.  "pledge" is the text of its pledge file, or NULL.
  */
-extern RunAnswer ctl_run_rules_answer(RunAnswer volume, const char *pledge, const char *creation);
+extern RunAnswer ctl_roll_call_rules_answer(RunAnswer volume, const char *pledge, const char *creation);
 
 /* Returns whether a node's answer keeps the first node from making its draft, or from publishing it. */
-extern bool ctl_run_rules_is_obstacle(RunAnswer answer, bool has_draft);
+extern bool ctl_roll_call_rules_is_obstacle(RunAnswer answer, bool has_draft);
 
 /*
  * Returns the next step of "setup" on node number "self", from the answers of all nodes to one roll call.  "standby_of"
  * has the system identifier of each node that is a plain standby, and otherwise 0.  "database" is that of this node.
  */
-extern RunStep ctl_run_rules_step(const RunAnswer *answers, const uint64 *standby_of, int count, int self,
-								  uint64 database, RunPledge pledge);
+extern RunStep ctl_roll_call_rules_step(const RunAnswer *answers, const uint64 *standby_of, int count, int self,
+										uint64 database, RunPledge pledge);
 
-/* Returns whether a draft may be removed.  "last_start" is the text of its postmaster.opts, or NULL. */
-extern bool ctl_run_rules_may_discard(const char *last_start);
-
-#endif							/* CTL_RUN_RULES_H */
+#endif							/* CTL_ROLL_CALL_RULES_H */
