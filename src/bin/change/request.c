@@ -22,12 +22,8 @@
 /* How long a run waits for the runs on other hosts, unless --timeout is given. */
 #define QUEUE_LIMIT_US			INT64CONST(60000000)
 
-/*
- * Adds the column "cluster_id" to a query.  The ID 0 counts as unknown, since
- * that is the ID of a fixed list of nodes, and a node keeps it until it learns
- * that the membership has been stored.
- */
-#define WITH_CLUSTER_ID			"SELECT *, nullif(" CTL_CLUSTER_ID ", '0') AS cluster_id FROM (%s) AS leader"
+/* Adds the column "cluster_id" to a query. */
+#define WITH_CLUSTER_ID			"SELECT *, " CTL_STORED_CLUSTER_ID " AS cluster_id FROM (%s) AS leader"
 
 /*
  * Callback that ends the wait for answers: have a leader and a majority of

@@ -22,6 +22,12 @@
 CTL_IF_MAY_CALL("pg_leader_get_servers()", "(SELECT cluster_id FROM pg_leader_get_servers() LIMIT 1)", "NULL::text")
 
 /*
+ * The same, but NULL instead of 0, which is the ID of a fixed list of nodes.  This is for commands that have to work
+ * while the membership is being stored, since a node keeps that ID until it learns of the change.
+ */
+#define CTL_STORED_CLUSTER_ID "nullif(" CTL_CLUSTER_ID ", '0')"
+
+/*
  * The definition of the primary, from SQL expressions for the columns of
  * pg_leader_status that have these names.  takes_writes alone would not do: a
  * primary that has run out of disk space or transaction IDs takes no writes,

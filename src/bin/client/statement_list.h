@@ -123,8 +123,9 @@ QUERY(other_servers,
 	  "SELECT host, port FROM pg_leader_get_servers()"
 	  " WHERE node_id <> pg_leader_node_id() AND port > 0")
 QUERY(other_addresses, "SELECT address FROM pg_leader_nodes WHERE NOT is_self")
-GUARD(cluster_id, "SELECT " CTL_CLUSTER_ID " AS cluster_id")
-GUARD(status_for_join, "SELECT " CTL_CLUSTER_ID " AS cluster_id, s.*, " CTL_IS_PROMOTED " FROM pg_leader_status AS s")
+GUARD(cluster_id, "SELECT " CTL_STORED_CLUSTER_ID " AS cluster_id")
+GUARD(status_for_join,
+	  "SELECT " CTL_STORED_CLUSTER_ID " AS cluster_id, s.*, " CTL_IS_PROMOTED " FROM pg_leader_status AS s")
 
 /* This has no row until "init" has given the nodes' role its last privileges. */
 GUARD(status_for_setup,

@@ -9,6 +9,7 @@
 
 #include "bin/client/statement.h"
 #include "bin/cluster/members.h"
+#include "bin/cluster/search.h"
 #include "bin/cluster/view.h"
 #include "bin/lib/clock.h"
 #include "bin/lib/wait.h"
@@ -353,7 +354,8 @@ identify_given(const Ctl *ctl, const CtlNode *reporter)
 		CtlServer  *server = &ctl->servers->list[i];
 
 		if (ctl_view_differs(&ctl->nodes[i], reporter, REPORTER_CLUSTER_NAME) ||
-			ctl_view_differs(&ctl->nodes[i], reporter, MEMBER_CLUSTER_ID))
+			ctl_search_clusters_differ(text_of(&ctl->nodes[i], MEMBER_CLUSTER_ID),
+									   text_of(reporter, MEMBER_CLUSTER_ID)))
 		{
 			is_one_cluster = false;
 			continue;

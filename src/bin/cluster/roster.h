@@ -8,7 +8,7 @@
  * work on the server of this host make their own, from what its files say and with any login.  Such a command then
  * opens a session (client/sql.h) only at a server that has just answered.
  *
- * view.h defines which of the servers is the primary.
+ * search.h decides which of the servers is the primary.
  *
  *-------------------------------------------------------------------------
  */

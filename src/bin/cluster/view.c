@@ -12,6 +12,7 @@
 #include "postgres_fe.h"
 
 #include "bin/client/extension.h"
+#include "bin/cluster/search.h"
 #include "bin/cluster/view.h"
 #include "bin/lib/clock.h"
 #include "common/finding.h"
@@ -317,28 +318,28 @@ ctl_view_some_leads(const CtlNode *nodes, int count, const void *about)
 CtlNode *
 ctl_view_find_primary(const CtlNode *nodes, int count, const CtlNode **rival)
 {
-	const CtlNode *primary = NULL;
+	CtlSearch	search = {0};
 
-	if (rival)
-		*rival = NULL;
 	for (const CtlNode *node = nodes; node < nodes + count; node++)
 	{
-		if (ctl_view_text(node, "is_primary")[0] != 't')
-			continue;
-		if (!primary)
-			primary = node;
-		else if (rival && strcmp(ctl_view_text(node, "started_at"), ctl_view_text(primary, "started_at")) != 0)
-			*rival = node;
+		const CtlClaim claim = {
+			.primary = unconstify(CtlNode *, node),
+			.cluster_id = ctl_view_text(node, "cluster_id"),
+			.instance = ctl_view_text(node, "started_at")
+		};
+
+		if (ctl_view_text(node, "is_primary")[0] == 't')
+			ctl_search_add(&search, &claim);
 	}
-	return unconstify(CtlNode *, primary);
+	if (rival)
+		*rival = search.later.primary;
+	return search.best.primary;
 }
 
 bool
 ctl_view_is_foreign(const CtlNode *node, const char *cluster_id)
 {
-	const char *own = ctl_view_text(node, "cluster_id");
-
-	return own[0] != '\0' && cluster_id[0] != '\0' && strcmp(own, cluster_id) != 0;
+	return ctl_search_clusters_differ(ctl_view_text(node, "cluster_id"), cluster_id);
 }
 
 /* Does another node of the same cluster as the node "reporter" name the same leader as that one? */
@@ -426,7 +427,8 @@ ctl_view_same_cluster(const CtlNode *node, const CtlSummary *summary)
 
 	if (!summary->told_by || node->state != CTL_ANSWERED)
 		return true;
-	if (ctl_view_differs(node, summary->told_by, CTL_STATUS_CLUSTER_ID))
+	if (ctl_search_clusters_differ(ctl_view_field(node, CTL_STATUS_CLUSTER_ID),
+								   ctl_view_field(summary->told_by, CTL_STATUS_CLUSTER_ID)))
 		return false;
 	told = ctl_view_field(summary->told_by, CTL_STATUS_CLUSTER_NAME);
 

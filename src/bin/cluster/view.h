@@ -230,9 +230,10 @@ extern bool ctl_view_some_leads(const CtlNode *nodes, int count,
 								const void *about);
 
 /*
- * Returns the first node whose server is an open primary, or NULL.  The query
- * has to have the columns "is_primary" and "started_at".  Unless "rival" is
- * NULL, *rival is set to a second such server, or to NULL.
+ * Searches the nodes for an open primary (search.h), and returns the first, or
+ * NULL.  The query has to have the columns "is_primary" and "started_at".
+ * Unless "rival" is NULL, *rival is set to a second one that is in conflict
+ * with it, or to NULL.
  *
  * Two clusters can be alike in names, node IDs and terms, so a command refuses
  * to begin if there is a rival.  A rival may also begin to answer later, so

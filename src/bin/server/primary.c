@@ -3,8 +3,8 @@
  * primary.c
  *		Finds the primary for a server of this host.
  *
- * The search lists candidate servers, first those of -h and -p, and asks them all at once
- * (cluster/roster.h).  What it can ask depends on the login that this host has.
+ * The search lists candidate servers, first those of -h and -p, asks them all at once (cluster/roster.h), and
+ * has the answers judged (cluster/search.h).  What it can ask depends on the login that this host has.
  *
  * A server that is to join has the role of the join file, which allows SQL.  Any node can name the
  * leader.  The leader has to be promoted and hold the lease, so there can be no second one.  It need
@@ -22,6 +22,7 @@
 #include "postgres_fe.h"
 
 #include "bin/cluster/roster.h"
+#include "bin/cluster/search.h"
 #include "bin/lib/address.h"
 #include "bin/lib/conninfo.h"
 #include "bin/lib/files.h"
@@ -59,13 +60,13 @@ typedef struct Search
 	LoginFailure failure;
 	const char *note;			/* the note of a node that has answered, but
 								 * has not led to a primary */
+	const char *cluster_name;	/* that of the primary */
 
 	/* Fields for a standby. */
 	const CtlLocal *local;
 	const char *system_identifier;
 	const char *leader;			/* the one that the local server knows */
 	bool		is_given;		/* the other servers are from option -h */
-	PQExpBuffer problems;		/* a line for each server that was rejected */
 } Search;
 
 /* ----------
@@ -179,11 +180,14 @@ add_for_standby(Search *search, const CtlLocalOptions *options, PGconn *own)
 		add_node(search, strsep(&setting, ","), port);
 }
 
-static void
-set_server(CtlPrimary *candidate, const char *server)
+static CtlPrimary *
+make_candidate(const char *server)
 {
+	CtlPrimary *candidate = pg_malloc0(sizeof(CtlPrimary));
+
 	candidate->name = server;
 	candidate->host = ctl_address_split(server, &candidate->port);
+	return candidate;
 }
 
 static CtlNode *
@@ -238,12 +242,13 @@ observe_failure(Search *search, const char *server, LoginFailure failure, const 
 
 /*
  * Connects to the server that a node has named as the leader, at the address that the new node will use.  Returns
- * whether the server confirms that it has been promoted.  Fails if it belongs to another cluster.
+ * it if it confirms that it has been promoted, and otherwise NULL.
  */
-static bool
-ask_for_join(Search *search, CtlPrimary *candidate, const CtlWait *wait)
+static CtlPrimary *
+ask_for_join(Search *search, const char *leader, const CtlWait *wait)
 {
 	int64		limit_us = ctl_wait_answer_limit_us(wait, ctl_roster_default_limit_us());
+	CtlPrimary *candidate = make_candidate(leader);
 	PGresult   *status = NULL;
 	char	   *error = NULL;
 
@@ -255,25 +260,17 @@ ask_for_join(Search *search, CtlPrimary *candidate, const CtlWait *wait)
 		observe_failure(search, candidate->name,
 						ctl_answer_is_overdue(candidate->connection) ? LOGIN_FAILURE_TIMEOUT : ctl_sql_login_failure(),
 						error);
-	if (!ctl_sql_is(status, "is_promoted"))
-		return false;
-	if (strcmp(ctl_sql_text(status, "cluster_name"), search->file->cluster_name) != 0)
-		pg_fatal("server %s belongs to cluster \"%s\", not \"%s\"", candidate->name,
-				 ctl_sql_text(status, "cluster_name"), search->file->cluster_name);
-	return true;
+	search->cluster_name = ctl_sql_text(status, "cluster_name");
+	if (ctl_sql_is(status, "is_promoted"))
+		return candidate;
+	PQfinish(candidate->connection);
+	return NULL;
 }
 
 static bool
 names_leader(const CtlNode *node)
 {
 	return node->state == CTL_ANSWERED && ctl_sql_integer(node->result, "leader_port") != 0;
-}
-
-/* Returns the cluster's ID from an answer, or 0 if the server does not tell it. */
-static uint64
-cluster_of(const PGresult *status)
-{
-	return strtou64(ctl_sql_text(status, "cluster_id"), NULL, 10);
 }
 
 /* A CtlSettled: have most nodes named a leader? */
@@ -285,26 +282,6 @@ is_leader_named(const CtlNode *nodes, int count, const void *about)
 	for (int i = 0; i < count; i++)
 		named += names_leader(&nodes[i]);
 	return named > count / 2;
-}
-
-/* Fails if the servers have named the leaders of different clusters. */
-static void
-refuse_several_clusters(const Search *search, Ctl *roster)
-{
-	const char *first = NULL;
-
-	for (const SimpleStringListCell *cell = search->servers.head; cell; cell = cell->next)
-	{
-		const CtlNode *node = node_of(roster, cell->val);
-
-		if (!names_leader(node) || cluster_of(node->result) == 0)
-			continue;
-		if (!first)
-			first = cell->val;
-		if (cluster_of(node->result) != cluster_of(node_of(roster, first)->result))
-			ctl_fail(psprintf("servers %s and %s belong to different clusters", first, cell->val), NULL,
-					 ctl_hint(HINT_NAME_INTENDED_CLUSTER));
-	}
 }
 
 /* Returns whether any server of the roster is there, even if it refuses the login. */
@@ -320,39 +297,45 @@ has_running_server(Ctl *roster, const CtlWait *wait)
 	return is_found;
 }
 
-/* Asks the listed servers once for the leader, and returns that if it has been promoted, or else NULL. */
+/*
+ * Asks the listed servers once for the leader, and returns that if it has been promoted, or else NULL.  Fails if they
+ * name the leaders of different clusters, or if the primary is not of the join file's cluster.
+ */
 static CtlPrimary *
 search_for_join(Search *search, Ctl *roster, const CtlWait *wait)
 {
 	SimpleStringList leaders = {0};
+	CtlSearch	found = {0};
 
 	search->error = search->note = NULL;
 	ctl_roster_ask(roster, CTL_SQL(status_for_join), wait, is_leader_named);
 	ctl_roster_end(roster);
-	refuse_several_clusters(search, roster);
 	for (const SimpleStringListCell *cell = search->servers.head; cell; cell = cell->next)
 	{
 		const CtlNode *node = node_of(roster, cell->val);
+		CtlClaim	claim = {.name = cell->val,.cluster_id = ctl_sql_text(node->result, "cluster_id")};
 		const char *leader;
-		CtlPrimary *candidate;
 
 		if (node->state == CTL_REFUSED || node->state == CTL_UNREACHABLE)
 			observe_failure(search, cell->val, ctl_roster_failure(node), ctl_roster_error(node));
-		if (node->state != CTL_ANSWERED)
+		if (node->state == CTL_ANSWERED)
+			search->note = psprintf("Server %s reports: %s", cell->val, ctl_sql_text(node->result, "note"));
+		if (!names_leader(node))
 			continue;
-		search->note = psprintf("Server %s reports: %s", cell->val, ctl_sql_text(node->result, "note"));
 		leader = ctl_address_join(ctl_sql_text(node->result, "leader_host"),
 								  ctl_sql_integer(node->result, "leader_port"));
-		if (ctl_sql_integer(node->result, "leader_port") == 0 || simple_string_list_member(&leaders, leader))
-			continue;
+		if (found.result == CTL_FOUND_NONE && !simple_string_list_member(&leaders, leader))
+			claim.primary = ask_for_join(search, leader, wait);
 		simple_string_list_append(&leaders, leader);
-		candidate = pg_malloc0(sizeof(CtlPrimary));
-		set_server(candidate, leader);
-		if (ask_for_join(search, candidate, wait))
-			return candidate;
-		PQfinish(candidate->connection);
+		ctl_search_add(&found, &claim);
 	}
-	return NULL;
+	if (found.result == CTL_FOUND_CONFLICT)
+		ctl_fail(psprintf("servers %s and %s belong to different clusters", found.earlier.name, found.later.name), NULL,
+				 ctl_hint(HINT_NAME_INTENDED_CLUSTER));
+	if (found.result == CTL_FOUND_PRIMARY && strcmp(search->cluster_name, search->file->cluster_name) != 0)
+		pg_fatal("server %s belongs to cluster \"%s\", not \"%s\"", ((CtlPrimary *) found.best.primary)->name,
+				 search->cluster_name, search->file->cluster_name);
+	return found.best.primary;
 }
 
 /*
@@ -523,39 +506,42 @@ ctl_primary_show(const CtlPrimary *primary, const char *name)
 	return value ? value : "";
 }
 
-/* Returns the ID of the local node's cluster, or 0 if it stores no membership, or the cluster was given up. */
-static uint64
+/* Returns the ID of the local node's cluster, or NULL if it stores no membership, or the cluster was given up. */
+static const char *
 own_cluster(const CtlLocal *local)
 {
 	const CtlStoredState *state = ctl_stored_state_read(ctl_identity_state_directory(local));
 	const MemberList *list = state ? ctl_stored_state_members(state) : NULL;
 
-	return list && !membership_is_given_up(&list->membership) ? list->membership.cluster_id : 0;
+	if (!list || membership_is_given_up(&list->membership) || list->membership.cluster_id == 0)
+		return NULL;
+	return psprintf(UINT64_FORMAT, list->membership.cluster_id);
 }
 
 /*
- * Sets candidate->may_be_foreign.  Returns NULL, or a phrase that says why the server is passed over.  A
- * cluster that was set up by hand may lack the extension, or a login for SQL, and then there is no ID to compare.
+ * Enters the candidate's cluster into its claim.  Returns NULL, or a phrase that says why the server is passed over.
+ * A cluster that was set up by hand may lack the extension, or a login for SQL, and then there is no ID to compare.
  */
 static const char *
-compare_cluster(const Search *search, CtlPrimary *candidate)
+compare_cluster(const Search *search, const CtlPrimary *candidate, CtlClaim *claim)
 {
-	uint64		own_id = own_cluster(search->local);
+	const char *own_id = own_cluster(search->local);
 	PGconn	   *connection;
 	const PGresult *status = NULL;
 	const char *problem = NULL;
 
-	if (own_id == 0)
+	if (!own_id)
 		return NULL;
-	connection = connect_with(search->local, candidate, "dbname=postgres");
-	if (PQstatus(connection) != CONNECTION_OK)
+	connection = ctl_primary_connect(search->local, candidate);
+	if (!connection)
 		problem = LOGIN_FAILURE_IS_LASTING(ctl_sql_login_failure()) ? NULL : ctl_answer_error(connection);
 	else if ((status = ctl_sql_try(connection, CTL_SQL(cluster_id), NULL)) == NULL)
 		problem = ctl_answer_error(connection);
-	else if (cluster_of(status) != 0 && cluster_of(status) != own_id)
-		problem = "it is of another cluster; to enter that, use \"pg_leaderctl setup --secret-file=FILE\"";
-	candidate->may_be_foreign = !status || cluster_of(status) != own_id;
 	PQfinish(connection);
+	claim->cluster_id = ctl_sql_text(status, "cluster_id");
+	claim->may_be_foreign = strcmp(claim->cluster_id, own_id) != 0;
+	if (ctl_search_clusters_differ(claim->cluster_id, own_id))
+		return "it is of another cluster; to enter that, use \"pg_leaderctl setup --secret-file=FILE\"";
 	return problem;
 }
 
@@ -564,7 +550,7 @@ compare_cluster(const Search *search, CtlPrimary *candidate)
  * why not.
  */
 static const char *
-find_problem(const Search *search, CtlPrimary *candidate)
+find_problem(const Search *search, CtlPrimary *candidate, CtlClaim *claim)
 {
 	PGconn	   *connection = candidate->connection = connect_with(search->local, candidate, "replication=true");
 	const char *in_hot_standby;
@@ -596,41 +582,8 @@ find_problem(const Search *search, CtlPrimary *candidate)
 	if (candidate->node_id < 0 || strcmp(candidate->name, search->leader) == 0 ||
 		(search->is_given && !search->servers.head->next))
 		return NULL;
-	problem = compare_cluster(search, candidate);
+	problem = compare_cluster(search, candidate, claim);
 	return search->is_given ? NULL : problem;
-}
-
-/*
- * Returns whether the candidate is the primary.  If not, adds a line with the reason to search->problems.  "node"
- * has the outcome of a login at that server.
- */
-static bool
-ask_for_standby(Search *search, const CtlNode *node, CtlPrimary *candidate)
-{
-	const char *problem = node->state == CTL_ANSWERED ? find_problem(search, candidate) : ctl_roster_error(node);
-
-	if (problem)
-		appendPQExpBuffer(search->problems, "%s%s: %.*s", search->problems->len > 0 ? "\n" : "",
-						  candidate->name, (int) strcspn(problem, "\n"), problem);
-	return !problem;
-}
-
-/*
- * Returns, of two servers that both claim to be the primary, the one with the later timeline, and disconnects
- * from the other.  That is safe if both are nodes of one cluster, as the former primary is about to become a
- * standby.  Otherwise it fails, unless the two are the same server.
- */
-static CtlPrimary *
-choose(CtlPrimary *one, CtlPrimary *other)
-{
-	CtlPrimary *later = other->timeline > one->timeline ? other : one;
-
-	if ((one->node_id < 0 || other->node_id < 0 || one->may_be_foreign != other->may_be_foreign) &&
-		(one->port != other->port || strcmp(PQhostaddr(one->connection), PQhostaddr(other->connection)) != 0))
-		ctl_fail(psprintf("servers %s and %s are both primaries of this database", one->name, other->name), NULL,
-				 ctl_hint(HINT_STOP_OTHER_PRIMARIES));
-	PQfinish(later == one ? other->connection : one->connection);
-	return later;
 }
 
 /* ----------
@@ -660,24 +613,44 @@ try_logins(const Search *search, const CtlWait *wait)
 	return roster;
 }
 
-/* Asks each listed server once whether it is the primary for this standby, and returns that, or NULL. */
+/*
+ * Asks each listed server once whether it is the primary for this standby, and returns that, or NULL.  Adds a line to
+ * "problems" for each that is not.
+ */
 static CtlPrimary *
-search_for_standby(Search *search, const CtlWait *wait)
+search_for_standby(const Search *search, const CtlWait *wait, PQExpBuffer problems)
 {
 	Ctl		   *roster = try_logins(search, wait);
-	CtlPrimary *found = NULL;
+	CtlSearch	found = {0};
 
 	for (const SimpleStringListCell *cell = search->servers.head; cell; cell = cell->next)
 	{
-		CtlPrimary *candidate = pg_malloc0(sizeof(CtlPrimary));
+		const CtlNode *node = node_of(roster, cell->val);
+		CtlPrimary *candidate = make_candidate(cell->val);
+		const CtlPrimary *former = found.best.primary;
+		CtlClaim	claim = {.primary = candidate,.name = cell->val};
+		const char *problem = node->state == CTL_ANSWERED ? find_problem(search, candidate, &claim) :
+		ctl_roster_error(node);
 
-		set_server(candidate, cell->val);
-		if (ask_for_standby(search, node_of(roster, cell->val), candidate))
-			found = found ? choose(found, candidate) : candidate;
+		if (problem)
+			appendPQExpBuffer(problems, "%s%s: %.*s", problems->len > 0 ? "\n" : "", cell->val,
+							  (int) strcspn(problem, "\n"), problem);
 		else
+		{
+			claim.instance = ctl_address_join(PQhostaddr(candidate->connection), candidate->port);
+			claim.timeline = candidate->timeline;
+			claim.can_be_deposed = candidate->node_id >= 0;
+			ctl_search_add(&found, &claim);
+		}
+		if (found.result == CTL_FOUND_CONFLICT)
+			ctl_fail(psprintf("servers %s and %s are both primaries of this database", found.earlier.name,
+							  found.later.name), NULL, ctl_hint(HINT_STOP_OTHER_PRIMARIES));
+		if (found.best.primary != candidate)
 			PQfinish(candidate->connection);
+		else if (former)
+			PQfinish(former->connection);
 	}
-	return found;
+	return found.best.primary;
 }
 
 /*
@@ -694,10 +667,9 @@ read_configuration(CtlPrimary *server)
 CtlPrimary *
 ctl_primary_open_standby(const char *host, int port, const CtlJoinFile *file, const char *tls)
 {
-	CtlPrimary *standby = pg_malloc0(sizeof(CtlPrimary));
+	CtlPrimary *standby = make_candidate(ctl_address_join(host, port));
 	char	   *error;
 
-	set_server(standby, ctl_address_join(host, port));
 	standby->connection = ctl_sql_connect(host, port, "postgres", NODE_ROLE, file->password, tls, &error);
 	if (standby->connection && read_configuration(standby))
 		return standby;
@@ -763,15 +735,12 @@ CtlPrimary *
 ctl_primary_find_for_standby(const Ctl *ctl, const CtlLocal *local, PGconn *own, const CtlWait *wait,
 							 char **problems)
 {
-	Search		search = {
-		.local = local,
-		.system_identifier = ctl_control_read(local).system_identifier,
-		.problems = createPQExpBuffer(),
-	};
+	Search		search = {.local = local,.system_identifier = ctl_control_read(local).system_identifier};
+	PQExpBuffer lines = createPQExpBuffer();
 	CtlPrimary *primary;
 
 	add_for_standby(&search, ctl->local, own);
-	primary = search_for_standby(&search, wait);
-	*problems = search.problems->data;
+	primary = search_for_standby(&search, wait, lines);
+	*problems = lines->data;
 	return primary;
 }

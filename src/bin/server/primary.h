@@ -36,8 +36,6 @@ typedef struct CtlPrimary
 	/* These are set only by ctl_primary_find_for_standby(). */
 	int			node_id;		/* -1 if pg_leader does not manage its
 								 * failover */
-	bool		may_be_foreign; /* it was asked for its cluster, and has not
-								 * named that of this node */
 } CtlPrimary;
 
 /*

@@ -216,7 +216,7 @@ look(CtlZoneMove *move, CtlSettled settled)
 		 * Two primaries of one cluster have merely answered before and after
 		 * a failover, so a retry helps then.
 		 */
-		is_final = ctl_view_differs(rival, primary, OWN_CLUSTER_ID);
+		is_final = ctl_view_is_foreign(rival, ctl_view_text(primary, "cluster_id"));
 		return refuse(move, NULL, ctl_hint(HINT_NAME_ONE_CLUSTER), "more than one server accepts writes");
 	}
 	if (!primary)

@@ -22,7 +22,7 @@ ctl_sql_open(const char *conninfo)
 {
 	bool		is_refused = holds("SQL is refused") && strstr(conninfo, "dbname=");
 
-	return (PGconn *) (is_refused ? "login" : ctl_conninfo_get(conninfo, "host"));
+	return is_refused ? NULL : (PGconn *) ctl_conninfo_get(conninfo, "host");
 }
 
 PGconn *
@@ -367,7 +367,7 @@ test_primary_of_a_standby(void **state)
 	};
 	static const char *const member[] = {
 		"link data/pg_leader to node/state", "write state of cluster 7, node 1, roles voter voter voter",
-		OF_CLUSTER("h0", "7"), OF_CLUSTER("h2", "8"), "login is lost", NULL
+		OF_CLUSTER("h0", "7"), OF_CLUSTER("h2", "8"), NULL
 	};
 	static const Case of_member[] = {
 		CASE("the primary of this node's cluster is taken",
@@ -380,6 +380,8 @@ test_primary_of_a_standby(void **state)
 			 FOUND("h0"), IS_PRIMARY("h2"), SYSTEM("h2", "42", "4")),
 		CASE("a copy that --host names is refused while this node has a leader",
 			 TWO_PRIMARIES, IS_PRIMARY("h2"), SYSTEM("h2", "42", "4"), LEADER("h0"), "--host=h2"),
+		CASE("two copies that --host names are refused",
+			 TWO_PRIMARIES, IS_PRIMARY("h2"), OF_CLUSTER("h0", "9"), "--host=h0,h2"),
 		CASE("a failed query does not pass for this cluster's ID",
 			 "refused: h0:5432: The server has refused", "answer cluster_id with an error"),
 		CASE("nor does a login that fails for the moment",
