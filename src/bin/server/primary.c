@@ -47,7 +47,7 @@
 
 typedef struct Search
 {
-	SimpleStringList servers;	/* the candidates, as HOST:PORT */
+	Ctl		   *roster;			/* the candidates */
 
 	/*
 	 * Fields for a server that is to join.  Of all failed logins, the most
@@ -74,17 +74,12 @@ typedef struct Search
  * ----------
  */
 
-/*
- * Adds a server to those that the search for the primary will ask, unless its address is incomplete or it is
- * listed already.
- */
+/* Adds a server to those that the search for the primary will ask, unless its address is incomplete. */
 static void
 add_server(Search *search, const char *host, int port)
 {
-	const char *server = ctl_address_join(host, port);
-
-	if (host[0] != '\0' && port > 0 && !simple_string_list_member(&search->servers, server))
-		simple_string_list_append(&search->servers, server);
+	if (host[0] != '\0' && port > 0)
+		(void) ctl_roster_node(search->roster, host, port);
 }
 
 /*
@@ -115,7 +110,12 @@ static void
 add_from_file(Search *search, const CtlJoinFile *file)
 {
 	for (const SimpleStringListCell *cell = file->servers.head; cell; cell = cell->next)
-		simple_string_list_append(&search->servers, cell->val);
+	{
+		int			port;
+		const char *host = ctl_address_split(cell->val, &port);
+
+		(void) ctl_roster_node(search->roster, host, port);
+	}
 }
 
 /*
@@ -151,7 +151,7 @@ add_for_standby(Search *search, const CtlLocalOptions *options, PGconn *own)
 	rows = own ? ctl_sql_try(own, CTL_SQL(leader_address), NULL) : NULL;
 	if (rows)
 		add_server(search, ctl_sql_text(rows, "leader_host"), ctl_sql_integer(rows, "leader_port"));
-	search->leader = search->servers.head ? search->servers.head->val : "";
+	search->leader = search->roster->count > 0 ? search->roster->nodes->server->name : "";
 	search->is_given = options->hosts != NULL;
 
 	/*
@@ -160,7 +160,7 @@ add_for_standby(Search *search, const CtlLocalOptions *options, PGconn *own)
 	 */
 	if (options->hosts)
 		add_given(search, options->hosts, options->ports, port);
-	if (search->servers.head)
+	if (search->roster->count > 0)
 		return;
 
 	if (ctl_file_exists(join_file))
@@ -188,25 +188,6 @@ make_candidate(const char *server)
 	candidate->name = server;
 	candidate->host = ctl_address_split(server, &candidate->port);
 	return candidate;
-}
-
-static CtlNode *
-node_of(Ctl *roster, const char *server)
-{
-	int			port;
-	const char *host = ctl_address_split(server, &port);
-
-	return ctl_roster_node(roster, host, port);
-}
-
-static Ctl *
-make_roster(const Search *search, const char *login, int64 limit_us)
-{
-	Ctl		   *roster = ctl_roster_make(login, limit_us);
-
-	for (const SimpleStringListCell *cell = search->servers.head; cell; cell = cell->next)
-		(void) node_of(roster, cell->val);
-	return roster;
 }
 
 /*
@@ -302,24 +283,24 @@ has_running_server(Ctl *roster, const CtlWait *wait)
  * name the leaders of different clusters, or if the primary is not of the join file's cluster.
  */
 static CtlPrimary *
-search_for_join(Search *search, Ctl *roster, const CtlWait *wait)
+search_for_join(Search *search, const CtlWait *wait)
 {
+	Ctl		   *roster = search->roster;
 	SimpleStringList leaders = {0};
 	CtlSearch	found = {0};
 
 	search->error = search->note = NULL;
 	ctl_roster_ask(roster, CTL_SQL(status_for_join), wait, is_leader_named);
 	ctl_roster_end(roster);
-	for (const SimpleStringListCell *cell = search->servers.head; cell; cell = cell->next)
+	for (const CtlNode *node = roster->nodes; node < roster->nodes + roster->count; node++)
 	{
-		const CtlNode *node = node_of(roster, cell->val);
-		CtlClaim	claim = {.name = cell->val,.cluster_id = ctl_sql_text(node->result, "cluster_id")};
+		CtlClaim	claim = {.name = node->server->name,.cluster_id = ctl_sql_text(node->result, "cluster_id")};
 		const char *leader;
 
 		if (node->state == CTL_REFUSED || node->state == CTL_UNREACHABLE)
-			observe_failure(search, cell->val, ctl_roster_failure(node), ctl_roster_error(node));
+			observe_failure(search, claim.name, ctl_roster_failure(node), ctl_roster_error(node));
 		if (node->state == CTL_ANSWERED)
-			search->note = psprintf("Server %s reports: %s", cell->val, ctl_sql_text(node->result, "note"));
+			search->note = psprintf("Server %s reports: %s", claim.name, ctl_sql_text(node->result, "note"));
 		if (!names_leader(node))
 			continue;
 		leader = ctl_address_join(ctl_sql_text(node->result, "leader_host"),
@@ -580,7 +561,7 @@ find_problem(const Search *search, CtlPrimary *candidate, CtlClaim *claim)
 		(!ctl_local_is_standby(search->local) || !ctl_postmaster_is_running(search->local)))
 		return "it has the ID of this node";
 	if (candidate->node_id < 0 || strcmp(candidate->name, search->leader) == 0 ||
-		(search->is_given && !search->servers.head->next))
+		(search->is_given && search->roster->count == 1))
 		return NULL;
 	problem = compare_cluster(search, candidate, claim);
 	return search->is_given ? NULL : problem;
@@ -592,25 +573,24 @@ find_problem(const Search *search, CtlPrimary *candidate, CtlClaim *claim)
  */
 
 /*
- * Logs in at all listed servers, and returns the roster with the outcomes.  It is kept as long as the list stays
- * the same, since it knows which servers were silent.
+ * Logs in at all servers of the roster, and returns the roster with the outcomes.  That is the one of the last call if
+ * the login and the servers are the same, since it knows which of them were silent.
  */
-static Ctl *
-try_logins(const Search *search, const CtlWait *wait)
+static const Ctl *
+try_logins(Ctl *roster, const CtlWait *wait)
 {
-	static Ctl *roster = NULL;
-	static const char *roster_key = "";
-	const char *login = psprintf("%s replication=true", ctl_primary_login(search->local));
-	const char *key = login;
+	static Ctl *kept = NULL;
+	static const char *kept_key = NULL;
+	const char *key = roster->node_login;
 
-	for (const SimpleStringListCell *cell = search->servers.head; cell; cell = cell->next)
-		key = psprintf("%s %s", key, cell->val);
-	if (strcmp(key, roster_key) != 0)
-		roster = make_roster(search, login, CONNECT_TIMEOUT_S * US_PER_S);
-	roster_key = key;
-	ctl_roster_ask(roster, NULL, wait, NULL);
-	ctl_roster_end(roster);
-	return roster;
+	for (int i = 0; i < roster->count; i++)
+		key = psprintf("%s %s", key, roster->nodes[i].server->name);
+	if (!kept_key || strcmp(key, kept_key) != 0)
+		kept = roster;
+	kept_key = key;
+	ctl_roster_ask(kept, NULL, wait, NULL);
+	ctl_roster_end(kept);
+	return kept;
 }
 
 /*
@@ -620,20 +600,19 @@ try_logins(const Search *search, const CtlWait *wait)
 static CtlPrimary *
 search_for_standby(const Search *search, const CtlWait *wait, PQExpBuffer problems)
 {
-	Ctl		   *roster = try_logins(search, wait);
+	const Ctl  *roster = try_logins(search->roster, wait);
 	CtlSearch	found = {0};
 
-	for (const SimpleStringListCell *cell = search->servers.head; cell; cell = cell->next)
+	for (const CtlNode *node = roster->nodes; node < roster->nodes + roster->count; node++)
 	{
-		const CtlNode *node = node_of(roster, cell->val);
-		CtlPrimary *candidate = make_candidate(cell->val);
+		CtlPrimary *candidate = make_candidate(node->server->name);
 		const CtlPrimary *former = found.best.primary;
-		CtlClaim	claim = {.primary = candidate,.name = cell->val};
+		CtlClaim	claim = {.primary = candidate,.name = candidate->name};
 		const char *problem = node->state == CTL_ANSWERED ? find_problem(search, candidate, &claim) :
 		ctl_roster_error(node);
 
 		if (problem)
-			appendPQExpBuffer(problems, "%s%s: %.*s", problems->len > 0 ? "\n" : "", cell->val,
+			appendPQExpBuffer(problems, "%s%s: %.*s", problems->len > 0 ? "\n" : "", claim.name,
 							  (int) strcspn(problem, "\n"), problem);
 		else
 		{
@@ -684,21 +663,20 @@ ctl_primary_find_for_join(const Ctl *ctl, const CtlJoinFile *file, const char *t
 	const CtlLocalOptions *options = ctl->local;
 	Search		search = {.file = file,.tls = tls};
 	CtlWait		wait = ctl_wait_begin(CTL_PRIMARY_LIMIT_US);
-	Ctl		   *roster;
 	int			port;
 	const char *login = connstr_add(psprintf("%s user=" NODE_ROLE " dbname=postgres", tls), "password", file->password);
 	const char *first_host = ctl_address_split(file->servers.head->val, &port);
 	CtlPrimary *primary;
 	int			tls_failures = 0;
 
+	search.roster = ctl_roster_make(login, ctl_roster_default_limit_us());
 	if (options->hosts || options->ports)
 		add_given(&search, options->hosts ? options->hosts : first_host, options->ports, port);
 
 	/* The servers of the file may be of another cluster than those of -h. */
-	if (!search.servers.head || !has_running_server(make_roster(&search, login, ctl_roster_default_limit_us()), &wait))
+	if (search.roster->count == 0 || !has_running_server(search.roster, &wait))
 		add_from_file(&search, file);
-	roster = make_roster(&search, login, ctl_roster_default_limit_us());
-	while ((primary = search_for_join(&search, roster, &wait)) == NULL)
+	while ((primary = search_for_join(&search, &wait)) == NULL)
 	{
 		bool		fails_in_tls = search.error && search.failure == LOGIN_FAILURE_TLS && !search.note;
 		bool		is_lasting = search.error && LOGIN_FAILURE_IS_LASTING(search.failure);
@@ -739,6 +717,8 @@ ctl_primary_find_for_standby(const Ctl *ctl, const CtlLocal *local, PGconn *own,
 	PQExpBuffer lines = createPQExpBuffer();
 	CtlPrimary *primary;
 
+	search.roster = ctl_roster_make(psprintf("%s replication=true", ctl_primary_login(local)),
+									CONNECT_TIMEOUT_S * US_PER_S);
 	add_for_standby(&search, ctl->local, own);
 	primary = search_for_standby(&search, wait, lines);
 	*problems = lines->data;

@@ -56,7 +56,10 @@ PQhostaddr(const PGconn *conn)
 Ctl *
 ctl_roster_make(const char *login, int64 limit_us)
 {
-	return pg_malloc0(sizeof(Ctl));
+	Ctl		   *roster = pg_malloc0(sizeof(Ctl));
+
+	roster->node_login = login;
+	return roster;
 }
 
 CtlNode *
@@ -64,12 +67,13 @@ ctl_roster_node(Ctl *roster, const char *host, int port)
 {
 	CtlServer  *server = pg_malloc0(sizeof(CtlServer));
 
+	server->host = pg_strdup(host);
+	server->name = psprintf("%s:%d", host, port);
 	for (int i = 0; i < roster->count; i++)
 	{
-		if (strcmp(roster->nodes[i].server->host, host) == 0)
+		if (strcmp(roster->nodes[i].server->name, server->name) == 0)
 			return &roster->nodes[i];
 	}
-	server->host = pg_strdup(host);
 	roster->nodes = pg_realloc(roster->nodes, (roster->count + 1) * sizeof(CtlNode));
 	memset(&roster->nodes[roster->count], 0, sizeof(CtlNode));
 	roster->nodes[roster->count].server = server;
