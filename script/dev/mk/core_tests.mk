@@ -97,10 +97,12 @@ $(CTL_TESTS:%=%.o) $(CTL_OBJS): CFLAGS += $(SERVER_CFLAGS) -DFRONTEND -Dpg_log_g
 	-DUSE_ASSERT_CHECKING -DPG_LEADER_VERSION='"0.0"' -DPG_LEADER_MEMBERS='{"", 0, 0}'
 
 # To instrument these takes longer than all their tests, so only
-# "check_core.sh commands" does, in a BUILD of its own.
+# "check_core.sh commands" does, in a BUILD of its own.  The tests of the
+# upgrade include its sources, and are always instrumented.
 ifndef SANITIZE_CTL
-$(CTL_TESTS:%=%.o) $(CTL_OBJS): CFLAGS += -fno-sanitize=all
-$(CTL_TESTS): private CFLAGS += -fno-sanitize=all
+PLAIN_CTL_TESTS := $(filter-out $(BUILD)/test/ctl/test_upgrade_%,$(CTL_TESTS))
+$(PLAIN_CTL_TESTS:%=%.o) $(CTL_OBJS): CFLAGS += -fno-sanitize=all
+$(PLAIN_CTL_TESTS): private CFLAGS += -fno-sanitize=all
 endif
 
 # Another PostgreSQL has other headers.
@@ -123,11 +125,9 @@ $(CTL_TESTS): %: %.o $(BUILD)/ctl.a
 $(CTL_TESTS): LIBRARIES := -lpgfeutils $(PG_LIBS)
 
 # The reads of these can be made to fail; see src/test/ctl/read_faults.h.
-UPGRADE_TESTS := $(filter $(BUILD)/test/server/test_upgrade_%,$(SERVER_TESTS))
 WRAPPED := access fopen lstat nftw open opendir pread read readdir readlink realpath scandir stat statvfs \
 	fsync_fname fsync_parent_path pg_mkdir_p rmtree
-$(UPGRADE_TESTS): $(BUILD)/frontend/test/ctl/read_faults.o
-$(CTL_TESTS) $(UPGRADE_TESTS): LDFLAGS += $(WRAPPED:%=-Xlinker --wrap=%) -u read_faults
+$(CTL_TESTS): LDFLAGS += $(WRAPPED:%=-Xlinker --wrap=%) -u read_faults
 
 # script/dev/test/guards.pl sets SWITCH to a further object.
 $(TESTS): $(SWITCH)

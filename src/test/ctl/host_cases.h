@@ -69,6 +69,8 @@ run_in_child(CtlExit (*command) (Ctl *ctl), int output)
 		.stop_in_turn = fact("--stop-in-turn", NULL),
 		.ports = fact("--port", NULL),
 		.hosts = fact("--host", NULL),
+		.unit = fact("--unit", NULL),
+		.undo = holds("--undo"),
 		.force = holds("--force"),
 		.discard_unlogged = holds("--discard-unlogged"),
 		.wal_directory = holds("--waldir") ? on_host(fact("--waldir", NULL)) : NULL
@@ -106,21 +108,19 @@ run_in_child(CtlExit (*command) (Ctl *ctl), int output)
 	exit(command(&ctl));
 }
 
-/* Runs a command on the host, and returns its outcome. */
+/* Runs a command on the host, and returns what it has printed.  *status is set as by waitpid(). */
 static const char *
-host_run(CtlExit (*command) (Ctl *ctl))
+host_execute(CtlExit (*command) (Ctl *ctl), int *status)
 {
-	uint64		before = digest_of(".");
 	FILE	   *output = tmpfile();
 	static char text[65536];
 	pid_t		child;
-	int			status;
 
 	first_data_digest = digest_of("data");
 	fflush(NULL);
 	if ((child = fork()) == 0)
 		run_in_child(command, fileno(output));
-	assert_int_equal(waitpid(child, &status, 0), child);
+	assert_int_equal(waitpid(child, status, 0), child);
 	rewind(output);
 	text[fread(text, 1, sizeof(text) - 1, output)] = '\0';
 	fclose(output);
@@ -131,6 +131,17 @@ host_run(CtlExit (*command) (Ctl *ctl))
 		fputs(text, stderr);
 		fail_msg("a sanitizer has reported the above");
 	}
+	return text;
+}
+
+/* Runs a command on the host, and returns its outcome. */
+static const char *
+host_run(CtlExit (*command) (Ctl *ctl))
+{
+	uint64		before = digest_of(".");
+	int			status;
+	const char *text = host_execute(command, &status);
+
 	return psprintf("%s: %s", !WIFEXITED(status) ? "crashed" : WEXITSTATUS(status) == 0 ? "done" :
 					digest_of(".") == before ? "refused" : "failed", text);
 }

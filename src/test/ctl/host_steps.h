@@ -38,7 +38,7 @@
 /* The permission that marks a file as another user's. */
 #define FOREIGN_MODE	S_ISUID
 
-static char host[] = "/tmp/pg_leader_host_XXXXXX";
+static char host[MAXPGPATH] = "/tmp/pg_leader_host_XXXXXX";
 static const char *steps[200];
 static int	step_count;
 static ino_t mounts[8];
@@ -319,7 +319,7 @@ take_steps_at(const char *name)
 }
 
 /* Reports what a stand-in was asked to do, and whether the data directory has changed by then. */
-static void
+static inline void
 event(const char *name)
 {
 	printf("<%s%s>\n", name, digest_of("data") != first_data_digest ? " after changes" : "");

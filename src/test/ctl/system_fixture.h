@@ -27,6 +27,15 @@
 
 static int	late_sender = -1;	/* sends to the socket of the fact "datagrams" */
 
+/* A test may set these in order to see each such call.  If one returns false, with errno set, the call fails. */
+static struct
+{
+	void		(*at_sync) (int fd);
+	bool		(*before_rename) (const char *from, const char *to);
+	bool		(*before_removal) (const char *path);
+	void		(*after_pause) (void);
+}			watchers;
+
 /* Returns a path without the part that leads to the host. */
 static const char *
 within_host(const char *path)
@@ -42,35 +51,43 @@ fsync(int fd)
 {
 	if (is_tracing)
 		printf("<sync %s>", within_host(ctl_file_read_link(psprintf("/proc/self/fd/%d", fd))));
+	if (watchers.at_sync)
+		watchers.at_sync(fd);
 	return 0;
 }
 
 int
 rename(const char *from, const char *to)
 {
+	if (watchers.before_rename && !watchers.before_rename(from, to))
+		return -1;
 	if (is_tracing)
 		printf("<rename %s to %s>", within_host(from), within_host(to));
 	return renameat(AT_FDCWD, from, AT_FDCWD, to);
 }
 
+static int
+remove_with_flags(const char *path, int flags)
+{
+	if (watchers.before_removal && !watchers.before_removal(path))
+		return -1;
+	if (unlinkat(AT_FDCWD, path, flags) != 0)
+		return -1;
+	if (is_tracing)
+		printf("<remove %s>", within_host(path));
+	return 0;
+}
+
 int
 unlink(const char *path)
 {
-	int			result = unlinkat(AT_FDCWD, path, 0);
-
-	if (is_tracing && result == 0)
-		printf("<remove %s>", within_host(path));
-	return result;
+	return remove_with_flags(path, 0);
 }
 
 int
 rmdir(const char *path)
 {
-	int			result = unlinkat(AT_FDCWD, path, AT_REMOVEDIR);
-
-	if (is_tracing && result == 0)
-		printf("<remove %s>", within_host(path));
-	return result;
+	return remove_with_flags(path, AT_REMOVEDIR);
 }
 
 void
@@ -96,6 +113,8 @@ ctl_clock_pause(int64 pause_us)
 	pg_usleep(1000000);
 	if (holds("a node sends"))
 		(void) send(late_sender, message, sizeof(message), 0);
+	if (watchers.after_pause)
+		watchers.after_pause();
 }
 
 bool

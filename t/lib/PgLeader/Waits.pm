@@ -80,9 +80,9 @@ await_cluster                   ctl/test_init              the new cluster to ac
 await_comparison                ctl/test_init              all nodes to replay their WAL
 await_newest                    ctl/test_init              node 2 to hear from this node
 await_other_force               ctl/test_init              another node to finish its force
-await_release                   ctl/test_leave             the WAL that this node holds
+await_held_wal_archived         ctl/test_leave             the WAL that this node holds
 await_stream                    ctl/test_leave             this server to stream
-check_is_heard                  ctl/test_leave             this server to hear the primary
+await_hearing_primary           ctl/test_leave             this server to hear the primary
 connect_to_current_primary      ctl/test_leave             a primary
 ctl_leave_end_failover          ctl/test_leave             the primary
 restore_failover                ctl/test_leave             enough voters for min_copies
@@ -94,15 +94,15 @@ ctl_commands_reinit             ctl/test_reinit            another node to retur
 connect_despite_replay          ctl/test_reinit            this node to replay
 request_grant                   ctl/test_reinit            this node to replay
 decide                          ctl/test_setup             h2:5432 to create
-ask_own_server                  server/test_upgrade_steps  this node to know its cluster
-await_election                  server/test_upgrade_steps  the new version to elect a primary
-ctl_upgrade_lead_witness        server/test_upgrade_steps  the cluster to be able to do without this witness
-ctl_upgrade_slots_await         server/test_upgrade_steps  the consumer of slot
-finish                          server/test_upgrade_steps  this node to stream from the primary
-prepare                         server/test_upgrade_steps  node 1 to stream
-resume_old_version              server/test_upgrade_steps  the old version to elect a primary
-verify_archive                  server/test_upgrade_steps  the WAL to be archived
-verify_same_database            server/test_upgrade_steps  the system identifiers
+ask_own_server                  ctl/test_upgrade_steps     this node to know its cluster
+await_election                  ctl/test_upgrade_steps     the new version to elect a primary
+ctl_upgrade_lead_witness        ctl/test_upgrade_steps     the cluster to be able to do without this witness
+ctl_upgrade_slots_await         ctl/test_upgrade_steps     the consumer of slot
+finish                          ctl/test_upgrade_steps     this node to stream from the primary
+prepare                         ctl/test_upgrade_steps     node 1 to stream
+resume_old_version              ctl/test_upgrade_steps     the old version to elect a primary
+verify_archive                  ctl/test_upgrade_steps     the WAL to be archived
+verify_same_database            ctl/test_upgrade_steps     the system identifiers
 END
 
 sub _read

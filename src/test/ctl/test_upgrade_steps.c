@@ -165,7 +165,7 @@ test_a_data_directory_keeps_a_name_that_is_needed(void **state)
 		begin(PRIMARY);
 		world->is_debian = true;
 		if (row == 0)
-			world->mount_point = "lib/15/main";
+			take_step("mount lib/15/main");
 		else if (row == 1)
 			put_link(DATA "pg_wal", "../../../wal");
 		else if (row == 2)
@@ -173,13 +173,13 @@ test_a_data_directory_keeps_a_name_that_is_needed(void **state)
 		else if (row == 3)
 		{
 			assert_int_equal(renameat(AT_FDCWD, "wal", AT_FDCWD, DATA "wal"), 0);
-			put_link(in_top("wal"), DATA "wal");
-			put_link(DATA "pg_wal", in_top(DATA "wal"));
+			put_link(on_host("wal"), DATA "wal");
+			put_link(DATA "pg_wal", on_host(DATA "wal"));
 		}
 		else
 		{
-			put(DATA TABLESPACE_STAND_INS "/16391/", NULL);
-			put_link(DATA "pg_tblspc/16391", in_top(DATA TABLESPACE_STAND_INS "/16391"));
+			create_on_host(DATA TABLESPACE_STAND_INS "/16391/", NULL);
+			put_link(DATA "pg_tblspc/16391", on_host(DATA TABLESPACE_STAND_INS "/16391"));
 		}
 		expect("", 0, "cannot be renamed");
 		assert_true(ctl_file_exists(DATA "base/5/16400") && ctl_file_exists("etc/18/main"));
@@ -190,19 +190,19 @@ static void
 test_only_the_clusters_own_names_are_replaced(void **state)
 {
 	static const char *const files[] = {"environment", "pg_ctl.conf"};
-	const char *text = "$TOP/lib/$V/main/x $TOP/etc/$V/main /run/$V-main.pid '$V/main' $TOP/lib/15/main_x "
-	"$TOP/lib/15/main-x $TOP/lib/15/main.x $TOP/lib/$V/main";
+	const char *text = "$HOST/lib/$V/main/x $HOST/etc/$V/main /run/$V-main.pid '$V/main' $HOST/lib/15/main_x "
+	"$HOST/lib/15/main-x $HOST/lib/15/main.x $HOST/lib/$V/main";
 
-	text = replaced(text, "$TOP", top);
 	begin(PRIMARY);
+	text = expand(text);
 	world->is_debian = true;
 	for (size_t i = 0; i < lengthof(files); i++)
-		put(ctl_path("etc/15/main", files[i]), replaced(text, "$V", "15"));
-	put("lib/15/main.pg_leader/" NODE_OWNER_FILE, in_top("lib/15/main"));
+		create_on_host(ctl_path("etc/15/main", files[i]), replaced(text, "$V", "15"));
+	create_on_host("lib/15/main.pg_leader/" NODE_OWNER_FILE, on_host("lib/15/main"));
 	expect("", 0, "runs PostgreSQL 18");
 	for (size_t i = 0; i < lengthof(files); i++)
 		assert_string_equal(text_of(ctl_path("etc/18/main", files[i])), replaced(text, "$V", "18"));
-	assert_string_equal(text_of("lib/18/main.pg_leader/" NODE_OWNER_FILE), in_top("lib/18/main"));
+	assert_string_equal(text_of("lib/18/main.pg_leader/" NODE_OWNER_FILE), on_host("lib/18/main"));
 }
 
 /* The new version would take any of these for its own. */
@@ -217,7 +217,7 @@ test_no_file_of_the_old_version_stays(void **state)
 
 	begin(STANDBY);
 	for (size_t i = 0; i < lengthof(paths); i++)
-		put(ctl_path(DATA, paths[i]), "15");
+		create_on_host(ctl_path(DATA, paths[i]), "15");
 	expect("", 0, "runs PostgreSQL 18");
 	assert_upgraded();
 }
@@ -226,7 +226,7 @@ static void
 test_wal_need_not_be_archived_without_an_archive(void **state)
 {
 	begin(PRIMARY);
-	put("wal/archive_status/" OLD_SEGMENT ".ready", "");
+	create_on_host("wal/archive_status/" OLD_SEGMENT ".ready", "");
 	set_answer(PRIMARY, "SHOW archive_mode", "archive_mode|off");
 	expect("", 0, "runs PostgreSQL 18");
 }
@@ -241,7 +241,7 @@ test_a_slot_stays_what_it_was(void **state)
 
 	/* This standby has a slot of that name, but not as a copy. */
 	begin(STANDBY);
-	put(DATA "pg_replslot/copied/" SLOT_LABEL_FILE, "other\n");
+	create_on_host(DATA "pg_replslot/copied/" SLOT_LABEL_FILE, "other\n");
 	expect("", 0, "runs PostgreSQL 18");
 	assert_false(ctl_file_exists(DATA "pg_replslot/copied"));
 }
@@ -265,10 +265,10 @@ test_the_shadow_cannot_change_the_real_data(void **state)
 		const char *conf = WORK WORK_SHADOW "/postgresql.conf";
 
 		begin(PRIMARY);
-		prepend(CONF, "shared_preload_libraries='pg_leader,other'\narchive_mode='on'\nprimary_conninfo='x'");
-		put("wal/000000040000000000000002", "earlier");
-		put("wal/000000040000000000000004", "next");
-		put(DATA "pg_replslot/t1/state", "15");
+		configure("shared_preload_libraries='pg_leader,other'\narchive_mode='on'\nprimary_conninfo='x'");
+		create_on_host("wal/000000040000000000000002", "earlier");
+		create_on_host("wal/000000040000000000000004", "next");
+		create_on_host(DATA "pg_replslot/t1/state", "15");
 		world->fatal_event = is_stopped ? "pg_upgrade" : "rehearsal";
 		expect("", KILLED, "");
 		assert_string_equal(value_in(conf, "shared_preload_libraries = '"), "other");
@@ -320,7 +320,7 @@ test_a_large_catalog_is_copied_and_packed_whole(void **state)
 	fd = ctl_upgrade_tree_create("large", 0600);
 	ctl_upgrade_tree_write(fd, "large", bytes, sizeof(bytes));
 	close(fd);
-	put(WORK WORK_CONVERTED "/base/5/", NULL);
+	create_on_host(WORK WORK_CONVERTED "/base/5/", NULL);
 	ctl_upgrade_tree_copy("large", WORK WORK_CONVERTED "/base/5/1255");
 	ctl_upgrade_kit_pack(&upgrade);
 	(void) ctl_upgrade_kit_unpack(&upgrade, &count);
@@ -397,10 +397,11 @@ test_a_node_directory_is_renamed_only_beside_its_data(void **state)
 	{
 		begin(PRIMARY);
 		world->is_debian = true;
-		world->mount_point = i == 0 ? places[i] : NULL;
-		put(psprintf("%s/state/", places[i]), NULL);
-		put(ctl_path(places[i], NODE_SECRET_FILE), "");
-		prepend(CONF, psprintf("pg_leader.state_directory='%s/state'", in_top(places[i])));
+		if (i == 0)
+			take_step(psprintf("mount %s", places[i]));
+		create_on_host(psprintf("%s/state/", places[i]), NULL);
+		create_on_host(ctl_path(places[i], NODE_SECRET_FILE), "");
+		configure(psprintf("pg_leader.state_directory='%s/state'", on_host(places[i])));
 		expect("", 0, "runs PostgreSQL 18");
 		assert_true(ctl_file_exists("lib/18/main/base"));
 		assert_true(ctl_file_exists(ctl_path(i == 1 ? "lib/18/main/node" : places[i], NODE_SECRET_FILE)));
@@ -412,7 +413,7 @@ test_a_shared_configuration_without_such_paths_is_no_obstacle(void **state)
 {
 	begin(PRIMARY);
 	world->is_debian = true;
-	put(DATA SHARED_CONFIG_FILE, "work_mem = 5");
+	create_on_host(DATA SHARED_CONFIG_FILE, "work_mem = 5");
 	expect("", 0, "runs PostgreSQL 18");
 }
 
@@ -477,7 +478,6 @@ arrange(const UpgradeRefusal *row)
 {
 	begin(row->self);
 	world->is_debian = row->is_debian;
-	world->mount_point = row->mount_point;
 	world->read_only = row->read_only;
 	world->log_file = row->log_file;
 	world->sqlstate = row->sqlstate;
@@ -488,14 +488,16 @@ arrange(const UpgradeRefusal *row)
 	world->stop_file = row->stop_file;
 	if (row->is_elected)
 		world->servers[PRIMARY].state = "primary";
+	if (row->mount_point)
+		take_step(psprintf("mount %s", row->mount_point));
 	if (row->removed)
 		ctl_file_remove(row->removed);
 	if (row->file[0])
-		put(row->file[0], row->file[1] ? replaced(row->file[1], "$TOP", top) : "");
+		create_on_host(row->file[0], row->file[1] ? expand(row->file[1]) : "");
 	if (row->link[0])
-		put_link(row->link[0], replaced(row->link[1], "$TOP", top));
+		put_link(row->link[0], expand(row->link[1]));
 	if (row->setting)
-		prepend(CONF, row->setting);
+		configure(row->setting);
 	if (row->answer[0])
 		set_answer(row->server, row->answer[0], row->answer[1]);
 	if (row->kit)
@@ -519,16 +521,20 @@ fail_fault(const char *deed)
 
 /* Makes the node of a row, and runs the command with the present fault, if any.  Returns whether it has succeeded. */
 static bool
-run_with_fault(const UpgradeRefusal *row)
+run_row_with_fault(const UpgradeRefusal *row)
 {
+	int			status;
+
 	arrange(row);
 	if (row->killed_at)
 	{
 		world->fatal_event = row->killed_at;
 		expect("", KILLED, "");
 	}
-	world->has_faulty_reads = true;
-	return run_command(row->options ? row->options : "") == 0;
+	take_step("faulty reads");
+	status = run_command(row->options ? row->options : "");
+	take_step("no faulty reads");
+	return status == 0;
 }
 
 /*
@@ -546,14 +552,14 @@ assert_faults_are_harmless(const UpgradeRefusal *row)
 	if (read_faults_stride() != 1)
 		return;
 	read_faults()->failing = 0;
-	succeeds = run_with_fault(row);
+	succeeds = run_row_with_fault(row);
 	events = pg_strdup(world->events);
 	files = list_files();
 
 	/* A run that stops the server has too many reads to try each file. */
 	for (read_faults_plan(row->words, !strstr(events, " stop")); read_faults_next();)
 	{
-		if (run_with_fault(row) && !succeeds)
+		if (run_row_with_fault(row) && !succeeds)
 			fail_fault("succeeds");
 		read_faults_observe(said);
 		for (size_t i = 0; i < lengthof(steps); i++)
@@ -577,7 +583,7 @@ test_an_unreadable_directory_is_not_empty(void **state)
 	ReadFaults *faults = read_faults();
 
 	faults->failing = 0;
-	assert_false(run_with_fault(&row));
+	assert_false(run_row_with_fault(&row));
 
 	/*
 	 * The directory is among the last things that are read before the
@@ -589,7 +595,7 @@ test_an_unreadable_directory_is_not_empty(void **state)
 	{
 		assert_true(number > 0);
 		faults->failing = number--;
-		if (run_with_fault(&row))
+		if (run_row_with_fault(&row))
 			fail_fault("succeeds");
 	}
 	faults->failing = 0;
@@ -611,7 +617,7 @@ test_a_failed_read_spoils_neither_way(void **state)
 
 	for (size_t i = 0; i < lengthof(rows); i++)
 	{
-		assert_true(run_with_fault(&rows[i]));
+		assert_true(run_row_with_fault(&rows[i]));
 		assert_faults_are_harmless(&rows[i]);
 	}
 }
@@ -654,34 +660,35 @@ test_a_server_or_a_layout_is_refused(void **state)
 		{"is being rewound or cloned",.file = {DATA "backup_label"}},
 		{"is being rewound or cloned",.file = {DATA REINIT_REQUEST_FILE}},
 		{"is being rewound or cloned",.file = {DATA "backup_label"},.options = "--dry-run"},
-		{"unarchived\" is a symbolic link or a mount point",.link = {DATA HELD_IN_DATA_PARENT, "$TOP/etc"}},
-		{"global\" is a symbolic link or a mount point",.mount_point = "/global"},
-		{"base/5\"",.mount_point = "/base/5"},
-		{"base/pgsql_tmp\"",.mount_point = "/base/pgsql_tmp"},
-		{"base/7\"",.link = {DATA "base/7", "$TOP/space/PG_14_0/5"}},
+		{"unarchived\" is a symbolic link or a mount point",.link = {DATA HELD_IN_DATA_PARENT, "$HOST/etc"}},
+		{"global\" is a symbolic link or a mount point",.mount_point = DATA "global"},
+		{"base/5\"",.mount_point = DATA "base/5"},
+		{"base/pgsql_tmp\"",.mount_point = DATA "base/pgsql_tmp"},
+		{"base/7\"",.link = {DATA "base/7", "$HOST/space/PG_14_0/5"}},
 		{"dump.sql\" is not part of the database",.file = {DATA "base/5/dump.sql"}},
 		{"dump.sql\" is not part of the database",.file = {"space/PG_15_1/dump.sql"}},
 		{"not a symbolic link to an absolute path",.link = {DATA "pg_tblspc/16391", "../../../../space"}},
 		{"not a symbolic link to an absolute path",.file = {DATA "pg_tblspc/16391/"}},
-		{"cannot write to tablespace",.link = {DATA "pg_tblspc/16391", "$TOP/absent"}},
+		{"cannot write to tablespace",.link = {DATA "pg_tblspc/16391", "$HOST/absent"}},
 		{"cannot write to tablespace",.read_only = "pg_tblspc/16390"},
 		{"cannot write to directory",.read_only = DATA "pg_xact"},
 		{"pg_wal\": Permission denied",.read_only = DATA "pg_wal"},
 		{"cannot write to directory",.read_only = "/archive_status"},
-		{"Its location is the directory of the WAL",.link = {DATA "pg_tblspc/16391", "$TOP/wal"}},
-		{"It lies within \"base\"",.link = {DATA "pg_tblspc/16391", "$TOP/" DATA "base/5"}},
+		{"Its location is the directory of the WAL",.link = {DATA "pg_tblspc/16391", "$HOST/wal"}},
+		{"It lies within \"base\"",.link = {DATA "pg_tblspc/16391", "$HOST/" DATA "base/5"}},
 		{"PG_18_2\" exists already",.file = {"space/PG_18_2/5/1259", "another server's"}},
-		{"PG_18_2\" exists already",.file = {"etc/other/PG_18_2/"},.link = {DATA "pg_tblspc/16391", "$TOP/etc/other"}},
+		{"PG_18_2\" exists already",.file = {"etc/other/PG_18_2/"},.link = {DATA "pg_tblspc/16391", "$HOST/etc/other"}},
 		{"etc/18/main\" exists already",.is_debian = true,.file = {"etc/18/main/"}},
 		{"lib/18/main\" exists already",.is_debian = true,.file = {"lib/18/main/"}},
 		{"lib/18/main.pg_leader\" exists already",.is_debian = true,.file = {"lib/18/main.pg_leader/"}},
 		{"cannot rename directory",.is_debian = true,.mount_point = "etc/15/main"},
 		{"cannot rename directory",.is_debian = true,.mount_point = "etc/15"},
 		{"cannot rename directory",.is_debian = true,.mount_point = "etc/18"},
-		{"cannot rename directory",.is_debian = true,.link = {"etc/18", "$TOP/wal"}},
+		{"cannot rename directory",.is_debian = true,.link = {"etc/18", "$HOST/wal"}},
 		{"cannot rename directory",.is_debian = true,.read_only = "etc/15"},
 		{"cannot rename directory",.is_debian = true,.read_only = "etc/18"},
-		{"a path that the upgrade changes",.is_debian = true,.file = {DATA SHARED_CONFIG_FILE, "$TOP/lib/15/main/x"}}
+		{"a path that the upgrade changes",.is_debian = true,
+		.file = {DATA SHARED_CONFIG_FILE, "x = '$HOST/lib/15/main/x'"}}
 	};
 
 	assert_refusals(rows, lengthof(rows));
@@ -847,7 +854,7 @@ test_other_troubles_leave_the_old_version(void **state)
 		world->is_temporary_silent = true;
 		world->has_temporary_ended = has_ended;
 		expect("", 1, "could not start a temporary server");
-		assert_int_equal(world->now_us < START_LIMIT_US, has_ended);
+		assert_int_equal(world->waited_us < START_LIMIT_US, has_ended);
 		assert_unchanged(before);
 	}
 
@@ -995,7 +1002,8 @@ test_the_limit_on_subscriptions_is_only_for_the_new_version(void **state)
 	expect("", 1, "gave up waiting");
 	assert_string_equal(text_of(DATA "postgresql.auto.conf"), "work_mem = 5\n" ORIGINS_SETTING " = '20'\n");
 	expect("--undo", 0, "no upgrade is under way");
-	assert_unchanged(before);
+	assert_unchanged(replaced(before, "work_mem = 5;",
+							  "work_mem = 5;# disabled by pg_leaderctl: " ORIGINS_SETTING " = '20';"));
 }
 
 /* These appear after the first checks, or version 0.5 has moved them there. */
@@ -1010,7 +1018,7 @@ test_a_foreign_file_among_the_old_ones_stays(void **state)
 	for (size_t i = 0; i < lengthof(paths); i++)
 	{
 		begin_switched(PRIMARY);
-		put(paths[i], "foreign");
+		create_on_host(paths[i], "foreign");
 		elect();
 		expect("", 0, "not removing");
 		assert_false(world->is_paused);
@@ -1023,7 +1031,7 @@ test_a_foreign_file_among_the_old_ones_stays(void **state)
 
 	/* Nor does a later upgrade remove it. */
 	begin(PRIMARY);
-	put(paths[0], "foreign");
+	create_on_host(paths[0], "foreign");
 	expect("", 1, "files of an earlier run are left");
 	expect("--undo", 0, "not removing");
 	assert_true(ctl_file_exists(paths[0]));
@@ -1102,7 +1110,7 @@ test_a_busy_directory_stops_neither_way(void **state)
 	assert_unchanged(before);
 
 	begin(PRIMARY);
-	put(WORK WORK_CONVERTED "/base/", NULL);
+	create_on_host(WORK WORK_CONVERTED "/base/", NULL);
 	world->busy = WORK_CONVERTED "/base";
 	expect("", 1, "temporary files of an earlier run are left");
 }
@@ -1205,9 +1213,8 @@ test_a_temporary_server_ends_before_its_files_go(void **state)
 	expect("", KILLED, "");
 	world->orphan = WORK_SHADOW;
 	world->is_orphan_stuck = true;
-	world->now_us = 0;
 	expect("--undo", 1, "could not stop the temporary server");
-	assert_true(world->now_us >= END_LIMIT_US);
+	assert_true(world->waited_us >= END_LIMIT_US);
 }
 
 /* A repeated run knows only what the record has.  Each number differs, so that no field can stand for another. */
@@ -1326,9 +1333,9 @@ test_only_a_usual_data_directory_is_renamed(void **state)
 		if (row == 1)
 			upgrade.local->cluster = "15/other";
 		if (row == 2)
-			prepend(CONF, "data_directory='../../../lib/15/main'");
+			configure("data_directory='../../../lib/15/main'");
 		ctl_upgrade_debian_plan(&upgrade);
-		assert_string_equal(upgrade.record.old_data, row == 0 ? in_top("lib/15/main") : "");
+		assert_string_equal(upgrade.record.old_data, row == 0 ? on_host("lib/15/main") : "");
 	}
 }
 
@@ -1343,8 +1350,8 @@ test_a_configuration_elsewhere_is_not_renamed(void **state)
 	begin(PRIMARY);
 	world->is_debian = true;
 	upgrade.local = ctl_local_find(NULL);
-	upgrade.local->config_directory = in_top("other/15/main");
-	put("other/15/main/postgresql.conf", "");
+	upgrade.local->config_directory = on_host("other/15/main");
+	create_on_host("other/15/main/postgresql.conf", "");
 	fflush(NULL);
 	if ((child = fork()) == 0)
 	{
@@ -1377,7 +1384,7 @@ test_the_archive_is_awaited(void **state)
 {
 	begin(PRIMARY);
 	world->passing_file = "wal/archive_status/" OLD_SEGMENT ".ready";
-	put(world->passing_file, "");
+	create_on_host(world->passing_file, "");
 	expect("", 0, "runs PostgreSQL 18");
 }
 
@@ -1425,8 +1432,8 @@ test_a_refusal_removes_nothing_that_has_no_record(void **state)
 	const char *before;
 
 	begin(PRIMARY);
-	put(WORK WORK_NEW "/base/5/1259", "18");
-	put(DATA "backup_label", "");
+	create_on_host(WORK WORK_NEW "/base/5/1259", "18");
+	create_on_host(DATA "backup_label", "");
 	before = list_files();
 	expect("", 1, "is being rewound or cloned");
 	assert_unchanged(before);
@@ -1443,7 +1450,7 @@ test_a_witness_outwaits_a_primary_of_the_old_version(void **state)
 	expect("", 1, "gave up waiting for the new version to elect");
 }
 
-/* The fixture's timeout is 40 s, and its longest pause takes 5 s. */
+/* The fixture's timeout is 40 s, and each pause takes a second. */
 static void
 expect_wait(const char *options, const char *line)
 {
@@ -1454,7 +1461,7 @@ expect_wait(const char *options, const char *line)
 	assert_int_not_equal(run_command(options), KILLED);
 	found = strstr(said, awaited);
 	seconds = found ? strtod(found - strlen("40.0"), NULL) : 0;
-	if (seconds < 40 || seconds > 45)
+	if (seconds < 40 || seconds > 41)
 		fail_run(line);
 }
 
@@ -1496,14 +1503,11 @@ test_each_wait_ends_at_the_timeout(void **state)
 static void
 test_a_tidy_node_waits_for_no_other(void **state)
 {
-	int64		ended_us;
-
 	begin(PRIMARY);
 	expect("", 0, "runs PostgreSQL 18");
-	ended_us = world->now_us;
 	world->servers[STANDBY].version = 0;
 	expect("", 0, "already");
-	assert_true(world->now_us == ended_us);
+	assert_int_equal(world->waited_us, 0);
 
 	/* Only a missing extension excuses it from asking for their versions. */
 	set_answer(PRIMARY, "pg_leader_get_servers", NULL);
@@ -1586,5 +1590,5 @@ main(void)
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);
-	return cmocka_run_group_tests(tests, enter_folder, remove_folder);
+	return cmocka_run_group_tests(tests, begin_tests, end_tests);
 }

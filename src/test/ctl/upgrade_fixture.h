@@ -1,11 +1,14 @@
 /*-------------------------------------------------------------------------
  *
  * upgrade_fixture.h
- *		Runs "pg_leaderctl upgrade" from PostgreSQL 15 to 18 on real files, but without any server or program.
+ *		What "pg_leaderctl upgrade" needs beyond the host of host_fixture.h: servers of PostgreSQL 15 and 18, the
+ *		programs that convert a database, and a disk that fills up and knows what has been synced.
  *
- * For one source file of a program only, as its first include.  Each run of the command is a child process.  What
- * outlasts it, apart from the files, is in the shared variable "world".  The clock advances only when the command
- * pauses.  A run also fails its test if it breaks one of these rules:
+ * The stand-ins of server_fixture.h and sql_fixture.h do not serve, as they know one server of one version, and one
+ * run of a command.  Here, what outlasts a run, apart from the files, is in the shared variable "world".
+ *
+ * For one source file of a program only, as its first include.  A run also fails its test if it breaks one of
+ * these rules:
  *
  * - The data is measured, linked and moved only while it is sealed.
  * - No server starts on a mixture of the two versions, or with the other version's programs.
@@ -18,24 +21,17 @@
 #ifndef UPGRADE_FIXTURE_H
 #define UPGRADE_FIXTURE_H
 
-#define FRONTEND
 #include "postgres_fe.h"
 
 #include <dirent.h>
-#include <fcntl.h>
-#include <ftw.h>
-#include <setjmp.h>
 #include <signal.h>
 #include <sys/mman.h>
-#include <sys/stat.h>
 #include <sys/statvfs.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
-#include <cmocka.h>
+#include "host_cases.h"
+#include "system_fixture.h"
 
-#include "test/ctl/read_faults.h"
-
+/* The sources of the upgrade are included, so that they are built for this version, whatever the headers are for. */
 #undef PG_MAJORVERSION_NUM
 #define PG_MAJORVERSION_NUM 18
 
@@ -58,18 +54,8 @@ static bool lacks_fallocate(void);
 #define openat(directory, path, flags, ...) \
 	(((flags) & O_CREAT) != 0 && is_full() ? -1 : openat(directory, path, flags, ##__VA_ARGS__))
 
-#include "bin/client/statement.c"
 #include "bin/lib/directory.c"
-#include "bin/lib/files.c"
-#include "bin/lib/path.c"
 #include "bin/lib/presence.c"
-#include "bin/lib/steps.c"
-#include "bin/lib/wait.c"
-#include "bin/output/hint.c"
-#include "bin/server/control_file.c"
-#define put_control put_server_control
-#include "common/remedy.c"
-#undef put_control
 
 /* A write may take fewer bytes than it is given. */
 #define write(fd, bytes, length)	(is_broken(fd, "write") ? -1 : write(fd, bytes, Min(length, 50000)))
@@ -123,7 +109,7 @@ static bool lacks_fallocate(void);
 #define readdir(directory)			SPARED(readdir(directory))
 #define stat(path, found)			SPARED(stat(path, found))
 
-/* Paths are relative to the test's folder, which is the working directory. */
+/* Paths are relative to the host's directory, which is the working directory. */
 #define DATA		"lib/15/main/"
 #define WORK		DATA UPGRADE_DIRECTORY "/"
 #define CONF		"etc/15/main/postgresql.conf"
@@ -187,7 +173,6 @@ static struct
 								 * file */
 	const char *stop_file;		/* a file that each stop creates */
 	const char *passing_file;	/* a file that the next pause removes */
-	const char *mount_point;	/* the end of its path */
 	const char *busy;			/* the end of a path that can be neither
 								 * renamed nor removed */
 	const char *read_only;		/* a part of a path that cannot be written */
@@ -202,7 +187,6 @@ static struct
 	int64		room;
 	int64		wal_room;		/* unless 0, "wal" is a volume with that room,
 								 * of which the reserve takes its part */
-	bool		has_faulty_reads;	/* in the next run */
 	bool		starts_at_seal;
 	bool		lacks_links;
 	bool		lacks_modes;
@@ -235,15 +219,12 @@ static struct
 	char		requests[65536];	/* a line for each different statement and
 									 * program of all runs */
 	int			phase;			/* that of the record on disk */
-	int64		now_us;
+	int64		waited_us;		/* in the last run */
 	char		events[1024];
 	char		violation[1024];
 	uint64		synced[4096][2];	/* a hash table of inodes, with their
 									 * digests at the last sync */
 }		   *world;
-
-static char *top;
-static bool is_command = false;
 
 /* The users' relations.  Some names are the beginnings of others.  The last one is unlogged. */
 static const char *const tables[] = {
@@ -290,34 +271,11 @@ observe_request(const char *request)
  * ----------
  */
 
-static char *
-in_top(const char *path)
-{
-	return ctl_path(top, path);
-}
-
 /* Returns the path of a file in the data directory, wherever that is now. */
 static char *
 in_data(const char *name)
 {
-	return psprintf("%s/lib/%d/main/%s", top, ctl_file_exists("lib/15/main") ? 15 : 18, name);
-}
-
-/* Creates a file, with its parents.  A path that ends with a slash is that of a directory. */
-static void
-put(const char *path, const char *text)
-{
-	bool		is_directory = pg_str_endswith(path, "/");
-	int			fd = is_directory ? -1 : open(path, O_WRONLY | O_CREAT | O_TRUNC, 0600);
-
-	if (fd < 0)
-		ctl_upgrade_tree_make(is_directory ? path : ctl_path_parent(path));
-	if (is_directory)
-		return;
-	if (fd < 0)
-		fd = ctl_upgrade_tree_create(path, 0600);
-	ctl_upgrade_tree_write(fd, path, text, strlen(text));
-	close(fd);
+	return psprintf("%s/lib/%d/main/%s", host, ctl_file_exists("lib/15/main") ? 15 : 18, name);
 }
 
 static void
@@ -340,7 +298,16 @@ text_of(const char *path)
 static void
 prepend(const char *path, const char *line)
 {
-	put(path, psprintf("%s\n%s", line, text_of(path)));
+	create_on_host(path, psprintf("%s\n%s", line, text_of(path)));
+}
+
+/* Adds lines to postgresql.conf. */
+static void
+configure(const char *lines)
+{
+	const char *text = psprintf("%s\n", expand(lines));
+
+	write_bytes(CONF, text, strlen(text), O_APPEND);
 }
 
 /* Returns the rest of the first line that begins with "key", or NULL. */
@@ -393,7 +360,7 @@ list_files(void)
 
 	for (size_t i = 0; i < lengthof(folders); i++)
 		list_into(list, folders[i]);
-	return replaced(list->data, psprintf("%s/", top), "");
+	return replaced(list->data, psprintf("%s/", host), "");
 }
 
 /* ----------
@@ -410,7 +377,7 @@ need_not_last(const char *name)
 
 /* Returns what a sync would save of a file or a directory, or 0 if that is empty. */
 static uint64
-digest_of(const char *path, const struct stat *found)
+sync_digest_of(const char *path, const struct stat *found)
 {
 	DIR		   *directory = S_ISDIR(found->st_mode) ? opendir(path) : NULL;
 	uint64		sum = 0;
@@ -443,7 +410,7 @@ synced_digest(const struct stat *found)
 static int
 observe_sync(const char *path, const struct stat *found, int type, struct FTW *place)
 {
-	*synced_digest(found) = digest_of(path, found);
+	*synced_digest(found) = sync_digest_of(path, found);
 	return 0;
 }
 
@@ -455,7 +422,7 @@ check_sync(const char *path, const struct stat *found, int type, struct FTW *pla
 
 	if (place->level > 0 && need_not_last(path + place->base))
 		return FTW_SKIP_SUBTREE;
-	digest = strcmp(path, "./lib") == 0 || strcmp(path, "./etc") == 0 ? 0 : digest_of(path, found);
+	digest = strcmp(path, "./lib") == 0 || strcmp(path, "./etc") == 0 ? 0 : sync_digest_of(path, found);
 	if (digest != 0 && digest != *synced_digest(found))
 		violate("a step is taken before a sync", path);
 	return FTW_CONTINUE;
@@ -473,18 +440,19 @@ demand_sync(void)
 	(void) nftw(".", check_sync, 16, FTW_PHYS | FTW_ACTIONRETVAL);
 }
 
-int
-fsync(int fd)
+static void
+watch_sync(int fd)
 {
 	struct stat found;
 
-	return fstat(fd, &found) != 0 ? -1 : observe_sync(psprintf("/proc/self/fd/%d", fd), &found, 0, NULL);
+	assert_int_equal(fstat(fd, &found), 0);
+	(void) observe_sync(psprintf("/proc/self/fd/%d", fd), &found, 0, NULL);
 }
 
 int
 syncfs(int fd)
 {
-	const char *path = ctl_path_below(top, ctl_file_read_link(psprintf("/proc/self/fd/%d", fd)));
+	const char *path = ctl_path_below(host, ctl_file_read_link(psprintf("/proc/self/fd/%d", fd)));
 
 	errno = EIO;
 	if (world->fails_sync)
@@ -520,7 +488,7 @@ is_read_only(const char *path, int mode)
 static bool
 is_broken(int fd, const char *call)
 {
-	if (!is_command || !world->broken[0] || strcmp(call, world->broken[0]) != 0 ||
+	if (!world->broken[0] || strcmp(call, world->broken[0]) != 0 ||
 		!pg_str_endswith(ctl_file_read_link(psprintf("/proc/self/fd/%d", fd)), world->broken[1]))
 		return false;
 	errno = EIO;
@@ -530,7 +498,7 @@ is_broken(int fd, const char *call)
 static bool
 is_on_wal_volume(const char *path)
 {
-	return world->wal_room != 0 && path_is_prefix_of_path(in_top("wal"), ctl_path_resolve(path));
+	return world->wal_room != 0 && path_is_prefix_of_path(on_host("wal"), ctl_path_resolve(path));
 }
 
 static int64
@@ -564,16 +532,10 @@ examine(const char *path, struct stat *found)
 static bool
 is_busy(const char *path)
 {
-	bool		is_so = is_command && world->busy && pg_str_endswith(path, world->busy) && ctl_file_exists(path);
+	bool		is_so = world->busy && pg_str_endswith(path, world->busy) && ctl_file_exists(path);
 
 	errno = EBUSY;
 	return is_so;
-}
-
-bool
-mount_point_is(const char *path)
-{
-	return world->mount_point && pg_str_endswith(path, world->mount_point);
 }
 
 static void
@@ -585,8 +547,8 @@ demand_seal(const char *path)
 
 static void start_server(int version);
 
-int
-rename(const char *from, const char *to)
+static bool
+watch_rename(const char *from, const char *to)
 {
 	const char *name = strrchr(to, '/') + 1;
 	bool		is_record = strcmp(name, "record") == 0;
@@ -594,7 +556,7 @@ rename(const char *from, const char *to)
 	bool		is_base = strcmp(name, "base") == 0;
 
 	if (strstr(from, "/" WORK_SCRATCH "/") || !ctl_file_exists(from))
-		return renameat(AT_FDCWD, from, AT_FDCWD, to);
+		return true;
 	if (--world->renames_left == 0 || (world->fatal_name && pg_str_endswith(from, world->fatal_name)))
 		_exit(KILLED);
 	if (is_busy(from))
@@ -605,7 +567,7 @@ rename(const char *from, const char *to)
 		 */
 		sync_tree(".");
 		errno = EBUSY;
-		return -1;
+		return false;
 	}
 	if (is_base)
 		demand_seal(from);
@@ -616,7 +578,7 @@ rename(const char *from, const char *to)
 	if (phase != world->phase)
 		observe_event(psprintf("%d", phase));
 	world->phase = phase;
-	return renameat(AT_FDCWD, from, AT_FDCWD, to);
+	return true;
 }
 
 int
@@ -628,8 +590,8 @@ link(const char *from, const char *to)
 	return world->lacks_links ? -1 : linkat(AT_FDCWD, from, AT_FDCWD, to, 0);
 }
 
-int
-unlink(const char *path)
+static bool
+watch_removal(const char *path)
 {
 	if (pg_str_endswith(path, WORK_OLD "/" CTL_CONTROL_FILE))
 		observe_event("removal");
@@ -637,13 +599,7 @@ unlink(const char *path)
 		violate("a file is removed under a temporary server", path);
 	if (pg_str_endswith(path, UPGRADE_RECORD_FILE))
 		world->phase = UPGRADE_NONE;
-	return is_busy(path) ? -1 : unlinkat(AT_FDCWD, path, 0);
-}
-
-int
-rmdir(const char *path)
-{
-	return is_busy(path) ? -1 : unlinkat(AT_FDCWD, path, AT_REMOVEDIR);
+	return !is_busy(path);
 }
 
 /* ----------
@@ -654,16 +610,17 @@ rmdir(const char *path)
 static void
 put_control(const char *directory, int version)
 {
-	put(ctl_path(directory, CTL_CONTROL_FILE),
-		psprintf("Version:%d\nCatalog version number:%d\nDatabase system identifier:%d00\n"
-				 "Database cluster state:in production\nData page checksum version:1\n"
-				 "Bytes per WAL segment:1048576\nLatest checkpoint location:0/300028\n"
-				 "Latest checkpoint's TimeLineID:4\nMin recovery ending loc's timeline:0\n"
-				 "Minimum recovery ending location:0/0\nLatest checkpoint's NextOID:16384\n"
-				 "max_connections setting:100\nmax_worker_processes setting:8\nmax_wal_senders setting:10\n"
-				 "max_prepared_xacts setting:0\nmax_locks_per_xact setting:64\n"
-				 "Latest checkpoint's REDO WAL file:%s\n",
-				 version, version == 15 ? 1 : 2, version, version == 15 ? OLD_SEGMENT : "000000010000000000000005"));
+	create_on_host(ctl_path(directory, CTL_CONTROL_FILE),
+				   psprintf("Version:%d\nCatalog version number:%d\nDatabase system identifier:%d00\n"
+							"Database cluster state:in production\nData page checksum version:1\n"
+							"Bytes per WAL segment:1048576\nLatest checkpoint location:0/300028\n"
+							"Latest checkpoint's TimeLineID:4\nMin recovery ending loc's timeline:0\n"
+							"Minimum recovery ending location:0/0\nLatest checkpoint's NextOID:16384\n"
+							"max_connections setting:100\nmax_worker_processes setting:8\nmax_wal_senders setting:10\n"
+							"max_prepared_xacts setting:0\nmax_locks_per_xact setting:64\n"
+							"Latest checkpoint's REDO WAL file:%s\n",
+							version, version == 15 ? 1 : 2, version,
+							version == 15 ? OLD_SEGMENT : "000000010000000000000005"));
 }
 
 static void
@@ -695,7 +652,7 @@ start_server(int version)
 	if (world->phase >= UPGRADE_LEAVING)
 		demand_sync();
 	observe_event(psprintf("start-%d", version));
-	put(in_data("postmaster.opts"), "");
+	create_on_host(in_data("postmaster.opts"), "");
 	prepend(in_data(CTL_CONTROL_FILE), "Database cluster state:in production");
 	world->servers[world->self].version = version;
 	world->servers[world->self].state = version == 18 ? "following" : world->self == PRIMARY ? "primary" : "streaming";
@@ -704,7 +661,7 @@ start_server(int version)
 	else if (version == 18 && world->elects)
 	{
 		elect();
-		put(in_data(TIMELINE_FILE), "5");
+		create_on_host(in_data(TIMELINE_FILE), "5");
 	}
 	sync_tree(".");
 }
@@ -736,7 +693,7 @@ stop_server(void)
 	if (world->stop_control)
 		prepend(control, world->stop_control);
 	if (world->stop_file)
-		put(world->stop_file, "late");
+		create_on_host(world->stop_file, "late");
 	if (stat(control, &found) == 0)
 		(void) observe_sync(control, &found, 0, NULL);
 }
@@ -806,6 +763,18 @@ supervise(void)
 	world->is_stopping = false;
 }
 
+static void
+watch_pause(void)
+{
+	if (--world->fatal_pause == 0)
+		_exit(KILLED);
+	world->waited_us = now_us;
+	if (world->passing_file)
+		(void) remove(world->passing_file);
+	if (world->is_supervised)
+		supervise();
+}
+
 /* While a server can run on the data, the checkpoint is one that will not be the last. */
 bool
 ctl_installation_run_controldata(const CtlLocal *local, char **output)
@@ -831,51 +800,8 @@ ctl_local_list_debian(void)
 {
 	SimpleStringList list = {0};
 
-	simple_string_list_append(&list, in_top(ctl_file_exists(CONF) ? "etc/15/main" : "etc/18/main"));
+	simple_string_list_append(&list, on_host(ctl_file_exists(CONF) ? "etc/15/main" : "etc/18/main"));
 	return list;
-}
-
-CtlEditor *
-ctl_local_editor(const CtlLocal *local)
-{
-	return (CtlEditor *) ctl_path(local->config_directory, "postgresql.conf");
-}
-
-const char *
-ctl_editor_get(const CtlEditor *editor, const char *name, const char *otherwise)
-{
-	const char *value = value_in((const char *) editor, psprintf("%s='", name));
-
-	return value ? value : otherwise;
-}
-
-bool
-ctl_editor_get_boolean(const CtlEditor *editor, const char *name, bool otherwise)
-{
-	return strcmp(ctl_editor_get(editor, name, otherwise ? "on" : "off"), "on") == 0;
-}
-
-SimpleStringList
-ctl_editor_paths(const CtlEditor *editor)
-{
-	SimpleStringList list = {0};
-
-	simple_string_list_append(&list, (const char *) editor);
-	simple_string_list_append(&list, in_data(SHARED_CONFIG_FILE));
-	return list;
-}
-
-char *
-ctl_editor_rewrite(const char *text, CtlRewriter rewrite, void *context)
-{
-	char	   *result = "";
-
-	for (char *rest = pg_strdup(text), *line; (line = strsep(&rest, "\n")) != NULL;)
-	{
-		if (line[0] != '\0' && rewrite(pnstrdup(line, strcspn(line, " =")), line, context))
-			result = psprintf("%s%s\n", result, line);
-	}
-	return result;
 }
 
 void
@@ -890,36 +816,12 @@ ctl_local_find(const CtlLocalOptions *options)
 {
 	CtlLocal   *local = pg_malloc0(sizeof(CtlLocal));
 
-	local->config_directory = ctl_local_list_debian().head->val;
+	local->data_directory = local->config_directory = ctl_local_list_debian().head->val;
 	local->data_directory = pg_strdup(ctl_editor_get(ctl_local_editor(local), "data_directory", ""));
-	local->cluster = world->is_debian ? pg_strdup(ctl_path_below(in_top("etc"), local->config_directory)) : NULL;
+	local->cluster = world->is_debian ? pg_strdup(ctl_path_below(on_host("etc"), local->config_directory)) : NULL;
 	local->log_file = pg_strdup(world->log_file ? world->log_file : "log");
 	ctl_local_examine(local, options);
 	return local;
-}
-
-char *
-ctl_local_data_file(const CtlLocal *local, const char *name)
-{
-	return ctl_path(local->data_directory, name);
-}
-
-char *
-ctl_local_node_file(const CtlLocal *local, const char *name)
-{
-	return ctl_path(local->node_directory, name);
-}
-
-char *
-ctl_local_config_file(const CtlLocal *local, const char *setting, const char *name)
-{
-	return "";
-}
-
-int
-ctl_identity_node_id(const CtlLocal *local)
-{
-	return atoi(ctl_editor_get(ctl_local_editor(local), "pg_leader.node_id", "0"));
 }
 
 void
@@ -975,11 +877,6 @@ ctl_container_has_server(const char *node_directory, const char *state_directory
 }
 
 void
-ctl_unit_use_version(int version)
-{
-}
-
-void
 ctl_unit_move_drop_ins(int from, int to)
 {
 }
@@ -987,73 +884,7 @@ ctl_unit_move_drop_ins(int from, int to)
 const char *
 ctl_trial_directory(void)
 {
-	return top;
-}
-
-SimpleStringList
-ctl_trial_hosts_paths(const CtlLocal *local)
-{
-	return (SimpleStringList)
-	{
-		0
-	};
-}
-
-SimpleStringList
-ctl_trial_hba_paths(const char *path)
-{
-	return (SimpleStringList)
-	{
-		0
-	};
-}
-
-void
-ctl_plan_check_writable(const char *path)
-{
-}
-
-void
-ctl_child_end_all(void)
-{
-}
-
-void
-ctl_message_set_name(int node_id, const char *name)
-{
-}
-
-void
-ctl_result_mark_changed(void)
-{
-}
-
-void
-ctl_answer_set_timeout(int64 timeout_us)
-{
-}
-
-void
-ctl_program_set_variable(const char *name, const char *value)
-{
-}
-
-int64
-ctl_clock_now_us(void)
-{
-	return world->now_us;
-}
-
-void
-ctl_clock_pause(int64 pause_us)
-{
-	if (--world->fatal_pause == 0)
-		_exit(KILLED);
-	world->now_us += 10 * pause_us;
-	if (world->passing_file)
-		(void) remove(world->passing_file);
-	if (world->is_supervised)
-		supervise();
+	return host;
 }
 
 void
@@ -1086,17 +917,6 @@ ctl_trial_run(const CtlLocal *local, const char *control, const SimpleStringList
 	observe_event(psprintf("trial-%s", local->bin_directory));
 }
 
-void
-ctl_say(const char *format,...)
-{
-	va_list		arguments;
-
-	va_start(arguments, format);
-	vfprintf(stderr, format, arguments);
-	va_end(arguments);
-	fputc('\n', stderr);
-}
-
 /* ----------
  * Programs
  * ----------
@@ -1116,7 +936,7 @@ observe_program(const char *const *arguments)
 	const char *line = *arguments;
 
 	while (*++arguments)
-		line = psprintf("%s %s", line, replaced(*arguments, psprintf("%s/" WORK, top), ""));
+		line = psprintf("%s %s", line, replaced(*arguments, psprintf("%s/" WORK, host), ""));
 	observe_request(line);
 }
 
@@ -1127,8 +947,8 @@ put_catalogs(const char *directory, int version)
 
 	put_control(directory, version);
 	for (size_t i = 0; i < lengthof(names); i++)
-		put(ctl_path(directory, names[i]), psprintf("%d", version));
-	put(psprintf("%s/pg_stat/", directory), NULL);
+		create_on_host(ctl_path(directory, names[i]), psprintf("%d", version));
+	create_on_host(psprintf("%s/pg_stat/", directory), NULL);
 }
 
 /* The name of the directory of the latest temporary server. */
@@ -1167,7 +987,7 @@ ctl_program_run(const char *const *arguments, int flags, char **output)
 	if (strcmp(arguments[0], "initdb") == 0)
 		put_control(directory, 18);
 	else
-		put(psprintf("%s/pg_wal/%s", directory, option_of(arguments, "-l")), "18");
+		create_on_host(psprintf("%s/pg_wal/%s", directory, option_of(arguments, "-l")), "18");
 	*output = "";
 	return !world->fails_resetwal || strcmp(arguments[0], "initdb") == 0;
 }
@@ -1196,17 +1016,17 @@ ctl_program_watch(const char *const *arguments, int64 interval_us, bool (*goes_o
 	if (!ctl_path_below(ctl_path_parent(shadow), ctl_path_resolve(ctl_path(shadow, "pg_tblspc/16390"))))
 		violate("the shadow has the real tablespace", shadow);
 	put_catalogs(converted, 18);
-	put(psprintf("%s/pg_logical/", converted), NULL);
+	create_on_host(psprintf("%s/pg_logical/", converted), NULL);
 
 	/* A temporary server leaves these, which the node must not get. */
-	put(ctl_path(converted, "base/5/pg_internal.init"), "18");
-	put(ctl_path(converted, "postmaster.opts"), "18");
+	create_on_host(ctl_path(converted, "base/5/pg_internal.init"), "18");
+	create_on_host(ctl_path(converted, "postmaster.opts"), "18");
 	put_link(ctl_path(converted, "pg_tblspc/16390"), ctl_file_read_link(ctl_path(shadow, "pg_tblspc/16390")));
 	for (size_t i = 0; i < lengthof(tables); i++)
 	{
 		const char *path = ctl_path(converted, replaced(tables[i], "PG_15_1", "PG_18_2"));
 
-		put(psprintf("%s%s", path, i == lengthof(tables) - 1 ? "_init" : "_vm"), "18");
+		create_on_host(psprintf("%s%s", path, i == lengthof(tables) - 1 ? "_init" : "_vm"), "18");
 		if (linkat(AT_FDCWD, ctl_path(shadow, tables[i]), AT_FDCWD, path, 0) != 0)
 			violate("the shadow lacks a placeholder", tables[i]);
 	}
@@ -1235,15 +1055,15 @@ ctl_base_backup_run(const char *program, const CloneCommand *command, PGconn *so
 	observe_event("clone");
 	*stall = NULL;
 	put_catalogs(backup, 18);
-	put(ctl_path(backup, "base/5/16400"), "cloned");
-	put(ctl_path(backup, REJOIN_PLAN_FILE), "the primary's");
-	put(ctl_path(backup, "notes.txt"), "the primary's");
-	put(ctl_path(clone_request.wal.target, NEW_SEGMENT), "18");
+	create_on_host(ctl_path(backup, "base/5/16400"), "cloned");
+	create_on_host(ctl_path(backup, REJOIN_PLAN_FILE), "the primary's");
+	create_on_host(ctl_path(backup, "notes.txt"), "the primary's");
+	create_on_host(ctl_path(clone_request.wal.target, NEW_SEGMENT), "18");
 	put_link(ctl_path(backup, "pg_tblspc/16390"), "/nonexistent");
 	for (int i = 0; i < clone_request.tablespace_count; i++)
 	{
 		put_link(psprintf("%s/pg_tblspc/%u", backup, clone_request.tablespaces[i].oid), "/nonexistent");
-		put(ctl_path(clone_request.tablespaces[i].target, "PG_18_2/50/16402"), "cloned");
+		create_on_host(ctl_path(clone_request.tablespaces[i].target, "PG_18_2/50/16402"), "cloned");
 	}
 	return !world->fails_program;
 }
@@ -1310,7 +1130,7 @@ answer_by_state(const PGconn *session, const char *statement, const char *parame
 	if (strstr(statement, "pg_leader_get_servers"))
 	{
 		for (int id = 0; id < lengthof(world->servers); id++)
-			rows = psprintf("%s|%d name host %d %s %c %c", rows, id, FIRST_PORT + id,
+			rows = psprintf("%s|%d  host %d %s %c %c", rows, id, FIRST_PORT + id,
 							id == WITNESS && world->self == WITNESS ? "witness" : "voter",
 							world->servers[id].version != 0 ? 't' : 'f', id == world->self ? 't' : 'f');
 		return rows;
@@ -1340,7 +1160,8 @@ answer_by_state(const PGconn *session, const char *statement, const char *parame
 	if (strstr(statement, "two_phase"))
 		return world->self == PRIMARY ? SLOTS "|copied p shop f false f|single p shop f false f" : SLOTS;
 	if (strstr(statement, "pg_create_logical_replication_slot"))
-		put(in_data(psprintf(UPGRADE_DIRECTORY "/" WORK_CONVERTED "/pg_replslot/%s/state", parameter)), "18");
+		create_on_host(in_data(psprintf(UPGRADE_DIRECTORY "/" WORK_CONVERTED "/pg_replslot/%s/state", parameter)),
+					   "18");
 	return NULL;
 }
 
@@ -1488,30 +1309,6 @@ ctl_sql_command(PGconn *session, const char *command)
 	return rows && PQntuples(rows) == 0 ? PQmakeEmptyPGresult(NULL, PGRES_COMMAND_OK) : rows;
 }
 
-const char *
-ctl_sql_text(const PGresult *rows, const char *column)
-{
-	return PQntuples(rows) > 0 ? PQgetvalue(rows, 0, PQfnumber(rows, column)) : "";
-}
-
-int
-ctl_sql_integer(const PGresult *rows, const char *column)
-{
-	return atoi(ctl_sql_text(rows, column));
-}
-
-bool
-ctl_sql_is(const PGresult *rows, const char *column)
-{
-	return ctl_sql_text(rows, column)[0] == 't';
-}
-
-bool
-ctl_sql_equals(const PGresult *rows, const char *column, const char *text)
-{
-	return strcmp(ctl_sql_text(rows, column), text) == 0;
-}
-
 PGconn *
 ctl_sql_open(const char *conninfo)
 {
@@ -1620,10 +1417,19 @@ set_answer(int server, const char *words, const char *rows)
 	world->answers[i].rows = rows;
 }
 
-static int
-remove_entry(const char *path, const struct stat *found, int type, struct FTW *place)
+/* The settings of each node.  The path in "other" only begins like that of the data directory. */
+#define CONFIGURATION(root, separator) \
+	"data_directory='" root "lib/15/main'" separator "shared_preload_libraries=pg_leader" separator \
+	"pg_leader.node_id=0" separator "pg_leader.state_directory='" root "lib/15/main.pg_leader/state'" separator \
+	"include_if_exists='" root DATA SHARED_CONFIG_FILE "'" separator "other='" root "lib/15/main2'"
+
+static void
+enter_new_host(void)
 {
-	return place->level == 0 ? 0 : unlinkat(AT_FDCWD, path, type == FTW_DP ? AT_REMOVEDIR : 0);
+	static const char *const base[] = {"--timeout=40", NULL};
+
+	host_begin(base);
+	assert_int_equal(chdir(host), 0);
 }
 
 /* Makes the files of a node, and a cluster in which the old version runs.  Nothing is offered yet. */
@@ -1643,33 +1449,32 @@ make_node(TestedNode self)
 		{"lib/15/main.pg_leader/state/" STATE_DATABASE_NAME, "15"}
 	};
 
-	assert_int_equal(nftw(".", remove_entry, 16, FTW_DEPTH | FTW_PHYS), 0);
+	host_end();
+	enter_new_host();
 	memset(world, 0, sizeof(*world));
 	world->self = self;
 	world->elects = true;
 	world->room = INT64CONST(1) << 30;
-	world->now_us = 1;
 	for (int id = 0; id < lengthof(world->servers); id++)
 	{
 		world->servers[id].version = 15;
 		world->servers[id].state = id == PRIMARY ? "primary" : "streaming";
 	}
-	put(CONF, psprintf("data_directory='%s/lib/15/main'\npg_leader.state_directory='%s/lib/15/main.pg_leader/state'\n"
-					   "other='%s/lib/15/main2'\npg_leader.%s='on'\n",
-					   top, top, top, self == WITNESS ? "witness" : "failover"));
+	configure(CONFIGURATION("$HOST/", "\n"));
+	configure(self == WITNESS ? "pg_leader.witness=on" : "pg_leader.failover=on");
 	put_catalogs(DATA, 15);
 	for (size_t i = 0; i < lengthof(files); i++)
-		put(files[i][0], files[i][1]);
-	put_link(DATA "pg_wal", in_top("wal"));
-	put_link(DATA "pg_tblspc/16390", in_top("space"));
+		create_on_host(files[i][0], files[i][1]);
+	put_link(DATA "pg_wal", on_host("wal"));
+	put_link(DATA "pg_tblspc/16390", on_host("space"));
 	for (size_t i = 0; i < lengthof(tables); i++)
-		put(ctl_path(DATA, tables[i]), "rows");
+		create_on_host(ctl_path(DATA, tables[i]), "rows");
 	if (self != WITNESS)
-		put(DATA "pg_replslot/copied/state", "15");
+		create_on_host(DATA "pg_replslot/copied/state", "15");
 	if (self == PRIMARY)
-		put(DATA "pg_replslot/single/state", "15");
+		create_on_host(DATA "pg_replslot/single/state", "15");
 	if (self == STANDBY)
-		put(DATA "pg_replslot/copied/" SLOT_LABEL_FILE, SLOT_COPY_LABEL);
+		create_on_host(DATA "pg_replslot/copied/" SLOT_LABEL_FILE, SLOT_COPY_LABEL);
 }
 
 /* cmocka would cut so long a message short. */
@@ -1680,36 +1485,33 @@ fail_run(const char *problem)
 	fail_msg("%s", problem);
 }
 
+static CtlExit
+watch_upgrade(Ctl *ctl)
+{
+	watchers.at_sync = watch_sync;
+	watchers.before_rename = watch_rename;
+	watchers.before_removal = watch_removal;
+	watchers.after_pause = watch_pause;
+	return ctl_commands_upgrade(ctl);
+}
+
 /* Runs the command with the options that the text names, and returns its exit status, or KILLED. */
 static int
 run_command(const char *options)
 {
-	const CtlLocalOptions local = {.undo = strstr(options, "--undo"),.unit = strstr(options, "--unit")};
-	Ctl			ctl = {.local = &local,.dry_run = strstr(options, "--dry-run")};
-	FILE	   *output = tmpfile();
+	int			lasting_steps = step_count;
 	int			status;
-	pid_t		child;
 
+	for (char *rest = pg_strdup(options); rest && *rest != '\0';)
+		take_step(strsep(&rest, " "));
 	world->events[0] = world->commands[0] = '\0';
+	world->waited_us = 0;
 	memset(world->synced, 0, sizeof(world->synced));
 	sync_tree(".");
-	fflush(NULL);
-	if ((child = fork()) == 0)
-	{
-		is_command = true;
-		ctl_wait_set_timeout(40 * US_PER_S);
-		signal(SIGSEGV, SIG_DFL);
-		dup2(fileno(output), STDERR_FILENO);
-		if (world->has_faulty_reads)
-			read_faults_begin(top);
-		exit(ctl_commands_upgrade(&ctl));
-	}
-	assert_int_equal(waitpid(child, &status, 0), child);
-	said = text_of(psprintf("/proc/self/fd/%d", fileno(output)));
-	fclose(output);
-	if (!WIFEXITED(status) || strstr(said, "Sanitizer") || strstr(said, "runtime error") || world->violation[0] != '\0')
+	said = host_execute(watch_upgrade, &status);
+	step_count = lasting_steps;
+	if (!WIFEXITED(status) || world->violation[0] != '\0')
 		fail_run(world->violation);
-	world->has_faulty_reads = false;
 	world->fatal_name = world->fatal_event = NULL;
 	world->renames_left = world->fatal_pause = 0;
 	return WEXITSTATUS(status);
@@ -1717,8 +1519,7 @@ run_command(const char *options)
 
 /* The list of all files when the primary has been upgraded. */
 static const char *const upgraded =
-CONF " data_directory='lib/15/main';pg_leader.state_directory='lib/15/main.pg_leader/state';"
-"other='lib/15/main2';pg_leader.failover='on';\n"
+CONF " " CONFIGURATION("", ";") ";pg_leader.failover=on;\n"
 DATA "PG_VERSION 18;\n"
 DATA "base/5/1259 18\n"
 DATA "base/5/16400 rows\n"
@@ -1853,27 +1654,27 @@ assert_unchanged(const char *before)
 }
 
 static int
-enter_folder(void **state)
+begin_tests(void **state)
 {
 	/*
 	 * The tests create and remove many thousands of files, which is faster in
 	 * memory.
 	 */
-	char	   *folder = psprintf("%s/pg_leader_upgrade_XXXXXX", access("/dev/shm", W_OK) == 0 ? "/dev/shm" : "/tmp");
-
+	snprintf(host, sizeof(host), "%s/pg_leader_host_XXXXXX",
+			 ctl_path_resolve(access("/dev/shm", W_OK) == 0 ? "/dev/shm" : "/tmp"));
 	pg_logging_init("pg_leaderctl");
 	unsetenv("PGDATA");
 	world = mmap(NULL, sizeof(*world), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 	assert_true(world != MAP_FAILED);
-	assert_non_null(mkdtemp(folder));
-	top = ctl_path_resolve(folder);
-	return chdir(top);
+	enter_new_host();
+	return 0;
 }
 
 static int
-remove_folder(void **state)
+end_tests(void **state)
 {
-	return nftw(top, remove_entry, 16, FTW_DEPTH | FTW_PHYS) != 0 || chdir("/") != 0 ? -1 : rmdir(top);
+	host_end();
+	return 0;
 }
 
 #endif							/* UPGRADE_FIXTURE_H */

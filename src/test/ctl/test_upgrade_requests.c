@@ -209,7 +209,7 @@ test_a_temporary_server_has_the_settings_that_matter(void **state)
 
 	begin(PRIMARY);
 	for (size_t i = 0; i < lengthof(taken); i++)
-		prepend(CONF, psprintf("%s='%zu'", taken[i], i));
+		configure(psprintf("%s='%zu'", taken[i], i));
 	set_answer(PRIMARY, "AS subscriptions", "subscriptions slots|1 20");
 	world->fatal_event = "pg_upgrade";
 	expect("", KILLED, "");
@@ -249,7 +249,7 @@ test_the_shadow_has_all_that_is_carried_over(void **state)
 	{
 		begin(PRIMARY);
 		for (size_t i = 0; i < lengthof(rows); i++)
-			put(ctl_path(DATA, rows[i].path), "contents");
+			create_on_host(ctl_path(DATA, rows[i].path), "contents");
 		set_answer(PRIMARY, "pg_backup_stop", "segment labelfile|000000040000000000000006 label");
 		world->fatal_event = is_stopped ? "pg_upgrade" : "rehearsal";
 		expect("", KILLED, "");
@@ -276,7 +276,7 @@ test_a_slot_may_have_the_name_of_a_temporary_file(void **state)
 
 		begin(PRIMARY);
 		ctl_file_remove(DATA "pg_replslot");
-		put(path, "15");
+		create_on_host(path, "15");
 		set_answer(TEMPORARY, "two_phase", psprintf(SLOTS "|%s p shop f false f", names[i]));
 		expect("", 0, "runs PostgreSQL 18");
 		assert_string_equal(text_of(path), "18");
@@ -300,5 +300,5 @@ main(void)
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);
-	return cmocka_run_group_tests(tests, enter_folder, remove_folder);
+	return cmocka_run_group_tests(tests, begin_tests, end_tests);
 }

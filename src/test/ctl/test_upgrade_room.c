@@ -91,7 +91,7 @@ test_the_reserve_goes_even_if_old_wal_has_to_stay(void **state)
 	begin_with_wal_volume(PRIMARY);
 	world->fatal_event = "5";
 	expect("", KILLED, "");
-	put("wal/" VOLUME_WORK "/" WORK_OLD "/late.sql", "foreign");
+	create_on_host("wal/" VOLUME_WORK "/" WORK_OLD "/late.sql", "foreign");
 	expect("", 0, "not removing");
 	assert_false(ctl_file_exists(DATA WAL_RESERVE));
 }
@@ -151,7 +151,7 @@ test_a_warning_names_the_real_place(void **state)
 {
 	begin(PRIMARY);
 	world->busy = "space/PG_15_1/50";
-	expect("", 0, psprintf("could not remove \"%s\"", in_top("space/PG_15_1")));
+	expect("", 0, psprintf("could not remove \"%s\"", on_host("space/PG_15_1")));
 }
 
 static void
@@ -203,5 +203,5 @@ main(void)
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);
-	return cmocka_run_group_tests(tests, enter_folder, remove_folder);
+	return cmocka_run_group_tests(tests, begin_tests, end_tests);
 }

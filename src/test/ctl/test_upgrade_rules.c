@@ -8,7 +8,6 @@
  *
  *-------------------------------------------------------------------------
  */
-#define FRONTEND
 #include "postgres_fe.h"
 
 #undef PG_MAJORVERSION_NUM
