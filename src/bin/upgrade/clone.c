@@ -50,7 +50,7 @@ place_tablespace(const Upgrade *upgrade, CloneRequest *request, const char *oid,
 
 /* Returns the request for a clone of the primary, with this node's places and settings. */
 static CloneRequest
-make_request(const Upgrade *upgrade, const UpgradeMember *primary)
+make_clone_request(const Upgrade *upgrade, const UpgradeMember *primary)
 {
 	const CtlLocal *local = upgrade->local;
 	const PGresult *tablespaces = ctl_sql(primary->connection, CTL_SQL(tablespaces), NULL);
@@ -69,7 +69,8 @@ make_request(const Upgrade *upgrade, const UpgradeMember *primary)
 	};
 
 	for (int i = 0; i < PQntuples(tablespaces); i++)
-		place_tablespace(upgrade, &request, PQgetvalue(tablespaces, i, 0), PQgetvalue(tablespaces, i, 1));
+		place_tablespace(upgrade, &request, ctl_sql_value(tablespaces, i, "oid"),
+						 ctl_sql_value(tablespaces, i, "path"));
 	return request;
 }
 
@@ -90,7 +91,7 @@ link_tablespaces(const Upgrade *upgrade, const CloneRequest *request)
 
 /* Moves the database from the finished backup to where it waits to be put in place. */
 static void
-take_backup_apart(const Upgrade *upgrade, const char *backup)
+move_backup_to_new_files(const Upgrade *upgrade, const char *backup)
 {
 	const char *links = ctl_upgrade_new_file(upgrade, "pg_tblspc");
 
@@ -108,8 +109,9 @@ take_backup_apart(const Upgrade *upgrade, const char *backup)
 	}
 	for (const char *const *entry = database_names_of_version(); *entry; entry++)
 	{
-		if (strcmp(*entry, "pg_tblspc") != 0 && strcmp(*entry, REJOIN_PLAN_FILE) != 0 &&
-			ctl_file_exists(ctl_path(backup, *entry)))
+		if (strcmp(*entry, "pg_tblspc") == 0 || strcmp(*entry, REJOIN_PLAN_FILE) == 0)
+			continue;
+		if (ctl_file_exists(ctl_path(backup, *entry)))
 			ctl_file_rename(ctl_path(backup, *entry), ctl_upgrade_new_file(upgrade, *entry));
 	}
 }
@@ -118,10 +120,11 @@ void
 ctl_upgrade_clone(Upgrade *upgrade, const UpgradeMember *primary)
 {
 	const char *program = ctl_installation_program(&upgrade->new_programs, "pg_basebackup");
-	CloneRequest request = make_request(upgrade, primary);
+	CloneRequest request = make_clone_request(upgrade, primary);
 	CloneCommand command;
 	const char *stall;
 
+	Assert(primary->is_primary && primary->version == NEW_VERSION);
 	ctl_say("this node cannot use the result of pg_upgrade, so it clones node %d", primary->id);
 	upgrade->record.timeline = 0;
 	ctl_upgrade_remove_new(upgrade);
@@ -130,7 +133,7 @@ ctl_upgrade_clone(Upgrade *upgrade, const UpgradeMember *primary)
 	ctl_directory_make(ctl_upgrade_path(upgrade, WORK_SCRATCH));
 	if (!ctl_base_backup_run(program, &command, primary->connection, &stall))
 		ctl_fail("could not clone the primary", stall, stall ? ctl_hint(HINT_CHECK_MTU) : NULL);
-	take_backup_apart(upgrade, request.data.target);
+	move_backup_to_new_files(upgrade, request.data.target);
 	ctl_upgrade_stop_server(upgrade);
 	ctl_upgrade_exchange_begin(upgrade);
 }

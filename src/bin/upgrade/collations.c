@@ -17,7 +17,7 @@
 
 /* Returns the name and the version of each collation that an index of the users has, if it has a version. */
 #define COLLATIONS_QUERY \
-"SELECT * FROM (SELECT oid::regcollation, CASE collprovider WHEN 'd' THEN" \
+"SELECT * FROM (SELECT oid::regcollation AS name, CASE collprovider WHEN 'd' THEN" \
 "  (SELECT pg_database_collation_actual_version(oid) FROM pg_database WHERE datname = current_database())" \
 "  ELSE pg_collation_actual_version(oid) END AS version" \
 " FROM pg_collation WHERE oid IN (SELECT unnest(indcollation) FROM pg_index WHERE indexrelid >= 16384)" \
@@ -60,13 +60,17 @@ compare_database(const Upgrade *upgrade, const char *database)
 	after = PQntuples(before) > 0 ? read_collations(ctl_upgrade_private_connect(upgrade, database), database) : NULL;
 	for (int i = 0; i < PQntuples(before); i++)
 	{
+		const char *name = ctl_sql_value(before, i, "name");
+		const char *old_version = ctl_sql_value(before, i, "version");
+
 		for (int n = 0; n < PQntuples(after); n++)
 		{
-			if (strcmp(PQgetvalue(before, i, 0), PQgetvalue(after, n, 0)) != 0 ||
-				strcmp(PQgetvalue(before, i, 1), PQgetvalue(after, n, 1)) == 0)
+			const char *new_version = ctl_sql_value(after, n, "version");
+
+			if (strcmp(name, ctl_sql_value(after, n, "name")) != 0 || strcmp(old_version, new_version) == 0)
 				continue;
 			pg_log_warning("collation %s of database \"%s\" changes from version %s to %s",
-						   PQgetvalue(before, i, 0), database, PQgetvalue(before, i, 1), PQgetvalue(after, n, 1));
+						   name, database, old_version, new_version);
 			pg_log_warning_hint("%s", ctl_hint(HINT_REINDEX));
 		}
 	}

@@ -38,7 +38,7 @@
 #define TIMELINE_LENGTH		8
 
 static void
-run(const char *const *arguments, int flags)
+run_program_or_fail(const char *const *arguments, int flags)
 {
 	char	   *output;
 
@@ -65,7 +65,7 @@ ctl_upgrade_convert_begin(const Upgrade *upgrade)
 	if (!ctl_upgrade_private_discard(upgrade))
 		ctl_fail("cannot upgrade while temporary files of an earlier run are left", NULL, NULL);
 	ctl_upgrade_tree_make(ctl_upgrade_path(upgrade, WORK_SCRATCH));
-	run(arguments, PROGRAM_HAS_CHILDREN);
+	run_program_or_fail(arguments, PROGRAM_HAS_CHILDREN);
 	ctl_upgrade_private_configure(upgrade, converted);
 }
 
@@ -105,15 +105,19 @@ collect_errors(const char *directory, PQExpBuffer excerpts)
 	{
 		const char *path = ctl_path(directory, *name);
 		bool		is_list = pg_str_endswith(*name, ".txt");
+		bool		is_log = pg_str_endswith(*name, ".log");
+		bool		is_further_server_log = excerpts->len > 0 && strstr(*name, "_server");
 		const char *filter[] = {"grep", "-m", "1", "-A", "8", "-E", "error:|ERROR:|FATAL:", path, NULL};
 		const char *head[] = {"head", "-n", "20", path, NULL};
 		char	   *text;
 
 		if (ctl_file_exists(psprintf("%s/.", path)))
 			collect_errors(path, excerpts);
-		else if ((is_list || (pg_str_endswith(*name, ".log") && (excerpts->len == 0 || !strstr(*name, "_server")))) &&
-				 ctl_program_run(is_list ? head : filter, 0, &text))
-			appendPQExpBuffer(excerpts, "\nFrom %s:\n%.*s", *name, EXCERPT_BYTES, text);
+		else if (is_list || (is_log && !is_further_server_log))
+		{
+			if (ctl_program_run(is_list ? head : filter, 0, &text))
+				appendPQExpBuffer(excerpts, "\nFrom %s:\n%.*s", *name, EXCERPT_BYTES, text);
+		}
 	}
 }
 
@@ -141,7 +145,7 @@ report_warnings(const Upgrade *upgrade, const CtlLocal *converted)
 
 	if (!output || !strstr(output, sentinel))
 		return;
-	while ((output = strstr(output, sentinel)) != NULL)
+	for (output = strstr(output, sentinel); output; output = strstr(output, sentinel))
 	{
 		output += strlen(sentinel);
 		output += strspn(output, "\n");
@@ -157,7 +161,7 @@ static void
 run_pg_upgrade(const Upgrade *upgrade, const CtlLocal *shadow, const CtlLocal *converted)
 {
 	const char *options = psprintf("-c max_locks_per_transaction=%zu",
-								   Max(LOCKS_MIN, upgrade->relation_count / RELATIONS_PER_LOCK));
+								   Max(LOCKS_MIN, upgrade->relations.count / RELATIONS_PER_LOCK));
 	long		processors = sysconf(_SC_NPROCESSORS_ONLN);
 	char	   *output_file = ctl_upgrade_path(upgrade, OUTPUT_FILE);
 	const char *const arguments[] = {
@@ -198,7 +202,7 @@ keep_timeline(const CtlLocal *shadow, const CtlLocal *converted)
 		"-D", converted->data_directory, NULL
 	};
 
-	run(arguments, 0);
+	run_program_or_fail(arguments, 0);
 	for (char **name = ctl_directory_list(ctl_local_data_file(shadow, "pg_wal")); *name; name++)
 	{
 		const char *path = ctl_path("pg_wal", *name);

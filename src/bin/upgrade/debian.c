@@ -53,13 +53,14 @@ replace_name(const char *text, const char *from, const char *to)
 {
 	PQExpBuffer result = createPQExpBuffer();
 
-	for (const char *found; (found = strstr(text, from)) != NULL; text = found + strlen(from))
+	for (const char *found = strstr(text, from); found; found = strstr(text, from))
 	{
 		char		next = found[strlen(from)];
 		bool		goes_on = isalnum((unsigned char) next) || next == '_' || next == '-' || next == '.';
 
 		appendBinaryPQExpBuffer(result, text, found - text);
 		appendPQExpBufferStr(result, goes_on ? from : to);
+		text = found + strlen(from);
 	}
 	appendPQExpBufferStr(result, text);
 	return result->data;
@@ -67,7 +68,7 @@ replace_name(const char *text, const char *from, const char *to)
 
 /* Returns the text with the paths and names of one version replaced by those of the other. */
 static const char *
-translate(const UpgradeRecord *record, const char *text, bool is_forward)
+translate_names(const UpgradeRecord *record, const char *text, bool is_forward)
 {
 	const char *const paths[] = {record->old_config, record->old_data, record->old_node};
 	const char *name = strrchr(record->old_config, '/') + 1;
@@ -118,8 +119,9 @@ follow_renaming(CtlLocalOptions *options)
 	char	   *path = given ? ctl_path("/", given) : NULL;
 	const char *successor;
 
-	if (!path || (options->cluster && options->directory) ||
-		(!options->cluster && ctl_file_is_in_reach(make_absolute_path(given))))
+	if (!path || (options->cluster && options->directory))
+		return;
+	if (!options->cluster && ctl_file_is_in_reach(make_absolute_path(given)))
 		return;
 	if (options->cluster && path[1 + strspn(path + 1, "0123456789")] == '-')
 		*strchr(path, '-') = '/';
@@ -140,7 +142,7 @@ present_path(const char *old_path)
 
 /* Makes upgrade->local name the directories where they are now, whatever the configuration says. */
 static void
-locate(Upgrade *upgrade)
+locate_renamed_directories(Upgrade *upgrade)
 {
 	const UpgradeRecord *record = &upgrade->record;
 	CtlLocal   *local = upgrade->local;
@@ -186,7 +188,7 @@ ctl_upgrade_debian_find(Upgrade *upgrade)
 	}
 	upgrade->record = ctl_upgrade_record_parse(ctl_file_read(ctl_local_data_file(local, UPGRADE_RECORD_FILE), NULL));
 	if (upgrade->record.phase >= UPGRADE_ENTERING && upgrade->record.new_version == NEW_VERSION)
-		locate(upgrade);
+		locate_renamed_directories(upgrade);
 }
 
 /* ----------
@@ -199,10 +201,16 @@ static bool
 can_move(const char *path)
 {
 	const char *target = with_version(path, NEW_VERSION);
+	const char *old_parent = ctl_path_parent(path);
+	const char *new_parent = ctl_path_parent(target);
 
-	return !mount_point_is(path) && !mount_point_is(ctl_path_parent(path)) &&
-		!mount_point_is(ctl_path_parent(target)) && strcmp(ctl_path_resolve(target), target) == 0 &&
-		ctl_directory_is_writable(ctl_path_parent(path)) && ctl_directory_is_writable(ctl_path_parent(target));
+	if (mount_point_is(path) || mount_point_is(old_parent) || mount_point_is(new_parent))
+		return false;
+
+	/* A symbolic link on the way may lead to another volume. */
+	if (strcmp(ctl_path_resolve(target), target) != 0)
+		return false;
+	return ctl_directory_is_writable(old_parent) && ctl_directory_is_writable(new_parent);
 }
 
 /* Returns whether pg_wal or a tablespace is a symbolic link that would break if the data directory were renamed. */
@@ -232,7 +240,7 @@ refuse_existing(const char *path, const char *cluster)
 
 /* Adds the files among "paths" that mention a renamed path to the record, and fails if one cannot be changed. */
 static void
-plan_files(UpgradeRecord *record, SimpleStringList paths)
+plan_translation_of_files(UpgradeRecord *record, SimpleStringList paths)
 {
 	for (const SimpleStringListCell *cell = paths.head; cell; cell = cell->next)
 	{
@@ -240,10 +248,10 @@ plan_files(UpgradeRecord *record, SimpleStringList paths)
 		const char *shared = !text || pg_str_endswith(cell->val, "/" SHARED_CONFIG_FILE) ? text :
 		strstr(text, SHARED_HBA_BEGIN);
 
-		if (shared && strcmp(shared, translate(record, shared, true)) != 0)
+		if (shared && strcmp(shared, translate_names(record, shared, true)) != 0)
 			ctl_fail(psprintf("the shared configuration in \"%s\" has a path that the upgrade changes", cell->val),
 					 NULL, ctl_hint(HINT_USE_PATH_WITHOUT_VERSION));
-		if (text && strcmp(text, translate(record, text, true)) != 0)
+		if (text && strcmp(text, translate_names(record, text, true)) != 0)
 		{
 			ctl_plan_check_writable(cell->val);
 			simple_string_list_append(&record->files, cell->val);
@@ -259,6 +267,8 @@ ctl_upgrade_debian_plan(Upgrade *upgrade)
 	const CtlEditor *editor = ctl_local_editor(local);
 	const char *data = local->data_directory;
 	const char *usual_end = psprintf("/%s", local->cluster ? local->cluster : "");
+	bool		has_usual_name = pg_str_endswith(data, usual_end);
+	bool		is_configured_so = strcmp(data, ctl_editor_get(editor, "data_directory", "")) == 0;
 	SimpleStringList clusters = ctl_local_list_debian();
 	SimpleStringList others = {0};
 
@@ -271,29 +281,29 @@ ctl_upgrade_debian_plan(Upgrade *upgrade)
 				 ctl_hint(HINT_FREE_DEBIAN_DIRECTORY));
 	record->old_config = local->config_directory;
 	refuse_existing(with_version(record->old_config, NEW_VERSION), local->cluster);
-	if (pg_str_endswith(data, usual_end) && strcmp(data, ctl_editor_get(editor, "data_directory", "")) == 0 &&
-		can_move(data) && !has_links_into_itself(local))
+	if (has_usual_name && is_configured_so && can_move(data) && !has_links_into_itself(local))
 	{
+		bool		is_node_beside_data = strcmp(local->node_directory, psprintf("%s.pg_leader", data)) == 0;
+
 		record->old_data = data;
 		refuse_existing(with_version(data, NEW_VERSION), local->cluster);
-		if (ctl_path_below(data, local->node_directory) == NULL &&
-			strcmp(local->node_directory, psprintf("%s.pg_leader", data)) == 0 && can_move(local->node_directory))
+		if (is_node_beside_data && can_move(local->node_directory))
 		{
 			record->old_node = local->node_directory;
 			refuse_existing(with_version(record->old_node, NEW_VERSION), local->cluster);
 		}
 	}
-	else if (pg_str_endswith(data, usual_end))
+	else if (has_usual_name)
 		pg_log_warning("data directory \"%s\" cannot be renamed, and keeps the old version in its path", data);
 
 	simple_string_list_append(&others, ctl_local_node_file(local, NODE_OWNER_FILE));
 	simple_string_list_append(&others, ctl_path(local->config_directory, "environment"));
 	simple_string_list_append(&others, ctl_path(local->config_directory, "pg_ctl.conf"));
-	plan_files(record, ctl_editor_paths(editor));
-	plan_files(record, ctl_trial_hba_paths(ctl_local_config_file(local, "hba_file", "pg_hba.conf")));
-	plan_files(record, ctl_trial_hba_paths(ctl_local_config_file(local, "ident_file", "pg_ident.conf")));
-	plan_files(record, ctl_trial_hosts_paths(local));
-	plan_files(record, others);
+	plan_translation_of_files(record, ctl_editor_paths(editor));
+	plan_translation_of_files(record, ctl_trial_hba_paths(ctl_local_config_file(local, "hba_file", "pg_hba.conf")));
+	plan_translation_of_files(record, ctl_trial_hba_paths(ctl_local_config_file(local, "ident_file", "pg_ident.conf")));
+	plan_translation_of_files(record, ctl_trial_hosts_paths(local));
+	plan_translation_of_files(record, others);
 }
 
 /* ----------
@@ -323,11 +333,11 @@ translate_files(const UpgradeRecord *record, bool is_forward)
 {
 	for (const SimpleStringListCell *cell = record->files.head; cell; cell = cell->next)
 	{
-		const char *path = ctl_file_exists(cell->val) ? cell->val : translate(record, cell->val, true);
+		const char *path = ctl_file_exists(cell->val) ? cell->val : translate_names(record, cell->val, true);
 		const char *text = ctl_file_read(path, NULL);
 
-		if (text && strcmp(text, translate(record, text, is_forward)) != 0)
-			ctl_file_write(path, translate(record, text, is_forward));
+		if (text && strcmp(text, translate_names(record, text, is_forward)) != 0)
+			ctl_file_write(path, translate_names(record, text, is_forward));
 	}
 }
 
@@ -337,6 +347,7 @@ ctl_upgrade_debian_move(Upgrade *upgrade, bool is_forward)
 	const UpgradeRecord *record = &upgrade->record;
 	mode_t		mask;
 
+	Assert(record->phase == UPGRADE_MOVING);
 	if (record->old_config[0] == '\0')
 		return;
 
@@ -345,7 +356,7 @@ ctl_upgrade_debian_move(Upgrade *upgrade, bool is_forward)
 	if (is_forward)
 	{
 		move_directory(record->old_data, true);
-		locate(upgrade);
+		locate_renamed_directories(upgrade);
 		move_directory(record->old_node, true);
 		translate_files(record, true);
 		move_directory(record->old_config, true);
@@ -353,13 +364,13 @@ ctl_upgrade_debian_move(Upgrade *upgrade, bool is_forward)
 	else
 	{
 		move_directory(record->old_config, false);
-		locate(upgrade);
+		locate_renamed_directories(upgrade);
 		translate_files(record, false);
 		move_directory(record->old_node, false);
 		move_directory(record->old_data, false);
 	}
 	umask(mask);
-	locate(upgrade);
+	locate_renamed_directories(upgrade);
 	if (is_forward)
 		ctl_unit_move_drop_ins((int) record->old_version, NEW_VERSION);
 	else

@@ -63,7 +63,7 @@ WITH_PRIVILEGES \
 
 /* Runs a statement as it is, without the qualifying of the extension's names that ctl_sql() does. */
 static PGresult *
-run(PGconn *connection, const char *statement)
+run_statement(PGconn *connection, const char *statement)
 {
 	PGresult   *result = ctl_sql_command(connection, statement);
 
@@ -84,8 +84,8 @@ ctl_upgrade_early_extension_take(const Upgrade *upgrade)
 		return NULL;
 	postmaster = ctl_upgrade_private_start(upgrade, ctl_upgrade_private_server(upgrade, WORK_SHADOW));
 	connection = ctl_upgrade_private_connect(upgrade, "postgres");
-	statements = run(connection, STATEMENTS_QUERY);
-	PQclear(run(connection, NO_TRIGGERS "; " SHARED_CONFIG_DROP "; DROP EXTENSION pg_leader"));
+	statements = run_statement(connection, STATEMENTS_QUERY);
+	PQclear(run_statement(connection, NO_TRIGGERS "; " SHARED_CONFIG_DROP "; DROP EXTENSION pg_leader"));
 	PQfinish(connection);
 	ctl_upgrade_private_stop(upgrade, postmaster);
 	return statements;
@@ -93,14 +93,14 @@ ctl_upgrade_early_extension_take(const Upgrade *upgrade)
 
 /* Runs the statements in the first column of a result. */
 static void
-run_all(PGconn *connection, const PGresult *statements)
+run_statements(PGconn *connection, const PGresult *statements)
 {
 	for (int i = 0; i < PQntuples(statements); i++)
 	{
 		if (strcmp(PQgetvalue(statements, i, 0), REVOKE_ALL) == 0)
-			run_all(connection, run(connection, REVOKING_QUERY));
+			run_statements(connection, run_statement(connection, REVOKING_QUERY));
 		else
-			PQclear(run(connection, PQgetvalue(statements, i, 0)));
+			PQclear(run_statement(connection, PQgetvalue(statements, i, 0)));
 	}
 }
 
@@ -112,7 +112,7 @@ ctl_upgrade_early_extension_create(const Upgrade *upgrade, const PGresult *state
 	if (!statements)
 		return;
 	connection = ctl_upgrade_private_connect(upgrade, "postgres");
-	PQclear(run(connection, NO_TRIGGERS));
-	run_all(connection, statements);
+	PQclear(run_statement(connection, NO_TRIGGERS));
+	run_statements(connection, statements);
 	PQfinish(connection);
 }

@@ -26,10 +26,25 @@
 #include "common/database_walk.h"
 #include "common/file_utils.h"
 
+/* The two directories that have the files of one version. */
+typedef struct DatabasePlace
+{
+	const char *data;
+	const char *wal;
+} DatabasePlace;
+
+/* Returns whether a database is in place, and is not sealed. */
+static bool
+is_startable(const Upgrade *upgrade)
+{
+	return ctl_file_exists(ctl_local_data_file(upgrade->local, "global"));
+}
+
 /* Returns the directory that has the contents of pg_wal for WORK_OLD or WORK_NEW. */
 static char *
-wal_of(const Upgrade *upgrade, const char *version)
+wal_aside_path(const Upgrade *upgrade, const char *version)
 {
+	Assert(strcmp(version, WORK_OLD) == 0 || strcmp(version, WORK_NEW) == 0);
 	return psprintf("%s/pg_wal/" VOLUME_WORK "/%s", upgrade->local->data_directory, version);
 }
 
@@ -55,20 +70,27 @@ sync_both(const char *one, const char *other)
 
 /* Moves all of a database but "global" into the work directories of one version, or from there into place. */
 static void
-move_rest(const Upgrade *upgrade, const char *version, bool is_out)
+move_all_but_global(const Upgrade *upgrade, const char *version, bool is_out)
 {
-	const char *const places[] = {upgrade->local->data_directory, ctl_upgrade_path(upgrade, version)};
-	const char *const wal[] = {ctl_local_data_file(upgrade->local, "pg_wal"), wal_of(upgrade, version)};
+	const DatabasePlace in_place = {
+		.data = upgrade->local->data_directory,
+		.wal = ctl_local_data_file(upgrade->local, "pg_wal")
+	};
+	const DatabasePlace aside = {.data = ctl_upgrade_path(upgrade, version),.wal = wal_aside_path(upgrade, version)};
+	const DatabasePlace *from = is_out ? &in_place : &aside;
+	const DatabasePlace *to = is_out ? &aside : &in_place;
 
+	Assert(strcmp(database_names_of_version()[0], "global") == 0);
+	Assert(!is_startable(upgrade));
 	for (const char *const *entry = database_names_of_version() + 1; *entry; entry++)
-		move_entry(places[!is_out], places[is_out], *entry);
-	for (char **name = ctl_directory_list(wal[!is_out]); *name; name++)
+		move_entry(from->data, to->data, *entry);
+	for (char **name = ctl_directory_list(from->wal); *name; name++)
 	{
 		if (ctl_upgrade_rules_moves_wal(*name, is_out))
-			move_entry(wal[!is_out], wal[is_out], *name);
+			move_entry(from->wal, to->wal, *name);
 	}
-	sync_both(places[0], places[1]);
-	sync_both(wal[0], wal[1]);
+	sync_both(in_place.data, aside.data);
+	sync_both(in_place.wal, aside.wal);
 }
 
 /* Moves the sealed database that is in place, or the rest of it, into the work directories of its version. */
@@ -78,13 +100,13 @@ move_out(const Upgrade *upgrade, const char *version)
 	const char *work = ctl_local_data_file(upgrade->local, UPGRADE_DIRECTORY);
 	const char *aside = ctl_upgrade_path(upgrade, version);
 
-	if (ctl_file_exists(ctl_local_data_file(upgrade->local, "global")))
+	if (is_startable(upgrade))
 		pg_fatal("cannot move the database in \"%s\" while a server can start on it", upgrade->local->data_directory);
 	ctl_directory_make(aside);
-	ctl_directory_make(wal_of(upgrade, version));
+	ctl_directory_make(wal_aside_path(upgrade, version));
 	move_entry(work, aside, WORK_SEALED);
 	sync_both(work, aside);
-	move_rest(upgrade, version, true);
+	move_all_but_global(upgrade, version, true);
 }
 
 /* A callback for ctl_editor_rewrite() that comments out ORIGINS_SETTING. */
@@ -104,6 +126,7 @@ set_origins(const Upgrade *upgrade, bool is_new)
 	const char *path = ctl_local_data_file(upgrade->local, "postgresql.auto.conf");
 	const char *text = ctl_file_read(path, NULL);
 
+	Assert(!is_startable(upgrade));
 	text = ctl_editor_rewrite(text ? text : "", without_origins, NULL);
 	if (is_new)
 		text = psprintf("%s" ORIGINS_SETTING " = '" INT64_FORMAT "'\n", text, upgrade->record.origins);
@@ -118,7 +141,7 @@ move_in(const Upgrade *upgrade, const char *version, int64 number)
 	const char *work = ctl_local_data_file(local, UPGRADE_DIRECTORY);
 	const char *aside = ctl_upgrade_path(upgrade, version);
 
-	move_rest(upgrade, version, false);
+	move_all_but_global(upgrade, version, false);
 	if (ctl_upgrade_rules_forgets_database(&upgrade->record, number))
 		ctl_file_remove(ctl_path(ctl_local_data_file(local, ctl_editor_get(ctl_local_editor(local),
 																		   "pg_leader.state_directory", "pg_leader")),
@@ -135,11 +158,14 @@ ctl_upgrade_exchange_begin(Upgrade *upgrade)
 {
 	const char *links = ctl_upgrade_new_file(upgrade, "pg_tblspc");
 
+	Assert(upgrade->record.phase == UPGRADE_PREPARING);
+	Assert(ctl_upgrade_is_sealed(upgrade->local));
+
 	/* Remove the scratch files first, which spares writing them to disk. */
 	(void) ctl_upgrade_private_discard(upgrade);
 	ctl_upgrade_room_reserve(upgrade);
 	ctl_upgrade_tree_sync(links);
-	ctl_upgrade_tree_sync(wal_of(upgrade, WORK_NEW));
+	ctl_upgrade_tree_sync(wal_aside_path(upgrade, WORK_NEW));
 	for (char **name = ctl_directory_list(links); *name; name++)
 		ctl_upgrade_tree_sync(ctl_path(links, *name));
 	ctl_upgrade_record(upgrade, UPGRADE_LEAVING);
@@ -148,6 +174,7 @@ ctl_upgrade_exchange_begin(Upgrade *upgrade)
 void
 ctl_upgrade_exchange(Upgrade *upgrade)
 {
+	Assert(upgrade->record.phase >= UPGRADE_LEAVING);
 	ctl_upgrade_room_make(upgrade);
 	if (upgrade->record.phase == UPGRADE_LEAVING)
 	{
@@ -175,6 +202,8 @@ ctl_upgrade_exchange(Upgrade *upgrade)
 void
 ctl_upgrade_exchange_back(Upgrade *upgrade)
 {
+	Assert(upgrade->record.phase >= UPGRADE_LEAVING && upgrade->record.phase < UPGRADE_FINAL);
+	Assert(!is_startable(upgrade));
 	ctl_upgrade_room_make(upgrade);
 	if (upgrade->record.phase >= UPGRADE_MOVING)
 	{
@@ -192,7 +221,7 @@ ctl_upgrade_exchange_back(Upgrade *upgrade)
 	if (upgrade->record.phase == UPGRADE_LEAVING)
 	{
 		ctl_directory_make(ctl_upgrade_path(upgrade, WORK_OLD));
-		ctl_directory_make(wal_of(upgrade, WORK_OLD));
+		ctl_directory_make(wal_aside_path(upgrade, WORK_OLD));
 		move_in(upgrade, WORK_OLD, upgrade->record.old_version);
 		ctl_upgrade_record(upgrade, UPGRADE_PREPARING);
 	}
@@ -205,7 +234,7 @@ ctl_upgrade_exchange_examine(Upgrade *upgrade)
 {
 	UpgradeRecord *record = &upgrade->record;
 	CtlLocal   *local = upgrade->local;
-	bool		is_whole = ctl_file_exists(ctl_local_data_file(local, "global")) || ctl_upgrade_is_sealed(local);
+	bool		is_whole = is_startable(upgrade) || ctl_upgrade_is_sealed(local);
 
 	record->phase = ctl_upgrade_rules_phase((UpgradePhase) record->phase, is_whole);
 	local->version = record->phase >= UPGRADE_ENTERING ? NEW_VERSION : (int) record->old_version;
@@ -239,7 +268,7 @@ discard_part(const char *path, DatabasePart part)
  * its name "space" is empty.
  */
 static bool
-remove_spaces(const char *links, const char *space)
+remove_from_tablespaces(const char *links, const char *space)
 {
 	bool		is_done = true;
 
@@ -260,11 +289,12 @@ remove_spaces(const char *links, const char *space)
  * of the old version may be what an earlier upgrade has had to leave.
  */
 static bool
-remove_both(const Upgrade *upgrade)
+remove_both_versions(const Upgrade *upgrade)
 {
 	const char *aside = ctl_upgrade_path(upgrade, WORK_OLD);
 	bool		is_done = true;
 
+	Assert(upgrade->record.phase <= UPGRADE_PREPARING || upgrade->record.phase == UPGRADE_FINAL);
 	for (const char *const *entry = database_names_of_version(); *entry; entry++)
 	{
 		DatabasePart part = database_names_classify(PART_DATA_DIRECTORY, *entry);
@@ -272,10 +302,13 @@ remove_both(const Upgrade *upgrade)
 		if (part != PART_OF_SERVER)
 			is_done &= discard_part(ctl_path(aside, *entry), part);
 	}
-	is_done = is_done && ctl_upgrade_discard(aside);
+	if (is_done)
+		is_done = ctl_upgrade_discard(aside);
 	is_done &= ctl_upgrade_discard(ctl_local_data_file(upgrade->local, WAL_RESERVE));
-	is_done &= discard_part(wal_of(upgrade, WORK_OLD), PART_WAL) &&
-		ctl_upgrade_discard(ctl_local_data_file(upgrade->local, "pg_wal/" VOLUME_WORK));
+	if (discard_part(wal_aside_path(upgrade, WORK_OLD), PART_WAL))
+		is_done &= ctl_upgrade_discard(ctl_local_data_file(upgrade->local, "pg_wal/" VOLUME_WORK));
+	else
+		is_done = false;
 	is_done &= ctl_upgrade_discard(ctl_upgrade_path(upgrade, WORK_NEW));
 	is_done &= ctl_upgrade_discard(ctl_upgrade_path(upgrade, WORK_RESERVE));
 	return is_done;
@@ -285,19 +318,24 @@ remove_both(const Upgrade *upgrade)
 bool
 ctl_upgrade_remove_old(const Upgrade *upgrade)
 {
-	bool		is_done = remove_spaces(ctl_upgrade_path(upgrade, WORK_OLD "/pg_tblspc"), upgrade->record.old_space);
+	bool		is_done;
 
-	return remove_both(upgrade) && is_done;
+	Assert(upgrade->record.phase == UPGRADE_FINAL || upgrade->record.phase == UPGRADE_NONE);
+	is_done = remove_from_tablespaces(ctl_upgrade_path(upgrade, WORK_OLD "/pg_tblspc"), upgrade->record.old_space);
+	is_done &= remove_both_versions(upgrade);
+	return is_done;
 }
 
 bool
 ctl_upgrade_remove_new(const Upgrade *upgrade)
 {
-	bool		is_done = ctl_upgrade_discard(ctl_upgrade_path(upgrade, WORK_MANIFEST));
+	bool		is_done;
 
+	Assert(upgrade->record.phase == UPGRADE_PREPARING);
+	is_done = ctl_upgrade_discard(ctl_upgrade_path(upgrade, WORK_MANIFEST));
 	is_done &= ctl_upgrade_discard(ctl_upgrade_path(upgrade, WORK_KIT));
-	is_done &= remove_spaces(ctl_upgrade_new_file(upgrade, "pg_tblspc"), upgrade->record.new_space);
-	is_done &= remove_spaces(ctl_local_data_file(upgrade->local, "pg_tblspc"), "");
-	is_done &= remove_both(upgrade);
+	is_done &= remove_from_tablespaces(ctl_upgrade_new_file(upgrade, "pg_tblspc"), upgrade->record.new_space);
+	is_done &= remove_from_tablespaces(ctl_local_data_file(upgrade->local, "pg_tblspc"), "");
+	is_done &= remove_both_versions(upgrade);
 	return is_done;
 }

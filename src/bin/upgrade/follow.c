@@ -56,6 +56,7 @@ verify_position(const Upgrade *upgrade)
 	};
 	UpgradeMatch match = ctl_upgrade_rules_match(record, &position);
 
+	Assert(ctl_upgrade_is_sealed(upgrade->local));
 	if (match == UPGRADE_NOT_STOPPED_CLEANLY)
 		ctl_fail("the server has not stopped cleanly", NULL, ctl_hint(HINT_READ_LOG_AND_RETRY));
 	if (match == UPGRADE_OTHER_CHECKSUMS)
@@ -72,8 +73,7 @@ static bool
 take_kit(Upgrade *upgrade, const UpgradeMember *source, const UpgradeRecord *manifest)
 {
 	UpgradeRecord *record = &upgrade->record;
-	char	  **relations;
-	size_t		count;
+	UpgradeRelations relations;
 
 	ctl_upgrade_room_verify_data(upgrade);
 	ctl_say("fetching the result of pg_upgrade from node %d, " INT64_FORMAT " MB", source->id,
@@ -86,11 +86,11 @@ take_kit(Upgrade *upgrade, const UpgradeMember *source, const UpgradeRecord *man
 
 	/* A node that comes after the election leaves any pause alone. */
 	record->resumes |= manifest->resumes && !ctl_upgrade_primary(upgrade, NEW_VERSION);
-	relations = ctl_upgrade_kit_unpack(upgrade, &count);
+	relations = ctl_upgrade_kit_unpack(upgrade);
 	ctl_upgrade_stop_server(upgrade);
 	verify_position(upgrade);
-	ctl_say("linking %zu tables and indexes", count);
-	ctl_upgrade_link_relations(upgrade, relations, count);
+	ctl_say("linking %zu tables and indexes", relations.count);
+	ctl_upgrade_link_relations(upgrade, &relations);
 	ctl_upgrade_exchange_begin(upgrade);
 	return true;
 }
@@ -146,6 +146,7 @@ ctl_upgrade_follow(Upgrade *upgrade)
 	const char *awaited = "the result of pg_upgrade from the primary";
 	bool		may_clone = primary != NULL;
 
+	Assert(!upgrade->is_witness && !upgrade->self->is_primary);
 	for (const UpgradeMember *source = upgrade->members; source; source = source->next)
 	{
 		UpgradeRecord manifest;
@@ -158,8 +159,11 @@ ctl_upgrade_follow(Upgrade *upgrade)
 		standing = find_standing(upgrade, &manifest);
 		way = ctl_upgrade_rules_way(&upgrade->record, &manifest, &standing, primary != NULL);
 		verify_way(way, source);
-		if (way == WAY_KIT && take_kit(upgrade, source, &manifest))
-			return NULL;
+		if (way == WAY_KIT)
+		{
+			if (take_kit(upgrade, source, &manifest))
+				return NULL;
+		}
 		if (way == WAY_KIT || way == WAY_REPLAY)
 		{
 			may_clone = false;

@@ -59,7 +59,7 @@ begin_kit(const Upgrade *upgrade)
 }
 
 static void
-append(KitFile *kit, const char *bytes, size_t length)
+append_bytes(KitFile *kit, const char *bytes, size_t length)
 {
 	ctl_upgrade_tree_write(kit->fd, kit->path, bytes, length);
 	COMP_CRC32C(kit->checksum, bytes, length);
@@ -72,11 +72,11 @@ append(KitFile *kit, const char *bytes, size_t length)
  */
 
 static void
-append_line(KitFile *kit, char kind, const char *text)
+append_entry_line(KitFile *kit, char kind, const char *text)
 {
 	char	   *line = psprintf("%c %s\n", kind, text);
 
-	append(kit, line, strlen(line));
+	append_bytes(kit, line, strlen(line));
 	pg_free(line);
 }
 
@@ -84,20 +84,25 @@ static void
 pack_file(KitFile *kit, const char *file, const char *path)
 {
 	int			fd = open(file, O_RDONLY | O_CLOEXEC);
-	ssize_t		count = -1;
 
-	append_line(kit, 'F', path);
-	while (fd >= 0 && (count = read(fd, block, sizeof(block))) > 0)
+	if (fd < 0)
+		pg_fatal("could not read file \"%s\": %m", file);
+	append_entry_line(kit, 'F', path);
+	for (;;)
 	{
-		bool		is_zero = memcmp(block, zeros, count) == 0;
+		ssize_t		count = read(fd, block, sizeof(block));
+		bool		is_zero;
 		char		number[16];
 
+		if (count < 0)
+			pg_fatal("could not read file \"%s\": %m", file);
+		if (count == 0)
+			break;
+		is_zero = memcmp(block, zeros, count) == 0;
 		snprintf(number, sizeof(number), "%d", (int) count);
-		append_line(kit, is_zero ? 'Z' : 'B', number);
-		append(kit, block, is_zero ? 0 : count);
+		append_entry_line(kit, is_zero ? 'Z' : 'B', number);
+		append_bytes(kit, block, is_zero ? 0 : count);
 	}
-	if (count < 0)
-		pg_fatal("could not read file \"%s\": %m", file);
 	close(fd);
 }
 
@@ -116,7 +121,7 @@ is_of_placeholder(const char *file)
 
 /* Packs a file of pg_upgrade's result, or what stands for it. */
 static void
-pack_plain(const Upgrade *upgrade, KitFile *kit, const char *file, const char *path)
+pack_file_or_link(const Upgrade *upgrade, KitFile *kit, const char *file, const char *path)
 {
 	const char *name = strrchr(file, '/') + 1;
 	char	   *empty_form = psprintf("%s_init", file);
@@ -124,7 +129,7 @@ pack_plain(const Upgrade *upgrade, KitFile *kit, const char *file, const char *p
 													   ctl_file_exists(empty_form), upgrade->is_witness);
 
 	if (packing == PACK_LINK)
-		append_line(kit, 'L', path);
+		append_entry_line(kit, 'L', path);
 	else if (packing != PACK_NOTHING)
 		pack_file(kit, packing == PACK_EMPTY_FORM ? empty_form : file, path);
 	pg_free(empty_form);
@@ -144,7 +149,7 @@ pack_entry(const Upgrade *upgrade, KitFile *kit, const char *path)
 	}
 	else if (S_ISDIR(found.st_mode))
 	{
-		append_line(kit, 'D', path);
+		append_entry_line(kit, 'D', path);
 		for (char **entry = ctl_directory_list(file); *entry; entry++)
 		{
 			if (strcmp(*entry, upgrade->record.old_space) != 0 && strcmp(*entry, "pg_internal.init") != 0)
@@ -152,7 +157,7 @@ pack_entry(const Upgrade *upgrade, KitFile *kit, const char *path)
 		}
 	}
 	else
-		pack_plain(upgrade, kit, file, path);
+		pack_file_or_link(upgrade, kit, file, path);
 	pg_free(file);
 }
 
@@ -222,7 +227,7 @@ ctl_upgrade_kit_fetch(const Upgrade *upgrade, const UpgradeMember *source, const
 
 		length = row ? PQgetlength(row, 0, 0) : 0;
 		if (length > 0)
-			append(&kit, PQgetvalue(row, 0, 0), length);
+			append_bytes(&kit, PQgetvalue(row, 0, 0), length);
 		PQclear(row);
 	}
 	ctl_upgrade_tree_close(kit.fd, kit.path);
@@ -250,7 +255,7 @@ refuse_entry(const char *line)
  * in the old database, and nothing may be written there outside the new version's directory.
  */
 static char *
-place_of(const Upgrade *upgrade, const char *line)
+prepare_place_of_entry(const Upgrade *upgrade, const char *line)
 {
 	const char *path = line + strlen("F ");
 	const char *tablespace = ctl_path_below("pg_tblspc", path);
@@ -276,18 +281,19 @@ place_of(const Upgrade *upgrade, const char *line)
 	return place;
 }
 
-char	  **
-ctl_upgrade_kit_unpack(const Upgrade *upgrade, size_t *count)
+UpgradeRelations
+ctl_upgrade_kit_unpack(const Upgrade *upgrade)
 {
 	const char *path = ctl_upgrade_path(upgrade, WORK_KIT);
 	FILE	   *kit = fopen(path, "re");
 	char		line[MAXPGPATH];
-	char	  **relations = NULL;
+	UpgradeRelations relations = {0};
 	char	   *file = NULL;
 	int			fd = -1;
 
-	*count = 0;
-	while (kit && fgets(line, sizeof(line), kit))
+	if (!kit)
+		pg_fatal("could not read file \"%s\": %m", path);
+	while (fgets(line, sizeof(line), kit))
 	{
 		size_t		length;
 
@@ -297,8 +303,13 @@ ctl_upgrade_kit_unpack(const Upgrade *upgrade, size_t *count)
 		if (line[0] == 'B' || line[0] == 'Z')
 		{
 			length = strtoul(line + 1, NULL, 10);
-			if (fd < 0 || length > BLOCK_BYTES || (line[0] == 'B' && fread(block, 1, length, kit) != length))
+			if (fd < 0 || length > BLOCK_BYTES)
 				refuse_entry(line);
+			if (line[0] == 'B')
+			{
+				if (fread(block, 1, length, kit) != length)
+					refuse_entry(line);
+			}
 			ctl_upgrade_tree_write(fd, file, line[0] == 'B' ? block : zeros, length);
 			continue;
 		}
@@ -306,22 +317,22 @@ ctl_upgrade_kit_unpack(const Upgrade *upgrade, size_t *count)
 			ctl_upgrade_tree_close(fd, file);
 		fd = -1;
 		pg_free(file);
-		file = place_of(upgrade, line);
+		file = prepare_place_of_entry(upgrade, line);
 		if (line[0] == 'D')
 			ctl_upgrade_tree_make(file);
 		else if (line[0] == 'F')
 			fd = ctl_upgrade_tree_create(file, pg_file_create_mode);
 		else if (line[0] == 'L')
-			ctl_upgrade_add_relation(&relations, count, pg_strdup(line + strlen("L ")));
+			ctl_upgrade_add_relation(&relations, pg_strdup(line + strlen("L ")));
 		else
 			refuse_entry(line);
 	}
-	if (!kit || ferror(kit))
+	if (ferror(kit))
 		pg_fatal("could not read file \"%s\": %m", path);
 	if (fd >= 0)
 		ctl_upgrade_tree_close(fd, file);
 	(void) fclose(kit);
-	qsort(relations, *count, sizeof(char *), pg_qsort_strcmp);
+	qsort(relations.paths, relations.count, sizeof(char *), pg_qsort_strcmp);
 	ctl_upgrade_slots_select(upgrade);
 	return relations;
 }

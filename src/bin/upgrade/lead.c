@@ -38,7 +38,7 @@ ctl_upgrade_rehearse(const Upgrade *upgrade)
 
 /* Returns whether a member's server answers a query with true, in the column "is_so". */
 static bool
-affirms(const UpgradeMember *member, const char *query)
+answers_true(const UpgradeMember *member, const char *query)
 {
 	PGresult   *row = ctl_sql_try(member->connection, query, NULL);
 	bool		is_so = ctl_sql_is(row, "is_so");
@@ -64,7 +64,7 @@ ctl_upgrade_lead_obstacle(const Upgrade *upgrade)
 			return psprintf("node %d to tell its setting of data_checksums", member->id);
 		member->has_checksums = ctl_sql_is(row, "is_so");
 		PQclear(row);
-		member->is_lagging = member != upgrade->self && member->is_voter && !affirms(member, REPLAY_QUERY);
+		member->is_lagging = member != upgrade->self && member->is_voter && !answers_true(member, REPLAY_QUERY);
 	}
 	return ctl_upgrade_rules_obstacle(upgrade, min_copies);
 }
@@ -110,8 +110,7 @@ convert_own_data(Upgrade *upgrade)
 	bool		archives = !ctl_sql_equals(ctl_sql(upgrade->self->connection, "SHOW archive_mode", NULL),
 										   "archive_mode", "off");
 	const PGresult *slots;
-	char	  **relations;
-	size_t		count;
+	UpgradeRelations relations;
 	CtlControl	control;
 
 	ctl_upgrade_stop_server(upgrade);
@@ -130,9 +129,9 @@ convert_own_data(Upgrade *upgrade)
 	slots = ctl_upgrade_slots_take(upgrade);
 	ctl_upgrade_convert(upgrade, slots);
 	ctl_upgrade_kit_pack(upgrade);
-	relations = ctl_upgrade_kit_unpack(upgrade, &count);
-	ctl_say("linking %zu tables and indexes", count);
-	ctl_upgrade_link_relations(upgrade, relations, count);
+	relations = ctl_upgrade_kit_unpack(upgrade);
+	ctl_say("linking %zu tables and indexes", relations.count);
+	ctl_upgrade_link_relations(upgrade, &relations);
 	ctl_upgrade_exchange_begin(upgrade);
 }
 
@@ -141,6 +140,7 @@ ctl_upgrade_lead(Upgrade *upgrade)
 {
 	PGconn	   *own = upgrade->self->connection;
 
+	Assert(upgrade->self->is_primary && !upgrade->is_witness);
 	warn_of_losses(upgrade);
 	ctl_upgrade_read_catalogs(upgrade);
 	ctl_upgrade_verify_primary(upgrade);
@@ -164,6 +164,7 @@ ctl_upgrade_lead_witness(Upgrade *upgrade)
 	CtlWait		wait = ctl_upgrade_begin_wait();
 	const char *is_first = "true";
 
+	Assert(upgrade->is_witness && ctl_upgrade_primary(upgrade, NEW_VERSION));
 	for (;;)
 	{
 		PGresult   *row = ctl_sql_try(upgrade->self->connection, psprintf(GRANT_QUERY, is_first), NULL);

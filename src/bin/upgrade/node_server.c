@@ -45,7 +45,7 @@ ctl_upgrade_unseal(const Upgrade *upgrade)
  * fails, or is seen after the rename.
  */
 static void
-seal(const Upgrade *upgrade)
+seal_database(const Upgrade *upgrade)
 {
 	const char *global = ctl_local_data_file(upgrade->local, "global");
 
@@ -64,6 +64,8 @@ ctl_upgrade_start_server(Upgrade *upgrade)
 {
 	CtlWait		wait = ctl_wait_begin_fixed(START_LIMIT_US);
 
+	/* Between these phases, the files or the names are of both versions. */
+	Assert(upgrade->record.phase == UPGRADE_PREPARING || upgrade->record.phase >= UPGRADE_SWITCHED);
 	ctl_upgrade_unseal(upgrade);
 	if (!upgrade->is_supervised)
 	{
@@ -76,9 +78,11 @@ ctl_upgrade_start_server(Upgrade *upgrade)
 		close(upgrade->hold);
 	}
 	upgrade->hold = -1;
-	while ((!ctl_postmaster_is_running(upgrade->local) || ctl_postmaster_is_starting(upgrade->local)) &&
-		   ctl_wait_for(&wait, NULL))
-		;
+	while (!ctl_postmaster_is_running(upgrade->local) || ctl_postmaster_is_starting(upgrade->local))
+	{
+		if (!ctl_wait_for(&wait, NULL))
+			break;
+	}
 	if (!ctl_postmaster_is_running(upgrade->local))
 		ctl_fail("could not start the server", NULL, ctl_hint(HINT_READ_CONTAINER_LOG));
 }
@@ -100,7 +104,8 @@ stop_supervised(Upgrade *upgrade)
 		if (postmaster != 0 && postmaster != signaled)
 		{
 			ctl_say("stopping the server");
-			(void) kill(signaled = postmaster, SIGINT);
+			(void) kill(postmaster, SIGINT);
+			signaled = postmaster;
 		}
 		if (!ctl_wait_for(&wait, NULL))
 			ctl_fail("could not stop the server", NULL, ctl_hint(HINT_READ_CONTAINER_LOG));
@@ -110,6 +115,8 @@ stop_supervised(Upgrade *upgrade)
 void
 ctl_upgrade_stop_server(Upgrade *upgrade)
 {
+	/* Without the record, no later run would unseal the database. */
+	Assert(upgrade->record.phase != UPGRADE_NONE);
 	if (upgrade->self)
 	{
 		PQfinish(upgrade->self->connection);
@@ -119,7 +126,7 @@ ctl_upgrade_stop_server(Upgrade *upgrade)
 		stop_supervised(upgrade);
 	else
 		ctl_postmaster_stop(upgrade->local);
-	seal(upgrade);
+	seal_database(upgrade);
 }
 
 CtlControl

@@ -60,6 +60,7 @@ ctl_upgrade_private_server(const Upgrade *upgrade, const char *name)
 	CtlLocal   *server = pg_malloc0(sizeof(CtlLocal));
 	bool		is_old = strcmp(name, WORK_SHADOW) == 0;
 
+	Assert(is_old || strcmp(name, WORK_CONVERTED) == 0);
 	server->data_directory = server->config_directory = ctl_upgrade_path(upgrade, name);
 	server->version = is_old ? (int) upgrade->record.old_version : NEW_VERSION;
 	server->bin_directory = is_old ? pg_strdup(upgrade->record.old_programs) : upgrade->new_programs.bin_directory;
@@ -75,7 +76,7 @@ append_setting(PQExpBuffer text, const char *name, const char *value)
 
 /* Returns the value of a setting on the node's command line, or else in its files, or else "otherwise". */
 static const char *
-real_value(const Upgrade *upgrade, const CtlEditor *editor, const char *name, const char *otherwise)
+real_server_setting(const Upgrade *upgrade, const CtlEditor *editor, const char *name, const char *otherwise)
 {
 	const char *value = ctl_editor_get(editor, name, otherwise);
 	const char *option = psprintf("--%s=", name);
@@ -92,15 +93,16 @@ void
 ctl_upgrade_private_configure(const Upgrade *upgrade, const CtlLocal *server)
 {
 	const CtlEditor *editor = ctl_local_editor(upgrade->local);
-	const char *libraries = real_value(upgrade, editor, "shared_preload_libraries", "");
+	const char *libraries = real_server_setting(upgrade, editor, "shared_preload_libraries", "");
 	PQExpBuffer text = createPQExpBuffer();
 	PQExpBuffer others = createPQExpBuffer();
 
+	Assert(path_is_prefix_of_path(ctl_upgrade_path(upgrade, WORK_SCRATCH), server->data_directory));
 	appendPQExpBuffer(text, OWN_SETTINGS "port = %d\n", PORT);
 	append_setting(text, "unix_socket_directories", psprintf("\"%s\"", ctl_trial_directory()));
 	append_setting(text, "event_triggers", server->version >= LOGIN_TRIGGER_VERSION ? "off" : NULL);
 	for (size_t i = 0; i < lengthof(inherited); i++)
-		append_setting(text, inherited[i], real_value(upgrade, editor, inherited[i], NULL));
+		append_setting(text, inherited[i], real_server_setting(upgrade, editor, inherited[i], NULL));
 	if (server->version >= ORIGINS_VERSION && upgrade->record.origins != 0)
 		append_setting(text, ORIGINS_SETTING, psprintf(INT64_FORMAT, upgrade->record.origins));
 
@@ -134,7 +136,11 @@ ctl_upgrade_private_start(const Upgrade *upgrade, const CtlLocal *server)
 	close(log);
 	while (PQpingParams(keywords, values, false) != PQPING_OK)
 	{
-		if (waitpid(postmaster, NULL, WNOHANG) != 0 || !ctl_wait_for(&wait, NULL))
+		bool		may_start_yet = waitpid(postmaster, NULL, WNOHANG) == 0;
+
+		if (may_start_yet)
+			may_start_yet = ctl_wait_for(&wait, NULL);
+		if (!may_start_yet)
 			ctl_fail(psprintf("could not start a temporary server of PostgreSQL %d", server->version),
 					 ctl_file_read(log_file, NULL), NULL);
 	}
@@ -146,7 +152,11 @@ ctl_upgrade_private_stop(const Upgrade *upgrade, pid_t postmaster)
 {
 	int			status = -1;
 
-	if (kill(postmaster, SIGINT) != 0 || waitpid(postmaster, &status, 0) != postmaster || status != 0)
+	/* If either call fails, the status stays that of a failure. */
+	Assert(postmaster > 0);
+	if (kill(postmaster, SIGINT) == 0)
+		(void) waitpid(postmaster, &status, 0);
+	if (status != 0)
 		ctl_fail("a temporary server has failed", ctl_file_read(ctl_upgrade_path(upgrade, LOG_FILE), NULL), NULL);
 }
 
@@ -163,7 +173,7 @@ ctl_upgrade_private_connect(const Upgrade *upgrade, const char *database)
 
 /* Ends the server in an entry of the work directory.  One that pg_upgrade has started outlives this program. */
 static void
-end_server(const Upgrade *upgrade, const char *name)
+end_leftover_server(const Upgrade *upgrade, const char *name)
 {
 	const CtlLocal *server = ctl_upgrade_private_server(upgrade, name);
 	pid_t		postmaster = ctl_postmaster_pid(server);
@@ -182,8 +192,8 @@ end_server(const Upgrade *upgrade, const char *name)
 bool
 ctl_upgrade_private_discard(const Upgrade *upgrade)
 {
-	end_server(upgrade, WORK_SHADOW);
-	end_server(upgrade, WORK_CONVERTED);
+	end_leftover_server(upgrade, WORK_SHADOW);
+	end_leftover_server(upgrade, WORK_CONVERTED);
 
 	/* shadow.c makes this directory read-only for a while. */
 	(void) chmod(ctl_upgrade_path(upgrade, WORK_SHADOW "/pg_tblspc"), S_IRWXU);

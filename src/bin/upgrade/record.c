@@ -102,6 +102,8 @@ ctl_upgrade_record(Upgrade *upgrade, UpgradePhase phase)
 	UpgradeRecord wanted = upgrade->record;
 	const char *text;
 
+	Assert(!upgrade->ctl->dry_run && phase != UPGRADE_NONE);
+	Assert(upgrade->record.phase != UPGRADE_FINAL || phase == UPGRADE_FINAL);
 	wanted.phase = phase;
 	text = ctl_upgrade_record_format(&wanted);
 	ctl_upgrade_room_make(upgrade);

@@ -36,12 +36,12 @@
 " string_to_table(setting, ',') AS word, btrim(word, ' \"') AS library WHERE library <> ''"
 
 void
-ctl_upgrade_add_relation(char ***relations, size_t *count, char *path)
+ctl_upgrade_add_relation(UpgradeRelations *relations, char *path)
 {
 	/* Double the array whenever its length is a power of two. */
-	if ((*count & (*count - 1)) == 0)
-		*relations = pg_realloc(*relations, 2 * (*count + 1) * sizeof(char *));
-	(*relations)[(*count)++] = path;
+	if ((relations->count & (relations->count - 1)) == 0)
+		relations->paths = pg_realloc(relations->paths, 2 * (relations->count + 1) * sizeof(char *));
+	relations->paths[relations->count++] = path;
 }
 
 /* Adds the relations and the libraries of one database to those in "upgrade". */
@@ -56,7 +56,7 @@ read_database(Upgrade *upgrade, const char *name)
 		ctl_fail(psprintf("could not connect to database \"%s\"", name), error, NULL);
 	rows = ctl_sql(connection, RELATIONS_QUERY, NULL);
 	for (int i = 0; i < PQntuples(rows); i++)
-		ctl_upgrade_add_relation(&upgrade->relations, &upgrade->relation_count, pg_strdup(PQgetvalue(rows, i, 0)));
+		ctl_upgrade_add_relation(&upgrade->relations, pg_strdup(PQgetvalue(rows, i, 0)));
 	PQclear(rows);
 	rows = ctl_sql(connection, LIBRARIES_QUERY, NULL);
 	for (int i = 0; i < PQntuples(rows); i++)
@@ -80,19 +80,20 @@ ctl_upgrade_read_catalogs(Upgrade *upgrade)
 	upgrade->encoding = ctl_sql_text(first, "encoding");
 	upgrade->has_early_extension =
 		PQntuples(ctl_sql(own, "SELECT FROM pg_extension WHERE extname = 'pg_leader' AND oid < 16384", NULL)) > 0;
-	upgrade->relation_count = 0;
+	upgrade->relations.count = 0;
 	for (int i = 0; i < PQntuples(databases); i++)
 		read_database(upgrade, PQgetvalue(databases, i, 0));
 	PQclear(databases);
-	qsort(upgrade->relations, upgrade->relation_count, sizeof(char *), pg_qsort_strcmp);
+	qsort(upgrade->relations.paths, upgrade->relations.count, sizeof(char *), pg_qsort_strcmp);
 }
 
 bool
-ctl_upgrade_is_of_relation(const char *path, char *const *relations, size_t count)
+ctl_upgrade_is_of_relation(const char *path, const UpgradeRelations *relations)
 {
 	const char *name = strrchr(path, '/') ? strrchr(path, '/') + 1 : path;
 	char	   *main_fork = pnstrdup(path, name - path + strspn(name, "0123456789"));
-	bool		is_listed = count > 0 && bsearch(&main_fork, relations, count, sizeof(char *), pg_qsort_strcmp);
+	bool		is_listed = relations->count > 0 &&
+	bsearch(&main_fork, relations->paths, relations->count, sizeof(char *), pg_qsort_strcmp);
 
 	pg_free(main_fork);
 	return is_listed;
@@ -104,7 +105,7 @@ ctl_upgrade_is_of_relation(const char *path, char *const *relations, size_t coun
  * differ between the nodes.
  */
 static size_t
-link_directory(const Upgrade *upgrade, const char *directory, char *const *relations, size_t count)
+link_directory(const Upgrade *upgrade, const char *directory, const UpgradeRelations *relations)
 {
 	const char *space = strstr(directory, upgrade->record.new_space);
 	const char *source = ctl_local_data_file(upgrade->local, !space ? directory :
@@ -120,7 +121,7 @@ link_directory(const Upgrade *upgrade, const char *directory, char *const *relat
 		char	   *from = ctl_path(source, *name);
 		char	   *to = ctl_path(target, *name);
 
-		if (ctl_upgrade_is_of_relation(path, relations, count))
+		if (ctl_upgrade_is_of_relation(path, relations))
 		{
 			if (link(from, to) != 0)
 				pg_fatal("could not link file \"%s\" to \"%s\": %m", from, to);
@@ -134,15 +135,23 @@ link_directory(const Upgrade *upgrade, const char *directory, char *const *relat
 }
 
 void
-ctl_upgrade_link_relations(const Upgrade *upgrade, char *const *relations, size_t count)
+ctl_upgrade_link_relations(const Upgrade *upgrade, const UpgradeRelations *relations)
 {
-	for (size_t first = 0, end = 0; first < count; first = end)
-	{
-		const char *directory = ctl_path_parent(relations[first]);
+	Assert(ctl_upgrade_is_sealed(upgrade->local));
+	for (size_t i = 1; i < relations->count; i++)
+		Assert(strcmp(relations->paths[i - 1], relations->paths[i]) <= 0);
 
-		while (end < count && path_is_prefix_of_path(directory, relations[end]))
+	for (size_t first = 0, end = 0; first < relations->count; first = end)
+	{
+		const char *directory = ctl_path_parent(relations->paths[first]);
+		UpgradeRelations wanted = {.paths = relations->paths + first};
+		size_t		linked;
+
+		while (end < relations->count && path_is_prefix_of_path(directory, relations->paths[end]))
 			end++;
-		if (link_directory(upgrade, directory, relations + first, end - first) != end - first)
+		wanted.count = end - first;
+		linked = link_directory(upgrade, directory, &wanted);
+		if (linked != wanted.count)
 			ctl_fail(psprintf("this node lacks files of tables that belong into \"%s\"", directory), NULL,
 					 ctl_hint(HINT_REINIT_IN_OLD_VERSION));
 	}

@@ -38,7 +38,7 @@ segment_bytes(const Upgrade *upgrade)
 
 /* Returns the real path of pg_wal if that is on another volume than the data directory, or else NULL. */
 static char *
-separate_wal(const Upgrade *upgrade)
+separate_wal_path(const Upgrade *upgrade)
 {
 	const char *path = ctl_local_data_file(upgrade->local, "pg_wal");
 	struct stat data;
@@ -80,7 +80,7 @@ ctl_upgrade_room_verify_data(Upgrade *upgrade)
 void
 ctl_upgrade_room_verify_wal(const Upgrade *upgrade)
 {
-	const char *wal = separate_wal(upgrade);
+	const char *wal = separate_wal_path(upgrade);
 
 	if (wal)
 		verify_volume(wal, 2 * RESERVE_SEGMENTS * segment_bytes(upgrade), "The new WAL and a reserve");
@@ -89,7 +89,7 @@ ctl_upgrade_room_verify_wal(const Upgrade *upgrade)
 char *
 ctl_upgrade_room_describe(const Upgrade *upgrade)
 {
-	const char *const directories[] = {separate_wal(upgrade), upgrade->local->data_directory};
+	const char *const directories[] = {separate_wal_path(upgrade), upgrade->local->data_directory};
 
 	for (size_t i = 0; i < lengthof(directories); i++)
 	{
@@ -125,7 +125,7 @@ ctl_upgrade_room_reserve_wal(const Upgrade *upgrade)
 {
 	const char *path = ctl_local_data_file(upgrade->local, WAL_RESERVE);
 
-	if (!separate_wal(upgrade) || ctl_file_exists(path))
+	if (!separate_wal_path(upgrade) || ctl_file_exists(path))
 		return;
 	ctl_directory_make(ctl_path_parent(path));
 	create_reserve(upgrade, path);

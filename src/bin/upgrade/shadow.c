@@ -52,11 +52,15 @@ make_placeholder(const char *path, ShadowMode mode, off_t size)
 	const char *name = strrchr(path, '/') + 1;
 	int			fd;
 
+	Assert(mode != SHADOW_MEASURE);
 	if (mode == SHADOW_STOPPED && strspn(name, "0123456789") != strlen(name))
 		return;
 	fd = ctl_upgrade_tree_create(path, mode == SHADOW_STOPPED ? 0 : pg_file_create_mode);
-	if (mode == SHADOW_RUNNING && ftruncate(fd, size) != 0)
-		pg_fatal("could not extend file \"%s\": %m", path);
+	if (mode == SHADOW_RUNNING)
+	{
+		if (ftruncate(fd, size) != 0)
+			pg_fatal("could not extend file \"%s\": %m", path);
+	}
 	ctl_upgrade_tree_close(fd, path);
 }
 
@@ -92,7 +96,7 @@ copy_entry(const Upgrade *upgrade, const char *path, ShadowMode mode)
 				bytes += copy_entry(upgrade, ctl_path(path, *name), mode);
 		}
 	}
-	else if (!ctl_upgrade_is_of_relation(path, upgrade->relations, upgrade->relation_count))
+	else if (!ctl_upgrade_is_of_relation(path, &upgrade->relations))
 	{
 		bytes = found.st_size;
 		if (mode != SHADOW_MEASURE)
@@ -153,7 +157,13 @@ copy_wal(const Upgrade *upgrade, const char *first, const char *last, bool links
 			if (links_earlier)
 				ctl_upgrade_tree_symlink(from, in_shadow(upgrade, path));
 		}
-		else if (is_segment ? (last ? strcmp(*name, last) <= 0 : ++count <= 2) : pg_str_endswith(*name, ".history"))
+		else if (is_segment)
+		{
+			count++;
+			if (last ? strcmp(*name, last) <= 0 : count <= 2)
+				ctl_upgrade_tree_copy(from, in_shadow(upgrade, path));
+		}
+		else if (pg_str_endswith(*name, ".history"))
 			ctl_upgrade_tree_copy(from, in_shadow(upgrade, path));
 	}
 }
@@ -169,6 +179,7 @@ ctl_upgrade_shadow_stopped(const Upgrade *upgrade)
 {
 	bool		has_slots = ctl_directory_list(ctl_local_data_file(upgrade->local, "pg_replslot"))[0] != NULL;
 
+	Assert(ctl_upgrade_is_sealed(upgrade->local));
 	(void) copy_database(upgrade, SHADOW_STOPPED);
 	(void) copy_entry(upgrade, "pg_replslot", SHADOW_STOPPED);
 	copy_wal(upgrade, ctl_upgrade_control(upgrade->local).redo_segment, NULL,
@@ -190,6 +201,7 @@ ctl_upgrade_shadow_running(const Upgrade *upgrade)
 									ARCHIVE_CLONE_LABEL, NULL);
 	const PGresult *stop;
 
+	Assert(!ctl_upgrade_is_sealed(upgrade->local));
 	(void) copy_database(upgrade, SHADOW_RUNNING);
 	stop = ctl_sql(own, "SELECT pg_walfile_name(lsn) AS segment, labelfile FROM pg_backup_stop(false)", NULL);
 	copy_wal(upgrade, ctl_sql_text(start, "segment"), ctl_sql_text(stop, "segment"), false);

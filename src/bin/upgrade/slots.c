@@ -31,12 +31,6 @@
 
 #define COPY_NAME	"pg_leaderctl_upgrade"
 
-static const char *
-field(const PGresult *slots, int row, const char *column)
-{
-	return PQgetvalue(slots, row, PQfnumber(slots, column));
-}
-
 PGresult *
 ctl_upgrade_slots_list(PGconn *connection)
 {
@@ -44,8 +38,8 @@ ctl_upgrade_slots_list(PGconn *connection)
 
 	for (int i = 0; i < PQntuples(slots); i++)
 	{
-		if (field(slots, i, "is_invalid")[0] == 't')
-			ctl_fail(psprintf("logical slot \"%s\" is invalid", field(slots, i, "slot_name")),
+		if (ctl_sql_value(slots, i, "is_invalid")[0] == 't')
+			ctl_fail(psprintf("logical slot \"%s\" is invalid", ctl_sql_value(slots, i, "slot_name")),
 					 "If it were created again, its consumer would not notice that it has missed changes.",
 					 ctl_hint(HINT_DROP_IT));
 	}
@@ -58,7 +52,7 @@ ctl_upgrade_slots_list(PGconn *connection)
  * plugin may need options that only its consumer knows.
  */
 static bool
-has_changes(PGconn *connection, const char *name, const char *end)
+has_unsent_changes(PGconn *connection, const char *name, const char *end)
 {
 	bool		has_any;
 
@@ -73,6 +67,14 @@ has_changes(PGconn *connection, const char *name, const char *end)
 								" 'skip-empty-xacts', 'on') LIMIT 1", end, NULL)) > 0;
 	(void) ctl_sql(connection, "SELECT pg_drop_replication_slot('" COPY_NAME "')", NULL);
 	return has_any;
+}
+
+/* Returns whether a slot's consumer is connected, but has not confirmed the position "end". */
+static bool
+is_consumer_behind(PGconn *connection, const char *name, const char *end)
+{
+	return PQntuples(ctl_sql(connection, "SELECT FROM pg_replication_slots WHERE slot_name = $1 AND active"
+							 " AND confirmed_flush_lsn < $2::pg_lsn", name, end, NULL)) > 0;
 }
 
 static char *
@@ -98,18 +100,20 @@ ctl_upgrade_slots_await(const Upgrade *upgrade, const PGresult *slots)
 	wait.interval_us = DRAIN_LOOK_US;
 	for (int i = 0; i < PQntuples(slots); i++)
 	{
-		const char *name = field(slots, i, "slot_name");
+		const char *name = ctl_sql_value(slots, i, "slot_name");
+		const char *database = ctl_sql_value(slots, i, "database");
 		char	   *error;
-		PGconn	   *connection = ctl_superuser_try_connect(upgrade->local, field(slots, i, "database"), &error);
+		PGconn	   *connection = ctl_superuser_try_connect(upgrade->local, database, &error);
 
 		if (!connection)
-			ctl_fail(psprintf("could not connect to database \"%s\"", field(slots, i, "database")), error, NULL);
+			ctl_fail(psprintf("could not connect to database \"%s\"", database), error, NULL);
 		wait.detail = psprintf("It is connected, but has not confirmed position %s.", end);
-		while (PQntuples(ctl_sql(connection, "SELECT FROM pg_replication_slots WHERE slot_name = $1 AND active"
-								 " AND confirmed_flush_lsn < $2::pg_lsn", name, end, NULL)) > 0 &&
-			   ctl_wait_for(&wait, psprintf("the consumer of slot \"%s\" to catch up", name)))
-			;
-		if (has_changes(connection, name, end))
+		while (is_consumer_behind(connection, name, end))
+		{
+			if (!ctl_wait_for(&wait, psprintf("the consumer of slot \"%s\" to catch up", name)))
+				break;
+		}
+		if (has_unsent_changes(connection, name, end))
 			refuse_undrained(name);
 		PQfinish(connection);
 	}
@@ -131,10 +135,10 @@ ctl_upgrade_slots_take(const Upgrade *upgrade)
 	slots = ctl_upgrade_slots_list(connection);
 	for (int i = 0; i < PQntuples(slots); i++)
 	{
-		PGconn	   *of_slot = ctl_upgrade_private_connect(upgrade, field(slots, i, "database"));
+		PGconn	   *of_slot = ctl_upgrade_private_connect(upgrade, ctl_sql_value(slots, i, "database"));
 
-		if (has_changes(of_slot, field(slots, i, "slot_name"), current_position(connection)))
-			refuse_undrained(field(slots, i, "slot_name"));
+		if (has_unsent_changes(of_slot, ctl_sql_value(slots, i, "slot_name"), current_position(connection)))
+			refuse_undrained(ctl_sql_value(slots, i, "slot_name"));
 		PQfinish(of_slot);
 	}
 	PQfinish(connection);
@@ -149,11 +153,12 @@ ctl_upgrade_slots_create(const Upgrade *upgrade, const PGresult *slots)
 {
 	for (int i = 0; i < PQntuples(slots); i++)
 	{
-		PGconn	   *connection = ctl_upgrade_private_connect(upgrade, field(slots, i, "database"));
+		PGconn	   *connection = ctl_upgrade_private_connect(upgrade, ctl_sql_value(slots, i, "database"));
 
 		(void) ctl_sql(connection, psprintf("SELECT pg_create_logical_replication_slot($1, $2, false, $3%s)",
-											field(slots, i, "failover")[0] == 't' ? ", true" : ""),
-					   field(slots, i, "slot_name"), field(slots, i, "plugin"), field(slots, i, "two_phase"), NULL);
+											ctl_sql_value(slots, i, "failover")[0] == 't' ? ", true" : ""),
+					   ctl_sql_value(slots, i, "slot_name"), ctl_sql_value(slots, i, "plugin"),
+					   ctl_sql_value(slots, i, "two_phase"), NULL);
 		PQfinish(connection);
 	}
 }

@@ -77,19 +77,19 @@ read_members(Upgrade *upgrade, const PGresult *rows)
 		member->is_voter = member->is_heard = false;
 	for (int i = 0; i < PQntuples(rows); i++)
 	{
-		UpgradeMember *member = find_member(upgrade, (int) strtol(PQgetvalue(rows, i, 0), NULL, 10));
-		int			port = (int) strtol(PQgetvalue(rows, i, 3), NULL, 10);
+		UpgradeMember *member = find_member(upgrade, (int) strtol(ctl_sql_value(rows, i, "node_id"), NULL, 10));
+		int			port = (int) strtol(ctl_sql_value(rows, i, "port"), NULL, 10);
 
-		ctl_message_set_name(member->id, PQgetvalue(rows, i, 1));
-		if (port != 0 && (port != member->port || strcmp(member->host, PQgetvalue(rows, i, 2)) != 0))
+		ctl_message_set_name(member->id, ctl_sql_value(rows, i, "name"));
+		if (port != 0 && (port != member->port || strcmp(member->host, ctl_sql_value(rows, i, "host")) != 0))
 		{
-			member->host = pg_strdup(PQgetvalue(rows, i, 2));
+			member->host = pg_strdup(ctl_sql_value(rows, i, "host"));
 			member->port = port;
 		}
-		member->is_voter = strcmp(PQgetvalue(rows, i, 4), "voter") == 0;
-		member->is_witness = strcmp(PQgetvalue(rows, i, 4), "witness") == 0;
-		member->is_heard = PQgetvalue(rows, i, 5)[0] == 't';
-		if (PQgetvalue(rows, i, 6)[0] == 't')
+		member->is_voter = strcmp(ctl_sql_value(rows, i, "wanted_role"), "voter") == 0;
+		member->is_witness = strcmp(ctl_sql_value(rows, i, "wanted_role"), "witness") == 0;
+		member->is_heard = ctl_sql_value(rows, i, "reachable")[0] == 't';
+		if (ctl_sql_value(rows, i, "is_self")[0] == 't')
 			upgrade->self = member;
 	}
 }
@@ -117,7 +117,7 @@ ctl_upgrade_conninfo(const Upgrade *upgrade, const UpgradeMember *member)
 
 /* Returns whether a session works.  It may be left from before a restart of its server. */
 static bool
-works(PGconn *connection)
+session_works(PGconn *connection)
 {
 	PGresult   *row = PQstatus(connection) == CONNECTION_OK ? ctl_sql_try(connection, "SELECT", NULL) : NULL;
 	bool		has_answered = row != NULL;
@@ -130,7 +130,7 @@ works(PGconn *connection)
 static bool
 keep_session(const Upgrade *upgrade, UpgradeMember *member)
 {
-	if (works(member->connection))
+	if (session_works(member->connection))
 		return true;
 	PQfinish(member->connection);
 	member->is_greeted = false;
@@ -162,17 +162,20 @@ ask_others(Upgrade *upgrade)
 	for (UpgradeMember *member = upgrade->members; member; member = member->next)
 	{
 		const CtlNode *node;
+		bool		has_session = false;
 
 		if (member == upgrade->self || member->port == 0)
 			continue;
 		node = ctl_roster_node(upgrade->roster, member->host, member->port);
+		if (node->state == CTL_ANSWERED)
+			has_session = keep_session(upgrade, member);
 
 		/*
 		 * The two sessions have different versions if the server has just
 		 * been upgraded.
 		 */
-		observe_state(member, node->state == CTL_ANSWERED && keep_session(upgrade, member) &&
-					  PQserverVersion(member->connection) == node->version ? node->result : NULL);
+		observe_state(member,
+					  has_session && PQserverVersion(member->connection) == node->version ? node->result : NULL);
 	}
 }
 
@@ -224,10 +227,12 @@ ctl_upgrade_survey(Upgrade *upgrade)
 	ask_others(upgrade);
 	for (UpgradeMember *member = upgrade->members; member; member = member->next)
 	{
-		if (member == upgrade->self)
+		bool		has_old_version = member->version == upgrade->record.old_version;
+		bool		is_either_primary = member->is_primary || upgrade->self->is_primary;
+
+		if (member == upgrade->self || member->is_greeted)
 			continue;
-		if (upgrade->greets && member->version == upgrade->record.old_version && !member->is_greeted &&
-			(member->is_primary || upgrade->self->is_primary))
+		if (upgrade->greets && has_old_version && is_either_primary)
 			member->is_greeted = ctl_sql_try(member->connection, "SELECT set_config('application_name', $1, false)",
 											 psprintf(GREETING, upgrade->self->id, NEW_VERSION), NULL) != NULL;
 	}
@@ -289,6 +294,7 @@ ctl_upgrade_later_version(Upgrade *upgrade)
 void
 ctl_upgrade_resume(Upgrade *upgrade, const UpgradeMember *primary)
 {
+	Assert(primary->is_primary);
 	if (!upgrade->record.resumes)
 		return;
 	(void) ctl_sql(primary->connection, "SELECT pg_leader_alter_cluster(paused => false)", NULL);

@@ -72,17 +72,22 @@ ctl_upgrade_tree_copy(const char *from, const char *to)
 	static char block[COPY_BYTES];
 	int			source = open(from, O_RDONLY | O_CLOEXEC);
 	int			target;
-	ssize_t		count;
 
 	if (source < 0 && errno == ENOENT)
 		return;
 	if (source < 0)
 		pg_fatal("could not open file \"%s\": %m", from);
 	target = ctl_upgrade_tree_create(to, pg_file_create_mode);
-	while ((count = read(source, block, sizeof(block))) > 0)
+	for (;;)
+	{
+		ssize_t		count = read(source, block, sizeof(block));
+
+		if (count < 0)
+			pg_fatal("could not read file \"%s\": %m", from);
+		if (count == 0)
+			break;
 		ctl_upgrade_tree_write(target, to, block, count);
-	if (count < 0)
-		pg_fatal("could not read file \"%s\": %m", from);
+	}
 	close(source);
 	ctl_upgrade_tree_close(target, to);
 }
@@ -91,8 +96,9 @@ void
 ctl_upgrade_tree_sync(const char *directory)
 {
 	int			fd = open(directory, O_RDONLY | O_CLOEXEC);
+	int			result = fd < 0 ? -1 : syncfs(fd);
 
-	if (fd < 0 || syncfs(fd) != 0)
+	if (result != 0)
 		pg_fatal("could not synchronize the file system of \"%s\": %m", directory);
 	close(fd);
 }

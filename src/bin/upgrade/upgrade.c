@@ -40,7 +40,7 @@
 
 /* Fails unless this program may work on the server. */
 static void
-admit(const Upgrade *upgrade)
+verify_admission(const Upgrade *upgrade)
 {
 	const CtlLocal *local = upgrade->local;
 	const UpgradeRecord *record = &upgrade->record;
@@ -74,7 +74,7 @@ find_node(const Ctl *ctl)
 	ctl_upgrade_debian_find(upgrade);
 	local = upgrade->local;
 	upgrade->is_witness = ctl_editor_get_boolean(ctl_local_editor(local), "pg_leader.witness", false);
-	admit(upgrade);
+	verify_admission(upgrade);
 	upgrade->is_supervised = ctl_container_is_supervised(local->node_directory);
 	upgrade->new_programs.cluster = local->cluster;
 	ctl_installation_find(&upgrade->new_programs, NEW_VERSION);
@@ -109,10 +109,12 @@ find_node(const Ctl *ctl)
  * which is still needed, and for files that were not to be removed with their version.
  */
 static void
-remove_work(Upgrade *upgrade, bool keeps_rest)
+remove_work_directory(Upgrade *upgrade, bool keeps_rest)
 {
 	const char *directory = ctl_local_data_file(upgrade->local, UPGRADE_DIRECTORY);
 
+	/* Between these phases, the record is needed to finish or to undo. */
+	Assert(upgrade->record.phase <= UPGRADE_PREPARING || upgrade->record.phase == UPGRADE_FINAL);
 	if (ctl_upgrade_is_sealed(upgrade->local))
 		ctl_fail(psprintf("cannot remove directory \"%s\"", directory), "It has the database's directory \"global\".",
 				 ctl_hint(HINT_MOVE_INTO_DATA));
@@ -162,7 +164,8 @@ resume_old_version(Upgrade *upgrade)
 	{
 		bool		is_unclear = false;
 
-		if ((primary = ctl_upgrade_primary(upgrade, (int) upgrade->record.old_version)) != NULL)
+		primary = ctl_upgrade_primary(upgrade, (int) upgrade->record.old_version);
+		if (primary)
 			break;
 		if (ctl_upgrade_primary(upgrade, NEW_VERSION))
 			return;
@@ -190,6 +193,7 @@ resume_old_version(Upgrade *upgrade)
 static bool
 may_have_written(const Upgrade *upgrade)
 {
+	Assert(upgrade->record.phase >= UPGRADE_MOVING);
 	if (upgrade->is_witness)
 		return ctl_file_exists(ctl_local_data_file(upgrade->local, "postmaster.opts"));
 	return ctl_upgrade_has_later_timeline(upgrade);
@@ -200,7 +204,7 @@ may_have_written(const Upgrade *upgrade)
  * The disk may be full, so what is no longer needed is removed before the server starts.
  */
 static void
-go_back(void *argument)
+return_to_old_version(void *argument)
 {
 	Upgrade    *upgrade = argument;
 	bool		is_removed;
@@ -223,17 +227,17 @@ go_back(void *argument)
 	ctl_upgrade_start_server(upgrade);
 	if (upgrade->record.resumes)
 		resume_old_version(upgrade);
-	remove_work(upgrade, !is_removed);
+	remove_work_directory(upgrade, !is_removed);
 }
 
 /* Carries out option --undo. */
 static CtlExit
-undo(Upgrade *upgrade)
+undo_upgrade(Upgrade *upgrade)
 {
 	UpgradePhase phase = (UpgradePhase) upgrade->record.phase;
+	bool		awaits_election = phase >= UPGRADE_MOVING && phase < UPGRADE_FINAL;
 
-	if (phase >= UPGRADE_MOVING && phase < UPGRADE_FINAL && !upgrade->is_witness &&
-		ctl_postmaster_is_running(upgrade->local))
+	if (awaits_election && !upgrade->is_witness && ctl_postmaster_is_running(upgrade->local))
 		ctl_upgrade_survey(upgrade);
 	if (!ctl_upgrade_rules_may_undo(phase, upgrade->local->version, ctl_upgrade_primary(upgrade, NEW_VERSION) != NULL))
 		refuse_undo();
@@ -255,9 +259,9 @@ undo(Upgrade *upgrade)
 	 */
 	upgrade->record.resumes |= upgrade->record.was_unpaused;
 	if (phase == UPGRADE_NONE)
-		remove_work(upgrade, !ctl_upgrade_remove_old(upgrade));
+		remove_work_directory(upgrade, !ctl_upgrade_remove_old(upgrade));
 	else
-		go_back(upgrade);
+		return_to_old_version(upgrade);
 	ctl_steps_set_unfinished(NULL);
 	ctl_say("this node has PostgreSQL " INT64_FORMAT ", and no upgrade is under way", upgrade->record.old_version);
 	return CTL_YES;
@@ -301,7 +305,8 @@ dry_run(Upgrade *upgrade)
 	if (upgrade->self->is_primary || upgrade->is_witness)
 		ctl_upgrade_rehearse(upgrade);
 	ctl_upgrade_survey(upgrade);
-	if (upgrade->self->is_primary && (obstacle = ctl_upgrade_lead_obstacle(upgrade)) != NULL)
+	obstacle = upgrade->self->is_primary ? ctl_upgrade_lead_obstacle(upgrade) : NULL;
+	if (obstacle)
 		ctl_fail(psprintf("the upgrade would wait for %s", obstacle), NULL, NULL);
 	end_dry_run(upgrade);
 	ctl_steps_set_unfinished(NULL);
@@ -313,7 +318,7 @@ dry_run(Upgrade *upgrade)
 
 /* Returns whether the command of any other node shows at this server that it is at work. */
 static bool
-is_greeted(const Upgrade *upgrade)
+is_greeted_by_any(const Upgrade *upgrade)
 {
 	for (const UpgradeMember *member = upgrade->members; member; member = member->next)
 	{
@@ -325,13 +330,16 @@ is_greeted(const Upgrade *upgrade)
 
 /* Records which other node is the old version's primary, if the cluster is not paused.  Option --undo needs both. */
 static void
-observe_primary(Upgrade *upgrade)
+record_unpaused_primary(Upgrade *upgrade)
 {
 	UpgradeRecord *record = &upgrade->record;
 	const UpgradeMember *primary = ctl_upgrade_primary(upgrade, (int) record->old_version);
 
-	if (!primary || primary == upgrade->self || (record->was_unpaused && record->maker == primary->id) ||
-		may_be_paused(primary))
+	if (!primary || primary == upgrade->self)
+		return;
+	if (record->was_unpaused && record->maker == primary->id)
+		return;
+	if (may_be_paused(primary))
 		return;
 	record->was_unpaused = true;
 	record->maker = primary->id;
@@ -343,10 +351,9 @@ observe_primary(Upgrade *upgrade)
  * ready to be put in place.  The node's role is examined again and again, since a failover may change it.
  */
 static void
-prepare(Upgrade *upgrade)
+prepare_exchange(Upgrade *upgrade)
 {
 	CtlControl	control;
-
 	CtlWait		wait;
 	bool		has_rehearsed = false;
 	bool		was_streaming = false;
@@ -365,14 +372,14 @@ prepare(Upgrade *upgrade)
 	ctl_changes_begin(upgrade->local, "upgrade");
 	ctl_steps_set_unfinished(BOTH_WAYS "\n");
 	ctl_upgrade_record(upgrade, UPGRADE_PREPARING);
-	ctl_steps_on_failure(go_back, upgrade);
+	ctl_steps_on_failure(return_to_old_version, upgrade);
 	if (!ctl_upgrade_remove_new(upgrade))
 		ctl_fail("cannot upgrade while files of an earlier run are left", NULL, NULL);
 	ctl_upgrade_start_server(upgrade);
 	ctl_upgrade_survey(upgrade);
 	ctl_upgrade_verify_host(upgrade);
 	ctl_upgrade_record(upgrade, UPGRADE_PREPARING);
-	observe_primary(upgrade);
+	record_unpaused_primary(upgrade);
 	ctl_upgrade_room_reserve_wal(upgrade);
 	upgrade->greets = true;
 	wait = ctl_upgrade_begin_wait();
@@ -381,7 +388,7 @@ prepare(Upgrade *upgrade)
 		const char *awaited = NULL;
 
 		ctl_upgrade_survey(upgrade);
-		observe_primary(upgrade);
+		record_unpaused_primary(upgrade);
 
 		/*
 		 * When the primary stops, have this standby write its buffers, so
@@ -404,9 +411,13 @@ prepare(Upgrade *upgrade)
 			has_rehearsed = true;
 			ctl_wait_renew(&wait);
 		}
-		else if ((awaited = ctl_upgrade_lead_obstacle(upgrade)) == NULL)
-			ctl_upgrade_lead(upgrade);
-		if (awaited && !upgrade->self->is_primary && is_greeted(upgrade))
+		else
+		{
+			awaited = ctl_upgrade_lead_obstacle(upgrade);
+			if (!awaited)
+				ctl_upgrade_lead(upgrade);
+		}
+		if (awaited && !upgrade->self->is_primary && is_greeted_by_any(upgrade))
 		{
 			/* The primary's command is at work, and needs this node's replay. */
 			ctl_wait_renew(&wait);
@@ -416,6 +427,7 @@ prepare(Upgrade *upgrade)
 		if (awaited)
 			ctl_upgrade_wait(upgrade, &wait, awaited, ctl_hint(HINT_UPGRADE_ALL_HOSTS));
 	}
+	Assert(upgrade->record.phase == UPGRADE_LEAVING && ctl_upgrade_is_sealed(upgrade->local));
 }
 
 /*
@@ -461,9 +473,13 @@ verify_same_database(Upgrade *upgrade)
 	const PGresult *own;
 	const PGresult *other;
 
-	while (!(own = ctl_sql_try(upgrade->self->connection, query, NULL)) ||
-		   !(other = ctl_sql_try(ctl_upgrade_primary(upgrade, NEW_VERSION)->connection, query, NULL)))
+	for (;;)
 	{
+		own = ctl_sql_try(upgrade->self->connection, query, NULL);
+		other = own ? ctl_sql_try(ctl_upgrade_primary(upgrade, NEW_VERSION)->connection, query, NULL) : NULL;
+		if (other)
+			break;
+
 		/* An administrator may have revoked the right to call that function. */
 		if (strcmp(ctl_sql_error_field(PG_DIAG_SQLSTATE), INSUFFICIENT_PRIVILEGE) == 0)
 			return;
@@ -511,19 +527,22 @@ find_straggler(Upgrade *upgrade)
 		ctl_upgrade_survey(upgrade);
 		for (member = upgrade->members; member && (member->is_witness || member->version == NEW_VERSION);)
 			member = member->next;
-		if (!member || !ctl_wait_for(&wait, NULL))
+		if (!member)
+			return NULL;
+		if (!ctl_wait_for(&wait, NULL))
 			return member;
 	}
 }
 
 /* The steps after the point of no return.  The pause ends first, so that no later error can prolong it. */
 static void
-finish(Upgrade *upgrade)
+finish_after_election(Upgrade *upgrade)
 {
 	CtlWait		wait;
 	const UpgradeMember *straggler;
 	bool		is_removed;
 
+	Assert(upgrade->record.phase >= UPGRADE_SWITCHED && ctl_upgrade_primary(upgrade, NEW_VERSION));
 	ctl_steps_set_unfinished("Run \"pg_leaderctl upgrade\" again to finish.\n");
 	ctl_say("node %d is the primary, with PostgreSQL %d", ctl_upgrade_primary(upgrade, NEW_VERSION)->id, NEW_VERSION);
 	ctl_upgrade_room_make(upgrade);
@@ -541,7 +560,7 @@ finish(Upgrade *upgrade)
 	if (upgrade->self->is_primary)
 		report_statistics(upgrade);
 	straggler = find_straggler(upgrade);
-	remove_work(upgrade, straggler != NULL || !is_removed);
+	remove_work_directory(upgrade, straggler != NULL || !is_removed);
 	ctl_steps_set_unfinished(NULL);
 	if (upgrade->self->is_primary)
 		ctl_say("take a new base backup; a tool such as pgBackRest archives no WAL until it is told of the upgrade");
@@ -557,11 +576,12 @@ finish(Upgrade *upgrade)
  * user evidently means a later version, for which this host may lack the programs.
  */
 static CtlExit
-tidy_up(Upgrade *upgrade)
+tidy_up_upgraded_node(Upgrade *upgrade)
 {
 	const char *work = ctl_path_parent(ctl_local_data_file(upgrade->local, UPGRADE_DIRECTORY));
 	bool		is_running = ctl_postmaster_is_running(upgrade->local);
 	int			later = is_running ? ctl_upgrade_later_version(upgrade) : 0;
+	bool		may_remove = false;
 
 	if (later != 0)
 		ctl_fail(psprintf("other nodes have PostgreSQL %d or are getting it, but this pg_leaderctl is for %d",
@@ -569,10 +589,12 @@ tidy_up(Upgrade *upgrade)
 	if (upgrade->ctl->dry_run)
 		ctl_fail(psprintf("nothing to rehearse: this node has PostgreSQL %d, which this pg_leaderctl is for",
 						  NEW_VERSION), NULL, ctl_hint(HINT_INSTALL_NEW_VERSION));
-	if (ctl_file_exists(work) && is_running && !find_straggler(upgrade))
+	if (ctl_file_exists(work) && is_running)
+		may_remove = find_straggler(upgrade) == NULL;
+	if (may_remove)
 	{
 		ctl_result_mark_changed();
-		remove_work(upgrade, !ctl_upgrade_remove_old(upgrade));
+		remove_work_directory(upgrade, !ctl_upgrade_remove_old(upgrade));
 	}
 	ctl_say("this node has PostgreSQL %d already; for a later version, run the pg_leaderctl of that version",
 			NEW_VERSION);
@@ -585,14 +607,14 @@ ctl_commands_upgrade(Ctl *ctl)
 	Upgrade    *upgrade = find_node(ctl);
 
 	if (ctl->local->undo)
-		return undo(upgrade);
+		return undo_upgrade(upgrade);
 	if (upgrade->record.old_version == NEW_VERSION)
-		return tidy_up(upgrade);
+		return tidy_up_upgraded_node(upgrade);
 	ctl_result_mark_changed();
 	if (ctl->dry_run)
 		return dry_run(upgrade);
 	if (upgrade->record.phase <= UPGRADE_PREPARING)
-		prepare(upgrade);
+		prepare_exchange(upgrade);
 	else
 	{
 		ctl_steps_set_unfinished(BOTH_WAYS "\n");
@@ -615,6 +637,6 @@ ctl_commands_upgrade(Ctl *ctl)
 	await_election(upgrade);
 	if (!upgrade->is_witness)
 		verify_same_database(upgrade);
-	finish(upgrade);
+	finish_after_election(upgrade);
 	return CTL_YES;
 }

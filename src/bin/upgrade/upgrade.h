@@ -121,6 +121,13 @@ typedef struct UpgradeMember
 	bool		is_lagging;		/* it has much WAL left to replay */
 } UpgradeMember;
 
+/* The paths of the first files of relations, within a data directory. */
+typedef struct UpgradeRelations
+{
+	char	  **paths;
+	size_t		count;
+} UpgradeRelations;
+
 typedef struct Upgrade
 {
 	const Ctl  *ctl;
@@ -142,8 +149,7 @@ typedef struct Upgrade
 	const char *encoding;
 	bool		has_early_extension;	/* see early_extension.c */
 	SimpleStringList libraries; /* those that are loaded only on demand */
-	char	  **relations;		/* the sorted paths of the users' relations */
-	size_t		relation_count;
+	UpgradeRelations relations; /* those of the users, sorted */
 } Upgrade;
 
 /* upgrade/rules.c: decisions that depend on nothing but their arguments */
@@ -289,14 +295,13 @@ extern int64 ctl_upgrade_tree_room(const char *directory);
 /* Fills in the last fields of "upgrade" from all databases of the running server. */
 extern void ctl_upgrade_read_catalogs(Upgrade *upgrade);
 
-/* Returns whether "path" is a file, of any fork or segment, of a relation in the sorted array. */
-extern bool ctl_upgrade_is_of_relation(const char *path, char *const *relations, size_t count);
+/* Returns whether "path" is a file, of any fork or segment, of one of these sorted relations. */
+extern bool ctl_upgrade_is_of_relation(const char *path, const UpgradeRelations *relations);
 
-/* Appends a path to an array that grows as needed. */
-extern void ctl_upgrade_add_relation(char ***relations, size_t *count, char *path);
+extern void ctl_upgrade_add_relation(UpgradeRelations *relations, char *path);
 
 /* Links the old files of those relations, whose sorted paths are the new version's, into WORK_NEW. */
-extern void ctl_upgrade_link_relations(const Upgrade *upgrade, char *const *relations, size_t count);
+extern void ctl_upgrade_link_relations(const Upgrade *upgrade, const UpgradeRelations *relations);
 
 /* upgrade/node_server.c */
 
@@ -451,7 +456,7 @@ extern bool ctl_upgrade_kit_ask(const UpgradeMember *source, UpgradeRecord *mani
 extern bool ctl_upgrade_kit_fetch(const Upgrade *upgrade, const UpgradeMember *source, const UpgradeRecord *manifest);
 
 /* Unpacks the kit into WORK_NEW.  Returns the sorted paths of the relations that have to be linked there. */
-extern char **ctl_upgrade_kit_unpack(const Upgrade *upgrade, size_t *count);
+extern UpgradeRelations ctl_upgrade_kit_unpack(const Upgrade *upgrade);
 
 /* upgrade/debian.c */
 

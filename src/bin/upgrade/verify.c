@@ -123,7 +123,7 @@ ctl_upgrade_verify_layout(Upgrade *upgrade)
 
 /* Returns the name of the directory that a server has in each tablespace. */
 static char *
-space_of(const CtlLocal *server)
+version_directory_of(const CtlLocal *server)
 {
 	return psprintf("PG_%d_%s", server->version, ctl_control_read(server).catalog_version);
 }
@@ -169,10 +169,10 @@ verify_placeholders(const char *directory)
  * because undoing the upgrade removes it.
  */
 static void
-verify_spaces(Upgrade *upgrade, const CtlLocal *converted)
+verify_version_directories(Upgrade *upgrade, const CtlLocal *converted)
 {
 	const char *links = ctl_local_data_file(upgrade->local, "pg_tblspc");
-	const char *new_space = space_of(converted);
+	const char *new_space = version_directory_of(converted);
 
 	verify_hard_links(ctl_upgrade_path(upgrade, WORK_SCRATCH));
 	for (char **name = ctl_directory_list(links); *name; name++)
@@ -184,7 +184,7 @@ verify_spaces(Upgrade *upgrade, const CtlLocal *converted)
 					 ctl_hint(HINT_REMOVE_UNLESS_USED));
 		verify_hard_links(place);
 	}
-	upgrade->record.old_space = space_of(upgrade->local);
+	upgrade->record.old_space = version_directory_of(upgrade->local);
 	upgrade->record.new_space = new_space;
 }
 
@@ -272,7 +272,7 @@ ctl_upgrade_verify_host(Upgrade *upgrade)
 				  &upgrade->ctl->local->settings);
 	verify_libraries(upgrade, converted);
 	verify_placeholders(ctl_upgrade_path(upgrade, WORK_SCRATCH));
-	verify_spaces(upgrade, converted);
+	verify_version_directories(upgrade, converted);
 }
 
 /* ----------

@@ -193,11 +193,12 @@ ctl_upgrade_conninfo(const Upgrade *upgrade, const UpgradeMember *member)
 static CtlExit
 upgrade_files(Ctl *ctl)
 {
-	UpgradeMember member = {.connection = TO_PRIMARY};
+	UpgradeMember member = {.connection = TO_PRIMARY,.version = NEW_VERSION,.is_primary = true};
 	Upgrade		upgrade = {
 		.ctl = ctl,.local = ctl_local_find(ctl->local),.self = &member,.record = ctl_upgrade_record_parse(NULL)
 	};
 
+	upgrade.record.phase = UPGRADE_PREPARING;
 	upgrade.record.old_version = PG_MAJORVERSION_NUM;
 	upgrade.record.old_space = TABLESPACE_VERSION_DIRECTORY;
 	upgrade.record.new_space = NEW_SPACE;
@@ -214,6 +215,8 @@ upgrade_files(Ctl *ctl)
 	ctl_upgrade_exchange(&upgrade);
 	if (holds("--undo"))
 		ctl_upgrade_exchange_back(&upgrade);
+	else
+		ctl_upgrade_record(&upgrade, UPGRADE_FINAL);
 	ctl_upgrade_unseal(&upgrade);
 	(void) (holds("--undo") ? ctl_upgrade_remove_new(&upgrade) : ctl_upgrade_remove_old(&upgrade));
 	return CTL_YES;

@@ -313,7 +313,6 @@ test_a_large_catalog_is_copied_and_packed_whole(void **state)
 	static char bytes[2 * COPY_BYTES + BLOCK_BYTES + 7] = {[1] = 1,[COPY_BYTES + BLOCK_BYTES - 1] = 2};
 	Upgrade		upgrade = {.record = ctl_upgrade_record_parse(pg_strdup("old_space=PG_15_1\nnew_space=PG_18_2"))};
 	int			fd;
-	size_t		count;
 
 	begin(PRIMARY);
 	upgrade.local = ctl_local_find(NULL);
@@ -323,7 +322,7 @@ test_a_large_catalog_is_copied_and_packed_whole(void **state)
 	create_on_host(WORK WORK_CONVERTED "/base/5/", NULL);
 	ctl_upgrade_tree_copy("large", WORK WORK_CONVERTED "/base/5/1255");
 	ctl_upgrade_kit_pack(&upgrade);
-	(void) ctl_upgrade_kit_unpack(&upgrade, &count);
+	(void) ctl_upgrade_kit_unpack(&upgrade);
 	assert_bytes(WORK WORK_NEW "/base/5/1255", bytes, sizeof(bytes));
 }
 

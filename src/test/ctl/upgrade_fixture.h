@@ -65,9 +65,7 @@ static bool lacks_fallocate(void);
 #include "bin/upgrade/clone.c"
 #include "bin/upgrade/convert.c"
 #include "bin/upgrade/debian.c"
-#define run run_statement
 #include "bin/upgrade/early_extension.c"
-#undef run
 #include "bin/upgrade/exchange.c"
 #include "bin/upgrade/follow.c"
 #include "bin/upgrade/kit.c"
@@ -75,7 +73,6 @@ static bool lacks_fallocate(void);
 #include "bin/upgrade/node_server.c"
 #undef START_LIMIT_US
 #include "bin/upgrade/private_server.c"
-#define append_line append_record_line
 #include "bin/upgrade/record.c"
 #include "bin/upgrade/relations.c"
 #include "bin/upgrade/room.c"
@@ -1125,7 +1122,7 @@ make_result(const char *rows)
 static const char *
 answer_by_state(const PGconn *session, const char *statement, const char *parameter)
 {
-	const char *rows = "id name host port role is_heard is_self";
+	const char *rows = "node_id name host port wanted_role reachable is_self";
 
 	if (strstr(statement, "pg_leader_get_servers"))
 	{

@@ -98,8 +98,8 @@ ask_own_server                  ctl/test_upgrade_steps     this node to know its
 await_election                  ctl/test_upgrade_steps     the new version to elect a primary
 ctl_upgrade_lead_witness        ctl/test_upgrade_steps     the cluster to be able to do without this witness
 ctl_upgrade_slots_await         ctl/test_upgrade_steps     the consumer of slot
-finish                          ctl/test_upgrade_steps     this node to stream from the primary
-prepare                         ctl/test_upgrade_steps     node 1 to stream
+finish_after_election           ctl/test_upgrade_steps     this node to stream from the primary
+prepare_exchange                ctl/test_upgrade_steps     node 1 to stream
 resume_old_version              ctl/test_upgrade_steps     the old version to elect a primary
 verify_archive                  ctl/test_upgrade_steps     the WAL to be archived
 verify_same_database            ctl/test_upgrade_steps     the system identifiers
