@@ -52,6 +52,7 @@ part data-crash-loop 7 "$nemesis" "$data FAULTS='crash loop' CRASHES=200 SECONDS
 part data-slow 22 "$nemesis" "$data FAULTS=slow SECONDS=1200"
 part data-busy 12 "$nemesis" "$data FAULTS=busy SECONDS=600"
 part data-calm 28 "t/716_* $dev/test/with_disks.sh" "$data FAULTS=calm SECONDS=1200"
+part loop-devices 1 $dev/test/check_disks.sh $dev/test/check_disks.sh
 
 # This run has to fail, and for that reason.
 part data-unsynced 3 "$nemesis" "! $data POWER=unsynced >build/long/unsynced.out 2>&1 &&" \
@@ -88,21 +89,27 @@ for version in 15 16 17 18; do
 done
 part versions/19 30 't sql expected' make check-versions VERSIONS=19
 
-# An upgrade is interrupted for only one pair of versions.
+# An upgrade is interrupted for only one pair of versions.  The other files also run for a second pair.
 for file in t/major/*.pl; do
 	name=$(basename "$file" .pl)
 	if [[ $name == interrupted* ]]; then
 		part "major-15/$name" 25 "$file" "make check-major FROM=15 TO=18 MAJOR_TESTS=$file"
 		continue
 	fi
-	for pair in 15:18 17:18 18:19; do
+	draw other 17:18 18:19
+	for pair in 15:18 "$other"; do
 		part "major-${pair%:*}/$name" 3 "$file" "make check-major FROM=${pair%:*} TO=${pair#*:} MAJOR_TESTS=$file"
 	done
 done
 
-deb="make check-deb PARTS='life readme empty primary tls recovery major'"
-part deb 25 $dev/package/check_deb.sh "$deb"
-part deb-13 26 $dev/package/check_deb.sh "$deb DEBIAN=13"
+# The package's own life is tried on both releases of Debian, and each further procedure on one of them.
+declare -A procedures=([own]='life readme' [13]='life readme')
+for procedure in empty primary tls recovery major; do
+	draw debian own 13
+	procedures[$debian]+=" $procedure"
+done
+part deb 17 $dev/package/check_deb.sh "make check-deb PARTS='${procedures[own]}'"
+part deb-13 17 $dev/package/check_deb.sh "make check-deb PARTS='${procedures[13]}' DEBIAN=13"
 draw debian '' DEBIAN=13
 part patroni 12 $dev/package/check_deb.sh "make check-deb PARTS='patroni move' $debian"
 draw debian '' DEBIAN=13
