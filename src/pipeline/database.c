@@ -95,6 +95,8 @@ database_mark_data(Drive *drive, DatabaseCarryOut carry_out)
 		return;
 	(void) drive_feed(drive, &input);
 	carry_out();
+
+	/* The view shows only a mark that is durable. */
 	if (!drive->view.data_mark.is_set)
 		return;
 	LIFECYCLE_SET(is_marked, true);

@@ -13,6 +13,10 @@
  * returns when the walreceiver is sure to see the new target, and the ticker
  * calls drive_written() only when the file is synced.
  *
+ * During a write that changes neither term nor vote, the core still gives out
+ * heartbeats and their answers, which report only what is durable already.  It
+ * holds all other messages back until drive_written().
+ *
  * The lease is the time for which a majority has promised to elect no other
  * node.  A commit that waits for a quorum is safe without it.
  *

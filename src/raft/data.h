@@ -13,11 +13,11 @@
  *
  * A commit is acknowledged when a quorum has it, and every majority that elects
  * a later leader includes a node of that quorum.  That node has confirmed the
- * commit before it entered the later term, and has read its position after
- * that.  If its data was replaced in between, it votes by the bound of its mark
- * instead.  Either way it refuses a candidate that is behind the commit.  So
- * the winner's WAL ends at or after the commit on the same timeline, or on a
- * later one, whose leader had the commit by the same argument.
+ * commit, has then stopped confirming, and only then has read the position by
+ * which it votes.  If its data was replaced in between, it votes by the bound of
+ * its mark instead.  Either way it refuses a candidate that is behind the
+ * commit.  So the winner's WAL ends at or after the commit on the same timeline,
+ * or on a later one, whose leader had the commit by the same argument.
  *
  *-------------------------------------------------------------------------
  */
@@ -31,9 +31,9 @@
 
 /*
  * The end of a node's WAL; all zero if it is not known.  The timeline is that
- * of the last record, according to the history file.  It is never the timeline
- * of the stream that delivered the record, since after a timeline switch the
- * stream is ahead of the records.
+ * of the last byte, according to the history file.  After a timeline switch, a
+ * stream first repeats WAL of the earlier timeline, so its own timeline counts
+ * only once it has brought more than the node had.
  *
  * The LSN counts bytes, like everything that PostgreSQL flushes, sends and
  * confirms, so it can lie within a record.  The node has every record that
@@ -186,8 +186,8 @@ extern uint64_t raft_reported_lsn(const RaftAckTarget *ack_target,
 typedef struct RaftReport
 {
 	int32_t		node_id;
-	uint64_t	connection;		/* grows with each connection that the primary
-								 * accepts */
+	uint64_t	connection;		/* grows with each connection; may be 0 if a
+								 * node never has two reports */
 	uint64_t	lsn;
 	uint64_t	incarnation;	/* of the node that has connected */
 } RaftReport;

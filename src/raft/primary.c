@@ -17,9 +17,12 @@
  * - A node that is about to vote first stops confirming records of the old
  *   term, and only then reads its WAL position.
  *
- * A heartbeat obeys the same two rules as a request for a vote: a standby reads
- * its position before it enters a higher term, and a primary resigns instead.
- * A position is fresh only for the input for which it was read.
+ * A primary that meets a higher term in any other message resigns too.  A
+ * standby may enter such a term without a vote, and stops confirming by that.
+ *
+ * A position is fresh only for the input for which it was read.  Whoever sends
+ * or answers a heartbeat calls primary_demand_data() first, so a heartbeat has
+ * the position at which the leader's WAL ended when it was made.
  *
  * The rest of the server sees three results, as fields of RaftView: "confirms"
  * is primary_ack_target(), "promote_to" is primary_promote_to(), and
@@ -412,8 +415,9 @@ primary_refusal(RaftNode *node, const RaftMessage *message)
 		return RAFT_REFUSAL_MEMBERSHIP;
 
 	/*
-	 * A witness or suspended voter compares no positions: no commit rests on
-	 * it, and any WAL that it has may be of an abandoned timeline.
+	 * A witness compares no positions, since no commit rests on it.  The same
+	 * holds for a voter that a change of the membership has suspended, that
+	 * is, made a witness for now.  Its WAL may be of an abandoned timeline.
 	 */
 	if (exchange_role(node, node->config.node_id) == RAFT_NODE_WITNESS)
 		return RAFT_REFUSAL_NONE;

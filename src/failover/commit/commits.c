@@ -23,6 +23,10 @@
  *	nothing written		Wait until no commit is in doubt (certainty.h).  If a statement has
  *						meant to write, also wait for the unconfirmed commits of others.
  *
+ * COMMIT PREPARED has no such events, so the hook for utility statements (write_gate.c) encloses it in
+ * commits_begin_second_phase() and commits_end_second_phase().  No other extension may make a transaction's first write
+ * in a callback that runs after this one; such a commit would wait only as PostgreSQL lets it.
+ *
  * A copy counts only if a member has it.  A standby proves by its name which member it is, and each member
  * has one walsender at most.  That walsender counts the copies after each report, and wakes the backends
  * whose commits have become safe.

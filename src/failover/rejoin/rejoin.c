@@ -490,7 +490,8 @@ prepare_rewind(RejoinPlan *plan)
  * After pg_rewind has succeeded, checks that the source's WAL after the fork, where the two histories
  * part, has arrived.  Returns the next step, which is a clone if it has not.  Without the source's
  * segment of the fork, recovery would replay this server's own records again, on top of the source's
- * pages.  If there is an archive, recovery fetches that segment instead; see archive_fetch_prepare().
+ * pages.  If there is an archive, archive_fetch_prepare() removes this server's own segment of the fork
+ * before recovery, which then waits until the source's has been fetched.
  */
 static RejoinStep
 finish_rewind(RejoinPlan *plan, const RejoinSource *source)

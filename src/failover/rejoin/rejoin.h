@@ -45,9 +45,9 @@
  * the next start of the server goes on.  The failover worker removes the plan when the
  * node streams and confirms again.
  *
- * Nothing changes before approve_replacement() in rejoin.c knows that the source has all commits
- * which this node knows to be acknowledged or which were made outside the cluster, and has
- * saved the WAL that the source lacks (rejoin_loss.h, rejoin_save.h).  Otherwise the server
+ * Nothing changes before approve_replacement() in rejoin.c knows that the source's history includes
+ * all commits which this node knows to be acknowledged or which were made outside the cluster, and has
+ * saved the WAL that is not part of it (rejoin_loss.h, rejoin_save.h).  Otherwise the server
  * starts with its old data, and "note" says why.
  *
  * Why the vote is safe
@@ -58,9 +58,17 @@
  * it does not wait for a primary that may need this vote: it starts with its old data, or else
  * with a copy of a standby that has reached the mark's bound.
  *
- * A rewind discards only the WAL after the point at which the leader's timeline forks, and a
- * leader has all acknowledged commits before that point.  So the source can lack such a commit
- * only after something that the guarantee does not cover, such as the loss of a majority's data.
+ * The failover worker writes a plan only when the mark is durable (await_data_mark()).  The only other
+ * plan is that of "reinit", which is made while no ticker runs.  The next ticker finds that the data is
+ * a copy (database_is_replaced()), and marks it before it handles any message (raft_mark_of_replaced()).
+ *
+ * Why no commit is discarded
+ *
+ * The source of a rewind is a primary of the plan's term or of a later one, and so never an earlier leader
+ * that still runs (rejoin_rules_is_primary()).  A rewind discards only the WAL after the point at which
+ * that leader's timeline forks, and a leader has all acknowledged commits before that point.  So the source
+ * can lack such a commit only after something that the guarantee does not cover, such as the loss of a
+ * majority's data.
  *
  * What the other nodes do
  *

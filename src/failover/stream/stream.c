@@ -662,7 +662,6 @@ static void
 send_report(const char *report, int size)
 {
 	char		changed[128];
-	bool		fits = size <= (int) sizeof(changed);
 	bool		is_withheld = false;
 
 	/*
@@ -671,15 +670,17 @@ send_report(const char *report, int size)
 	 */
 	if (stream_end != STREAM_GOES_ON)
 		return;
+	if (size > (int) sizeof(changed))
+		elog(ERROR, "message of the walreceiver is too long");
 	if (is_sender_ack_target())
 		is_obeyed = true;
-	if (report[0] == FEEDBACK_TYPE && size >= FEEDBACK_CATALOG_XMIN + (int) sizeof(uint64) && fits)
+	if (report[0] == FEEDBACK_TYPE && size >= FEEDBACK_CATALOG_XMIN + (int) sizeof(uint64))
 	{
 		memcpy(changed, report, size);
 		omit_slot_copies(changed);
 		report = changed;
 	}
-	if (report[0] == REPORT_TYPE && size >= REPORT_MIN_SIZE && fits)
+	if (report[0] == REPORT_TYPE && size >= REPORT_MIN_SIZE)
 		is_withheld = confirm_flush(read_position(report, REPORT_FLUSHED)) == 0;
 	if (!is_withheld)
 	{

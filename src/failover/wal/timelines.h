@@ -8,12 +8,14 @@
  * no history file.  So each number in between gets a history file that holds only a comment: PostgreSQL
  * then skips the number, and no server ever follows that timeline.  Recovery to the newest timeline also
  * probes the numbers one by one, so these files have to be in the archive, where archive.c puts them.
+ * A node's own recovery never runs restore_command, so no stray file in the archive changes the number.
  *
  * A standby that changes its timeline receives the segment of the fork again.  If it crashes in the middle
  * of that, recovery would prefer the new, shorter file, and lose WAL that the standby has confirmed; or it
  * would recover past the fork.  So before the server confirms anything of a new timeline, it durably
  * records that its data has *joined* that timeline.  At a start it removes the files of later timelines.
- * It then has the same WAL as before the change, and receives the rest once more.
+ * It then has the same WAL as before the change, and receives the rest once more.  That record is a file
+ * of the data directory, so a rewind or a clone replaces it with the source's.
  *
  *-------------------------------------------------------------------------
  */
