@@ -269,6 +269,14 @@ append_to_file("$etc/pg_leader.conf",
 	"recovery_end_command = 'KEY=hunter2 true'\n");
 $first->safe_psql('postgres', 'SELECT pg_leader_remove_node(3)');
 is((ctl('leave', '-D', $etc))[0], 0, 'it leaves');
+{
+	local @ENV{qw(PGHOST PGPORT PGDATA)} = ($split->host, $split->port, $etc);
+	like(
+		join(' ', ctl('check')),
+		qr/^2 (?!.*CREATE).*without pg_leader, so it is not a member/s,
+		'PGDATA leads "check" to the configuration of the server at the socket'
+	);
+}
 like(
 	$split->safe_psql(
 		'postgres',

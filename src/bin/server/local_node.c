@@ -423,6 +423,23 @@ find_only_node(Ctl *ctl)
 }
 
 /*
+ * Describes the server that has this data directory, or returns NULL.  Unless it is a Debian cluster, only PGDATA can
+ * lead to a configuration that is kept elsewhere.
+ */
+static HostNode *
+examine_running(Ctl *ctl, const char *data_directory)
+{
+	CtlLocalOptions options = {.directory = data_directory};
+	HostNode   *node = examine(ctl, &options, false);
+
+	options.directory = getenv("PGDATA");
+	if (node || !options.directory || options.directory[0] == '\0')
+		return node;
+	node = examine(ctl, &options, false);
+	return node && ctl_path_leads_to(node->data_directory, data_directory) ? node : NULL;
+}
+
+/*
  * Returns whether no process listens at the server's socket, so that its lock file was left by a server that
  * was killed.  A server that merely hangs does not count, as it is still the one that the user means.
  */
@@ -467,9 +484,9 @@ find_node(Ctl *ctl)
 	 */
 	if (access(lock, F_OK) == 0)
 	{
-		CtlLocalOptions options = {.directory = read_socket_lock(lock)};
+		const char *data_directory = read_socket_lock(lock);
 
-		node = options.directory ? examine(ctl, &options, false) : NULL;
+		node = data_directory ? examine_running(ctl, data_directory) : NULL;
 		if (!node || node->port != strtol(server->port, NULL, 10))
 		{
 			if (!is_left_over(server))
