@@ -329,7 +329,7 @@ my @incidents = (
 		words     =>
 		  qr/may belong to another cluster.*Only if.*save what was written there|list" on 10\.9\.0\.1\d\./,
 		follow => sub {
-			my ($list, $join) = @_;
+			my ($list, undef, $join) = @_;
 
 			is(scalar @{ report_on($victim, $list =~ s/\S+ //r)->{nodes} },
 				1, "$list shows a cluster of its own");

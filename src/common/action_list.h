@@ -103,17 +103,20 @@ ACTION(ACTION_REACH_HOST, "reach_host",
 ACTION(ACTION_OPEN_UDP_PORT, "open_udp_port",
 	   "Its server runs, so open UDP port {OTHER_UDP_PORT} on {OTHER_HOST} in the firewall.  If that is open, see "
 	   "its server log.")
-ACTION(ACTION_REPLACE_STRANGER, "replace_stranger",
-	   "Only if that server is in another cluster or in none, and its [host|container] is meant to be {that node}, "
-	   "keep the clients away from it, save what was written there, and discard its data: [stop its server, and run "
-	   "\"pg_leaderctl setup --secret-file=FILE --replace={NODE} --replace-data\" there|start it with an empty "
-	   "volume].")
+#define REPLACE_OR_REMOVE_STRANGER \
+"Only if that server is in another cluster or in none, and its [host|container] is meant to be {that node}, keep " \
+"the clients away from it, save what was written there, and discard its data: [stop its server, and run " \
+"\"pg_leaderctl setup --secret-file=FILE --replace={NODE} --replace-data\" there|start it with an empty volume].  " \
+"If that [host|container] does not belong in this cluster, run \"pg_leaderctl remove {NODE}\"."
+ACTION(ACTION_REPLACE_STRANGER, "replace_stranger", REPLACE_OR_REMOVE_STRANGER)
 ACTION(ACTION_IDENTIFY_STRANGER, "identify_stranger",
 	   "Make sure that {its address} leads to the right host.  Run \"pg_leaderctl list\" there, to find out which "
 	   "node of which cluster it is, and whether it has data that you need.")
-ACTION(ACTION_FINISH_JOIN_OR_LEAVE, "finish_join_or_leave",
-	   "[If a command such as \"pg_leaderctl setup\" or \"pg_leaderctl leave\" was interrupted on its host, only "
-	   "repeat that command|If its container is still being set up, only wait].")
+#define FINISH_JOIN_OR_LEAVE \
+"[If a command such as \"pg_leaderctl setup\" or \"pg_leaderctl leave\" was interrupted on its host, only repeat " \
+"that command|If its container is still being set up, only wait]."
+ACTION(ACTION_FINISH_JOIN_OR_LEAVE, "finish_join_or_leave", FINISH_JOIN_OR_LEAVE)
+ACTION(ACTION_FINISH_OR_REPLACE, "finish_or_replace", FINISH_JOIN_OR_LEAVE "  " REPLACE_OR_REMOVE_STRANGER)
 ACTION(ACTION_RESTORE_PRELOAD, "restore_preload",
 	   "Otherwise, restore the line that includes pg_leader.conf, and restart that server.[  If it has other "
 	   "data by now, run \"pg_leaderctl setup --secret-file=FILE\" there, with another node's join file.|]")

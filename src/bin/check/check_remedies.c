@@ -327,7 +327,8 @@ ctl_check_advise_on_absence(CtlCheck *check, Finding *down)
 		advise_on_refusal(check, down);
 	else if (down->seen == LOGIN_FAILURE_OTHER_CLUSTER)
 		advise_on_suspect(check, down, "the server at its address does not answer as that node",
-						  drop ? drop->action : ACTION_FINISH_JOIN_OR_LEAVE);
+						  drop ? drop->action :
+						  may_replace(check, down->node_id) ? ACTION_FINISH_OR_REPLACE : ACTION_FINISH_JOIN_OR_LEAVE);
 	else if (drop && drop->seen == LOGIN_FAILURE_OTHER_SECRET)
 	{
 		advise_by_drop(check, down, drop);

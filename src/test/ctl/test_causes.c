@@ -248,8 +248,8 @@ test_a_login_is_weighed_against_datagrams(void **state)
 		FindingAction action;
 		FindingAction next_action;
 	}			cases[] = {
-		ROW("a foreign server that sends nothing may be in the middle of a join or leave",
-			LOGIN_FAILURE_OTHER_CLUSTER, LOGIN_FAILURE_NONE, ACTION_IDENTIFY_STRANGER, ACTION_FINISH_JOIN_OR_LEAVE),
+		ROW("a foreign server that sends nothing may be in the middle of a join or leave, or in another cluster",
+			LOGIN_FAILURE_OTHER_CLUSTER, LOGIN_FAILURE_NONE, ACTION_IDENTIFY_STRANGER, ACTION_FINISH_OR_REPLACE),
 		ROW("a foreign server that sends another cluster name may have mistyped it",
 			LOGIN_FAILURE_OTHER_CLUSTER, LOGIN_FAILURE_OTHER_CLUSTER, ACTION_IDENTIFY_STRANGER,
 			ACTION_SHARE_CLUSTER_NAME),
@@ -304,6 +304,11 @@ test_only_another_cluster_id_leads_to_discarding(void **state)
 	assert_int_equal(action_for_foreign(false, 0, LOGIN_FAILURE_NONE), ACTION_IDENTIFY_STRANGER);
 	assert_int_equal(action_for_foreign(true, CTL_NONE, LOGIN_FAILURE_NONE), ACTION_IDENTIFY_STRANGER);
 	assert_int_equal(action_for_foreign(true, 0, LOGIN_FAILURE_OTHER_ADDRESS), ACTION_CORRECT_HOST_NAME);
+
+	/* Without a leader, that is not even the last resort. */
+	begin();
+	check->leader_id = CTL_NONE;
+	assert_int_equal(lose(2, LOGIN_FAILURE_OTHER_CLUSTER)->next_action, ACTION_FINISH_JOIN_OR_LEAVE);
 }
 
 static void

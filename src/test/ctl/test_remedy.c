@@ -191,6 +191,8 @@ test_a_risky_step_is_conditional(void **state)
 	assert_words(ACTION_ALTER_ADDRESS, &debian, "has moved to that address.  Only then run \"pg_leaderctl alter db1 ",
 				 true);
 	assert_words(ACTION_REPLACE_STRANGER, &debian, "Only if that server is in another cluster", true);
+	assert_words(ACTION_REPLACE_STRANGER, &debian, "does not belong in this cluster, run \"pg_leaderctl remove db1\"",
+				 true);
 	assert_words(ACTION_IDENTIFY_STRANGER, &debian, "discard", false);
 }
 
