@@ -163,6 +163,10 @@ like(
 	$_,
 	qr/^1 .*db0:5432 could not create the cluster/s,
 	'... and it tells another host') foreach @conflicts;
+like(
+	(attempt([2], "$setup --nodes=$list --timeout=1"))[0],
+	qr/^1 .*has agreed to that.*is a node by now.*copy of its join file/s,
+	'... which allows that the creator has become a node in another way');
 
 like(
 	follow_manual(@all),

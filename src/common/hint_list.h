@@ -512,8 +512,8 @@ HINT(HINT_OMIT_ROLE, "Leave out --role here.")
 HINT(HINT_LIST_WITH_PORT, "Write its entry of --nodes as HOST:PORT, on all hosts.")
 HINT(HINT_CORRECT_CREATOR, "Correct what the command reports on that host, and run it again on all hosts.")
 HINT(HINT_REPEAT_WITH_FORMER_LIST,
-	 "Run the command on all hosts with the list that they had then, in the same order, and see what that host "
-	 "reports.")
+	 "If that server is a node by now, give --secret-file a copy of its join file.  Otherwise run the command on all "
+	 "hosts with the list that they had then, in the same order, and see what that host reports.")
 HINT(HINT_RUN_ON_ALL_HOSTS,
 	 "Run the command on all listed hosts, with the same list and secret, and open their ports to each other.")
 HINT(HINT_MOUNT_OR_RUN_ON_ALL_HOSTS,
