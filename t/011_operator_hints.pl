@@ -17,6 +17,7 @@ my %hosts = (
 	standby => { is_node    => 1, has_data   => 1, is_running => 1 },
 	stopped => { is_node    => 1, has_data   => 1 },
 	locked  => { is_node    => 1, has_data   => 1, is_unreadable => 1 },
+	foreign => { is_node    => 1, has_data   => 1, is_stranger   => 1 },
 	plain   => { has_data   => 1, is_running => 1, is_primary    => 1 },
 	follows => { has_data   => 1, is_running => 1 },
 	missing => { is_missing => 1, rows       => [1] },
@@ -44,6 +45,8 @@ my $streams = error(
 	'Stop that server, or run "pg_leaderctl recover" there if it is a standby too.  '
 	  . 'For a planned move, allow enough time with --timeout=SECS, and stop that server while the command waits.  '
 	  . 'For a drill, stop this standby first.');
+my $not_meant =
+  'If that host does not belong in this cluster, run "pg_leaderctl remove id3".';
 my $no_start = 'Correct the cause, and run the command again.';
 
 # Host 1 prints the output.  A row has a title, the output, the hosts with a star at the keeper, and the result,
@@ -81,6 +84,16 @@ my @rows = (
 	[ '... and not otherwise', error('could not start', $no_start), '*primary locked', 'repeat 1' ],
 	[ 'a finding whose remedy does not apply is passed over', finding('db0 is down', 'Start its server.') . $down,
 		'standby *primary stopped', 'start 2' ],
+	[ 'a host that the playbook does not list does not belong',
+		finding('id3 is down (10.9.0.13)', $not_meant), '*primary standby', 'run 1 pg_leaderctl remove id3' ],
+	[ '... but a listed one does', finding('db2 is down', $not_meant), '*primary standby plain', '' ],
+	[ 'a node of another cluster is removed from that',
+		error('two clusters', 'If a node is to move, first remove it from its cluster.'),
+		'*primary standby foreign', 'run 2 pg_leaderctl remove db2' ],
+	[ 'of several primaries, the wanted one stays', error('two', 'Stop all but one.'),
+		'primary standby *primary', 'stop 0' ],
+	[ 'a command may have to be run elsewhere', error('no', 'Run the command on the host of the leader.'),
+		'*primary standby', 'try on 0 1' ],
 	[ 'the truth alone repairs nothing', error('no', 'If it is not needed, empty it.'), 'empty *missing', '' ],
 	[ 'the hint of a server counts', "pg_leaderctl: error: the server refuses: ERROR:  no\nHINT:  Mount it.\n",
 		'*primary missing', 'mount 1' ],

@@ -114,6 +114,19 @@ sub _host_of
 	} keys @$hosts;
 }
 
+# The keeper, if it is another host, and a node.
+sub _other_keeper
+{
+	my ($case) = @_;
+	return grep { $_ == $case->{keeper} } _other_nodes($case);
+}
+
+sub _all_but_keeper
+{
+	my ($case) = @_;
+	return grep { $_ != $case->{keeper} } _all($case);
+}
+
 sub _newcomers
 {
 	my ($case) = @_;
@@ -148,6 +161,9 @@ sub _is_standby  { return $_->{has_data} && !$_->{is_primary} }
 sub _is_primary  { return $_->{is_primary} }
 sub _leads       { return ($_->{state} // '') eq 'primary' }
 sub _has_cluster { return _is_node() || _is_missing() }
+sub _is_copy     { return $_->{is_copy} && _is_running() }
+sub _is_outsider { return _is_node()    && _is_stranger() }
+sub _has_left    { return _is_primary() && !_is_node() }
 
 #
 # The makers of the functions in the tables.
@@ -213,6 +229,14 @@ sub _are_spare
 {
 	my ($case) = @_;
 	return none { $_ == $case->{keeper} } _subjects($case);
+}
+
+sub _are_unlisted
+{
+	my ($case) = @_;
+	my %is_listed = map { $_ => 1 } @{ $case->{list} };
+
+	return none { $is_listed{$_} } _subjects($case);
 }
 
 # A node that is alone, and refuses the nodes' login, has not come to set up their role.
@@ -356,6 +380,26 @@ sub _block_copy
 	return [ 'block', $here ], [ 'add', $here, '--set=archive_mode=off' ];
 }
 
+# Each node of another cluster is removed from that, on its own host.
+sub _remove_outsiders
+{
+	return
+	  map { [ @$_, "pg_leaderctl remove db$_->[1]" ] }
+	  _do('run', \&_all, \&_is_outsider)->(@_);
+}
+
+sub _try_on_keeper
+{
+	my ($case) = @_;
+	return map { [ 'try on', $_, $case->{here} ] } _other_keeper($case);
+}
+
+sub _name_keeper
+{
+	my ($case) = @_;
+	return [ 'add', $case->{here}, "--host=10.9.0.1$case->{keeper}" ];
+}
+
 sub _run_each
 {
 	my ($case, $commands) = @_;
@@ -387,7 +431,7 @@ my @conditions = (
 	qr/if primary_conninfo names a virtual address[^,]*/ => _any(\&_here, \&_is_detoured),
 	qr/for a member/                                     => _any(\&_here, \&_is_fellow),
 	qr/if (?:that|its) cluster still runs/                  => _any(\&_keeper, \&_leads),
-	qr/if that server is a node/                         => _any(\&_subjects, \&_is_node),
+	qr/if that server is a node(?: by now)?/             => _any(\&_subjects, \&_is_node),
 	qr/if a volume with that cluster's data is missing/  => _any(\&_here, \&_is_missing),
 	qr/if volumes are missing on those hosts/            => _any(\&_all, \&_hides_rows),
 	qr/if it has other data by now/                      => _none(\&_subjects, \&_is_node),
@@ -399,6 +443,15 @@ my @conditions = (
 	qr/if only this node has a wrong password file/      => \&_has_wrong_password,
 	qr/if only (?:this node|db(\d)) fails/               => \&_has_wrong_password,
 	qr/if (?:the role|role pgleader)[\w' ]* was changed(?: by mistake| or has expired)?/ => \&_is_role_changed,
+	qr/if no node can log in as pgleader/                => \&_is_role_changed,
+	qr/if the standbys have the right password/          => \&_has_wrong_password,
+	qr/if this node's server is damaged/                 => _any(\&_here, \&_is_locked),
+	qr/if that file is lost or damaged/                  => _none(\&_here, \&_is_locked),
+	qr/if there is one|to add this host to one/          => _any(\&_other_keeper, \&_leads),
+	qr/if "pg_leaderctl list" shows another primary/     => _any(\&_other_keeper, \&_leads),
+	qr/if the primary has left already/                  => _any(\&_former_cluster, \&_has_left),
+	qr/if no leader is elected then/                     => _none(\&_keeper, \&_leads),
+	qr/if its commit is waiting for the standbys/        => \&_yes,
 
 	# What is wanted
 	qr/to (?:recover it, and )?make a new cluster from (?:it|that data(?: instead)?)/ => \&_is_wanted,
@@ -428,14 +481,19 @@ my @conditions = (
 	qr/to open only some|to start the server after any power failure/    => \&_no,
 	qr/if its value is the right one/                                    => \&_no,
 	qr/if the shared value is to apply|if they do already/               => \&_no,
-	qr/if a node is to move|for an empty database/                       => \&_no,
+	qr/if a node is to move/                                             => _any(\&_all, \&_is_outsider),
+	qr/if that host does not belong in this cluster/                     => \&_are_unlisted,
+	qr/for an empty database/                                            => \&_no,
 	qr/for a (?:drill[^,]*|planned move)/                                => \&_may_want,
 	qr/to (?:take out only one node|remove all shared settings and rules)/ => \&_may_want,
 
 	# What does not happen in an episode.  The playbook has repeated any setup that was interrupted.
 	qr/if (?:that fails|this lasts|it does not start|it runs|they run)[^,]*/      => \&_no,
 	qr/if a command (?:is setting it up|such as .*? was interrupted on its host)/ => \&_no,
-	qr/if primary_conninfo has a role of your own|if this node is cut off/       => \&_no);
+	qr/if primary_conninfo has a role of your own|if this node is cut off/        => \&_no,
+	qr/if (?:it|that) is open|if it does(?=,)|if it hangs|if the finding stays/   => \&_no,
+	qr/if a restore has dropped|if an upgrade is under way|if both names mean/    => \&_no,
+	qr/if "pg_leaderctl leave" has taken their votes|if no load explains/         => \&_no);
 
 my @actions = (
 	# Commands
@@ -444,6 +502,15 @@ my @actions = (
 	qr/run (?:it|the command) on node (\d+)/ => sub { map { [ 'try on', $_, $_[0]{here} ] } _host_of(@_) },
 	qr/allow (?:more|at least that much) time.*|try again.*/ => _do('repeat', \&_here),
 	qr/$run on all (?:their|its) hosts/                      => _do('repeat', \&_here),
+	qr/to make (?:this server a|a new) node, (?:run|use) "pg_leaderctl setup"/ => _do('repeat', \&_here),
+	qr/list all nodes with --nodes|let it join|add the node to a cluster/      => _do('repeat', \&_here),
+	qr/run the command on host 10\.9\.0\.1(\d)/              => sub { [ 'try on', $_[1], _here(@_) ] },
+	qr/run the command on the host of (?:a node(?: that is up)?|the (?:next )?leader)/ => \&_try_on_keeper,
+	qr/$run on the host of the primary, 10\.9\.0\.1(\d), first/ => sub { [ 'run', $_[2], $_[1] ] },
+	qr/$run again to finish, unless that is still running/   => _do('run', \&_here),
+	qr/first remove it from its cluster/                     => \&_remove_outsiders,
+	qr/add (?:one|nodes) with $quoted(?: until .*)?/         => _do('run', \&_newcomers),
+	qr/$run here, with the join file of one of them/         => sub { _run_with_other_file($_[0], _here(@_), $_[1]) },
 	qr/$run on each node, beginning with the primary/        => _do('run', sub { uniq _keeper(@_), _members(@_) }),
 	qr/remove it with $quoted/                               => _do('run', \&_keeper),
 	qr/set pg_leader\.allow_discard .* run (pg_leaderctl reinit) there/ => _do('run', \&_subjects),
@@ -459,7 +526,7 @@ my @actions = (
 	  sub { _run_with_other_file($_[0], $_[2] // (_subjects($_[0]))[0], $_[1]) },
 	qr/$run there, to find out .*/                           => \&_nothing,
 	qr/$run on db(\d)/                                       => sub { [ 'run', $_[2], $_[1] ] },
-	qr/$run (?:there|on its host|on a new one)/              => _do('run', \&_subjects),
+	qr/$run (?:there|on its host|on a new one|on that node)/ => _do('run', \&_subjects),
 	qr/$run on the (?:primary|leader)'s host/                => _do('run', \&_keeper),
 	qr/$run on (?:a node with data|a node|any node)/         => _do('run', \&_keeper),
 	qr/$run on the (?:newest standby|[\w ]*? newest data)/   => _do('run', \&_keeper),
@@ -475,6 +542,8 @@ my @actions = (
 	qr/(?:accept that|end their sharing) with (--yes)/     => _do('add', \&_here),
 	qr/first let this standby stream, pause any failover, and begin with the primary/ => \&_move_from_cluster,
 	qr/add the same options with the values that .*/       => sub { [ 'add', _here(@_), '--set=archive_mode=on' ] },
+	qr/name it with -h and -p/                             => \&_name_keeper,
+	qr/give --secret-file the join file of a node/         => _do('secret', \&_keeper),
 	qr/leave out (--[-\w]+)(?: here)?/                     => _do('omit', \&_here),
 	qr/add (--set=.*)/                                     =>
 	  sub { [ 'add', _here(@_), join ' ', $_[1] =~ /--set=[^ ,]*/g ] },
@@ -489,6 +558,12 @@ my @actions = (
 	qr/start it, or check the host.*/                      => _do('start', \&_subjects, \&_is_down),
 	qr/start the (?:servers|nodes) that are down.*/        => _do('start', \&_all, \&_is_down_node),
 	qr/start the other nodes; .* shows what they lack/     => _do('start', \&_all, \&_is_down_node),
+	qr/bring the other voters back|start enough nodes to elect one|bring back enough standbys.*/ =>
+	  _do('start', \&_all, \&_is_down_node),
+	qr/(?:first start, replace or remove|start or repair) the nodes that are (?:down|not ready first)/ =>
+	  _do('start', \&_all, \&_is_down_node),
+	qr/bring that node back/                               => _do('start', \&_subjects, \&_is_down),
+	qr/let this node run until it has archived them/       => _do('start', \&_here, \&_is_down),
 	qr/start the servers that have never been used/        => _do('start', \&_all, \&_is_unused),
 	qr/list (?:the|its) primary.*, and start \w+ servers?/ =>
 	  _if(_any(\&_keeper, \&_is_primary), _do('start', \&_keeper, \&_is_down), _do('start', \&_here, \&_is_down)),
@@ -499,12 +574,17 @@ my @actions = (
 	qr/(?:start|bring back) (?:all|the other|the missing|the) (?:nodes|voters)\b[^,]*/ =>
 	  _do('start', \&_all, \&_is_down_node),
 	qr/start (?:it|that node|db\d's server)(?: with [^,]*)?/         => _do('start', \&_subjects, \&_is_down),
-	qr/stop that server/                                             => _do('stop', \&_subjects, \&_is_running),
-	qr/stop this standby first/                                      => _do('stop', \&_here, \&_is_running),
+	qr/stop all but one(?: with "[^"]*")?/                           => _do('stop', \&_all_but_keeper, \&_is_primary),
+	qr/stop one of them with "[^"]*"/                                => _do('stop', \&_all, \&_is_copy),
+	qr/stop (?:that server|its server permanently)/                  => _do('stop', \&_subjects, \&_is_running),
+	qr/(?:you can also )?stop this (?:standby|server)(?: first)?/    => _do('stop', \&_here, \&_is_running),
+	qr/stop (?:it first|the program that has it)/                    => _do('stop', \&_here, \&_is_running),
 	qr/stop all its nodes/                                           => _do('stop', \&_other_nodes, \&_is_stranger),
 	qr/stop it(?!, and run)|stop its server(?=, and $run there)/     => sub { _do('stop', \&_subjects)->($_[0]) },
 	qr/stop (?:its server|the server|it|any server that uses it)/    => _do('stop', \&_here),
 	qr/restart(?: the server(?: if it has loaded it)?| it)?(?=,|$)/  => \&_restart,
+	qr/restart this server/ => sub { [ 'stop', _here(@_) ], [ 'start', _here(@_) ] },
+	qr/call (\w+\(\)) on that node/                                  => _do('call', \&_subjects),
 	qr/call (\w+\(\)) first/                                         => _do('call', \&_here),
 	qr/remove (recovery_min_apply_delay) first/                      => _do('unset', \&_here),
 	qr/remove the target first/ => sub { [ 'unset', $_[0]{here}, 'recovery_target' ] },
@@ -527,7 +607,8 @@ my @actions = (
 	qr/add a line "host replication,.*" on every node, and reload/          => _do('admit', \&_all),
 	qr/give both nodes the same secret.*/ =>
 	  sub { _do('share secret', \&_members, \&_is_fellow)->($_[0], _keeper(@_)) },
-	qr/give each voter and witness a zone .*|spread the voters .*/ => _do('tag', \&_members, \&_is_running),
+	qr/give each voter and witness a zone .*|(?:spread the|have) voters .*/ =>
+	  _do('tag', \&_members, \&_is_running),
 
 	# Files
 	qr/mount (?:it|the volume with its data|its volume|the right one)/ => _do('mount', \&_subjects, \&_is_missing),
@@ -535,11 +616,14 @@ my @actions = (
 	qr/move the directory's contents away/                  => _remove(\&_here, 'data'),
 	qr/mount that volume/                                   => _do('mount', \&_here),
 	qr/mount them/                                          => _do('mount', \&_all, \&_hides_rows),
-	qr/correct the cause/                                   => _if(\&_is_access_denied, $permit),
+	qr/correct (?:the cause|that(?=,))/                     => _if(\&_is_access_denied, $permit),
 	qr/give the server's user access to it.*/               => $permit,
 	qr/let the server's user write there/                   => $permit,
+	qr/the server's user must be able to write .*/          => $permit,
+	qr/repair the disk of the state directory|let the server's user (?:use|read and write) it/ =>
+	  _do('permit', \&_subjects, \&_is_locked),
 	qr/let this user read that directory/                   => $permit,
-	qr/move (?:it|the data) away|empty it/                  => _remove(\&_here, 'data'),
+	qr/move (?:it|the data) away(?! from)|empty it/         => _remove(\&_here, 'data'),
 	qr/move their data away/                                => _remove(\&_other_nodes, 'data'),
 	qr/move its data away/                                  => _remove(\&_subjects, 'data'),
 	qr/remove the node directory(?:, the state directory)? and pg_leader's settings/ =>
@@ -547,7 +631,7 @@ my @actions = (
 	qr/remove the node directory on each host/              => _remove(\&_all, 'node directory'),
 
 	# Explanations, and what the DBA has done already
-	map { $_ => \&_nothing } (
+	map({ $_ => \&_nothing }
 		qr/a cluster has one database|with that file, a rebuilt host cannot join|which may lose commits/,
 		qr/add a third node, which may be a witness|use at least three nodes|it takes two of them/,
 		qr/several nodes are rejected, so the password of their role was changed or has expired/,
@@ -571,7 +655,35 @@ my @actions = (
 		qr/make sure that .*? leads to the right host|keep the clients away .*? and discard its data/,
 		qr/restore the line that includes pg_leader\.conf, and restart that server|the server is not running.*/,
 		qr/make sure that .*? (?:cannot start again|are down)|save what you need/,
-		qr/with (?:a|another|the new) (?:node|cluster)'s join file|with the join file of a running node/));
+		qr/with (?:a|another|this|the new|the) (?:node|cluster|leader|primary)'s join file/,
+		qr/with the join file of a running node/,
+		qr/the server of \S+ is (?:not running, or not listening on|slow or hangs).*|the server may hang, .*/,
+		qr/\S+ logs in with its primary_conninfo|"pg_leaderctl [^"]*" (?:renews|names|on the other hosts) .*/,
+		qr/its note and its server log say .*|the server log (?:has more|names the process)/,
+		qr/do what the finding says, if anything|remove the cause\b.*|if the node does not return, see .*/,
+		qr/(?:they may have a leader, so )?do not force a new cluster .*|another one may be the primary by now/,
+		qr/the cluster is paused and has no leader|no further node is restarted|the server keeps its data/,
+		qr/an unconfirmed change expires .*|after a change of settings, .*|a worker restarts after a second/,
+		qr/another transaction has changed the role|end it|it tries again at its next start|line numbers count .*/,
+		qr/keep this node until the segments are archived|a standby that joins drops its own/,
+		qr/with --replace-data, a node with data is cloned again|if pg_leader\.failover is on, .*/,
+		qr/make sure that the originals cannot run|take it out of the clients' lists of hosts/,
+		qr/check (?:again|the servers that give|those that give|the standbys|the disk|the MTU)\b.*/,
+		qr/fix the other logins first|to allow more time, .*|list only hosts of the intended cluster/),
+
+	# What names no command, and so needs another finding that does
+	map({ $_ => \&_nothing }
+		qr/replace it|remove it$|lower min_copies|discard any commits that only they have, and force a new cluster/),
+
+	# Alternatives for faults that no episode has.  The hosts are up, and have no firewall.
+	map({ $_ => \&_nothing }
+		qr/(?:its server runs, so )?open (?:its |the )?(?:UDP|TCP) ports? .*|have it listen on .*/,
+		qr/start its host|repair the network(?: to it| to those nodes)?|start their hosts|do so for each other node.*/,
+		qr/connect as a member of pg_monitor|name (?:a node|a superuser|the servers of all nodes)\b[^,]*/,
+		qr/run the command as that user, or as root|options --sslrootcert, .*|undo the change, .*/,
+		qr/give this (?:host another port|node another name) .*|choose another one with --\S+/,
+		qr/remove the link|move it (?:out of the volume|away from the database)|create or mount it on this host/,
+		qr/repair the archive(?: or restore_command, .*)?|free space on it|correct its pg_leader\.node_id/));
 #>>>
 
 =over
