@@ -17,7 +17,8 @@
  * which it votes.  If its data was replaced in between, it votes by the bound of
  * its mark instead.  Either way it refuses a candidate that is behind the
  * commit.  So the winner's WAL ends at or after the commit on the same timeline,
- * or on a later one, whose leader had the commit by the same argument.
+ * or on a later one, whose leader had the commit by the same argument.  If that
+ * node is the winner itself, it replays all its WAL before it is promoted.
  *
  *-------------------------------------------------------------------------
  */
@@ -87,8 +88,8 @@ typedef struct RaftData
 typedef struct RaftDataMark
 {
 	bool		is_set;
-	RaftPosition bound;			/* the node has never reported more than this;
-								 * all zero if not known */
+	RaftPosition bound;			/* covers every commit that the node has
+								 * confirmed; all zero if not known */
 } RaftDataMark;
 
 extern bool raft_is_known(const RaftPosition *position);

@@ -17,8 +17,8 @@
  * - A node that is about to vote first stops confirming records of the old
  *   term, and only then reads its WAL position.
  *
- * A primary that meets a higher term in any other message resigns too.  A
- * standby may enter such a term without a vote, and stops confirming by that.
+ * A primary that meets a higher term in any message resigns.  A standby may
+ * enter such a term without a vote, and stops confirming the old one by that.
  *
  * A position is fresh only for the input for which it was read.  Whoever sends
  * or answers a heartbeat calls primary_demand_data() first, so a heartbeat has

@@ -8,7 +8,8 @@
  * no history file.  So each number in between gets a history file that holds only a comment: PostgreSQL
  * then skips the number, and no server ever follows that timeline.  Recovery to the newest timeline also
  * probes the numbers one by one, so these files have to be in the archive, where archive.c puts them.
- * A node's own recovery never runs restore_command, so no stray file in the archive changes the number.
+ * The startup process of a node never runs restore_command itself, and pg_leader fetches only segments
+ * from the archive, so no stray file there changes the number.
  *
  * A standby that changes its timeline receives the segment of the fork again.  If it crashes in the middle
  * of that, recovery would prefer the new, shorter file, and lose WAL that the standby has confirmed; or it
@@ -55,6 +56,12 @@ extern void timelines_clean(void);
  * creates timeline "next".  Returns how many files it has written.
  */
 extern int	timelines_reserve(TimeLineID present, TimeLineID next);
+
+/*
+ * Returns whether the history file of a descendant of "present" has arrived that the data has not joined, and that is
+ * earlier than "next".  Recovery may then aim at that timeline until timelines_clean() has removed the file.
+ */
+extern bool timelines_has_unjoined(TimeLineID present, TimeLineID next);
 
 /*
  * Writes the missing history files of all numbers below the joined timeline.  A base backup has only the last
