@@ -32,9 +32,9 @@
 
 /*
  * The end of a node's WAL; all zero if it is not known.  The timeline is that
- * of the last byte, according to the history file.  After a timeline switch, a
- * stream first repeats WAL of the earlier timeline, so its own timeline counts
- * only once it has brought more than the node had.
+ * of the last byte.  PostgreSQL streams a new timeline only when replay has
+ * reached its fork, and begins with the fork's segment once more.  So the
+ * stream's timeline counts only once it has brought more than the node had.
  *
  * The LSN counts bytes, like everything that PostgreSQL flushes, sends and
  * confirms, so it can lie within a record.  The node has every record that
@@ -83,7 +83,7 @@ typedef struct RaftData
  * The "mark" records that a node's data may lack WAL that the node once
  * confirmed, because the data is being rewound or replaced, was lost, or was
  * found to be old.  The mark is made durable before any byte of the data
- * changes.
+ * changes, or else before the node votes again.
  */
 typedef struct RaftDataMark
 {

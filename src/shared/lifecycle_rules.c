@@ -28,6 +28,7 @@
 #define PROMOTION_LIMIT		"1 min"
 #define STALL_LIMIT			"`pg_leader.stall_timeout`"
 
+/* GATE_POSITION lets the WAL position be reported, and GATE_OPEN says that the timeline's first record is committed. */
 #define FOLLOWER_GATES		(GATE_POSITION | GATE_RECEIVE)
 #define PRIMARY_GATES		(GATE_POSITION | GATE_OPEN)
 

@@ -266,8 +266,8 @@ is_still_there(const RejoinSource *source)
 /*
  * Returns whether the old data has to be kept because the loss includes something that the cluster has not
  * written.  If so, plan->obstacle says why, except after a failed read, which is retried like any failure.  Data that
- * a rewind has set aside has passed this check, and has taken its record along.  If acknowledged commits are lost,
- * the operator has consented by pg_leader.allow_discard, which covers all that is lost.
+ * a rewind has set aside has passed this check already.  If acknowledged commits are lost, the operator has
+ * consented by pg_leader.allow_discard, which covers all that is lost.
  */
 static bool
 keep_outside_data(RejoinPlan *plan, const RejoinLoss *loss)

@@ -66,9 +66,10 @@
  *
  * The source of a rewind is a primary of the plan's term or of a later one, and so never an earlier leader
  * that still runs (rejoin_rules_is_primary()).  A rewind discards only the WAL after the point at which
- * that leader's timeline forks, and a leader has all acknowledged commits before that point.  So the source
+ * that leader's timeline forks, and all earlier acknowledged commits lie before that point.  So the source
  * can lack such a commit only after something that the guarantee does not cover, such as the loss of a
- * majority's data.
+ * majority's data.  A clone is a copy of such a primary, or of a standby that has reached the bound.
+ * During a rewind the node's own copy is unusable (RejoinPlan.is_lost), and so counts as one that is lost.
  *
  * What the other nodes do
  *

@@ -111,7 +111,8 @@ rejoin_rules_must_hold_wal(const RejoinPlan *plan)
 
 /*
  * Returns whether the source has all WAL that this node has confirmed, and all that it knows to be committed.  This
- * is the same test by which the node would vote for that server.
+ * is the test by which the node would vote for that server, except that any source passes an unknown bound.  The node
+ * then casts no vote before a leader has given it one.
  */
 static bool
 is_far_enough(const RejoinPlan *plan, const RejoinSource *source, const RaftPosition *committed)
