@@ -471,7 +471,7 @@ ctl_servers_connect(const CtlServers *servers, const CtlServer *server,
 	}
 	ADD("target_session_attrs", "any");
 	ADD("client_encoding", "UTF8");
-	if (as_walsender)
+	if (as_walsender && !connstr_option(servers->options, "replication"))
 		ADD("replication", "database");
 	for (option = login; option && option->keyword; option++)
 		ADD(option->keyword, option->val);

@@ -96,7 +96,7 @@ extern CtlServers *ctl_servers_parse(const char *conninfo, char **error);
  * comma-separated list of addresses that its host was resolved to, or NULL if
  * there was nothing to resolve.  "options", which may be NULL, are put before
  * the user's startup options.  With "as_walsender", the session is that of a
- * walsender which can run SQL, unless the server's login is for replication.
+ * walsender which can run SQL, unless the login is for replication anyway.
  */
 extern PGconn *ctl_servers_connect(const CtlServers *servers,
 								   const CtlServer *server,

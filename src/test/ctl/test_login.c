@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * test_login.c
- *		Unit tests of how a command learns from libpq why its login has failed.
+ *		Unit tests of how a command logs in, and learns from libpq why that has failed.
  *
  * If this broke, "reinit" would take a standby that is busy with replay for one that cannot be asked.  A real server
  * has such a conflict only by chance, so a child plays the server.
@@ -17,7 +17,9 @@
 
 #include <cmocka.h>
 
+#include "bin/client/servers.h"
 #include "bin/client/sql.h"
+#include "common/connstr.h"
 
 /* Answers each login with that SQLSTATE. */
 static void
@@ -68,11 +70,36 @@ test_conflict_with_recovery_is_told_from_a_refusal(void **state)
 	assert_int_equal(ctl_sql_login_failure(), LOGIN_FAILURE_NOT_READY);
 }
 
+/* Returns the value that libpq has for a parameter of a login, or "".  No server is contacted. */
+static const char *
+parameter_of(const char *keyword, const char *given, const char *login, bool as_walsender)
+{
+	char	   *error;
+	CtlServers *servers = ctl_servers_parse(psprintf("host=/dev/null user=u %s", given), &error);
+	PGconn	   *connection;
+	const char *value;
+
+	servers->list->login = login;
+	connection = ctl_servers_connect(servers, servers->list, NULL, NULL, as_walsender);
+	value = connstr_option(PQconninfo(connection), keyword);
+	PQfinish(connection);
+	return value ? value : "";
+}
+
+static void
+test_physical_replication_stays_so_at_a_full_server(void **state)
+{
+	assert_string_equal(parameter_of("replication", "", NULL, true), "database");
+	assert_string_equal(parameter_of("replication", "replication=true", NULL, true), "true");
+	assert_string_equal(parameter_of("replication", "", "replication=true", true), "true");
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_conflict_with_recovery_is_told_from_a_refusal)
+		cmocka_unit_test(test_conflict_with_recovery_is_told_from_a_refusal),
+		cmocka_unit_test(test_physical_replication_stays_so_at_a_full_server)
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);
