@@ -101,6 +101,13 @@ answers($standby, [qw(reinit --dry-run)], 0,
 answers($standby, [ $_, qw(--dry-run --json) ],
 	0, qr/"changed":true/, "says that $_ would change the node")
   foreach qw(reinit leave);
+{
+	local $ENV{PGPASSWORD} = 'of the superuser';
+	answers(
+		$standby, [qw(reinit --dry-run)], 0,
+		qr/would replace/,
+		"PGPASSWORD is not taken for the nodes' role");
+}
 answers($standby, [qw(upgrade --json)], 0, qr/"changed":false/,
 	'an upgrade to the same version changes nothing');
 is_now($database->starts($standby), $starts, 'leaves the server alone');

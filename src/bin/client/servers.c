@@ -432,6 +432,18 @@ ctl_servers_poll(const CtlServer *server, PGconn *connection)
 	return status;
 }
 
+/* Do these parameters, which may be NULL, give a password that is empty? */
+static bool
+has_empty_password(const PQconninfoOption *options)
+{
+	for (; options && options->keyword; options++)
+	{
+		if (strcmp(options->keyword, "password") == 0)
+			return options->val && options->val[0] == '\0';
+	}
+	return false;
+}
+
 PGconn *
 ctl_servers_connect(const CtlServers *servers, const CtlServer *server,
 					const char *hostaddr, const char *options, bool as_walsender)
@@ -445,6 +457,8 @@ ctl_servers_connect(const CtlServers *servers, const CtlServer *server,
 	int			count = 0;
 	bool		hostaddr_hidden = !hostaddr && !server->hostaddr &&
 	servers->hostaddr_elsewhere;
+	bool		password_hidden = has_empty_password(servers->options) || has_empty_password(login);
+	char	   *hidden = psprintf("%s %s", hostaddr_hidden ? "hostaddr=''" : "", password_hidden ? "password=''" : "");
 	PGconn	   *connection;
 
 	for (option = servers->options; option->keyword; option++)
@@ -458,12 +472,13 @@ ctl_servers_connect(const CtlServers *servers, const CtlServer *server,
 
 	/*
 	 * Override the hostaddr list of the service file, which does not apply to
-	 * a single server.  libpq ignores an empty value in the array of
+	 * a single server.  Also let an empty password, which the nodes' login
+	 * has, override PGPASSWORD.  libpq ignores an empty value in the array of
 	 * parameters, but honors one in a connection string, and the first
 	 * "dbname" may be such a string.
 	 */
-	if (hostaddr_hidden)
-		ADD("dbname", "hostaddr=''");
+	if (hostaddr_hidden || password_hidden)
+		ADD("dbname", hidden);
 	for (option = servers->options; option->keyword; option++)
 	{
 		if (option->val && !contains(per_server, option->keyword))
@@ -498,10 +513,11 @@ ctl_servers_connect(const CtlServers *servers, const CtlServer *server,
 #undef ADD
 
 	begin_as_user(server);
-	connection = PQconnectStartParams(keywords, values, hostaddr_hidden);
+	connection = PQconnectStartParams(keywords, values, hostaddr_hidden || password_hidden);
 	end_as_user(server);
 	PQconninfoFree(login);
 	pg_free(all_options);
+	pg_free(hidden);
 	pg_free(hosts);
 	pg_free(keywords);
 	pg_free(values);

@@ -94,12 +94,26 @@ test_physical_replication_stays_so_at_a_full_server(void **state)
 	assert_string_equal(parameter_of("replication", "", "replication=true", true), "true");
 }
 
+/* The variable is for the user's own role, whereas the password of the nodes' role is in a file. */
+static void
+test_an_empty_password_overrides_the_environment(void **state)
+{
+	setenv("PGPASSWORD", "superuser's", 1);
+	assert_string_equal(parameter_of("password", "", NULL, false), "superuser's");
+	assert_string_equal(parameter_of("password", "password=''", NULL, false), "");
+	assert_string_equal(parameter_of("password", "", "password=''", false), "");
+	assert_string_equal(parameter_of("password", "password=''", "password=own", false), "own");
+	assert_string_equal(parameter_of("dbname", "password='' dbname='a=b'", NULL, false), "a=b");
+	unsetenv("PGPASSWORD");
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_conflict_with_recovery_is_told_from_a_refusal),
-		cmocka_unit_test(test_physical_replication_stays_so_at_a_full_server)
+		cmocka_unit_test(test_physical_replication_stays_so_at_a_full_server),
+		cmocka_unit_test(test_an_empty_password_overrides_the_environment)
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);
