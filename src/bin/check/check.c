@@ -81,7 +81,11 @@ identify_server(CtlCheck *check, int server, const CtlSummary *summary)
 					  "it was removed from the cluster, or was never added");
 		return;
 	}
-	/* Only a stored membership replaces nodes.  With a fixed list, this is a copy. */
+
+	/*
+	 * Only a stored membership replaces nodes.  With a fixed list, this is a
+	 * copy.
+	 */
 	if (check->is_stored && is_replaced(check, server, id))
 	{
 		ctl_check_add(check, FINDING_SERVER_REMOVED, server, CTL_NONE, "another server has taken its place");
