@@ -256,8 +256,8 @@ extern void ctl_view_exclude_foreign(CtlNode *nodes, int count, const char *clus
  * than "reporter", since the user may have named either of them by mistake.
  * Otherwise returns NULL.
  *
- * A foreign node without a leader may be left over from a cluster that "init
- * --force" has replaced.  It is ignored if it reports that its cluster was
+ * A foreign node without a leader may be left over from a cluster that
+ * "recover" has replaced.  It is ignored if it reports that its cluster was
  * given up and lists the reporter as a member, or if two nodes of the
  * reporter's cluster name the same leader, which a single mistake cannot
  * explain.  The answers need the columns up to CTL_STATUS_LEADER_ID, and

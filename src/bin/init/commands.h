@@ -3,13 +3,13 @@
  * commands.h
  *		The commands "init" and "recover", which make the first node.
  *
- * It goes through the stages of node/setup.h.  The first change is in ctl_commands_init().
+ * It goes through the stages of node/setup.h.  The host's stage decides how it begins (node/host_rules.h).
  *
  * 1. Check that host and data have not been part of a cluster, that none sends to the UDP port,
  *    that Patroni is gone, and that there are no unlogged tables.
- *    With --force, check that no other node runs unnoticed
- *    (force.c).  Among restored nodes, force_restored.c takes the place of all steps.  A backup that
- *    was restored for an archive recovery, or a plain standby, is recovered first (recovery.h).
+ *    "recover" checks that no other node runs unnoticed (force.c).  Among restored nodes,
+ *    force_restored.c takes the place of all steps.  A backup that was restored for an archive
+ *    recovery, or a plain standby, is recovered first (recovery.h).
  * 2. Create the extension.  Write CREATING_FILE and the secrets.  Run initdb if there is no data.
  * 3. Write the settings and pg_hba.conf, and restart.
  * 4. Call pg_leader_init(): now the cluster exists, which is the point of no return.
@@ -28,7 +28,7 @@
 
 extern CtlExit ctl_commands_init(Ctl *ctl);
 
-/* Does what "init --force" does, but refuses a host without data, and a standby whose source still streams. */
+/* Does what "init --force" does, but refuses a host without data, and takes a stopped plain primary for a copy. */
 extern CtlExit ctl_commands_recover(Ctl *ctl);
 
 /*

@@ -154,7 +154,7 @@ ctl_creation_finish(const CtlSetup *setup, PGconn *connection, bool has_new_pass
 	ctl_patroni_drop_slots(connection, ctl_file_read(unused, NULL));
 	ctl_file_remove(unused);
 	ctl_setup_end(setup, connection);
-	if (local->is_private)
+	if (setup->command == COMMAND_RUN)
 		return;
 	ctl_name_store(setup, connection, NULL, !keeps_name);
 
@@ -168,7 +168,7 @@ ctl_creation_finish(const CtlSetup *setup, PGconn *connection, bool has_new_pass
 			ctl_sql_is(status, "is_primary") ? "is the primary" : "belongs to a cluster");
 	ctl_secret_move(setup->local, setup->safe_directory, connection);
 	ctl_result_set_text("join_file", ctl_local_node_file(local, NODE_JOIN_FILE));
-	if (setup->is_listed)
+	if (setup->command == COMMAND_SETUP)
 		return;
 	ctl_say("\nTo add a node, copy this secret file to its host, and run \"pg_leaderctl setup --secret-file=FILE\" "
 			"there:\n    %s", ctl_local_node_file(local, NODE_JOIN_FILE));

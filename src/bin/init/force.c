@@ -159,7 +159,8 @@ ctl_force_find_servers(const CtlSetup *setup, PGconn *connection)
 
 	/* Any "init" takes a plain primary, as nothing shows it to be a copy. */
 	if (!ctl_file_exists(ctl_local_data_file(local, SERVER_LIST_FILE)) &&
-		!ctl_file_exists(ctl_local_data_file(local, "backup_label")) && (connection || !setup->is_recover))
+		!ctl_file_exists(ctl_local_data_file(local, "backup_label")) &&
+		(connection || setup->command != COMMAND_RECOVER))
 		return none;
 
 	/*

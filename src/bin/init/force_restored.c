@@ -145,8 +145,8 @@ await_comparison(Restore *restore)
 
 /*
  * Connects to node "id", which has the newest data, or fails.  Where the nodes are copies, a host name may
- * lead to the original server instead.  So the server must also be a restored node that waits for "init
- * --force", and be in contact with the local node; if it is not, the result is NULL.
+ * lead to the original server instead.  So the server must also be a restored node that waits for
+ * "recover", and be in contact with the local node; if it is not, the result is NULL.
  */
 static PGconn *
 connect_to_newest(Restore *restore, int id)

@@ -188,7 +188,7 @@ ctl_plain_server_create_extension(const CtlSetup *setup, PGconn *connection)
 
 		/*
 		 * Drop the settings that an earlier cluster has stored in this
-		 * database for all its nodes, except under --force.  "pg_leaderctl
+		 * database for all its nodes, except in "recover".  "pg_leaderctl
 		 * leave" has copied them into the configuration files, which may have
 		 * been edited since.
 		 */

@@ -21,7 +21,7 @@
 #include "bin/lib/steps.h"
 #include "bin/node/forked_wal.h"
 #include "bin/node/held_replay.h"
-#include "bin/node/new_data.h"
+#include "bin/node/host_facts.h"
 #include "bin/node/patroni.h"
 #include "bin/node/restore_command.h"
 #include "bin/node/setup.h"
@@ -41,7 +41,7 @@ static void
 plan_standby(const CtlSetup *setup, StandbyRecovery how, CtlFormerServers *servers)
 {
 	CtlLocal   *local = setup->local;
-	bool		is_untouched = ctl_recovery_stage(local) == RECOVERY_NONE;
+	bool		is_untouched = ctl_host_facts_recovery(local) == RECOVERY_NONE;
 	CtlEditor  *editor = ctl_local_editor(local);
 	PGconn	   *connection = NULL;
 
@@ -76,15 +76,6 @@ plan_standby(const CtlSetup *setup, StandbyRecovery how, CtlFormerServers *serve
 	ctl_patroni_start_at_boot(local);
 }
 
-bool
-ctl_recover_is_database_node(const CtlLocal *local)
-{
-	const CtlEditor *editor = ctl_local_editor(local);
-
-	return ctl_identity_node_id(local) >= 0 && ctl_editor_get_boolean(editor, "pg_leader.failover", false) &&
-		ctl_editor_get(editor, "pg_leader.cluster", "")[0] == '\0';
-}
-
 /*
  * Does a node's configuration meet data that no cluster has accepted, such as a copy from before the setup?  That may
  * lack the extension, which a node without a cluster cannot create, as it accepts no writes.  A recovery can.
@@ -92,10 +83,12 @@ ctl_recover_is_database_node(const CtlLocal *local)
 static bool
 is_plain_data_of_node(const CtlLocal *local)
 {
-	return ctl_recover_is_database_node(local) && !ctl_new_data_is_fresh(local) &&
+	const HostFacts facts = ctl_host_facts_read(local, HOST_LOOK_AT_FILES);
+	bool		is_from_command = facts.is_fresh || facts.is_joining;
+
+	return facts.is_configured && facts.has_failover && !is_from_command &&
 		!ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)) &&
-		!ctl_file_exists(ctl_local_data_file(local, "backup_label")) &&
-		!ctl_file_exists(ctl_local_node_file(local, JOINING_FILE));
+		!ctl_file_exists(ctl_local_data_file(local, "backup_label"));
 }
 
 void
@@ -103,7 +96,7 @@ ctl_recover_by_replay(CtlSetup *setup, StandbyRecovery of_standby, bool has_new_
 {
 	CtlLocal   *local = setup->local;
 	CtlRecovery *recovery = ctl_recovery_begin(setup, of_standby);
-	bool		is_plain = ctl_recovery_stage(local) == RECOVERY_NONE && ctl_identity_node_id(local) < 0;
+	bool		is_plain = ctl_host_facts_recovery(local) == RECOVERY_NONE && ctl_identity_node_id(local) < 0;
 	PGconn	   *connection;
 
 	if (!ctl_postmaster_is_running(local))
@@ -175,14 +168,10 @@ ctl_recover_by_replay(CtlSetup *setup, StandbyRecovery of_standby, bool has_new_
 bool
 ctl_recover_is_standby_without_extension(const CtlSetup *setup)
 {
-	PGconn	   *connection;
-	bool		is_so;
+	PGconn	   *connection = ctl_superuser_connect(setup->local);
+	bool		is_so = !ctl_sql_is(ctl_sql(connection, CTL_SQL(has_recent_extension), NULL), "is_there") &&
+	ctl_sql_is(ctl_sql(connection, CTL_SQL(is_standby), NULL), "is_standby");
 
-	if (!ctl_recover_is_database_node(setup->local))
-		return false;
-	connection = ctl_superuser_connect(setup->local);
-	is_so = !ctl_sql_is(ctl_sql(connection, CTL_SQL(has_recent_extension), NULL), "is_there") &&
-		ctl_sql_is(ctl_sql(connection, CTL_SQL(is_standby), NULL), "is_standby");
 	PQfinish(connection);
 	return is_so;
 }

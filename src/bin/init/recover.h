@@ -24,9 +24,6 @@ extern StandbyRecovery ctl_recover_choose_replay(const CtlSetup *setup, CtlRecov
  */
 extern void ctl_recover_by_replay(CtlSetup *setup, StandbyRecovery of_standby, bool has_new_password);
 
-/* Is the server configured as a node with data, and with a stored membership? */
-extern bool ctl_recover_is_database_node(const CtlLocal *local);
-
 /* Does the archive have WAL that the node at this connection lacks?  A force alone would lose its commits. */
 extern bool ctl_recover_is_behind_archive(const CtlSetup *setup, PGconn *connection);
 

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * recovery.c
- *		The steps that "init --force" adds for a backup that was restored for an archive recovery.
+ *		The steps that "recover" adds for a backup that was restored for an archive recovery.
  *
  *-------------------------------------------------------------------------
  */
@@ -16,6 +16,7 @@
 #include "bin/lib/wait.h"
 #include "bin/lib/word_list.h"
 #include "bin/node/found_data.h"
+#include "bin/node/host_facts.h"
 #include "bin/node/http_address.h"
 #include "bin/node/own_settings.h"
 #include "bin/node/restore_command.h"
@@ -37,18 +38,10 @@
 
 #define LISTEN_SETTING		"pg_leader.listen_addresses"
 
-CtlRecoveryStage
-ctl_recovery_stage(const CtlLocal *local)
-{
-	return ctl_rules_recovery_stage(ctl_file_read(ctl_local_data_file(local, RECOVERY_FILE), NULL),
-									ctl_file_exists(ctl_local_data_file(local, "recovery.signal")),
-									ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)));
-}
-
 void
 ctl_recovery_refuse(const CtlLocal *local)
 {
-	CtlRecoveryStage stage = ctl_recovery_stage(local);
+	CtlRecoveryStage stage = ctl_host_facts_recovery(local);
 
 	if (stage == RECOVERY_REPLAYING || stage == RECOVERY_REPLAYED)
 		ctl_fail(psprintf("\"%s\" was restored for an archive recovery", local->data_directory), NULL,
@@ -106,7 +99,7 @@ ctl_recovery_begin(CtlSetup *setup, StandbyRecovery of_standby)
 	CtlJoinFile *file = setup->file;
 	const char *address = ctl_file_read(ctl_local_node_file(local, CREATING_FILE), NULL);
 
-	recovery->stage = of_standby != STANDBY_NOT_RECOVERED ? RECOVERY_REPLAYING : ctl_recovery_stage(local);
+	recovery->stage = of_standby != STANDBY_NOT_RECOVERED ? RECOVERY_REPLAYING : ctl_host_facts_recovery(local);
 	recovery->of_standby = of_standby;
 	recovery->restore_command = ctl_restore_command_find(setup);
 	recovery->has_end_command = ctl_editor_get(ctl_local_editor(local), "recovery_end_command", "")[0] != '\0';

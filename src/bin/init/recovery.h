@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * recovery.h
- *		The steps that "init --force" adds for a backup that was restored for an archive recovery.
+ *		The steps that "recover" adds for a backup that was restored for an archive recovery.
  *
  * A member cannot recover to a target, so the command lets PostgreSQL do that without pg_leader.  The
  * server runs privately meanwhile (server/local.h): it has no clients and archives nothing, so a
@@ -41,8 +41,6 @@ typedef struct CtlRecovery
 	bool		has_end_command;	/* which may remove that archive */
 	CtlFormerServers servers;
 } CtlRecovery;
-
-extern CtlRecoveryStage ctl_recovery_stage(const CtlLocal *local);
 
 /* Fails if the data is in the midst of a recovery.  This is for the commands that would not finish that. */
 extern void ctl_recovery_refuse(const CtlLocal *local);

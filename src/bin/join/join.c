@@ -174,18 +174,17 @@ plan_adoption(const Join *join)
 }
 
 /*
- * Fails if a member's data may only be out of sight, except in a container, which does not start without its volume.
- * Also tells if the command takes back a removal or a change of the member, as a repeated one may.
+ * Fails if a member's data may only be out of sight.  Also tells if the command takes back a removal or a change of the
+ * member, as a repeated one may.
  */
 static void
 check_host(const Join *join, const PGresult *self)
 {
 	const CtlSetup *setup = join->setup;
-	HostFacts	facts = ctl_host_facts_read(setup->local, HOST_LOOK_AT_FILES);
+	HostFacts	facts = join->host;
 
 	facts.is_unused = join->data == DATA_UNUSED;
-	if (!join->new_data.is_unattended)
-		ctl_host_facts_check_loss(setup, &facts);
+	ctl_host_facts_check_loss(setup, &facts);
 	if (self && !ctl_join_is_entered(join))
 		ctl_setup_say_change(setup, psprintf("node %d, which is a %s at %s", setup->node_id,
 											 ctl_sql_text(self, "wanted_role"), ctl_sql_text(self, "address")));
@@ -268,7 +267,7 @@ describe_membership(const Join *join)
 
 	return psprintf("Node %d stays in the membership, and the primary keeps WAL for it.\n"
 					"Run the same command again to finish.\n%s", node_id,
-					PQntuples(join->node) > 0 || join->setup->is_listed ? "" :
+					PQntuples(join->node) > 0 || join->setup->command == COMMAND_SETUP ? "" :
 					psprintf("Only if this host is not to join after all, run \"pg_leaderctl remove %d\" on the "
 							 "primary.\n", node_id));
 }
@@ -338,7 +337,7 @@ enter_membership(Join *join)
 	if (!ctl_join_is_entered(join))
 		ctl_steps_on_failure(leave_membership, join);
 	ctl_steps_set_unfinished(describe_membership(join));
-	if (PQntuples(join->node) == 0 && !join->new_data.is_unattended)
+	if (PQntuples(join->node) == 0 && setup->command != COMMAND_RUN)
 		ctl_name_replace_stale(setup, join->primary->connection);
 	ctl_say("this server is node %d, at %s", setup->node_id, address);
 }
@@ -623,8 +622,11 @@ keep_servers(const CtlSetup *setup)
 
 	if (!text || !ctl_join_file_parse(text, &own))
 		return;
-	for (const SimpleStringListCell *cell = setup->file->servers.head; setup->is_listed && cell; cell = cell->next)
-		simple_string_list_append(&own.servers, cell->val);
+	if (setup->command == COMMAND_SETUP)
+	{
+		for (const SimpleStringListCell *cell = setup->file->servers.head; cell; cell = cell->next)
+			simple_string_list_append(&own.servers, cell->val);
+	}
 	setup->file->servers = own.servers;
 }
 
@@ -649,7 +651,7 @@ plan_update(Join *join, const PGresult *self)
 	ctl_http_choose_address(setup, NULL);
 	keep_servers(setup);
 	ctl_setup_update(setup);
-	if (ctl_join_is_unfinished(local))
+	if (ctl_join_is_unfinished(join))
 	{
 		plan_settings(join, false);
 		ctl_patroni_start_at_boot(local);
@@ -662,7 +664,7 @@ ctl_commands_join_with(CtlSetup *setup, CtlJoinFile *file)
 {
 	const Ctl  *ctl = setup->ctl;
 	CtlLocal   *local = setup->local;
-	Join		join = {.setup = setup,.replaced_id = ctl->local->replaced_id,.keeps_role = setup->is_listed};
+	Join		join = {.setup = setup,.replaced_id = ctl->local->replaced_id};
 	const PGresult *self;
 	PGconn	   *connection;
 	bool		takes_place;
@@ -680,13 +682,14 @@ ctl_commands_join_with(CtlSetup *setup, CtlJoinFile *file)
 		(join.replaced_id = ctl_name_lookup(join.primary->connection, ctl->local->replaced_name)) < 0)
 		ctl_fail(psprintf("the cluster has no node \"%s\"", ctl->local->replaced_name), NULL,
 				 ctl_hint(HINT_OMIT_REPLACE));
+	join.host = ctl_host_facts_read(local, HOST_LOOK_AT_FILES);
 	self = ctl_join_find_self(&join);
 	if (!self && setup->options_if_removed)
 		setup->options = setup->options_if_removed;
 	ctl_setup_choose_address(setup, self ? ctl_sql_text(self, "address") :
 							 ctl_address_of_socket(PQsocket(join.primary->connection)));
 	ctl_join_check_local_server(&join, self != NULL);
-	if (self && ctl_join_is_set_up(&join, self))
+	if (self && ctl_join_only_updates(&join, self))
 		plan_update(&join, self);
 	else
 	{
@@ -696,13 +699,12 @@ ctl_commands_join_with(CtlSetup *setup, CtlJoinFile *file)
 	ctl_setup_check_networks(setup, join.primary->connection);
 	ctl_name_check(setup, join.primary->connection);
 	PQfinish(join.superuser);
-	is_unfinished = ctl_file_exists(ctl_local_node_file(local, JOINING_FILE)) ||
-		ctl_file_exists(ctl_local_node_file(local, FORMER_SLOT_FILE));
+	is_unfinished = join.host.is_joining || ctl_file_exists(ctl_local_node_file(local, FORMER_SLOT_FILE));
 	if (is_unfinished)
 		ctl_result_mark_changed();
 	setup->role = join.role;
 	takes_place = !self && PQntuples(join.node) > 0;
-	if (setup->is_setup)
+	if (setup->command != COMMAND_JOIN)
 		ctl_result_set_node_id("replaces", takes_place ? setup->node_id : -1);
 	if (ctl->dry_run)
 	{
@@ -767,7 +769,7 @@ ctl_commands_join(Ctl *ctl)
 	 */
 	CtlJoinFile *file = ctl_join_file_read(ctl->local->join_file);
 
-	ctl_commands_join_with(ctl_setup_begin(ctl), file);
+	ctl_commands_join_with(ctl_setup_begin(ctl, COMMAND_JOIN), file);
 	return CTL_YES;
 }
 
@@ -779,8 +781,8 @@ ctl_commands_join(Ctl *ctl)
 void
 ctl_commands_join_without_start(const Ctl *ctl, CtlJoinFile *file, void (*found) (void *), void *argument)
 {
-	CtlSetup   *setup = ctl_setup_begin(ctl);
-	Join		join = {.setup = setup,.replaced_id = -1,.keeps_role = true,.new_data.is_unattended = true};
+	CtlSetup   *setup = ctl_setup_begin(ctl, COMMAND_RUN);
+	Join		join = {.setup = setup,.replaced_id = -1,.new_data.is_unattended = true};
 
 	ctl_changes_refuse_upgrade(setup->local);
 	setup->file = file;
@@ -788,9 +790,9 @@ ctl_commands_join_without_start(const Ctl *ctl, CtlJoinFile *file, void (*found)
 	find_primary(&join);
 	found(argument);
 	ctl_setup_choose_address(setup, ctl->local->address);
+	join.host = ctl_host_facts_read(setup->local, HOST_LOOK_AT_FILES);
 	plan(&join, ctl_join_find_self(&join));
 	apply(&join);
-	setup->admission = NULL;
 	ctl_setup_end(setup, NULL);
 	ctl_new_data_end(setup->local);
 	ctl_file_remove(ctl_local_node_file(setup->local, JOINING_FILE));

@@ -16,8 +16,7 @@ typedef struct Join
 	CtlSetup   *setup;
 	CtlPrimary *primary;
 	const char *role;			/* the role that the node is to have */
-	bool		keeps_role;		/* a member keeps its role, whatever --role
-								 * says */
+	HostFacts	host;			/* before the first change */
 	int			replaced_id;	/* the node to replace, or -1 */
 	FoundData	data;
 	CtlNewData	new_data;
@@ -82,12 +81,9 @@ extern void ctl_join_check_data(Join *join, bool is_member);
 extern bool ctl_join_has_own_configuration(const Join *join);
 
 /* Returns whether an earlier "join" was interrupted before the server ran as a node. */
-extern bool ctl_join_is_unfinished(const CtlLocal *local);
+extern bool ctl_join_is_unfinished(const Join *join);
 
-/*
- * Returns whether the server, which is the member "self", is already what the command is to make of it, so that only
- * its options and secrets need renewing.
- */
-extern bool ctl_join_is_set_up(const Join *join, const PGresult *self);
+/* Returns whether the server, which is the member "self", only needs its options applied and its secrets renewed. */
+extern bool ctl_join_only_updates(const Join *join, const PGresult *self);
 
 #endif							/* CTL_JOIN_H */

@@ -116,7 +116,7 @@ find_node_at_address(const Join *join)
 	const PGresult *node = ctl_sql(join->primary->connection, CTL_SQL(member_at_address),
 								   ctl_address_join(setup->host, setup->udp_port), NULL);
 
-	if (PQntuples(node) > 0 || !setup->is_listed)
+	if (PQntuples(node) > 0 || setup->command != COMMAND_SETUP)
 		return node;
 	return find_node(join, ctl_lost_node_find(setup, join->primary->connection, node_runs, join));
 }
@@ -159,7 +159,12 @@ ctl_join_choose_node(Join *join, const PGresult *self)
 		ctl_lost_node_check(setup, join->primary->connection, node_runs, join);
 	join->role = setup->options->role ? setup->options->role : PQntuples(node) > 0 ? ctl_sql_text(node, "wanted_role") :
 		ctl_join_was_witness(setup->local) ? "witness" : "voter";
-	if (join->keeps_role && PQntuples(node) > 0)
+
+	/*
+	 * A command that is repeated on all hosts must not take back a change of
+	 * the role.
+	 */
+	if (ctl_setup_has_list(setup) && PQntuples(node) > 0)
 		join->role = ctl_sql_text(node, "wanted_role");
 	setup->is_witness = strcmp(join->role, "witness") == 0;
 }
@@ -254,24 +259,27 @@ ctl_join_has_own_configuration(const Join *join)
 }
 
 bool
-ctl_join_is_unfinished(const CtlLocal *local)
+ctl_join_is_unfinished(const Join *join)
 {
-	return ctl_new_data_is_fresh(local) || ctl_file_exists(ctl_local_node_file(local, JOINING_FILE)) ||
-		ctl_file_exists(ctl_local_data_file(local, JOIN_VERIFIED_FILE));
+	HostStep	step = ctl_host_rules_step(COMMAND_JOIN, ctl_host_rules_stage(&join->host));
+
+	/* Only a server with a node's settings can be a member. */
+	Assert(step != DO_JOIN);
+	return step == DO_FINISH || join->host.is_fresh || join->host.is_unstarted;
 }
 
 bool
-ctl_join_is_set_up(const Join *join, const PGresult *self)
+ctl_join_only_updates(const Join *join, const PGresult *self)
 {
 	const CtlSetup *setup = join->setup;
 	JoinProgressFacts facts = {
 		.replaces_data = setup->options->replace_data,
-		.is_fresh = ctl_new_data_is_fresh(setup->local),
+		.is_fresh = join->host.is_fresh,
 		.has_same_address = ctl_sql_equals(self, "address", ctl_address_join(setup->host, setup->udp_port)),
 		.replaces_other = join->replaced_id >= 0 && join->replaced_id != ctl_sql_integer(self, "node_id"),
-		.is_unfinished = ctl_join_is_unfinished(setup->local)
+		.is_unfinished = ctl_join_is_unfinished(join)
 	};
 
 	facts.runs_as_member = facts.is_unfinished && ctl_postmaster_is_running(setup->local) && is_running(join, self);
-	return ctl_join_rules_is_set_up(&facts);
+	return ctl_join_rules_only_updates(&facts);
 }

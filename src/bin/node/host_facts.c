@@ -154,6 +154,14 @@ has_member_list(const char *directory)
 		ctl_file_exists(ctl_path(directory, STATE_MEMBERS_PREFIX "1"));
 }
 
+CtlRecoveryStage
+ctl_host_facts_recovery(const CtlLocal *local)
+{
+	return ctl_rules_recovery_stage(ctl_file_read(ctl_local_data_file(local, RECOVERY_FILE), NULL),
+									ctl_file_exists(ctl_local_data_file(local, "recovery.signal")),
+									ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)));
+}
+
 HostFacts
 ctl_host_facts_read(const CtlLocal *local, HostLook look)
 {
@@ -162,8 +170,16 @@ ctl_host_facts_read(const CtlLocal *local, HostLook look)
 	const char *state = ctl_editor_get(editor, "pg_leader.state_directory", "");
 	HostFacts	facts = {
 		.has_files = !ctl_new_data_has_room(local),
+		.has_database = ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")),
+		.is_fresh = ctl_new_data_is_fresh(local),
+		.is_standby = ctl_local_is_standby(local),
+		.is_unstarted = ctl_file_exists(ctl_local_data_file(local, JOIN_VERIFIED_FILE)),
+		.is_recovered = ctl_host_facts_recovery(local) == RECOVERY_ACCEPTED,
 		.is_half_replaced = ctl_new_data_is_interrupted(local),
 		.is_configured = ctl_identity_node_id(local) >= 0,
+		.has_failover = ctl_editor_get_boolean(editor, "pg_leader.failover", false) &&
+		ctl_editor_get(editor, "pg_leader.cluster", "")[0] == '\0',
+		.has_secret = ctl_file_exists(ctl_local_node_file(local, NODE_SECRET_FILE)),
 		.has_join_file = ctl_file_exists(ctl_local_node_file(local, NODE_JOIN_FILE)),
 		.has_state = ctl_file_exists(usual_state),
 		.has_member_list = has_member_list(usual_state) || (is_absolute_path(state) && has_member_list(state)),
@@ -183,14 +199,6 @@ ctl_host_facts_read(const CtlLocal *local, HostLook look)
 	return facts;
 }
 
-bool
-ctl_host_facts_is_set_up(const CtlLocal *local)
-{
-	return ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")) && ctl_identity_node_id(local) >= 0 &&
-		ctl_file_exists(ctl_local_node_file(local, NODE_SECRET_FILE)) &&
-		!ctl_file_exists(ctl_local_node_file(local, JOINING_FILE));
-}
-
 /* ----------
  * The refusals
  * ----------
@@ -198,7 +206,7 @@ ctl_host_facts_is_set_up(const CtlLocal *local)
 
 /*
  * To empty the data directory and name a join file is a usual repair.  The other forms of "setup" are repeated without
- * anybody looking.
+ * anybody looking.  A container does not start without its volume.
  */
 void
 ctl_host_facts_check_loss(const CtlSetup *setup, const HostFacts *facts)
@@ -206,10 +214,13 @@ ctl_host_facts_check_loss(const CtlSetup *setup, const HostFacts *facts)
 	const CtlLocalOptions *options = setup->options;
 	const CtlLocal *local = setup->local;
 	HostLoss	loss = ctl_host_rules_loss(facts);
+	bool		is_known_lost = options->replace_data || options->replaced_id >= 0 || options->replaced_name;
+	bool		is_routine = setup->command == COMMAND_SETUP ||
+	(setup->command == COMMAND_SETUP_ALONE && !options->secret_file);
 
-	if (loss == HOST_LACKS_NOTHING || options->replace_data || options->replaced_id >= 0 || options->replaced_name)
+	if (loss == HOST_LACKS_NOTHING || is_known_lost || setup->command == COMMAND_RUN)
 		return;
-	if (loss == HOST_LACKS_VOLUME || setup->is_listed || (setup->is_setup && !options->secret_file))
+	if (loss == HOST_LACKS_VOLUME || is_routine)
 		ctl_fail(psprintf("this host has been part of a cluster, but its data is missing from \"%s\"",
 						  local->data_directory),
 				 loss == HOST_LACKS_VOLUME ?

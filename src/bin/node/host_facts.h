@@ -8,7 +8,7 @@
 #ifndef CTL_HOST_FACTS_H
 #define CTL_HOST_FACTS_H
 
-#include "bin/node/host_rules.h"
+#include "bin/node/rules.h"
 #include "bin/node/setup.h"
 
 /* Some facts are costly, or matter to only one command.  They are false unless they are asked for. */
@@ -20,11 +20,14 @@ typedef enum HostLook
 								 * container's volume */
 } HostLook;
 
-/* Returns the facts.  Fails if a file of the server or the node cannot be examined. */
+/*
+ * Returns the facts.  The configuration counts with any changes that are planned for it.  Fails if a file of the server
+ * or the node cannot be examined.
+ */
 extern HostFacts ctl_host_facts_read(const CtlLocal *local, HostLook look);
 
-/* Returns whether the server is a node whose setup is complete. */
-extern bool ctl_host_facts_is_set_up(const CtlLocal *local);
+/* Returns how far the recovery of the data has come. */
+extern CtlRecoveryStage ctl_host_facts_recovery(const CtlLocal *local);
 
 /* Fails if new data would take the place of a member's data that may only be out of sight. */
 extern void ctl_host_facts_check_loss(const CtlSetup *setup, const HostFacts *facts);

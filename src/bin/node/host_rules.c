@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * host_rules.c
- *		Decides whether a host is new, for "setup", "run", "init" and "join".
+ *		Decides how far a host is a node, and what each command that makes a node does with it.
  *
  *-------------------------------------------------------------------------
  */
@@ -15,11 +15,55 @@
 /* Their names and that of PG_VERSION have this length together. */
 #define DATABASE_NAME_BYTES		168
 
-/* An unfinished "init" has written a join file and settings, but has made no cluster. */
-bool
-ctl_host_rules_was_member(const HostFacts *facts)
+/* The columns are in the order of HostCommand: init, init --force, recover, join, setup, setup without a list, run. */
+static const HostStep steps[HOST_STAGE_COUNT][COMMAND_COUNT] = {
+	[HOST_EMPTY] = {DO_INITDB, DO_INITDB, REFUSE_NO_DATA, DO_JOIN, DO_SEEK, DO_JOIN, DO_SEEK},
+	[HOST_LOST] = {REFUSE_MEMBER, REFUSE_MEMBER, REFUSE_NO_DATA, DO_JOIN, DO_SEEK, DO_JOIN, DO_SEEK},
+	[HOST_FOREIGN] = {REFUSE_FILES, REFUSE_FILES, REFUSE_FILES, DO_JOIN, DO_SEEK, DO_JOIN, DO_SEEK},
+	[HOST_PLAIN] = {DO_CONVERT, DO_CONVERT, DO_CONVERT, DO_JOIN, DO_SEEK, DO_JOIN, DO_SEEK},
+	[HOST_FORMER] = {REFUSE_MEMBER, DO_CONVERT, DO_CONVERT, DO_JOIN, DO_SEEK, DO_JOIN, DO_SEEK},
+	[HOST_INITIALIZED] = {DO_RESUME, DO_RESUME, DO_RESUME, DO_JOIN, DO_SEEK, DO_JOIN, DO_SEEK},
+	[HOST_CONFIGURED] = {DO_UPDATE, DO_FORCE, DO_FORCE, DO_UPDATE, DO_SEEK, DO_UPDATE, DO_SEEK},
+	[HOST_CLONED] = {REFUSE_CLONE, REFUSE_CLONE, REFUSE_CLONE, DO_FINISH, DO_SEEK, DO_JOIN, DO_SEEK},
+	[HOST_JOINING] = {DO_UPDATE, DO_FORCE, DO_FORCE, DO_FINISH, DO_SEEK, DO_JOIN, DO_SEEK},
+	[HOST_PREPARING] = {DO_RESUME, DO_RESUME, DO_RESUME, DO_FINISH, DO_SEEK, DO_RESUME, DO_SEEK},
+	[HOST_CREATING] = {DO_RESUME, DO_RESUME, DO_RESUME, DO_UPDATE, DO_RESUME, DO_RESUME, DO_START},
+	[HOST_RECOVERED] = {DO_UPDATE, DO_FORCE, DO_FORCE, DO_UPDATE, DO_RESUME, DO_RESUME, DO_START},
+	[HOST_MEMBER] = {DO_UPDATE, DO_FORCE, DO_FORCE, DO_UPDATE, DO_START, DO_START, DO_START}
+};
+
+HostStep
+ctl_host_rules_step(HostCommand command, HostStage stage)
 {
-	return facts->has_member_list || ((facts->has_join_file || facts->is_configured) && !facts->is_creating);
+	Assert(command < COMMAND_COUNT && stage < HOST_STAGE_COUNT);
+	return steps[stage][command];
+}
+
+/* An unfinished "init" has written a join file and settings, but has made no cluster. */
+HostStage
+ctl_host_rules_stage(const HostFacts *facts)
+{
+	bool		has_node_files = facts->has_join_file || facts->is_configured;
+	bool		shows_cluster = facts->has_member_list || (has_node_files && !facts->is_creating);
+	bool		lacks_cluster = facts->is_creating && !facts->is_recovered;
+
+	if (!facts->has_database && facts->has_files)
+		return HOST_FOREIGN;
+	if (!facts->has_database)
+		return shows_cluster ? HOST_LOST : HOST_EMPTY;
+	if (facts->is_fresh && !lacks_cluster && (facts->is_configured || facts->is_standby))
+		return HOST_CLONED;
+	if (!facts->is_configured && facts->is_fresh)
+		return shows_cluster ? HOST_LOST : HOST_INITIALIZED;
+	if (!facts->is_configured)
+		return shows_cluster ? HOST_FORMER : HOST_PLAIN;
+	if (lacks_cluster)
+		return facts->has_secret && !facts->is_joining ? HOST_CREATING : HOST_PREPARING;
+	if (facts->is_joining)
+		return HOST_JOINING;
+	if (!facts->has_secret)
+		return HOST_CONFIGURED;
+	return facts->is_creating ? HOST_RECOVERED : HOST_MEMBER;
 }
 
 /*

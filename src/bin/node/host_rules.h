@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * host_rules.h
- *		Decides whether a host is new, for "setup", "run", "init" and "join".
+ *		Decides how far a host is a node, and what each command that makes a node does with it.
  *
  * An empty data directory proves little, since its volume may not be mounted, or another directory may be meant.  So a
  * host is new only if nothing on it says otherwise.  The functions are pure; host_facts.h collects the facts.
@@ -15,6 +15,11 @@ typedef struct HostFacts
 {
 	/* The data directory. */
 	bool		has_files;
+	bool		has_database;
+	bool		is_fresh;		/* an unfinished command has made it */
+	bool		is_standby;
+	bool		is_unstarted;	/* accepted by "join", but by no node yet */
+	bool		is_recovered;	/* a recovery has made a cluster from it */
 	bool		is_half_replaced;
 	bool		is_plain;		/* the files are a database that is no
 								 * standby, and has not been a node's */
@@ -25,17 +30,81 @@ typedef struct HostFacts
 
 	/* The configuration, which may lie on another volume than all the rest. */
 	bool		is_configured;	/* as a node */
+	bool		has_failover;	/* with data, and without pg_leader.cluster */
 
 	/* The node directory and the state directory. */
+	bool		has_secret;
 	bool		has_join_file;
 	bool		has_state;
 	bool		has_member_list;
-	bool		is_creating;	/* an "init" is unfinished */
+	bool		is_creating;	/* an "init" or a "recover" is unfinished */
 	bool		is_joining;		/* a "join" is unfinished */
 } HostFacts;
 
-/* Returns whether the host shows that it has been part of a cluster, whatever its data directory holds. */
-extern bool ctl_host_rules_was_member(const HostFacts *facts);
+typedef enum HostStage
+{
+	/* There is no database that is configured as a node. */
+	HOST_EMPTY,
+	HOST_LOST,					/* empty, but it has been part of a cluster */
+	HOST_FOREIGN,				/* files that are no database */
+	HOST_PLAIN,					/* a user's database */
+	HOST_FORMER,				/* plain, but it has been part of a cluster */
+	HOST_INITIALIZED,			/* the new database of an interrupted "init" */
+
+	/* The node is incomplete. */
+	HOST_CONFIGURED,			/* no secret in the node directory */
+	HOST_CLONED,				/* "join" has not started its new data */
+	HOST_JOINING,				/* "join" is unfinished in another way */
+	HOST_PREPARING,				/* creating, and joining or without secret */
+
+	/* It can be started. */
+	HOST_CREATING,				/* its cluster may not exist yet */
+	HOST_RECOVERED,				/* an unfinished "recover" has made it */
+	HOST_MEMBER,
+	HOST_STAGE_COUNT
+}			HostStage;
+
+/* This relies on the order above.  A node whose join was interrupted may have been started since, and even been elected. */
+#define HOST_MAY_RUN_AS_NODE(stage)	((stage) > HOST_CONFIGURED)
+
+extern HostStage ctl_host_rules_stage(const HostFacts *facts);
+
+typedef enum HostCommand
+{
+	COMMAND_INIT,
+	COMMAND_FORCE,				/* "init --force" */
+	COMMAND_RECOVER,
+	COMMAND_JOIN,
+	COMMAND_SETUP,				/* with a list of hosts */
+	COMMAND_SETUP_ALONE,		/* without one */
+	COMMAND_RUN,
+	COMMAND_COUNT
+}			HostCommand;
+
+/* How a command begins.  The step makes further checks, of the data and of the cluster, and may still refuse. */
+typedef enum HostStep
+{
+	DO_INITDB,					/* make a database, and a cluster from it */
+	DO_CONVERT,					/* make a cluster from a user's database */
+	DO_RESUME,					/* go on with an interrupted creation */
+	DO_FORCE,					/* make a new cluster from a node */
+	DO_UPDATE,					/* apply the options, and renew the secrets */
+	DO_JOIN,
+	DO_FINISH,					/* join, unless it runs as the member */
+	DO_SEEK,					/* wait until it can join or create a cluster */
+	DO_START,					/* start the node, and update it */
+
+	REFUSE_FILES,
+	REFUSE_NO_DATA,
+	REFUSE_CLONE,
+	REFUSE_MEMBER
+}			HostStep;
+
+/*
+ * "setup" and "run" leave their work to "init" and "join", which then take their own step.  So does COMMAND_SETUP_ALONE
+ * at once if it is given a join file.
+ */
+extern HostStep ctl_host_rules_step(HostCommand command, HostStage stage);
 
 /* What a member's host lacks. */
 typedef enum HostLoss

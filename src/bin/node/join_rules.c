@@ -210,11 +210,11 @@ ctl_join_rules_member(const JoinMemberFacts *facts)
 }
 
 /*
- * After an interrupted run, a server is set up only if it is running as the member: it may have been started since,
- * and other nodes may count on it.
+ * After an interrupted run, an update suffices only if the server is running as the member: it may have been started
+ * since, and other nodes may count on it.
  */
 bool
-ctl_join_rules_is_set_up(const JoinProgressFacts *facts)
+ctl_join_rules_only_updates(const JoinProgressFacts *facts)
 {
 	return (!facts->replaces_data || facts->is_fresh) && facts->has_same_address && !facts->replaces_other &&
 		(!facts->is_unfinished || facts->runs_as_member);

@@ -149,7 +149,7 @@ typedef struct JoinProgressFacts
 } JoinProgressFacts;
 
 /* Returns whether only the server's options and secrets need renewing. */
-extern bool ctl_join_rules_is_set_up(const JoinProgressFacts *facts);
+extern bool ctl_join_rules_only_updates(const JoinProgressFacts *facts);
 
 typedef struct JoinFilesFacts
 {

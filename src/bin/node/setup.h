@@ -34,6 +34,7 @@
 
 #include "bin/client/sql.h"
 #include "bin/ctl.h"
+#include "bin/node/host_rules.h"
 #include "bin/server/join_file.h"
 #include "bin/server/local.h"
 #include "bin/server/primary.h"
@@ -44,6 +45,7 @@
 typedef struct CtlSetup
 {
 	const Ctl  *ctl;
+	HostCommand command;		/* the one that the user has given */
 	const CtlLocalOptions *options;
 	CtlLocal   *local;
 	CtlJoinFile *file;
@@ -62,13 +64,8 @@ typedef struct CtlSetup
 	const CtlLocalOptions *options_if_removed;	/* replaces "options" if the
 												 * node is no longer a member;
 												 * or NULL */
-	bool		is_setup;		/* the command is "setup" */
-	bool		is_listed;		/* it has a list of hosts, which all have the
-								 * secret */
-	bool		is_recover;		/* the command is "recover", which refuses
-								 * more than "init --force" */
-	int			listed_id;		/* the ID that it wishes for a new node; 0
-								 * asks for the lowest free one */
+	int			listed_id;		/* the ID that "setup" wishes for a new node;
+								 * 0 asks for the lowest free one */
 	const char *listed_primary; /* the server that it has found, or NULL */
 
 	/* These are set for a node that is set up already. */
@@ -82,13 +79,22 @@ typedef struct CtlSetup
  * Finds the server, checks that the caller can change it, and returns a new CtlSetup.  If an interrupted run
  * has left the data directory half replaced, the replacement is first finished or undone.
  */
-extern CtlSetup *ctl_setup_begin(const Ctl *ctl);
+extern CtlSetup *ctl_setup_begin(const Ctl *ctl, HostCommand command);
 
 /* Returns the command that the user has to repeat after an interruption of "step", which is "init" or "join". */
 static inline const char *
 ctl_setup_command(const CtlSetup *setup, const char *step)
 {
-	return setup->is_setup ? "setup" : setup->options->force ? "recover" : step;
+	if (setup->command == COMMAND_SETUP || setup->command == COMMAND_SETUP_ALONE)
+		return "setup";
+	return setup->options->force ? "recover" : step;
+}
+
+/* Returns whether the command is given alike on all hosts of a list, with the same secret. */
+static inline bool
+ctl_setup_has_list(const CtlSetup *setup)
+{
+	return setup->command == COMMAND_SETUP || setup->command == COMMAND_RUN;
 }
 
 /* Returns the value that option --set gives to a setting, or NULL. */

@@ -29,8 +29,8 @@
 	} while (0)
 
 /* What messages call the list of nodes and the file with the secret. */
-#define LIST_NAME(run)		((run)->is_on_host ? "option --nodes" : "PG_LEADER_NODES")
-#define SECRET_NAME(run)	((run)->is_on_host ? "option --secret-file" : "PG_LEADER_SECRET_FILE")
+#define LIST_NAME(run)		((run)->command == COMMAND_RUN ? "PG_LEADER_NODES" : "option --nodes")
+#define SECRET_NAME(run)	((run)->command == COMMAND_RUN ? "PG_LEADER_SECRET_FILE" : "option --secret-file")
 
 /*
  * Parses the list of nodes into run->nodes, and mixes the list into run->key,
@@ -119,7 +119,7 @@ find_self(Run *run, const char *address)
 			matches++;
 		}
 	}
-	if (matches == 0 && run->is_on_host && !address)
+	if (matches == 0 && run->command == COMMAND_SETUP && !address)
 		matches = find_self_by_address(run);
 	if (matches != 1)
 		refuse(ctl_hint(HINT_LIST_OWN_ENTRY),

@@ -34,6 +34,9 @@ typedef struct RunNode
 typedef struct Run
 {
 	Ctl		   *ctl;
+	HostCommand command;
+	HostStage	stage;			/* at the beginning of the command */
+	bool		is_member;		/* for "setup": the node can be started */
 	CtlLocalOptions options;
 	CtlLocal   *local;
 	CtlJoinFile *file;
@@ -57,7 +60,6 @@ typedef struct Run
 	bool		has_draft;		/* this node has a complete first database,
 								 * not yet published; "setup" needs none, and
 								 * sets this to ask for pledges */
-	bool		is_on_host;		/* the command is "setup" */
 	bool		is_dry;			/* it makes no pledge */
 	bool		is_addressed;	/* a node of some cluster has sent to the
 								 * socket */

@@ -122,7 +122,8 @@ follows_listed_host(const Run *run)
 static void
 examine_volume(Run *run)
 {
-	HostFacts	facts = ctl_host_facts_read(run->local, run->is_on_host ? HOST_LOOK_INTO_DATABASE : HOST_LOOK_AROUND);
+	HostLook	look = run->command == COMMAND_SETUP ? HOST_LOOK_INTO_DATABASE : HOST_LOOK_AROUND;
+	HostFacts	facts = ctl_host_facts_read(run->local, look);
 	RunAnswer	volume;
 
 	run->is_stray_standby = facts.is_plain_standby && !follows_listed_host(run);
@@ -170,7 +171,7 @@ ctl_roll_call_begin(Run *run)
 	 * On a host, the database may be filled, or a standby connect, while the
 	 * command waits.
 	 */
-	if (run->is_on_host && (run->volume == ANSWER_EMPTY || run->is_stray_standby))
+	if (run->command == COMMAND_SETUP && (run->volume == ANSWER_EMPTY || run->is_stray_standby))
 		examine_volume(run);
 	pg_free(run->round);
 	run->round = ctl_hex_random();
@@ -319,7 +320,7 @@ ctl_roll_call_receive(Run *run)
 static const char *
 describe_answer(const Run *run, const RunNode *node)
 {
-	if (run->is_on_host)
+	if (run->command == COMMAND_SETUP)
 		return node->answer == ANSWER_HAS_DATA ? "has a standby of no listed host, a former node or other files" :
 			node->answer == ANSWER_BOUND ? "knows of a cluster, or has agreed to the creation of one" :
 			answers[node->answer].meaning;
@@ -336,7 +337,7 @@ ctl_roll_call_obstacles(const Run *run)
 	for (const RunNode *node = run->nodes; node < run->nodes + run->count; node++)
 	{
 		if (ctl_roll_call_rules_is_obstacle(node->answer, run->has_draft) &&
-			!(run->is_on_host && node->answer == ANSWER_IN_USE))
+			!(run->command == COMMAND_SETUP && node->answer == ANSWER_IN_USE))
 			appendPQExpBuffer(&text, "%s%s %s", text.len > 0 ? "; " : "", node == run->self ? "this node" : node->name,
 							  describe_answer(run, node));
 	}

@@ -13,10 +13,12 @@
 RunAnswer
 ctl_roll_call_rules_volume(const HostFacts *facts)
 {
+	HostStage	stage = ctl_host_rules_stage(facts);
+
 	if ((facts->has_files && !facts->is_plain && !facts->is_plain_standby) ||
 		facts->is_half_replaced || facts->has_data_elsewhere)
 		return ANSWER_HAS_DATA;
-	if (ctl_host_rules_was_member(facts) || facts->has_state)
+	if (stage == HOST_LOST || stage == HOST_FORMER || stage == HOST_CLONED || facts->has_state)
 		return ANSWER_BOUND;
 	return facts->has_files && !facts->is_plain_standby && !facts->is_unused ? ANSWER_IN_USE : ANSWER_EMPTY;
 }

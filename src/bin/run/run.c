@@ -276,7 +276,8 @@ check_identity(const Run *run)
 CtlExit
 ctl_commands_run(Ctl *ctl)
 {
-	static Run	run = {.socket = -1};
+	static Run	run = {.command = COMMAND_RUN,.socket = -1};
+	HostFacts	facts;
 	char	   *password = getenv("POSTGRES_PASSWORD");
 
 	ctl_run_process_begin(&run);
@@ -290,7 +291,9 @@ ctl_commands_run(Ctl *ctl)
 	ctl_run_volume_take(&run);
 
 	require(&run, ctl_draft_discard);
-	if (!ctl_host_facts_is_set_up(run.local))
+	facts = ctl_host_facts_read(run.local, HOST_LOOK_AT_FILES);
+	run.stage = ctl_host_rules_stage(&facts);
+	if (ctl_host_rules_step(COMMAND_RUN, run.stage) == DO_SEEK)
 	{
 		set_up(&run);
 		ctl_run_volume_clear_data(&run);

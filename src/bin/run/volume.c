@@ -235,7 +235,7 @@ ctl_run_volume_take(Run *run)
 CtlSetup *
 ctl_run_volume_begin_update(const Run *run)
 {
-	CtlSetup   *setup = ctl_setup_begin(run->ctl);
+	CtlSetup   *setup = ctl_setup_begin(run->ctl, COMMAND_RUN);
 
 	setup->file = ctl_node_secrets_read(setup->local);
 	if (!setup->file->secret || !setup->file->password)

@@ -71,7 +71,7 @@
 
 #define ANSWER_INTERVAL_US	10000
 
-static Run	this_run = {.socket = -1,.is_on_host = true};
+static Run	this_run = {.command = COMMAND_SETUP,.socket = -1};
 
 /* The ID of this process while its exit would mean that the creation has failed, and otherwise 0. */
 static pid_t creator = 0;
@@ -301,7 +301,6 @@ check_own_part(const Run *run, const CtlSetup *setup)
 static RunStep
 decide(Run *run, CtlSetup *setup)
 {
-	bool		is_member = ctl_host_facts_is_set_up(run->local);
 	bool		holds_port = ctl_identity_node_id(run->local) >= 0 && ctl_postmaster_is_running(run->local);
 	CtlWait		wait = ctl_wait_begin(run->is_dry ? DRY_RUN_LIMIT_US : LIMIT_US);
 	const char *awaited = NULL;
@@ -316,7 +315,7 @@ decide(Run *run, CtlSetup *setup)
 		 * No primary is found without the extension, and this server may be
 		 * elected at any time.
 		 */
-		if (is_member && !run->options.replace_data && !ctl_lost_extension_restore(setup))
+		if (run->is_member && !run->options.replace_data && !ctl_lost_extension_restore(setup))
 		{
 			ctl_result_set_text("step", "join");
 			return STEP_WAIT;
@@ -327,7 +326,7 @@ decide(Run *run, CtlSetup *setup)
 		setup->listed_primary = seen.primary;
 		if (seen.primary || (run->is_addressed && seen.refusal && !seen.has_cluster && !seen.has_busy_server))
 			return STEP_FOLLOW;
-		if (is_member && seen.refuses_self && !seen.has_cluster && !seen.has_busy_server)
+		if (run->is_member && seen.refuses_self && !seen.has_cluster && !seen.has_busy_server)
 		{
 			ctl_recovery_refuse_other_data(setup);
 			ctl_fail("no node accepts the nodes' login, not even that of this host", seen.refusal,
@@ -340,9 +339,9 @@ decide(Run *run, CtlSetup *setup)
 		/* Once, before the first wait. */
 		if (!awaited)
 			check_own_part(run, setup);
-		if (!is_member)
+		if (!run->is_member)
 			ctl_host_facts_check_port(setup, run->self->host, run->self->port);
-		if (run->socket < 0 && !is_member && !holds_port)
+		if (run->socket < 0 && !run->is_member && !holds_port)
 			ctl_roll_call_open(run);
 		if (only_joins(run, &seen))
 			run->volume = Min(run->volume, ANSWER_BOUND);
@@ -393,7 +392,7 @@ decide(Run *run, CtlSetup *setup)
 		return STEP_WAIT;
 	}
 	ctl_wait_give_up(&wait, awaited);
-	if (!is_member && !only_joins(run, &seen) && find_pledge(run) == PLEDGE_OTHER)
+	if (!run->is_member && !only_joins(run, &seen) && find_pledge(run) == PLEDGE_OTHER)
 		ctl_fail(psprintf("gave up waiting for %s", awaited),
 				 psprintf("This host has agreed to that in file \"%s\".",
 						  ctl_local_node_file(run->local, RUN_PLEDGE_FILE)), ctl_hint(HINT_REPEAT_WITH_FORMER_LIST));
@@ -501,13 +500,18 @@ choose_step(Run *run, CtlSetup *setup)
 {
 	CtlLocal   *local = run->local;
 	const HostFacts facts = ctl_host_facts_read(local, HOST_LOOK_AT_FILES);
+	HostStep	step;
+
+	run->stage = ctl_host_rules_stage(&facts);
+	step = ctl_host_rules_step(COMMAND_SETUP, run->stage);
+	run->is_member = step != DO_SEEK;
 
 	/* A wait would keep the UDP port from the server when its data is back. */
 	ctl_host_facts_check_loss(setup, &facts);
-	if (ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")))
+	if (facts.has_database)
 		ctl_installation_find(local, local->version);
 	run->pledge = ctl_file_read(ctl_local_node_file(local, RUN_PLEDGE_FILE), NULL);
-	if (ctl_host_facts_is_set_up(local))
+	if (run->is_member)
 	{
 		bool		starts = !run->options.replace_data;
 
@@ -522,7 +526,7 @@ choose_step(Run *run, CtlSetup *setup)
 		/* An interrupted creator goes on.  It began only with all pledges. */
 		if (find_pledge(run) == PLEDGE_OWN)
 			return STEP_CREATE;
-		if (facts.is_creating)
+		if (step == DO_RESUME)
 			ctl_fail("an earlier \"pg_leaderctl init\" is unfinished", NULL, ctl_hint(HINT_FINISH_SETUP));
 		if (starts)
 			ctl_own_settings_start_member(local, run->is_dry);
@@ -543,9 +547,8 @@ ctl_commands_setup(Ctl *ctl)
 		return ctl_without_list_set_up(ctl);
 	ctl_host_list_read(run, ctl, ctl->local->nodes, ctl->local->secret_file, ctl->local->address);
 	run->is_dry = ctl->dry_run;
-	setup = ctl_setup_begin(ctl);
+	setup = ctl_setup_begin(ctl, COMMAND_SETUP);
 	setup->file = run->file;
-	setup->is_setup = setup->is_listed = true;
 	run->local = setup->local;
 	ctl_changes_refuse_upgrade(run->local);
 	if (!run->options.replace_data)

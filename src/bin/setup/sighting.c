@@ -12,10 +12,8 @@
 
 #include "bin/cluster/roster.h"
 #include "bin/lib/address.h"
-#include "bin/lib/files.h"
 #include "bin/lib/steps.h"
 #include "bin/node/found_data.h"
-#include "bin/node/host_facts.h"
 #include "bin/output/hint.h"
 #include "bin/server/identity.h"
 #include "bin/server/login_error.h"
@@ -70,14 +68,6 @@ is_primary_found(const CtlNode *servers, int count, const void *about)
 	return false;
 }
 
-/* May this host's server be a node?  One whose join was interrupted may even have been elected since. */
-static bool
-may_be_node(const CtlLocal *local)
-{
-	return ctl_host_facts_is_set_up(local) ||
-		(ctl_identity_node_id(local) >= 0 && ctl_file_exists(ctl_local_node_file(local, JOINING_FILE)));
-}
-
 /* Records a primary, or fails if one of another cluster has been seen. */
 static void
 observe_primary(Sighting *seen, const char *primary, const char *cluster_id)
@@ -128,7 +118,7 @@ try_login(const Run *run, const CtlSetup *setup, const CtlJoinFile *file, const 
 										 "password", file->password), ctl_roster_default_limit_us());
 	for (const RunNode *node = run->nodes; node < run->nodes + run->count; node++)
 	{
-		if (node == run->self ? may_be_node(run->local) : node->answer == ANSWER_NONE)
+		if (node == run->self ? HOST_MAY_RUN_AS_NODE(run->stage) : node->answer == ANSWER_NONE)
 			(void) ctl_roster_node(roster, node->host, node->port);
 	}
 	if (roster->count > 0)
@@ -213,7 +203,7 @@ check_refusals(const Run *run, const CtlSetup *setup, const CtlWait *wait, const
 {
 	const CtlNode *primary = find_refusing(seen, seen->followed);
 
-	if (setup->options->tls[0] != '\0' && ctl_host_facts_is_set_up(run->local))
+	if (setup->options->tls[0] != '\0' && run->is_member)
 	{
 		const CtlNode *found = find_refusing(seen, find_primary_as_before(run, setup, wait));
 

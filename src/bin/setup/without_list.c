@@ -28,14 +28,7 @@
 #include "bin/server/superuser.h"
 #include "bin/setup/without_list.h"
 
-/* What the command does without a join file. */
-typedef enum Repair
-{
-	REPAIR_NO_NODE,
-	REPAIR_NEEDS_LIST,			/* the hosts have not finished a creation */
-	REPAIR_BY_INIT,				/* which needs no primary */
-	REPAIR_BY_JOIN				/* with the node's own join file */
-} Repair;
+#define NO_NODE	"this host has no node, or lacks its secrets, so the command needs option --secret-file"
 
 static void
 refuse(const char *message, FindingAction hint)
@@ -151,40 +144,29 @@ has_options_of_join(const CtlLocalOptions *options)
 static bool
 is_beyond_init(const CtlLocal *local, const HostFacts *facts)
 {
-	const CtlJoinFile *used;
+	const CtlJoinFile *used = ctl_node_secrets_read(local);
 
-	if (!facts->is_configured || facts->is_creating)
-		return false;
-	used = ctl_node_secrets_read(local);
 	return ctl_editor_get_boolean(ctl_local_editor(local), "pg_leader.witness", false) || !used->secret ||
 		(!used->password && facts->has_join_file);
 }
 
-static Repair
-choose_repair(const HostFacts *facts, bool has_pledge, bool needs_join)
+/* Returns the step for a host that has only its own files.  Exits if these do not suffice. */
+static HostStep
+choose_step(const CtlSetup *setup, const HostFacts *facts)
 {
-	bool		is_whole = facts->is_configured && facts->has_files && !facts->is_joining;
+	bool		has_pledge = ctl_file_exists(ctl_local_node_file(setup->local, RUN_PLEDGE_FILE));
 
+	ctl_host_facts_check_loss(setup, facts);
 	if (has_pledge && (facts->is_creating || !facts->has_join_file))
-		return REPAIR_NEEDS_LIST;
+		refuse("the hosts have not finished creating their cluster, so the command needs option --nodes",
+			   HINT_RUN_ON_ALL_HOSTS);
 
 	/* What was begun may have been the recovery of data that is gone. */
 	if (facts->is_creating && !facts->has_files)
-		return REPAIR_NO_NODE;
-	if (!needs_join && (facts->is_creating || is_whole))
-		return REPAIR_BY_INIT;
-	return facts->has_join_file ? REPAIR_BY_JOIN : REPAIR_NO_NODE;
-}
+		refuse(NO_NODE, HINT_CREATE_OR_JOIN);
 
-static Repair
-examine_host(const CtlSetup *setup)
-{
-	const CtlLocal *local = setup->local;
-	const HostFacts facts = ctl_host_facts_read(local, HOST_LOOK_AT_FILES);
-
-	ctl_host_facts_check_loss(setup, &facts);
-	return choose_repair(&facts, ctl_file_exists(ctl_local_node_file(local, RUN_PLEDGE_FILE)),
-						 has_options_of_join(setup->options) || is_beyond_init(local, &facts));
+	/* A creation may be interrupted before it has changed the stage. */
+	return facts->is_creating ? DO_RESUME : ctl_host_rules_step(COMMAND_SETUP_ALONE, ctl_host_rules_stage(facts));
 }
 
 /*
@@ -198,9 +180,6 @@ resume_node(const CtlSetup *setup)
 	char	   *error;
 	PGconn	   *connection;
 
-	if (setup->options->replace_data || !ctl_host_facts_is_set_up(local) ||
-		ctl_file_exists(ctl_local_node_file(local, CREATING_FILE)))
-		return;
 	ctl_changes_refuse_upgrade(local);
 	ctl_recovery_refuse(local);
 	ctl_installation_find(local, local->version);
@@ -226,6 +205,39 @@ check_password(const CtlSetup *setup)
 	PQfinish(connection);
 }
 
+static void
+join_by_file(CtlSetup *setup, CtlLocalOptions *options, CtlJoinFile *file)
+{
+	recall_address(setup, options);
+	ctl_commands_join_with(setup, file);
+}
+
+/* Repairs the node from its own files: by "init", which needs no primary, or else by "join". */
+static void
+repair_node(CtlSetup *setup, CtlLocalOptions *options)
+{
+	const HostFacts facts = ctl_host_facts_read(setup->local, HOST_LOOK_AT_FILES);
+	HostStep	step = choose_step(setup, &facts);
+	bool		needs_join = step == DO_JOIN || has_options_of_join(options) ||
+	(step != DO_RESUME && is_beyond_init(setup->local, &facts));
+
+	if (needs_join && !facts.has_join_file)
+		refuse(NO_NODE, HINT_CREATE_OR_JOIN);
+	if (step == DO_START && !options->replace_data)
+		resume_node(setup);
+	if (step == DO_RESUME)
+		ctl_result_set_text("step", "create");
+	if (needs_join)
+	{
+		options->join_file = ctl_local_node_file(setup->local, NODE_JOIN_FILE);
+		join_by_file(setup, options, read_own_file(setup->local));
+		return;
+	}
+	ctl_commands_init_with(setup, NULL);
+	if (!setup->ctl->dry_run)
+		check_password(setup);
+}
+
 CtlExit
 ctl_without_list_set_up(Ctl *ctl)
 {
@@ -234,36 +246,17 @@ ctl_without_list_set_up(Ctl *ctl)
 	/* The file is read before the program changes its user and its directory. */
 	CtlJoinFile *given = ctl->local->secret_file ? read_given_file(ctl->local->secret_file) : NULL;
 	CtlSetup   *setup;
-	Repair		repair;
 
 	options = *ctl->local;
+	options.join_file = options.secret_file;
 	take_port(&options);
 	ctl->local = &options;
-	setup = ctl_setup_begin(ctl);
-	setup->is_setup = true;
-	repair = given ? REPAIR_BY_JOIN : examine_host(setup);
-	if (repair == REPAIR_NO_NODE)
-		refuse("this host has no node, or lacks its secrets, so the command needs option --secret-file",
-			   HINT_CREATE_OR_JOIN);
-	if (repair == REPAIR_NEEDS_LIST)
-		refuse("the hosts have not finished creating their cluster, so the command needs option --nodes",
-			   HINT_RUN_ON_ALL_HOSTS);
-	if (!given)
-		resume_node(setup);
+	setup = ctl_setup_begin(ctl, COMMAND_SETUP_ALONE);
 	ctl_result_set_json("differences", "[]");
-	ctl_result_set_text("step", !given && ctl_file_exists(ctl_local_node_file(setup->local, CREATING_FILE)) ?
-						"create" : "join");
-	if (repair == REPAIR_BY_INIT)
-	{
-		ctl_commands_init_with(setup, NULL);
-		if (!ctl->dry_run)
-			check_password(setup);
-	}
+	ctl_result_set_text("step", "join");
+	if (given)
+		join_by_file(setup, &options, given);
 	else
-	{
-		options.join_file = given ? options.secret_file : ctl_local_node_file(setup->local, NODE_JOIN_FILE);
-		recall_address(setup, &options);
-		ctl_commands_join_with(setup, given ? given : read_own_file(setup->local));
-	}
+		repair_node(setup, &options);
 	return CTL_YES;
 }

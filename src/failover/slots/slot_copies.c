@@ -601,8 +601,8 @@ hold_catalog_rows(void *argument)
 
 /*
  * Invalidates this standby's copies of the primary's logical slots if the stored list of slots has another
- * cluster ID than this node, which means that the cluster was forced to go on without its majority, as by "init
- * --force".
+ * cluster ID than this node, which means that the cluster was forced to go on without its majority, as by
+ * "recover".
  *
  * A forced cluster may lack WAL that a consumer has received.  A logical consumer would resume beyond the fork,
  * and skip new commits without an error.  The list stays until the new primary has logged its slots as invalid,

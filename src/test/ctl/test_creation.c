@@ -215,6 +215,7 @@ start(World *world, Host *host)
 {
 	const HostFacts facts = {
 		.has_files = host->data != NO_DATA,
+		.has_database = host->data != NO_DATA,
 		.has_join_file = host->has_join_file,
 		.is_plain = !world->is_run && host->data != STANDBY_DATA,
 		.is_plain_standby = host->data == STANDBY_DATA,

@@ -197,7 +197,7 @@ test_signs_of_a_member(void **state)
 
 	for (int i = 0; BEGIN_ROW(rows, i); i++)
 	{
-		assert_int_equal(ctl_host_rules_was_member(&rows[i].facts), rows[i].was_member);
+		assert_int_equal(ctl_host_rules_stage(&rows[i].facts) == HOST_LOST, rows[i].was_member);
 		assert_int_equal(ctl_host_rules_loss(&rows[i].facts), rows[i].loss);
 	}
 }
@@ -208,7 +208,8 @@ check_loss(Ctl *ctl)
 {
 	CtlLocalOptions options = *ctl->local;
 	const CtlSetup setup = {
-		.options = &options,.local = ctl_local_find(ctl->local),.is_setup = !holds("join"),.is_listed = holds("listed")
+		.options = &options,.local = ctl_local_find(ctl->local),
+		.command = holds("join") ? COMMAND_JOIN : holds("listed") ? COMMAND_SETUP : COMMAND_SETUP_ALONE
 	};
 	const HostFacts facts = ctl_host_facts_read(setup.local, HOST_LOOK_AT_FILES);
 

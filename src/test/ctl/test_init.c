@@ -55,7 +55,7 @@ ctl_node_secrets_read(const CtlLocal *local)
 static CtlSetup *
 begin(Ctl *ctl)
 {
-	CtlSetup   *setup = ctl_setup_begin(ctl);
+	CtlSetup   *setup = ctl_setup_begin(ctl, COMMAND_FORCE);
 
 	setup->file = ctl_node_secrets_read(setup->local);
 	setup->node_id = 1;

@@ -883,9 +883,8 @@ test_rebuilt_host_does_not_join_twice(void **state)
 static CtlExit
 join_for_setup(Ctl *ctl)
 {
-	CtlSetup   *setup = ctl_setup_begin(ctl);
+	CtlSetup   *setup = ctl_setup_begin(ctl, holds("join") ? COMMAND_JOIN : COMMAND_SETUP);
 
-	setup->is_listed = !holds("join");
 	ctl_commands_join_with(setup, ctl_join_file_read(NULL));
 	printf("<node %d>", setup->node_id);
 	return CTL_YES;

@@ -111,7 +111,7 @@ static CtlExit
 check(Ctl *ctl)
 {
 	static CtlJoinFile file = {.cluster_name = "pg_leader",.secret = "hush",.secret_length = 4};
-	CtlSetup   *setup = ctl_setup_begin(ctl);
+	CtlSetup   *setup = ctl_setup_begin(ctl, COMMAND_INIT);
 
 	setup->file = &file;
 	setup->node_id = 1;
@@ -353,7 +353,7 @@ test_node_that_is_set_up_keeps_its_identity(void **state)
 static CtlExit
 begin(Ctl *ctl)
 {
-	(void) ctl_setup_begin(ctl);
+	(void) ctl_setup_begin(ctl, COMMAND_INIT);
 	return CTL_YES;
 }
 
@@ -504,7 +504,7 @@ static CtlExit
 configure_with_shared_address(Ctl *ctl)
 {
 	static CtlJoinFile file = {.cluster_name = "pg_leader"};
-	CtlSetup   *setup = ctl_setup_begin(ctl);
+	CtlSetup   *setup = ctl_setup_begin(ctl, COMMAND_INIT);
 	CtlEditor  *editor = ctl_local_editor(setup->local);
 
 	setup->file = &file;
@@ -575,7 +575,7 @@ static CtlExit
 check_settings_early(Ctl *ctl)
 {
 	static CtlJoinFile file = {.tls = ""};
-	CtlSetup   *setup = ctl_setup_begin(ctl);
+	CtlSetup   *setup = ctl_setup_begin(ctl, COMMAND_INIT);
 
 	setup->file = &file;
 	ctl_setup_check_settings(setup, "h1", holds("witness"));

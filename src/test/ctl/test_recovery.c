@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * test_recovery.c
- *		Unit tests of the guards around the recovery of a backup by "pg_leaderctl init --force".
+ *		Unit tests of the guards around the recovery of a backup by "pg_leaderctl recover".
  *
  * If this broke, a recovery would pass its target, or harm the archive of a cluster that still runs.
  *
@@ -11,6 +11,7 @@
 
 #include "bin/init/force.h"
 #include "bin/init/recovery.h"
+#include "bin/node/host_facts.h"
 #include "bin/server/replay_progress.h"
 #include "cluster_fixture.h"
 #include "common/shared_config.h"
@@ -48,7 +49,7 @@ ctl_force_shared_settings(const CtlLocal *local)
 static CtlSetup *
 begin(Ctl *ctl)
 {
-	CtlSetup   *setup = ctl_setup_begin(ctl);
+	CtlSetup   *setup = ctl_setup_begin(ctl, COMMAND_FORCE);
 
 	setenv("PGSERVICEFILE", on_host("services"), 1);
 	unsetenv("PGPORT");
@@ -64,7 +65,7 @@ tell_stage(Ctl *ctl)
 	static const char *const names[] = {"none", "replaying", "replayed", "accepted"};
 	const CtlLocal *local = ctl_local_find(ctl->local);
 
-	puts(names[ctl_recovery_stage(local)]);
+	puts(names[ctl_host_facts_recovery(local)]);
 	ctl_recovery_refuse(local);
 	return CTL_YES;
 }

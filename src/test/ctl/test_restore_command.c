@@ -39,7 +39,7 @@ ctl_program_watch(const char *const *arguments, int64 interval_us, bool (*goes_o
 static CtlExit
 compare(Ctl *ctl)
 {
-	const CtlSetup *setup = ctl_setup_begin(ctl);
+	const CtlSetup *setup = ctl_setup_begin(ctl, COMMAND_FORCE);
 
 	if (holds("plain standby"))
 		ctl_restore_command_check_timeline(setup, 2, 0x300100);
@@ -147,7 +147,7 @@ test_error_stops_a_recovery(void **state)
 static CtlExit
 look_for_gap(Ctl *ctl)
 {
-	const CtlSetup *setup = ctl_setup_begin(ctl);
+	const CtlSetup *setup = ctl_setup_begin(ctl, COMMAND_FORCE);
 
 	ctl_restore_command_warn_of_gap(setup->local, ctl_restore_command_find(setup));
 	return CTL_YES;

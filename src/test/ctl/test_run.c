@@ -207,7 +207,9 @@ test_pledges(void **state)
 static CtlExit
 tell_whether_set_up(Ctl *ctl)
 {
-	return ctl_host_facts_is_set_up(begin(ctl)->local) ? CTL_YES : CTL_NO;
+	const HostFacts facts = ctl_host_facts_read(begin(ctl)->local, HOST_LOOK_AT_FILES);
+
+	return ctl_host_rules_step(COMMAND_RUN, ctl_host_rules_stage(&facts)) == DO_START ? CTL_YES : CTL_NO;
 }
 
 static void
