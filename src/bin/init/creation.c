@@ -66,6 +66,7 @@ ctl_creation_make_node(const CtlSetup *setup, CtlNewData *new_data, bool keeps_s
 	static const char *const statements[] = {"CREATE EXTENSION pg_leader", NULL};
 	CtlLocal   *local = setup->local;
 
+	Assert(local->is_locked && !setup->ctl->dry_run);
 	ctl_postmaster_restore_on_failure(local);
 	if (!keeps_state)
 		ctl_setup_forget_cluster(setup);
@@ -81,10 +82,12 @@ void
 ctl_creation_create_cluster(const CtlSetup *setup, PGconn *connection, bool force)
 {
 	const char *address = ctl_address_join(setup->host, setup->udp_port);
+	const PGresult *created;
 
+	Assert(setup->options->force || !force);
 	ctl_say(CREATING_MESSAGE, setup->node_id, address);
-	if (!ctl_sql_try(connection, CTL_SQL(create_cluster), address, force ? "t" : "f", NULL) &&
-		PQstatus(connection) == CONNECTION_OK)
+	created = ctl_sql_try(connection, CTL_SQL(create_cluster), address, force ? "t" : "f", NULL);
+	if (!created && PQstatus(connection) == CONNECTION_OK)
 		pg_fatal("could not create the cluster: %s", ctl_answer_error(connection));
 	PQfinish(connection);
 }
@@ -98,8 +101,10 @@ ctl_creation_create_cluster_early(void *argument)
 	PGconn	   *connection;
 	char	   *error;
 
-	if (is_created || !ctl_postmaster_is_running(setup->local) || ctl_postmaster_is_starting(setup->local) ||
-		(connection = ctl_superuser_try_connect(setup->local, "postgres", &error)) == NULL)
+	if (is_created || !ctl_postmaster_is_running(setup->local) || ctl_postmaster_is_starting(setup->local))
+		return;
+	connection = ctl_superuser_try_connect(setup->local, "postgres", &error);
+	if (!connection)
 		return;
 	is_created = ctl_sql_try(connection, CTL_SQL(create_cluster), address, "f", NULL) != NULL;
 	if (is_created)

@@ -91,6 +91,17 @@ is_plain_data_of_node(const CtlLocal *local)
 		!ctl_file_exists(ctl_local_data_file(local, "backup_label"));
 }
 
+static bool
+will_read_archive(const CtlLocal *local, const CtlRecovery *recovery)
+{
+	/* The archive has nothing that a source which still streams lacks. */
+	if (recovery->restore_command[0] == '\0' || recovery->servers.awaits_source)
+		return false;
+	if (ctl_local_is_standby(local) || ctl_file_exists(ctl_local_data_file(local, "recovery.signal")))
+		return true;
+	return recovery->of_standby != STANDBY_NOT_RECOVERED && !is_plain_data_of_node(local);
+}
+
 void
 ctl_recover_by_replay(CtlSetup *setup, StandbyRecovery of_standby, bool has_new_password)
 {
@@ -99,6 +110,7 @@ ctl_recover_by_replay(CtlSetup *setup, StandbyRecovery of_standby, bool has_new_
 	bool		is_plain = ctl_host_facts_recovery(local) == RECOVERY_NONE && ctl_identity_node_id(local) < 0;
 	PGconn	   *connection;
 
+	Assert(setup->options->force);
 	if (!ctl_postmaster_is_running(local))
 		close(ctl_address_bind(setup->host, setup->udp_port, true));
 	if (ctl_container_ends_with_server(local->node_directory, ctl_postmaster_pid(local)))
@@ -123,10 +135,7 @@ ctl_recover_by_replay(CtlSetup *setup, StandbyRecovery of_standby, bool has_new_
 		ctl_recovery_check(setup, recovery);
 	ctl_setup_verify(setup, NULL);
 
-	/* The archive has nothing that a source which still streams lacks. */
-	if (recovery->restore_command[0] != '\0' && !recovery->servers.awaits_source &&
-		(ctl_local_is_standby(local) || ctl_file_exists(ctl_local_data_file(local, "recovery.signal")) ||
-		 (of_standby != STANDBY_NOT_RECOVERED && !is_plain_data_of_node(local))))
+	if (will_read_archive(local, recovery))
 		recovery->restore_command = ctl_restore_command_make_strict(local, recovery->restore_command);
 	if (setup->ctl->dry_run)
 	{
@@ -195,6 +204,18 @@ say_if_behind(bool is_behind)
 	return is_behind;
 }
 
+/* A copy of a node's files has no label, but is known by the lack of the secret. */
+static bool
+is_restored_backup(const CtlSetup *setup)
+{
+	const CtlLocal *local = setup->local;
+
+	if (ctl_file_exists(ctl_local_data_file(local, "backup_label")))
+		return true;
+	return ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)) && ctl_identity_node_id(local) >= 0 &&
+		!setup->file->secret && !ctl_postmaster_is_running(local);
+}
+
 /* Returns whether the data needs WAL that it does not have, or could get more from the archive. */
 static bool
 lacks_wal(const CtlSetup *setup)
@@ -230,10 +251,7 @@ ctl_recover_choose_replay(const CtlSetup *setup, CtlRecoveryStage stage)
 	 * A node's recovery does not read the archive, and would wait forever for
 	 * the WAL of a backup.  A node that is set up is asked when it runs.
 	 */
-	if ((ctl_file_exists(ctl_local_data_file(local, "backup_label")) ||
-		 (ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)) &&
-		  ctl_identity_node_id(local) >= 0 && !setup->file->secret && !ctl_postmaster_is_running(local))) &&
-		lacks_wal(setup))
+	if (is_restored_backup(setup) && lacks_wal(setup))
 		return STANDBY_TO_END;
 	if (!is_plain_data_of_node(local))
 		return how;

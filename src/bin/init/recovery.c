@@ -467,6 +467,7 @@ ctl_recovery_end(CtlSetup *setup, CtlRecovery *recovery, PGconn *connection)
 	 * the archive.  Without them, it goes by PostgreSQL's own status files,
 	 * as on any primary that becomes a node.
 	 */
+	Assert(ctl_postmaster_is_kept_stopped());
 	ctl_file_remove(ctl_local_data_file(local, ARCHIVED_FILE));
 	ctl_file_remove(ctl_local_data_file(local, TIMELINE_FILE));
 	ctl_file_write(ctl_local_data_file(local, RECOVERY_FILE),

@@ -3,7 +3,7 @@
  * commands.h
  *		The command "join", which makes any further node.
  *
- * It goes through the stages of node/setup.h.  The first change is at the beginning of apply(); the first that
+ * It goes through the stages of node/setup.h.  The first change is at the beginning of apply_join(); the first that
  * the cluster sees is enter_membership().
  *
  * 1. Find the primary (server/primary.c), and check the logins, TLS and the secret there.

@@ -3,8 +3,8 @@
  * join.c
  *		"pg_leaderctl join": makes a server a node of an existing cluster.
  *
- * commands.h describes the steps of the command.  plan() changes nothing, and the first change is in
- * apply().
+ * commands.h describes the steps of the command.  plan_join() changes nothing, and the first change is in
+ * apply_join().
  *
  *-------------------------------------------------------------------------
  */
@@ -128,14 +128,16 @@ static void
 plan_settings(const Join *join, bool inherits_all)
 {
 	CtlSetup   *setup = join->setup;
-	bool		is_restored = !needs_new_data(join) && ctl_own_settings_plan(setup->local, is_copy_of_other(join));
-	CtlEditor  *editor = inherits_all ?
-	ctl_inherit_configuration(setup, join->primary) : ctl_local_editor(setup->local);
+	bool		is_restored = false;
+	CtlEditor  *editor;
 	const char *workers = ctl_primary_get(join->primary, "setting", "max_worker_processes");
 	const char *unshared = ctl_primary_get(join->primary, "own", "max_worker_processes");
 	long		of_primary = workers ? strtol(workers, NULL, 10) : -1;
 	int			before;
 
+	if (!needs_new_data(join))
+		is_restored = ctl_own_settings_plan(setup->local, is_copy_of_other(join));
+	editor = inherits_all ? ctl_inherit_configuration(setup, join->primary) : ctl_local_editor(setup->local);
 	if (join->data != DATA_UNUSED && !inherits_all)
 		ctl_setup_keep_command_line(setup->local, editor, join->superuser);
 	ctl_inherit_cluster_settings(setup, join->primary, editor);
@@ -197,7 +199,7 @@ check_host(const Join *join, const PGresult *self)
  * member already, or NULL.
  */
 static void
-plan(Join *join, const PGresult *self)
+plan_join(Join *join, const PGresult *self)
 {
 	CtlSetup   *setup = join->setup;
 	const CtlLocal *local = setup->local;
@@ -288,10 +290,14 @@ static void
 leave_membership(void *argument)
 {
 	const Join *join = argument;
+	const PGresult *undone;
 
-	if (PQntuples(join->node) > 0 ?
-		!alter_node(join, ctl_sql_text(join->node, "address"), ctl_sql_text(join->node, "wanted_role"), true) :
-		!ctl_sql_try(join->primary->connection, CTL_SQL(remove_node), psprintf("%d", join->setup->node_id), NULL))
+	if (PQntuples(join->node) > 0)
+		undone = alter_node(join, ctl_sql_text(join->node, "address"), ctl_sql_text(join->node, "wanted_role"), true);
+	else
+		undone = ctl_sql_try(join->primary->connection, CTL_SQL(remove_node), psprintf("%d", join->setup->node_id),
+							 NULL);
+	if (!undone)
 		fputs(describe_membership(join), stderr);
 	ctl_steps_set_unfinished(psprintf("Run \"pg_leaderctl %s\" again to finish.\n",
 									  ctl_setup_command(join->setup, "join")));
@@ -373,6 +379,7 @@ make_data(Join *join)
 	const CtlSetup *setup = join->setup;
 	SimpleStringList statements = {0};
 
+	Assert(needs_new_data(join) && ctl_postmaster_is_kept_stopped());
 	if (!setup->is_witness)
 	{
 		make_clone(join);
@@ -411,11 +418,14 @@ keep_standby_startable(void *argument)
 {
 	CtlLocal   *local = argument;
 	CtlEditor  *editor;
+	bool		is_raised;
 
 	ctl_plan_discard();
 	editor = ctl_local_editor(local);
-	if (ctl_postmaster_is_running(local) ||
-		!ctl_setup_raise_limits(local, NULL, editor, ctl_local_data_file(local, "postgresql.auto.conf")))
+	if (ctl_postmaster_is_running(local))
+		return;
+	is_raised = ctl_setup_raise_limits(local, NULL, editor, ctl_local_data_file(local, "postgresql.auto.conf"));
+	if (!is_raised)
 		return;
 	pg_log_warning("postgresql.auto.conf keeps the primary's limits, without which this standby would not start");
 	ctl_editor_save(editor);
@@ -427,11 +437,12 @@ keep_standby_startable(void *argument)
  * running until that restart, unless it holds the node's UDP port.
  */
 static void
-apply(Join *join)
+apply_join(Join *join)
 {
 	CtlSetup   *setup = join->setup;
 	CtlLocal   *local = setup->local;
 
+	Assert(!setup->ctl->dry_run && !setup->is_update);
 	ctl_changes_begin(local, ctl_setup_command(setup, "join"));
 	ctl_postmaster_restore_on_failure(local);
 	if (join->data == DATA_STANDBY && ctl_postmaster_is_running(local))
@@ -678,8 +689,9 @@ ctl_commands_join_with(CtlSetup *setup, CtlJoinFile *file)
 		file->networks = setup->options->networks;
 	ctl_setup_check_cluster_name(setup, file->cluster_name);
 	find_primary(&join);
-	if (ctl->local->replaced_name &&
-		(join.replaced_id = ctl_name_lookup(join.primary->connection, ctl->local->replaced_name)) < 0)
+	if (ctl->local->replaced_name)
+		join.replaced_id = ctl_name_lookup(join.primary->connection, ctl->local->replaced_name);
+	if (ctl->local->replaced_name && join.replaced_id < 0)
 		ctl_fail(psprintf("the cluster has no node \"%s\"", ctl->local->replaced_name), NULL,
 				 ctl_hint(HINT_OMIT_REPLACE));
 	join.host = ctl_host_facts_read(local, HOST_LOOK_AT_FILES);
@@ -694,7 +706,7 @@ ctl_commands_join_with(CtlSetup *setup, CtlJoinFile *file)
 	else
 	{
 		ctl_postmaster_check_stop(local);
-		plan(&join, self);
+		plan_join(&join, self);
 	}
 	ctl_setup_check_networks(setup, join.primary->connection);
 	ctl_name_check(setup, join.primary->connection);
@@ -727,7 +739,7 @@ ctl_commands_join_with(CtlSetup *setup, CtlJoinFile *file)
 	}
 	else
 	{
-		apply(&join);
+		apply_join(&join);
 		ctl_setup_restart(setup);
 	}
 
@@ -791,8 +803,8 @@ ctl_commands_join_without_start(const Ctl *ctl, CtlJoinFile *file, void (*found)
 	found(argument);
 	ctl_setup_choose_address(setup, ctl->local->address);
 	join.host = ctl_host_facts_read(setup->local, HOST_LOOK_AT_FILES);
-	plan(&join, ctl_join_find_self(&join));
-	apply(&join);
+	plan_join(&join, ctl_join_find_self(&join));
+	apply_join(&join);
 	ctl_setup_end(setup, NULL);
 	ctl_new_data_end(setup->local);
 	ctl_file_remove(ctl_local_node_file(setup->local, JOINING_FILE));

@@ -55,14 +55,19 @@ static void
 read_variable(const char *name, const char *by_default)
 {
 	const char *path = variable(psprintf("%s_FILE", name), NULL);
-	char	   *text;
+	char	   *text = NULL;
 
 	if (path && variable(name, NULL))
 		mistake = psprintf("%s and %s_FILE cannot both be set", name, name);
 	else if (path && access(path, R_OK) != 0)
 		mistake = psprintf("could not read file \"%s\" of %s_FILE: %m", path, name);
-	else if (path && (text = ctl_file_read_input(path)) != NULL && pg_strip_crlf(text) > 0)
+	else if (path)
+		text = ctl_file_read_input(path);
+	if (text)
+	{
+		(void) pg_strip_crlf(text);
 		setenv(name, text, 1);
+	}
 	setenv(name, variable(name, by_default), 1);
 }
 
@@ -145,6 +150,7 @@ fill_database(const Run *run)
 	};
 	char	   *output;
 
+	Assert(local->is_private);
 	simple_string_list_append(&local->start_options, psprintf("--port=%d", run->self->port));
 	simple_string_list_append(&local->start_options,
 							  psprintf("--unix_socket_directories=%s", ctl_setup_socket_directory()));
@@ -180,6 +186,7 @@ ctl_draft_make(Run *run)
 {
 	CtlLocal   *local = run->local;
 
+	Assert(run->self == run->nodes);
 	check_variables();
 	local->superuser = run->options.superuser = getenv("POSTGRES_USER");
 	local->is_private = true;
