@@ -53,7 +53,7 @@ typedef struct Init
 	bool		is_configured;	/* there is a database, with a node's settings */
 	bool		has_new_password;
 	PGconn	   *connection;		/* a superuser's, to the local server; or NULL */
-}			Init;
+} Init;
 
 static void
 report_dry_run(const char *action)
@@ -64,7 +64,7 @@ report_dry_run(const char *action)
 
 /* Passes the point of no return, and waits until a node that has to be the primary is. */
 static void
-await_cluster(Init * init, bool is_new)
+await_cluster(Init *init, bool is_new)
 {
 	ctl_steps_keep();
 	ctl_creation_end(init->setup->local);
@@ -83,7 +83,7 @@ await_cluster(Init * init, bool is_new)
  * address.  "run" has asked all nodes.
  */
 static bool
-must_listen(const Init * init)
+must_listen(const Init *init)
 {
 	const CtlSetup *setup = init->setup;
 
@@ -93,7 +93,7 @@ must_listen(const Init * init)
 }
 
 static void
-refuse_member(const Init * init)
+refuse_member(const Init *init)
 {
 	const CtlLocal *local = init->setup->local;
 	bool		has_data = init->stage == HOST_FORMER;
@@ -111,7 +111,7 @@ refuse_member(const Init * init)
  * database.  A force sets *servers.
  */
 static void
-plan_server(Init * init, const CtlNewData *new_data, CtlFormerServers *servers)
+plan_server(Init *init, const CtlNewData *new_data, CtlFormerServers *servers)
 {
 	CtlSetup   *setup = init->setup;
 	const CtlLocal *local = setup->local;
@@ -177,7 +177,7 @@ plan_server(Init * init, const CtlNewData *new_data, CtlFormerServers *servers)
  * for that as a forced node does.
  */
 static bool
-is_new_to_clusters(const Init * init)
+is_new_to_clusters(const Init *init)
 {
 	const CtlLocal *local = init->setup->local;
 
@@ -187,7 +187,7 @@ is_new_to_clusters(const Init * init)
 
 /* Returns whether the node that has just started needs a new cluster.  An interrupted run may have made that. */
 static bool
-needs_cluster(const Init * init)
+needs_cluster(const Init *init)
 {
 	if (PQntuples(ctl_sql(init->connection, CTL_SQL(any_member), NULL)) == 0)
 		return true;
@@ -197,7 +197,7 @@ needs_cluster(const Init * init)
 }
 
 static void
-make_first_node(Init * init)
+make_first_node(Init *init)
 {
 	CtlSetup   *setup = init->setup;
 	CtlLocal   *local = setup->local;
@@ -303,7 +303,7 @@ check_login(const CtlSetup *setup, const PGresult *self)
  * "own_standing".
  */
 static const PGresult *
-examine_node(Init * init)
+examine_node(Init *init)
 {
 	CtlSetup   *setup = init->setup;
 	const CtlEditor *editor = ctl_local_editor(setup->local);
@@ -338,7 +338,7 @@ examine_node(Init * init)
 
 /* Fails if the options do not fit a node that stays in its cluster. */
 static void
-check_update(const Init * init, const PGresult *self)
+check_update(const Init *init, const PGresult *self)
 {
 	const CtlSetup *setup = init->setup;
 	const char *address = ctl_sql_text(self, "address");
@@ -352,7 +352,7 @@ check_update(const Init * init, const PGresult *self)
 
 /* Applies the options, and renews the secrets.  With "creates", then makes a new cluster from the node. */
 static void
-change_node(Init * init, const PGresult *self, bool creates)
+change_node(Init *init, const PGresult *self, bool creates)
 {
 	CtlSetup   *setup = init->setup;
 
@@ -394,7 +394,7 @@ change_node(Init * init, const PGresult *self, bool creates)
 }
 
 static void
-update_node(Init * init)
+update_node(Init *init)
 {
 	CtlSetup   *setup = init->setup;
 	bool		can_go_on = true;
@@ -408,7 +408,7 @@ update_node(Init * init)
 
 /* Makes a new cluster from a node, or from the newest of several that were restored. */
 static void
-force_node(Init * init)
+force_node(Init *init)
 {
 	CtlSetup   *setup = init->setup;
 	const PGresult *self;
@@ -457,7 +457,7 @@ force_node(Init * init)
 
 /* Fails if the step refuses the data directory, or if that awaits a recovery which this command does not make. */
 static void
-check_data(const Init * init)
+check_data(const Init *init)
 {
 	const CtlLocal *local = init->setup->local;
 
@@ -474,7 +474,7 @@ check_data(const Init * init)
 
 /* Chooses the node's ID, its secrets and its options for TLS, as far as the host or the command has them. */
 static void
-choose_identity(Init * init, const CtlJoinFile *secrets)
+choose_identity(Init *init, const CtlJoinFile *secrets)
 {
 	CtlSetup   *setup = init->setup;
 

@@ -62,9 +62,9 @@ typedef enum HostStage
 	HOST_RECOVERED,				/* an unfinished "recover" has made it */
 	HOST_MEMBER,
 	HOST_STAGE_COUNT
-}			HostStage;
+} HostStage;
 
-/* This relies on the order above.  A node whose join was interrupted may have been started since, and even been elected. */
+/* A node whose join was interrupted may have been started since, and even elected.  This relies on the order above. */
 #define HOST_MAY_RUN_AS_NODE(stage)	((stage) > HOST_CONFIGURED)
 
 extern HostStage ctl_host_rules_stage(const HostFacts *facts);
@@ -79,7 +79,7 @@ typedef enum HostCommand
 	COMMAND_SETUP_ALONE,		/* without one */
 	COMMAND_RUN,
 	COMMAND_COUNT
-}			HostCommand;
+} HostCommand;
 
 /* How a command begins.  The step makes further checks, of the data and of the cluster, and may still refuse. */
 typedef enum HostStep
@@ -98,7 +98,7 @@ typedef enum HostStep
 	REFUSE_NO_DATA,
 	REFUSE_CLONE,
 	REFUSE_MEMBER
-}			HostStep;
+} HostStep;
 
 /*
  * "setup" and "run" leave their work to "init" and "join", which then take their own step.  So does COMMAND_SETUP_ALONE
