@@ -111,6 +111,8 @@ my @rows = (
 	[ 'an error needs a hint', "pg_leaderctl: error: no\n", '*primary missing', 'there is no hint for: no' ],
 	[ '... of its own', "pg_leaderctl: warning: odd\npg_leaderctl: hint: Mount it.\npg_leaderctl: error: no\n",
 		'*primary missing', 'there is no hint for: no' ],
+	[ '... but the hint of a warning counts if there is no error',
+		"pg_leaderctl: warning: odd\npg_leaderctl: hint: Mount it.\ndone\n", '*primary missing', 'mount 1' ],
 	[ '... and a finding a remedy', "WARNING odd\n", '*primary missing', 'there is no hint for: odd' ],
 	[ 'an action has to be understood', error('no', 'Mount it, and pray.'),
 		'*primary missing', 'the words "pray" are not understood' ],

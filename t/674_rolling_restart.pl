@@ -148,5 +148,12 @@ typed_ok(
 	qr/has not returned/,
 	'a node does not return');
 is_now($cluster->starts(1), $starts, 'so the primary goes on');
+typed_ok(
+	$cluster,
+	1,
+	[qw(restart --pending --timeout=3)],
+	1,
+	qr/is left out.*hint: "pg_leaderctl check"/s,
+	'a further run leaves that node out, with a hint');
 
 done_testing();

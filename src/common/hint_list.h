@@ -133,6 +133,7 @@ HINT(HINT_CORRECT_VALUE_OR_NAME_NODE,
 HINT(HINT_CORRECT_TLS_OR_NAME_NODE,
 	 "Correct the file or the setting and reload, or name the node that is to restart.")
 HINT(HINT_RESTART_ON_HOST, "A witness, or a node that is down, has to be restarted on its host.")
+HINT(HINT_CHECK_LEFT_OUT, "\"pg_leaderctl check\" shows what that node needs.")
 HINT(HINT_SEE_SHARED_CONFIG, "See \"pg_leaderctl config show\".")
 HINT(HINT_RESUME_RESTART, "Run the command again.  After a change of settings, --pending leaves out what is done.")
 

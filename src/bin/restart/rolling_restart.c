@@ -754,6 +754,7 @@ report_left_out(const Ctl *ctl, const bool *is_due)
 				ctl_fail(psprintf("%s does not answer, and another run of the command may have restarted it",
 								  ctl_survey_name(ctl, node)), node->message, ctl_hint(HINT_READ_LOG_AND_RETRY));
 			pg_log_warning("%s is left out: %s", ctl_survey_name(ctl, node), node->message);
+			pg_log_warning_hint("%s", ctl_hint(HINT_CHECK_LEFT_OUT));
 			status = CTL_NO;
 		}
 		else if (!ctl_survey_is(node, "has_data") && (!ctl->only_pending || ctl_survey_is(node, "is_pending")))

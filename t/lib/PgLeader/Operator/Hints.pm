@@ -26,7 +26,7 @@ use List::Util qw(any pairs uniq);
 use PgLeader::Operator::Phrases;
 
 # Returns pairs of a message and a hint: for each finding, for the error that has ended a command, or for each
-# warning of a command that has succeeded.
+# warning of a command that has gone on to its end.
 sub _advice
 {
 	my ($status, $output) = @_;
@@ -36,11 +36,12 @@ sub _advice
 	  /^(?:CRITICAL|WARNING|UNKNOWN) (.*)(?:\n  Remedy: (.*))?/mg;
 
 	return pairs @findings if @findings;
-	return pairs $output =~
-	  /^pg_leaderctl: warning: (.*)\n(?:pg_leaderctl: detail: .*\n)?pg_leaderctl: hint: (.*)/mg
-	  if $status eq '0';
+	my @warnings = pairs $output =~
+	  /^pg_leaderctl: warning: (.*)\n(?:pg_leaderctl: detail: .*\n)?pg_leaderctl: hint: (.*)/mg;
+
+	return @warnings if $status eq '0';
 	my ($error) = $output =~ /.*^pg_leaderctl: error: (.*)/ms
-	  or return [ $output =~ /(.*)\n*\z/, undef ];
+	  or return @warnings ? @warnings : [ $output =~ /(.*)\n*\z/, undef ];
 
 	# A command may pass on the server's error, with the hint that this has.
 	my ($message, $hint) = split /^(?:pg_leaderctl: hint: |HINT:  )/m, $error;
