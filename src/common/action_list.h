@@ -94,9 +94,13 @@ ACTION(ACTION_CORRECT_LIST, "correct_list",
 	   "on all nodes, and restart them.")
 
 /* No node hears a node */
-ACTION(ACTION_START_SERVER, "start_server",
-	   "Start [its server, {with the command that \"pg_leaderctl list\" prints} on its host|its container].  If "
-	   "that fails, see its server log.")
+#define START_SERVER \
+"Start [its server, {with the command that \"pg_leaderctl list\" prints} on its host|its container].  If that " \
+"fails, see its server log."
+#define REMOVE_UNWANTED \
+"If that [host|container] does not belong in this cluster, run \"pg_leaderctl remove {NODE}\"."
+ACTION(ACTION_START_SERVER, "start_server", START_SERVER)
+ACTION(ACTION_START_OR_REMOVE, "start_or_remove", START_SERVER "  " REMOVE_UNWANTED)
 ACTION(ACTION_REACH_HOST, "reach_host",
 	   "Start its [host|container], or repair the network to it.  If it runs and can be reached, see whether its "
 	   "server hangs.")
@@ -107,7 +111,7 @@ ACTION(ACTION_OPEN_UDP_PORT, "open_udp_port",
 "Only if that server is in another cluster or in none, and its [host|container] is meant to be {that node}, keep " \
 "the clients away from it, save what was written there, and discard its data: [stop its server, and run " \
 "\"pg_leaderctl setup --secret-file=FILE --replace={NODE} --replace-data\" there|start it with an empty volume].  " \
-"If that [host|container] does not belong in this cluster, run \"pg_leaderctl remove {NODE}\"."
+REMOVE_UNWANTED
 ACTION(ACTION_REPLACE_STRANGER, "replace_stranger", REPLACE_OR_REMOVE_STRANGER)
 ACTION(ACTION_IDENTIFY_STRANGER, "identify_stranger",
 	   "Make sure that {its address} leads to the right host.  Run \"pg_leaderctl list\" there, to find out which "

@@ -269,7 +269,7 @@ advise_on_no_server(const CtlCheck *check, Finding *down)
 			 member->wanted != member->role)
 	{
 		down->action = ACTION_FINISH_JOIN_OR_LEAVE;
-		down->next_action = ACTION_START_SERVER;
+		down->next_action = ACTION_START_OR_REMOVE;
 	}
 }
 
@@ -360,7 +360,13 @@ ctl_check_advise_on_absence(CtlCheck *check, Finding *down)
 	else if (LOGIN_FAILURE_IS_ABSENCE(down->seen))
 		advise_on_no_server(check, down);
 	else
+	{
 		down->action = down->seen == LOGIN_FAILURE_NOT_READY ? ACTION_AWAIT_START : ACTION_OPEN_UDP_PORT;
+
+		/* A server that alone fails the login, as in TLS, may be no node. */
+		if (down->seen >= LOGIN_FAILURE_REFUSED && is_login_right(check) && may_replace(check, down->node_id))
+			down->next_action = ACTION_REPLACE_STRANGER;
+	}
 }
 
 /* ----------

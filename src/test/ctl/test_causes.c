@@ -211,6 +211,7 @@ test_the_action_follows_from_what_was_seen(void **state)
 	begin();
 	lose(1, LOGIN_FAILURE_TIMEOUT);
 	assert_int_equal(lose(2, LOGIN_FAILURE_PASSWORD)->action, ACTION_OPEN_UDP_PORT);
+	assert_int_not_equal(lose(2, LOGIN_FAILURE_TLS)->next_action, ACTION_REPLACE_STRANGER);
 
 	/* A replica that is to become a voter has not finished its join. */
 	for (int has_joined = 0; has_joined <= 1; has_joined++)
@@ -220,6 +221,8 @@ test_the_action_follows_from_what_was_seen(void **state)
 		check->membership.members[2].wanted = has_joined ? RAFT_NODE_REPLICA : RAFT_NODE_VOTER;
 		assert_int_equal(lose(2, LOGIN_FAILURE_NOT_LISTENING)->action,
 						 has_joined ? ACTION_START_SERVER : ACTION_FINISH_JOIN_OR_LEAVE);
+		assert_int_equal(find(FINDING_NODE_DOWN)->record.next_action,
+						 has_joined ? ACTION_REPLACE_LOST_NODE : ACTION_START_OR_REMOVE);
 	}
 }
 
@@ -257,6 +260,10 @@ test_a_login_is_weighed_against_datagrams(void **state)
 			LOGIN_FAILURE_PASSWORD, LOGIN_FAILURE_NONE, ACTION_IDENTIFY_STRANGER, ACTION_REPLACE_STRANGER),
 		ROW("so may one that has no rule for the nodes, whatever its UDP port does",
 			LOGIN_FAILURE_NO_RULE, LOGIN_FAILURE_NONE, ACTION_IDENTIFY_STRANGER, ACTION_REPLACE_STRANGER),
+		ROW("so may one that alone fails in TLS, but only if its UDP port is open",
+			LOGIN_FAILURE_TLS, LOGIN_FAILURE_NONE, ACTION_OPEN_UDP_PORT, ACTION_REPLACE_STRANGER),
+		ROW("a server that is merely full is no suspect",
+			LOGIN_FAILURE_FULL, LOGIN_FAILURE_NONE, ACTION_OPEN_UDP_PORT, ACTION_NONE),
 		ROW("a server with another password and another secret needs the secret first",
 			LOGIN_FAILURE_PASSWORD, LOGIN_FAILURE_OTHER_SECRET, ACTION_SHARE_SECRET, ACTION_IDENTIFY_STRANGER),
 		ROW("datagrams from another address outweigh a refused password",
@@ -309,6 +316,7 @@ test_only_another_cluster_id_leads_to_discarding(void **state)
 	begin();
 	check->leader_id = CTL_NONE;
 	assert_int_equal(lose(2, LOGIN_FAILURE_OTHER_CLUSTER)->next_action, ACTION_FINISH_JOIN_OR_LEAVE);
+	assert_int_not_equal(lose(2, LOGIN_FAILURE_TLS)->next_action, ACTION_REPLACE_STRANGER);
 }
 
 static void
