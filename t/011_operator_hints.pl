@@ -14,11 +14,20 @@ use Test::More;
 my %hosts = (
 	primary =>
 	  { is_node => 1, has_data => 1, is_running => 1, is_primary => 1 },
-	standby => { is_node    => 1, has_data   => 1, is_running => 1 },
-	stopped => { is_node    => 1, has_data   => 1 },
-	locked  => { is_node    => 1, has_data   => 1, is_unreadable => 1 },
-	foreign => { is_node    => 1, has_data   => 1, is_stranger   => 1 },
-	plain   => { has_data   => 1, is_running => 1, is_primary    => 1 },
+	standby => { is_node => 1, has_data => 1, is_running => 1 },
+	stopped => { is_node => 1, has_data => 1 },
+	locked  => { is_node => 1, has_data => 1, is_unreadable    => 1 },
+	foreign => { is_node => 1, has_data => 1, is_stranger      => 1 },
+	covered => { is_node => 1, has_data => 1, has_wrong_volume => 1 },
+	lonely  => {
+		is_node     => 1,
+		has_data    => 1,
+		is_stranger => 1,
+		members     => { 2 => 'voter' }
+	},
+	rival =>
+	  { is_node => 1, has_data => 1, is_stranger => 1, is_primary => 1 },
+	plain   => { has_data   => 1, is_running => 1, is_primary => 1 },
 	follows => { has_data   => 1, is_running => 1 },
 	missing => { is_missing => 1, rows       => [1] },
 	empty   => {});
@@ -47,6 +56,13 @@ my $streams = error(
 	  . 'For a drill, stop this standby first.');
 my $not_meant =
   'If that host does not belong in this cluster, run "pg_leaderctl remove id3".';
+my $two_clusters = error(
+	'two clusters',
+	'If a node is to move, first remove it from its cluster.  '
+	  . 'If it is the last node of that cluster, run "pg_leaderctl leave" on its host.'
+);
+my $wrong_volume =
+  error('other data', 'If the wrong volume is mounted, mount the right one.');
 my $no_start = 'Correct the cause, and run the command again.';
 
 # Host 1 prints the output.  A row has a title, the output, the hosts with a star at the keeper, and the result,
@@ -88,8 +104,11 @@ my @rows = (
 		finding('id3 is down (10.9.0.13)', $not_meant), '*primary standby', 'run 1 pg_leaderctl remove id3' ],
 	[ '... but a listed one does', finding('db2 is down', $not_meant), '*primary standby plain', '' ],
 	[ 'a node of another cluster is removed from that',
-		error('two clusters', 'If a node is to move, first remove it from its cluster.'),
-		'*primary standby foreign', 'run 2 pg_leaderctl remove db2' ],
+		$two_clusters, '*primary standby foreign', 'run 2 pg_leaderctl remove db2' ],
+	[ '... a standby before its primary', $two_clusters, '*primary rival foreign', 'run 2 pg_leaderctl remove db2' ],
+	[ '... and the last one leaves', $two_clusters, '*primary standby lonely', 'run 2 pg_leaderctl leave' ],
+	[ 'a volume that covers the data of the node is wrong', $wrong_volume, '*primary covered', 'mount 1' ],
+	[ '... unless it has the wanted data', $wrong_volume, 'primary *covered', '' ],
 	[ 'of several primaries, the wanted one stays', error('two', 'Stop all but one.'),
 		'primary standby *primary', 'stop 0' ],
 	[ 'a command may have to be run elsewhere', error('no', 'Run the command on the host of the leader.'),

@@ -468,10 +468,11 @@ HINT(HINT_REPLACE_REMOVE_OR_RENAME,
 HINT(HINT_MOUNT_OR_RECOVER,
 	 "If volumes are missing on those hosts, mount them, and run the command again.  If their data is permanently "
 	 "lost, first run \"pg_leaderctl recover\" on the remaining node with the newest data, or on a restored backup.")
-HINT(HINT_START_NODES_OR_RECOVER,
-	 "Start the other nodes; \"pg_leaderctl list\" on a node shows what they lack.  Only if a majority of them is "
-	 "permanently lost, run \"pg_leaderctl recover\" on the remaining node with the newest data."
-	 "[--host:  Option -h names another node.|]")
+#define START_NODES_OR_RECOVER \
+"Start the other nodes; \"pg_leaderctl list\" on a node shows what they lack.  Only if a majority of them is " \
+"permanently lost, run \"pg_leaderctl recover\" on the remaining node with the newest data."
+HINT(HINT_START_NODES_OR_RECOVER, START_NODES_OR_RECOVER "[--host:  Option -h names another node.|]")
+HINT(HINT_MOUNT_OR_START_NODES, "If the wrong volume is mounted, mount the right one.  " START_NODES_OR_RECOVER)
 HINT(HINT_RUN_ON_ALL_HOSTS_OR_NAME_JOIN_FILE,
 	 "If that server is a node, give --secret-file a copy of its join file.  Otherwise run the command on all listed "
 	 "hosts, with the same list and secret, and open their ports to each other.")
@@ -529,7 +530,8 @@ HINT(HINT_CHANGE_ROLE_AND_DATA,
 HINT(HINT_ALTER_AS_DECLARED, "To change that, run \"pg_leaderctl alter {=NODE OPTION}\".")
 HINT(HINT_CHANGE_PORT, "Correct the list, or run \"ALTER SYSTEM SET port = {=PORT}\" on this server, and restart it.")
 HINT(HINT_LIST_ONE_CLUSTER,
-	 "List the hosts of only one cluster.  If a node is to move, first remove it from its cluster.")
+	 "List the hosts of only one cluster.  If a node is to move, first remove it from its cluster.  "
+	 "If it is the last node of that cluster, run \"pg_leaderctl leave\" on its host.")
 
 /* "run", and the list and the secret that "setup" has too */
 HINT(HINT_SET_POSTGRES_PASSWORD, "Set POSTGRES_PASSWORD or POSTGRES_PASSWORD_FILE.")

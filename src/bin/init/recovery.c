@@ -57,6 +57,15 @@ has_recorded_database(const CtlSetup *setup)
 	return database && strstr(database, psprintf(" %s", ctl_control_read(setup->local).system_identifier));
 }
 
+bool
+ctl_recovery_has_other_owner(const CtlSetup *setup)
+{
+	const char *of_state = ctl_file_read(ctl_path(setup->state_directory, STATE_DATABASE_NAME), NULL);
+	const char *of_data = ctl_file_read(ctl_local_data_file(setup->local, OWNER_FILE), NULL);
+
+	return of_state && of_data && strtou64(of_state, NULL, 10) != strtou64(of_data, NULL, 10);
+}
+
 void
 ctl_recovery_refuse_other_data(const CtlSetup *setup)
 {
@@ -64,7 +73,8 @@ ctl_recovery_refuse_other_data(const CtlSetup *setup)
 
 	/* A member writes OWNER_FILE before that record, so older data lacks it. */
 	if (ctl_file_exists(ctl_path(setup->state_directory, STATE_DATABASE_NAME)) &&
-		(!has_recorded_database(setup) || !ctl_file_exists(ctl_local_data_file(local, OWNER_FILE))))
+		(!has_recorded_database(setup) || !ctl_file_exists(ctl_local_data_file(local, OWNER_FILE)) ||
+		 ctl_recovery_has_other_owner(setup)))
 		ctl_fail(psprintf("the data in \"%s\" is not from this node's cluster", local->data_directory), NULL,
 				 ctl_hint(HINT_MOUNT_OR_KEEP_THAT_DATA));
 }

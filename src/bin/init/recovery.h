@@ -45,7 +45,10 @@ typedef struct CtlRecovery
 /* Fails if the data is in the midst of a recovery.  This is for the commands that would not finish that. */
 extern void ctl_recovery_refuse(const CtlLocal *local);
 
-/* Fails if a node's data is another database, or older than its cluster, which explains a missing role or extension. */
+/* Returns whether the data directory names another cluster than the state directory does. */
+extern bool ctl_recovery_has_other_owner(const CtlSetup *setup);
+
+/* Fails if a node's data is not from its cluster, which explains a refused login or a missing extension. */
 extern void ctl_recovery_refuse_other_data(const CtlSetup *setup);
 
 /* Chooses the node's ID, addresses and secret, and finds the servers of the former cluster. */

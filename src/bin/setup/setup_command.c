@@ -304,6 +304,7 @@ decide(Run *run, CtlSetup *setup)
 	bool		holds_port = ctl_identity_node_id(run->local) >= 0 && ctl_postmaster_is_running(run->local);
 	CtlWait		wait = ctl_wait_begin(run->is_dry ? DRY_RUN_LIMIT_US : LIMIT_US);
 	const char *awaited = NULL;
+	bool		has_other_owner;
 	Sighting	seen;
 
 	do
@@ -348,6 +349,10 @@ decide(Run *run, CtlSetup *setup)
 		ctl_roll_call_begin(run);
 		awaited = find_awaited(run, &seen);
 		wait.detail = ctl_sighting_describe(&seen);
+		has_other_owner = run->is_member && !run->options.replace_data && ctl_recovery_has_other_owner(setup);
+		if (has_other_owner)
+			wait.detail = psprintf("The data in \"%s\" is not from this node's cluster.  %s",
+								   run->local->data_directory, wait.detail);
 		if (is_leaderless(&seen))
 			end = count_survivors(run, &seen);
 		else if (awaited)
@@ -397,7 +402,8 @@ decide(Run *run, CtlSetup *setup)
 				 psprintf("This host has agreed to that in file \"%s\".",
 						  ctl_local_node_file(run->local, RUN_PLEDGE_FILE)), ctl_hint(HINT_REPEAT_WITH_FORMER_LIST));
 	ctl_fail(psprintf("gave up waiting for %s", awaited), wait.detail,
-			 ctl_hint(is_leaderless(&seen) ? HINT_START_NODES_OR_RECOVER :
+			 ctl_hint(has_other_owner ? HINT_MOUNT_OR_START_NODES :
+					  is_leaderless(&seen) ? HINT_START_NODES_OR_RECOVER :
 					  seen.refusal ? HINT_RUN_ON_ALL_HOSTS_OR_NAME_JOIN_FILE :
 					  is_only_configured(run->local) ? HINT_MOUNT_OR_RUN_ON_ALL_HOSTS : HINT_RUN_ON_ALL_HOSTS));
 }

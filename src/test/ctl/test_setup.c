@@ -381,7 +381,7 @@ test_no_host_waits_in_vain(void **state)
 }
 
 #define LEADS(leader, is_promoted)	"login at h2=leader_host=" leader ",leader_port=5432,is_promoted=" is_promoted
-#define RECORDED		"create node/state/" STATE_DATABASE_NAME " with text 1 42", "Database system identifier=42"
+#define RECORDED		"create node/state/" STATE_DATABASE_NAME " with text 7 42", "Database system identifier=42"
 #define THIRD_REFUSES	"--nodes=h1:5432,h2:5432,h3:5432", "login at h3=refused", "datagrams=" NODE_MESSAGE
 
 static void
@@ -569,7 +569,7 @@ test_only_the_listed_cluster_counts(void **state)
 		CASE("a listed node that was removed may not",
 			 WAITS "a primary", LEADS("h3", "f") ",node_role=removed"),
 		CASE("a list that leads to two clusters is refused",
-			 "refused: *different clusters", OWN_SERVER("h1", "is_promoted=t,cluster_id=7")),
+			 "refused: *different clusters*last node*leave", OWN_SERVER("h1", "is_promoted=t,cluster_id=7")),
 		CASE("it is also refused if they have different passwords",
 			 "refused: *different clusters", "own " OWN_SERVER("h1", "is_promoted=t,cluster_id=7"),
 			 "own login at h2=refused"),
@@ -670,7 +670,15 @@ test_lost_majority(void **state)
 		CASE("so is data from before the cluster",
 			 "refused: *not from this node's cluster", "login at h1=refused", "login at h2=refused", RECORDED,
 			 "remove data/" OWNER_FILE),
-		CASE("but not the node's own data",
+		CASE("and data of a former cluster of the same database",
+			 "refused: *not from this node's cluster", "login at h1=refused", "login at h2=refused", RECORDED,
+			 "create data/" OWNER_FILE " with text 6 1 1"),
+		CASE("such data is also named if a node answers, and has no leader",
+			 WAITS "a primary*not from this node's cluster*no majority*wrong volume*Only if a majority",
+			 "answer=none", RECORDED, "create data/" OWNER_FILE " with text 6 1 1"),
+		CASE("the node's own data is not blamed for that",
+			 IN_VAIN, "answer=none", RECORDED, "expect no output wrong volume"),
+		CASE("nor for a refused login",
 			 "refused: *not even that of this host", "login at h1=refused", "login at h2=refused", RECORDED),
 		CASE("it waits for a primary if another node accepts the password",
 			 WAITS "a primary", "login at h1=refused", LEADS("h2", "f")),

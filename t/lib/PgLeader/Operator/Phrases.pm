@@ -13,7 +13,8 @@ A case has these keys, of which the first four are the truth:
 
   hosts   for each host, a hash with is_node, has_data, is_running, is_primary, is_missing (its
           volume), is_unreadable, is_stranger (to the keeper's cluster), is_copy (of another host's node),
-          needs_recover, the rows of its data, its server's state and members, and the facts of the topics
+          needs_recover, has_wrong_volume, the rows of its data, its server's state and members, and the
+          facts of the topics
   list    the hosts of the playbook
   keeper  the host whose data is wanted
   wants_anything
@@ -149,6 +150,8 @@ sub _is_fellow
 {
 	return $_->{is_node} && $_->{has_data} && !$_->{is_stranger};
 }
+
+sub _lacks_own_volume { return $_->{is_missing} || $_->{has_wrong_volume} }
 
 sub _is_missing  { return $_->{is_missing} }
 sub _is_locked   { return $_->{is_unreadable} }
@@ -294,6 +297,14 @@ sub _run_with_other_file
 	return [ 'run', $host, $command ];
 }
 
+# A volume with the wanted data is the right one, whatever the node's state says.
+sub _is_volume_wrong
+{
+	my ($case) = @_;
+	return _any(\&_here,
+		_is_wanted($case) ? \&_is_missing : \&_lacks_own_volume)->($case);
+}
+
 sub _is_access_denied
 {
 	my ($case) = @_;
@@ -380,12 +391,27 @@ sub _block_copy
 	return [ 'block', $here ], [ 'add', $here, '--set=archive_mode=off' ];
 }
 
-# Each node of another cluster is removed from that, on its own host.
+# The nodes of other clusters that have no fellows.
+sub _last_outsiders
+{
+	my ($case) = @_;
+
+	return grep { keys %{ $case->{hosts}[$_]{members} // {} } == 1 }
+	  map { $_->[1] } _do('run', \&_all, \&_is_outsider)->($case);
+}
+
+# Each other node of another cluster is removed from that, on its own host.  A primary waits for its standbys.
 sub _remove_outsiders
 {
+	my ($case)  = @_;
+	my %is_last = map  { $_ => 1 } _last_outsiders($case);
+	my @hosts   = grep { !$is_last{$_} }
+	  map { $_->[1] } _do('run', \&_all, \&_is_outsider)->($case);
+	my @standbys = grep { !$case->{hosts}[$_]{is_primary} } @hosts;
+
 	return
-	  map { [ @$_, "pg_leaderctl remove db$_->[1]" ] }
-	  _do('run', \&_all, \&_is_outsider)->(@_);
+	  map { [ 'run', $_, "pg_leaderctl remove db$_" ] }
+	  @standbys ? @standbys : @hosts;
 }
 
 sub _try_on_keeper
@@ -436,7 +462,7 @@ my @conditions = (
 	qr/if volumes are missing on those hosts/            => _any(\&_all, \&_hides_rows),
 	qr/if it has other data by now/                      => _none(\&_subjects, \&_is_node),
 	qr/only if that server is in another .*? to be \w+/  => _none(\&_subjects, \&_is_fellow),
-	qr/if the wrong volume is mounted/                   => _any(\&_here, \&_is_missing),
+	qr/if the wrong volume is mounted/                   => \&_is_volume_wrong,
 	qr/if the volume with this node's data is missing/   => _any(\&_here, \&_is_missing),
 	qr/if a volume belongs there/                        => _any(\&_here, \&_is_missing),
 	qr/if a command that made a cluster .*? interrupted/ => \&_is_alone,
@@ -482,6 +508,7 @@ my @conditions = (
 	qr/if its value is the right one/                                    => \&_no,
 	qr/if the shared value is to apply|if they do already/               => \&_no,
 	qr/if a node is to move/                                             => _any(\&_all, \&_is_outsider),
+	qr/if it is the last node of that cluster/                           => sub { !!_last_outsiders(@_) },
 	qr/if that host does not belong in this cluster/                     => \&_are_unlisted,
 	qr/for an empty database/                                            => \&_no,
 	qr/for a (?:drill[^,]*|planned move)/                                => \&_may_want,
@@ -508,6 +535,7 @@ my @actions = (
 	qr/run the command on the host of (?:a node(?: that is up)?|the (?:next )?leader)/ => \&_try_on_keeper,
 	qr/$run on the host of the primary, 10\.9\.0\.1(\d), first/ => sub { [ 'run', $_[2], $_[1] ] },
 	qr/$run again to finish, unless that is still running/   => _do('run', \&_here),
+	qr/run "(pg_leaderctl leave)" on its host/               => _do('run', \&_last_outsiders),
 	qr/first remove it from its cluster/                     => \&_remove_outsiders,
 	qr/add (?:one|nodes) with $quoted(?: until .*)?/         => _do('run', \&_newcomers),
 	qr/$run here, with the join file of one of them/         => sub { _run_with_other_file($_[0], _here(@_), $_[1]) },
@@ -611,7 +639,8 @@ my @actions = (
 	  _do('tag', \&_members, \&_is_running),
 
 	# Files
-	qr/mount (?:it|the volume with its data|its volume|the right one)/ => _do('mount', \&_subjects, \&_is_missing),
+	qr/mount (?:it|the volume with its data|its volume)/    => _do('mount', \&_subjects, \&_is_missing),
+	qr/mount the right one/                                 => _do('mount', \&_here),
 	qr/remove "([^"]*pledge)" on each host/                 => _do('remove', \&_all),
 	qr/move the directory's contents away/                  => _remove(\&_here, 'data'),
 	qr/mount that volume/                                   => _do('mount', \&_here),
@@ -643,6 +672,7 @@ my @actions = (
 		qr/confirm on the host of \S+ that it has moved to that address|leave that option out/,
 		qr/beginning with the primary|correct pg_leader\.http_address, or free the port/,
 		qr/compare this node's data with the primary's/,
+		qr/node \d+(?: \(\w+\))? still leads|pg_leader_peers\.rank shows .*/,
 		qr/the former file is kept as .*|keep the former data directory until .*|override any that must not apply .*/,
 		qr/have a service of the host start it|option --unit names a systemd unit/,
 		qr/check that the join file is that of the right cluster/,

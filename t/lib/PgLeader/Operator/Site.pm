@@ -433,12 +433,16 @@ undoes both.
 
 =item $site->restore_permissions($id), $site->mount($id)
 
-Each undoes one of these.  The second also brings back data that was moved without a trace, and stops
-any server first.
+Each undoes one of these.  The second also brings back data that was moved without a trace, or that a
+wrong volume covers, and stops any server first.
 
 =item $site->is_unreadable($id), $site->is_missing($id)
 
-Whether these two have anything to do.
+Whether permissions were taken, and whether the volume is not in its place.
+
+=item $site->has_wrong_volume($id)
+
+Whether the mounted volume is not of the cluster that the node's state names, and covers data that is.
 
 =cut
 
@@ -510,6 +514,7 @@ sub mount
 	my ($self, $id) = @_;
 
 	$self->stop($id);
+	$self->_exchange_volume($id) if $self->has_wrong_volume($id);
 	$self->repair($id);
 	$self->shell($id, 'rm -rf srv/data; mv srv/moved srv/data')
 	  if $self->_is_misplaced($id);
@@ -526,6 +531,22 @@ sub is_missing
 {
 	my ($self, $id) = @_;
 	return !!($self->{is_unmounted}{$id} || $self->_is_misplaced($id));
+}
+
+sub has_wrong_volume
+{
+	my ($self, $id) = @_;
+	my $srv = $self->disk($id) . '/srv';
+	my ($of_state, $in_sight, $covered) =
+	  map { -f && -r && slurp_file($_) =~ /^(\d+)/ ? $1 : '' }
+	  "$srv/data.pg_leader/state/database", "$srv/data/pg_leader.owner",
+	  $self->hidden($id) . '/pg_leader.owner';
+
+	return
+		!$self->is_missing($id)
+	  && $of_state ne $in_sight
+	  && $of_state ne ''
+	  && $of_state eq $covered;
 }
 
 =item $site->move_away($id, $what)

@@ -78,9 +78,10 @@ sub _look_at
 		is_primary => defined $facts->{is_standby}
 		? !$facts->{is_standby}
 		: $facts->{has_data} && !$has_signal,
-		needs_recover => $needs_recover,
-		is_missing    => $site->is_missing($id),
-		is_unreadable => $site->is_unreadable($id)
+		needs_recover    => $needs_recover,
+		has_wrong_volume => $site->has_wrong_volume($id),
+		is_missing       => $site->is_missing($id),
+		is_unreadable    => $site->is_unreadable($id)
 	};
 }
 
