@@ -4,6 +4,7 @@ use strict;
 use warnings;
 
 use PgLeader::Assert;
+use PgLeader::Ctl;
 use PgLeader::Setup;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -106,6 +107,26 @@ unlike_now(
 	server_log($second),
 	qr/has lost its state/,
 	'with its data, the member goes on');
+
+# --- A rotation of the secret has reached only this member
+
+append_to_file("$data.pg_leader/secret", 'a' x 64 . "\n");
+foreach my $options (
+	[
+		'--nodes='
+		  . join(',', map { '127.0.0.1:' . $_->port } $first, $second),
+		'--address=127.0.0.1:' . $second->port,
+		'--secret-file=' . join_file($first)
+	],
+	[qw(--replace-data --dry-run)])
+{
+	like(
+		join(' ', ctl('setup', '-D', $data, @$options)),
+		qr/^1 .*secret of this node is not.*give both nodes the same secret/s,
+		'no join file is blamed for the secret that a member uses');
+}
+truncate "$data.pg_leader/secret", length $secret
+  or die "could not truncate: $!";
 
 # --- A node that has lost its membership cannot tell who needs WAL
 

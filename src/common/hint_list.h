@@ -232,6 +232,9 @@ HINT(HINT_NAME_INTENDED_CLUSTER,
 HINT(HINT_RENEW_SECRET,
 	 "[Run \"pg_leaderctl setup\" on a node to renew its join file, and copy that|Copy the join file of a node, and "
 	 "name it in PG_LEADER_SECRET_FILE].[--secret-file:  Name the copy with --secret-file.|]")
+HINT(HINT_SHARE_OR_RENEW_SECRET,
+	 "For a member, give both nodes the same secret, as by finishing the rotation.  Otherwise run \"pg_leaderctl "
+	 "setup\" on a node to renew its join file, and copy that.  Name the copy with --secret-file.")
 HINT(HINT_STOP_OTHER_PRIMARIES,
 	 "Stop all but one.[  " WITHOUT_TURN "|][--host:  If both names mean one server, give one of them with -h and "
 	 "-p.|]")

@@ -20,6 +20,7 @@ typedef struct CtlJoinFile
 	const char *cluster_name;
 	const char *secret;
 	size_t		secret_length;
+	bool		has_own_secret; /* it is the one that this node uses */
 	const char *password;
 	const char *tls;			/* may be NULL */
 	SimpleStringList networks;	/* for pg_hba.conf; empty means all */

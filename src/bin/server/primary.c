@@ -367,6 +367,9 @@ check_secret(const CtlJoinFile *file, const CtlPrimary *primary)
 {
 	if (ctl_primary_has_secret(primary, file))
 		return;
+	if (file->has_own_secret)
+		ctl_fail(psprintf("the secret of this node is not that of server %s", primary->name),
+				 "A rotation of the secret may be unfinished.", ctl_hint(HINT_SHARE_OR_RENEW_SECRET));
 	ctl_fail(psprintf("the secret in the join file is not that of server %s", primary->name),
 			 "It may have been rotated since the file was written.", ctl_hint(HINT_RENEW_SECRET));
 }

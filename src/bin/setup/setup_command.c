@@ -497,6 +497,7 @@ keep_identity(Run *run, CtlSetup *setup)
 	if (!own->secret || !own->password)
 		return;
 	own->servers = run->file->servers;
+	own->has_own_secret = true;
 	setup->file = own;
 }
 

@@ -81,6 +81,7 @@ read_own_file(const CtlLocal *local)
 	{
 		file->secret = used->secret;
 		file->secret_length = used->secret_length;
+		file->has_own_secret = true;
 	}
 	if (used->password)
 		file->password = used->password;
