@@ -305,6 +305,17 @@ sub _is_volume_wrong
 		_is_wanted($case) ? \&_is_missing : \&_lacks_own_volume)->($case);
 }
 
+# The message names the node that has made the new cluster.
+sub _join_new_cluster
+{
+	my ($case, $command) = @_;
+	my $primary = first { ($case->{hosts}[$_]{state} // '') eq 'primary' }
+	  $case->{keeper}, @{ $case->{named} };
+
+	$command =~ s/\bFILE\b/FILE$primary/ if defined $primary;
+	return [ 'run', $case->{here}, $command ];
+}
+
 sub _is_access_denied
 {
 	my ($case) = @_;
@@ -552,6 +563,7 @@ my @actions = (
 	qr/$run there if it is a standby too/                    => _do('run', \&_subjects, \&_is_standby),
 	qr/(?:correct its password file: )?$run (?:here|on db(\d)|on its host), with another node's join file/ =>
 	  sub { _run_with_other_file($_[0], $_[2] // (_subjects($_[0]))[0], $_[1]) },
+	qr/$run with the new cluster's join file/                => \&_join_new_cluster,
 	qr/$run there, to find out .*/                           => \&_nothing,
 	qr/$run on db(\d)/                                       => sub { [ 'run', $_[2], $_[1] ] },
 	qr/$run (?:there|on its host|on a new one|on that node)/ => _do('run', \&_subjects),
