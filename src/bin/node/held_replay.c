@@ -226,6 +226,17 @@ check_not_passed(const CtlLocal *local)
 				 place == TARGET_PASSED ? "A recovery cannot undo what has been replayed." :
 				 psprintf("Its checkpoint is of %s, and the WAL before that is gone.",
 						  format_time(control.checkpoint_s * US_PER_S)), ctl_hint(HINT_RESTORE_EARLIER_BACKUP));
+
+	/*
+	 * A checkpoint's time has whole seconds, and a backup lacks the WAL
+	 * before it.
+	 */
+	if (text[0] != '\0' && target.time_us != 0 && target.time_us / US_PER_S == control.checkpoint_s &&
+		ctl_file_exists(ctl_local_data_file(local, "backup_label")))
+	{
+		pg_log_warning("could not check that the recovery can stop at target \"%s\"", text);
+		pg_log_warning_detail("The backup began in the same second, and may have later commits.");
+	}
 	return place == TARGET_NOT_FOUND ? text : NULL;
 }
 

@@ -66,7 +66,8 @@ ctl_installation_run_controldata(const CtlLocal *local, char **output)
 		"Data page checksum version", "Latest checkpoint location", "Latest checkpoint's TimeLineID",
 		"Latest checkpoint's REDO WAL file", "Latest checkpoint's NextOID", "Minimum recovery ending location",
 		"Min recovery ending loc's timeline", "max_connections setting", "max_worker_processes setting",
-		"max_wal_senders setting", "max_prepared_xacts setting", "max_locks_per_xact setting"
+		"max_wal_senders setting", "max_prepared_xacts setting", "max_locks_per_xact setting",
+		"Time of latest checkpoint"
 	};
 
 	*output = pg_strdup(holds("damaged control file") ? "WARNING: Calculated CRC checksum does not match" : "");

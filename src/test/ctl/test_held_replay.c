@@ -27,6 +27,8 @@
 #define AS_NODE					"configure shared_preload_libraries = pg_leader", "configure pg_leader.node_id = 1"
 #define ARCHIVE					"configure restore_command = fetch"
 #define TIMELINE				"configure recovery_target_timeline = 2"
+#define BACKUP_OF_MIDNIGHT \
+	"create data/recovery.signal", "create data/backup_label", "Time of latest checkpoint=Thu Jan  1 00:00:00 2026"
 
 static const char *const standby[] = {
 	A_STANDBY, "create data/pg_wal/", "Database cluster state=shut down in recovery", "Bytes per WAL segment=1048576",
@@ -122,6 +124,10 @@ test_force_obeys_a_target(void **state)
 			 "refused: *has passed*WAL before that is gone", TARGET, "place=unknown", "create data/recovery.signal"),
 		CASE("a backup may have its target in the archive",
 			 "done: as usual", TARGET, "place=nowhere", "create data/recovery.signal"),
+		CASE("a time in the second in which a backup began is obeyed with a warning",
+			 "done: *began in the same second*as usual", BACKUP_OF_MIDNIGHT, TARGET),
+		CASE("a time in a later second needs none",
+			 "done: as usual", BACKUP_OF_MIDNIGHT, "configure recovery_target_time = '2026-01-01 00:00:01'"),
 		CASE("a target may pass after the check", "refused: to the target*has passed", TARGET, "passes meanwhile"),
 		CASE("a running server tells how far it has replayed, and reads any form of a time",
 			 "done: time 5, replayed 77", RUNNING, "answer replay_and_time with replayed=77,time_us=5",

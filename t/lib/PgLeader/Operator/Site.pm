@@ -714,8 +714,11 @@ Copies the servers' logs to those of the test.
 sub configure
 {
 	my ($self, $id, @lines) = @_;
+	my ($data) = grep { -e "$_/PG_VERSION" }
+	  map { $self->disk($id) . "/srv/$_" } qw(data moved);
 
-	append_to_file($self->disk($id) . '/srv/data/postgresql.auto.conf',
+	append_to_file(
+		($data // $self->disk($id) . '/srv/data') . '/postgresql.auto.conf',
 		join '', map { "$_\n" } @lines);
 	return;
 }
