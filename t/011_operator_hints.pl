@@ -64,6 +64,8 @@ my $two_clusters = error(
 );
 my $wrong_volume =
   error('other data', 'If the wrong volume is mounted, mount the right one.');
+my $join_new =
+  'Run "pg_leaderctl join FILE" with the new cluster\'s join file.';
 my $no_start = 'Correct the cause, and run the command again.';
 
 # Host 1 prints the output.  A row has a title, the output, the hosts with a star at the keeper, and the result,
@@ -111,8 +113,13 @@ my @rows = (
 	[ 'a volume that covers the data of the node is wrong', $wrong_volume, '*primary covered', 'mount 1' ],
 	[ '... unless it has the wanted data', $wrong_volume, 'primary *covered', '' ],
 	[ 'the join file of a new cluster is that of the node which has made it',
-		finding('db2 forced a new one', 'Run "pg_leaderctl join FILE" with the new cluster\'s join file.'),
+		finding('db2 forced a new one', $join_new),
 		'standby *standby leads', 'run 1 pg_leaderctl join FILE2' ],
+	[ '... even if that is not named', error('given up', $join_new), 'standby *standby leads',
+		'run 1 pg_leaderctl join FILE2' ],
+	[ '... and it is used on the host that was given up',
+		finding('db2: it belongs to another cluster, which was given up', $join_new),
+		'standby *leads foreign', 'run 2 pg_leaderctl join FILE1' ],
 	[ 'of several primaries, the wanted one stays', error('two', 'Stop all but one.'),
 		'primary standby *primary', 'stop 0' ],
 	[ 'a command may have to be run elsewhere', error('no', 'Run the command on the host of the leader.'),

@@ -305,15 +305,19 @@ sub _is_volume_wrong
 		_is_wanted($case) ? \&_is_missing : \&_lacks_own_volume)->($case);
 }
 
-# The message names the node that has made the new cluster.
+# The message may name the node that has made the new cluster, or else a server of the one that was given up.
 sub _join_new_cluster
 {
 	my ($case, $command) = @_;
 	my $primary = first { ($case->{hosts}[$_]{state} // '') eq 'primary' }
-	  $case->{keeper}, @{ $case->{named} };
+	  $case->{keeper}, @{ $case->{named} }, keys @{ $case->{hosts} };
+	my $hosts =
+	  $case->{message} =~ /belongs to another cluster/
+	  ? \&_subjects
+	  : \&_here;
 
 	$command =~ s/\bFILE\b/FILE$primary/ if defined $primary;
-	return [ 'run', $case->{here}, $command ];
+	return _do('run', $hosts)->($case, $command);
 }
 
 sub _is_access_denied
