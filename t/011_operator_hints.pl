@@ -66,6 +66,10 @@ my $wrong_volume =
   error('other data', 'If the wrong volume is mounted, mount the right one.');
 my $join_new =
   'Run "pg_leaderctl join FILE" with the new cluster\'s join file.';
+my $no_primary = error(
+	'gave up waiting for a primary',
+	'Start the other nodes; "pg_leaderctl list" on a node shows what they lack.'
+);
 my $no_start = 'Correct the cause, and run the command again.';
 
 # Host 1 prints the output.  A row has a title, the output, the hosts with a star at the keeper, and the result,
@@ -120,6 +124,9 @@ my @rows = (
 	[ '... and it is used on the host that was given up',
 		finding('db2: it belongs to another cluster, which was given up', $join_new),
 		'standby *leads foreign', 'run 2 pg_leaderctl join FILE1' ],
+	[ 'the nodes that a command has awaited are started', $no_primary, '*leads standby stopped', 'start 2' ],
+	[ '... and it is repeated if they have come up since', $no_primary, '*leads standby standby', 'repeat 1' ],
+	[ '... but not while they have no primary', $no_primary, '*standby standby standby', '' ],
 	[ 'of several primaries, the wanted one stays', error('two', 'Stop all but one.'),
 		'primary standby *primary', 'stop 0' ],
 	[ 'a command may have to be run elsewhere', error('no', 'Run the command on the host of the leader.'),

@@ -320,6 +320,16 @@ sub _join_new_cluster
 	return _do('run', $hosts)->($case, $command);
 }
 
+# The playbook may have brought them up on the other hosts just after this one gave up waiting for a primary.
+sub _start_awaited_nodes
+{
+	my ($case) = @_;
+	my @starts = _do('start', \&_all, \&_is_down_node)->($case);
+
+	return @starts if @starts;
+	return _if(_any(\&_keeper, \&_leads), _do('repeat', \&_here))->($case);
+}
+
 sub _is_access_denied
 {
 	my ($case) = @_;
@@ -601,7 +611,7 @@ my @actions = (
 	qr/start its server(?:, with .* on its host)?/         => _do('start', \&_subjects, \&_is_down),
 	qr/start it, or check the host.*/                      => _do('start', \&_subjects, \&_is_down),
 	qr/start the (?:servers|nodes) that are down.*/        => _do('start', \&_all, \&_is_down_node),
-	qr/start the other nodes; .* shows what they lack/     => _do('start', \&_all, \&_is_down_node),
+	qr/start the other nodes; .* shows what they lack/     => \&_start_awaited_nodes,
 	qr/bring the other voters back|start enough nodes to elect one|bring back enough standbys.*/ =>
 	  _do('start', \&_all, \&_is_down_node),
 	qr/(?:first start, replace or remove|start or repair) the nodes that are (?:down|not ready first)/ =>
