@@ -114,8 +114,9 @@ answers([ 'alter', 1, '--role=king' ],    3, qr/voter, witness or replica/);
 answers([ 'remove', 1, '--role=voter' ],  3, qr/has no option --role/);
 answers([ 'add', q{a'); SELECT ('\\:1} ], 1, qr/invalid/);
 answers([ 'add', $cluster->address($spare) ], 1, qr/has that address/);
-answers([ 'remove', 7 ],        1, qr/no such node.*pg_leaderctl nodes/s);
-answers([ 'remove', $primary ], 1, qr/Run "pg_leaderctl switchover" first/);
+answers([ 'remove', 7 ], 1, qr/no such node.*pg_leaderctl nodes/s);
+answers([ 'remove', $primary ],
+	1, qr/Run "pg_leaderctl switchover" first.*pg_leaderctl leave/);
 unlike((ctl(servers(), 'remove', 7))[2],
 	qr/error:.*error:/s, 'a refusal is printed once');
 answers([ 'min-copies', 4, '--json' ],

@@ -60,7 +60,7 @@ static const char *
 hint_for(const Ctl *ctl, const CtlNode *node, bool has_failover)
 {
 	if (is_refused_for(node, REFUSAL_NODE_LEADS))
-		return ctl_hint(has_failover ? HINT_SWITCH_OVER_FIRST : HINT_STEP_DOWN_FIRST);
+		return ctl_hint(has_failover ? HINT_SWITCH_OVER_OR_LEAVE : HINT_STEP_DOWN_FIRST);
 	if (is_refused_for(node, REFUSAL_NOT_STORED))
 		return ctl_hint(HINT_STORE_MEMBERSHIP_FOR_GOOD);
 	if (is_refused_for(node, REFUSAL_MIN_COPIES))
