@@ -14,13 +14,15 @@ use Test::More;
 my %hosts = (
 	primary =>
 	  { is_node => 1, has_data => 1, is_running => 1, is_primary => 1 },
-	standby => { is_node => 1, has_data => 1, is_running => 1 },
-	stopped => { is_node => 1, has_data => 1 },
-	locked  => { is_node => 1, has_data => 1, is_unreadable => 1 },
-	leads   => { is_node => 1, state    => 'primary' },
-	foreign => { is_node => 1, has_data => 1, is_stranger      => 1 },
-	covered => { is_node => 1, has_data => 1, has_wrong_volume => 1 },
-	lonely  => {
+	standby  => { is_node    => 1, has_data => 1, is_running => 1 },
+	stopped  => { is_node    => 1, has_data => 1 },
+	locked   => { is_node    => 1, has_data => 1, is_unreadable => 1 },
+	leads    => { is_node    => 1, state    => 'primary' },
+	foreign  => { is_node    => 1, has_data => 1, is_stranger => 1 },
+	waiting  => { has_waited => 1 },
+	mistyped => { has_data   => 1, has_future_target => 1 },
+	covered  => { is_node    => 1, has_data => 1, has_wrong_volume => 1 },
+	lonely   => {
 		is_node     => 1,
 		has_data    => 1,
 		is_stranger => 1,
@@ -70,6 +72,16 @@ my $no_primary = error(
 	'gave up waiting for a primary',
 	'Start the other nodes; "pg_leaderctl list" on a node shows what they lack.'
 );
+my $pledged = error(
+	'gave up waiting for 10.9.0.10:5432',
+	'If it waits too, and lacks a volume, mount it.  '
+	  . 'Only if it waits with all its volumes, remove "run.pledge" on each host.'
+);
+my $no_target = error(
+	'the target is not in the WAL of 10.9.0.10',
+	'Make sure that the target is written correctly.  '
+	  . 'If the source is lost, remove the target, which replays all that the standby has.'
+);
 my $no_start = 'Correct the cause, and run the command again.';
 
 # Host 1 prints the output.  A row has a title, the output, the hosts with a star at the keeper, and the result,
@@ -114,6 +126,11 @@ my @rows = (
 		$two_clusters, '*primary standby foreign', 'run 2 pg_leaderctl remove db2' ],
 	[ '... a standby before its primary', $two_clusters, '*primary rival foreign', 'run 2 pg_leaderctl remove db2' ],
 	[ '... and the last one leaves', $two_clusters, '*primary standby lonely', 'run 2 pg_leaderctl leave' ],
+	[ 'pledges are removed if their creator waits too', $pledged, 'waiting *plain',
+		'remove 0 run.pledge; remove 1 run.pledge' ],
+	[ '... and not otherwise', $pledged, 'empty *plain', '' ],
+	[ 'a target in the future is corrected', $no_target, 'plain *mistyped', 'set a target 1' ],
+	[ '... and one that is out of reach is removed', $no_target, 'empty *follows', 'unset 1 recovery_target' ],
 	[ 'a volume that covers the data of the node is wrong', $wrong_volume, '*primary covered', 'mount 1' ],
 	[ '... unless it has the wanted data', $wrong_volume, 'primary *covered', '' ],
 	[ 'the join file of a new cluster is that of the node which has made it',

@@ -293,7 +293,8 @@ HINT(HINT_WRITE_TARGET, "Put the target into the files, and stop the server.")
 HINT(HINT_WRITE_UTC_OFFSET, "Write it with an offset from UTC, as in \"2027-01-31 12:00:00+01\".")
 HINT(HINT_STREAM_TO_TARGET,
 	 "Make sure that the target is written correctly.  Then start the source of this standby, remove the delay, and "
-	 "restart the standby.  When it has paused at the target, stop the source, and run the command again.")
+	 "restart the standby.  When it has paused at the target, stop the source, and run the command again.  "
+	 "If the source is lost, remove the target, which replays all that the standby has.")
 HINT(HINT_RESTORE_EARLIER_BACKUP,
 	 "Restore a backup from before the target.  To keep the data as it is, set recovery_target to \"immediate\" "
 	 "instead.")
@@ -520,7 +521,8 @@ HINT(HINT_LIST_WITH_PORT, "Write its entry of --nodes as HOST:PORT, on all hosts
 HINT(HINT_CORRECT_CREATOR, "Correct what the command reports on that host, and run it again on all hosts.")
 HINT(HINT_REPEAT_WITH_FORMER_LIST,
 	 "If that server is a node by now, give --secret-file a copy of its join file.  Otherwise run the command on all "
-	 "hosts with the list that they had then, in the same order, and see what that host reports.")
+	 "hosts with the list that they had then, in the same order, and see what that host reports.  If it waits too, "
+	 "and lacks a volume, mount it.  Only if it waits with all its volumes, remove \"{=FILE}\" on each host.")
 HINT(HINT_RUN_ON_ALL_HOSTS,
 	 "Run the command on all listed hosts, with the same list and secret, and open their ports to each other.")
 HINT(HINT_MOUNT_OR_RUN_ON_ALL_HOSTS,

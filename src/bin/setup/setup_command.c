@@ -398,9 +398,13 @@ decide(Run *run, CtlSetup *setup)
 	}
 	ctl_wait_give_up(&wait, awaited);
 	if (!run->is_member && !only_joins(run, &seen) && find_pledge(run) == PLEDGE_OTHER)
+	{
+		const char *path = ctl_local_node_file(run->local, RUN_PLEDGE_FILE);
+
 		ctl_fail(psprintf("gave up waiting for %s", awaited),
-				 psprintf("This host has agreed to that in file \"%s\".",
-						  ctl_local_node_file(run->local, RUN_PLEDGE_FILE)), ctl_hint(HINT_REPEAT_WITH_FORMER_LIST));
+				 psprintf("This host has agreed to that in file \"%s\".", path),
+				 ctl_hint_with(HINT_REPEAT_WITH_FORMER_LIST, path));
+	}
 	ctl_fail(psprintf("gave up waiting for %s", awaited), wait.detail,
 			 ctl_hint(has_other_owner ? HINT_MOUNT_OR_START_NODES :
 					  is_leaderless(&seen) ? HINT_START_NODES_OR_RECOVER :

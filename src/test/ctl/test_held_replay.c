@@ -116,7 +116,7 @@ test_force_obeys_a_target(void **state)
 			 "refused: *not in the WAL*has received is of 1970-01-02 00:00:00.000000+00*start the source", TARGET,
 			 "place=nowhere", "last transaction=86400"),
 		CASE("so is any time if no transaction is left",
-			 "refused: *not in the WAL*no transaction since", TARGET, "place=nowhere"),
+			 "refused: *not in the WAL*no transaction since*source is lost", TARGET, "place=nowhere"),
 		CASE("a target that has passed is refused", "refused: *has passed*cannot undo", TARGET, "place=passed"),
 		CASE("an archive does not change that",
 			 "refused: *has passed", TARGET, "place=passed", ARCHIVE, "archive has more"),

@@ -169,6 +169,8 @@ sub _read
 	my $truth  = @runs && $self->{truth}->now(@{ $self->{list} });
 	my $choose = sub { $self->{operator}->choose(@_) };
 
+	$truth->{hosts}[ $_->{host} ]{has_waited} = 1
+	  foreach grep { $_->{output} =~ /error: gave up waiting/ } @runs;
 	return map {
 		my $run = $_;
 		my @steps;

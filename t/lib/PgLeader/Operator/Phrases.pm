@@ -13,8 +13,8 @@ A case has these keys, of which the first four are the truth:
 
   hosts   for each host, a hash with is_node, has_data, is_running, is_primary, is_missing (its
           volume), is_unreadable, is_stranger (to the keeper's cluster), is_copy (of another host's node),
-          needs_recover, has_wrong_volume, the rows of its data, its server's state and members, and the
-          facts of the topics
+          needs_recover, has_wrong_volume, has_waited (in vain, in the last command), the rows of its data, its
+          server's state and members, and the facts of the topics
   list    the hosts of the playbook
   keeper  the host whose data is wanted
   wants_anything
@@ -152,6 +152,11 @@ sub _is_fellow
 }
 
 sub _lacks_own_volume { return $_->{is_missing} || $_->{has_wrong_volume} }
+
+sub _waits_without_volume { return $_->{has_waited} && _is_missing() }
+sub _waits_with_volume    { return $_->{has_waited} && !_has_cluster() }
+sub _may_have_data        { return $_->{has_data} || _hides_rows() }
+sub _has_future_target    { return $_->{has_future_target} }
 
 sub _is_missing  { return $_->{is_missing} }
 sub _is_locked   { return $_->{is_unreadable} }
@@ -474,8 +479,11 @@ my @conditions = (
 	qr/if (?:that|the) primary $lost(?: or given up)?/ => _none(\&_keeper, \&_is_primary),
 	qr/only if a majority of them $lost/               => \&_is_majority_lost,
 	qr/if their data $lost/                            => _none(\&_all, \&_hides_rows),
+	qr/if the source $lost/                            => _none(\&_former_cluster, \&_may_have_data),
 
 	# What is there
+	qr/if it waits too, and lacks a volume/              => _any(\&_subjects, \&_waits_without_volume),
+	qr/only if it waits with all its volumes/            => _any(\&_subjects, \&_waits_with_volume),
 	qr/if a node overrides it/                           => sub { !!_overriders(@_) },
 	qr/if a server refuses the superuser|if a router translates the given address/ => \&_no,
 	qr/only then(?= run "pg_leaderctl alter)/            => _none(\&_subjects, \&_is_original),
@@ -641,16 +649,17 @@ my @actions = (
 	qr/call (\w+\(\)) on that node/                                  => _do('call', \&_subjects),
 	qr/call (\w+\(\)) first/                                         => _do('call', \&_here),
 	qr/remove (recovery_min_apply_delay) first/                      => _do('unset', \&_here),
-	qr/remove the target first/ => sub { [ 'unset', $_[0]{here}, 'recovery_target' ] },
+	qr/remove the target(?: first|, which replays all .*)/ => sub { [ 'unset', $_[0]{here}, 'recovery_target' ] },
 
 	# Backups, standbys and drills
 	qr/restore it as a standby/                              => _if(\&_is_spare, _do('restore as a standby', \&_here)),
 	qr/set a recovery target, such as recovery_target_time/  => _do('set a target', \&_here),
 	qr/set recovery_target to "(immediate)" instead/         => _do('set a target', \&_here),
+	qr/make sure that the target is written correctly/       => _do('set a target', \&_here, \&_has_future_target),
 	qr/put the target into the files/                        => \&_nothing,
 	qr/start the source of this standby, remove the delay, and restart the standby/ =>
-	  sub { _do('start', \&_former_cluster, \&_is_down)->($_[0]), [ 'unset', _here(@_), 'recovery_min_apply_delay' ],
-		  [ 'stop', _here(@_) ], [ 'start', _here(@_) ] },
+	  _if(_any(\&_former_cluster, \&_may_have_data), _do('start', \&_former_cluster, \&_is_down),
+		sub { [ 'unset', _here(@_), 'recovery_min_apply_delay' ], [ 'stop', _here(@_) ], [ 'start', _here(@_) ] }),
 	qr/change it to the listed address, and reload/          => sub { [ 'stream from', _here(@_), _keeper(@_) ] },
 	qr/(?:leave it running|give them their own archive.*), and block its port on this host/ => \&_block_copy,
 
@@ -692,7 +701,7 @@ my @actions = (
 		qr/several nodes are rejected, so the password of their role was changed or has expired/,
 		qr/(?:see|check (?:that the server runs|the network)|its log says|unless a major upgrade)\b.*|none\b.*/,
 		qr/"pg_leaderctl \w+" (?:shows|lists|tries) .*|the nodes go on by themselves|give --secret-file that copy/,
-		qr/make sure that the target is written correctly|save them first|correct what the error names.*/,
+		qr/save them first|correct what the error names.*/,
 		qr/(?:it|the node) gets (?:the|its) role once it runs and has caught up|.* is starting or stopping/,
 		qr/restore a backup.*|add a voter|on a restored backup/,
 		qr/confirm on the host of \S+ that it has moved to that address|leave that option out/,

@@ -11,6 +11,8 @@ up to its target, and none after it.  It adds these facts of a host:
   sent      a number that grows whenever it sends a file to the archive
   archived  the acknowledged rows that it could get from the archive, except for dropped ones
   target    the restore point that is its recovery target, with "rows" and "last_row"
+  has_future_target
+            whether its recovery target is a time that has not come
 
 =cut
 
@@ -353,6 +355,7 @@ sub examine
 	$facts->{archived} =
 	  [ $command ? grep { $is_kept{$_} } $site->archive->rows : () ];
 	($facts->{target}) = $site->archive->point_of($own);
+	$facts->{has_future_target} = $own =~ /^recovery_target_time = '2100-/m;
 
 	# Nobody can count on a recovery whose target has yet to be reached.
 	$facts->{usable} = []
