@@ -354,6 +354,9 @@ sub examine
 	$facts->{sent} = $site->archive->sent_by($id);
 	$facts->{archived} =
 	  [ $command ? grep { $is_kept{$_} } $site->archive->rows : () ];
+
+	# This target lies before all that only the archive has.
+	$facts->{archived} = [] if $own =~ /^recovery_target = 'immediate'/m;
 	($facts->{target}) = $site->archive->point_of($own);
 	$facts->{has_future_target} = $own =~ /^recovery_target_time = '2100-/m;
 
