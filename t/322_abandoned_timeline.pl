@@ -1,8 +1,7 @@
 # A standby that has learned of a timeline that no leader continues.
 #
 # If this broke, a standby that has heard of a primary which died at once would wait
-# for it for ever, and a database of three would be one of two.  Or it would be promoted
-# with a history that claims WAL which it has never received.
+# for it for ever, and a database of three would be one of two.
 #
 # PostgreSQL's recovery goes for the newest timeline that grows from its own, and does
 # not turn back.
@@ -68,66 +67,5 @@ is($database->value($witness, 'SELECT count(*) FROM written'),
 $database->start($second);
 $database->wait_for_standbys($primary);
 pass('and so does the server that has begun it');
-
-#
-# Such a standby is elected before it has received the WAL up to the fork.
-#
-$primary = $database->wait_for_primary(not => $witness);
-$database->wait_for_standbys($primary);
-my ($successor) = grep { $_ != $witness } $database->others($primary);
-my $lost        = $database->node($primary);
-my $hba         = slurp_file($lost->data_dir . '/pg_hba.conf');
-
-$database->stop('fast', $witness);
-$database->ask_primary('INSERT INTO written VALUES (2)');
-
-# The primary has WAL of its own, is elected again, and never gets its standby back.
-$receiver =
-  $database->value($successor, 'SELECT pid FROM pg_stat_wal_receiver');
-PgLeader::Process::suspend($receiver);
-$database->ask($primary, 'CHECKPOINT');
-$database->power_off($primary);
-unlink $lost->data_dir . '/pg_hba.conf';
-$lost->append_conf('pg_hba.conf',
-	"local replication all reject\nhost replication all all reject\n$hba");
-kill 'TERM', $receiver;
-kill 'CONT', $receiver;
-$from = $database->log_size($primary);
-$database->start_without_waiting($primary);
-$database->wait_for_log($primary, qr/archive recovery complete/, $from);
-$database->power_off($primary);
-
-# A standby gets the history files first, and then the WAL.
-$from = $database->log_size($successor);
-system_or_bail(
-	'cp', '-n',
-	glob($lost->data_dir . '/pg_wal/*.history'),
-	$database->node($successor)->data_dir . '/pg_wal/');
-my $abandoned = $database->wait_for(
-	sub {
-		$database->ask($successor,
-			q{SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE backend_type = 'walreceiver'}
-		);
-		my $log = slurp_file($database->node($successor)->logfile, $from);
-		return ($log =~ /new target timeline is (\d+)/)[0];
-	},
-	'recovery to aim at the timeline of the lost primary');
-
-$database->start($witness);
-$database->ask_primary('INSERT INTO written VALUES (3)');
-$primary = $database->wait_for_primary;
-($history) =
-  reverse sort glob $database->node($primary)->data_dir . '/pg_wal/*.history';
-unlike(slurp_file($history), qr/^$abandoned\t/m,
-	'a promoted standby does not descend from a timeline that it has not reached'
-);
-
-unlink $lost->data_dir . '/pg_hba.conf';
-$lost->append_conf('pg_hba.conf', $hba);
-$database->start(grep { $database->node($_) == $lost } $database->ids);
-$database->wait_for_standbys($primary);
-is($database->value($_, 'SELECT count(*) FROM written'),
-	3, "node $_ has all rows")
-  foreach $database->ids;
 $database->stop_all;
 done_testing();

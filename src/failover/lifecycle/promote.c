@@ -135,21 +135,8 @@ promote_drain(const Turn *turn)
 		decline_promotion(damage);
 	if (!has_stopped || tail != WAL_TAIL_EMPTY)
 		return TURN_URGENT_MS;
-
-	/*
-	 * PostgreSQL makes the new timeline a child of the one at which recovery
-	 * aims, even if replay has not reached that.  The history would then
-	 * claim WAL up to a fork that this server has never received, and a node
-	 * that has such WAL would not be rewound.  Only a restart changes the
-	 * aim.
-	 */
-	(void) GetXLogReplayRecPtr(&present);
-	if (timelines_has_unjoined(present, (TimeLineID) timeline))
-	{
-		(void) transition_make(SET_OF(ON_ABANDONED_TIMELINE));
-		return TURN_URGENT_MS;
-	}
 	slots_settle();
+	(void) GetXLogReplayRecPtr(&present);
 	(void) timelines_reserve(present, (TimeLineID) timeline);
 	LIFECYCLE_SET(asked_timeline, timeline);
 	shared_state_wake_ticker();
@@ -251,7 +238,7 @@ promote_install(void)
 
 /*
  * Requests a checkpoint on the new timeline.  Until there is one, no node can be rewound from this server,
- * because pg_rewind of PostgreSQL 15 takes its source's timeline from the last checkpoint.
+ * because pg_rewind takes its source's timeline from the last checkpoint.
  */
 static void
 request_checkpoint(void)

@@ -152,22 +152,6 @@ timelines_reserve(TimeLineID present, TimeLineID next)
 	return count;
 }
 
-bool
-timelines_has_unjoined(TimeLineID present, TimeLineID next)
-{
-	TimeLineID	joined = timelines_joined();
-
-	/* All files of such data count as its own; see timelines_clean(). */
-	if (joined == 0)
-		return false;
-	for (TimeLineID timeline = Max(present, joined) + 1; timeline < next; timeline++)
-	{
-		if (existsTimeLineHistory(timeline) && timelines_include(timeline, present, InvalidXLogRecPtr, NULL))
-			return true;
-	}
-	return false;
-}
-
 /*
  * Returns the content of a timeline's history file, or NULL if there is no such file.  Any other failure is an
  * error.

@@ -58,12 +58,6 @@ extern void timelines_clean(void);
 extern int	timelines_reserve(TimeLineID present, TimeLineID next);
 
 /*
- * Returns whether the history file of a descendant of "present" has arrived that the data has not joined, and that is
- * earlier than "next".  Recovery may then aim at that timeline until timelines_clean() has removed the file.
- */
-extern bool timelines_has_unjoined(TimeLineID present, TimeLineID next);
-
-/*
  * Writes the missing history files of all numbers below the joined timeline.  A base backup has only the last
  * history file, or none, but a standby that has been down asks its leader for the file of every number.
  */

@@ -336,28 +336,6 @@ test_crash_while_numbers_are_reserved(void **state)
  * ----------
  */
 
-/* Whatever counts must be gone after a restart, or the server would restart at each election. */
-static void
-test_unjoined_descendant_is_noticed(void **state)
-{
-	files_write_history(7, "5\t0/3000000\treal\n");
-	assert_false(timelines_has_unjoined(5, 9));
-	timelines_join(5);
-	assert_true(timelines_has_unjoined(5, 9));
-	timelines_clean();
-	assert_false(timelines_has_unjoined(5, 9));
-
-	/* Recovery aims neither at a reserved number nor at another branch. */
-	files_write_history(7, "4\t0/2000000\treal\n");
-	assert_int_equal(timelines_reserve(5, 9), 2);
-	assert_false(timelines_has_unjoined(5, 9));
-
-	/* A joined timeline may have no whole record to replay yet. */
-	files_write_history(7, "5\t0/3000000\treal\n");
-	timelines_join(7);
-	assert_false(timelines_has_unjoined(5, 9));
-}
-
 static void
 test_history_ends_at_the_fork(void **state)
 {
@@ -415,7 +393,6 @@ main(void)
 		TEST(test_numbers_between_are_reserved),
 		TEST(test_crash_while_numbers_are_reserved),
 		TEST(test_missing_history_files_are_made),
-		TEST(test_unjoined_descendant_is_noticed),
 		TEST(test_history_ends_at_the_fork),
 	};
 
