@@ -8,6 +8,7 @@
 #include "postgres_fe.h"
 
 #include <fnmatch.h>
+#include <unistd.h>
 
 #include "access/xlog_internal.h"
 #include "bin/lib/files.h"
@@ -119,6 +120,17 @@ fill_in(const char *command, const char *name)
 	return text->data;
 }
 
+/* The files of the latest question, which an error must not leave behind. */
+static const char *fetched_path;
+static const char *output_path;
+
+static void
+remove_files_at_exit(void)
+{
+	(void) unlink(fetched_path);
+	(void) unlink(output_path);
+}
+
 /* Returns the contents of a file of the archive, or NULL if that lacks it.  Sets *status to the command's. */
 static char *
 fetch(const CtlLocal *local, const char *command, const char *name, int *status)
@@ -130,14 +142,16 @@ fetch(const CtlLocal *local, const char *command, const char *name, int *status)
 	};
 	const char *variables =
 	local->cluster ? ctl_file_read(ctl_path(local->config_directory, "environment"), NULL) : NULL;
-	const char *fetched_path = ctl_local_data_file(local, FETCHED_FILE);
-	const char *output_path = ctl_local_data_file(local, OUTPUT_FILE);
 	CtlWait		wait = ctl_wait_begin(ANSWER_LIMIT_US);
 	bool		has_ended;
 	char	   *contents;
 	char	   *output;
 	char	   *last_line;
 
+	if (output_path == NULL)
+		atexit(remove_files_at_exit);
+	fetched_path = ctl_local_data_file(local, FETCHED_FILE);
+	output_path = ctl_local_data_file(local, OUTPUT_FILE);
 	if (ctl_wait_limit_us(ANSWER_LIMIT_US) == 0)
 		wait = ctl_wait_begin_fixed(ANSWER_LIMIT_US);
 	wait.detail = psprintf("The restore_command for file \"%s\" is still running.", name);
