@@ -118,4 +118,26 @@ END
 	$site->run([$other], 'server stop');
 }
 
+# --- A target before the switchover, whose timeline the recovery aims at
+
+$site->run([$other], <<'END');
+rm -rf "$PGDATA"
+cp -a /mnt/archive/with_wal "$PGDATA"
+touch "$PGDATA/recovery.signal"
+echo "recovery_target = immediate" >>"$PGDATA/postgresql.auto.conf"
+END
+like(
+	recover($other),
+	qr/^0 .*is the primary/s,
+	'a backup is recovered to a target');
+my ($begun) =
+  $site->run([$other], 'cat /mnt/archive/with_wal/backup_label') =~
+  /^START TIMELINE: (\d+)/m;
+like(
+	$site->run(
+		[$other], 'cat "$(ls "$PGDATA"/pg_wal/*.history | tail -n 1)"'),
+	qr/^$begun\t\S+\treached consistency$/m,
+	'... and its history leaves the timeline of the backup there');
+$site->run([$other], 'server stop');
+
 done_testing();

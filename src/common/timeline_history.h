@@ -16,6 +16,7 @@ typedef struct HistoryLine
 	bool		is_valid;
 	uint32		timeline;		/* an ancestor of the file's timeline */
 	uint64		end;			/* the WAL position at which the ancestor ends */
+	const char *rest;			/* the text that follows the ancestor's number */
 } HistoryLine;
 
 /* Parses a number in the given base, and advances *text.  Returns false if there is none, or it exceeds 32 bits. */
@@ -63,7 +64,9 @@ history_next_line(const char **text, HistoryLine *line)
 	if (**text == '\0')
 		return false;
 	line->end = 0;
-	line->is_valid = history_take_number(text, 10, &line->timeline) && history_take_lsn(text, &line->end);
+	line->is_valid = history_take_number(text, 10, &line->timeline);
+	line->rest = *text;
+	line->is_valid = line->is_valid && history_take_lsn(text, &line->end);
 	*text += strcspn(*text, "\n");
 	return true;
 }

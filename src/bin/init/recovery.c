@@ -20,6 +20,7 @@
 #include "bin/node/http_address.h"
 #include "bin/node/own_settings.h"
 #include "bin/node/restore_command.h"
+#include "bin/node/rules.h"
 #include "bin/output/hint.h"
 #include "bin/output/say.h"
 #include "bin/server/control_file.h"
@@ -452,6 +453,23 @@ renew_shared_settings(CtlSetup *setup, const CtlRecovery *recovery)
 	ctl_editor_save(editor);
 }
 
+/*
+ * PostgreSQL names the timeline at which a recovery has aimed as the parent of the new one, even if the recovery has
+ * ended before that began.  The history would claim the WAL up to that fork, so that neither a former node nor
+ * pg_rewind would see that it has been given up.  No archive and no other server has the file yet.
+ */
+static void
+correct_history(const CtlLocal *local)
+{
+	const char *path =
+	ctl_local_data_file(local, psprintf("pg_wal/%08X.history", ctl_control_read(local).checkpoint_timeline));
+	const char *history = ctl_file_read(path, NULL);
+	const char *reached = history ? ctl_rules_reached_history(history) : NULL;
+
+	if (reached)
+		ctl_file_write(path, reached);
+}
+
 void
 ctl_recovery_end(CtlSetup *setup, CtlRecovery *recovery, PGconn *connection)
 {
@@ -463,6 +481,7 @@ ctl_recovery_end(CtlSetup *setup, CtlRecovery *recovery, PGconn *connection)
 		PQntuples(ctl_sql(connection, CTL_SQL(enabled_subscriptions), NULL)) > 0;
 	PQfinish(connection);
 	ctl_postmaster_keep_stopped(local);
+	correct_history(local);
 
 	/*
 	 * Check again, as the recovery may have taken hours, and may have brought

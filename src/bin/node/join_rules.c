@@ -79,10 +79,29 @@ has_same_ancestors(const JoinHistory *own, const JoinHistory *of_primary)
 	return true;
 }
 
+/*
+ * Returns whether the primary's history has a timeline that ends before it begins, and that the local history lacks.
+ * PostgreSQL writes such a line after a recovery that has not reached the timeline at which it aimed.  The earlier
+ * lines then claim WAL that the primary does not have, and pg_rewind would believe them.
+ */
+static bool
+is_fork_concealed(const JoinHistory *own, const JoinHistory *of_primary)
+{
+	const char *history = of_primary->text;
+	HistoryLine line;
+
+	for (uint64 begin = 0; history_next_line(&history, &line); begin = line.end)
+	{
+		if (line.is_valid && line.end < begin && switch_point(own->text, line.timeline) != line.end)
+			return true;
+	}
+	return false;
+}
+
 uint64
 ctl_join_rules_fork(const JoinHistory *own, const JoinHistory *of_primary)
 {
-	if (!has_same_ancestors(own, of_primary))
+	if (!has_same_ancestors(own, of_primary) || is_fork_concealed(own, of_primary))
 		return 0;
 	return own->timeline == of_primary->timeline ? JOIN_NO_FORK : switch_point(of_primary->text, own->timeline);
 }
@@ -140,6 +159,8 @@ ctl_join_rules_former_node(const JoinNodeFacts *facts)
 		return JOIN_OTHER_FORCE;
 	if (facts->own.timeline > facts->of_primary.timeline ||
 		(is_in_history && !has_same_ancestors(&facts->own, &facts->of_primary)))
+		return JOIN_FORMER_CLUSTER;
+	if (is_fork_concealed(&facts->own, &facts->of_primary))
 		return JOIN_FORMER_CLUSTER;
 	if (facts->is_member)
 		return JOIN_ALLOWED;

@@ -8,6 +8,7 @@
 #include "postgres_fe.h"
 
 #include "bin/node/rules.h"
+#include "common/timeline_history.h"
 
 bool
 ctl_rules_may_rename(DirectoryFacts directory)
@@ -59,6 +60,33 @@ ctl_rules_recovery_stage(const char *record, bool has_signal, bool has_timeline_
 	if (!record)
 		return RECOVERY_NONE;
 	return has_timeline_file ? RECOVERY_ACCEPTED : RECOVERY_REPLAYED;
+}
+
+/*
+ * The last line tells where replay has ended.  The true parent is the latest ancestor that has begun before that
+ * position.  Its line gets the position and the reason from the last line.
+ */
+char *
+ctl_rules_reached_history(const char *history)
+{
+	HistoryLine last = {0};
+	HistoryLine parent = {0};
+	HistoryLine line;
+	uint64		begin = 0;
+
+	for (const char *text = history; history_next_line(&text, &last);)
+	{
+		if (!last.is_valid)
+			return NULL;
+	}
+	for (const char *text = history; history_next_line(&text, &line); begin = line.end)
+	{
+		if (begin < last.end)
+			parent = line;
+	}
+	if (!parent.is_valid || parent.rest == last.rest)
+		return NULL;
+	return psprintf("%.*s%s", (int) (parent.rest - history), history, last.rest);
 }
 
 /*

@@ -90,6 +90,12 @@ extern CtlRecoveryStage ctl_rules_recovery_stage(const char *record, bool has_si
 /* Returns whether recovery.signal has to be written again.  "state" is in the words of pg_controldata. */
 extern bool ctl_rules_lacks_signal(bool has_signal, const char *state);
 
+/*
+ * Returns the history of a timeline that a recovery has just begun, without the ancestors that replay has not reached.
+ * Returns NULL if it names no such ancestor.
+ */
+extern char *ctl_rules_reached_history(const char *history);
+
 /* How a standby holds WAL back (held_replay.h). */
 typedef struct HeldReplayFacts
 {

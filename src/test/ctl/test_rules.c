@@ -91,6 +91,37 @@ test_damaged_line_of_a_history_is_skipped(void **state)
 	assert_int_equal(ctl_join_rules_former_node(&facts), JOIN_FORMER_CLUSTER);
 }
 
+static void
+test_history_names_only_reached_ancestors(void **state)
+{
+	assert_null(ctl_rules_reached_history(""));
+	assert_null(ctl_rules_reached_history("1\t0/800\ta\n\n2\t0/801\tb\n"));
+	assert_null(ctl_rules_reached_history("1\t0/800\ta\n\n2\tdamaged\n\n3\t0/700\tb\n"));
+	assert_string_equal(ctl_rules_reached_history("1\t0/800\ta\n\n2\t0/800\tb\n"), "1\t0/800\tb\n");
+	assert_string_equal(ctl_rules_reached_history("1\t0/100\ta\n\n2\t0/800\tb\n\n5\t1/0\tc\n\n7\t0/700\td\n"),
+						"1\t0/100\ta\n\n2\t0/700\td\n");
+
+	/* An ancestor's own history is in the archive, and stays as it is. */
+	assert_null(ctl_rules_reached_history("1\t0/800\ta\n\n2\t0/100\tb\n\n3\t0/700\tc\n"));
+}
+
+/* The primary was recovered to 0/700, although timeline 2 begins only at 0/800. */
+static void
+test_history_that_conceals_the_fork_is_refused(void **state)
+{
+	JoinNodeFacts facts = {
+		.own = {1, ""},.of_primary = {4, "1\t0/800\n2\t0/700\n3\t0/900\n"},.owner = "7",.primarys_owner = "7",
+		.is_member = true
+	};
+
+	assert_int_equal(ctl_join_rules_former_node(&facts), JOIN_FORMER_CLUSTER);
+	assert_int_equal(ctl_join_rules_fork(&facts.own, &facts.of_primary), 0);
+	facts.own.timeline = 3;
+	facts.own.text = "1\t0/800\n2\t0/700\n";
+	assert_int_equal(ctl_join_rules_former_node(&facts), JOIN_ALLOWED);
+	assert_int_equal(ctl_join_rules_fork(&facts.own, &facts.of_primary), 0x900);
+}
+
 int
 main(void)
 {
@@ -102,6 +133,8 @@ main(void)
 		cmocka_unit_test(test_member_may_come_from_a_side_branch),
 		cmocka_unit_test(test_only_a_backup_is_not_the_member_that_runs),
 		cmocka_unit_test(test_damaged_line_of_a_history_is_skipped),
+		cmocka_unit_test(test_history_names_only_reached_ancestors),
+		cmocka_unit_test(test_history_that_conceals_the_fork_is_refused),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);
