@@ -1,7 +1,8 @@
 # A standby that has learned of a timeline that no leader continues.
 #
 # If this broke, a standby that has heard of a primary which died at once would wait
-# for it for ever, and a database of three would be one of two.
+# for it for ever, and a database of three would be one of two.  Or it would be promoted
+# with a history that claims WAL which it has never received.
 #
 # PostgreSQL's recovery goes for the newest timeline that grows from its own, and does
 # not turn back.
@@ -11,6 +12,8 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use File::Basename;
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Process;
 use PostgreSQL::Test::Utils;
@@ -67,5 +70,115 @@ is($database->value($witness, 'SELECT count(*) FROM written'),
 $database->start($second);
 $database->wait_for_standbys($primary);
 pass('and so does the server that has begun it');
+
+#
+# Such a standby is elected itself.
+#
+
+# Starts a node, which is elected, and loses it before any standby has connected.
+sub promote_and_lose
+{
+	my ($id) = @_;
+	my $node = $database->node($id);
+	my $hba  = slurp_file($node->data_dir . '/pg_hba.conf');
+	my $size = $database->log_size($id);
+
+	unlink $node->data_dir . '/pg_hba.conf';
+	$node->append_conf('pg_hba.conf',
+		"local replication all reject\nhost replication all all reject\n$hba"
+	);
+	$database->start_without_waiting($id);
+	$database->wait_for_log($id, qr/archive recovery complete/, $size);
+	$database->power_off($id);
+	unlink $node->data_dir . '/pg_hba.conf';
+	$node->append_conf('pg_hba.conf', $hba);
+	return;
+}
+
+# A standby gets the history files first, and then the WAL.  Returns the timeline at which it then aims.
+sub hand_over_history
+{
+	my ($lost, $standby) = @_;
+	my $size = $database->log_size($standby);
+
+	system_or_bail(
+		'cp', '-n',
+		glob($database->node($lost)->data_dir . '/pg_wal/*.history'),
+		$database->node($standby)->data_dir . '/pg_wal/');
+	return $database->wait_for(
+		sub {
+			my $pid = $database->value($standby,
+				q{SELECT pid FROM pg_stat_activity WHERE backend_type = 'walreceiver'}
+			);
+			kill 'TERM', $pid if $pid;
+			my $log = slurp_file($database->node($standby)->logfile, $size);
+			return ($log =~ /new target timeline is (\d+)/)[0];
+		},
+		'recovery to aim at the timeline of the lost primary');
+}
+
+sub goes_on_without_ok
+{
+	my ($lost, $abandoned, $row, $about) = @_;
+
+	$database->start($witness);
+	$database->ask_primary("INSERT INTO written VALUES ($row)");
+	my $elected = $database->wait_for_primary(not => $witness);
+	my ($newest) =
+	  reverse
+	  sort glob $database->node($elected)->data_dir . '/pg_wal/*.history';
+	unlike(slurp_file($newest), qr/^$abandoned\t/m,
+		"$about does not descend from the abandoned timeline");
+
+	$database->start($lost);
+	$database->wait_for_standbys($elected);
+	is($database->value($_, 'SELECT count(*) FROM written'),
+		$row, "... and node $_ has all rows")
+	  foreach $database->ids;
+	return;
+}
+
+$primary = $database->wait_for_primary(not => $witness);
+$database->wait_for_standbys($primary);
+my ($successor) = grep { $_ != $witness } $database->others($primary);
+$database->stop('fast', $witness);
+$database->ask_primary('INSERT INTO written VALUES (2)');
+
+# The primary has WAL of its own when it is elected again.
+$receiver =
+  $database->value($successor, 'SELECT pid FROM pg_stat_wal_receiver');
+PgLeader::Process::suspend($receiver);
+$database->ask($primary, 'CHECKPOINT');
+$database->power_off($primary);
+kill 'TERM', $receiver;
+kill 'CONT', $receiver;
+promote_and_lose($primary);
+goes_on_without_ok(
+	$primary, hand_over_history($primary, $successor),
+	3,        'a standby that has not reached the fork');
+
+# A former primary has nothing to replay after its shutdown checkpoint, where the next timeline forks.
+$primary = $database->wait_for_primary(not => $witness);
+($successor) = grep { $_ != $witness } $database->others($primary);
+$database->stop('fast', $witness, $primary, $successor);
+$database->start($witness);
+promote_and_lose($successor);
+$database->stop('fast', $witness);
+$database->start($primary);
+$from = $database->log_size($primary);
+my $abandoned = hand_over_history($successor, $primary);
+
+# It has just begun to receive the segment of the fork again.
+my ($forked) = sort glob sprintf '%s/pg_wal/%08X????????????????',
+  $database->node($successor)->data_dir, $abandoned;
+append_to_file(
+	$database->node($primary)->data_dir . '/pg_wal/' . basename($forked),
+	"\0" x -s $forked);
+goes_on_without_ok($successor, $abandoned, 4,
+	'a standby that is at the fork');
+like_now(
+	slurp_file($database->node($primary)->logfile, $from),
+	qr/\A(?!.*PANIC).*has no WAL of timeline $abandoned\n.*redo is not required/s,
+	'it was promoted at the first attempt, and without a replay');
 $database->stop_all;
 done_testing();

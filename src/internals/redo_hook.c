@@ -10,14 +10,17 @@
 #include "access/xact.h"
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
+#include "access/xlogrecovery.h"
 #include "access/xlogutils.h"
 #include "catalog/pg_control.h"
 #include "commands/dbcommands_xlog.h"
 #include "commands/tablespace.h"
 #include "internals/callback_list.h"
 #include "internals/expectation.h"
+#include "internals/log_hook.h"
 #include "internals/redo_hook.h"
 #include "internals/server_slot.h"
+#include "miscadmin.h"
 #include "replication/message.h"
 
 /* How a record of one kind is recognized. */
@@ -244,7 +247,8 @@ redo_hook_spare_later_slots(void)
  * The start and the end of replay
  *
  * Recovery calls rm_startup of each resource manager before replay, and rm_cleanup after it, in the order of their IDs.
- * pg_leader's callbacks run when the built-in managers are ready, and before these are cleaned up.
+ * pg_leader's callbacks run when the built-in managers are ready, and before these are cleaned up.  If no record
+ * follows the checkpoint, recovery calls neither, and only a message marks its end.
  * ----------
  */
 
@@ -263,12 +267,25 @@ start_replay(void)
 }
 
 static void
-end_replay(void)
+run_end_callbacks(void)
 {
 	for (int i = 0; i < end_callbacks.count; i++)
 		end_callbacks.items[i] ();
+}
+
+static void
+end_replay(void)
+{
+	run_end_callbacks();
 	if (server_cleanup != NULL)
 		server_cleanup();
+}
+
+static void
+observe_end_without_replay(const ErrorData *message)
+{
+	if (AmStartupProcess() && message->message_id != NULL && strcmp(message->message_id, "redo is not required") == 0)
+		run_end_callbacks();
 }
 
 void
@@ -293,6 +310,20 @@ redo_hook_at_end(RecoveryCallback callback)
 
 		server_cleanup = entry->rm_cleanup;
 		entry->rm_cleanup = end_replay;
+		log_hook_add_observer(observe_end_without_replay);
 	}
 	callback_list_add(end_callbacks, callback);
+}
+
+TimeLineID
+redo_hook_target_timeline(void)
+{
+	return recoveryTargetTLI;
+}
+
+void
+redo_hook_set_target_timeline(TimeLineID timeline)
+{
+	Assert(AmStartupProcess() && timeline <= recoveryTargetTLI);
+	recoveryTargetTLI = timeline;
 }

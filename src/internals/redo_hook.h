@@ -59,7 +59,17 @@ extern void redo_hook_spare_later_slots(void);
  */
 extern void redo_hook_at_start(RecoveryCallback callback);
 
-/* Calls "callback" after the last record has been replayed, and before a promotion chooses its timeline. */
+/*
+ * Calls "callback" when replay has ended, and before a promotion chooses its timeline.  If there was no record to
+ * replay, this needs log_hook_see_all_warnings().
+ */
 extern void redo_hook_at_end(RecoveryCallback callback);
+
+/*
+ * For such a callback: these get and set the timeline at which recovery aims.  A promotion names that one as the parent
+ * of its own, whether or not replay has reached it.
+ */
+extern TimeLineID redo_hook_target_timeline(void);
+extern void redo_hook_set_target_timeline(TimeLineID timeline);
 
 #endif							/* PG_LEADER_REDO_HOOK_H */

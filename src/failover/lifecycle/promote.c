@@ -3,7 +3,7 @@
  * promote.c
  *		The actions by which an elected standby becomes the primary.
  *
- * Runs in the failover worker; await_summarizer(), in the startup process.
+ * Runs in the failover worker; await_summarizer() and choose_parent(), in the startup process.
  *
  *-------------------------------------------------------------------------
  */
@@ -229,10 +229,32 @@ await_summarizer(void)
 	}
 }
 
+/*
+ * Makes the new timeline a child of the one that the data has reached.
+ *
+ * A standby fetches a new primary's history file before its WAL, and recovery then aims at that timeline.  If the
+ * primary is lost just then, PostgreSQL would still name its timeline as the parent.  The history would claim WAL up
+ * to a fork that this server has never received, and a node that has such WAL would not be rewound.
+ */
+static void
+choose_parent(void)
+{
+	TimeLineID	target = redo_hook_target_timeline();
+	TimeLineID	parent = timelines_abandon_unjoined(target);
+
+	if (parent == target)
+		return;
+	redo_hook_set_target_timeline(parent);
+	ereport(LOG,
+			(errmsg("node %d continues timeline %u, because it has no WAL of timeline %u",
+					guc_node_id, parent, target)));
+}
+
 void
 promote_install(void)
 {
 	Assert(!IsUnderPostmaster);
+	redo_hook_at_end(choose_parent);
 	redo_hook_at_end(await_summarizer);
 }
 

@@ -4,7 +4,7 @@
  *		Keeps the numbers of timelines equal to those of terms, and records which timeline this server's
  *		data has joined.
  *
- * Runs in the postmaster before recovery, in the walreceiver and in the failover
+ * Runs in the postmaster before recovery, in the startup process, in the walreceiver and in the failover
  * worker; the latter two never call timelines_join() at the same time.
  *
  *-------------------------------------------------------------------------
@@ -21,6 +21,7 @@
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
 #include "access/xlogarchive.h"
+#include "access/xlogrecovery.h"
 #include "catalog/pg_control.h"
 #include "common/controldata_utils.h"
 #include "failover/wal/timelines.h"
@@ -131,6 +132,39 @@ timelines_clean(void)
 			(errmsg("pg_leader removed %d files of timelines that this server has not joined",
 					count),
 			 errdetail("Its data belongs to timeline %u.", joined)));
+}
+
+TimeLineID
+timelines_abandon_unjoined(TimeLineID target)
+{
+	TimeLineID	reached;
+	XLogSegNo	segment = GetXLogReplayRecPtr(&reached) / wal_segment_size;
+	TimeLineID	joined;
+
+	if (reached >= target)
+		return target;
+
+	/* Without a record, all files count as the data's own. */
+	joined = timelines_joined();
+	if (joined == 0)
+		return reached;
+
+	/* A timeline is joined before its first record has arrived whole. */
+	reached = Min(Max(reached, joined), target);
+
+	/*
+	 * The promotion reads the last record again, and would prefer a later
+	 * timeline's file, which may end before that record.
+	 */
+	for (TimeLineID timeline = reached + 1; timeline <= target; timeline++)
+	{
+		char		path[MAXPGPATH];
+
+		XLogFilePath(path, timeline, segment, wal_segment_size);
+		if (access(path, F_OK) == 0 || errno != ENOENT)
+			(void) durable_unlink(path, FATAL);
+	}
+	return reached;
 }
 
 int

@@ -52,6 +52,12 @@ extern void timelines_join(TimeLineID timeline);
 extern void timelines_clean(void);
 
 /*
+ * For the startup process, when replay has ended.  Returns the latest timeline, up to "target", that the data has
+ * reached or joined.  Removes the segment that the walreceiver has begun to receive again for a later one.
+ */
+extern TimeLineID timelines_abandon_unjoined(TimeLineID target);
+
+/*
  * Writes a history file for each number between "present" and "next" that has none, so that the next promotion
  * creates timeline "next".  Returns how many files it has written.
  */

@@ -18,6 +18,7 @@
 
 #include <cmocka.h>
 
+#include "access/xlogrecovery.h"
 #include "error_fixture.h"
 #include "process/marker_file.h"
 #include "failover/wal/timelines.h"
@@ -30,6 +31,15 @@ const char *
 __asan_default_options(void)
 {
 	return "detect_leaks=0";
+}
+
+int			wal_segment_size = 0x1000000;
+
+XLogRecPtr
+GetXLogReplayRecPtr(TimeLineID *replayTLI)
+{
+	*replayTLI = 5;
+	return 0x3000128;
 }
 
 static int
@@ -337,6 +347,27 @@ test_crash_while_numbers_are_reserved(void **state)
  */
 
 static void
+test_unjoined_timelines_are_abandoned(void **state)
+{
+	plant("000000050000000000000003");
+	plant("000000060000000000000003");
+	plant("000000070000000000000003");
+	plant("000000090000000000000003");
+
+	/* Data that pg_leader has not managed keeps its files. */
+	assert_int_equal(timelines_abandon_unjoined(7), 5);
+	assert_true(is_there("000000070000000000000003"));
+
+	/* A joined timeline may have no whole record to replay yet. */
+	timelines_join(6);
+	assert_int_equal(timelines_abandon_unjoined(5), 5);
+	assert_int_equal(timelines_abandon_unjoined(8), 6);
+	assert_true(is_there("000000050000000000000003") && is_there("000000060000000000000003"));
+	assert_false(is_there("000000070000000000000003"));
+	assert_true(is_there("000000090000000000000003"));
+}
+
+static void
 test_history_ends_at_the_fork(void **state)
 {
 	const XLogRecPtr fork = UINT64CONST(0x100000028);
@@ -393,6 +424,7 @@ main(void)
 		TEST(test_numbers_between_are_reserved),
 		TEST(test_crash_while_numbers_are_reserved),
 		TEST(test_missing_history_files_are_made),
+		TEST(test_unjoined_timelines_are_abandoned),
 		TEST(test_history_ends_at_the_fork),
 	};
 
