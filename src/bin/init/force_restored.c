@@ -120,11 +120,15 @@ await_other_force(Restore *restore)
 /*
  * After the nodes were restored from backups, waits until those that are running have found out which of them
  * has the newest data, or the time is up, and returns the row of the query "restore_state".
+ *
+ * That query may look for the newest node a moment before the others are heard.  So it is repeated when nothing is
+ * awaited any more.
  */
 static PGresult *
 await_comparison(Restore *restore)
 {
 	CtlWait		wait = begin_wait();
+	bool		was_settled = false;
 
 	for (;;)
 	{
@@ -137,8 +141,11 @@ await_comparison(Restore *restore)
 		else if (ctl_sql_text(state, "newest")[0] == '\0' && ctl_sql_is(state, "hears_others"))
 			awaited = "all nodes to replay their WAL";
 		wait.detail = "It is not known yet which node has the newest data.";
-		if (!ctl_sql_is(state, "needs_force") || !awaited || !ctl_wait_for(&wait, awaited))
+		if (!ctl_sql_is(state, "needs_force") || (!awaited && was_settled))
 			return state;
+		if (awaited && !ctl_wait_for(&wait, awaited))
+			return state;
+		was_settled = !awaited;
 		PQclear(state);
 	}
 }
