@@ -3,7 +3,7 @@
  * needed_settings.h
  *		The one table of the values that a node needs in PostgreSQL's settings.
  *
- * pg_leaderctl writes these values when it sets a node up (bin/node/setup.c).  The server applies the table to a
+ * pg_leaderctl writes these values when it sets a node up (setup_settings.c).  The server applies the table to a
  * trial start, a real start, ALTER SYSTEM and its configuration files (failover/commit/server_needs.h).
  *
  * The functions are pure, and allocate with palloc().

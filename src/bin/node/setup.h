@@ -24,8 +24,9 @@
  * the replacement is finished or undone.  And init and leave start a member that is down, to ask it
  * for its role.
  *
- * The commands are built on setup.c (what init and join write), setup_start.c and setup_await.c (how
- * they start the node, and wait for it), and the modules of server/, which handle the server's files and process.
+ * The commands are built on setup.c and setup_settings.c (what init and join write), setup_start.c and
+ * setup_await.c (how they start the node, and wait for it), and the modules of server/, which handle the server's
+ * files and process.
  *
  *-------------------------------------------------------------------------
  */
@@ -121,6 +122,23 @@ extern void ctl_setup_choose_tls(CtlSetup *setup, const char *of_cluster);
 /* Returns setup->file->tls with absolute paths, for the connections that this program makes. */
 extern char *ctl_setup_tls(const CtlSetup *setup);
 
+/* Plans the secret file, the password file, and the node's copy of the join file. */
+extern void ctl_setup_plan_secrets(const CtlSetup *setup);
+
+/*
+ * Adds pg_hba.conf and the systemd unit to the plan, and verifies the whole plan.  "control" is as for
+ * ctl_trial_run().
+ */
+extern void ctl_setup_verify(CtlSetup *setup, const char *control);
+
+/* node/setup_settings.c */
+
+/* Returns whether an option sets the TLS parameters of the nodes' connections. */
+extern bool ctl_setup_has_given_tls(const CtlSetup *setup);
+
+/* Fails if an option for TLS names a file that cannot be read. */
+extern void ctl_setup_check_tls_files(const CtlSetup *setup);
+
 /*
  * Writes to the configuration the settings that the running server has from its command line, which a restart
  * would lose.  "connection" is a superuser's, or NULL.
@@ -159,15 +177,6 @@ extern void ctl_setup_fill_gaps(const CtlSetup *setup, bool lacks_workers);
 
 /* Fails if --allow would lock out any node with data that the connection's server knows. */
 extern void ctl_setup_check_networks(const CtlSetup *setup, PGconn *connection);
-
-/* Plans the secret file, the password file, and the node's copy of the join file. */
-extern void ctl_setup_plan_secrets(const CtlSetup *setup);
-
-/*
- * Adds pg_hba.conf and the systemd unit to the plan, and verifies the whole plan.  "control" is as for
- * ctl_trial_run().
- */
-extern void ctl_setup_verify(CtlSetup *setup, const char *control);
 
 /*
  * Raises limits such as max_connections, in the file at "path", to the values in the standby's control file and
