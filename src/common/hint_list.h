@@ -182,6 +182,9 @@ HINT(HINT_STEPS_OF_SECRET, "The steps are add, use and drop.")
 /* A server of this host */
 HINT(HINT_GIVE_ACCESS,
 	 "Give the server's user access to it, and to the directories above it.  Run the command as that user, or as root.")
+HINT(HINT_FREE_SPACE_AND_RETRY, "Free space on that volume, or enlarge it, and run the command again.")
+HINT(HINT_CHECK_VOLUME_AND_RETRY,
+	 "See the kernel's log for a fault of that volume, repair it, and run the command again.")
 HINT(HINT_FREE_UDP_PORT,
 	 "Stop the program that has it[--udp-port:, or choose another one with --udp-port|][--nodes:, or give this host "
 	 "another port in --nodes, on all hosts|].")

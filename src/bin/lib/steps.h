@@ -27,12 +27,21 @@
 		pg_unreachable(); \
 	} while (0)
 
-/* Like pg_fatal(), for a message with "%m" about a file.  It adds a hint if the permission was denied. */
+/* Returns the hint for an operation on a file that has failed with this errno. */
+static inline char *
+ctl_steps_hint_for_file(int error)
+{
+	return ctl_hint(error == EACCES ? HINT_GIVE_ACCESS :
+					error == ENOSPC || error == EDQUOT ? HINT_FREE_SPACE_AND_RETRY :
+					error == EIO || error == EROFS ? HINT_CHECK_VOLUME_AND_RETRY : HINT_CORRECT_CAUSE_AND_RETRY);
+}
+
+/* Like pg_fatal(), for a message with "%m" about a file.  It adds that hint. */
 #define ctl_fail_at_file(...) \
 	do { \
-		bool		is_denied_ = errno == EACCES; \
+		int			error_ = errno; \
 		pg_log_error(__VA_ARGS__); \
-		ctl_steps_fail(NULL, is_denied_ ? ctl_hint(HINT_GIVE_ACCESS) : NULL); \
+		ctl_steps_fail(NULL, ctl_steps_hint_for_file(error_)); \
 		pg_unreachable(); \
 	} while (0)
 extern void ctl_steps_fail(const char *detail, const char *hint);

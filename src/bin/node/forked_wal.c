@@ -74,7 +74,12 @@ load_page(WalCursor *cursor, uint64 address)
 		length = pread(fd, cursor->page.bytes + done, XLOG_BLCKSZ - done,
 					   (off_t) (address % cursor->segment_bytes) + done);
 	if (fd < 0 ? errno != ENOENT : length < 0)
-		ctl_fail(psprintf("could not read file \"%s\": %m", path), "It may have commits that the cluster lacks.", NULL);
+	{
+		int			error = errno;
+
+		ctl_fail(psprintf("could not read file \"%s\": %m", path), "It may have commits that the cluster lacks.",
+				 ctl_steps_hint_for_file(error));
+	}
 	if (fd >= 0)
 		close(fd);
 	pfree(path);

@@ -538,9 +538,9 @@ prepare_empty_directory(CtlNewData *data)
 	remove_unfinished_data(local);
 	ctl_directory_make(local->data_directory);
 	if (chown(local->data_directory, (uid_t) -1, former.st_gid) != 0 && errno != EPERM)
-		pg_fatal("could not change permissions of directory \"%s\": %m", local->data_directory);
+		ctl_fail_at_file("could not change permissions of directory \"%s\": %m", local->data_directory);
 	if (chmod(local->data_directory, pg_dir_create_mode | (former.st_mode & S_ISGID)) != 0)
-		pg_fatal("could not change permissions of directory \"%s\": %m", local->data_directory);
+		ctl_fail_at_file("could not change permissions of directory \"%s\": %m", local->data_directory);
 	ctl_directory_make(ctl_local_data_file(local, WORK));
 	return ctl_local_data_file(local, UNFINISHED);
 }
@@ -557,7 +557,7 @@ put_data_in_place(const CtlNewData *data)
 
 	ctl_directory_remove_listed(directory, configuration);
 	if (!file_modes_adjust(directory))
-		pg_fatal("could not change permissions in directory \"%s\": %m", directory);
+		ctl_fail_at_file("could not change permissions in directory \"%s\": %m", directory);
 	if (data->former && data->keeps_files)
 		ctl_former_data_keep_files(data->former, directory, !data->takes_files);
 	ctl_plan_apply_to_copy(local->data_directory, directory);

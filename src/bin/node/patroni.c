@@ -79,7 +79,7 @@ read_start_of(const char *path, bool is_strict)
 		text[fread(text, 1, limit, stream)] = '\0';
 	if (is_strict && (!stream || ferror(stream)) &&
 		errno != EISDIR && errno != ESRCH && !ctl_file_error_is_absence() && !ctl_file_error_is_privacy(path))
-		pg_fatal("could not read file \"%s\" of Patroni: %m", path);
+		ctl_fail_at_file("could not read file \"%s\" of Patroni: %m", path);
 	if (stream)
 		fclose(stream);
 	return text;

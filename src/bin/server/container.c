@@ -17,6 +17,7 @@
 
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
+#include "bin/lib/steps.h"
 #include "bin/lib/user.h"
 #include "bin/server/container.h"
 #include "common/logging.h"
@@ -37,7 +38,7 @@ ctl_container_lock_volume(const char *node_directory, const char *data_directory
 	int			fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, S_IRUSR | S_IWUSR);
 
 	if (fd < 0)
-		pg_fatal("could not open file \"%s\": %m", path);
+		ctl_fail_at_file("could not open file \"%s\": %m", path);
 	ctl_file_lock_open(fd, data_directory);
 	return fd;
 }
@@ -97,7 +98,7 @@ ctl_container_hold(const char *node_directory)
 	int			fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, S_IRUSR | S_IWUSR);
 
 	if (fd < 0 || flock(fd, LOCK_EX) != 0)
-		pg_fatal("could not lock file \"%s\": %m", path);
+		ctl_fail_at_file("could not lock file \"%s\": %m", path);
 	return fd;
 }
 

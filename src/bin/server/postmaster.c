@@ -398,7 +398,7 @@ ctl_postmaster_keep_stopped(const CtlLocal *local)
 	int			fd = start_lock_take(local->data_directory);
 
 	if (fd < 0 && (errno == EACCES || errno == EIO))
-		pg_fatal("could not keep a server from starting in \"%s\": %m", local->data_directory);
+		ctl_fail_at_file("could not keep a server from starting in \"%s\": %m", local->data_directory);
 
 	/* Some file systems have no such locks. */
 	if (fd < 0 && errno != ENOENT)

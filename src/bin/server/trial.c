@@ -103,12 +103,12 @@ mirror(const char *path, const char *bytes, size_t length)
 	int			fd;
 
 	if (pg_mkdir_p(pnstrdup(copy, strrchr(copy, '/') - copy), S_IRWXU) != 0)
-		pg_fatal("could not create a directory for \"%s\": %m", copy);
+		ctl_fail_at_file("could not create a directory for \"%s\": %m", copy);
 	if (!bytes)
 		return copy;
 	fd = open(copy, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, S_IRUSR | S_IWUSR);
 	if (fd < 0 || write(fd, bytes, length) != (ssize_t) length || close(fd) != 0)
-		pg_fatal("could not write file \"%s\": %m", copy);
+		ctl_fail_at_file("could not write file \"%s\": %m", copy);
 	return copy;
 }
 

@@ -96,7 +96,7 @@ move_backup_to_new_files(const Upgrade *upgrade, const char *backup)
 	const char *links = ctl_upgrade_new_file(upgrade, "pg_tblspc");
 
 	if (!file_modes_adjust(backup))
-		pg_fatal("could not set permissions of \"%s\": %m", backup);
+		ctl_fail_at_file("could not set permissions of \"%s\": %m", backup);
 	for (char **oid = ctl_directory_list(ctl_path(backup, "pg_tblspc")); *oid; oid++)
 	{
 		const char *location = ctl_path(links, *oid);

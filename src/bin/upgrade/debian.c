@@ -223,7 +223,7 @@ has_links_into_itself(const CtlLocal *local)
 	bool		has_any;
 
 	if (wal && readlink(ctl_local_data_file(local, "pg_wal"), &first, 1) < 0)
-		pg_fatal("could not read symbolic link \"%s\": %m", ctl_local_data_file(local, "pg_wal"));
+		ctl_fail_at_file("could not read symbolic link \"%s\": %m", ctl_local_data_file(local, "pg_wal"));
 	has_any = wal && (ctl_path_within(local->data_directory, wal) || first != '/');
 	for (char **name = ctl_directory_list(links); *name; name++)
 		has_any |= ctl_path_within(local->data_directory, ctl_file_read_link(ctl_path(links, *name))) != NULL;

@@ -58,7 +58,7 @@ static void
 move_entry(const char *from, const char *to, const char *name)
 {
 	if (rename(ctl_path(from, name), ctl_path(to, name)) != 0 && errno != ENOENT)
-		pg_fatal("could not move \"%s\" from \"%s\" to \"%s\": %m", name, from, to);
+		ctl_fail_at_file("could not move \"%s\" from \"%s\" to \"%s\": %m", name, from, to);
 }
 
 static void

@@ -86,7 +86,7 @@ pack_file(KitFile *kit, const char *file, const char *path)
 	int			fd = open(file, O_RDONLY | O_CLOEXEC);
 
 	if (fd < 0)
-		pg_fatal("could not read file \"%s\": %m", file);
+		ctl_fail_at_file("could not read file \"%s\": %m", file);
 	append_entry_line(kit, 'F', path);
 	for (;;)
 	{
@@ -95,7 +95,7 @@ pack_file(KitFile *kit, const char *file, const char *path)
 		char		number[16];
 
 		if (count < 0)
-			pg_fatal("could not read file \"%s\": %m", file);
+			ctl_fail_at_file("could not read file \"%s\": %m", file);
 		if (count == 0)
 			break;
 		is_zero = memcmp(block, zeros, count) == 0;
@@ -145,7 +145,7 @@ pack_entry(const Upgrade *upgrade, KitFile *kit, const char *path)
 	if (stat(file, &found) != 0)
 	{
 		if (errno != ENOENT)
-			pg_fatal("could not stat file \"%s\": %m", file);
+			ctl_fail_at_file("could not stat file \"%s\": %m", file);
 	}
 	else if (S_ISDIR(found.st_mode))
 	{
@@ -292,7 +292,7 @@ ctl_upgrade_kit_unpack(const Upgrade *upgrade)
 	int			fd = -1;
 
 	if (!kit)
-		pg_fatal("could not read file \"%s\": %m", path);
+		ctl_fail_at_file("could not read file \"%s\": %m", path);
 	while (fgets(line, sizeof(line), kit))
 	{
 		size_t		length;
@@ -328,7 +328,7 @@ ctl_upgrade_kit_unpack(const Upgrade *upgrade)
 			refuse_entry(line);
 	}
 	if (ferror(kit))
-		pg_fatal("could not read file \"%s\": %m", path);
+		ctl_fail_at_file("could not read file \"%s\": %m", path);
 	if (fd >= 0)
 		ctl_upgrade_tree_close(fd, file);
 	(void) fclose(kit);

@@ -124,7 +124,7 @@ link_directory(const Upgrade *upgrade, const char *directory, const UpgradeRelat
 		if (ctl_upgrade_is_of_relation(path, relations))
 		{
 			if (link(from, to) != 0)
-				pg_fatal("could not link file \"%s\" to \"%s\": %m", from, to);
+				ctl_fail_at_file("could not link file \"%s\" to \"%s\": %m", from, to);
 			found += strspn(*name, "0123456789") == strlen(*name);
 		}
 		pg_free(path);

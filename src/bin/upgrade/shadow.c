@@ -59,7 +59,7 @@ make_placeholder(const char *path, ShadowMode mode, off_t size)
 	if (mode == SHADOW_RUNNING)
 	{
 		if (ftruncate(fd, size) != 0)
-			pg_fatal("could not extend file \"%s\": %m", path);
+			ctl_fail_at_file("could not extend file \"%s\": %m", path);
 	}
 	ctl_upgrade_tree_close(fd, path);
 }
@@ -80,7 +80,7 @@ copy_entry(const Upgrade *upgrade, const char *path, ShadowMode mode)
 	if (stat(from, &found) != 0)
 	{
 		if (errno != ENOENT)
-			pg_fatal("could not stat file \"%s\": %m", from);
+			ctl_fail_at_file("could not stat file \"%s\": %m", from);
 	}
 	else if (S_ISDIR(found.st_mode))
 	{
@@ -214,6 +214,6 @@ ctl_upgrade_shadow_running(const Upgrade *upgrade)
 	 * location, and write into the running server's files.
 	 */
 	if (chmod(links, S_IRUSR | S_IXUSR) != 0)
-		pg_fatal("could not set permissions of \"%s\": %m", links);
+		ctl_fail_at_file("could not set permissions of \"%s\": %m", links);
 	ctl_upgrade_private_stop(upgrade, ctl_upgrade_private_start(upgrade, shadow));
 }

@@ -24,7 +24,7 @@ ctl_upgrade_tree_make(const char *directory)
 	char	   *copy = pg_strdup(directory);
 
 	if (pg_mkdir_p(copy, pg_dir_create_mode) != 0)
-		pg_fatal("could not create directory \"%s\": %m", directory);
+		ctl_fail_at_file("could not create directory \"%s\": %m", directory);
 	pg_free(copy);
 }
 
@@ -32,7 +32,7 @@ void
 ctl_upgrade_tree_symlink(const char *target, const char *path)
 {
 	if (symlink(target, path) != 0)
-		pg_fatal("could not create symbolic link \"%s\": %m", path);
+		ctl_fail_at_file("could not create symbolic link \"%s\": %m", path);
 }
 
 int
@@ -41,7 +41,7 @@ ctl_upgrade_tree_create(const char *path, mode_t mode)
 	int			fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
 
 	if (fd < 0)
-		pg_fatal("could not create file \"%s\": %m", path);
+		ctl_fail_at_file("could not create file \"%s\": %m", path);
 	return fd;
 }
 
@@ -53,7 +53,7 @@ ctl_upgrade_tree_write(int fd, const char *path, const char *bytes, size_t lengt
 		ssize_t		count = write(fd, bytes, length);
 
 		if (count <= 0)
-			pg_fatal("could not write file \"%s\": %m", path);
+			ctl_fail_at_file("could not write file \"%s\": %m", path);
 		bytes += count;
 		length -= count;
 	}
@@ -63,7 +63,7 @@ void
 ctl_upgrade_tree_close(int fd, const char *path)
 {
 	if (close(fd) != 0)
-		pg_fatal("could not write file \"%s\": %m", path);
+		ctl_fail_at_file("could not write file \"%s\": %m", path);
 }
 
 void
@@ -76,14 +76,14 @@ ctl_upgrade_tree_copy(const char *from, const char *to)
 	if (source < 0 && errno == ENOENT)
 		return;
 	if (source < 0)
-		pg_fatal("could not open file \"%s\": %m", from);
+		ctl_fail_at_file("could not open file \"%s\": %m", from);
 	target = ctl_upgrade_tree_create(to, pg_file_create_mode);
 	for (;;)
 	{
 		ssize_t		count = read(source, block, sizeof(block));
 
 		if (count < 0)
-			pg_fatal("could not read file \"%s\": %m", from);
+			ctl_fail_at_file("could not read file \"%s\": %m", from);
 		if (count == 0)
 			break;
 		ctl_upgrade_tree_write(target, to, block, count);
@@ -99,7 +99,7 @@ ctl_upgrade_tree_sync(const char *directory)
 	int			result = fd < 0 ? -1 : syncfs(fd);
 
 	if (result != 0)
-		pg_fatal("could not synchronize the file system of \"%s\": %m", directory);
+		ctl_fail_at_file("could not synchronize the file system of \"%s\": %m", directory);
 	close(fd);
 }
 
@@ -109,6 +109,6 @@ ctl_upgrade_tree_room(const char *directory)
 	struct statvfs volume;
 
 	if (statvfs(directory, &volume) != 0)
-		pg_fatal("could not determine the free space of \"%s\": %m", directory);
+		ctl_fail_at_file("could not determine the free space of \"%s\": %m", directory);
 	return (int64) volume.f_bavail * (int64) volume.f_frsize;
 }

@@ -782,6 +782,26 @@ test_secrets_are_removed_only_when_their_copies_are_in_use(void **state)
 	RUN_CASES(move_secrets, server, safe, of_safe);
 }
 
+static CtlExit
+fail_at_file(Ctl *ctl)
+{
+	errno = holds("full") ? ENOSPC : holds("damaged") ? EIO : holds("denied") ? EACCES : EISDIR;
+	ctl_fail_at_file("could not write file \"%s\": %m", "a");
+}
+
+static void
+test_each_error_of_a_file_has_a_hint(void **state)
+{
+	static const Case cases[] = {
+		CASE("a full volume needs space", "refused: *hint: Free space", "full"),
+		CASE("a damaged one needs a repair", "refused: *hint: See the kernel's log", "damaged"),
+		CASE("a closed directory needs access", "refused: *hint: Give the server's user access", "denied"),
+		CASE("any other cause is named by the error", "refused: *hint: Correct the cause", "no denied")
+	};
+
+	RUN_CASES(fail_at_file, server, NULL, cases);
+}
+
 int
 main(void)
 {
@@ -797,6 +817,7 @@ main(void)
 		TEST(test_only_a_guard_is_removed),
 		TEST(test_server_has_to_be_named_clearly),
 		TEST(test_secrets_are_removed_only_when_their_copies_are_in_use),
+		TEST(test_each_error_of_a_file_has_a_hint),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);
