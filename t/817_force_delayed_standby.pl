@@ -160,4 +160,29 @@ unlike(
 is($site->value(0, 'INSERT INTO orders VALUES (44) RETURNING *'),
 	44, '... and takes writes');
 
+# --- A standby that has replayed all that it has
+
+$site->replace_hosts(0, 1);
+$site->create_database;
+$site->run([0], <<'END');
+echo 'host replication postgres samenet trust' >> "$CONF/pg_hba.conf"
+server stop
+server start
+psql -c 'CREATE TABLE orders AS SELECT 42'
+END
+$site->run([1], <<'END');
+pg_basebackup --no-sync --checkpoint=fast -h db0 -R -D "$PGDATA"
+server start
+END
+$site->run([0], 'server stop');
+$site->run([1], "server stop\nconfigure recovery_target_time 2000-01-01");
+like(force(), qr/^1 .*"immediate" instead/s, 'a hint names "immediate"');
+$site->run([1],
+	"configure recovery_target_time\nconfigure recovery_target immediate");
+like(
+	force('--set=restore_command=false'),
+	qr/^0 .*is the primary/s,
+	'... which is reached without a further record');
+is($site->value(1, 'TABLE orders'), 42, '... and keeps the data as it is');
+
 done_testing();

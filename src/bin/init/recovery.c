@@ -15,6 +15,7 @@
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
 #include "bin/lib/word_list.h"
+#include "bin/node/forked_wal.h"
 #include "bin/node/found_data.h"
 #include "bin/node/host_facts.h"
 #include "bin/node/http_address.h"
@@ -114,6 +115,7 @@ ctl_recovery_begin(CtlSetup *setup, StandbyRecovery of_standby)
 	recovery->of_standby = of_standby;
 	recovery->restore_command = ctl_restore_command_find(setup);
 	recovery->has_end_command = ctl_editor_get(ctl_local_editor(local), "recovery_end_command", "")[0] != '\0';
+	recovery->stops_at_once = strcmp(ctl_editor_get(ctl_local_editor(local), "recovery_target", ""), "immediate") == 0;
 	recovery->keeps_state = was_member(setup, &members);
 	if (recovery->keeps_state)
 	{
@@ -277,6 +279,24 @@ describe_private_start(const CtlSetup *setup, const CtlRecovery *recovery)
 }
 
 /*
+ * PostgreSQL notices that it has reached target "immediate" only at a further record, and fails if there is none.  So
+ * let a stopped server that has none in pg_wal recover to the end of that.  It still needs the archive's history files,
+ * in order to choose a new timeline.
+ */
+static void
+end_with_own_wal(CtlLocal *started, const CtlRecovery *recovery)
+{
+	CtlControl	control = ctl_control_read(started);
+
+	if (!ctl_forked_wal_ending(ctl_local_data_file(started, "pg_wal"), &control).is_replayed)
+		return;
+	simple_string_list_append(&started->start_options, "--recovery_target=");
+	simple_string_list_append(&started->start_options,
+							  psprintf("--restore_command=case %%f in *.history) ;; *) exit 1;; esac; %s",
+									   recovery->restore_command[0] != '\0' ? recovery->restore_command : "false"));
+}
+
+/*
  * Returns whether pg_ctl can start the server of a Debian cluster for its recovery.  pg_ctlcluster would add two
  * seconds to the outage, as it probes a server three times.  But it also makes directories, which are there only if
  * the server is running, and sets the variables of the file "environment", which a restore_command may need.
@@ -408,6 +428,8 @@ ctl_recovery_replay(const CtlSetup *setup, const CtlRecovery *recovery)
 	/* A backup of a standby has this file, with which recovery never ends. */
 	ctl_file_remove(ctl_local_data_file(local, "standby.signal"));
 	ctl_local_remove_guard(local);
+	if (recovery->stops_at_once)
+		end_with_own_wal(&started, recovery);
 
 	ctl_say("recovering the %s", recovery->of_standby == STANDBY_TO_END ? "standby to the end of its WAL" :
 			recovery->of_standby == STANDBY_TO_TARGET ? "standby to its target" : "database from the archive");

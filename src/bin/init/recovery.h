@@ -39,6 +39,7 @@ typedef struct CtlRecovery
 	StandbyRecovery of_standby;
 	const char *restore_command;	/* empty if there is no archive */
 	bool		has_end_command;	/* which may remove that archive */
+	bool		stops_at_once;	/* its target is "immediate" */
 	CtlFormerServers servers;
 } CtlRecovery;
 

@@ -349,6 +349,9 @@ ctl_forked_wal_ending(const char *directory, const CtlControl *control)
 	{
 		ending.last_transaction_us = Max(ending.last_transaction_us, time_of_end(&record, body));
 		ending.is_shutdown = is_xlog_record(&record, XLOG_CHECKPOINT_SHUTDOWN);
+		ending.is_replayed = cursor.position == control->min_recovery_point ||
+			(ending.is_shutdown && cursor.begin == control->checkpoint &&
+			 control->min_recovery_point < cursor.position);
 		ending.timeline = cursor.timeline;
 		ending.end = cursor.position;
 	}

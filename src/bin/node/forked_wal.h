@@ -56,6 +56,8 @@ typedef struct WalEnding
 {
 	int64		last_transaction_us;	/* since 1970; 0 if none has ended */
 	bool		is_shutdown;	/* the last record is a shutdown checkpoint */
+	bool		is_replayed;	/* the data is consistent at that record, and
+								 * no earlier */
 	uint32		timeline;		/* of the last record */
 	uint64		end;			/* the checkpoint's location if that is
 								 * missing */

@@ -307,13 +307,49 @@ test_only_the_last_record_is_the_end(void **state)
 	ctl_file_remove(directory);
 }
 
+static void
+test_whether_any_record_is_left_to_replay(void **state)
+{
+	static const struct
+	{
+		const char *title;
+		bool		is_replayed;
+		int			needed;		/* the records up to min_recovery_point */
+		TimedRecord records[3];
+	}			rows[] = {
+		{"a standby may have replayed all", true, 2, {SHUTDOWN, COMMIT_AT(5)}},
+		{"or have a record left", false, 1, {SHUTDOWN, COMMIT_AT(5)}},
+		{"which may be a later shutdown", false, 1, {SHUTDOWN, SHUTDOWN}},
+		{"data may need more than pg_wal has", false, 3, {SHUTDOWN, COMMIT_AT(5)}},
+		{"even after a shutdown", false, 2, {SHUTDOWN}},
+		{"a primary that was shut down has nothing left", true, 0, {SHUTDOWN}},
+		{"an online checkpoint does not show that", false, 0, {{RM_XLOG_ID, XLOG_CHECKPOINT_ONLINE, 99, SHORT_DATA}}},
+		{"nor does WAL that is missing", false, 0}
+	};
+	char	   *directory = mkdtemp(psprintf("%s/forked_wal.XXXXXX", getenv("TMPDIR") ? getenv("TMPDIR") : "/tmp"));
+
+	assert_non_null(directory);
+	for (int i = 0; BEGIN_ROW(rows, i); i++)
+	{
+		const CtlControl control = {
+			.segment_bytes = SEGMENT_BYTES,.checkpoint_timeline = 1,.checkpoint = FORK,
+			.min_recovery_point = FORK + rows[i].needed * TIMED_BYTES
+		};
+
+		write_records(directory, 1, rows[i].records);
+		assert_int_equal(ctl_forked_wal_ending(directory, &control).is_replayed, rows[i].is_replayed);
+	}
+	ctl_file_remove(directory);
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TABLE_TEST(test_only_whole_records_count),
 		TABLE_TEST(test_target_has_to_lie_ahead),
-		TABLE_TEST(test_only_the_last_record_is_the_end)
+		TABLE_TEST(test_only_the_last_record_is_the_end),
+		TABLE_TEST(test_whether_any_record_is_left_to_replay)
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

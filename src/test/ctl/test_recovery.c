@@ -12,6 +12,7 @@
 #include "bin/init/force.h"
 #include "bin/init/recovery.h"
 #include "bin/node/host_facts.h"
+#include "bin/node/forked_wal.h"
 #include "bin/server/replay_progress.h"
 #include "cluster_fixture.h"
 #include "common/shared_config.h"
@@ -287,6 +288,14 @@ ctl_replay_progress_read(const CtlLocal *local)
 	};
 }
 
+WalEnding
+ctl_forked_wal_ending(const char *directory, const CtlControl *control)
+{
+	WalEnding	ending = {.is_replayed = holds("all is replayed")};
+
+	return ending;
+}
+
 /* Shows the options with which the server is started. */
 void
 ctl_postmaster_check_running(const CtlLocal *local)
@@ -348,6 +357,13 @@ test_replay(void **state)
 			 "done: *ended; *has its position", "standby", "create " RECORD, "remove data/standby.signal",
 			 "at hold after changes: remove data/recovery.signal", "at hold: remove data/recovery.signal",
 			 STATE "shut down", "answer last_replayed_commit with lsn=,last=", "expect no file data/recovery.signal"),
+		CASE("data that is at target \"immediate\" recovers to the end of pg_wal, without the archive's WAL",
+			 "done: *--recovery_target=\n*history) ;; ?) exit 1;; esac; fetch\n", "all is replayed",
+			 "configure recovery_target = immediate", "configure restore_command = fetch"),
+		CASE("PostgreSQL finds that target by itself if a record is left",
+			 "done: ", "configure recovery_target = immediate", "expect no output --recovery_target="),
+		CASE("any other target stays",
+			 "done: ", "all is replayed", "configure recovery_target_name = a", "expect no output --recovery_target="),
 		CASE("a recovery keeps WAL that may not be archived",
 			 "done: *wal_keep_size=1GB"),
 		CASE("a member that starts during the replay leaves the recovery unfinished",
