@@ -59,6 +59,9 @@ ACTION(ACTION_RENEW_PASSWORD, "renew_password",
 ACTION(ACTION_RESTORE_PASSWORD, "restore_password",
 	   "Several nodes are rejected, so the password of their role was changed or has expired.  Run \"pg_leaderctl "
 	   "repair-login\" on the leader's host.")
+ACTION(ACTION_CHECK_REJECTING, "check_rejecting",
+	   "A server with another cluster's data rejects the login too; \"pg_leaderctl check\" [on its host|in its "
+	   "container] shows that.")
 ACTION(ACTION_CHECK_CERTIFICATES, "check_certificates",
 	   "Check the certificates of both nodes, and the TLS parameters in primary_conninfo on {this node}.")
 ACTION(ACTION_ADMIT_REWIND, "admit_rewind",

@@ -218,6 +218,14 @@ follows_from(const CtlCheck *check, const CtlFinding *finding, const CtlFinding 
 		return false;
 
 	/*
+	 * A standby needs only its own login, and only while there is a leader.
+	 * If its data is foreign, it is the cause of the rejections.
+	 */
+	if (finding->record.code == FINDING_NOT_FOLLOWING && cause->record.seen == LOGIN_FAILURE_PASSWORD &&
+		(check->leader_id == CTL_NONE || place_of(check, cause) != subject_of(check, finding)))
+		return false;
+
+	/*
 	 * A failure of datagrams or of a login between two nodes explains another
 	 * such failure only if it involves both nodes of the other.  Otherwise
 	 * each may have its own fault.

@@ -421,6 +421,24 @@ find_rejected(const CtlCheck *check, const CtlFinding *finding)
 }
 
 /*
+ * A node with the data of another cluster has that cluster's password, and tells so only those who can log in.  Point
+ * to its host if no wrong password explains what else is seen: that another member accepts it, or that none leads.
+ */
+static void
+suspect_other_data(CtlCheck *check)
+{
+	if (check->leader_id != CTL_NONE && !is_login_right(check))
+		return;
+	for (CtlFinding *finding = check->findings; finding < check->findings + check->finding_count; finding++)
+	{
+		int			id = find_rejecting(check, finding);
+
+		if (id != CTL_NONE && check->nodes[id].server == CTL_NONE && finding->record.next_action == ACTION_NONE)
+			finding->record.next_action = ACTION_CHECK_REJECTING;
+	}
+}
+
+/*
  * A server knows only that its own password is rejected, and so suspects its password file.  But the files of several
  * nodes do not go wrong together.  If only this host's node is known to be rejected, the others cannot be asked, and
  * the role is the more likely cause.
@@ -432,6 +450,7 @@ ctl_check_advise_on_passwords(CtlCheck *check, bool *is_of_role)
 	CtlFinding *end = check->findings + check->finding_count;
 
 	*is_of_role = false;
+	suspect_other_data(check);
 	for (const CtlFinding *finding = check->findings; !first && finding < end; finding++)
 		first = find_rejecting(check, finding) != CTL_NONE ? finding : NULL;
 	if (!first || is_login_right(check))

@@ -728,6 +728,36 @@ test_one_node_is_blamed_only_if_others_log_in(void **state)
 	}
 }
 
+static void
+test_other_data_is_not_taken_for_a_wrong_password(void **state)
+{
+	for (int leader = CTL_NONE; leader <= 2; leader += 3)
+	{
+		/* Node 1 cannot be asked, and neither can node 2. */
+		reject_password(true);
+		check->leader_id = leader;
+		check->nodes[1].server = check->nodes[2].server = CTL_NONE;
+		add(FINDING_NOT_FOLLOWING, 0, CTL_NONE);
+		conclude();
+		assert_int_equal(find(FINDING_LOGIN_FAILED)->record.next_action,
+						 leader == CTL_NONE ? ACTION_CHECK_REJECTING : ACTION_NONE);
+		assert_int_equal(find(FINDING_NOT_FOLLOWING)->cause == CTL_NONE, leader == CTL_NONE);
+	}
+
+	/* Node 2 accepts the login that node 1 rejects. */
+	reject_password(false);
+	check->nodes[1].server = CTL_NONE;
+	conclude();
+	assert_int_equal(find(FINDING_LOGIN_FAILED)->record.next_action, ACTION_CHECK_REJECTING);
+
+	/* Node 1 can be asked, and speaks for itself. */
+	reject_password(false);
+	add(FINDING_NOT_FOLLOWING, 1, CTL_NONE);
+	conclude();
+	assert_int_equal(find(FINDING_LOGIN_FAILED)->record.next_action, ACTION_NONE);
+	assert_int_equal(find(FINDING_NOT_FOLLOWING)->cause, CTL_NONE);
+}
+
 /* Whether the primary that runs without pg_leader has a new database, as on a rebuilt host. */
 static bool is_rebuilt = false;
 
@@ -820,6 +850,7 @@ main(void)
 		cmocka_unit_test(test_a_granted_stop_is_awaited),
 		cmocka_unit_test(test_a_frozen_server_is_not_given_up),
 		cmocka_unit_test(test_one_node_is_blamed_only_if_others_log_in),
+		cmocka_unit_test(test_other_data_is_not_taken_for_a_wrong_password),
 		cmocka_unit_test(test_a_leave_is_no_outage),
 		cmocka_unit_test(test_the_words_of_released_servers),
 	};
