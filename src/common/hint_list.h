@@ -482,6 +482,9 @@ HINT(HINT_MOUNT_OR_RECOVER,
 "permanently lost, run \"pg_leaderctl recover\" on the remaining node with the newest data."
 HINT(HINT_START_NODES_OR_RECOVER, START_NODES_OR_RECOVER "[--host:  Option -h names another node.|]")
 HINT(HINT_MOUNT_OR_START_NODES, "If the wrong volume is mounted, mount the right one.  " START_NODES_OR_RECOVER)
+HINT(HINT_LIST_OWN_PRIMARY,
+	 "If this node is to stay in its cluster, add that primary to --nodes, on all hosts.  Otherwise start the nodes "
+	 "that are down, and give --secret-file the join file of a node.")
 HINT(HINT_RUN_ON_ALL_HOSTS_OR_NAME_JOIN_FILE,
 	 "If that server is a node, give --secret-file a copy of its join file.  Otherwise run the command on all listed "
 	 "hosts, with the same list and secret, and open their ports to each other.")

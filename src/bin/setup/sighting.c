@@ -26,6 +26,23 @@ name_of(const CtlNode *server)
 	return ctl_address_join(server->server->host, (int) strtol(server->server->port, NULL, 10));
 }
 
+/* Returns the leader that a member's answer names, unless that is a listed host; otherwise NULL. */
+static const char *
+find_unlisted_leader(const Run *run, const CtlNode *server)
+{
+	int			port = server->state == CTL_ANSWERED ? ctl_sql_integer(server->result, "leader_port") : 0;
+
+	if (port == 0 || ctl_sql_is(server->result, "is_promoted") ||
+		ctl_sql_equals(server->result, "node_role", "removed"))
+		return NULL;
+	for (const RunNode *node = run->nodes; node < run->nodes + run->count; node++)
+	{
+		if (node->port == port && ctl_address_is_same(node->host, ctl_sql_text(server->result, "leader_host")))
+			return NULL;
+	}
+	return ctl_address_join(ctl_sql_text(server->result, "leader_host"), port);
+}
+
 /*
  * Returns the primary that an answer shows, or NULL.  One without its lease may have lost its majority.  The word of
  * another member counts only for a leader that is not listed, and so was not asked.  It may still name this very host,
@@ -40,14 +57,7 @@ find_shown_primary(const Run *run, const CtlNode *server)
 		return NULL;
 	if (ctl_sql_is(server->result, "is_promoted"))
 		return ctl_sql_is(server->result, "is_leader") ? name_of(server) : NULL;
-	if (strcmp(name_of(server), run->self->name) == 0 || ctl_sql_equals(server->result, "node_role", "removed"))
-		return NULL;
-	for (const RunNode *node = run->nodes; node < run->nodes + run->count; node++)
-	{
-		if (node->port == port && ctl_address_is_same(node->host, ctl_sql_text(server->result, "leader_host")))
-			return NULL;
-	}
-	return ctl_address_join(ctl_sql_text(server->result, "leader_host"), port);
+	return strcmp(name_of(server), run->self->name) == 0 ? NULL : find_unlisted_leader(run, server);
 }
 
 /* A CtlSettled: has a server answered that it is the primary, and are most of the servers of its cluster? */
@@ -82,7 +92,7 @@ observe_primary(Sighting *seen, const char *primary, const char *cluster_id)
 
 /* Records whether a node that has answered holds the lease. */
 static void
-observe_node(Sighting *seen, const CtlNode *server)
+observe_node(const Run *run, Sighting *seen, const CtlNode *server)
 {
 	const PGresult *status = server->result;
 
@@ -91,6 +101,8 @@ observe_node(Sighting *seen, const CtlNode *server)
 		seen->followed = ctl_address_join(ctl_sql_text(status, "leader_host"), ctl_sql_integer(status, "leader_port"));
 	if (ctl_sql_is(status, "is_leader"))
 		seen->has_leader = true;
+	else if (strcmp(name_of(server), run->self->name) == 0 && find_unlisted_leader(run, server))
+		seen->unlisted = find_unlisted_leader(run, server);
 	else if (ctl_sql_text(status, "voters")[0] != '\0' && !ctl_sql_equals(status, "node_role", "removed"))
 	{
 		seen->leaderless.name = name_of(server);
@@ -134,7 +146,7 @@ try_login(const Run *run, const CtlSetup *setup, const CtlJoinFile *file, const 
 			observe_primary(&seen, primary, ctl_sql_text(server->result, "cluster_id"));
 		if (server->state == CTL_ANSWERED)
 		{
-			observe_node(&seen, server);
+			observe_node(run, &seen, server);
 			simple_string_list_append(&seen.nodes, name_of(server));
 		}
 		seen.refuses_self |= (failure == LOGIN_FAILURE_PASSWORD || failure == LOGIN_FAILURE_ROLE) &&
@@ -251,6 +263,8 @@ ctl_sighting_describe(const Sighting *seen)
 		return psprintf("The node at %s is not the primary.", node->name);
 	if (seen->has_leader)
 		return "A leader has been elected, and is not promoted yet.";
+	if (seen->unlisted)
+		return psprintf("This node follows %s, which is not in option --nodes.", seen->unlisted);
 	return seen->refusal ? seen->refusal : seen->has_busy_server ? "A listed server is not ready for a login." :
 		"No listed host has a node that answers.";
 }

@@ -35,6 +35,8 @@ typedef struct Sighting
 	const Ctl  *roster;			/* the outcome of each login */
 	const char *followed;		/* the leader of a node that has nothing to
 								 * report, as HOST:PORT; or NULL */
+	const char *unlisted;		/* the leader of this host's own node, if the
+								 * list lacks it; or NULL */
 	Leaderless	leaderless;
 	bool		has_leader;		/* some node holds the lease */
 } Sighting;
