@@ -173,4 +173,14 @@ like(
 	qr/^0: .*warning: the change ends the archiving/,
 	'... but a shared value replaces them');
 
+# --- Without a primary
+
+($host) = $cluster->standbys($cluster->wait_for_primary);
+$cluster->stop('immediate', grep { $_ != $host } $cluster->ids);
+config_ok(
+	[qw(set work_mem=6MB --timeout=1)],
+	2,
+	qr/hint: "pg_leaderctl list" shows why there is no primary/,
+	'the error has a hint if servers are down');
+
 done_testing();

@@ -224,8 +224,8 @@ ctl_survey_begin(Ctl *ctl)
 	if (primary)
 		return primary;
 	pg_log_error("no server has reported that it is the primary");
-	if (status == CTL_NO && !has_any_data(ctl))
-		pg_log_error_hint("%s", ctl_hint(HINT_NEEDS_FAILOVER));
+	pg_log_error_hint("%s", ctl_hint(status == CTL_NO && !has_any_data(ctl) ?
+									 HINT_NEEDS_FAILOVER : HINT_SEE_WHY_NO_PRIMARY));
 	exit(status);
 }
 
