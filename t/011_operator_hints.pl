@@ -82,6 +82,15 @@ my $no_target = error(
 	'Make sure that the target is written correctly.  '
 	  . 'If the source is lost, remove the target, which replays all that the standby has.'
 );
+my $unknown_data = error(
+	'node 2 (db2) does not know its own data',
+	'If node 2 (db2) is replaying its WAL, wait for that.  If its data is foreign or incomplete, as its note would '
+	  . 'say, waiting does not help.  To go on without its data, stop it.');
+my $unlisted = error(
+	'This node follows 10.9.0.12:5432, which is not in option --nodes.',
+	'If this node is to stay in its cluster, add that primary to --nodes, on all hosts.  '
+	  . 'Otherwise start the nodes that are down, and give --secret-file the join file of a node.'
+);
 my $no_start = 'Correct the cause, and run the command again.';
 
 # Host 1 prints the output.  A row has a title, the output, the hosts with a star at the keeper, and the result,
@@ -148,6 +157,18 @@ my @rows = (
 		'primary standby *primary', 'stop 0' ],
 	[ 'a command may have to be run elsewhere', error('no', 'Run the command on the host of the leader.'),
 		'*primary standby', 'try on 0 1' ],
+	[ '... such as on a node that has a name', error('newer data', 'Force node 0 (db2) instead.'),
+		'standby standby *standby', 'try on 2 1' ],
+	[ 'the cluster of such a node is joined with its file',
+		error('forced', 'Join the cluster of node 2 (db2) with "pg_leaderctl setup --secret-file=FILE".'),
+		'*standby standby leads', 'run 1 pg_leaderctl setup --secret-file=FILE2' ],
+	[ 'a node that replays is awaited if its data is wanted', $unknown_data, 'standby standby *standby', 'wait 1' ],
+	[ '... and otherwise it is stopped', $unknown_data, 'standby *standby standby', 'stop 2' ],
+	[ 'the primary of a node that is to stay gets listed', $unlisted, 'empty standby *leads', 'list 2' ],
+	[ '... but not that of another cluster', $unlisted, '*stopped foreign leads', 'start 0; start 1; secret 0' ],
+	[ 'what a command needs is left to the findings',
+		error('no primary', 'The command needs pg_leader.failover, and version 0.4 of the extension.'),
+		'*primary standby', '' ],
 	[ 'the truth alone repairs nothing', error('no', 'If it is not needed, empty it.'), 'empty *missing', '' ],
 	[ 'the hint of a server counts', "pg_leaderctl: error: the server refuses: ERROR:  no\nHINT:  Mount it.\n",
 		'*primary missing', 'mount 1' ],

@@ -20,7 +20,7 @@ package PgLeader::Operator::Deeds;
 use strict;
 use warnings;
 
-use List::Util qw(any);
+use List::Util qw(any uniq);
 use PgLeader::Limits;
 use PgLeader::Operator::Topics;
 use PostgreSQL::Test::Utils;
@@ -33,6 +33,7 @@ my %deeds = (
 	'omit'      => \&_omit_option,
 	'try on'    => \&_try_elsewhere,
 	'hand over' => \&_hand_over,
+	'list'      => sub { push @{ $_[0]{listed} }, $_[1]; return },
 	'repeat'    => sub { return },
 	'wait'      => sub { return $_[0]->settle },
 	'secret'    => sub { $_[0]{secret} = $_[0]->_join_file($_[1]); return });
@@ -57,6 +58,13 @@ my %manual_deeds = (
 		my $site = $operator->site;
 
 		unlink $site->disk($host) . substr $path, length $site->HOME;
+		return;
+	},
+	'empty' => sub {
+		my ($operator, $host, $name) = @_;
+
+		$operator->accept_drop($host);
+		truncate $operator->site->disk($host) . "/srv/data/$name", 0;
 		return;
 	},
 	'reload' =>
@@ -207,7 +215,8 @@ sub run
 
 sub run_playbook
 {
-	my ($self, @hosts) = @_;
+	my ($self, @list) = @_;
+	my @hosts   = uniq @list, @{ $self->{listed} // [] };
 	my $site    = $self->{site};
 	my @command = (
 		qw(pg_leaderctl setup),

@@ -103,12 +103,14 @@ sub _former_cluster
 	  map { sort keys %{ $_->{members} // {} } } @{ $case->{hosts} }[@named];
 }
 
-# The host of a node that the hint calls by its ID, if it is in a cluster with this host.
+# The host of a node that the hint calls "2 (db2)", or else only by its ID, if it is in a cluster with this host.
 sub _host_of
 {
-	my ($case, $node) = @_;
+	my ($case, $words) = @_;
+	my ($node, $named) = $words =~ /(\d+)(?: \(db(\d)\))?/;
 	my $hosts = $case->{hosts};
 
+	return $named if defined $named;
 	return grep {
 		($hosts->[$_]{node_id} // -1) == $node
 		  && $hosts->[$_]{members}{ $case->{here} }
@@ -450,6 +452,29 @@ sub _try_on_keeper
 	return map { [ 'try on', $_, $case->{here} ] } _other_keeper($case);
 }
 
+sub _try_on_node
+{
+	my ($case, $node) = @_;
+	return map { [ 'try on', $_, $case->{here} ] } _host_of($case, $node);
+}
+
+sub _join_node
+{
+	my ($case, $node, $command) = @_;
+	my $host = (_host_of($case, $node))[0] // '';
+
+	return [ 'run', $case->{here}, $command =~ s/\bFILE\b/FILE$host/r ];
+}
+
+# Runs a command on the keeper, and another on the other members.
+sub _run_in_turn
+{
+	my ($case, $first, $second) = @_;
+
+	return [ 'run', $case->{keeper}, $first ], map { [ 'run', $_, $second ] }
+	  grep { $_ != $case->{keeper} } _members($case);
+}
+
 sub _name_keeper
 {
 	my ($case) = @_;
@@ -463,6 +488,7 @@ sub _run_each
 }
 
 my $lost   = qr/(?:is|are) (?:permanently )?lost/;
+my $node   = qr/node (\d+(?: \(\w+\))?)/;
 my $quoted = qr/"(pg_leaderctl [^"]*)"/;
 my $run    = qr/(?:first )?(?:run|use) $quoted/;
 my $permit = _do('permit', \&_here, \&_is_locked);
@@ -509,8 +535,14 @@ my @conditions = (
 	qr/if there is one|to add this host to one/          => _any(\&_other_keeper, \&_leads),
 	qr/if "pg_leaderctl list" shows another primary/     => _any(\&_other_keeper, \&_leads),
 	qr/if the primary has left already/                  => _any(\&_former_cluster, \&_has_left),
-	qr/if no leader is elected then/                     => _none(\&_keeper, \&_leads),
+	qr/if no leader is elected(?: then)?/                => _none(\&_keeper, \&_leads),
 	qr/if its commit is waiting for the standbys/        => \&_yes,
+	qr/if $node is replaying its WAL/                    => _any(\&_subjects, \&_is_running),
+	qr/if its data is foreign or incomplete, as .*? say/ => _any(\&_subjects, \&_lacks_own_volume),
+	qr/if that node has lost its majority/               => \&_is_majority_lost,
+	qr/if this server is not a node yet/                 => _none(\&_here, \&_is_node),
+	qr/if this host is a member of that cluster/         => \&_is_spare,
+	qr/if there is no other node/                        => \&_is_alone,
 
 	# What is wanted
 	qr/to (?:recover it, and )?make a new cluster from (?:it|that data(?: instead)?)/ => \&_is_wanted,
@@ -523,7 +555,8 @@ my @conditions = (
 	qr/if this node is really to move/                                   => \&_is_spare,
 	qr/to go on without that cluster/                                    => \&_is_wanted,
 	qr/if that server is meant/                                          => \&_is_wanted,
-	qr/if that standby is not needed/                                    => \&_are_spare,
+	qr/if that standby is not needed|to go on without its data/          => \&_are_spare,
+	qr/if this node is to stay in its cluster/                           => _any(\&_here, \&_is_fellow),
 	qr/if this host takes its place/                                     => \&_maybe,
 	qr/to take the place of that member|to accept that risk/             => \&_yes,
 	qr/to replay everything|to go on without it|to finish it/            => \&_yes,
@@ -553,13 +586,17 @@ my @conditions = (
 	qr/if primary_conninfo has a role of your own|if this node is cut off/        => \&_no,
 	qr/if (?:it|that) is open|if it does(?=,)|if it hangs|if the finding stays/   => \&_no,
 	qr/if a restore has dropped|if an upgrade is under way|if both names mean/    => \&_no,
+	qr/if no backup or other load explains|if it is set|if ssl is on/             => \&_no,
+	qr/if they have them|if it is a member(?=, correct)|if it has only given way/ => \&_no,
+	qr/when it has paused at the target|when no node exposes it any longer/       => \&_no,
 	qr/if "pg_leaderctl leave" has taken their votes|if no load explains/         => \&_no);
 
 my @actions = (
 	# Commands
 	qr/run "pg_leaderctl setup" again/                       => _do('repeat', \&_here),
 	qr/(?:run|repeat) (?:it|the command) (?:again|on all).*/ => _do('repeat', \&_here),
-	qr/run (?:it|the command) on node (\d+)/ => sub { map { [ 'try on', $_, $_[0]{here} ] } _host_of(@_) },
+	qr/run (?:it|the command) on $node/                      => \&_try_on_node,
+	qr/force $node instead/                                  => \&_try_on_node,
 	qr/allow (?:more|at least that much) time.*|try again.*/ => _do('repeat', \&_here),
 	qr/$run on all (?:their|its) hosts/                      => _do('repeat', \&_here),
 	qr/to make (?:this server a|a new) node, (?:run|use) "pg_leaderctl setup"/ => _do('repeat', \&_here),
@@ -581,7 +618,15 @@ my @actions = (
 	qr/$run without --nodes and --secret-file/               => _do('run', \&_here),
 	qr/$run on a node to renew its join file, and copy that/ =>
 	  sub { [ 'run', _keeper(@_), $_[1] ], [ 'secret', _keeper(@_) ] },
-	qr/join the cluster of node \d+ with $quoted/            => _if(\&_is_spare, _do('run', \&_here)),
+	qr/join the cluster of $node with $quoted/               => _if(\&_is_spare, \&_join_node),
+	qr/$run on the primary, and then $quoted on each other node/ => \&_run_in_turn,
+	qr/$run on the primary(?: first)?(?=,|$)/                => _do('run', \&_keeper),
+	qr/$quoted with a node's join file sets up a node, .*/   => _if(\&_is_spare, _do('run', \&_here)),
+	qr/$run when the other nodes vote again/                 => _do('run', \&_keeper),
+	qr/$run on a node with data first, or .* for this one/   => _do('run', \&_keeper),
+	qr/$run on its host, which (?:tells|moves) .*/           => _do('run', \&_subjects),
+	qr/$quoted ends the cluster/                             => _do('run', \&_here),
+	qr/resume it instead/                                    => sub { [ 'run', _here(@_), 'pg_leaderctl resume' ] },
 	qr/$run there if it is a standby too/                    => _do('run', \&_subjects, \&_is_standby),
 	qr/(?:correct its password file: )?$run (?:here|on db(\d)|on its host), with another node's join file/ =>
 	  sub { _run_with_other_file($_[0], $_[2] // (_subjects($_[0]))[0], $_[1]) },
@@ -604,6 +649,7 @@ my @actions = (
 	qr/(?:accept that|end their sharing) with (--yes)/     => _do('add', \&_here),
 	qr/first let this standby stream, pause any failover, and begin with the primary/ => \&_move_from_cluster,
 	qr/add the same options with the values that .*/       => sub { [ 'add', _here(@_), '--set=archive_mode=on' ] },
+	qr/add that primary to --nodes, on all hosts/          => _do('list', \&_subjects, \&_leads),
 	qr/name it with -h and -p/                             => \&_name_keeper,
 	qr/give --secret-file the join file of a node/         => _do('secret', \&_keeper),
 	qr/leave out (--[-\w]+)(?: here)?/                     => _do('omit', \&_here),
@@ -618,11 +664,13 @@ my @actions = (
 	# Servers
 	qr/start its server(?:, with .* on its host)?/         => _do('start', \&_subjects, \&_is_down),
 	qr/start it, or check the host.*/                      => _do('start', \&_subjects, \&_is_down),
+	qr/start the nodes that are down(?=, and give)/        => _do('start', \&_all, \&_is_down_node),
+	qr/start a node that can lead/                         => _do('start', \&_all, \&_is_down_node),
 	qr/start the (?:servers|nodes) that are down.*/        => _do('start', \&_all, \&_is_down_node),
 	qr/start the other nodes; .* shows what they lack/     => \&_start_awaited_nodes,
 	qr/bring the other voters back|start enough nodes to elect one|bring back enough standbys.*/ =>
 	  _do('start', \&_all, \&_is_down_node),
-	qr/(?:first start, replace or remove|start or repair) the nodes that are (?:down|not ready first)/ =>
+	qr/(?:first start(?:, replace)? or remove|start or repair) the nodes that are (?:down|not ready first)/ =>
 	  _do('start', \&_all, \&_is_down_node),
 	qr/bring that node back/                               => _do('start', \&_subjects, \&_is_down),
 	qr/let this node run until it has archived them/       => _do('start', \&_here, \&_is_down),
@@ -640,7 +688,7 @@ my @actions = (
 	qr/stop one of them with "[^"]*"/                                => _do('stop', \&_all, \&_is_copy),
 	qr/stop (?:that server|its server permanently)/                  => _do('stop', \&_subjects, \&_is_running),
 	qr/(?:you can also )?stop this (?:standby|server)(?: first)?/    => _do('stop', \&_here, \&_is_running),
-	qr/stop (?:it first|the program that has it)/                    => _do('stop', \&_here, \&_is_running),
+	qr/stop (?:it first|the program that has it|whatever has started it)/ => _do('stop', \&_here, \&_is_running),
 	qr/stop all its nodes/                                           => _do('stop', \&_other_nodes, \&_is_stranger),
 	qr/stop it(?!, and run)|stop its server(?=, and $run there)/     => sub { _do('stop', \&_subjects)->($_[0]) },
 	qr/stop (?:its server|the server|it|any server that uses it)/    => _do('stop', \&_here),
@@ -656,6 +704,7 @@ my @actions = (
 	qr/set a recovery target, such as recovery_target_time/  => _do('set a target', \&_here),
 	qr/set recovery_target to "(immediate)" instead/         => _do('set a target', \&_here),
 	qr/make sure that the target is written correctly/       => _do('set a target', \&_here, \&_has_future_target),
+	qr/empty the file (recovery\.signal), and set restore_command/ => _do('empty', \&_here),
 	qr/put the target into the files/                        => \&_nothing,
 	qr/start the source of this standby, remove the delay, and restart the standby/ =>
 	  _if(_any(\&_former_cluster, \&_may_have_data), _do('start', \&_former_cluster, \&_is_down),
@@ -677,10 +726,12 @@ my @actions = (
 	qr/mount (?:it|the volume with its data|its volume)/    => _do('mount', \&_subjects, \&_is_missing),
 	qr/mount the right one/                                 => _do('mount', \&_here),
 	qr/remove "([^"]*pledge)" on each host/                 => _do('remove', \&_all),
+	qr/correct the file or the setting that the error names, .*/ => _do('permit', \&_subjects, \&_is_locked),
 	qr/move the directory's contents away/                  => _remove(\&_here, 'data'),
 	qr/mount that volume/                                   => _do('mount', \&_here),
 	qr/mount them/                                          => _do('mount', \&_all, \&_hides_rows),
 	qr/correct (?:the cause|that(?=,))/                     => _if(\&_is_access_denied, $permit),
+	qr/see the kernel's log for a fault of that volume, repair it/ => \&_nothing,
 	qr/give the server's user access to it.*/               => $permit,
 	qr/let the server's user write there/                   => $permit,
 	qr/the server's user must be able to write .*/          => $permit,
@@ -707,7 +758,15 @@ my @actions = (
 		qr/confirm on the host of \S+ that it has moved to that address|leave that option out/,
 		qr/beginning with the primary|correct pg_leader\.http_address, or free the port/,
 		qr/compare this node's data with the primary's/,
-		qr/node \d+(?: \(\w+\))? still leads|pg_leader_peers\.rank shows .*/,
+		qr/$node still leads|pg_leader_peers\.rank shows .*|the column "note" of pg_leader_status says why/,
+		qr/a server with another cluster's data rejects the login too; .*|waiting does not help/,
+		qr/the command needs pg_leader\.failover, .*|a witness, or a node that is down, has to be restarted .*/,
+		qr/one that has another password needs .*|"pg_leaderctl reinit" leaves other files where they are/,
+		qr/keep the clients away from this server, and follow the remedy that is shown there/,
+		qr/correct what the other findings of that node name|check (?:the column "note"|pg_leader_nodes|"status").*/,
+		qr/the request was not carried out|add voters first/,
+		qr/save the commits that only the others have, .*|it keeps WAL for nodes that do not stream, .*/,
+		qr/so that it loads the installed version|interrupting systemctl .*|end the pause yourself only if .*/,
 		qr/the former file is kept as .*|keep the former data directory until .*|override any that must not apply .*/,
 		qr/have a service of the host start it|option --unit names a systemd unit/,
 		qr/check that the join file is that of the right cluster/,
@@ -727,7 +786,7 @@ my @actions = (
 		qr/its note and its server log say .*|the server log (?:has more|names the process)/,
 		qr/do what the finding says, if anything|remove the cause\b.*|if the node does not return, see .*/,
 		qr/(?:they may have a leader, so )?do not force a new cluster .*|another one may be the primary by now/,
-		qr/the cluster is paused and has no leader|no further node is restarted|the server keeps its data/,
+		qr/the cluster is paused(?: and has no leader)?|no further node is restarted|the server keeps its data/,
 		qr/an unconfirmed change expires .*|after a change of settings, .*|a worker restarts after a second/,
 		qr/another transaction has changed the role|end it|it tries again at its next start|line numbers count .*/,
 		qr/keep this node until the segments are archived|a standby that joins drops its own/,
@@ -738,7 +797,20 @@ my @actions = (
 
 	# What names no command, and so needs another finding that does
 	map({ $_ => \&_nothing }
-		qr/replace it|remove it$|lower min_copies|discard any commits that only they have, and force a new cluster/),
+		qr/replace it|remove it$|lower min_copies|discard any commits that only they have, and force a new cluster/,
+		qr/name the servers of one cluster(?: only)?|name an address that leads to that node .*|force it instead/,
+		qr/decide whose data to keep, .*|remove the nodes that are gone with .*|make it a replica with .*/,
+		qr/check the (?:certificates of both nodes|TLS parameters)\b.*|check this client's .*/,
+		qr/give all nodes the same (?:value, and restart them|options for TLS)|raise pg_leader\.priority.*/,
+		qr/stop the named node if it cannot write its state file|fix archive_command or archive_library, .*/,
+		qr/move them out of that directory, and then archive them .*/),
+
+	# What a busy machine causes, and ends by itself
+	map({ $_ => _do('wait', \&_here) }
+		qr/find out what slows that disk down|a failover needs about \d+ syncs in a row/,
+		qr/look for a volume (?:or a name server )?that does not respond, .*|reduce the load, or make a switchover/,
+		qr/set pg_leader\.max_replay_lag|end the (?:sessions that delay the shutdown|queries that hold)\b.*/,
+		qr/call the function again at once, in the same session|find their cause in the logs of the former .*/),
 
 	# Alternatives for faults that no episode has.  The hosts are up, and have no firewall.
 	map({ $_ => \&_nothing }
@@ -747,6 +819,7 @@ my @actions = (
 		qr/connect as a member of pg_monitor|name (?:a node|a superuser|the servers of all nodes)\b[^,]*/,
 		qr/run the command as that user, or as root|options --sslrootcert, .*|undo the change, .*/,
 		qr/give this (?:host another port|node another name) .*|choose another one with --\S+/,
+		qr/name it with -D or --cluster|name another directory with -D|name its data directory with -D, .*/,
 		qr/remove the link|move it (?:out of the volume|away from the database)|create or mount it on this host/,
 		qr/repair the archive(?: or restore_command, .*)?|free space on it|correct its pg_leader\.node_id/));
 #>>>
