@@ -92,7 +92,11 @@ is_fork_concealed(const JoinHistory *own, const JoinHistory *of_primary)
 
 	for (uint64 begin = 0; history_next_line(&history, &line); begin = line.end)
 	{
-		if (line.is_valid && line.end < begin && switch_point(own->text, line.timeline) != line.end)
+		/* A backup without its WAL has no history file. */
+		bool		is_descendant = own->text[0] == '\0' ? own->timeline > line.timeline :
+		switch_point(own->text, line.timeline) == line.end;
+
+		if (line.is_valid && line.end < begin && !is_descendant)
 			return true;
 	}
 	return false;

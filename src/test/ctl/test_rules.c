@@ -117,6 +117,7 @@ test_history_that_conceals_the_fork_is_refused(void **state)
 	assert_int_equal(ctl_join_rules_former_node(&facts), JOIN_FORMER_CLUSTER);
 	assert_int_equal(ctl_join_rules_fork(&facts.own, &facts.of_primary), 0);
 	facts.own.timeline = 3;
+	assert_int_equal(ctl_join_rules_fork(&facts.own, &facts.of_primary), 0x900);
 	facts.own.text = "1\t0/800\n2\t0/700\n";
 	assert_int_equal(ctl_join_rules_former_node(&facts), JOIN_ALLOWED);
 	assert_int_equal(ctl_join_rules_fork(&facts.own, &facts.of_primary), 0x900);
