@@ -138,7 +138,8 @@ TimeLineID
 timelines_abandon_unjoined(TimeLineID target)
 {
 	TimeLineID	reached;
-	XLogSegNo	segment = GetXLogReplayRecPtr(&reached) / wal_segment_size;
+	XLogRecPtr	replayed = GetXLogReplayRecPtr(&reached);
+	XLogRecPtr	begin = InvalidXLogRecPtr;
 	TimeLineID	joined;
 
 	if (reached >= target)
@@ -149,18 +150,23 @@ timelines_abandon_unjoined(TimeLineID target)
 	if (joined == 0)
 		return reached;
 
-	/* A timeline is joined before its first record has arrived whole. */
-	reached = Min(Max(reached, joined), target);
+	/*
+	 * A timeline is joined before its first record has arrived whole.  But a
+	 * backup may have that record from a server whose WAL went further.
+	 */
+	joined = Min(joined, target);
+	if (joined > reached && timelines_include(joined, reached, replayed, &begin) && begin <= replayed)
+		reached = joined;
 
 	/*
 	 * The promotion reads the last record again, and would prefer a later
 	 * timeline's file, which may end before that record.
 	 */
-	for (TimeLineID timeline = reached + 1; timeline <= target; timeline++)
+	for (TimeLineID timeline = Max(reached, joined) + 1; timeline <= target; timeline++)
 	{
 		char		path[MAXPGPATH];
 
-		XLogFilePath(path, timeline, segment, wal_segment_size);
+		XLogFilePath(path, timeline, replayed / wal_segment_size, wal_segment_size);
 		if (access(path, F_OK) == 0 || errno != ENOENT)
 			(void) durable_unlink(path, FATAL);
 	}

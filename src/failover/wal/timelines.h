@@ -53,7 +53,7 @@ extern void timelines_clean(void);
 
 /*
  * For the startup process, when replay has ended.  Returns the latest timeline, up to "target", that the data has
- * reached or joined.  Removes the segment that the walreceiver has begun to receive again for a later one.
+ * reached.  Removes the segment that the walreceiver has begun to receive again for a later one.
  */
 extern TimeLineID timelines_abandon_unjoined(TimeLineID target);
 

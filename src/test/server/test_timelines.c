@@ -360,6 +360,9 @@ test_unjoined_timelines_are_abandoned(void **state)
 
 	/* A joined timeline may have no whole record to replay yet. */
 	timelines_join(6);
+	files_write_history(6, "5\t0/3000130\tbeyond the end of this WAL\n");
+	assert_int_equal(timelines_abandon_unjoined(6), 5);
+	files_write_history(6, "5\t0/3000128\tat its end\n");
 	assert_int_equal(timelines_abandon_unjoined(5), 5);
 	assert_int_equal(timelines_abandon_unjoined(8), 6);
 	assert_true(is_there("000000050000000000000003") && is_there("000000060000000000000003"));
