@@ -121,7 +121,6 @@ sub goes_on_without_ok
 {
 	my ($lost, $abandoned, $row, $about) = @_;
 
-	$database->start($witness);
 	$database->ask_primary("INSERT INTO written VALUES ($row)");
 	my $elected = $database->wait_for_primary(not => $witness);
 	my ($newest) =
@@ -138,24 +137,39 @@ sub goes_on_without_ok
 	return;
 }
 
-$primary = $database->wait_for_primary(not => $witness);
-$database->wait_for_standbys($primary);
-my ($successor) = grep { $_ != $witness } $database->others($primary);
-$database->stop('fast', $witness);
-$database->ask_primary('INSERT INTO written VALUES (2)');
+# Returns the lost primary, whose timeline forks beyond the WAL of the others, and the node that has voted for it.
+sub lose_primary_ahead
+{
+	my $lost = $database->wait_for_primary(not => $witness);
 
-# The primary has WAL of its own when it is elected again.
-$receiver =
-  $database->value($successor, 'SELECT pid FROM pg_stat_wal_receiver');
-PgLeader::Process::suspend($receiver);
-$database->ask($primary, 'CHECKPOINT');
-$database->power_off($primary);
-kill 'TERM', $receiver;
-kill 'CONT', $receiver;
-promote_and_lose($primary);
-goes_on_without_ok(
-	$primary, hand_over_history($primary, $successor),
-	3,        'a standby that has not reached the fork');
+	$database->wait_for_standbys($lost);
+	my ($voter) = grep { $_ != $witness } $database->others($lost);
+	$database->stop('fast', $witness);
+
+	my $pid =
+	  $database->value($voter, 'SELECT pid FROM pg_stat_wal_receiver');
+	PgLeader::Process::suspend($pid);
+	$database->ask($lost, 'CHECKPOINT');
+	$database->power_off($lost);
+	kill 'TERM', $pid;
+	kill 'CONT', $pid;
+	promote_and_lose($lost);
+	return ($lost, $voter);
+}
+
+($primary, my $successor) = lose_primary_ahead();
+my $abandoned = hand_over_history($primary, $successor);
+$database->start($witness);
+goes_on_without_ok($primary, $abandoned, 2,
+	'a standby that has not reached the fork');
+
+# A follower that has not reached the fork either asks only for a timeline that the leader has.
+($primary, $successor) = lose_primary_ahead();
+$database->stop('fast', $successor);
+$database->start($witness);
+$abandoned = hand_over_history($primary, $witness);
+$database->start($successor);
+goes_on_without_ok($primary, $abandoned, 3, 'the leader of such a standby');
 
 # A former primary has nothing to replay after its shutdown checkpoint, where the next timeline forks.
 $primary = $database->wait_for_primary(not => $witness);
@@ -165,8 +179,8 @@ $database->start($witness);
 promote_and_lose($successor);
 $database->stop('fast', $witness);
 $database->start($primary);
-$from = $database->log_size($primary);
-my $abandoned = hand_over_history($successor, $primary);
+$from      = $database->log_size($primary);
+$abandoned = hand_over_history($successor, $primary);
 
 # It has just begun to receive the segment of the fork again.
 my ($forked) = sort glob sprintf '%s/pg_wal/%08X????????????????',
@@ -174,6 +188,7 @@ my ($forked) = sort glob sprintf '%s/pg_wal/%08X????????????????',
 append_to_file(
 	$database->node($primary)->data_dir . '/pg_wal/' . basename($forked),
 	"\0" x -s $forked);
+$database->start($witness);
 goes_on_without_ok($successor, $abandoned, 4,
 	'a standby that is at the fork');
 like_now(

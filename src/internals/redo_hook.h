@@ -66,8 +66,8 @@ extern void redo_hook_at_start(RecoveryCallback callback);
 extern void redo_hook_at_end(RecoveryCallback callback);
 
 /*
- * For such a callback: these get and set the timeline at which recovery aims.  A promotion names that one as the parent
- * of its own, whether or not replay has reached it.
+ * For the startup process: these get and set the timeline at which recovery aims.  A promotion names that one as the
+ * parent of its own, whether or not replay has reached it.  Only such a callback may set it.
  */
 extern TimeLineID redo_hook_target_timeline(void);
 extern void redo_hook_set_target_timeline(TimeLineID timeline);

@@ -31,6 +31,7 @@ failover_state_init(FailoverState *state)
 	pg_atomic_init_u64(&state->incomplete_begin, 0);
 	pg_atomic_init_u64(&state->incomplete_end, 0);
 	pg_atomic_init_u32(&state->unjoined_timeline, 0);
+	pg_atomic_init_u32(&state->target_timeline, 0);
 	pg_atomic_init_u32(&state->is_consistent, 0);
 	pg_atomic_init_u64(&state->without_quorum, 0);
 	pg_atomic_init_u32(&state->probe_port, 0);

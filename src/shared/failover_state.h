@@ -16,6 +16,7 @@
  *	leaving				failover worker, and the walreceiver when it has left
  *	taken				walreceiver			ticker
  *	unjoined_timeline	walreceiver			ticker
+ *	target_timeline		startup process		walreceiver
  *	is_consistent		failover worker		ticker, walreceiver
  *	without_quorum		ticker				any
  *	stranding			failover worker		backends
@@ -171,6 +172,9 @@ typedef struct FailoverState
 	 * that timeline on are provisional.
 	 */
 	pg_atomic_uint32 unjoined_timeline;
+
+	/* The timeline at which recovery aims, or 0 if it is not known yet. */
+	pg_atomic_uint32 target_timeline;
 
 	/* Set to 1 once recovery has made the data consistent; see position.h. */
 	pg_atomic_uint32 is_consistent;

@@ -44,6 +44,7 @@
 #include "failover/shared_config/config_files.h"
 #include "failover/shared_config/config_start.h"
 #include "failover/slots/slots.h"
+#include "failover/stream/divergence.h"
 #include "failover/stream/stream.h"
 #include "failover/vacuum/kept_statistics.h"
 #include "failover/wal/timelines.h"
@@ -303,6 +304,7 @@ startup_install(MemberReader read_members)
 	server_settings_install(&read_members()->membership);
 	standby_signal_install();
 	stream_install();
+	divergence_install();
 	archive_install();
 	promote_install();
 	write_gate_install();

@@ -4,7 +4,7 @@
  *		Finds and reports that a standby cannot follow its leader, because their WAL has diverged or the
  *		leader has removed WAL.
  *
- * Runs in the walreceiver.
+ * Runs in the walreceiver; publish_target(), in the startup process.
  *
  *-------------------------------------------------------------------------
  */
@@ -19,6 +19,9 @@
 #include "failover/wal/consistency.h"
 #include "failover/wal/timelines.h"
 #include "guc_values.h"
+#include "internals/log_hook.h"
+#include "internals/redo_hook.h"
+#include "miscadmin.h"
 #include "port/clock.h"
 #include "shared/shared_state.h"
 
@@ -119,10 +122,38 @@ report_abandoned_timeline(int32 sender, TimeLineID sender_timeline, TimeLineID w
 	await_other_leader(sender, PG_UINT64_MAX);
 }
 
+/* Recovery writes to the log whenever it has chosen another timeline. */
+static void
+publish_target(const ErrorData *message)
+{
+	if (AmStartupProcess())
+		pg_atomic_write_u32(&shared_state->failover.target_timeline, redo_hook_target_timeline());
+}
+
+void
+divergence_install(void)
+{
+	log_hook_add_observer(publish_target);
+}
+
+/*
+ * Returns the timeline that the sender has to continue.  Until replay has reached the fork of the timeline at which it
+ * aims, recovery asks for an ancestor.  The aim counts only if a restart would give it up.
+ */
+static TimeLineID
+needed_timeline(TimeLineID wanted)
+{
+	TimeLineID	target = pg_atomic_read_u32(&shared_state->failover.target_timeline);
+	TimeLineID	joined = target > wanted ? timelines_joined() : 0;
+
+	return joined != 0 && target > joined ? target : wanted;
+}
+
 void
 divergence_check(int32 sender, TimeLineID sender_timeline, TimeLineID wanted,
 				 TimeLineID replayed_timeline, XLogRecPtr replayed)
 {
+	TimeLineID	needed = needed_timeline(wanted);
 	TimeLineID	awaited_timeline;
 	XLogRecPtr	awaited = consistency_awaited(&awaited_timeline);
 
@@ -140,9 +171,9 @@ divergence_check(int32 sender, TimeLineID sender_timeline, TimeLineID wanted,
 	if (lifecycle_read().receiver.rejoin_need == REJOIN_DIVERGED)
 		need_rejoin(REJOIN_NOT_NEEDED);
 	failover_note_set(NOTE_STANDBY, "");
-	if (wanted < sender_timeline &&
-		!timelines_include(sender_timeline, wanted, InvalidXLogRecPtr, NULL))
-		report_abandoned_timeline(sender, sender_timeline, wanted);
+	if (needed < sender_timeline &&
+		!timelines_include(sender_timeline, needed, InvalidXLogRecPtr, NULL))
+		report_abandoned_timeline(sender, sender_timeline, needed);
 	LIFECYCLE_SET(receiver.awaits_abandoned, false);
 }
 

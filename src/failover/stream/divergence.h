@@ -13,6 +13,9 @@
 
 #include "access/xlogdefs.h"
 
+/* Lets the startup process publish the timeline at which it aims.  For the postmaster. */
+extern void divergence_install(void);
+
 /*
  * Checks, before a stream of the "wanted" timeline begins, that the sender's timeline continues the WAL that
  * this server has replayed.  If it does not, this reports the problem, waits until another node leads, and

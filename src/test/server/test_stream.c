@@ -220,6 +220,23 @@ test_timeline_that_nobody_continues(void **state)
 	assert_int_equal(streams_started, 1);
 }
 
+static void
+test_abandoned_timeline_before_its_fork(void **state)
+{
+	connect_with("");
+	meanwhile = elect_other;
+	files_write_history(TERM - 1, "5\t0/3000000\t\n");
+	pg_atomic_write_u32(&shared_state->failover.target_timeline, TERM - 1);
+	timelines_join(5);
+	ASSERT_ERROR(start_stream(5), "node 1 is no longer the leader");
+	assert_int_equal(shared_state->lifecycle.receiver.awaits_abandoned, 1);
+
+	/* A restart would keep a timeline that is joined. */
+	timelines_join(TERM - 1);
+	start_stream(5);
+	assert_int_equal(streams_started, 1);
+}
+
 /* ----------
  * WAL that the leader has no more
  * ----------
@@ -432,6 +449,7 @@ main(void)
 		TEST(test_other_messages_pass),
 		TEST(test_diverged_data),
 		TEST(test_timeline_that_nobody_continues),
+		TEST(test_abandoned_timeline_before_its_fork),
 		TEST(test_leader_lacks_wal),
 		TEST(test_leader_lacks_wal_during_promotion),
 		TEST(test_other_complaints),
