@@ -103,6 +103,10 @@ isnt(
 	slurp_file($site->path(3, '$PGDATA.pg_leader/secret')),
 	slurp_file($site->path(0, '$PGDATA.pg_leader/secret')),
 	'... with another secret');
+$site->value(3, 'ALTER SYSTEM RESET archive_mode');
+$site->run([3], "server stop\nserver start");
+is($site->value(3, 'SHOW archive_mode'),
+	'off', '... which does not archive without its own setting either');
 
 # The host is now the only member of a cluster.
 $site->run([3], 'server stop');

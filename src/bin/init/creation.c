@@ -12,11 +12,13 @@
 #include "bin/lib/files.h"
 #include "bin/lib/hex.h"
 #include "bin/lib/steps.h"
+#include "bin/lib/wait.h"
 #include "bin/node/name.h"
 #include "bin/node/new_data.h"
 #include "bin/node/patroni.h"
 #include "bin/node/secret_move.h"
 #include "bin/node/setup.h"
+#include "bin/output/json.h"
 #include "bin/output/result.h"
 #include "bin/output/say.h"
 #include "bin/server/access.h"
@@ -25,6 +27,9 @@
 #include "bin/server/superuser.h"
 
 #define CREATING_MESSAGE	"creating the cluster, with node %d at %s"
+
+/* How long the command waits for the node to apply a change of the shared configuration. */
+#define SHARING_LIMIT_US	(30 * US_PER_S)
 
 /*
  * Fills in the password, the secret and the cluster name of the file with which other nodes will join the new
@@ -147,6 +152,55 @@ ctl_creation_prepare_for_joins(const CtlSetup *setup, PGconn *connection, bool h
 		ctl_sql(connection, *statement, NULL);
 }
 
+/* Returns the values of --set that separate a copy from its original, and differ from shared ones, as JSON; or NULL. */
+static const char *
+find_separations(const CtlSetup *setup, PGconn *connection)
+{
+	PQExpBuffer json = createPQExpBuffer();
+
+	ctl_json_open(json, '{');
+	for (const SimpleStringListCell *cell = setup->options->settings.head; cell; cell = cell->next)
+	{
+		const char *name = pnstrdup(cell->val, strcspn(cell->val, "="));
+		const char *value = ctl_setup_given(setup, name);
+
+		if (!ctl_setup_separates(name, value) ||
+			PQntuples(ctl_sql(connection, CTL_SQL(differing_shared_setting), name, value, NULL)) == 0)
+			continue;
+		ctl_say("the shared value of %s becomes '%s'", name, value);
+		ctl_json_key(json, name);
+		ctl_json_text(json, value);
+	}
+	return json->len > 1 ? psprintf("%s}", json->data) : NULL;
+}
+
+/*
+ * Replaces the original's shared values, which would otherwise return with an ALTER SYSTEM RESET.  The node's own
+ * values have been in force since its first start, and stay, so an interruption or an undone change does no harm.
+ */
+static void
+share_separations(const CtlSetup *setup, PGconn *connection)
+{
+	const char *changes = find_separations(setup, connection);
+	CtlWait		wait;
+
+	if (!changes)
+		return;
+	ctl_result_mark_changed();
+	if (!ctl_sql_try(connection, CTL_SQL(alter_shared_settings), changes, NULL))
+	{
+		pg_log_warning("could not change the shared configuration: %s", ctl_answer_error(connection));
+		pg_log_warning_detail("Only this node's own values keep the new cluster apart from the original, so they must "
+							  "not be removed.");
+		return;
+	}
+
+	/* A restart before this would bring the former file back. */
+	wait = ctl_wait_begin_optional(SHARING_LIMIT_US);
+	while (PQntuples(ctl_sql(connection, CTL_SQL(shared_settings_in_force), NULL)) == 0 && ctl_wait_for(&wait, NULL))
+		;
+}
+
 void
 ctl_creation_finish(const CtlSetup *setup, PGconn *connection, bool has_new_password, bool keeps_name)
 {
@@ -156,6 +210,8 @@ ctl_creation_finish(const CtlSetup *setup, PGconn *connection, bool has_new_pass
 
 	if (ctl_sql_is(status, "is_primary"))
 		ctl_creation_prepare_for_joins(setup, connection, has_new_password);
+	if (ctl_sql_is(status, "is_primary") && setup->options->force)
+		share_separations(setup, connection);
 	ctl_patroni_drop_slots(connection, ctl_file_read(unused, NULL));
 	ctl_file_remove(unused);
 	ctl_setup_end(setup, connection);

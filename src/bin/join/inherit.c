@@ -267,8 +267,8 @@ take_shared_settings(const CtlSetup *setup, const CtlPrimary *primary, CtlEditor
 }
 
 /*
- * Copies the settings by which the primary of a drill keeps away from production.  The shared configuration of a drill,
- * and the files of a backup, still have production's values.
+ * Copies the settings by which the primary of a drill keeps away from production.  The files of a backup or of a standby
+ * still have production's values, and so has the shared configuration until "recover" has ended.
  */
 static void
 take_separations(const CtlSetup *setup, const CtlPrimary *primary, CtlEditor *editor)
@@ -279,12 +279,11 @@ take_separations(const CtlSetup *setup, const CtlPrimary *primary, CtlEditor *ed
 	{
 		const char *name = PQgetvalue(primary->configuration, row, 1);
 		const char *value = PQgetvalue(primary->configuration, row, 2);
-		const char *shared = ctl_editor_get_shared(editor, name);
-		bool		overrides_shared = shared && strcmp(shared, value) != 0;
+		bool		is_shared = ctl_editor_get_shared(editor, name) != NULL;
 
 		if (!is_of_kind(primary, row, "setting") || !ctl_setup_separates(name, value) || ctl_setup_given(setup, name))
 			continue;
-		if ((overrides_shared || is_backup) && strcmp(ctl_editor_get(editor, name, ""), value) != 0)
+		if ((is_shared || is_backup) && strcmp(ctl_editor_get(editor, name, ""), value) != 0)
 		{
 			ctl_say("this node gets the primary's setting %s = '%s'", name, value);
 			ctl_editor_set(editor, name, value);

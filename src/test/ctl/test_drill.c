@@ -49,6 +49,8 @@ test_node_of_a_drill_keeps_away_from_production(void **state)
 			 "done: <on>", "create data/backup_label", "value=always"),
 		CASE("a standby does not archive if the primary overrides the shared value",
 			 "done: *<off>", "shared=on"),
+		CASE("nor if it has itself overridden the value that the primary shares",
+			 "done: *<off>", "shared=off", "create data/postgresql.auto.conf with text archive_mode = on\n"),
 		CASE("a shared value that the primary has too needs no copy",
 			 "done: <off>", "shared=off")
 	};

@@ -651,6 +651,9 @@ ctl_http_move_to_host(CtlSetup *setup)
 {
 }
 
+#define SEPARATED(rows) \
+	"--set=archive_mode=off", "answer is_primary with is_primary=t", \
+	"answer differing_shared_setting with " rows, "answer shared_settings_in_force with a row"
 #define HARMLESS_COPY	"any server=running", "remove data/standby.signal", "configure archive_mode = off"
 
 static void
@@ -668,6 +671,14 @@ test_backup_does_not_harm_its_cluster(void **state)
 		CASE("a backup is recovered, restarted, and then made a cluster",
 			 "done: *<start*recovery has ended*<hold*<start*<creation", "expect no file data/" RECOVERY_FILE,
 			 "expect no file node/" CREATING_FILE),
+		CASE("a value that separates a drill replaces the shared one",
+			 "done: *<creation*<sent alter_shared_settings({\"archive_mode\":\"off\"})", SEPARATED("a row")),
+		CASE("it is not shared if no other value is",
+			 "done: ", SEPARATED("no rows"), "expect no output alter_shared_settings"),
+		CASE("nor is any other value",
+			 "done: ", SEPARATED("a row"), "--set=work_mem=5MB", "expect no output alter_shared_settings"),
+		CASE("a failure to share it is reported",
+			 "done: *could not change the shared", SEPARATED("a row"), "answer alter_shared_settings with an error"),
 		CASE("a standby with a target is recovered like a backup",
 			 "done: *standby to its target*recovery has ended*<creation", "remove data/recovery.signal",
 			 "configure recovery_target = immediate", "--yes", "expect no file data/standby.signal"),
