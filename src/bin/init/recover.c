@@ -20,8 +20,10 @@
 #include "bin/lib/presence.h"
 #include "bin/lib/steps.h"
 #include "bin/node/forked_wal.h"
+#include "bin/node/found_data.h"
 #include "bin/node/held_replay.h"
 #include "bin/node/host_facts.h"
+#include "bin/node/new_data.h"
 #include "bin/node/patroni.h"
 #include "bin/node/restore_command.h"
 #include "bin/node/setup.h"
@@ -196,6 +198,13 @@ is_unused(const CtlLocal *local)
 		ctl_forked_wal_ending(ctl_local_data_file(local, "pg_wal"), &control).last_transaction_us == 0;
 }
 
+/* Is the data that of a plain primary, and not the new database of an interrupted "init"? */
+static bool
+is_found_database(const CtlLocal *local)
+{
+	return ctl_found_is_plain_primary(local) && !ctl_new_data_is_fresh(local);
+}
+
 static bool
 say_if_behind(bool is_behind)
 {
@@ -243,6 +252,7 @@ ctl_recover_choose_replay(const CtlSetup *setup, CtlRecoveryStage stage)
 {
 	const CtlLocal *local = setup->local;
 	StandbyRecovery how = ctl_held_replay_check_force(setup);
+	bool		is_of_node;
 
 	if (stage != RECOVERY_NONE || how != STANDBY_NOT_RECOVERED)
 		return how;
@@ -253,10 +263,10 @@ ctl_recover_choose_replay(const CtlSetup *setup, CtlRecoveryStage stage)
 	 */
 	if (is_restored_backup(setup) && lacks_wal(setup))
 		return STANDBY_TO_END;
-	if (!is_plain_data_of_node(local))
-		return how;
-	if (is_unused(local))
+	is_of_node = is_plain_data_of_node(local);
+	if ((is_of_node && is_unused(local)) ||
+		(setup->command == COMMAND_RECOVER && (is_of_node || is_found_database(local)) && ctl_found_is_unused(local)))
 		ctl_fail(psprintf("the database in \"%s\" has never been used", local->data_directory), NULL,
 				 ctl_hint(HINT_MOUNT_OR_RESTORE));
-	return STANDBY_TO_END;
+	return is_of_node ? STANDBY_TO_END : how;
 }

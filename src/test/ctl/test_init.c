@@ -911,6 +911,13 @@ test_data_from_before_the_setup_is_recovered(void **state)
 		 */
 		CASE("a database that has never been used does not replace the node's data",
 			 "refused: *has never been used", AS_INITDB_LEFT, "no --dry-run"),
+		CASE("nor does one that runs",
+			 "refused: *has never been used", RUNNING, STATE "in production", "answer user_objects with no rows"),
+		CASE("nor is one recovered that runs on a host without a node",
+			 "refused: *has never been used", RUNNING, STATE "in production", "answer user_objects with no rows",
+			 "configure pg_leader.node_id = -1"),
+		CASE("a running database with an object of a user is recovered",
+			 RECOVERED, RUNNING, STATE "in production", "answer user_objects with a row"),
 		CASE("a database with a single object of a user is recovered",
 			 RECOVERED, "Latest checkpoint's NextOID=16385"),
 		CASE("a database that was not shut down may have objects that only its WAL shows",
