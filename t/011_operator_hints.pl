@@ -57,6 +57,11 @@ my $streams = error(
 	'Stop that server, or run "pg_leaderctl recover" there if it is a standby too.  '
 	  . 'For a planned move, allow enough time with --timeout=SECS, and stop that server while the command waits.  '
 	  . 'For a drill, stop this standby first.');
+my $harms = error(
+	'server 10.9.0.10:5432 of the former cluster is still running',
+	'For a drill beside it, add --set=archive_mode=off.  '
+	  . 'To take the place of that cluster, stop all its servers, including any witness.'
+);
 my $not_meant =
   'If that host does not belong in this cluster, run "pg_leaderctl remove id3".';
 my $two_clusters = error(
@@ -176,6 +181,7 @@ my @rows = (
 	[ '... and so is each alternative', $streams, '?*follows follows',
 		'stop 0 | run 0 pg_leaderctl recover | hand over 1 0 | stop 1' ],
 	[ '... but a drill is not for one who wants the cluster back', $streams, '*plain follows', 'stop 0' ],
+	[ '... even if it comes first', $harms, 'plain *follows', 'stop 0' ],
 	[ '... and a further sentence without a condition is none', error('no', 'Mount it.  Stop it.'),
 		'*primary missing', 'mount 1' ],
 	[ '... nor is one with unknown words', error('no', 'Mount it.  If it rains, pray.'),

@@ -401,8 +401,8 @@ HINT(HINT_RUN_ON_NODE, "Run the command on node {=ID}.")
 HINT(HINT_NODES_GO_ON, "The nodes go on by themselves.  \"pg_leaderctl list\" shows what they wait for.")
 HINT(HINT_ALLOW_TIME_TO_LISTEN, "Allow at least that much time with --timeout, or leave out the option.")
 HINT(HINT_STOP_OR_SEPARATE,
-	 "Stop all servers of that cluster.[  " WITHOUT_TURN "|]  To make a separate cluster beside it, "
-	 "add{= the options that separate it}.")
+	 "For a drill beside it, add{= the options that separate it}.  To take the place of that cluster, stop all its "
+	 "servers, including any witness.[  " WITHOUT_TURN "|]")
 HINT(HINT_STOP_FORMER_CLUSTER,
 	 "Stop all its servers, including any witness.[  " WITHOUT_TURN "|]  To restore only this node, restore it as a "
 	 "standby, and run \"pg_leaderctl setup --secret-file=FILE\" with a node's join file.")
@@ -431,6 +431,9 @@ HINT(HINT_RECOVER_BACKUP,
 	 "If its cluster still runs, restore it as a standby, and run \"pg_leaderctl setup --secret-file=FILE\" with a "
 	 "node's join file.  To make a new cluster from that data, run \"pg_leaderctl recover\".")
 HINT(HINT_CONFIRM_SERVERS_DOWN, "Make sure that its servers are down, then add --yes.")
+HINT(HINT_SEPARATE_OR_CONFIRM,
+	 "For a drill on a spare host, add{= the options that separate it}.  To take the place of that cluster, make sure "
+	 "that its servers are down, then add --yes.")
 HINT(HINT_SEPARATE_OR_DECIDE,
 	 "To make a separate cluster beside it, add{= the options that separate it}.  If it is permanently lost, add the "
 	 "same options with the values that the new cluster is to have, such as --set=archive_mode=on.")

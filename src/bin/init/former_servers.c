@@ -210,13 +210,14 @@ inherits_command(const CtlSetup *setup, const CtlEditor *editor, const char *nam
 		(!ctl_setup_given(setup, name) || simple_string_list_member(&shared, psprintf("%s=%s", name, command)));
 }
 
-/*
- * Returns a sentence on how the planned cluster would harm the one that its data comes from, or NULL if it would not.
- * Sets *options to the options that avoid all such harm.  If no server of that cluster can be asked, the user decides,
- * so a setting that option --set gives does not count.
- */
-static const char *
-find_harm(const CtlSetup *setup, const CtlFormerServers *servers, bool can_ask, const char **options)
+static bool
+can_be_asked(const CtlFormerServers *servers)
+{
+	return (servers->of_data.head && !servers->may_name_wrong_host) || servers->is_origin_known;
+}
+
+const char *
+ctl_former_servers_find_harm(const CtlSetup *setup, const CtlFormerServers *servers, const char **options)
 {
 	const CtlEditor *editor = ctl_local_editor(setup->local);
 	const struct
@@ -243,7 +244,7 @@ find_harm(const CtlSetup *setup, const CtlFormerServers *servers, bool can_ask, 
 	*options = "";
 	for (size_t i = 0; i < lengthof(harms); i++)
 	{
-		if (!harms[i].applies || (!can_ask && ctl_setup_given(setup, harms[i].setting)))
+		if (!harms[i].applies || (!can_be_asked(servers) && ctl_setup_given(setup, harms[i].setting)))
 			continue;
 		first = first ? first : harms[i].sentence;
 		*options = psprintf("%s --set=%s=%s", *options, harms[i].setting, harms[i].harmless);
@@ -385,9 +386,8 @@ const char *
 ctl_former_servers_check(const CtlSetup *setup, const CtlFormerServers *servers)
 {
 	static bool has_warned = false;
-	bool		can_ask = (servers->of_data.head && !servers->may_name_wrong_host) || servers->is_origin_known;
 	const char *options;
-	const char *harm = find_harm(setup, servers, can_ask, &options);
+	const char *harm = ctl_former_servers_find_harm(setup, servers, &options);
 	const char *names = "";
 	FormerVerdict verdict = ctl_former_servers_ask(setup, servers, harm != NULL, &names);
 	bool		streams = servers->source && strcmp(names, servers->source) == 0;
@@ -404,7 +404,7 @@ ctl_former_servers_check(const CtlSetup *setup, const CtlFormerServers *servers)
 		ctl_fail(message, CTL_SECOND_PRIMARY_DETAIL,
 				 ctl_hint(ctl_file_exists(ctl_local_data_file(setup->local, RECOVERY_FILE)) ? HINT_STOP_FORMER_CLUSTER :
 						  streams ? HINT_STOP_SOURCE : HINT_STOP_ALL_SOURCES));
-	if (harm && !can_ask)
+	if (harm && !can_be_asked(servers))
 		ctl_fail("the data does not name the servers of its cluster, which may still run", harm,
 				 ctl_hint_with(HINT_SEPARATE_OR_DECIDE, options));
 	if ((verdict == FORMER_TAKEN_OVER || verdict == FORMER_RUNS_APART) && !has_warned)

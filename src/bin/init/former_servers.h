@@ -47,6 +47,14 @@ extern CtlFormerServers ctl_former_servers_find(const CtlSetup *setup);
 extern void ctl_former_servers_add(SimpleStringList *servers, const SimpleStringList *more);
 
 /*
+ * Returns a sentence on how the planned cluster would harm the one that its data comes from, or NULL if it would not.
+ * Sets *options to the options that avoid all such harm.  If no server of that cluster can be asked, the user decides,
+ * so a setting that option --set gives does not count.
+ */
+extern const char *ctl_former_servers_find_harm(const CtlSetup *setup, const CtlFormerServers *servers,
+												const char **options);
+
+/*
  * Asks all servers at once, and returns the gravest verdict.  Sets *names to a server that has it, or to all silent
  * ones.  Fails if --timeout is too short to call a server silent.
  */

@@ -185,13 +185,15 @@ void
 ctl_recovery_check(const CtlSetup *setup, const CtlRecovery *recovery)
 {
 	const char *doubt = ctl_former_servers_check(setup, &recovery->servers);
+	const char *options;
 
 	if (!doubt || setup->ctl->is_confirmed)
 		return;
 	pg_log_generic(setup->ctl->dry_run ? PG_LOG_WARNING : PG_LOG_ERROR, PG_LOG_PRIMARY,
 				   "could not verify that the former cluster is stopped");
 	pg_log_error_detail("%s  A cluster that still runs would be harmed, and so would its archive.", doubt);
-	pg_log_error_hint("%s", ctl_hint(HINT_CONFIRM_SERVERS_DOWN));
+	pg_log_error_hint("%s", ctl_former_servers_find_harm(setup, &recovery->servers, &options) ?
+					  ctl_hint_with(HINT_SEPARATE_OR_CONFIRM, options) : ctl_hint(HINT_CONFIRM_SERVERS_DOWN));
 	if (!setup->ctl->dry_run)
 		exit(CTL_USAGE);
 }

@@ -229,6 +229,13 @@ sub _is_spare  { return !_is_wanted(@_) }
 sub _maybe     { return $_[0]{choose}->(2) == 0 }
 sub _may_want  { return $_[0]{wants_anything} }
 
+sub _may_want_or_cannot_stop
+{
+	my ($case) = @_;
+	return _may_want($case)
+	  || _none(\&_former_cluster, \&_is_running)->($case);
+}
+
 sub _may_want_or_must
 {
 	my ($case) = @_;
@@ -558,7 +565,7 @@ my @conditions = (
 	qr/if that standby is not needed|to go on without its data/          => \&_are_spare,
 	qr/if this node is to stay in its cluster/                           => _any(\&_here, \&_is_fellow),
 	qr/if this host takes its place/                                     => \&_maybe,
-	qr/to take the place of that member|to accept that risk/             => \&_yes,
+	qr/to take the place of that (?:member|cluster)|to accept that risk/ => \&_yes,
 	qr/to replay everything|to go on without it|to finish it/            => \&_yes,
 	qr/to (?:create a cluster|make a cluster of the primary and its standbys)/ => \&_yes,
 	qr/if a new address awaits a restart/                                => \&_yes,
@@ -566,6 +573,7 @@ my @conditions = (
 	qr/to (?:give up|discard) (?:the|any) commits that only [\w ]*ha\w+/ => \&_yes,
 	qr/to restore (?:a single|only this) node/                           => \&_is_spare,
 	qr/to make a separate cluster beside it/                             => \&_may_want_or_must,
+	qr/for a drill beside it/                                            => \&_may_want_or_cannot_stop,
 	qr/to stop before a mistake|to change that(?:, and its data)?/       => \&_may_want,
 	qr/if this node has commits that are missing there, [\w ]*/          => \&_is_spare,
 	qr/if the cluster is being taken apart|if it is meant to last/       => \&_no,
