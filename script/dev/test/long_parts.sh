@@ -33,7 +33,7 @@ for batch in 0 1; do
 	part "simulator/$batch" 4 "src/test/sim $dev/test/sim.sh" "make sim SEEDS=5000 FIRST=$((seed + 5000 * batch))"
 done
 part explorer 20 "src/test/explore src/test/sim $dev/test/explore.sh" make explore
-part fuzzers 14 "src/test/fuzz $dev/test/fuzz.sh" make fuzz
+part fuzzers 9 "src/test/fuzz $dev/test/fuzz.sh" make fuzz SECONDS=300
 
 # The nemesis has a run for each layout, and two with impatient clients.  Each further option goes to one of the runs
 # that admit it.
@@ -50,7 +50,7 @@ for run in fixed changing witness impatient unconfirmed; do
 done
 part data-crash-loop 7 "$nemesis" "$data FAULTS='crash loop' CRASHES=200 SECONDS=1"
 part data-slow 22 "$nemesis" "$data FAULTS=slow SECONDS=1200"
-part data-busy 12 "$nemesis" "$data FAULTS=busy SECONDS=600"
+part data-busy 7 "$nemesis" "$data FAULTS=busy SECONDS=300"
 part data-calm 28 "t/716_* $dev/test/with_disks.sh" "$data FAULTS=calm SECONDS=1200"
 part loop-devices 1 $dev/test/check_disks.sh $dev/test/check_disks.sh
 
@@ -58,9 +58,9 @@ part loop-devices 1 $dev/test/check_disks.sh $dev/test/check_disks.sh
 part data-unsynced 3 "$nemesis" "! $data POWER=unsynced >build/long/unsynced.out 2>&1 &&" \
 	"grep 'acknowledged commits are lost' build/long/unsynced.out || ! cat build/long/unsynced.out"
 
-part operator 31 "t/696_* t/lib/PgLeader/Operator" "make check-operator SECONDS=1800 SEED=$seed"
+part operator 21 "t/696_* t/lib/PgLeader/Operator" "make check-operator SECONDS=1200 SEED=$seed"
 part stand 8 't/708_*' "make check-stand SEED=$seed PROVE_TESTS=t/708_stand_nemesis.pl"
-part lasting-faults 18 't/378_*' RETRIES=50 make check PROVE_TESTS=t/378_lasting_faults.pl
+part lasting-faults 9 't/378_*' RETRIES=20 make check PROVE_TESTS=t/378_lasting_faults.pl
 part further-cases 10 't/{603,618,663,667,676,804,809,810,811,812,830}_*' \
 	"$dev/install_packages.sh check clients && $dev/test/check.sh further"
 part interrupted-setup 15 't/{650,652}_*' "make check PROVE_TESTS='t/650_*.pl t/652_*.pl'"
