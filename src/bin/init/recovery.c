@@ -480,17 +480,18 @@ renew_shared_settings(CtlSetup *setup, const CtlRecovery *recovery)
 /*
  * PostgreSQL names the timeline at which a recovery has aimed as the parent of the new one, even if the recovery has
  * ended before that began.  The history would claim the WAL up to that fork, so that neither a former node nor
- * pg_rewind would see that it has been given up.  No archive and no other server has the file yet.
+ * pg_rewind would see that it has been given up.
  */
 static void
 correct_history(const CtlLocal *local)
 {
-	const char *path =
-	ctl_local_data_file(local, psprintf("pg_wal/%08X.history", ctl_control_read(local).checkpoint_timeline));
+	const char *name = psprintf("%08X.history", ctl_control_read(local).checkpoint_timeline);
+	const char *path = ctl_local_data_file(local, psprintf("pg_wal/%s", name));
 	const char *history = ctl_file_read(path, NULL);
 	const char *reached = history ? ctl_rules_reached_history(history) : NULL;
 
-	if (reached)
+	/* A plain primary keeps its timeline, whose history may be archived. */
+	if (reached && !ctl_file_exists(ctl_local_data_file(local, psprintf("pg_wal/archive_status/%s.done", name))))
 		ctl_file_write(path, reached);
 }
 

@@ -18,6 +18,8 @@
 #include "common/shared_config.h"
 
 #define RECORD		"data/" RECOVERY_FILE
+#define HISTORY		"data/pg_wal/00000003.history"
+#define OVERSTATED	" with text 1 0/800 a\n\n2 0/700 b\n"
 #define SERVERS		"create data/" SERVER_LIST_FILE " with text h0 5433 5432\n"
 #define AT_MEMBER	SERVERS "h1 5433 5432"
 #define UNNAMED		"remove data/" SERVER_LIST_FILE
@@ -323,6 +325,11 @@ test_replay(void **state)
 			 "done: <hold after changes>*<start*ended*<hold", "create data/" ARCHIVED_FILE,
 			 "expect file " RECORD " with text 3\n", "expect no file data/standby.signal",
 			 "expect no file data/" TIMELINE_FILE, "expect no file data/" ARCHIVED_FILE),
+		CASE("the new history loses an ancestor that the replay has not reached",
+			 "done: ", "create " HISTORY OVERSTATED, "expect file " HISTORY " with text 1 0/700 b\n"),
+		CASE("a history that is archived stays as it is",
+			 "done: ", "create " HISTORY OVERSTATED, "create data/pg_wal/archive_status/00000003.history.done",
+			 "expect file " HISTORY OVERSTATED),
 		CASE("the server replays in private, without pg_leader, subscriptions or archiving",
 			 "done: *node_id=-1*action=promote*standby=off*replication_workers=0*cleanup_command=\n*mode=off*private"),
 		CASE("--set cannot start subscriptions during the replay",
