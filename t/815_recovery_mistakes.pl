@@ -194,6 +194,10 @@ foreach my $sign ("$archive/waits", $site->path(0, '$PGDATA/standby.signal'))
 	$site->wait_for(sub { -e $sign }, $sign);
 	$job->{run}->signal('TERM');
 	like(($site->finish($job))[1], qr/again/, 'the command is interrupted');
+	like(
+		attempt(0, 'pg_leaderctl list'),
+		qr/Remedy: The recovery of this host's data is unfinished/,
+		'... as "list" says') unless -e "$archive/go";
 	append_to_file("$archive/go", '');
 }
 like(

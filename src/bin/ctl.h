@@ -117,6 +117,7 @@ typedef struct Ctl
 								 * by which the nodes log in */
 	uid_t		node_user;		/* as which user root uses that login; see
 								 * CtlServer.user */
+	bool		is_recovering;	/* "recover" is unfinished on this host */
 	bool		is_upgrading;	/* local_node has an unfinished major upgrade */
 	CtlLocalState local_state;
 	const char *kept_data;		/* why local_node waits for "reinit", or NULL */

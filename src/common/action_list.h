@@ -170,6 +170,9 @@ ACTION(ACTION_RESUME, "resume",
 ACTION(ACTION_FINISH_LEAVE, "finish_leave",
 	   "If the cluster is being taken apart, [run \"pg_leaderctl leave\" on each host on which that has not "
 	   "finished|take the other servers out of it too].")
+ACTION(ACTION_FINISH_RECOVERY, "finish_recovery",
+	   "The recovery of this host's data is unfinished.  To make a new cluster from it, run \"pg_leaderctl recover\" "
+	   "again with the same options, unless it still runs.  Otherwise start the other nodes.")
 ACTION(ACTION_FINISH_UPGRADE, "finish_upgrade",
 	   "Wait if \"pg_leaderctl upgrade\" still runs on all hosts.  Otherwise, run it again to finish, or run "
 	   "\"pg_leaderctl upgrade --undo\" on each host to keep the old version.")

@@ -470,6 +470,7 @@ ctl_check_overview(Ctl *ctl)
 
 	ctl_check_find_causes(check);
 	ctl_check_advise_on_pause(check);
+	ctl_check_advise_on_recovery(check);
 	return check;
 }
 
@@ -513,6 +514,7 @@ ctl_commands_check(Ctl *ctl)
 	merge_findings(check);
 	ctl_check_find_causes(check);
 	ctl_check_advise_on_pause(check);
+	ctl_check_advise_on_recovery(check);
 	ctl_check_report(check);
 	status = ctl_check_exit_status(check);
 	ctl_check_free(check);

@@ -247,6 +247,9 @@ extern bool ctl_check_shows_rejection(const CtlCheck *check, const CtlFinding *f
 /* Adapts the findings about a pause to whether a major upgrade is unfinished.  Call this after the causes are found. */
 extern void ctl_check_advise_on_pause(CtlCheck *check);
 
+/* Names "recover" as the remedy for servers that are down or no nodes, while that is unfinished on this host. */
+extern void ctl_check_advise_on_recovery(CtlCheck *check);
+
 /* Returns the words of the finding's remedy, allocated, for the way in which these servers are run. */
 extern char *ctl_check_remedy(const CtlCheck *check, const CtlFinding *finding);
 

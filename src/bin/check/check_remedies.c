@@ -507,6 +507,28 @@ ctl_check_advise_on_pause(CtlCheck *check)
 }
 
 /* ----------
+ * A recovery
+ * ----------
+ */
+
+/* The server recovers without pg_leader, and the former nodes have been stopped for that. */
+void
+ctl_check_advise_on_recovery(CtlCheck *check)
+{
+	for (int i = 0; i < check->finding_count && check->ctl->is_recovering && check->leader_id == CTL_NONE; i++)
+	{
+		Finding    *record = &check->findings[i].record;
+
+		if (record->code == FINDING_NOT_CHECKED || record->action == ACTION_START_SERVER ||
+			check->findings[i].is_outage)
+		{
+			record->action = ACTION_FINISH_RECOVERY;
+			record->next_action = ACTION_NONE;
+		}
+	}
+}
+
+/* ----------
  * Words
  * ----------
  */

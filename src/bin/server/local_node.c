@@ -52,6 +52,7 @@ typedef struct HostNode
 	bool		is_running;
 	bool		is_plain;		/* it runs, and is not set up as a node */
 	bool		is_upgrading;
+	bool		is_recovering;
 	CtlLocalState state;
 	char		kept_data[MAXPGPATH];
 	char		start_command[4 * MAXPGPATH];
@@ -175,6 +176,15 @@ ctl_local_node_kept_data(const CtlLocal *local)
 	return rest ? strsep(&rest, "\n") + strlen(KEPT_DATA_SENTINEL) : NULL;
 }
 
+/* Has "recover" begun with this data, and has no new cluster accepted it yet?  init/recovery.h explains the files. */
+static bool
+is_recovering(const CtlLocal *local)
+{
+	const char *record = ctl_file_read(ctl_local_data_file(local, RECOVERY_FILE), NULL);
+
+	return record && (record[0] == '\0' || !ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)));
+}
+
 static CtlLocalState
 find_state(const CtlLocal *local, const CtlJoinFile *file, bool is_running)
 {
@@ -189,8 +199,8 @@ find_state(const CtlLocal *local, const CtlJoinFile *file, bool is_running)
 /*
  * Fills in *node from the files of the server that "options" selects.  This runs in the child process, which
  * becomes the server's owner, and exits with an error if "init" or "join" has not set up the server.  If the
- * user has not named the server and it does not load pg_leader, its node ID is -1, and only its port, its
- * data directory, its state, is_plain and, if that is true, its host are set.
+ * user has not named the server, and it does not load pg_leader or "recover" has yet to make it a node, its node ID is
+ * -1, and only its port, its data directory, its state, is_recovering, is_plain and, if that is true, its host are set.
  */
 static void
 describe(const CtlLocalOptions *options, bool is_named, HostNode *node)
@@ -209,6 +219,12 @@ describe(const CtlLocalOptions *options, bool is_named, HostNode *node)
 	node->node_id = ctl_identity_node_id(local);
 	node->port = ctl_postmaster_port(local);
 	strlcpy(node->data_directory, local->data_directory, sizeof(node->data_directory));
+	node->is_recovering = is_recovering(local);
+	if (node->is_recovering && !is_named && (node->node_id < 0 || !file->password || !file->servers.head))
+	{
+		node->node_id = -1;
+		return;
+	}
 	if (node->node_id < 0 && ctl_editor_get(editor, LEAVING_SETTING, NULL))
 		node->state = CTL_LOCAL_LEAVING;
 	if (is_named && node->state == CTL_LOCAL_LEAVING)
@@ -349,6 +365,8 @@ try_directory(Ctl *ctl, const char *directory)
 		return NULL;
 	if (node->state == CTL_LOCAL_LEAVING)
 		ctl->local_state = node->state;
+	if (node->is_recovering && is_at_port)
+		ctl->is_recovering = true;
 	if (node->is_plain && (is_at_port || !ctl->plain_data))
 	{
 		ctl->plain_data = node->data_directory;
@@ -530,6 +548,7 @@ ctl_local_node_find(Ctl *ctl)
 	if (!node)
 		return others;
 	ctl->plain_data = NULL;
+	ctl->is_recovering = node->is_recovering;
 	ctl->is_upgrading = node->is_upgrading;
 	ctl->local_state = node->state;
 	ctl->kept_data = node->kept_data[0] != '\0' ? node->kept_data : NULL;
