@@ -499,6 +499,7 @@ HINT(HINT_CREATE_OR_JOIN,
 HINT(HINT_NAME_POSTGRES_PORT, "Both name the port of PostgreSQL.  For that of pg_leader, use --udp-port.")
 HINT(HINT_JOIN_NEW_CLUSTER,
 	 "Run \"pg_leaderctl setup --secret-file=FILE\" with the new cluster's join file.")
+HINT(HINT_ALLOW_ALL_NODES, "Give --allow the networks of all nodes.")
 HINT(HINT_LIST_NODES_OR_COPY_JOIN_FILE,
 	 "List all nodes with --nodes, or copy the file \"" NODE_JOIN_FILE "\" from the node directory of any node.")
 HINT(HINT_LIST_PRIMARY_OR_RECOVER,

@@ -51,6 +51,7 @@
 #include "bin/output/result.h"
 #include "bin/output/say.h"
 #include "bin/roll_call/roll_call.h"
+#include "bin/server/access.h"
 #include "bin/server/changes.h"
 #include "bin/server/identity.h"
 #include "bin/server/installation.h"
@@ -215,6 +216,11 @@ check_creator(const Run *run)
 	if (run->volume == ANSWER_IN_USE && ctl_postmaster_port(run->local) != run->self->port)
 		ctl_fail(psprintf("the database that is in use has port %d, but is listed as %s",
 						  ctl_postmaster_port(run->local), run->self->name), NULL, ctl_hint(HINT_LIST_WITH_PORT));
+	for (const RunNode *node = run->nodes; node < run->nodes + run->count; node++)
+	{
+		if (!ctl_access_may_admit(&run->options.networks, node->host))
+			ctl_fail(psprintf("option --allow would lock out %s", node->name), NULL, ctl_hint(HINT_ALLOW_ALL_NODES));
+	}
 	creator = 0;
 }
 

@@ -198,6 +198,12 @@ ctl_roll_call_report_failure(const Run *run)
 	event("report of failure");
 }
 
+bool
+ctl_address_may_be_in(const char *network, const char *host)
+{
+	return strstr(network, host) != NULL;
+}
+
 static CtlExit
 ctl_commands_set_up(Ctl *ctl)
 {
@@ -248,6 +254,10 @@ test_creation(void **state)
 			 "refused: *more than one host", UNUSED, SECOND, "answer=used", "at roll call: " USED),
 		CASE("a host with a used database cannot be a witness",
 			 "refused: *cannot be a witness", UNUSED, USED, SECOND, "--role=witness"),
+		CASE("no cluster is created that would lock out a listed host",
+			 "refused: *--allow would lock out h2:5432", "--allow=h1", "expect no file " PLEDGE),
+		CASE("--allow may name all of them",
+			 CREATES, "--allow=h1,h2"),
 		CASE("a used database has to have the listed port",
 			 "refused: *has port 6432", UNUSED, USED, "configure port = 6432"),
 		CASE("an unused database may have another port",

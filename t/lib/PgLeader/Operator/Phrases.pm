@@ -830,6 +830,7 @@ my @actions = (
 		qr/give this (?:host another port|node another name) .*|choose another one with --\S+/,
 		qr/name it with -D or --cluster|name another directory with -D|name its data directory with -D, .*/,
 		qr/remove the link|move it (?:out of the volume|away from the database)|create or mount it on this host/,
+		qr/give --allow the networks of all nodes/,
 		qr/repair the archive(?: or restore_command, .*)?|free space on it|correct its pg_leader\.node_id/));
 #>>>
 
