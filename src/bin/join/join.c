@@ -636,7 +636,16 @@ keep_servers(const CtlSetup *setup)
 	if (setup->command == COMMAND_SETUP)
 	{
 		for (const SimpleStringListCell *cell = setup->file->servers.head; cell; cell = cell->next)
-			simple_string_list_append(&own.servers, cell->val);
+		{
+			int			port;
+
+			if (simple_string_list_member(&own.servers, cell->val))
+				continue;
+			if (ctl_address_is_known(ctl_address_split(cell->val, &port)))
+				simple_string_list_append(&own.servers, cell->val);
+			else
+				pg_log_warning("could not resolve entry \"%s\" of option --nodes, so it is ignored", cell->val);
+		}
 	}
 	setup->file->servers = own.servers;
 }

@@ -122,6 +122,12 @@ has_number(const struct addrinfo *list, const struct sockaddr *address)
 }
 
 bool
+ctl_address_is_known(const char *host)
+{
+	return look_up(host, 0, AF_UNSPEC, 0) != NULL;
+}
+
+bool
 ctl_address_is_same(const char *one, const char *other)
 {
 	const struct addrinfo *of_other = look_up(other, 0, AF_UNSPEC, 0);

@@ -26,6 +26,9 @@ extern char *ctl_address_of_host(void);
 /* Returns the IP address of this host's end of a connection. */
 extern char *ctl_address_of_socket(int fd);
 
+/* Returns whether "host" resolves to any address. */
+extern bool ctl_address_is_known(const char *host);
+
 /* Returns whether a socket can be bound to any of the addresses that "host" resolves to. */
 extern bool ctl_address_is_local(const char *host);
 

@@ -144,6 +144,12 @@ ctl_address_is_of_interface(const char *host)
 }
 
 bool
+ctl_address_is_known(const char *host)
+{
+	return !holds(psprintf("%s is unknown", host));
+}
+
+bool
 ctl_address_is_same(const char *one, const char *other)
 {
 	return strcmp(one, other) == 0 || holds(psprintf("%s is %s", one, other));

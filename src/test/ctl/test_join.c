@@ -884,8 +884,11 @@ static CtlExit
 join_for_setup(Ctl *ctl)
 {
 	CtlSetup   *setup = ctl_setup_begin(ctl, holds("join") ? COMMAND_JOIN : COMMAND_SETUP);
+	CtlJoinFile *file = ctl_join_file_read(NULL);
 
-	ctl_commands_join_with(setup, ctl_join_file_read(NULL));
+	if (holds("listed"))
+		simple_string_list_append(&file->servers, fact("listed", NULL));
+	ctl_commands_join_with(setup, file);
 	printf("<node %d>", setup->node_id);
 	return CTL_YES;
 }
@@ -916,6 +919,24 @@ test_setup_takes_another_spelling_of_its_address(void **state)
 	};
 
 	RUN_CASES(join_for_setup, standby, rebuilt, cases);
+}
+
+static void
+test_member_ignores_a_mistyped_host(void **state)
+{
+	static const char *const listed[] = {
+		"--dry-run", "listed=bd4:5432",
+		"create node/" NODE_JOIN_FILE " with text format=1\ncluster_name=c\npassword=p\nserver=h1:5432\nsecret="
+		"3031323334353637383961626364656630313233343536373839616263646566", NULL
+	};
+	static const Case cases[] = {
+		CASE("a listed name that does not resolve is reported",
+			 "done: *could not resolve entry \"bd4:5432\"", "bd4 is unknown"),
+		CASE("any other may be that of a future node",
+			 "done: ", "expect no output could not resolve")
+	};
+
+	RUN_CASES(join_for_setup, member, listed, cases);
 }
 
 static void
@@ -1289,6 +1310,7 @@ main(void)
 		TEST(test_interrupted_replacement),
 		TEST(test_rebuilt_host_does_not_join_twice),
 		TEST(test_setup_takes_another_spelling_of_its_address),
+		TEST(test_member_ignores_a_mistyped_host),
 		TEST(test_dry_run_names_the_replaced_node),
 		TEST(test_removal_is_suggested_only_for_a_new_node),
 		TEST(test_order_of_a_replacement),
