@@ -50,6 +50,11 @@ my $down = finding(
 	'db2 is down',
 	'Start its server.  If that fails, see its server log.  '
 	  . 'If it is permanently lost, run "pg_leaderctl remove db2".');
+my $unfinished = finding(
+	'could not check',
+	q{The recovery of this host's data is unfinished.  To make a new cluster from it, run "pg_leaderctl recover" }
+	  . 'again with the same options, unless it still runs.  Otherwise start the other nodes.'
+);
 my $set_same =
   'Set the same value on all nodes, as with "pg_leaderctl config set".';
 my $streams = error(
@@ -108,6 +113,13 @@ my @rows = (
 	[ '... and so is a condition', $former, '*plain plain', 'stop 1; move away 1 data' ],
 	[ 'a remedy is for the host that its finding names', $down, 'standby *primary stopped', 'start 2' ],
 	[ '... and its command for this one', $down, 'standby *primary empty', 'run 1 pg_leaderctl remove db2' ],
+	[ 'an unfinished recovery is repeated if its data is wanted', $unfinished, 'stopped *plain',
+		'run 1 pg_leaderctl recover' ],
+	[ '... and otherwise the former nodes are started', $unfinished, '*stopped plain', 'start 0' ],
+	[ 'a node that is to move is removed',
+		error('another cluster', 'If this node is really to move, first take it out of its cluster with '
+		  . '"pg_leaderctl remove".'),
+		'*primary foreign', 'run 1 pg_leaderctl remove db1' ],
 	[ 'a command may have a place', error('no primary', 'Run "pg_leaderctl recover" on the newest standby.'),
 		'*plain plain', 'run 0 pg_leaderctl recover' ],
 	[ 'a sentence may ask for two steps',

@@ -462,8 +462,8 @@ HINT(HINT_DISCARD_OWN_CLUSTER,
 	 "Check that the join file is that of the right cluster.  This server is the only node of its own; only if nobody "
 	 "needs its data, [--replace-data:stop it, and run the command with --replace-data|start it with an empty volume].")
 HINT(HINT_LEAVE_OWN_CLUSTER,
-	 "Check that the join file is that of the right cluster.  If this node is really to move, [first run "
-	 "\"pg_leaderctl leave\" here|start it with an empty volume].")
+	 "Check that the join file is that of the right cluster.  If this node is really to move, [first take it out of "
+	 "its cluster with \"pg_leaderctl remove\"|start it with an empty volume].")
 HINT(HINT_RELEASE_SLOT, "Take the slot out of that setting, and reload.")
 HINT(HINT_INSTALL_PRIMARY_VERSION,
 	 "[Install the packages postgresql-{=VERSION} and postgresql-{=VERSION}-pg-leader.  Run \"pg_createcluster "

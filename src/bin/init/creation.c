@@ -231,6 +231,6 @@ ctl_creation_finish(const CtlSetup *setup, PGconn *connection, bool has_new_pass
 	ctl_result_set_text("join_file", ctl_local_node_file(local, NODE_JOIN_FILE));
 	if (setup->command == COMMAND_SETUP)
 		return;
-	ctl_say("\nTo add a node, copy this secret file to its host, and run \"pg_leaderctl setup --secret-file=FILE\" "
-			"there:\n    %s", ctl_local_node_file(local, NODE_JOIN_FILE));
+	ctl_say("\nTo add a node, copy this secret file to its host, and run \"pg_leaderctl setup --secret-file=FILE "
+			"--address=HOST\" there:\n    %s", ctl_local_node_file(local, NODE_JOIN_FILE));
 }

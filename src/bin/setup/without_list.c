@@ -46,6 +46,8 @@ read_given_file(const char *path)
 
 	if (!text)
 		refuse(psprintf("file \"%s\" of option --secret-file does not exist", path), HINT_COPY_JOIN_FILE);
+	if (text[0] == '\0')
+		refuse("the input of option --secret-file is empty", HINT_COPY_JOIN_FILE);
 	if (!ctl_join_file_parse(text, file))
 		refuse(psprintf("file \"%s\" is not a join file, so option --nodes must list at least two nodes", path),
 			   HINT_LIST_NODES_OR_COPY_JOIN_FILE);

@@ -741,6 +741,8 @@ test_without_a_list(void **state)
 			 "done: <at h1, port 6432>", JOIN_FILE, "trace address", OWN_JOIN_FILE, "--address=h1:6432"),
 		CASE("a file that does not exist is reported as such",
 			 "refused: *of option --secret-file does not exist", "remove secret", "expect no output <"),
+		CASE("so is an empty one",
+			 "refused: *of option --secret-file is empty", "remove secret", "create secret", "expect no output <"),
 		CASE("a bare secret is not enough",
 			 "*: *is not a join file*hint: List all nodes", "expect no output <"),
 		CASE("without any file, a host that is no node creates no cluster",

@@ -616,6 +616,7 @@ my @actions = (
 	qr/$run again to finish, unless that is still running/   => _do('run', \&_here),
 	qr/run "(pg_leaderctl leave)" on its host/               => _do('run', \&_last_outsiders),
 	qr/first remove it from its cluster/                     => \&_remove_outsiders,
+	qr/first take it out of its cluster with $quoted/        => sub { [ 'run', _here(@_), "$_[1] db$_[0]{here}" ] },
 	qr/add (?:one|nodes) with $quoted(?: until .*)?/         => _do('run', \&_newcomers),
 	qr/$run here, with the join file of one of them/         => sub { _run_with_other_file($_[0], _here(@_), $_[1]) },
 	qr/$run on each node, beginning with the primary/        => _do('run', sub { uniq _keeper(@_), _members(@_) }),
