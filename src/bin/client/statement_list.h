@@ -233,7 +233,8 @@ GUARD(reached_nodes,
 QUERY(shared_settings,
 	  "SELECT option_value AS settings FROM pg_user_mappings, pg_options_to_table(umoptions)"
 	  " WHERE srvname = 'pg_leader' AND umuser = 0 AND option_name = 'settings'")
-QUERY(differing_shared_setting, "SELECT FROM pg_leader_config WHERE lower(name) = lower($1::text) AND value <> $2::text")
+QUERY(differing_shared_setting,
+	  "SELECT FROM pg_leader_config WHERE lower(name) = lower($1::text) AND value <> $2::text")
 CHANGE(alter_shared_settings, "SELECT pg_leader_alter_config($1::json)")
 QUERY(shared_settings_in_force,
 	  "SELECT FROM pg_leader_fetch_config() c, pg_leader_get_proposal() p"

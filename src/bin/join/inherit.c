@@ -267,8 +267,8 @@ take_shared_settings(const CtlSetup *setup, const CtlPrimary *primary, CtlEditor
 }
 
 /*
- * Copies the settings by which the primary of a drill keeps away from production.  The files of a backup or of a standby
- * still have production's values, and so has the shared configuration until "recover" has ended.
+ * Copies the settings by which the primary of a drill keeps away from production.  The files of a backup or of a
+ * standby still have production's values, and so has the shared configuration until "recover" has ended.
  */
 static void
 take_separations(const CtlSetup *setup, const CtlPrimary *primary, CtlEditor *editor)
