@@ -208,8 +208,8 @@ HINT(HINT_NAME_LOCAL_SERVER,
 HINT(HINT_FINISH_LEAVE, "Run \"pg_leaderctl leave\" again to finish, unless that is still running.")
 HINT(HINT_CHOOSE_LOCAL_SERVER, "Choose one with -D, --cluster or -p.")
 HINT(HINT_NAME_TLS_FILES,
-	 "[--sslrootcert:Options --sslrootcert, --sslcert and --sslkey name the files of this host|Check the TLS "
-	 "parameters in primary_conninfo].")
+	 "[--sslrootcert:Options --sslrootcert, --sslcert and --sslkey name the files of this host.  If that server does "
+	 "not support SSL yet, leave out the options for TLS|Check the TLS parameters in primary_conninfo].")
 HINT(HINT_READ_LOG_ON_TLS,
 	 "Its log says why.[--sslrootcert:  Options --sslrootcert, --sslcert and --sslkey name the files of this host.|]")
 HINT(HINT_ADMIT_NODES,

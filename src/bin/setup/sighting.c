@@ -193,35 +193,54 @@ find_refusing(const Sighting *seen, const char *name)
 	return NULL;
 }
 
-/* Returns the primary that a node finds without the command's options for TLS, or NULL. */
-static const char *
-find_primary_as_before(const Run *run, const CtlSetup *setup, const CtlWait *wait)
+/* Like try_login(), but without the command's options for TLS. */
+static Sighting
+try_login_as_before(const Run *run, const CtlSetup *setup, CtlJoinFile file, const CtlWait *wait)
 {
 	CtlLocalOptions options = *setup->options;
-	CtlJoinFile file = *setup->file;
 	CtlSetup	before = *setup;
 
 	options.tls = file.tls = "";
 	before.options = &options;
-	return try_login(run, &before, &file, wait).primary;
+	return try_login(run, &before, &file, wait);
+}
+
+/*
+ * Returns what a node sees without the command's options for TLS.  A failure of TLS hides that its own password is
+ * wrong too, so the given one may have to show the primary.
+ */
+static Sighting
+look_as_before(const Run *run, const CtlSetup *setup, const CtlWait *wait)
+{
+	Sighting	seen = try_login_as_before(run, setup, *setup->file, wait);
+
+	if (!seen.primary && seen.refusal && strcmp(setup->file->password, run->file->password) != 0)
+		seen.primary = try_login_as_before(run, setup, *run->file, wait).primary;
+	return seen;
 }
 
 /*
  * Fails if a server that has refused the login is known to be the primary.  Any other may be a plain one, whose host
- * has yet to run the command.
+ * has yet to run the command.  Records if the options for TLS only hide that no node accepts the password.
  */
 static void
-check_refusals(const Run *run, const CtlSetup *setup, const CtlWait *wait, const Sighting *seen)
+check_refusals(const Run *run, const CtlSetup *setup, const CtlWait *wait, Sighting *seen)
 {
 	const CtlNode *primary = find_refusing(seen, seen->followed);
 
 	if (setup->options->tls[0] != '\0' && run->is_member)
 	{
-		const CtlNode *found = find_refusing(seen, find_primary_as_before(run, setup, wait));
+		const Sighting before = look_as_before(run, setup, wait);
+		const CtlNode *found = find_refusing(seen, before.primary);
 
 		if (found && ctl_roster_failure(found) == LOGIN_FAILURE_TLS)
 			ctl_fail(psprintf("the primary, %s, does not meet the new options for TLS", name_of(found)),
 					 ctl_roster_error(found), ctl_hint(HINT_PRESENT_CERTIFICATES_FIRST));
+		if (before.refuses_self && !before.has_cluster && !before.has_busy_server && !before.primary)
+		{
+			seen->refuses_self = true;
+			seen->refusal = before.refusal;
+		}
 	}
 	if (primary)
 		ctl_login_error_report(name_of(primary), ctl_roster_failure(primary), ctl_roster_error(primary));

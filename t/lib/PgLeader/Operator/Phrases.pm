@@ -549,6 +549,7 @@ my @conditions = (
 	qr/if that node has lost its majority/               => \&_is_majority_lost,
 	qr/if this server is not a node yet/                 => _none(\&_here, \&_is_node),
 	qr/if this host is a member of that cluster/         => \&_is_spare,
+	qr/if that server does not support SSL yet/          => sub { $_[0]{message} =~ /not support SSL/ ? 1 : 0 },
 	qr/if there is no other node/                        => \&_is_alone,
 
 	# What is wanted
@@ -663,6 +664,7 @@ my @actions = (
 	qr/name it with -h and -p/                             => \&_name_keeper,
 	qr/give --secret-file the join file of a node/         => _do('secret', \&_keeper),
 	qr/leave out (--[-\w]+)(?: here)?/                     => _do('omit', \&_here),
+	qr/leave out the options for TLS/                      => sub { [ 'omit', _here(@_), '--ssl\w+' ] },
 	qr/add (--set=.*)/                                     =>
 	  sub { [ 'add', _here(@_), join ' ', $_[1] =~ /--set=[^ ,]*/g ] },
 	qr/(?:add|run the command (?:once )?with) (--[-\w=]+)/ => _do('add', \&_here),
