@@ -1247,10 +1247,12 @@ tell_clock(void)
 	printf("<%d s>", (int) (now_us / 1000000));
 }
 
-/* Makes as many attempts as the fact "attempts" says, each in a process of its own, as "run" does. */
+/* Makes "attempts" attempts, each in a process of its own, as "run" does, and returns the status of the last. */
 static CtlExit
 join_repeatedly(Ctl *ctl)
 {
+	int			status = 0;
+
 	ctl_new_data_share_failures();
 	for (int left = (int) strtol(fact("attempts", "1"), NULL, 10); left > 0; left--)
 	{
@@ -1261,9 +1263,9 @@ join_repeatedly(Ctl *ctl)
 				atexit(tell_clock);
 			exit(holds("attended") ? ctl_commands_join(ctl) : join_for_run(ctl));
 		}
-		(void) wait(NULL);
+		(void) wait(&status);
 	}
-	return CTL_YES;
+	return WEXITSTATUS(status);
 }
 
 /* Clones that fail at once count as 1, 2, 3, 4, 6, 8 and then 11 wasted seconds. */
@@ -1273,18 +1275,18 @@ test_failed_clones_of_run_become_rare(void **state)
 	static const char *const failing[] = {"remove data", "clone fails", NULL};
 	static const Case cases[] = {
 		CASE("six quick failures cause no pause",
-			 "done: *could not clone*<0 s>", "attempts=6", "expect no output to spare"),
+			 "refused: *could not clone*<0 s>", "attempts=6", "expect no output to spare"),
 		CASE("the seventh quick failure causes a pause",
-			 "done: *waiting for 22 s to spare*could not clone*<22 s>", "attempts=7",
+			 "refused: *waiting for 22 s to spare*could not clone*<22 s>", "attempts=7",
 			 "expect no output to spare*to spare"),
 		CASE("a clone that fails after nine seconds causes no pause",
-			 "done: *could not clone*<9 s>", "at clone: wait 9 s", "expect no output to spare"),
+			 "refused: *could not clone*<9 s>", "at clone: wait 9 s", "expect no output to spare"),
 		CASE("a clone that fails after ten seconds causes a pause of twice that time",
-			 "done: *waiting for 20 s to spare*<30 s>", "at clone: wait 10 s"),
+			 "refused: *waiting for 20 s to spare*<30 s>", "at clone: wait 10 s"),
 		CASE("a join that a user has started does not pause",
-			 "done: *could not clone*<10 s>", "at clone: wait 10 s", "attended"),
+			 "refused: *could not clone*<10 s>", "at clone: wait 10 s", "attended"),
 		CASE("there is no pause if the primary has gone",
-			 "done: *could not clone*<10 s>", "at clone: wait 10 s", "at clone: answer ping on primary with an error")
+			 "refused: *could not clone*<10 s>", "at clone: wait 10 s", "at clone: answer ping on primary with an error")
 	};
 
 	RUN_CASES(join_repeatedly, standby, failing, cases);
