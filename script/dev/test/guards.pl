@@ -33,7 +33,8 @@ my $tests = $ENV{TEST}
   // 'src/test/{ctl/test_,server/test_{clone,database_names,rejoin,upgrade}}*.c';
 
 # The calls that refuse, and those that remove, rename or replay.
-my $act = qr/\b(?: ctl_fail(?:_at_file)? | pg_fatal | \w*refuse\w* | \w+_fail_if
+my $act =
+  qr/\b(?: ctl_fail(?:_at_file)? | pg_fatal | \w*refuse\w* | \w+_fail_if
 	| \w*(?:remove|rename|unlink|rmdir|rmtree|discard|set_aside|drop_former)\w*
 	| move(?:_\w+)? | keep_elsewhere | update_controlfile
 	| rejoin_files_(?:clear|return) | rejoin_tools_(?:recover|rewind|copy)

@@ -1286,7 +1286,8 @@ test_failed_clones_of_run_become_rare(void **state)
 		CASE("a join that a user has started does not pause",
 			 "refused: *could not clone*<10 s>", "at clone: wait 10 s", "attended"),
 		CASE("there is no pause if the primary has gone",
-			 "refused: *could not clone*<10 s>", "at clone: wait 10 s", "at clone: answer ping on primary with an error")
+			 "refused: *could not clone*<10 s>", "at clone: wait 10 s",
+			 "at clone: answer ping on primary with an error")
 	};
 
 	RUN_CASES(join_repeatedly, standby, failing, cases);
