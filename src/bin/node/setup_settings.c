@@ -237,17 +237,20 @@ configure_replication(const CtlSetup *setup, CtlEditor *editor)
 
 /*
  * Sets the value that an option gives, and warns if the shared one differs.  If the node's own files have that value
- * already, the option is only being repeated, and a shared value that has replaced it since stays in force.
+ * already, the option is only being repeated, and a shared value that has replaced it since stays in force.  But
+ * those files may have come with a backup, so this does not hold for an option that separates a drill from production.
  */
 static void
-set_given(CtlEditor *editor, const char *name, const char *value)
+set_given(const CtlSetup *setup, CtlEditor *editor, const char *name, const char *value)
 {
 	const char *shared = ctl_editor_get_shared(editor, name);
 	const char *own = ctl_editor_get_own(editor, name);
+	const char *in_force = ctl_editor_get(editor, name, "");
 
 	if (shared && strcmp(shared, value) != 0 && pg_strcasecmp(name, "shared_preload_libraries") != 0)
 	{
-		bool		stays = own && strcmp(own, value) == 0 && strcmp(ctl_editor_get(editor, name, ""), shared) == 0;
+		bool		is_replaced = own && strcmp(own, value) == 0 && strcmp(in_force, shared) == 0;
+		bool		stays = is_replaced && !(setup->options->force && ctl_setup_separates(name, value));
 
 		if (stays)
 			pg_log_warning("the shared value of %s stays in force, although an option gives another", name);
@@ -270,7 +273,7 @@ configure_http(const CtlSetup *setup, CtlEditor *editor)
 	if (strcmp(ctl_editor_get(editor, HTTP_SETTING, ""), setup->http_address) == 0)
 		return;
 	if ((option && option[0] != '\0') || ctl_setup_given(setup, HTTP_SETTING))
-		set_given(editor, HTTP_SETTING, setup->http_address);
+		set_given(setup, editor, HTTP_SETTING, setup->http_address);
 	else if (setup->http_address[0] != '\0')
 		ctl_editor_set(editor, HTTP_SETTING, setup->http_address);
 	else
@@ -344,7 +347,7 @@ ctl_setup_configure(const CtlSetup *setup, CtlEditor *editor)
 	int			own_workers = OWN_WORKERS + (setup->http_address[0] != '\0' && !setup->options->join_file);
 
 	for (const SimpleStringListCell *cell = setup->options->settings.head; cell; cell = cell->next)
-		set_given(editor, name_of(cell), strchr(cell->val, '=') + 1);
+		set_given(setup, editor, name_of(cell), strchr(cell->val, '=') + 1);
 	configure_network(setup, editor);
 	if (!has_workers && !ctl_setup_given(setup, "max_worker_processes"))
 		set_number(editor, "max_worker_processes", own_workers + count_other_workers(editor, workers));
@@ -511,7 +514,7 @@ ctl_setup_update(CtlSetup *setup)
 		const char *present = ctl_editor_get(editor, name, NULL);
 
 		if (!ctl_word_list_contains(name, fixed) && (!present || strcmp(present, ctl_setup_given(setup, name)) != 0))
-			set_given(editor, name, ctl_setup_given(setup, name));
+			set_given(setup, editor, name, ctl_setup_given(setup, name));
 	}
 	if (ctl_setup_given(setup, "listen_addresses"))
 		configure_listening(setup, editor);

@@ -342,6 +342,10 @@ configure(Ctl *ctl)
 	return CTL_YES;
 }
 
+#define ARCHIVES_SINCE \
+	"name=archive_mode", "--set=archive_mode=off", "configure include '" OWN_CONFIG_FILE "'", \
+	"create data/" OWN_CONFIG_FILE " with text archive_mode = off\ninclude_if_exists '" SHARED_CONFIG_FILE "'", \
+	"create data/" SHARED_CONFIG_FILE " with text archive_mode = on"
 #define BECOMES(name, former, value) \
 	CASE("on a node, " name " = '" former "' becomes " value, \
 		 "done: *<" value ">", "name=" name, "configure " name " = '" former "'")
@@ -398,6 +402,10 @@ test_settings_of_a_node(void **state)
 		 * Recovery stops at a limit that is lower than the primary's is or
 		 * was.
 		 */
+		CASE("a repeated option does not take back a shared value",
+			 "done: *stays in force*<on>", ARCHIVES_SINCE),
+		CASE("the option of a drill does, even if the backup's own file has it",
+			 "done: *overrides the shared*<off>", ARCHIVES_SINCE, "--force"),
 		CASE("max_connections rises to the primary's",
 			 "done: <200>", "name=max_connections", "primary's max_connections=200", "max_connections setting=150"),
 		CASE("max_connections rises to that of the control file",
