@@ -152,6 +152,15 @@ ctl_creation_prepare_for_joins(const CtlSetup *setup, PGconn *connection, bool h
 		ctl_sql(connection, *statement, NULL);
 }
 
+/* The extension of version 0.3 has no shared configuration. */
+static bool
+may_differ_from_shared(PGconn *connection, const char *name, const char *value)
+{
+	const PGresult *rows = ctl_sql_try(connection, CTL_SQL(differing_shared_setting), name, value, NULL);
+
+	return rows ? PQntuples(rows) > 0 : !ctl_sql_lacks_extension();
+}
+
 /* Returns the values of --set that separate a copy from its original, and differ from shared ones, as JSON; or NULL. */
 static const char *
 find_separations(const CtlSetup *setup, PGconn *connection)
@@ -164,8 +173,7 @@ find_separations(const CtlSetup *setup, PGconn *connection)
 		const char *name = pnstrdup(cell->val, strcspn(cell->val, "="));
 		const char *value = ctl_setup_given(setup, name);
 
-		if (!ctl_setup_separates(name, value) ||
-			PQntuples(ctl_sql(connection, CTL_SQL(differing_shared_setting), name, value, NULL)) == 0)
+		if (!ctl_setup_separates(name, value) || !may_differ_from_shared(connection, name, value))
 			continue;
 		ctl_say("the shared value of %s becomes '%s'", name, value);
 		ctl_json_key(json, name);
@@ -182,6 +190,7 @@ static void
 share_separations(const CtlSetup *setup, PGconn *connection)
 {
 	const char *changes = find_separations(setup, connection);
+	const PGresult *in_force;
 	CtlWait		wait;
 
 	if (!changes)
@@ -195,10 +204,15 @@ share_separations(const CtlSetup *setup, PGconn *connection)
 		return;
 	}
 
-	/* A restart before this would bring the former file back. */
+	/*
+	 * A restart before this would bring the former file back.  An older
+	 * extension cannot tell.
+	 */
 	wait = ctl_wait_begin_optional(SHARING_LIMIT_US);
-	while (PQntuples(ctl_sql(connection, CTL_SQL(shared_settings_in_force), NULL)) == 0 && ctl_wait_for(&wait, NULL))
-		;
+	do
+	{
+		in_force = ctl_sql_try(connection, CTL_SQL(shared_settings_in_force), NULL);
+	} while (in_force && PQntuples(in_force) == 0 && ctl_wait_for(&wait, NULL));
 }
 
 void
