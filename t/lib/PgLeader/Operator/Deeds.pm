@@ -227,7 +227,9 @@ sub run_playbook
 		map {
 			[
 				$_, @command,
-				$site->options($_, 'setup'),
+				_without(
+					delete $self->{omitted}{$_},
+					$site->options($_, 'setup')),
 				@{ delete $self->{options}{$_} // [] }
 			]
 		} @hosts);
@@ -290,14 +292,21 @@ sub _add_option
 	return;
 }
 
+sub _without
+{
+	my ($option, @words) = @_;
+	return grep { !defined $option || !/^$option(=|$)/ } @words;
+}
+
 sub _omit_option
 {
 	my ($self, $host, $option) = @_;
 	my $run = $self->_advised_run($host, $option);
 
-	return if $run->{is_playbook};
-	return $self->run(
-		[ $host, grep { !/^$option(=|$)/ } @{ $run->{words} } ]);
+	return $self->run([ $host, _without($option, @{ $run->{words} }) ])
+	  unless $run->{is_playbook};
+	$self->{omitted}{$host} = $option;
+	return;
 }
 
 # Runs on a host what has failed on another.
