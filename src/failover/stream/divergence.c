@@ -126,7 +126,7 @@ report_abandoned_timeline(int32 sender, TimeLineID sender_timeline, TimeLineID w
 static void
 publish_target(const ErrorData *message)
 {
-	if (AmStartupProcess())
+	if (MyBackendType == B_STARTUP)
 		pg_atomic_write_u32(&shared_state->failover.target_timeline, redo_hook_target_timeline());
 }
 
