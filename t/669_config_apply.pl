@@ -175,8 +175,14 @@ like(
 
 # --- Without a primary
 
-($host) = $cluster->standbys($cluster->wait_for_primary);
-$cluster->stop('immediate', grep { $_ != $host } $cluster->ids);
+# The primary goes last, so that no other node is elected meanwhile.
+my $last_primary = $cluster->wait_for_primary;
+($host) = $cluster->standbys($last_primary);
+$cluster->stop('immediate',
+	(grep { $_ != $host } $cluster->others($last_primary)),
+	$last_primary);
+$cluster->wait_for_sql($host,
+	'SELECT leader_id IS NULL FROM pg_leader_status');
 config_ok(
 	[qw(set work_mem=6MB --timeout=1)],
 	2,
