@@ -18,7 +18,7 @@
 /* Any command */
 HINT(HINT_SWITCH_OVER_FIRST, "Run \"pg_leaderctl switchover\" first.")
 HINT(HINT_SWITCH_OVER_OR_LEAVE,
-	 "Run \"pg_leaderctl switchover\" first.  If there is no other node, \"pg_leaderctl leave\" ends the cluster.")
+	 "Run \"pg_leaderctl switchover\" first.  If no other node can lead, \"pg_leaderctl leave\" ends the cluster.")
 HINT(HINT_ADD_VOTER_OR_LOWER_COPIES, "Add a voter, or run \"pg_leaderctl min-copies\" with a lower number, first.")
 HINT(HINT_NAME_ONE_CLUSTER, "Name the servers of one cluster only.")
 HINT(HINT_ALLOW_MORE_TIME, "Allow more time with --timeout.")

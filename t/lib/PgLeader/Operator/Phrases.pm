@@ -263,6 +263,16 @@ sub _is_alone
 	return keys %{ $case->{hosts}[ $case->{here} ]{members} // {} } == 1;
 }
 
+# The second voter is a replica until there is a third node that votes.
+sub _is_only_voter
+{
+	my ($case) = @_;
+	my $roles  = $case->{hosts}[ $case->{here} ]{members} // {};
+	my $votes  = grep { $_ ne 'replica' } values %$roles;
+
+	return $votes == 1 || $votes == 2;
+}
+
 # A node is also lost if a backup for an archive recovery has taken the place of its data.
 sub _is_majority_lost
 {
@@ -550,7 +560,7 @@ my @conditions = (
 	qr/if this server is not a node yet/                 => _none(\&_here, \&_is_node),
 	qr/if this host is a member of that cluster/         => \&_is_spare,
 	qr/if that server does not support SSL yet/          => sub { $_[0]{message} =~ /not support SSL/ ? 1 : 0 },
-	qr/if there is no other node/                        => \&_is_alone,
+	qr/if no other node can lead/                        => \&_is_only_voter,
 
 	# What is wanted
 	qr/to (?:recover it, and )?make a new cluster from (?:it|that data(?: instead)?)/ => \&_is_wanted,
