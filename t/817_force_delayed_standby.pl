@@ -29,18 +29,24 @@ sub await_pause
 	return;
 }
 
-$site->create_database;
-$site->run([0], <<'END');
+sub create_primary_and_standby
+{
+	$site->create_database;
+	$site->run([0], <<'END');
 echo 'host replication postgres samenet trust' >> "$CONF/pg_hba.conf"
 server stop
 server start
 psql -c 'CREATE TABLE orders AS SELECT 42'
 END
-$site->run([1], <<'END');
+	$site->run([1], <<'END');
 pg_basebackup --no-sync --checkpoint=fast -h db0 -R -D "$PGDATA"
 server start
-psql -c 'SELECT pg_wal_replay_pause()'
 END
+	return;
+}
+
+create_primary_and_standby();
+$site->run([1], q{psql -c 'SELECT pg_wal_replay_pause()'});
 await_pause();
 my ($early_time, $early_lsn, $early_xid) = split /\|/, $site->value(
 	0, q{SELECT to_json(now()) #>> '{}', pg_create_restore_point('early'),
@@ -163,17 +169,7 @@ is($site->value(0, 'INSERT INTO orders VALUES (44) RETURNING *'),
 # --- A standby that has replayed all that it has
 
 $site->replace_hosts(0, 1);
-$site->create_database;
-$site->run([0], <<'END');
-echo 'host replication postgres samenet trust' >> "$CONF/pg_hba.conf"
-server stop
-server start
-psql -c 'CREATE TABLE orders AS SELECT 42'
-END
-$site->run([1], <<'END');
-pg_basebackup --no-sync --checkpoint=fast -h db0 -R -D "$PGDATA"
-server start
-END
+create_primary_and_standby();
 $site->run([0], 'server stop');
 $site->run([1], "server stop\nconfigure recovery_target_time 2000-01-01");
 like(force(), qr/^1 .*"immediate" instead/s, 'a hint names "immediate"');
