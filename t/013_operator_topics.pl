@@ -105,6 +105,9 @@ sub verifying
 }
 
 my $plain = verifying(0, 1, state => 'plain', is_node => 0, members => undef);
+my $rejecting = [ primary(rejects_standbys => 1), member() ];
+my $no_login =
+  report('[note] db0: db1 cannot log in at db0 [node_not_ready]');
 
 # A row has the promise that is broken, a title, and then facts and steps in turn.
 #<<<
@@ -128,6 +131,8 @@ my @rows = (
 	[ '', '... although that may fail to reach it', $lagging, $is_down, $lagging ],
 	[ '', 'a finding may blame a node without commits', $lagging, report('[node] db1 is down [node_down]'), $lagging ],
 	[ '', '... or name another host besides', $pair, report('[udp] db0 does not hear db2 [udp_blocked]'), $pair ],
+	[ '', '... or a login that is rejected', $rejecting, $no_login, $rejecting ],
+	[ 'blame', '... but not one that is admitted', $pair, $no_login, $pair ],
 	[ '', '... or be about something else', $pair, report('[note] db0: restart it [restart_pending]'), $pair ],
 
 	[ '', 'a node keeps its own settings', $own, $setup, $own ],

@@ -115,6 +115,12 @@ sub promises
 			  if $primary >= 0
 			  && any { !($after->[$primary]{accepted}{$_} // 1) }
 			  @{ $finding->{hosts} };
+
+			# A stream that is open goes on, although pg_hba.conf would reject the next.
+			next
+			  if $finding->{code} eq 'node_not_ready'
+			  && any { $after->[$_]{rejects_standbys} }
+			  @{ $finding->{hosts} };
 			push @broken,
 			  "blame: $finding->{code} blames host @{ $finding->{hosts} }, which is healthy"
 			  if $primary >= 0

@@ -215,11 +215,23 @@ sub _fits
 	return sha256(hmac_sha256('Client Key', $sum)) eq decode_base64($key);
 }
 
+sub _has_refusal
+{
+	my ($path) = @_;
+
+	open my $file, '<', $path or return 0;
+	my $count = grep { $_ eq "$refusal\n" } readline $file;
+	close $file;
+	return $count;
+}
+
 # "accepted" tells for each host with a password file whether the role on this host's server has that password.
 sub examine
 {
 	my ($site, $id, $facts) = @_;
 
+	$facts->{rejects_standbys} = grep { _has_refusal($_) }
+	  glob $site->disk($id) . '/{etc,srv/*}/pg_hba.conf';
 	$facts->{uses_virtual_address} = index(
 		$site->data_file($id, 'postgresql.auto.conf') =~
 		  s/.*^primary_conninfo//msr,
