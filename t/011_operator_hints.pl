@@ -101,6 +101,10 @@ my $unlisted = error(
 	'If this node is to stay in its cluster, add that primary to --nodes, on all hosts.  '
 	  . 'Otherwise start the nodes that are down, and give --secret-file the join file of a node.'
 );
+my $refused = error(
+	'The server at 10.9.0.10:5432, which may be a plain one, refuses the login.',
+	'If the server that refuses the login is a node of the right cluster, give --secret-file a copy of its join file.'
+);
 my $no_start = 'Correct the cause, and run the command again.';
 
 # Host 1 prints the output.  A row has a title, the output, the hosts with a star at the keeper, and the result,
@@ -183,6 +187,8 @@ my @rows = (
 	[ '... and otherwise it is stopped', $unknown_data, 'standby *standby standby', 'stop 2' ],
 	[ 'the primary of a node that is to stay gets listed', $unlisted, 'empty standby *leads', 'list 2' ],
 	[ '... but not that of another cluster', $unlisted, '*stopped foreign leads', 'start 0; start 1; secret 0' ],
+	[ 'a node that refuses the login has the right file', $refused, '*primary foreign', 'secret 0' ],
+	[ '... unless it is of another cluster', $refused, 'foreign *standby', '' ],
 	[ 'what a command needs is left to the findings',
 		error('no primary', 'The command needs pg_leader.failover, and version 0.4 of the extension.'),
 		'*primary standby', '' ],

@@ -480,11 +480,14 @@ HINT(HINT_REPLACE_REMOVE_OR_RENAME,
 HINT(HINT_MOUNT_OR_RECOVER,
 	 "If volumes are missing on those hosts, mount them, and run the command again.  If their data is permanently "
 	 "lost, first run \"pg_leaderctl recover\" on the remaining node with the newest data, or on a restored backup.")
-#define START_NODES_OR_RECOVER \
-"Start the other nodes; \"pg_leaderctl list\" on a node shows what they lack.  Only if a majority of them is " \
-"permanently lost, run \"pg_leaderctl recover\" on the remaining node with the newest data."
-HINT(HINT_START_NODES_OR_RECOVER, START_NODES_OR_RECOVER "[--host:  Option -h names another node.|]")
-HINT(HINT_MOUNT_OR_START_NODES, "If the wrong volume is mounted, mount the right one.  " START_NODES_OR_RECOVER)
+#define START_NODES_OR_RECOVER(between) \
+"Start the other nodes; \"pg_leaderctl list\" on a node shows what they lack.  " between "Only if a majority of " \
+"them is permanently lost, run \"pg_leaderctl recover\" on the remaining node with the newest data."
+HINT(HINT_START_NODES_OR_RECOVER, START_NODES_OR_RECOVER("") "[--host:  Option -h names another node.|]")
+HINT(HINT_MOUNT_OR_START_NODES, "If the wrong volume is mounted, mount the right one.  " START_NODES_OR_RECOVER(""))
+HINT(HINT_START_NODES_OR_NAME_JOIN_FILE,
+	 START_NODES_OR_RECOVER("If the server that refuses the login is a node of the right cluster, give --secret-file "
+							"a copy of its join file.  "))
 HINT(HINT_LIST_OWN_PRIMARY,
 	 "If this node is to stay in its cluster, add that primary to --nodes, on all hosts.  Otherwise start the nodes "
 	 "that are down, and give --secret-file the join file of a node.")

@@ -413,6 +413,7 @@ decide(Run *run, CtlSetup *setup)
 	}
 	ctl_fail(psprintf("gave up waiting for %s", awaited), wait.detail,
 			 ctl_hint(has_other_owner ? HINT_MOUNT_OR_START_NODES :
+					  is_leaderless(&seen) && seen.refusal ? HINT_START_NODES_OR_NAME_JOIN_FILE :
 					  is_leaderless(&seen) ? HINT_START_NODES_OR_RECOVER :
 					  seen.unlisted && !seen.has_leader ? HINT_LIST_OWN_PRIMARY :
 					  seen.refusal ? HINT_RUN_ON_ALL_HOSTS_OR_NAME_JOIN_FILE :

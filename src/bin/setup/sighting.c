@@ -276,10 +276,13 @@ ctl_sighting_describe(const Sighting *seen)
 {
 	const Leaderless *node = &seen->leaderless;
 
+	/* The nodes that it misses may be running, in a newer cluster. */
+	const char *refusal = seen->refusal ? psprintf("  %s", seen->refusal) : "";
+
 	if (node->name && node->note[0] != '\0')
-		return psprintf("The node at %s reports: %s.", node->name, node->note);
+		return psprintf("The node at %s reports: %s.%s", node->name, node->note, refusal);
 	if (node->name && !seen->has_leader)
-		return psprintf("The node at %s is not the primary.", node->name);
+		return psprintf("The node at %s is not the primary.%s", node->name, refusal);
 	if (seen->has_leader)
 		return "A leader has been elected, and is not promoted yet.";
 	if (seen->unlisted)

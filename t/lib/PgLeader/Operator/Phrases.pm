@@ -83,6 +83,12 @@ sub _refusing_node
 	  _subjects($case);
 }
 
+sub _refusing_server
+{
+	my ($case) = @_;
+	return $case->{message} =~ /The server at 10\.9\.0\.1(\d)/;
+}
+
 sub _members
 {
 	my ($case) = @_;
@@ -534,6 +540,7 @@ my @conditions = (
 	qr/for a member/                                     => _any(\&_here, \&_is_fellow),
 	qr/if (?:that|its) cluster still runs/                  => _any(\&_keeper, \&_leads),
 	qr/if that server is a node(?: by now)?/             => _any(\&_subjects, \&_is_node),
+	qr/if the server that refuses .* the right cluster/  => _any(\&_refusing_server, \&_is_fellow),
 	qr/if a volume with that cluster's data is missing/  => _any(\&_here, \&_is_missing),
 	qr/if volumes are missing on those hosts/            => _any(\&_all, \&_hides_rows),
 	qr/if it has other data by now/                      => _none(\&_subjects, \&_is_node),
