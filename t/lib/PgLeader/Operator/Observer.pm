@@ -125,8 +125,9 @@ END
 	return { %facts, state => 'plain', epoch => 'plain' }
 	  if $is_loaded eq 'f';
 
+	# A witness has no server state.
 	my $status = $site->ask($id, <<'END') or return \%facts;
-SELECT server_state, concat(term, ' ', server_state_since),
+SELECT CASE node_role WHEN 'witness' THEN node_role ELSE server_state END, concat(term, ' ', server_state_since),
   (SELECT string_agg(address || '=' || wanted_role, ' ') FROM pg_leader_nodes),
   (SELECT address FROM pg_leader_nodes n WHERE n.node_id::text = current_setting('pg_leader.node_id'))
 FROM pg_leader_status
