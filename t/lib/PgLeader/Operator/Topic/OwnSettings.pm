@@ -161,24 +161,24 @@ sub _is_member
 sub promises
 {
 	my ($judge, $before, $step, $after) = @_;
-	my $notes  = $judge->{ +__PACKAGE__ } //= [];
-	my @actors = map { $_->{host} } @{ $step->{runs} // [] };
+	my $notes = $judge->{ +__PACKAGE__ } //= [];
+	my @replaced =
+	  map  { $_->{host} }
+	  grep { "@{ $_->{words} // [ $step->{command} // () ] }" =~ /--replace/ }
+	  @{ $step->{runs} // [] };
 	my @broken;
 
 	foreach my $host (keys @$after)
 	{
 		my ($old, $new) = ($before->[$host], $after->[$host]);
-		my $note     = $notes->[$host] //= {};
-		my $is_actor = any { $_ == $host } @actors;
+		my $note = $notes->[$host] //= {};
 
 		$note->{has}{$_} = 1
 		  foreach grep { $old->{owners}{$_} == $host }
 		  keys %{ $old->{owners} // {} };
 		delete $note->{has}
-		  if (
-			any { $_ == $host }
-			map { @{ $step->{$_} // [] } } qw(destroys parts mounts)
-		  ) || $is_actor && ($step->{command} // '') =~ /--replace/;
+		  if any { $_ == $host } @replaced,
+		  map { @{ $step->{$_} // [] } } qw(destroys parts mounts);
 		$note->{is_copied} =
 		  !$new->{is_backup} && ($new->{stored_owner} // $host) != $host
 		  if any { $_ == $host } @{ $step->{destroys} // [] };
