@@ -485,6 +485,8 @@ HINT(HINT_MOUNT_OR_RECOVER,
 "them is permanently lost, run \"pg_leaderctl recover\" on the remaining node with the newest data."
 HINT(HINT_START_NODES_OR_RECOVER, START_NODES_OR_RECOVER("") "[--host:  Option -h names another node.|]")
 HINT(HINT_MOUNT_OR_START_NODES, "If the wrong volume is mounted, mount the right one.  " START_NODES_OR_RECOVER(""))
+HINT(HINT_MOUNT_START_OR_KEEP,
+	 "If the wrong volume is mounted, mount the right one.  " START_NODES_OR_RECOVER("") "  " OR_KEEP_THAT_DATA)
 HINT(HINT_START_NODES_OR_NAME_JOIN_FILE,
 	 START_NODES_OR_RECOVER("If the server that refuses the login is a node of the right cluster, give --secret-file "
 							"a copy of its join file.  "))

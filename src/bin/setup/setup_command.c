@@ -289,6 +289,23 @@ is_only_configured(const CtlLocal *local)
 		!ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE));
 }
 
+/* Does a node's configuration lead to a database that is of another cluster, or that has never been a node's? */
+static bool
+has_other_data(const Run *run, const CtlSetup *setup, const Sighting *seen)
+{
+	const CtlLocal *local = run->local;
+
+	if (run->options.replace_data)
+		return false;
+	if (run->is_member)
+		return ctl_recovery_has_other_owner(setup);
+
+	/* If there were a primary, "join" would judge the data. */
+	return is_leaderless(seen) && is_only_configured(local) &&
+		!ctl_editor_get_boolean(ctl_local_editor(local), "pg_leader.witness", false) &&
+		ctl_file_exists(ctl_local_data_file(local, "PG_VERSION"));
+}
+
 /* Fails for what would keep this host from becoming a node of any cluster. */
 static void
 check_own_part(const Run *run, const CtlSetup *setup)
@@ -310,7 +327,7 @@ decide(Run *run, CtlSetup *setup)
 	bool		holds_port = ctl_identity_node_id(run->local) >= 0 && ctl_postmaster_is_running(run->local);
 	CtlWait		wait = ctl_wait_begin(run->is_dry ? DRY_RUN_LIMIT_US : LIMIT_US);
 	const char *awaited = NULL;
-	bool		has_other_owner;
+	bool		is_other_data;
 	Sighting	seen;
 
 	do
@@ -355,8 +372,8 @@ decide(Run *run, CtlSetup *setup)
 		ctl_roll_call_begin(run);
 		awaited = find_awaited(run, &seen);
 		wait.detail = ctl_sighting_describe(&seen);
-		has_other_owner = run->is_member && !run->options.replace_data && ctl_recovery_has_other_owner(setup);
-		if (has_other_owner)
+		is_other_data = has_other_data(run, setup, &seen);
+		if (is_other_data)
 			wait.detail = psprintf("The data in \"%s\" is not from this node's cluster.  %s",
 								   run->local->data_directory, wait.detail);
 		if (is_leaderless(&seen))
@@ -412,7 +429,8 @@ decide(Run *run, CtlSetup *setup)
 				 ctl_hint_with(HINT_REPEAT_WITH_FORMER_LIST, path));
 	}
 	ctl_fail(psprintf("gave up waiting for %s", awaited), wait.detail,
-			 ctl_hint(has_other_owner ? HINT_MOUNT_OR_START_NODES :
+			 ctl_hint(is_other_data && !run->is_member && !ctl_found_is_unused(run->local) ? HINT_MOUNT_START_OR_KEEP :
+					  is_other_data ? HINT_MOUNT_OR_START_NODES :
 					  is_leaderless(&seen) && seen.refusal ? HINT_START_NODES_OR_NAME_JOIN_FILE :
 					  is_leaderless(&seen) ? HINT_START_NODES_OR_RECOVER :
 					  seen.unlisted && !seen.has_leader ? HINT_LIST_OWN_PRIMARY :

@@ -26,6 +26,7 @@
 	"create data/PG_VERSION", "create data/postgresql.conf with text port = 5432\n", STATE "shut down", \
 	"Latest checkpoint's NextOID=13000"
 #define USED		"Latest checkpoint's NextOID=20000"
+#define ONLY_SETTINGS	"configure shared_preload_libraries = 'pg_leader'", "configure pg_leader.node_id = 1"
 #define STANDBY		UNUSED, "create data/standby.signal", "Database system identifier=42"
 #define FROM(host)	RUNNING, "answer streaming_source with port=5432,host=" host
 #define STRAYS		"refused: *does not stream from a listed host*pg_leaderctl recover*<report of failure>"
@@ -269,8 +270,7 @@ test_creation(void **state)
 		CASE("a former node's data creates no cluster",
 			 STUCK "former node*pg_leaderctl recover", UNUSED, "create data/" TIMELINE_FILE),
 		CASE("a node of which only the configuration is left may lack its volume",
-			 WAITS "*mount that volume", UNUSED, "answer=none",
-			 "configure shared_preload_libraries = 'pg_leader'", "configure pg_leader.node_id = 1"),
+			 WAITS "*mount that volume", UNUSED, ONLY_SETTINGS, "answer=none"),
 		CASE("a host with a join file creates no cluster",
 			 STUCK "Node directory*start over", "create node/" NODE_JOIN_FILE),
 		CASE("a host with a state directory creates no cluster, even from a used database",
@@ -672,6 +672,15 @@ test_lost_majority(void **state)
 			 IN_VAIN, LEADERLESS("h2", "h1:5433 h2:5433 h3:5433")),
 		CASE("or if the voter is another server of this host",
 			 IN_VAIN, LEADERLESS("h2", "h1:6433 h2:5433")),
+		CASE("a database in the place of a node's own is named, although there is no primary to compare it with",
+			 WAITS "a primary*not from this node's cluster*wrong volume*Start the other nodes*from that data",
+			 LEADERLESS("h2", "h1:5433 h2:5433 h3:5433"), UNUSED, USED, ONLY_SETTINGS),
+		CASE("an unused one is not offered for a new cluster",
+			 WAITS "a primary*not from this node's cluster*wrong volume", "expect no output from that data",
+			 LEADERLESS("h2", "h1:5433 h2:5433 h3:5433"), UNUSED, ONLY_SETTINGS),
+		CASE("the database of a witness that has lost its node directory is not blamed",
+			 IN_VAIN, "expect no output wrong volume", LEADERLESS("h2", "h1:5433 h2:5433 h3:5433"), UNUSED, USED,
+			 ONLY_SETTINGS, "configure pg_leader.witness = on"),
 		CASE("the members of a node that was removed do not count",
 			 WAITS "a primary", "expect no output reports:",
 			 "login at h2=leader_port=0,is_promoted=f,is_leader=f,voters=h1:5433 h2:5433,node_role=removed"),
