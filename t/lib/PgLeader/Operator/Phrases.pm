@@ -13,8 +13,8 @@ A case has these keys, of which the first four are the truth:
 
   hosts   for each host, a hash with is_node, has_data, is_running, is_primary, is_missing (its
           volume), is_unreadable, is_stranger (to the keeper's cluster), is_copy (of another host's node),
-          needs_recover, has_wrong_volume, has_waited (in vain, in the last command), the rows of its data, its
-          server's state and members, and the facts of the topics
+          needs_recover, has_wrong_volume, has_waited (in vain, in the last command), lacks_secret (so that
+          it cannot start as a node), the rows of its data, its server's state and members, and the facts of the topics
   list    the hosts of the playbook
   keeper  the host whose data is wanted
   wants_anything
@@ -148,11 +148,19 @@ sub _newcomers
 # The properties of a host, whose facts are in $_.
 #
 
-sub _is_down      { return $_->{has_data}   && !$_->{is_running} }
-sub _is_down_node { return $_->{is_node}    && _is_down() }
-sub _is_unused    { return _is_down()       && !@{ $_->{rows} } }
-sub _hides_rows   { return $_->{is_missing} && @{ $_->{rows} } }
-sub _can_return   { return _hides_rows() || _is_fellow() }
+sub _is_down { return $_->{has_data} && !$_->{is_running} }
+
+sub _is_down_node
+{
+	return $_->{is_node} && _is_down() && !$_->{lacks_secret};
+}
+sub _is_unused  { return _is_down()       && !@{ $_->{rows} } }
+sub _hides_rows { return $_->{is_missing} && @{ $_->{rows} } }
+
+sub _can_return
+{
+	return _hides_rows() || _is_fellow() && !$_->{lacks_secret};
+}
 
 sub _is_fellow
 {

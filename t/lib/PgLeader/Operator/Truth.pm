@@ -67,7 +67,11 @@ sub _look_at
 	my $facts   = $observer->examine($id);
 	my %is_kept = map { $_ => 1 } $observer->acknowledged;
 
-	my $has_signal    = any { /\.signal$/ } keys %{ $facts->{files} };
+	my $has_signal = any { /\.signal$/ } keys %{ $facts->{files} };
+	my $has_secret =
+		 $facts->{server}
+	  || $site->is_unreadable($id)
+	  || any { m{/secret$} } keys %{ $facts->{files} };
 	my $needs_recover = any { /recovery\.signal$/ } keys %{ $facts->{files} };
 
 	delete @is_kept{ $observer->dropped };
@@ -79,6 +83,7 @@ sub _look_at
 		? !$facts->{is_standby}
 		: $facts->{has_data} && !$has_signal,
 		needs_recover    => $needs_recover,
+		lacks_secret     => !$has_secret,
 		has_wrong_volume => $site->has_wrong_volume($id),
 		is_missing       => $site->is_missing($id),
 		is_unreadable    => $site->is_unreadable($id)
