@@ -29,6 +29,7 @@
 #define CLEANUP_SETTING	"archive_cleanup_command"
 #define END_SETTING		"recovery_end_command"
 #define WORKERS_SETTING	"max_logical_replication_workers"
+#define SOURCE_OPTION	"--primary_conninfo="
 
 /* How long the force of a node waits for an answer.  Its server has listened for the other nodes already. */
 #define NODE_LIMIT_US	(5 * US_PER_S)
@@ -69,14 +70,13 @@ find_port(const char *list, const char *host, int udp_port)
 }
 
 /*
- * Adds the servers that primary_conninfo names, whether in a list or by a service.  Fails if libpq cannot tell them.
+ * Adds the servers that a primary_conninfo names, whether in a list or by a service.  Fails if libpq cannot tell them.
  * Returns whether one of them is named in a way that means the same on every host.
  */
 static bool
-add_sources(const CtlLocal *local, SimpleStringList *servers)
+add_sources(const CtlLocal *local, const char *conninfo, SimpleStringList *servers)
 {
 	static const char *const naming[] = {"host*", "port", "service", NULL};
-	const char *conninfo = ctl_editor_get(ctl_local_editor(local), "primary_conninfo", "");
 	const CtlConnectionArguments arguments = {.dbname = conninfo};
 	const char *service = getenv("PGSERVICE");
 	const CtlServers *sources;
@@ -113,6 +113,8 @@ ctl_former_servers_find(const CtlSetup *setup)
 	const char *list = text ? text : "";
 	FoundMembers members = ctl_found_members(setup->state_directory);
 	const char *owner = ctl_file_read(ctl_local_data_file(local, OWNER_FILE), NULL);
+	const CtlEditor *editor = ctl_local_editor(local);
+	bool		is_resumed = ctl_file_exists(ctl_local_node_file(local, CREATING_FILE));
 	char	   *recorded = NULL;
 	CtlFormerServers servers = {0};
 	bool		has_list;
@@ -135,7 +137,12 @@ ctl_former_servers_find(const CtlSetup *setup)
 			add_node(setup, &servers.of_data, host, udp_port, find_port(list, host, udp_port));
 	}
 	has_list = servers.of_data.head != NULL;
-	has_remote_source = add_sources(local, &servers.of_data);
+	has_remote_source = add_sources(local, ctl_editor_get(editor, "primary_conninfo", ""), &servers.of_data);
+	for (const SimpleStringListCell *cell = local->last_options.head; cell; cell = cell->next)
+	{
+		if (strncmp(cell->val, SOURCE_OPTION, strlen(SOURCE_OPTION)) == 0)
+			has_remote_source |= add_sources(local, cell->val + strlen(SOURCE_OPTION), &servers.of_data);
+	}
 	servers.may_name_wrong_host = !has_list && !has_remote_source &&
 		ctl_file_exists(ctl_local_data_file(local, "backup_label"));
 	for (const SimpleStringListCell *cell = members.addresses.head; cell; cell = cell->next)
@@ -153,10 +160,11 @@ ctl_former_servers_find(const CtlSetup *setup)
 	if (!members.addresses.head)
 		ctl_former_servers_add(&servers.of_host, &setup->file->servers);
 
-	servers.cleans_at_end = strstr(ctl_editor_get(ctl_local_editor(local), END_SETTING, ""), "%r") != NULL;
+	servers.cleans_at_end = strstr(ctl_editor_get(editor, END_SETTING, ""), "%r") != NULL;
 
-	/* An interrupted run has passed the checks, and replaced the sources. */
-	servers.is_origin_known = ctl_file_exists(ctl_local_node_file(local, CREATING_FILE)) ||
+	/* An interrupted run has passed the checks, and replaced the settings. */
+	servers.former_settings = is_resumed ? NULL : editor;
+	servers.is_origin_known = is_resumed ||
 		(owner && members.addresses.head && strtou64(owner, NULL, 10) == members.cluster_id);
 	if (ctl_file_exists(ctl_local_data_file(local, RECOVERY_FILE)))
 		recorded = ctl_file_read(ctl_local_data_file(local, TAKEOVER_FILE), NULL);
@@ -194,26 +202,30 @@ list_setting(const char *name, const char *value, void *list)
 	return value;
 }
 
-/*
- * Returns whether the planned configuration has the former cluster's command for that setting.  A command of
- * option --set counts only if it repeats that of the shared configuration in the data.
- */
-static bool
-inherits_command(const CtlSetup *setup, const CtlEditor *editor, const char *name)
-{
-	const char *command = ctl_editor_get(editor, name, "");
-	const char *text = ctl_plan_read(ctl_local_data_file(setup->local, SHARED_CONFIG_FILE), NULL);
-	SimpleStringList shared = {0};
-
-	(void) ctl_editor_rewrite(text ? text : "", list_setting, &shared);
-	return command[0] != '\0' &&
-		(!ctl_setup_given(setup, name) || simple_string_list_member(&shared, psprintf("%s=%s", name, command)));
-}
-
 static bool
 can_be_asked(const CtlFormerServers *servers)
 {
 	return (servers->of_data.head && !servers->may_name_wrong_host) || servers->is_origin_known;
+}
+
+/*
+ * Returns whether the planned configuration has the former cluster's command for that setting.  A command of option
+ * --set counts if it repeats the shared one in the data, or, where that cluster can be asked, the one that was found.
+ */
+static bool
+inherits_command(const CtlSetup *setup, const CtlFormerServers *servers, const char *name)
+{
+	const char *command = ctl_editor_get(ctl_local_editor(setup->local), name, "");
+	bool		is_unchanged = servers->former_settings && can_be_asked(servers) &&
+	strcmp(command, ctl_editor_get(servers->former_settings, name, "")) == 0;
+	const char *text = ctl_plan_read(ctl_local_data_file(setup->local, SHARED_CONFIG_FILE), NULL);
+	SimpleStringList shared = {0};
+
+	(void) ctl_editor_rewrite(text ? text : "", list_setting, &shared);
+	if (command[0] == '\0')
+		return false;
+	return !ctl_setup_given(setup, name) || is_unchanged ||
+		simple_string_list_member(&shared, psprintf("%s=%s", name, command));
 }
 
 const char *
@@ -228,13 +240,14 @@ ctl_former_servers_find_harm(const CtlSetup *setup, const CtlFormerServers *serv
 		const char *sentence;
 	}			harms[] = {
 		{"archive_mode", "off", ctl_setup_archives(editor) &&
-			(inherits_command(setup, editor, "archive_command") || inherits_command(setup, editor, "archive_library")),
+			(inherits_command(setup, servers, "archive_command") ||
+			 inherits_command(setup, servers, "archive_library")),
 		"The new cluster would write into its archive."},
-		{CLEANUP_SETTING, "", inherits_command(setup, editor, CLEANUP_SETTING),
+		{CLEANUP_SETTING, "", inherits_command(setup, servers, CLEANUP_SETTING),
 		"The new cluster would remove files from its archive."},
 		{END_SETTING, "", servers->cleans_at_end && !ctl_setup_given(setup, END_SETTING),
 		"The new cluster would remove files from its archive."},
-		{HOOK_SETTING, "", inherits_command(setup, editor, HOOK_SETTING),
+		{HOOK_SETTING, "", inherits_command(setup, servers, HOOK_SETTING),
 		"The new cluster would run its " HOOK_SETTING "."},
 		{WORKERS_SETTING, "0", servers->has_subscriptions && ctl_editor_get_integer(editor, WORKERS_SETTING, 1) > 0,
 		"The new cluster would take changes away from its subscriptions."}

@@ -57,6 +57,8 @@ begin(Ctl *ctl)
 	setenv("PGSERVICEFILE", on_host("services"), 1);
 	unsetenv("PGPORT");
 	setup->file = ctl_join_file_read(NULL);
+	if (holds("last option"))
+		simple_string_list_append(&setup->local->last_options, fact("last option", NULL));
 	if (holds("listed"))
 		simple_string_list_append(&setup->file->servers, fact("listed", NULL));
 	return setup;
@@ -100,8 +102,15 @@ check(Ctl *ctl)
 {
 	CtlSetup   *setup = begin(ctl);
 	const CtlRecovery *recovery = ctl_recovery_begin(setup, STANDBY_NOT_RECOVERED);
+	CtlEditor  *editor = ctl_local_editor(setup->local);
+	const char *command = ctl_setup_given(setup, "archive_command");
 
 	puts(recovery->keeps_state ? "member" : "new");
+	if (command)
+	{
+		ctl_editor_set(editor, "archive_command", command);
+		ctl_editor_save(editor);
+	}
 	ctl_recovery_check(setup, recovery);
 	return CTL_YES;
 }
@@ -201,9 +210,16 @@ test_cluster_of_the_backup_is_not_harmed(void **state)
 		CASE("an archive_command does no harm while archiving is off",
 			 "done: ", ARCHIVES, "configure archive_mode = off"),
 		CASE("an archive_command that the user gives is accepted",
-			 "done: ", ARCHIVES, "--set=archive_command=theirs"),
+			 "done: ", ARCHIVES, "--set=archive_command=own"),
+		CASE("it is refused if it only repeats that of the backup",
+			 "refused: *write into its archive", ARCHIVES, "--set=archive_command=theirs"),
+		CASE("an interrupted run may have written it there",
+			 "done: ", ARCHIVES, "--set=archive_command=theirs", "create node/" CREATING_FILE " with text h1:5433"),
+		CASE("the user decides about it if no server can be asked",
+			 "done: ", ARCHIVES, "--set=archive_command=theirs", UNNAMED),
 		CASE("a given archive_command is refused if it is the cluster's shared one",
 			 "refused: *write into its archive", ARCHIVES, "--set=archive_command=theirs",
+			 "create node/" CREATING_FILE " with text h1:5433",
 			 "create data/" SHARED_CONFIG_FILE " with text archive_command = 'theirs'\n"),
 		CASE("the archive_cleanup_command of a running cluster is refused",
 			 "refused: *remove files from its archive", "configure archive_cleanup_command = 'theirs'"),
@@ -238,6 +254,9 @@ test_cluster_of_the_backup_is_not_harmed(void **state)
 		/* A plain server is known only by primary_conninfo. */
 		CASE("the source of a standby's backup is asked",
 			 "refused: *h0:5432 of the former*write into its archive", ARCHIVES, FROM("host=h0")),
+		CASE("so is one that the command line has named",
+			 "refused: *h0:5432 of the former*write into its archive", ARCHIVES, UNNAMED,
+			 "last option=--primary_conninfo=host=h0"),
 		CASE("the archive of a source that is down may be used",
 			 "done: ", ARCHIVES, FROM("host=h2")),
 		CASE("each host of a list is asked at its port",
