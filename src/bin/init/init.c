@@ -417,7 +417,7 @@ force_node(Init *init)
 	ctl_setup_check_cluster_name(setup, setup->file->cluster_name);
 	if (init->host.has_failover)
 	{
-		ctl_postmaster_start_member(setup->local, setup->ctl->dry_run);
+		ctl_own_settings_start_member(setup->local, setup->ctl->dry_run);
 		ctl_recovery_await(setup->local);
 	}
 	is_done = ctl_force_restored(setup);
@@ -485,7 +485,10 @@ choose_identity(Init *init, const CtlJoinFile *secrets)
 	init->has_new_password = !setup->file->password;
 	if (setup->options->networks.head)
 		setup->file->networks = setup->options->networks;
-	ctl_setup_choose_tls(setup, NULL);
+
+	/* A backup may demand less than the cluster of this host has done. */
+	ctl_setup_choose_tls(setup, setup->options->force ? setup->file->tls : NULL);
+	ctl_setup_warn_of_lost_service(setup);
 	ctl_result_set_node_id("node_id", setup->node_id);
 	ctl_result_set_text("join_file", ctl_local_node_file(setup->local, NODE_JOIN_FILE));
 }

@@ -565,7 +565,7 @@ effective_sslmode(const char *tls)
 
 /*
  * Warns if the cluster would verify certificates less than this server has done.  A plain primary has no
- * primary_conninfo that would show the policy of its standbys, and a node does not use the connection service of one.
+ * primary_conninfo that would show the policy of its standbys.
  */
 static void
 warn_of_weaker_tls(const CtlSetup *setup, const char *of_primary)
@@ -573,7 +573,6 @@ warn_of_weaker_tls(const CtlSetup *setup, const char *of_primary)
 	const char *tls = setup->file->tls;
 	const char *sslmode = effective_sslmode(tls);
 	const char *authority = ctl_conninfo_get(tls, "sslrootcert");
-	const char *own = ctl_editor_get(ctl_local_editor(setup->local), "primary_conninfo", "");
 
 	/* The other hosts may be getting the same option at this moment. */
 	if (ctl_conninfo_get(setup->options->tls, "sslmode")[0] != '\0')
@@ -587,12 +586,7 @@ warn_of_weaker_tls(const CtlSetup *setup, const char *of_primary)
 												psprintf("--sslmode=%s%s%s", ctl_conninfo_get(tls, "sslmode"),
 														 authority[0] != '\0' ? " --sslrootcert=" : "", authority)));
 	}
-	else if (sslmode[0] == '\0' && ctl_conninfo_get(own, "service")[0] != '\0' &&
-			 ctl_identity_node_id(setup->local) < 0)
-	{
-		pg_log_warning("primary_conninfo loses its connection service, and with it any verification of certificates");
-		pg_log_warning_hint("%s", ctl_hint_with(HINT_DEMAND_TLS_EVERYWHERE, "--sslmode=MODE --sslrootcert=FILE"));
-	}
+	ctl_setup_warn_of_lost_service(setup);
 }
 
 /*

@@ -161,6 +161,18 @@ ctl_setup_choose_tls(CtlSetup *setup, const char *of_cluster)
 										setup->options->tls);
 }
 
+void
+ctl_setup_warn_of_lost_service(const CtlSetup *setup)
+{
+	const char *own = ctl_editor_get(ctl_local_editor(setup->local), "primary_conninfo", "");
+
+	if (ctl_conninfo_get(own, "service")[0] == '\0' || ctl_conninfo_get(setup->file->tls, "sslmode")[0] != '\0' ||
+		ctl_identity_node_id(setup->local) >= 0)
+		return;
+	pg_log_warning("primary_conninfo loses its connection service, and with it any verification of certificates");
+	pg_log_warning_hint("%s", ctl_hint_with(HINT_DEMAND_TLS_EVERYWHERE, "--sslmode=MODE --sslrootcert=FILE"));
+}
+
 char *
 ctl_setup_tls(const CtlSetup *setup)
 {

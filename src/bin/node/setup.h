@@ -119,6 +119,9 @@ extern void ctl_setup_choose_address(CtlSetup *setup, const char *default_host);
  */
 extern void ctl_setup_choose_tls(CtlSetup *setup, const char *of_cluster);
 
+/* A node uses no connection service.  Warns if a plain server has one, and no sslmode was chosen in its place. */
+extern void ctl_setup_warn_of_lost_service(const CtlSetup *setup);
+
 /* Returns setup->file->tls with absolute paths, for the connections that this program makes. */
 extern char *ctl_setup_tls(const CtlSetup *setup);
 

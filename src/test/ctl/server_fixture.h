@@ -151,7 +151,7 @@ ctl_postmaster_start(const CtlLocal *local)
 void
 ctl_postmaster_start_member(const CtlLocal *local, bool dry_run)
 {
-	if (holds("trace start of member"))
+	if (!dry_run && holds("trace start of member"))
 		event("start");
 }
 #endif

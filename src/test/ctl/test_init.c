@@ -42,7 +42,7 @@ ctl_node_secrets_read(const CtlLocal *local)
 {
 	CtlJoinFile *file = ctl_join_file_read(NULL);
 
-	file->tls = "";
+	file->tls = pg_strdup(fact("TLS of the join file", ""));
 	if (holds("listed"))
 		simple_string_list_append(&file->servers, fact("listed", NULL));
 	if (holds("no secret"))
@@ -620,6 +620,10 @@ test_node_is_forced_only_after_the_checks(void **state)
 			 "refused: *has no join file", "no password"),
 		CASE("a forced node keeps its state file",
 			 "done: *<force", "--force", "--yes", "expect file node/state/state"),
+		CASE("a node that is forced from another's backup does not take its tags",
+			 "done: *does not take over*pg_leader.tags*<start", "--force", "--yes", STOPPED,
+			 "trace start of member", "expect no output <start*does not take over",
+			 "create data/backup_label", "create data/postgresql.auto.conf with text pg_leader.tags = theirs\n"),
 		CASE("forcing a node needs --yes",
 			 "refused: *not confirmed", "--force", "no --yes"),
 		CASE("a node is not forced while another runs unheard",
@@ -638,6 +642,38 @@ test_node_is_forced_only_after_the_checks(void **state)
 	};
 
 	RUN_CASES(ctl_commands_init, node, set_up, cases);
+}
+
+#define BY_SERVICE	"configure primary_conninfo = 'service=main'", "create services with text [main]\nhost=h0\n"
+
+static CtlExit
+tell_tls(Ctl *ctl)
+{
+	setenv("PGSERVICEFILE", on_host("services"), 1);
+	(void) ctl_commands_init(ctl);
+	printf("<%s>\n", ctl_join_file_read(NULL)->tls);
+	return CTL_YES;
+}
+
+static void
+test_takeover_does_not_verify_less_in_silence(void **state)
+{
+	static const char *const standby[] = {
+		A_STANDBY, "--force", "--dry-run", "create data/pg_wal/", "Bytes per WAL segment=1048576", NULL
+	};
+	static const Case cases[] = {
+		CASE("the host's join file outranks a weaker mode of the data",
+			 RECOVERED "*<sslmode='verify-full'>", "TLS of the join file=sslmode=verify-full",
+			 "configure primary_conninfo = 'sslmode=prefer'"),
+		CASE("an option outranks both",
+			 RECOVERED "*<sslmode=require>", "TLS of the join file=sslmode=verify-full", "--tls=sslmode=require"),
+		CASE("the loss of a connection service is reported",
+			 "done: *warning: *loses its connection service", BY_SERVICE),
+		CASE("it is not if an option gives the mode",
+			 RECOVERED, BY_SERVICE, "--tls=sslmode=verify-full", "expect no output loses its")
+	};
+
+	RUN_CASES(tell_tls, standby, NULL, cases);
 }
 
 LoginFailure
@@ -1030,6 +1066,7 @@ main(void)
 		TEST(test_server_has_to_be_new_to_clusters),
 		TEST(test_first_node_begins_without_an_old_vote),
 		TEST(test_node_is_forced_only_after_the_checks),
+		TEST(test_takeover_does_not_verify_less_in_silence),
 		TEST(test_backup_does_not_harm_its_cluster),
 		TEST(test_source_has_to_be_gone),
 		TEST(test_data_from_before_the_setup_is_recovered),
