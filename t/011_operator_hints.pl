@@ -29,6 +29,18 @@ my %hosts = (
 		is_stranger => 1,
 		members     => { 2 => 'voter' }
 	},
+	former => {
+		is_node    => 1,
+		is_running => 1,
+		members    => { 1 => 'voter', 2 => 'voter' }
+	},
+	gone => { is_node => 1, is_running => 1, members => { 2 => 'voter' } },
+	head => {
+		is_node     => 1,
+		is_stranger => 1,
+		is_primary  => 1,
+		members     => { 1 => 'voter', 2 => 'voter' }
+	},
 	rival =>
 	  { is_node => 1, has_data => 1, is_stranger => 1, is_primary => 1 },
 	plain   => { has_data   => 1, is_running => 1, is_primary => 1 },
@@ -191,6 +203,12 @@ my @rows = (
 	[ '... but not that of another cluster', $unlisted, '*stopped foreign leads', 'start 0; start 1; secret 0' ],
 	[ 'a node that refuses the login has the right file', $refused, '*primary foreign', 'secret 0' ],
 	[ '... unless it is of another cluster', $refused, 'foreign *standby', '' ],
+	[ 'a member that has gone to another cluster is removed',
+		error('too few', 'First start or remove the nodes that are down.'),
+		'*primary former gone', 'run 1 pg_leaderctl remove db2' ],
+	[ 'another cluster is taken apart in one go',
+		error('different clusters', 'If a node is to move, first remove it from its cluster.'),
+		'*primary head foreign', 'run 2 pg_leaderctl remove db2; run 1 pg_leaderctl leave' ],
 	[ 'what a command needs is left to the findings',
 		error('no primary', 'The command needs pg_leader.failover, and version 0.4 of the extension.'),
 		'*primary standby', '' ],

@@ -368,6 +368,19 @@ sub _start_awaited_nodes
 	return _if(_any(\&_keeper, \&_leads), _do('repeat', \&_here))->($case);
 }
 
+# A member cannot be started if its host has become a node of a cluster that this host is not in.
+sub _start_or_remove
+{
+	my ($case) = @_;
+	my ($hosts, $here) = @$case{qw(hosts here)};
+	my @starts = _do('start', \&_all, \&_is_down_node)->($case);
+
+	return @starts if @starts;
+	return map { [ 'run', $here, "pg_leaderctl remove db$_" ] }
+	  grep     { $hosts->[$_]{members} && !$hosts->[$_]{members}{$here} }
+	  sort keys %{ $hosts->[$here]{members} // {} };
+}
+
 sub _is_access_denied
 {
 	my ($case) = @_;
@@ -472,9 +485,15 @@ sub _remove_outsiders
 	  map { $_->[1] } _do('run', \&_all, \&_is_outsider)->($case);
 	my @standbys = grep { !$case->{hosts}[$_]{is_primary} } @hosts;
 
-	return
-	  map { [ 'run', $_, "pg_leaderctl remove db$_" ] }
-	  @standbys ? @standbys : @hosts;
+	# If it is then the last node, it leaves at once, or the playbook would let the others join it again.
+	my @last = grep {
+		$case->{hosts}[$_]{is_primary}
+		  && keys %{ $case->{hosts}[$_]{members} // {} } == @standbys + 1
+	} @hosts;
+
+	return (map { [ 'run', $_, "pg_leaderctl remove db$_" ] }
+		  @standbys ? @standbys : @hosts),
+	  map { [ 'run', $_, 'pg_leaderctl leave' ] } @last;
 }
 
 sub _try_on_keeper
@@ -707,7 +726,8 @@ my @actions = (
 	qr/start the other nodes; .* shows what they lack/     => \&_start_awaited_nodes,
 	qr/bring the other voters back|start enough nodes to elect one|bring back enough standbys.*/ =>
 	  _do('start', \&_all, \&_is_down_node),
-	qr/(?:first start(?:, replace)? or remove|start or repair) the nodes that are (?:down|not ready first)/ =>
+	qr/first start(?:, replace)? or remove the nodes that are down/ => \&_start_or_remove,
+	qr/start or repair the nodes that are not ready first/ =>
 	  _do('start', \&_all, \&_is_down_node),
 	qr/bring that node back/                               => _do('start', \&_subjects, \&_is_down),
 	qr/let this node run until it has archived them/       => _do('start', \&_here, \&_is_down),
