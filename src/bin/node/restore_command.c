@@ -17,6 +17,7 @@
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
 #include "bin/node/restore_command.h"
+#include "bin/node/rules.h"
 #include "bin/output/hint.h"
 #include "bin/server/control_file.h"
 #include "common/shared_config.h"
@@ -268,22 +269,36 @@ ctl_restore_command_check_timeline(const CtlSetup *setup, uint32 timeline, uint6
 	(void) compare_archive(setup, timeline, end, true);
 }
 
-/* The last line of the new timeline's history tells where the recovery has ended. */
+/*
+ * The last line of the new timeline's history tells where the recovery has ended, and why.  That is the end of the last
+ * whole record, which lies before a missing segment if the next record continues there.
+ */
 void
 ctl_restore_command_warn_of_gap(const CtlLocal *local, const char *command)
 {
 	const CtlControl control = ctl_control_read(local);
 	const char *history =
 	ctl_file_read(ctl_local_data_file(local, psprintf(XLOGDIR "/%08X.history", control.checkpoint_timeline)), NULL);
+	const char *reached = history ? ctl_rules_reached_history(history) : NULL;
 	HistoryLine last = {0};
 	char		name[MAXFNAMELEN];
+	uint64		missing;
 
-	while (history && history_next_line(&history, &last))
+	for (const char *text = reached ? reached : history; text && history_next_line(&text, &last);)
 		;
-	if (!last.is_valid || !has_segment(local, command, last.timeline, last.end + control.segment_bytes) ||
-		has_segment(local, command, last.timeline, last.end))
+	if (!last.is_valid)
 		return;
-	XLogFileName(name, last.timeline, last.end / control.segment_bytes, control.segment_bytes);
+	missing = last.end + control.segment_bytes;
+	if (has_segment(local, command, last.timeline, missing))
+	{
+		missing = last.end;
+		if (has_segment(local, command, last.timeline, missing))
+			return;
+	}
+	else if (!strstr(last.rest, "no recovery target") ||
+			 !has_segment(local, command, last.timeline, missing + control.segment_bytes))
+		return;
+	XLogFileName(name, last.timeline, missing / control.segment_bytes, control.segment_bytes);
 	pg_log_warning("the recovery has ended at a gap in the archive");
 	pg_log_warning_detail("The archive lacks segment %s, but has the next, whose commits are lost.", name);
 }

@@ -155,6 +155,8 @@ look_for_gap(Ctl *ctl)
 
 #define ENDED \
 	"Latest checkpoint's TimeLineID=3", "create data/pg_wal/00000003.history with text 1 0/10\n\n2 0/300000\n"
+#define ENDED_WITH(text)	ENDED, "create data/pg_wal/00000003.history with text " text
+#define NO_TARGET			" no recovery target specified\n"
 
 static void
 test_gap_is_reported(void **state)
@@ -162,6 +164,14 @@ test_gap_is_reported(void **state)
 	static const Case cases[] = {
 		CASE("a segment after a missing one shows a gap",
 			 "done: *gap in the archive*000000020000000000000003", ENDED, SEGMENT(2, 4)),
+		CASE("the last record may continue in the missing one",
+			 "done: *gap in the archive*000000020000000000000004", ENDED_WITH("2 0/3FFF00" NO_TARGET), SEGMENT(2, 3),
+			 SEGMENT(2, 5)),
+		CASE("a gap beyond a target does not matter",
+			 "done: ", ENDED_WITH("2 0/3FFF00 before 2026\n"), SEGMENT(2, 3), SEGMENT(2, 5), "expect no output gap"),
+		CASE("a gap is sought on the timeline that replay has reached",
+			 "done: *gap in the archive*000000010000000000000003", ENDED_WITH("1 0/900000 a\n\n2 0/300000" NO_TARGET),
+			 SEGMENT(1, 4)),
 		CASE("the end of the archive is none", "done: ", ENDED, SEGMENT(2, 2), "expect no output gap"),
 		CASE("nor is a target", "done: ", ENDED, SEGMENT(2, 3), SEGMENT(2, 4), "expect no output gap")
 	};
