@@ -115,6 +115,7 @@ ctl_former_servers_find(const CtlSetup *setup)
 	const char *owner = ctl_file_read(ctl_local_data_file(local, OWNER_FILE), NULL);
 	const CtlEditor *editor = ctl_local_editor(local);
 	bool		is_resumed = ctl_file_exists(ctl_local_node_file(local, CREATING_FILE));
+	bool		is_own_data;
 	char	   *recorded = NULL;
 	CtlFormerServers servers = {0};
 	bool		has_list;
@@ -163,9 +164,13 @@ ctl_former_servers_find(const CtlSetup *setup)
 	servers.cleans_at_end = strstr(ctl_editor_get(editor, END_SETTING, ""), "%r") != NULL;
 
 	/* An interrupted run has passed the checks, and replaced the settings. */
+	is_own_data = owner && members.addresses.head && strtou64(owner, NULL, 10) == members.cluster_id;
+	servers.is_origin_known = is_resumed || is_own_data;
 	servers.former_settings = is_resumed ? NULL : editor;
-	servers.is_origin_known = is_resumed ||
-		(owner && members.addresses.head && strtou64(owner, NULL, 10) == members.cluster_id);
+
+	/* Files outside the data directory may be those of an earlier drill. */
+	if (members.addresses.head && !is_own_data && strcmp(local->config_directory, local->data_directory) != 0)
+		servers.former_settings = NULL;
 	if (ctl_file_exists(ctl_local_data_file(local, RECOVERY_FILE)))
 		recorded = ctl_file_read(ctl_local_data_file(local, TAKEOVER_FILE), NULL);
 	servers.is_takeover = recorded != NULL;

@@ -28,7 +28,7 @@ typedef struct CtlFormerServers
 	bool		may_name_wrong_host;	/* a backup names only "localhost", or
 										 * the like */
 	bool		has_subscriptions;	/* the data may have enabled ones */
-	const CtlEditor *former_settings;	/* NULL if a run has changed them */
+	const CtlEditor *former_settings;	/* NULL if a run may have set them */
 	bool		cleans_at_end;	/* its recovery_end_command uses %r */
 
 	/* These are for a standby (standby_source.h). */
