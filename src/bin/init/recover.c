@@ -146,7 +146,7 @@ ctl_recover_by_replay(CtlSetup *setup, StandbyRecovery of_standby, bool has_new_
 		return;
 	}
 	if (recovery->servers.awaits_source)
-		ctl_standby_source_await(setup, &recovery->servers);
+		ctl_standby_source_await(setup, &recovery->servers, of_standby == STANDBY_TO_END);
 	if (of_standby == STANDBY_TO_TARGET && ctl_postmaster_is_running(local))
 		ctl_held_replay_check_again(local);
 
@@ -262,7 +262,15 @@ ctl_recover_choose_replay(const CtlSetup *setup, CtlRecoveryStage stage)
 	 * the WAL of a backup.  A node that is set up is asked when it runs.
 	 */
 	if (is_restored_backup(setup) && lacks_wal(setup))
-		return STANDBY_TO_END;
+	{
+		ctl_held_replay_check_again(local);
+		return ctl_held_replay_has_target(local) ? STANDBY_TO_TARGET : STANDBY_TO_END;
+	}
+	if (ctl_held_replay_has_target(local))
+	{
+		pg_log_warning("the recovery target in the configuration is ignored");
+		pg_log_warning_detail("There is no file recovery.signal, so all WAL in pg_wal is replayed.");
+	}
 	is_of_node = is_plain_data_of_node(local);
 	if ((is_of_node && is_unused(local)) ||
 		(setup->command == COMMAND_RECOVER && (is_of_node || is_found_database(local)) && ctl_found_is_unused(local)))

@@ -93,7 +93,7 @@ read_ending(const CtlLocal *local)
 }
 
 void
-ctl_standby_source_await(const CtlSetup *setup, CtlFormerServers *servers)
+ctl_standby_source_await(const CtlSetup *setup, CtlFormerServers *servers, bool replays_all)
 {
 	PGconn	   *connection = ctl_superuser_connect(setup->local);
 	CtlWait		wait = ctl_wait_begin(0);
@@ -122,7 +122,8 @@ ctl_standby_source_await(const CtlSetup *setup, CtlFormerServers *servers)
 	servers->source = NULL;
 	servers->awaits_source = false;
 	(void) ctl_former_servers_check(setup, servers);
-	ctl_say(NO_LOSS_MESSAGE);
+	if (replays_all)
+		ctl_say(NO_LOSS_MESSAGE);
 }
 
 void

@@ -23,9 +23,10 @@ extern void ctl_standby_source_plan(const CtlSetup *setup, CtlFormerServers *ser
 
 /*
  * Waits until the source has shut down.  Fails if the stream ends in any other way, or if a server runs afterwards.  In
- * a planned move, the command can thus make its checks, which take seconds, while the database still serves.
+ * a planned move, the command can thus make its checks, which take seconds, while the database still serves.  With
+ * "replays_all", it then says that no commit is lost.
  */
-extern void ctl_standby_source_await(const CtlSetup *setup, CtlFormerServers *servers);
+extern void ctl_standby_source_await(const CtlSetup *setup, CtlFormerServers *servers, bool replays_all);
 
 /*
  * If the standby takes over, records the servers of its source in TAKEOVER_FILE.  A repeated command may find it

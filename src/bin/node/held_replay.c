@@ -240,6 +240,12 @@ check_not_passed(const CtlLocal *local)
 	return place == TARGET_NOT_FOUND ? text : NULL;
 }
 
+bool
+ctl_held_replay_has_target(const CtlLocal *local)
+{
+	return read_files(local).has_target;
+}
+
 void
 ctl_held_replay_check_again(const CtlLocal *local)
 {

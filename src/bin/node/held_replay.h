@@ -31,7 +31,10 @@ typedef enum StandbyRecovery
  */
 extern StandbyRecovery ctl_held_replay_check_force(const CtlSetup *setup);
 
-/* Fails if a running standby has passed its target since that check. */
+/* Returns whether the configuration files have a recovery target. */
+extern bool ctl_held_replay_has_target(const CtlLocal *local);
+
+/* Fails if the data has passed its target, as a running standby may have since that check. */
 extern void ctl_held_replay_check_again(const CtlLocal *local);
 
 /* Turns such a standby into a server that recovers, as soon as its standby.signal is removed. */

@@ -848,6 +848,9 @@ test_source_has_to_be_gone(void **state)
 		/* A planned move */
 		CASE("with --timeout, the shutdown is awaited",
 			 "done: *waiting for the source*no commit is lost*<creation", AWAITED, SHUTS_DOWN, "at pause: h0=down"),
+		CASE("a recovery to a target does not promise that no commit is lost",
+			 "done: *standby to its target", AWAITED, SHUTS_DOWN, "at pause: h0=down",
+			 "configure recovery_target = immediate", "expect no output no commit is lost"),
 		CASE("the source may take its time to exit",
 			 "done: *no commit is lost", AWAITED, SHUTS_DOWN, "at pause: h0=starting", "at pause: at pause: h0=down"),
 		CASE("the source's archive may be taken over",
@@ -909,6 +912,7 @@ ctl_restore_command_check_timeline(const CtlSetup *setup, uint32 timeline, uint6
 #define AS_INITDB_LEFT	"Latest checkpoint's NextOID=16384"
 #define FORCED_AS_NODE	"done: *would make a new cluster from this node"
 #define ACCEPTED		"create data/" TIMELINE_FILE " with text 3"
+#define SNAPSHOT		ACCEPTED, "no secret", "archive has more", "Latest checkpoint location=0/2000"
 
 /* The host is configured as a node, but no cluster has accepted its data, which may thus lack the extension. */
 static void
@@ -931,6 +935,14 @@ test_data_from_before_the_setup_is_recovered(void **state)
 			 RECOVERED, "create data/backup_label", "no WAL"),
 		CASE("nor if the archive has more",
 			 RECOVERED, "create data/backup_label", "archive has more"),
+		CASE("a snapshot of a node stops at its target",
+			 "done: *standby to its target", SNAPSHOT, "configure recovery_target_lsn = '0/9000'", "no --dry-run",
+			 "--yes"),
+		CASE("one that has passed it is refused",
+			 "refused: *has passed recovery target", SNAPSHOT, "configure recovery_target_lsn = '0/1000'"),
+		CASE("a target that a backup will not obey is reported",
+			 "done: *target in the configuration is ignored", "create data/backup_label",
+			 "configure recovery_target_lsn = '0/9000'"),
 		CASE("a node that is behind the archive is recovered",
 			 RECOVERED, ACCEPTED, "archive has more", "answer wal_position with node_id=1,timeline=3,lsn=0/1"),
 		CASE("not if it is a cluster of its own already",
