@@ -514,8 +514,8 @@ HINT(HINT_CORRECT_LIST_OF_STANDBYS,
 	 "Correct the list.  If that standby is not needed, stop it, and move its data away.")
 HINT(HINT_LIST_SOURCE_OR_RECOVER,
 	 "List its primary's host, and start both servers.  If primary_conninfo names a virtual address or a proxy, change "
-	 "it to the listed address, and reload.  If that primary is lost or given up, run \"pg_leaderctl recover\" on the "
-	 "newest standby.")
+	 "it to the listed address, and reload.  If the standby's log says that its login is refused, let it log in at the "
+	 "primary.  If that primary is lost or given up, run \"pg_leaderctl recover\" on the newest standby.")
 HINT(HINT_REMOVE_PLEDGES, "To let the hosts choose again, remove \"{=FILE}\" on each host, and run the command again.")
 HINT(HINT_PRESENT_CERTIFICATES_FIRST,
 	 "First have all servers present their certificates, with \"pg_leaderctl config set ssl=on ssl_cert_file=FILE "

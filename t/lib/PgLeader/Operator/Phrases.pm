@@ -179,6 +179,7 @@ sub _is_locked   { return $_->{is_unreadable} }
 sub _is_stranger { return $_->{is_stranger} }
 sub _is_node     { return $_->{is_node} }
 sub _is_detoured { return $_->{uses_virtual_address} }
+sub _rejects     { return $_->{rejects_standbys} }
 sub _is_original { return _is_fellow() && !$_->{is_copy} }
 sub _is_running  { return $_->{is_running} }
 sub _is_standby  { return $_->{has_data} && !$_->{is_primary} }
@@ -564,6 +565,7 @@ my @conditions = (
 	qr/if a server refuses the superuser|if a router translates the given address/ => \&_no,
 	qr/only then(?= run "pg_leaderctl alter)/            => _none(\&_subjects, \&_is_original),
 	qr/if primary_conninfo names a virtual address[^,]*/ => _any(\&_here, \&_is_detoured),
+	qr/if the standby's log says that its login is refused/ => _any(\&_former_cluster, \&_rejects),
 	qr/for a member/                                     => _any(\&_here, \&_is_fellow),
 	qr/if (?:that|its) cluster still runs/                  => _any(\&_keeper, \&_leads),
 	qr/if that server is a node(?: by now)?/             => _any(\&_subjects, \&_is_node),
@@ -774,6 +776,7 @@ my @actions = (
 	qr/reload the server's configuration/                               => _do('reload', \&_all, \&_is_running),
 	qr/admit \S+ for replication in pg_hba\.conf of db(\d), and run .* there/ => sub { [ 'admit', $_[1] ] },
 	qr/add a line "host replication,.*" on every node, and reload/          => _do('admit', \&_all),
+	qr/let it log in at the primary/ => _do('admit', \&_former_cluster, \&_rejects),
 	qr/give both nodes the same secret.*/ =>
 	  sub { _do('share secret', \&_members, \&_is_fellow)->($_[0], _keeper(@_)) },
 	qr/give each voter and witness a zone .*|(?:spread the|have) voters .*/ =>
