@@ -201,6 +201,7 @@ try_login_as_before(const Run *run, const CtlSetup *setup, CtlJoinFile file, con
 	CtlSetup	before = *setup;
 
 	options.tls = file.tls = "";
+	options.settings.head = options.settings.tail = NULL;
 	before.options = &options;
 	return try_login(run, &before, &file, wait);
 }
@@ -228,7 +229,7 @@ check_refusals(const Run *run, const CtlSetup *setup, const CtlWait *wait, Sight
 {
 	const CtlNode *primary = find_refusing(seen, seen->followed);
 
-	if (setup->options->tls[0] != '\0' && run->is_member)
+	if (ctl_setup_has_given_tls(setup) && run->is_member)
 	{
 		const Sighting before = look_as_before(run, setup, wait);
 		const CtlNode *found = find_refusing(seen, before.primary);
