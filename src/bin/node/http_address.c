@@ -138,6 +138,16 @@ find_own_address(const CtlLocal *local, const char *shared)
 	return ctl_editor_get(ctl_local_editor(local), HTTP_SETTING, NULL);
 }
 
+/* Returns whether "address" is the node's own, and another one is in force, which can only be the shared one. */
+static bool
+is_replaced(const CtlLocal *local, const char *address)
+{
+	const CtlEditor *editor = ctl_local_editor(local);
+	const char *own = ctl_editor_get_own(editor, HTTP_SETTING);
+
+	return own && strcmp(own, address) == 0 && strcmp(ctl_editor_get(editor, HTTP_SETTING, ""), address) != 0;
+}
+
 /* Warns of what it costs to do without the endpoint, if the node has one. */
 static void
 warn_of_end(const CtlSetup *setup)
@@ -223,8 +233,12 @@ ctl_http_choose_address(CtlSetup *setup, const CtlPrimary *primary)
 		host = ctl_address_is_loopback(setup->host) ? setup->host : ANY_HOST;
 	if (!is_wildcard(host) && !ctl_address_is_local(host))
 		ctl_fail(psprintf("\"%s\" is not an address of this host", host), NULL, ctl_hint(HINT_NAME_HTTP_HOST));
+	setup->http_address = ctl_address_join(host, port);
+
+	/* A repeated option leaves the shared address in force. */
+	if (!primary && is_replaced(setup->local, setup->http_address))
+		return;
 	if (!is_http_port_usable(setup, host, port))
 		ctl_fail(psprintf("cannot use TCP port %d of %s for HTTP: %m", port, host), NULL,
 				 ctl_hint(HINT_CHOOSE_HTTP_PORT));
-	setup->http_address = ctl_address_join(host, port);
 }

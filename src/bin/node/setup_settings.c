@@ -87,12 +87,24 @@ set_number(CtlEditor *editor, const char *name, int value)
 	ctl_editor_set(editor, name, psprintf("%d", value));
 }
 
+/* Sets a value that is only a default of this command, and so must not override a shared value that is in force. */
+static void
+set_default(const CtlSetup *setup, CtlEditor *editor, const char *name, const char *value)
+{
+	const char *shared = ctl_editor_get_shared(editor, name);
+
+	if (shared && strcmp(ctl_editor_get(editor, name, ""), shared) == 0)
+		ctl_editor_set_in(editor, ctl_path(setup->local->config_directory, OWN_CONFIG_FILE), name, value, 0);
+	else
+		ctl_editor_set(editor, name, value);
+}
+
 /* Raises a setting to "by_default" if it is lower, unless --set gives it. */
 static void
 raise_to_default(const CtlSetup *setup, CtlEditor *editor, const char *name, int by_default)
 {
 	if (ctl_editor_get_integer(editor, name, by_default) < by_default && !ctl_setup_given(setup, name))
-		set_number(editor, name, by_default);
+		set_default(setup, editor, name, psprintf("%d", by_default));
 }
 
 /* Makes listen_addresses cover the node's address.  Fails if --set gives a value that cannot. */
@@ -216,7 +228,10 @@ correct_setting(const CtlSetup *setup, CtlEditor *editor, const NeededSetting *s
 		pg_log_warning("%s changes from \"%s\" to \"%s\"", setting->name, value, correction);
 		pg_log_warning_detail("%s", setting->reason);
 	}
-	ctl_editor_set(editor, setting->name, correction);
+	if (of_default)
+		set_default(setup, editor, setting->name, correction);
+	else
+		ctl_editor_set(editor, setting->name, correction);
 }
 
 /* Applies the table of needed settings.  The limits leave room for nodes and replication slots that come later. */
@@ -269,10 +284,14 @@ static void
 configure_http(const CtlSetup *setup, CtlEditor *editor)
 {
 	const char *option = setup->options->http_address;
+	bool		is_given = (option && option[0] != '\0') || ctl_setup_given(setup, HTTP_SETTING);
 
 	if (strcmp(ctl_editor_get(editor, HTTP_SETTING, ""), setup->http_address) == 0)
-		return;
-	if ((option && option[0] != '\0') || ctl_setup_given(setup, HTTP_SETTING))
+	{
+		if (is_given)
+			ctl_editor_adopt_shared(editor, HTTP_SETTING);
+	}
+	else if (is_given)
 		set_given(setup, editor, HTTP_SETTING, setup->http_address);
 	else if (setup->http_address[0] != '\0')
 		ctl_editor_set(editor, HTTP_SETTING, setup->http_address);
@@ -513,7 +532,13 @@ ctl_setup_update(CtlSetup *setup)
 		const char *name = name_of(cell);
 		const char *present = ctl_editor_get(editor, name, NULL);
 
-		if (!ctl_word_list_contains(name, fixed) && (!present || strcmp(present, ctl_setup_given(setup, name)) != 0))
+		if (ctl_word_list_contains(name, fixed))
+			continue;
+
+		/* set_given() knows a repeated option by the node's own value. */
+		if (present && strcmp(present, ctl_setup_given(setup, name)) == 0)
+			ctl_editor_adopt_shared(editor, name);
+		else
 			set_given(setup, editor, name, ctl_setup_given(setup, name));
 	}
 	if (ctl_setup_given(setup, "listen_addresses"))

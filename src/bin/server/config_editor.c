@@ -623,6 +623,17 @@ ctl_editor_set(CtlEditor *editor, const char *name, const char *value)
 }
 
 void
+ctl_editor_adopt_shared(CtlEditor *editor, const char *name)
+{
+	const char *shared = ctl_editor_get_shared(editor, name);
+	const char *own = ctl_editor_get_own(editor, name);
+
+	if (shared && editor->own && (!own || strcmp(own, shared) != 0) &&
+		strcmp(ctl_editor_get(editor, name, ""), shared) == 0 && !would_disclose(editor, editor->own, name, shared, 0))
+		(void) put_line(editor, editor->own, name, shared);
+}
+
+void
 ctl_editor_prepare_backups(CtlEditor *editor)
 {
 	File	   *file;

@@ -51,6 +51,12 @@ extern bool ctl_editor_has_own_file(const CtlEditor *editor);
 extern void ctl_editor_set(CtlEditor *editor, const char *name, const char *value);
 
 /*
+ * Makes a shared value that is in force the node's own as well, in pg_leader.conf.  Does nothing if there is no such
+ * value, or if that file would disclose it, since in postgresql.auto.conf it would override later shared values.
+ */
+extern void ctl_editor_adopt_shared(CtlEditor *editor, const char *name);
+
+/*
  * Like ctl_editor_set(), but sets the parameter in the file at "path", or in postgresql.conf if the
  * configuration does not include that file.  "source" is the mode of the file that the value comes from, which
  * shows who could read the value so far.

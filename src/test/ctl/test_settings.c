@@ -710,6 +710,8 @@ test_restored_node_keeps_its_own_settings(void **state)
 	RUN_CASES(restore, restored, NULL, cases);
 }
 
+#define SHARES(name, value)	"name=" name, "create data/" SHARED_CONFIG_FILE " with text " name " = " value
+
 static void
 test_option_and_shared_value(void **state)
 {
@@ -721,7 +723,17 @@ test_option_and_shared_value(void **state)
 		CASE("a new one overrides that, with a warning",
 			 "done: *warning: an option overrides the shared value of work_mem*<own>", "--set=work_mem=own"),
 		CASE("an option with the shared value needs no warning",
-			 "done: <shared>", "--set=work_mem=shared")
+			 "done: <shared>", "--set=work_mem=shared"),
+		CASE("a default does not override a shared number of slots",
+			 "done: <6>", SHARES("max_replication_slots", "6")),
+		CASE("nor of WAL senders",
+			 "done: <8>", SHARES("max_wal_senders", "8")),
+		CASE("nor a shared wal_log_hints",
+			 "done: <off>", SHARES("wal_log_hints", "off")),
+		CASE("an option does",
+			 "done: *overrides*<on>", SHARES("wal_log_hints", "off"), "--set=wal_log_hints=on"),
+		CASE("and an existing override stays",
+			 "done: <on>", SHARES("wal_log_hints", "off"), BACKUP("wal_log_hints = on"))
 	};
 
 	RUN_CASES(configure, shared, NULL, cases);
