@@ -167,10 +167,8 @@ ctl_former_servers_find(const CtlSetup *setup)
 	is_own_data = owner && members.addresses.head && strtou64(owner, NULL, 10) == members.cluster_id;
 	servers.is_origin_known = is_resumed || is_own_data;
 	servers.former_settings = is_resumed ? NULL : editor;
-
-	/* Files outside the data directory may be those of an earlier drill. */
-	if (members.addresses.head && !is_own_data && strcmp(local->config_directory, local->data_directory) != 0)
-		servers.former_settings = NULL;
+	if (members.addresses.head && !is_own_data)
+		servers.host_settings = ctl_file_read(ctl_local_node_file(local, NODE_STATE "/" STATE_OWN_SETTINGS_NAME), NULL);
 	if (ctl_file_exists(ctl_local_data_file(local, RECOVERY_FILE)))
 		recorded = ctl_file_read(ctl_local_data_file(local, TAKEOVER_FILE), NULL);
 	servers.is_takeover = recorded != NULL;
@@ -207,6 +205,16 @@ list_setting(const char *name, const char *value, void *list)
 	return value;
 }
 
+/* Returns whether the text of a configuration file, which may be NULL, has that setting with that value. */
+static bool
+has_setting(const char *text, const char *name, const char *value)
+{
+	SimpleStringList settings = {0};
+
+	(void) ctl_editor_rewrite(text ? text : "", list_setting, &settings);
+	return simple_string_list_member(&settings, psprintf("%s=%s", name, value));
+}
+
 static bool
 can_be_asked(const CtlFormerServers *servers)
 {
@@ -215,22 +223,23 @@ can_be_asked(const CtlFormerServers *servers)
 
 /*
  * Returns whether the planned configuration has the former cluster's command for that setting.  A command of option
- * --set counts if it repeats the shared one in the data, or, where that cluster can be asked, the one that was found.
+ * --set counts if it repeats the shared one in the data.  Where that cluster can be asked, so does the one that was
+ * found in the files, unless an earlier drill on this host has used it.
  */
 static bool
 inherits_command(const CtlSetup *setup, const CtlFormerServers *servers, const char *name)
 {
 	const char *command = ctl_editor_get(ctl_local_editor(setup->local), name, "");
-	bool		is_unchanged = servers->former_settings && can_be_asked(servers) &&
-	strcmp(command, ctl_editor_get(servers->former_settings, name, "")) == 0;
-	const char *text = ctl_plan_read(ctl_local_data_file(setup->local, SHARED_CONFIG_FILE), NULL);
-	SimpleStringList shared = {0};
+	const char *shared = ctl_plan_read(ctl_local_data_file(setup->local, SHARED_CONFIG_FILE), NULL);
+	const char *found = servers->former_settings ? ctl_editor_get(servers->former_settings, name, "") : "";
+	bool		is_of_drill = has_setting(servers->host_settings, name, command) &&
+	!has_setting(servers->host_settings, "archive_mode", "off");
 
-	(void) ctl_editor_rewrite(text ? text : "", list_setting, &shared);
 	if (command[0] == '\0')
 		return false;
-	return !ctl_setup_given(setup, name) || is_unchanged ||
-		simple_string_list_member(&shared, psprintf("%s=%s", name, command));
+	if (!ctl_setup_given(setup, name) || has_setting(shared, name, command))
+		return true;
+	return can_be_asked(servers) && strcmp(command, found) == 0 && !is_of_drill;
 }
 
 const char *

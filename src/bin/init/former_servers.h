@@ -28,7 +28,8 @@ typedef struct CtlFormerServers
 	bool		may_name_wrong_host;	/* a backup names only "localhost", or
 										 * the like */
 	bool		has_subscriptions;	/* the data may have enabled ones */
-	const CtlEditor *former_settings;	/* NULL if a run may have set them */
+	const CtlEditor *former_settings;	/* NULL if a run has changed them */
+	const char *host_settings;	/* their record from another cluster, or NULL */
 	bool		cleans_at_end;	/* its recovery_end_command uses %r */
 
 	/* These are for a standby (standby_source.h). */

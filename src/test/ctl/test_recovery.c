@@ -29,6 +29,10 @@
 #define SIX_PAUSES	"at pause: at pause: at pause: at pause: at pause: at pause: "
 #define CLEANS_AT_END	"configure recovery_end_command = 'pg_archivecleanup theirs %r'"
 #define ARCHIVES	"configure archive_mode = on", "configure archive_command = 'theirs'"
+#define AFTER_DRILL(record) \
+	"configure archive_mode = on", "configure archive_command = 'used'", "--set=archive_command=used", \
+	"create node/state/" STATE_OWN_SETTINGS_NAME " with text " record, \
+	"write state of cluster 6, node 1, roles removed voter"
 
 static const char *const backup[] = {A_NODE, "create data/recovery.signal", "create data/pg_logical/", NULL};
 
@@ -216,9 +220,11 @@ test_cluster_of_the_backup_is_not_harmed(void **state)
 		CASE("an interrupted run may have written it there",
 			 "done: ", ARCHIVES, "--set=archive_command=theirs", "create node/" CREATING_FILE " with text h1:5433"),
 		CASE("so may an earlier drill, if the configuration has outlasted the restore",
-			 "done: ", "configuration directory=etc", "--set=archive_command=own", "create node/state/",
-			 "create etc/postgresql.conf with text archive_mode = on\narchive_command = own\n",
-			 "write state of cluster 6, node 1, roles removed voter"),
+			 "done: ", AFTER_DRILL("archive_command = 'used'\n")),
+		CASE("not if that has had another",
+			 "refused: *write into its archive", AFTER_DRILL("archive_command = 'other'\n")),
+		CASE("nor if it has not archived",
+			 "refused: *write into its archive", AFTER_DRILL("archive_command = 'used'\narchive_mode = 'off'\n")),
 		CASE("the user decides about it if no server can be asked",
 			 "done: ", ARCHIVES, "--set=archive_command=theirs", UNNAMED),
 		CASE("a given archive_command is refused if it is the cluster's shared one",
