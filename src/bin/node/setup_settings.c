@@ -253,11 +253,12 @@ configure_replication(const CtlSetup *setup, CtlEditor *editor)
 /*
  * Sets the value that an option gives, and warns if the shared one differs.  If the node's own files have that value
  * already, the option is only being repeated, and a shared value that has replaced it since stays in force.  But
- * those files may have come with a backup, so this does not hold for an option that separates a drill from production.
+ * the shared values of a forced copy are its original's, so this does not hold for an option that sets the two apart.
  */
 static void
 set_given(const CtlSetup *setup, CtlEditor *editor, const char *name, const char *value)
 {
+	static const char *const commands[] = {"archive_c*", "archive_library", "pg_leader.on_leader_change", NULL};
 	const char *shared = ctl_editor_get_shared(editor, name);
 	const char *own = ctl_editor_get_own(editor, name);
 	const char *in_force = ctl_editor_get(editor, name, "");
@@ -265,7 +266,8 @@ set_given(const CtlSetup *setup, CtlEditor *editor, const char *name, const char
 	if (shared && strcmp(shared, value) != 0 && pg_strcasecmp(name, "shared_preload_libraries") != 0)
 	{
 		bool		is_replaced = own && strcmp(own, value) == 0 && strcmp(in_force, shared) == 0;
-		bool		stays = is_replaced && !(setup->options->force && ctl_setup_separates(name, value));
+		bool		sets_apart = ctl_setup_separates(name, value) || ctl_word_list_contains(name, commands);
+		bool		stays = is_replaced && !(setup->options->force && sets_apart);
 
 		if (stays)
 			pg_log_warning("the shared value of %s stays in force, although an option gives another", name);
