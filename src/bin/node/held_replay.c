@@ -187,6 +187,10 @@ read_target(const CtlLocal *local, WalTarget *target, CtlControl *control)
 		if (target->time_us == 0)
 			target->time_us = strtoi64(ctl_sql_text(server, "time_us"), NULL, 10);
 	}
+
+	/* The snapshot of a primary is consistent only at the end of its WAL. */
+	if (strcmp(control->state, "in production") == 0 && !ctl_file_exists(ctl_local_data_file(local, "backup_label")))
+		control->min_recovery_point = ctl_forked_wal_ending(ctl_local_data_file(local, "pg_wal"), control).end;
 	if (stamp[0] != '\0' && target->time_us == 0)
 	{
 		pg_log_warning("could not check that the recovery can stop at target \"%s\"", stamp);

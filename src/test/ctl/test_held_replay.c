@@ -41,6 +41,7 @@ ctl_forked_wal_ending(const char *directory, const CtlControl *control)
 {
 	WalEnding	ending = {strtol(fact("last transaction", "0"), NULL, 10) * US_PER_S, holds("shutdown")};
 
+	ending.end = 99;
 	return ending;
 }
 
@@ -132,6 +133,12 @@ test_force_obeys_a_target(void **state)
 		CASE("a running server tells how far it has replayed, and reads any form of a time",
 			 "done: time 5, replayed 77", RUNNING, "answer replay_and_time with replayed=77,time_us=5",
 			 "configure recovery_target_time = 'Jan 1 2026'", "show target"),
+		CASE("the snapshot of a primary counts as having replayed all its WAL",
+			 "done: *replayed 99", TARGET, "show target", "create data/recovery.signal",
+			 "Database cluster state=in production"),
+		CASE("its backup does not",
+			 "done: *replayed 0", TARGET, "show target", "create data/recovery.signal", "create data/backup_label",
+			 "Database cluster state=in production"),
 		CASE("a target need not be inclusive",
 			 "done: before 86400000000,", "configure recovery_target_time = '1970-01-02'", "show target",
 			 "configure recovery_target_inclusive = off"),
