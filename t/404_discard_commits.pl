@@ -148,8 +148,11 @@ foreach my $id (@majority)
 # Where a rewind would follow.  The operator keeps the leader's data.
 #
 
+# As after a recovery, its data does not have the password that the nodes then use.
 $database->ask_primary($_)
-  foreach 'INSERT INTO written VALUES (1)', 'SELECT pg_switch_wal()',
+  foreach
+  q{INSERT INTO written VALUES (1); ALTER ROLE pgleader PASSWORD 'other'},
+  'SELECT pg_switch_wal()',
   q{BEGIN; INSERT INTO written VALUES (2); PREPARE TRANSACTION 'two'},
   q{COMMIT PREPARED 'two'};
 my $note = restore_majority();
@@ -162,6 +165,14 @@ $database->log_ok(
 	qr/refuses to discard 3 acknowledged commits\n.*\n.*HINT: .*allow_discard/,
 	'... in its log too');
 is(rows_of($survivor), '1 2', '... the rows can be read');
+like(
+	join(
+		' ',
+		$database->try_set_up(
+			$survivor, 'join',
+			$database->join_file($database->wait_for_primary))),
+	qr/^1 .*keeps its data so as not to lose commits.*allow_discard/s,
+	'... and "join" says so, although it cannot log in there as a node');
 
 my $starts = $database->starts($survivor);
 like(

@@ -13,6 +13,7 @@
 #include "bin/cluster/old_words.h"
 #include "bin/cluster/view.h"
 #include "bin/lib/address.h"
+#include "bin/lib/files.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
 #include "bin/node/setup.h"
@@ -23,6 +24,8 @@
 #include "bin/server/postmaster.h"
 #include "bin/server/superuser.h"
 #include "common/finding.h"
+
+#define NOTE_QUERY	"SELECT note FROM pg_leader_status"
 
 #define DEFAULT_LIMIT_US	(120 * US_PER_S)
 
@@ -159,20 +162,32 @@ check_refusal(const CtlLocal *local, PGconn *connection, const char *note)
 	 * Read the node's summary of its problems again for the message, as the
 	 * refusal may be newer than the caller's copy of that summary.
 	 */
-	status = ctl_sql_try(connection, "SELECT note FROM pg_leader_status", NULL);
+	status = ctl_sql_try(connection, NOTE_QUERY, NULL);
 	ctl_fail("this server keeps its data so as not to lose commits",
 			 status ? ctl_sql_text(status, "note") : note, ctl_hint(HINT_SAVE_AND_REPLACE_DATA));
 }
 
-/* Does the same for data that lacks the nodes' role, as it is older than the cluster. */
+/*
+ * Does the same for data that refuses the nodes' login.  It lacks their role if it is older than the cluster, and has
+ * a former password if it has diverged before the cluster was recovered.
+ */
 static void
 check_refusal_without_login(const CtlLocal *local, LoginFailure failure)
 {
-	const char *reason = failure == LOGIN_FAILURE_PASSWORD || failure == LOGIN_FAILURE_ROLE ?
-	ctl_local_node_kept_data(local) : NULL;
+	const char *reason;
+	PGconn	   *superuser;
+	char	   *error;
 
-	if (reason)
+	if ((failure != LOGIN_FAILURE_PASSWORD && failure != LOGIN_FAILURE_ROLE) ||
+		!ctl_file_exists(ctl_local_data_file(local, REJOIN_PLAN_FILE)))
+		return;
+	if ((reason = ctl_local_node_kept_data(local)) != NULL)
 		ctl_fail(psprintf("this server keeps its data because %s", reason), NULL, ctl_hint(HINT_SAVE_AND_REINIT));
+	if ((superuser = ctl_superuser_try_connect(local, "postgres", &error)) != NULL)
+	{
+		check_refusal(local, superuser, ctl_sql_text(ctl_sql_try(superuser, NOTE_QUERY, NULL), "note"));
+		PQfinish(superuser);
+	}
 }
 
 PGconn *
