@@ -32,7 +32,7 @@
 #: Test more
 #:   make check-all       that and all other deterministic tests; none may be skipped (root)
 #:   make check-long      upgrades, fresh random seeds, fuzzers, memory checkers, all
-#:                        versions of PostgreSQL, the package (root; many hours).  It runs
+#:                        versions of PostgreSQL, the package (root; eight hours).  It runs
 #:                        what has not passed on this product yet, and says what is left;
 #:                        MINUTES=40 limits the time, STAGES='upgrade memory' chooses stages,
 #:                        SEED=n sets the seed, and AGAIN=1 repeats what has passed

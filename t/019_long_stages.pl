@@ -45,7 +45,7 @@ sub long
 {
 	my $is_done = IPC::Run::run(
 		[
-			'env', '-i', "PATH=$ENV{PATH}", @_,
+			'env', '-i', "PATH=$ENV{PATH}", 'JOBS=1', @_,
 			"$tree/script/dev/test/check_long.sh"
 		],
 		'>&',
@@ -139,6 +139,31 @@ like(
 	$output,
 	qr/tree has changed.*^left    pages\/b /ms,
 	'a result is not kept if the tree has changed meanwhile');
+
+#
+# Several parts at once
+#
+unlink "$tree/script/dev/test/long_parts.sh";
+append_to_file("$tree/script/dev/test/long_parts.sh", <<'END');
+meet() { echo "touch '$top'/build/$1; until test -e '$top'/build/$2; do sleep 0.1; done; echo ran $1"; }
+alone part last 1 t/other.pl "test -e build/one -a -e build/two && echo ran last"
+part one 2 t/other.pl "$(meet one two); test -e code.c"
+part two 2 t/other.pl "$(meet two one); mkdir tmp_check; test -e code.c >tmp_check/why -a -e '$top'/build/mended"
+END
+is(long('JOBS=0'), 'not done:', 'there has to be a job');
+like(
+	long('JOBS=2', 'MINUTES=2'),
+	qr/^not done: (?:one two|two one) last$/,
+	'two parts run at once, and one that needs the machine follows');
+like(
+	$output,
+	qr/^passed  last\npassed  one\nFAILED  two$/m,
+	'... and each has its own result');
+ok(-e "$tree/build/long/logs/two/why", 'the logs of a failure are kept');
+create('build/mended');
+is( long('JOBS=2', 'AGAIN=1') =~ s/two one/one two/r,
+	'done: one two last',
+	'each job has the whole tree');
 
 #
 # The real parts

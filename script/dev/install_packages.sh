@@ -432,12 +432,15 @@ install_debian_packages()
 		fi
 	fi
 
+	# Parts of "make check-long" run side by side.
+	exec 9</etc/apt
+	flock 9
 	echo "Installing Debian packages${as_root[0]:+ through sudo}, for: $*"
 	apt_get update || echo "apt-get update failed; going on with the package lists that are there" >&2
 	major=$(pg_major)
 	find_missing "$@"
 	say_missing
-	install_missing
+	[ ${#missing[@]} -eq 0 ] || install_missing 9<&-
 
 	find_missing "$@"
 	if [ ${#missing[@]} -gt 0 ]; then

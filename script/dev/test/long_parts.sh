@@ -1,12 +1,13 @@
 # shellcheck shell=bash
 # long_parts.sh: the parts of "make check-long".  check_long.sh sources this file, and provides $seed and:
 #
-#	part NAME MINUTES TESTS COMMAND...
+#	[alone] part NAME MINUTES TESTS COMMAND...
 #	draw VARIABLE CHOICE...
 #
 # NAME is that of a stage, or STAGE/PART.  MINUTES is a guess for two processors; the shortest parts run first, so that
 # a short run has a result too.  TESTS names the files and folders where the part's own tests begin (see long_keys.pl).
-# No part should take much more than half an hour, because one that is interrupted has to begin again.
+# No part should take much more than half an hour, because one that is interrupted has to begin again.  No other runs
+# beside a part with "alone", which loads the machine by itself, and judges how long things take.
 #
 # Rare combinations are drawn from the seed and not listed, so that each release meets other ones.
 
@@ -49,9 +50,9 @@ for run in fixed changing witness impatient unconfirmed; do
 	part "data/$run" 15 "$nemesis" "$(on_server "${server[$run]-own}" "$data ${options[$run]}")"
 done
 part data-crash-loop 7 "$nemesis" "$data FAULTS='crash loop' CRASHES=200 SECONDS=1"
-part data-slow 22 "$nemesis" "$data FAULTS=slow SECONDS=1200"
-part data-busy 7 "$nemesis" "$data FAULTS=busy SECONDS=300"
-part data-calm 28 "t/716_* $dev/test/with_disks.sh" "$data FAULTS=calm SECONDS=1200"
+alone part data-slow 22 "$nemesis" "$data FAULTS=slow SECONDS=1200"
+alone part data-busy 7 "$nemesis" "$data FAULTS=busy SECONDS=300"
+alone part data-calm 28 "t/716_* $dev/test/with_disks.sh" "$data FAULTS=calm SECONDS=1200"
 part loop-devices 1 $dev/test/check_disks.sh $dev/test/check_disks.sh
 
 # This run has to fail, and for that reason.
@@ -68,7 +69,7 @@ part second-site 2 't/835_*' WAY_BACK=1 make check PROVE_TESTS=t/835_second_site
 part needed-settings 5 't/331_*' EACH_SETTING=1 make check PROVE_TESTS=t/331_needed_settings.pl
 draw modes 'idle-on busy-off' 'idle-off busy-on'
 for mode in $modes; do
-	part "giving-way/${mode%-*}" 6 't/336_*' "TEST_DATA=/var/tmp FAULT_MODES=$mode make check" \
+	alone part "giving-way/${mode%-*}" 6 't/336_*' "TEST_DATA=/var/tmp FAULT_MODES=$mode make check" \
 		PROVE_TESTS=t/336_hung_primary.pl
 done
 part clients 4 't/814_*' "$dev/install_packages.sh lint drivers && $dev/lint/lint.sh drivers &&" \
@@ -115,4 +116,4 @@ part patroni 12 $dev/package/check_deb.sh "make check-deb PARTS='patroni move' $
 draw debian '' DEBIAN=13
 part ansible 20 $dev/package/check_deb.sh "make check-deb PARTS=ansible $debian"
 part rpm 4 $dev/package/check_rpm.sh $dev/package/check_rpm.sh
-part containers 31 $dev/package/check_containers.sh make check-containers
+alone part containers 31 $dev/package/check_containers.sh make check-containers
