@@ -248,8 +248,8 @@ report()
 		minutes_left=$((minutes_left + weight * ${minutes[$name]}))
 	done
 	echo "$((${#chosen[@]} - left)) of ${#chosen[@]} parts have passed on this product."
-	[ "$left" -eq 0 ] ||
-		echo "The rest takes about $(((minutes_left + job_count - 1) / job_count)) min, and the next run goes on with it."
+	minutes_left=$(((minutes_left + job_count - 1) / job_count))
+	[ "$left" -eq 0 ] || echo "The rest takes about $minutes_left min, and the next run goes on with it."
 	[ "$left" -eq 0 ]
 }
 

@@ -31,7 +31,8 @@ static CtlExit
 update(Ctl *ctl)
 {
 	CtlJoinFile file = {.tls = ""};
-	CtlSetup	setup = {.ctl = ctl,.options = ctl->local,.local = ctl_local_find(ctl->local),.file = &file,.host = "h1"};
+	CtlLocal   *found = ctl_local_find(ctl->local);
+	CtlSetup	setup = {.ctl = ctl,.options = ctl->local,.local = found,.file = &file,.host = "h1"};
 	const char *name = fact("name", "work_mem");
 	const char *own;
 
