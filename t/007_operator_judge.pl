@@ -312,6 +312,16 @@ breaks(
 allows('a recovery ends at its target', restored(\@target, [ 1, 2 ]));
 breaks('target', '... not before it', restored(\@target, [1]));
 breaks('target', '... nor after it',  restored(\@target, [ 1, 2, 3 ]));
+{
+	local $moved->{runs}[0]{output} = 'The backup began in the same second.';
+	allows(
+		'... unless it warns that the backup may have such rows',
+		restored([ @target, copies => [ 1, 2, 3 ] ], [ 1, 2, 3 ]));
+	breaks(
+		'target',
+		'... which excuses no others',
+		restored([ @target, copies => [1] ], [ 1, 2, 3 ]));
+}
 
 sub plans
 {

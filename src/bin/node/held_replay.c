@@ -212,6 +212,19 @@ format_time(int64 time_us)
 }
 
 /*
+ * A backup, and a standby that was made from one, lacks the WAL before its first checkpoint, whose time has whole
+ * seconds.  Returns whether the target is a time in that second, given that it is no earlier one.
+ */
+static bool
+is_in_second_of_backup(const CtlLocal *local, const CtlControl *control, WalTarget target)
+{
+	if (target.time_us == 0)
+		return false;
+	target.time_us -= US_PER_S;
+	return ctl_forked_wal_find_target(ctl_local_data_file(local, "pg_wal"), control, &target) == TARGET_MAYBE_PASSED;
+}
+
+/*
  * Fails if the data has passed its target.  PostgreSQL would either stop at once, and call that a success, or
  * replay all WAL in search of it.  Returns the target's text if pg_wal does not have it, and otherwise NULL.
  */
@@ -231,15 +244,10 @@ check_not_passed(const CtlLocal *local)
 				 psprintf("Its checkpoint is of %s, and the WAL before that is gone.",
 						  format_time(control.checkpoint_s * US_PER_S)), ctl_hint(HINT_RESTORE_EARLIER_BACKUP));
 
-	/*
-	 * A checkpoint's time has whole seconds, and a backup lacks the WAL
-	 * before it.
-	 */
-	if (text[0] != '\0' && target.time_us != 0 && target.time_us / US_PER_S == control.checkpoint_s &&
-		ctl_file_exists(ctl_local_data_file(local, "backup_label")))
+	if (text[0] != '\0' && is_in_second_of_backup(local, &control, target))
 	{
 		pg_log_warning("could not check that the recovery can stop at target \"%s\"", text);
-		pg_log_warning_detail("The backup began in the same second, and may have later commits.");
+		pg_log_warning_detail("The backup of this data began in the same second, and may have later commits.");
 	}
 	return place == TARGET_NOT_FOUND ? text : NULL;
 }

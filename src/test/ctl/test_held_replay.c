@@ -27,8 +27,8 @@
 #define AS_NODE					"configure shared_preload_libraries = pg_leader", "configure pg_leader.node_id = 1"
 #define ARCHIVE					"configure restore_command = fetch"
 #define TIMELINE				"configure recovery_target_timeline = 2"
-#define BACKUP_OF_MIDNIGHT \
-	"create data/recovery.signal", "create data/backup_label", "Time of latest checkpoint=Thu Jan  1 00:00:00 2026"
+#define SINCE_MIDNIGHT			"no earlier WAL", "Time of latest checkpoint=Thu Jan  1 00:00:00 2026"
+#define BACKUP_OF_MIDNIGHT		"create data/recovery.signal", "create data/backup_label", SINCE_MIDNIGHT
 
 static const char *const standby[] = {
 	A_STANDBY, "create data/pg_wal/", "Database cluster state=shut down in recovery", "Bytes per WAL segment=1048576",
@@ -51,6 +51,8 @@ ctl_forked_wal_find_target(const char *directory, const CtlControl *control, con
 {
 	const char *place = fact("place", target->time_us != 0 ? "ahead" : "nowhere");
 
+	if (target->time_us != 0 && target->time_us < control->checkpoint_s * US_PER_S && holds("no earlier WAL"))
+		return TARGET_MAYBE_PASSED;
 	if (holds("show target"))
 		printf("%s " INT64_FORMAT ", replayed " UINT64_FORMAT "\n", target->is_exclusive ? "before" : "time",
 			   target->time_us, control->min_recovery_point);
@@ -127,6 +129,8 @@ test_force_obeys_a_target(void **state)
 			 "done: as usual", TARGET, "place=nowhere", "create data/recovery.signal"),
 		CASE("a time in the second in which a backup began is obeyed with a warning",
 			 "done: *began in the same second*as usual", BACKUP_OF_MIDNIGHT, TARGET),
+		CASE("so it is for a standby that was made from that backup",
+			 "done: *began in the same second*to the target", SINCE_MIDNIGHT, TARGET),
 		CASE("a time in a later second needs none",
 			 "done: as usual", BACKUP_OF_MIDNIGHT, "configure recovery_target_time = '2026-01-01 00:00:01'"),
 		CASE("a target may pass after the check", "refused: to the target*has passed", TARGET, "passes meanwhile"),

@@ -423,7 +423,8 @@ sub _first_notes
 
 sub _judge_recovery
 {
-	my ($judge, $host, $old, $new) = @_;
+	my ($judge, $run, $old, $new) = @_;
+	my $host   = $run->{host};
 	my $notes  = $judge->{ +__PACKAGE__ };
 	my $target = $old->{target};
 	my $wanted = $target ? $target->{rows} : $old->{archived};
@@ -442,6 +443,9 @@ sub _judge_recovery
 		$target && $_ > $target->{last_row} && !has($new->{attempts}, $_)
 	} @{ $new->{tables} };
 
+	# The data does not show what it has of the second in which its backup began, so a warning has to do.
+	@later = grep { !has($old->{copies}, $_) } @later
+	  if ($run->{output} // '') =~ /began in the same second/;
 	$judge->count($promise);
 	return @lacking
 	  ? "$promise: host $host has recovered without rows @lacking"
@@ -456,9 +460,16 @@ sub promises
 	my ($judge, $before, $step, $after) = @_;
 	my $notes = $judge->{ +__PACKAGE__ } //= _first_notes($judge, $before);
 	my @broken =
-	  map  { _judge_recovery($judge, $_, $before->[$_], $after->[$_]) }
-	  grep { is_primary($after->[$_]) && !is_primary($before->[$_]) }
-	  map  { $_->{host} }
+	  map {
+		_judge_recovery(
+			$judge, $_,
+			$before->[ $_->{host} ],
+			$after->[ $_->{host} ])
+	  }
+	  grep {
+		is_primary($after->[ $_->{host} ])
+		  && !is_primary($before->[ $_->{host} ])
+	  }
 	  grep { $step->{forces} && !$step->{is_dry} && $_->{outcome} eq 'done' }
 	  @{ $step->{runs} // [] };
 
