@@ -12,6 +12,7 @@
 
 #include "bin/check/check.h"
 #include "bin/cluster/members.h"
+#include "bin/lib/address.h"
 #include "bin/lib/user.h"
 #include "common/remedy.h"
 
@@ -131,11 +132,20 @@ is_numeric(const char *host)
 void
 ctl_check_advise_on_drop(const CtlCheck *check, Finding *finding, const Finding *drop)
 {
+	const CtlCheckedNode *node = &check->nodes[drop->node_id];
+	int			port;
+
 	finding->other_id = drop->node_id;
 	finding->seen = drop->seen;
 	finding->argument = drop->argument;
-	if (drop->action == ACTION_CORRECT_HOST_NAME && is_numeric(check->nodes[drop->node_id].host))
+	if (drop->action == ACTION_CORRECT_HOST_NAME && is_numeric(node->host))
+	{
 		finding->action = check->is_stored ? ACTION_ALTER_ADDRESS : ACTION_CORRECT_LIST;
+
+		/* A node sends from any port, and not from that at which it listens. */
+		if (drop->argument)
+			finding->argument = ctl_address_join(ctl_address_split(drop->argument, &port), node->udp_port);
+	}
 	else if (drop->action != ACTION_OF(FINDING_DATAGRAMS_DROPPED))
 		finding->action = drop->action;
 }

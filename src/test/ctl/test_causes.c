@@ -825,6 +825,20 @@ test_the_words_of_released_servers(void **state)
 	assert_false(ctl_old_words_refuse_rejoin("it waits"));
 }
 
+static void
+test_a_moved_node_keeps_its_port(void **state)
+{
+	const Finding drop = {.node_id = 1,.action = ACTION_CORRECT_HOST_NAME,.argument = "10.0.0.9:50066"};
+	Finding		finding = {0};
+
+	begin();
+	check->nodes[1].host = "10.0.0.1";
+	check->nodes[1].udp_port = 5433;
+	ctl_check_advise_on_drop(check, &finding, &drop);
+	assert_int_equal(finding.action, ACTION_ALTER_ADDRESS);
+	assert_string_equal(finding.argument, "10.0.0.9:5433");
+}
+
 int
 main(void)
 {
@@ -851,6 +865,7 @@ main(void)
 		cmocka_unit_test(test_a_frozen_server_is_not_given_up),
 		cmocka_unit_test(test_one_node_is_blamed_only_if_others_log_in),
 		cmocka_unit_test(test_other_data_is_not_taken_for_a_wrong_password),
+		cmocka_unit_test(test_a_moved_node_keeps_its_port),
 		cmocka_unit_test(test_a_leave_is_no_outage),
 		cmocka_unit_test(test_the_words_of_released_servers),
 	};
