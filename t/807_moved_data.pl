@@ -25,6 +25,30 @@ $site->follow('variants.md', 'Create a cluster by init');
 my $primary = $site->settle;
 my $moved   = ($primary + 1) % 3;
 
+# A copy of a node on another host must not be taken for that node.
+$site->run([$moved], 'control stop');
+$site->run(
+	[3],
+	join "\n",
+	map { "scp -a db$moved:$_/. $_" } qw(/etc/postgresql /var/lib/postgresql)
+);
+$site->run([ $moved, 3 ], 'control start');
+$site->settle;
+eventually
+{
+	my $report = $site->run([3], 'pg_leaderctl list --verbose');
+
+	like(
+		$report,
+		qr{ /\S+: another server has taken its place},
+		'"list" tells a copy on another host that it is one');
+	like(
+		$report,
+		qr/^ $moved .* streaming /m,
+		'... and shows the state of the original');
+};
+$site->run([3], 'control stop');
+
 $site->run([$primary], 'pg_leaderctl config set max_files_per_process=777');
 $site->wait_for_value(
 	$moved,

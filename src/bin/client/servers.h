@@ -28,7 +28,7 @@ typedef struct CtlServer
 								 * user */
 	char	   *own_address;	/* that of its node, in its own membership, if
 								 * it knows no leader; or NULL */
-	bool		may_be_replaced;	/* the cluster has its node at another one */
+	bool		may_be_replaced;	/* the cluster has its node elsewhere */
 	char	   *identity;		/* an SQL condition which proves that this is
 								 * the expected node; or NULL */
 	const char *login;			/* a connection string that overrides the

@@ -11,6 +11,7 @@
 #include "bin/cluster/members.h"
 #include "bin/cluster/search.h"
 #include "bin/cluster/view.h"
+#include "bin/lib/address.h"
 #include "bin/lib/clock.h"
 #include "bin/lib/wait.h"
 #include "bin/output/message.h"
@@ -321,12 +322,25 @@ address_in(const CtlNode *node, int node_id)
 }
 
 /*
+ * Is this the local server, which knows no leader, and whose node has the address of another host?  It may have moved,
+ * or be a copy, so that another server may be at that address.
+ */
+static bool
+is_displaced(const Ctl *ctl, const CtlServer *server)
+{
+	const CtlMember *member = find_member(ctl, server->node_id);
+
+	return ctl->local_node && server == ctl->servers->list && server->own_address && member &&
+		!ctl_address_is_local(member->host);
+}
+
+/*
  * Finds out whether another server may have taken the place of this one, which
  * nobody would have told it.  It may also have moved.  Its answer need not be
  * of the same round as the reporter's.
  */
 static void
-compare_address(CtlServer *server, const CtlNode *node, const CtlNode *reporter)
+compare_address(const Ctl *ctl, CtlServer *server, const CtlNode *node, const CtlNode *reporter)
 {
 	char	   *address = worth_of(reporter) >= OF_FOLLOWER ? address_in(reporter, server->node_id) : NULL;
 
@@ -335,7 +349,8 @@ compare_address(CtlServer *server, const CtlNode *node, const CtlNode *reporter)
 		pg_free(server->own_address);
 		server->own_address = ctl_view_field(node, REPORTER_LEADER_ID) ? NULL : address_in(node, server->node_id);
 	}
-	server->may_be_replaced = address && server->own_address && strcmp(address, server->own_address) != 0;
+	server->may_be_replaced = address && server->own_address &&
+		(strcmp(address, server->own_address) != 0 || is_displaced(ctl, server));
 	pg_free(address);
 }
 
@@ -366,7 +381,7 @@ identify_given(const Ctl *ctl, const CtlNode *reporter)
 			if (ctl->members[m].port != 0 && is_at(&ctl->members[m], server))
 				server->node_id = ctl->members[m].node_id;
 		}
-		compare_address(server, &ctl->nodes[i], reporter);
+		compare_address(ctl, server, &ctl->nodes[i], reporter);
 	}
 	return is_one_cluster;
 }
@@ -382,7 +397,7 @@ show_local_address(const Ctl *ctl)
 	CtlServer  *server = ctl->servers->list;
 	const CtlMember *member = find_member(ctl, server->node_id);
 
-	if (ctl->local_node && member && !is_at(member, server) && !server->may_be_replaced)
+	if (ctl->local_node && member && !is_at(member, server) && !server->may_be_replaced && !is_displaced(ctl, server))
 	{
 		CtlServer  *shown = ctl_servers_make(member->host, server->port);
 

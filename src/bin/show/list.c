@@ -118,14 +118,18 @@ ask_nodes(Ctl *ctl)
 	summary = ctl_view_judge(ctl->nodes, ctl->count);
 	for (int m = 0; m < ctl->member_count; m++)
 	{
+		const CtlNode *found = NULL;
+
 		listed[m].member = &ctl->members[m];
 		listed[m].lag = listed[m].is_pending = -1;
-		for (int i = 0; i < ctl->count && !listed[m].has_answered; i++)
+		for (int i = 0; i < ctl->count && (!found || found->server->may_be_replaced); i++)
 		{
 			if (ctl_view_number(&ctl->nodes[i], CTL_STATUS_NODE_ID, -1) == ctl->members[m].node_id &&
 				ctl_view_same_cluster(&ctl->nodes[i], &summary))
-				take_status(&listed[m], &ctl->nodes[i]);
+				found = &ctl->nodes[i];
 		}
+		if (found)
+			take_status(&listed[m], found);
 	}
 	pg_free(query);
 	return listed;
