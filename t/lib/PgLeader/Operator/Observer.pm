@@ -225,13 +225,26 @@ sub _find_rows
 
 		# The files may still have rows of an abandoned timeline.  Whatever a streaming node has yet to
 		# replay is on its primary too.
+		my $is_running = $place eq ($facts->{directory} // '');
+		my $is_abandoned =
+		  $self->{abandoned}{ (stat "$place/global/pg_control")[1] // '' }
+		  //= {};
+
+		# Such rows do not come back when a primary stops.
+		if ($is_running && !$facts->{is_standby} && $facts->{tables})
+		{
+			$is_abandoned->{$_} = !$is_listed{$_} foreach @rows;
+		}
 		@rows = grep { $is_listed{$_} } @rows
-		  if $place eq ($facts->{directory} // '')
+		  if $is_running
 		  && (!$facts->{is_standby}
 			|| ($facts->{state} // '') eq 'streaming');
 		push @{ $facts->{copies} }, @rows;
-		$facts->{usable} = \@rows if @rows && $self->_is_usable($id, $place);
-		next                      if $place ne $data;
+		$facts->{usable} =
+		  [ grep { !$is_abandoned->{$_} || $is_listed{$_} && $is_running }
+			  @rows ]
+		  if @rows && $self->_is_usable($id, $place);
+		next if $place ne $data;
 		push @{ $facts->{in_sight} }, @rows;
 		$facts->{tables} //= \@stored;
 	}

@@ -105,6 +105,10 @@ sub promises
 	$judge->count('blame');
 	foreach my $run ($step->{is_lasting} ? @{ $step->{runs} } : ())
 	{
+		# The only node of a drill may have the name of one of production.
+		next
+		  if join(' ', keys %{ $after->[ $run->{host} ]{members} // {} }) eq
+		  $run->{host};
 		foreach my $finding (_accusations($run))
 		{
 			my ($primary, @others) =
