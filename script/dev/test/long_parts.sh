@@ -112,7 +112,7 @@ done
 part deb 17 $dev/package/check_deb.sh "make check-deb PARTS='${procedures[own]}'"
 part deb-13 17 $dev/package/check_deb.sh "make check-deb PARTS='${procedures[13]}' DEBIAN=13"
 draw debian '' DEBIAN=13
-part patroni 12 $dev/package/check_deb.sh "make check-deb PARTS='patroni move' $debian"
+alone part patroni 12 $dev/package/check_deb.sh "make check-deb PARTS='patroni move' $debian"
 draw debian '' DEBIAN=13
 part ansible 20 $dev/package/check_deb.sh "make check-deb PARTS=ansible $debian"
 part rpm 4 $dev/package/check_rpm.sh $dev/package/check_rpm.sh
