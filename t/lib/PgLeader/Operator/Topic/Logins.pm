@@ -19,6 +19,7 @@ use warnings;
 
 use Digest::SHA qw(hmac_sha256 sha256);
 use MIME::Base64;
+use PgLeader::Limits;
 use PgLeader::Operator::Plan qw(cluster step);
 
 use constant VIRTUAL => '10.9.0.50';
@@ -253,6 +254,35 @@ sub examine
 		$facts->{accepted}{$host} = $fitting{"$password $verifier"} //=
 		  _fits($password, $verifier);
 	}
+	return;
+}
+
+=over
+
+=item PgLeader::Operator::Topic::Logins::repair($site, $leader)
+
+Repairs the nodes' own files by hand: each gets the leader's password, and admits the standbys again.
+
+=back
+
+=cut
+
+sub repair
+{
+	my ($site, $leader) = @_;
+	my ($path) = glob $site->disk($leader) . '/srv/*.pg_leader/pgpass';
+
+	open my $file, '<', $path // return or return;
+	my ($password) = map { /:pgleader:(\w+)$/ } readline $file;
+	close $file;
+	foreach my $host ($site->ids)
+	{
+		_edit($site, $host, '{etc,srv/*}/pg_hba.conf', "\\#^$refusal#d");
+		_edit($site, $host, 'srv/*.pg_leader/pgpass',
+			"s/:\\(wrong\\|changed\\)\$/:$password/");
+	}
+	$site->run($PgLeader::Limits::answer_seconds,
+		[ $leader, qw(pg_leaderctl repair-login) ]);
 	return;
 }
 

@@ -18,6 +18,7 @@ use warnings;
 
 use List::Util qw(any);
 use PgLeader::Limits;
+use PgLeader::Operator::Topic::Logins;
 use PgLeader::Operator::Plan;
 
 my $files    = '/run/host/tls';
@@ -123,13 +124,16 @@ sub deeds
 	return 'present certificates' => sub {
 		my ($operator, $host) = @_;
 
-		$operator->site->run(
+		my ($run) = $operator->site->run(
 			$PgLeader::Limits::answer_seconds,
 			[
 				$host,
 				qw(pg_leaderctl config set),
 				map { "$_=$settings{$_}" } sort keys %settings
 			]);
+
+		PgLeader::Operator::Topic::Logins::repair($operator->site, $host)
+		  if $run->{output} =~ /repair the login in that node's own files/;
 		return;
 	};
 }
