@@ -193,6 +193,10 @@ my @rows = (
 		error('no stream from db0',
 			'If the standby\'s log says that its login is refused, let it log in at the primary.'),
 		'*closed follows', 'admit 0' ],
+	[ '... also where its rule only differs from those of the others',
+		error('rules', 'Give all nodes the same rules with "pg_leaderctl config hba FILE".  '
+			. 'A rule outside the marks is its own: remove it from that file, and reload.'),
+		'*closed follows', 'admit 0' ],
 	[ 'of several primaries, the wanted one stays', error('two', 'Stop all but one.'),
 		'primary standby *primary', 'stop 0' ],
 	[ 'a command may have to be run elsewhere', error('no', 'Run the command on the host of the leader.'),

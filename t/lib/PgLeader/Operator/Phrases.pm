@@ -776,6 +776,8 @@ my @actions = (
 	qr/reload the server's configuration/                               => _do('reload', \&_all, \&_is_running),
 	qr/admit \S+ for replication in pg_hba\.conf of db(\d), and run .* there/ => sub { [ 'admit', $_[1] ] },
 	qr/add a line "host replication,.*" on every node, and reload/          => _do('admit', \&_all),
+	qr/give all nodes the same rules with "pg_leaderctl config hba FILE"/ => \&_nothing,
+	qr/a rule outside the marks .*: remove it from that file, .*/         => _do('admit', \&_all, \&_rejects),
 	qr/let it log in at the primary/ => _do('admit', \&_former_cluster, \&_rejects),
 	qr/give both nodes the same secret.*/ =>
 	  sub { _do('share secret', \&_members, \&_is_fellow)->($_[0], _keeper(@_)) },
