@@ -22,21 +22,23 @@ use warnings;
 
 use List::Util qw(any uniq);
 use PgLeader::Limits;
+use PgLeader::Operator::Topic::Logins;
 use PgLeader::Operator::Topics;
 use PostgreSQL::Test::Utils;
 use Text::ParseWords qw(shellwords);
 
 # Each gets this object, the host and the argument of a step, and returns the runs whose output is to be read next.
 my %deeds = (
-	'run'       => \&_run_quoted,
-	'add'       => \&_add_option,
-	'omit'      => \&_omit_option,
-	'try on'    => \&_try_elsewhere,
-	'hand over' => \&_hand_over,
-	'list'      => sub { push @{ $_[0]{listed} }, $_[1]; return },
-	'repeat'    => sub { return },
-	'wait'      => sub { return $_[0]->settle },
-	'secret'    => sub { $_[0]{secret} = $_[0]->_join_file($_[1]); return });
+	'run'              => \&_run_quoted,
+	'add'              => \&_add_option,
+	'omit'             => \&_omit_option,
+	'try on'           => \&_try_elsewhere,
+	'hand over'        => \&_hand_over,
+	'name certificate' => \&_name_certificate,
+	'list'             => sub { push @{ $_[0]{listed} }, $_[1]; return },
+	'repeat'           => sub { return },
+	'wait'             => sub { return $_[0]->settle },
+	'secret' => sub { $_[0]{secret} = $_[0]->_join_file($_[1]); return });
 
 # Each gets the operator, the host and the argument, and returns the keys under which the judge hears of that host.
 my %manual_deeds = (
@@ -69,10 +71,13 @@ my %manual_deeds = (
 	},
 	'reload' =>
 	  sub { $_[0]->site->ask($_[1], 'SELECT pg_reload_conf()'); return },
-	'start'     => sub { return $_[0]->site->start($_[1]) },
-	'stop'      => sub { return $_[0]->site->stop($_[1]) },
-	'mount'     => sub { $_[0]->site->mount($_[1]); return 'mounts' },
-	'permit'    => sub { return $_[0]->site->restore_permissions($_[1]) },
+	'start'         => sub { return $_[0]->site->start($_[1]) },
+	'stop'          => sub { return $_[0]->site->stop($_[1]) },
+	'mount'         => sub { $_[0]->site->mount($_[1]); return 'mounts' },
+	'permit'        => sub { return $_[0]->site->restore_permissions($_[1]) },
+	'repair logins' => sub {
+		return PgLeader::Operator::Topic::Logins::repair($_[0]->site, $_[1]);
+	},
 	'move away' => sub {
 		$_[0]->site->move_away(@_[ 1, 2 ]);
 		return $_[2] eq 'data' ? 'destroys' : 'parts';
@@ -290,6 +295,17 @@ sub _add_option
 	  unless $run->{is_playbook};
 	push @{ $self->{options}{$host} }, shellwords($option);
 	return;
+}
+
+# Each host has a certificate, whether its server uses it or not.
+sub _name_certificate
+{
+	my ($self, $host) = @_;
+	my $path = $self->{site}->HOME . '/tls/server';
+
+	return $self->_add_option($host,
+		"--set=ssl=on --set=ssl_cert_file=$path.crt --set=ssl_key_file=$path.key"
+	);
 }
 
 sub _without

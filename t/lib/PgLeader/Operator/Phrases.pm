@@ -532,6 +532,28 @@ sub _name_keeper
 	return [ 'add', $case->{here}, "--host=10.9.0.1$case->{keeper}" ];
 }
 
+# The name of a node tells its host, so it changes with the address.
+sub _alter_address
+{
+	my ($case) = @_;
+	my $here   = $case->{here};
+	my $id     = $case->{hosts}[$here]{node_id} // return;
+
+	return [ 'run', $here,
+		"pg_leaderctl alter $id --address=10.9.0.1$here:5433 --name=db$here"
+	];
+}
+
+# Only the settings of a recovery are left in the files by an episode.
+sub _remove_values
+{
+	my ($case) = @_;
+	my @names = uniq $case->{message} =~ /\brecovery_\w+/g or return;
+
+	return (map { _do('unset', \&_subjects)->($case, $_) } @names),
+	  _do('reload', \&_subjects)->($case);
+}
+
 sub _run_each
 {
 	my ($case, $commands) = @_;
@@ -597,6 +619,7 @@ my @conditions = (
 	qr/if this host is a member of that cluster/         => \&_is_spare,
 	qr/if that server does not support SSL yet/          => sub { $_[0]{message} =~ /not support SSL/ ? 1 : 0 },
 	qr/if no other node can lead/                        => \&_is_only_voter,
+	qr/if rights are missing/                            => sub { $_[0]{message} =~ /permission denied/ ? 1 : 0 },
 
 	# What is wanted
 	qr/to (?:recover it, and )?make a new cluster from (?:it|that data(?: instead)?)/ => \&_is_wanted,
@@ -631,7 +654,7 @@ my @conditions = (
 	qr/if a node is to move/                                             => _any(\&_all, \&_is_outsider),
 	qr/if it is the last node of that cluster/                           => sub { !!_last_outsiders(@_) },
 	qr/if that host does not belong in this cluster/                     => \&_are_unlisted,
-	qr/for an empty database/                                            => \&_no,
+	qr/for an empty database|to clone without that check/                => \&_no,
 	qr/for a (?:drill[^,]*|planned move)/                                => \&_may_want,
 	qr/to (?:take out only one node|remove all shared settings and rules)/ => \&_may_want,
 
@@ -658,6 +681,8 @@ my @actions = (
 	qr/list all nodes with --nodes|let it join|add the node to a cluster/      => _do('repeat', \&_here),
 	qr/run the command on host 10\.9\.0\.1(\d)/              => sub { [ 'try on', $_[1], _here(@_) ] },
 	qr/run the command on the host of (?:a node(?: that is up)?|the (?:next )?leader)/ => \&_try_on_keeper,
+	qr/connect to node \d+ \(10\.9\.0\.1(\d)[^)]*\), the current leader/ => sub { [ 'try on', $_[1], _here(@_) ] },
+	qr/use "pg_leaderctl alter" to change it/                => \&_alter_address,
 	qr/$run on the host of the primary, 10\.9\.0\.1(\d), first/ => sub { [ 'run', $_[2], $_[1] ] },
 	qr/$run again with the same options, unless it still runs/ => _do('run', \&_here),
 	qr/$run again to finish, unless that is still running/   => _do('run', \&_here),
@@ -696,7 +721,7 @@ my @actions = (
 	qr/$run on the (?:newest standby|[\w ]*? newest data)/   => _do('run', \&_keeper),
 	qr/$run(?: here| first| if failover is on)?/                 => _do('run', \&_here),
 	qr/add a (?:third node[^:]*|voter): $run on its host/    => _do('run', \&_newcomers),
-	qr/add a voter, or run ($quoted(?: and $quoted)*)(?! with)/       => \&_run_each,
+	qr/add a (?:voter|third node, which may be a witness), or run ($quoted(?: and $quoted)*)(?! with)/ => \&_run_each,
 	qr/run ALTER SYSTEM RESET there/ => sub { map { [ 'reset', $_, _differing(@_) ] } _overriders(@_) },
 	qr/set the same value on all nodes, as with $quoted/     => \&_set_same_value,
 
@@ -707,7 +732,10 @@ my @actions = (
 	qr/first let this standby stream, pause any failover, and begin with the primary/ => \&_move_from_cluster,
 	qr/add the same options with the values that .*/       => sub { [ 'add', _here(@_), '--set=archive_mode=on' ] },
 	qr/add that primary to --nodes, on all hosts/          => _do('list', \&_subjects, \&_leads),
-	qr/name it with -h and -p/                             => \&_name_keeper,
+	qr/name (?:it|only servers of the intended cluster) with -h and -p/ => \&_name_keeper,
+	qr/name an address of this host with --address/        =>
+	  sub { [ 'add', _here(@_), "--address=10.9.0.1$_[0]{here}" ] },
+	qr/give this host a certificate and a key, and name them with .*/ => _do('name certificate', \&_here),
 	qr/give --secret-file the join file of a node/         => _do('secret', \&_keeper),
 	qr/leave out (--[-\w]+)(?: here)?/                     => _do('omit', \&_here),
 	qr/leave out the options for TLS/                      => sub { [ 'omit', _here(@_), '--ssl\w+' ] },
@@ -742,7 +770,7 @@ my @actions = (
 	qr/stop the servers of the other nodes/                          => _do('stop', \&_other_nodes, \&_is_running),
 	qr/(?:start|bring back) (?:all|the other|the missing|the) (?:nodes|voters)\b[^,]*/ =>
 	  _do('start', \&_all, \&_is_down_node),
-	qr/start (?:it|that node|db\d's server)(?: with [^,]*)?/         => _do('start', \&_subjects, \&_is_down),
+	qr/start (?:it|that node|\S+'s server)(?: with [^,]*)?/          => _do('start', \&_subjects, \&_is_down),
 	qr/stop all but one(?: with "[^"]*")?/                           => _do('stop', \&_all_but_keeper, \&_is_primary),
 	qr/stop one of them with "[^"]*"/                                => _do('stop', \&_all, \&_is_copy),
 	qr/stop (?:that server|its server permanently)/                  => _do('stop', \&_subjects, \&_is_running),
@@ -756,6 +784,7 @@ my @actions = (
 	qr/call (\w+\(\)) on that node/                                  => _do('call', \&_subjects),
 	qr/call (\w+\(\)) first/                                         => _do('call', \&_here),
 	qr/remove (recovery_min_apply_delay) first/                      => _do('unset', \&_here),
+	qr/correct or remove each such value, and reload\..*/            => \&_remove_values,
 	qr/remove the target(?: first|, which replays all .*)/ => sub { [ 'unset', $_[0]{here}, 'recovery_target' ] },
 
 	# Backups, standbys and drills
@@ -778,6 +807,7 @@ my @actions = (
 	qr/add a line "host replication,.*" on every node, and reload/          => _do('admit', \&_all),
 	qr/give all nodes the same rules with "pg_leaderctl config hba FILE"/ => \&_nothing,
 	qr/a rule outside the marks .*: remove it from that file, .*/         => _do('admit', \&_all, \&_rejects),
+	qr/repair the login in that node's own files/ => _do('repair logins', \&_keeper),
 	qr/let it log in at the primary/ => _do('admit', \&_former_cluster, \&_rejects),
 	qr/give both nodes the same secret.*/ =>
 	  sub { _do('share secret', \&_members, \&_is_fellow)->($_[0], _keeper(@_)) },
@@ -819,8 +849,9 @@ my @actions = (
 		qr/restore a backup.*|add a voter|on a restored backup/,
 		qr/confirm on the host of \S+ that it has moved to that address|leave that option out/,
 		qr/beginning with the primary|correct pg_leader\.http_address, or free the port/,
-		qr/compare this node's data with the primary's/,
-		qr/$node still leads|pg_leader_peers\.rank shows .*|the column "note" of pg_leader_status says why/,
+		qr/compare this node's data with the primary's|use that address in --nodes too, on all hosts/,
+		qr/$node still leads(?:\.  pg_leader_peers.*)?|"peers" shows .*/,
+		qr/pg_leader_peers\.rank shows .*|the column "note" of pg_leader_status says why/,
 		qr/a server with another cluster's data rejects the login too; .*|waiting does not help/,
 		qr/the command needs pg_leader\.failover, .*|a witness, or a node that is down, has to be restarted .*/,
 		qr/one that has another password needs .*|"pg_leaderctl reinit" leaves other files where they are/,
@@ -862,7 +893,7 @@ my @actions = (
 		qr/replace it|remove it$|lower min_copies|discard any commits that only they have, and force a new cluster/,
 		qr/name the servers of one cluster(?: only)?|name an address that leads to that node .*|force it instead/,
 		qr/decide whose data to keep, .*|remove the nodes that are gone with .*|make it a replica with .*/,
-		qr/check the (?:certificates of both nodes|TLS parameters)\b.*|check this client's .*/,
+		qr/check the (?:certificates of both nodes|TLS parameters)\b.*|check this client's .*|check DNS, .*/,
 		qr/give all nodes the same (?:value, and restart them|options for TLS)|raise pg_leader\.priority.*/,
 		qr/stop the named node if it cannot write its state file|fix archive_command or archive_library, .*/,
 		qr/move them out of that directory, and then archive them .*/),
@@ -872,11 +903,12 @@ my @actions = (
 		qr/find out what slows that disk down|a failover needs about \d+ syncs in a row/,
 		qr/look for a volume (?:or a name server )?that does not respond, .*|reduce the load, or make a switchover/,
 		qr/set pg_leader\.max_replay_lag|end the (?:sessions that delay the shutdown|queries that hold)\b.*/,
+		qr/no leader is known|the request was withdrawn|check pg_leader_status (?:for the reason|to see whether .*)/,
 		qr/call the function again at once, in the same session|find their cause in the logs of the former .*/),
 
 	# Alternatives for faults that no episode has.  The hosts are up, and have no firewall.
 	map({ $_ => \&_nothing }
-		qr/(?:its server runs, so )?open (?:its |the )?(?:UDP|TCP) ports? .*|have it listen on .*/,
+		qr/(?:its server runs, so )?open (?:its |the |PostgreSQL's )?(?:UDP|TCP) ports? .*|have it listen on .*/,
 		qr/start its host|repair the network(?: to it| to those nodes)?|start their hosts|do so for each other node.*/,
 		qr/connect as a member of pg_monitor|name (?:a node|a superuser|the servers of all nodes)\b[^,]*/,
 		qr/run the command as that user, or as root|options --sslrootcert, .*|undo the change, .*/,
