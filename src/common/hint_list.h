@@ -429,7 +429,8 @@ HINT(HINT_MOUNT_OR_RESTORE,
 HINT(HINT_MOUNT_OR_KEEP_THAT_DATA, "If the wrong volume is mounted, mount the right one.  " OR_KEEP_THAT_DATA)
 HINT(HINT_RECOVER_BACKUP,
 	 "If its cluster still runs, restore it as a standby, and run \"pg_leaderctl setup --secret-file=FILE\" with a "
-	 "node's join file.  To make a new cluster from that data, run \"pg_leaderctl recover\".")
+	 "node's join file.  To make a new cluster from that data, run \"pg_leaderctl recover\".  If it is not needed, "
+	 "move it away.")
 HINT(HINT_CONFIRM_SERVERS_DOWN, "Make sure that its servers are down, then add --yes.")
 HINT(HINT_SEPARATE_OR_CONFIRM,
 	 "For a drill on a spare host, add{= the options that separate it}.  To take the place of that cluster, make sure "
