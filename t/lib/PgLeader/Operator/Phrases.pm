@@ -802,6 +802,8 @@ my @actions = (
 
 	# Logins, secrets and tags
 	qr/first have all servers present their certificates, with "[^"]*"/ => _do('present certificates', \&_keeper),
+	qr/check the certificates of both nodes\b.*/                        =>
+	  _if(sub { $_[0]{message} =~ /does not support SSL/ }, _do('present certificates', \&_keeper)),
 	qr/reload the server's configuration/                               => _do('reload', \&_all, \&_is_running),
 	qr/admit \S+ for replication in pg_hba\.conf of db(\d), and run .* there/ => sub { [ 'admit', $_[1] ] },
 	qr/add a line "host replication,.*" on every node, and reload/          => _do('admit', \&_all),
@@ -893,7 +895,7 @@ my @actions = (
 		qr/replace it|remove it$|lower min_copies|discard any commits that only they have, and force a new cluster/,
 		qr/name the servers of one cluster(?: only)?|name an address that leads to that node .*|force it instead/,
 		qr/decide whose data to keep, .*|remove the nodes that are gone with .*|make it a replica with .*/,
-		qr/check the (?:certificates of both nodes|TLS parameters)\b.*|check this client's .*|check DNS, .*/,
+		qr/check the TLS parameters\b.*|check this client's .*|check DNS, .*/,
 		qr/give all nodes the same (?:value, and restart them|options for TLS)|raise pg_leader\.priority.*/,
 		qr/stop the named node if it cannot write its state file|fix archive_command or archive_library, .*/,
 		qr/move them out of that directory, and then archive them .*/),
