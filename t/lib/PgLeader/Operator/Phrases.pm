@@ -831,6 +831,7 @@ my @actions = (
 	qr/the server's user must be able to write .*/          => $permit,
 	qr/repair the disk of the state directory|let the server's user (?:use|read and write) it/ =>
 	  _do('permit', \&_subjects, \&_is_locked),
+	qr/move it out of the data directory/                   => _if(\&_is_access_denied, $permit),
 	qr/let this user read that directory/                   => $permit,
 	qr/move (?:it|the data) away(?! from)|empty it/         => _remove(\&_here, 'data'),
 	qr/move their data away/                                => _remove(\&_other_nodes, 'data'),
