@@ -205,6 +205,28 @@ sub _is_usable
 		&& $self->{site}->is_missing($id));
 }
 
+# If a primary has a later row, but not an earlier one that its files show, a recovery has given that up.  It does not
+# come back in any stopped copy that has the later row.
+sub _note_abandoned
+{
+	my ($self, $is_listed, @rows) = @_;
+
+	foreach my $row (grep { !$is_listed->{$_} } @rows)
+	{
+		$self->{excludes}{$_}{$row} = 1
+		  foreach grep { $_ > $row } keys %$is_listed;
+	}
+	return;
+}
+
+sub _without_abandoned
+{
+	my ($self, @rows) = @_;
+	my %is_abandoned = map { %{ $self->{excludes}{$_} // {} } } @rows;
+
+	return grep { !$is_abandoned{$_} } @rows;
+}
+
 sub _find_rows
 {
 	my ($self, $id, $facts) = @_;
@@ -226,23 +248,16 @@ sub _find_rows
 		# The files may still have rows of an abandoned timeline.  Whatever a streaming node has yet to
 		# replay is on its primary too.
 		my $is_running = $place eq ($facts->{directory} // '');
-		my $is_abandoned =
-		  $self->{abandoned}{ (stat "$place/global/pg_control")[1] // '' }
-		  //= {};
-
-		# Such rows do not come back when a primary stops.
-		if ($is_running && !$facts->{is_standby} && $facts->{tables})
-		{
-			$is_abandoned->{$_} = !$is_listed{$_} foreach @rows;
-		}
-		@rows = grep { $is_listed{$_} } @rows
-		  if $is_running
+		my $is_listing = $is_running
 		  && (!$facts->{is_standby}
 			|| ($facts->{state} // '') eq 'streaming');
+
+		$self->_note_abandoned(\%is_listed, @rows)
+		  if $is_running && !$facts->{is_standby};
+		@rows = grep { $is_listed{$_} } @rows if $is_listing;
 		push @{ $facts->{copies} }, @rows;
 		$facts->{usable} =
-		  [ grep { !$is_abandoned->{$_} || $is_listed{$_} && $is_running }
-			  @rows ]
+		  [ $is_listing ? @rows : $self->_without_abandoned(@rows) ]
 		  if @rows && $self->_is_usable($id, $place);
 		next if $place ne $data;
 		push @{ $facts->{in_sight} }, @rows;
