@@ -686,6 +686,8 @@ my @actions = (
 	qr/$run on the host of the primary, 10\.9\.0\.1(\d), first/ => sub { [ 'run', $_[2], $_[1] ] },
 	qr/$run again with the same options, unless it still runs/ => _do('run', \&_here),
 	qr/$run again to finish, unless that is still running/   => _do('run', \&_here),
+	qr/a server with another cluster's data rejects the login too; $quoted on its host shows that/ =>
+	  _do('run', \&_subjects, sub { $_->{is_running} && _lacks_own_volume() }),
 	qr/run "(pg_leaderctl leave)" on its host/               => _do('run', \&_last_outsiders),
 	qr/first remove it from its cluster/                     => \&_remove_outsiders,
 	qr/first take it out of its cluster with $quoted/        => sub { [ 'run', _here(@_), "$_[1] db$_[0]{here}" ] },
@@ -855,7 +857,7 @@ my @actions = (
 		qr/compare this node's data with the primary's|use that address in --nodes too, on all hosts/,
 		qr/$node still leads(?:\.  pg_leader_peers.*)?|"peers" shows .*/,
 		qr/pg_leader_peers\.rank shows .*|the column "note" of pg_leader_status says why/,
-		qr/a server with another cluster's data rejects the login too; .*|waiting does not help/,
+		qr/waiting does not help/,
 		qr/the command needs pg_leader\.failover, .*|a witness, or a node that is down, has to be restarted .*/,
 		qr/one that has another password needs .*|"pg_leaderctl reinit" leaves other files where they are/,
 		qr/keep the clients away from this server, and follow the remedy that is shown there/,
