@@ -246,6 +246,11 @@ allows(
 	{ parts => [1] },
 	both_commit());
 allows(
+	'... or it has committed before, despite the files of a node',
+	[ plain(), plain(is_node => 1, names => [0], commits => [1]) ],
+	$moved,
+	both_commit());
+allows(
 	'... or the older command was used',
 	[ plain(), $standby ],
 	recovery(1, 'done', command => 'init --force --yes'),

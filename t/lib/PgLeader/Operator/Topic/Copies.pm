@@ -411,7 +411,9 @@ sub _is_held
 {
 	my ($facts) = @_;
 
-	return !is_primary($facts)
+	return
+		 !is_primary($facts)
+	  && !@{ $facts->{commits} // [] }
 	  && ($facts->{is_node}
 		|| any { /\.signal$/ } keys %{ $facts->{files} // {} });
 }
