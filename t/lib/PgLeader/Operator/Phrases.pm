@@ -566,6 +566,17 @@ my $quoted = qr/"(pg_leaderctl [^"]*)"/;
 my $run    = qr/(?:first )?(?:run|use) $quoted/;
 my $permit = _do('permit', \&_here, \&_is_locked);
 
+# The message may end with the server's log, which has a hint of its own.
+sub _correct_cause
+{
+	my ($case) = @_;
+
+	return [ 'unset', $case->{here}, 'recovery_target' ]
+	  if _is_spare($case)
+	  && $case->{message} =~ /To restore a member, remove the setting/;
+	return _if(\&_is_access_denied, $permit)->($case);
+}
+
 #<<<
 my @conditions = (
 	# What is lost
@@ -826,7 +837,7 @@ my @actions = (
 	qr/move the directory's contents away/                  => _remove(\&_here, 'data'),
 	qr/mount that volume/                                   => _do('mount', \&_here),
 	qr/mount them/                                          => _do('mount', \&_all, \&_hides_rows),
-	qr/correct (?:the cause|that(?=,))/                     => _if(\&_is_access_denied, $permit),
+	qr/correct (?:the cause|that(?=,))/                     => \&_correct_cause,
 	qr/see the kernel's log for a fault of that volume, repair it/ => \&_nothing,
 	qr/give the server's user access to it.*/               => $permit,
 	qr/let the server's user write there/                   => $permit,
