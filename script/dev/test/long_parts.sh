@@ -7,7 +7,7 @@
 # NAME is that of a stage, or STAGE/PART.  MINUTES is a guess for two processors; the shortest parts run first, so that
 # a short run has a result too.  TESTS names the files and folders where the part's own tests begin (see long_keys.pl).
 # No part should take much more than half an hour, because one that is interrupted has to begin again.  No other runs
-# beside a part with "alone", which loads the machine by itself, and judges how long things take.
+# beside a part with "alone", which judges how long things take, or lets a volume hang, which would block a sync().
 #
 # Rare combinations are drawn from the seed and not listed, so that each release meets other ones.
 
@@ -53,7 +53,7 @@ part data-crash-loop 7 "$nemesis" "$data FAULTS='crash loop' CRASHES=200 SECONDS
 alone part data-slow 22 "$nemesis" "$data FAULTS=slow SECONDS=1200"
 alone part data-busy 7 "$nemesis" "$data FAULTS=busy SECONDS=300"
 alone part data-calm 28 "t/716_* $dev/test/with_disks.sh" "$data FAULTS=calm SECONDS=1200"
-part loop-devices 1 $dev/test/check_disks.sh $dev/test/check_disks.sh
+alone part loop-devices 1 $dev/test/check_disks.sh $dev/test/check_disks.sh
 
 # This run has to fail, and for that reason.
 part data-unsynced 3 "$nemesis" "! $data POWER=unsynced >build/long/unsynced.out 2>&1 &&" \
