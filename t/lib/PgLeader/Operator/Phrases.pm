@@ -566,6 +566,17 @@ my $quoted = qr/"(pg_leaderctl [^"]*)"/;
 my $run    = qr/(?:first )?(?:run|use) $quoted/;
 my $permit = _do('permit', \&_here, \&_is_locked);
 
+# A host whose volume is missing has no join file, even if its data is wanted.
+sub _renew_join_file
+{
+	my ($case, $command) = @_;
+	my $host = first { !$case->{hosts}[$_]{is_missing} } _keeper($case),
+	  _subjects($case);
+
+	$host //= $case->{keeper};
+	return [ 'run', $host, $command ], [ 'secret', $host ];
+}
+
 # The message may end with the server's log, which has a hint of its own.
 sub _correct_cause
 {
@@ -711,8 +722,7 @@ my @actions = (
 	qr/$run on (?:a restored backup|that host).*/            => \&_nothing,
 	qr/wait\b.*/                                             => _do('wait', \&_here),
 	qr/$run without --nodes and --secret-file/               => _do('run', \&_here),
-	qr/$run on a node to renew its join file, and copy that/ =>
-	  sub { [ 'run', _keeper(@_), $_[1] ], [ 'secret', _keeper(@_) ] },
+	qr/$run on a node to renew its join file, and copy that/ => \&_renew_join_file,
 	qr/join the cluster of $node with $quoted/               => _if(\&_is_spare, \&_join_node),
 	qr/$run on the primary, and then $quoted on each other node/ => \&_run_in_turn,
 	qr/$run on the primary(?: first)?(?=,|$)/                => _do('run', \&_keeper),
