@@ -32,10 +32,11 @@
 #: Test more
 #:   make check-all       that and all other deterministic tests; none may be skipped (root)
 #:   make check-long      upgrades, fresh random seeds, fuzzers, memory checkers, all
-#:                        versions of PostgreSQL, the package (root; eight hours).  It runs
+#:                        versions of PostgreSQL, the package (root; hours).  It runs
 #:                        what has not passed on this product yet, and says what is left;
 #:                        MINUTES=40 limits the time, STAGES='upgrade memory' chooses stages,
-#:                        SEED=n sets the seed, and AGAIN=1 repeats what has passed
+#:                        SEED=n sets the seed, JOBS=n the number of parts at once,
+#:                        and AGAIN=1 repeats what has passed
 #:
 #: Parts of these
 #:   make check-core      what needs no server: unit tests, stories, a short run of
