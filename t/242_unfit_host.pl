@@ -76,9 +76,19 @@ is_now($database->value($good, 'SELECT count(*) FROM pg_leader_readiness'),
 $database->reload_with($bad,
 	"pg_leader.priority = 1000\npost_auth_delay = 2");
 verdict_ok($first, $bad, 'rank = 0', 'the first in rank');
-is( $database->value(
-		$first, 'SELECT pg_leader_prepare_switchover(NULL, true)'),
-	$good,
+
+# A node that is late with an acknowledgement is passed over without a trial of its sessions.
+my $choice;
+$database->wait_for(
+	sub {
+		$choice = $database->value($first,
+			'SELECT pg_leader_prepare_switchover(NULL, true)');
+		return $database->value($first,
+			"SELECT count(*) FROM pg_leader_readiness WHERE take_over_reason ~ 'starts sessions slowly'"
+		);
+	},
+	'a switchover to try the sessions');
+is($choice, $good,
 	'... is passed over by a switchover if its sessions are slow');
 verdict_ok(
 	$first, $bad,
