@@ -8,6 +8,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Ctl;
+use PgLeader::Process;
 use PgLeader::Setup;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -54,6 +55,13 @@ ctl_answers(
 	qr/is a plain standby/,
 	'a standby leaves first');
 replicates(1);
+ok( PgLeader::Process::poll(
+		sub {
+			listed($first, $first->port) =~
+			  /^(?!.*Add pg_leader to).* runs without pg_leader.*run "pg_leaderctl leave" on each host/;
+		}),
+	'list on the primary knows that, although the extension is still there'
+) or diag listed($first, $first->port);
 
 wait_until($witness, q{SELECT node_role = 'replica' FROM pg_leader_status});
 ctl_answers(

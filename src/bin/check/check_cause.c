@@ -57,7 +57,7 @@ place_of(const CtlCheck *check, const CtlFinding *finding)
 {
 	if (finding->server == CTL_NONE)
 		return CTL_NONE;
-	if (check->servers[finding->server].is_unreachable)
+	if (check->servers[finding->server].is_unreachable || check->servers[finding->server].is_plain)
 		return ctl_check_guess_node(check, finding->server);
 	return check->servers[finding->server].node_id;
 }

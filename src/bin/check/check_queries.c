@@ -289,6 +289,13 @@ ctl_check_add_failure(CtlCheck *check, const char *name, int server)
 		return;
 	}
 	finding->detail = ctl_check_text(check, "%s", node->message);
+
+	/* To load the library, as the server advises, would not make it a node. */
+	if (node->plain && node->server->identity)
+	{
+		finding->action = ACTION_FINISH_JOIN_OR_LEAVE;
+		finding->next_action = ACTION_RESTORE_PRELOAD;
+	}
 	if (check->ctl->kept_data && node == check->ctl->nodes && node->state != CTL_UNREACHABLE)
 	{
 		finding->text = ctl_check_text(check, "it keeps its data because %s, and cannot be checked",

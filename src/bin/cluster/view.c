@@ -177,7 +177,8 @@ take_plain(CtlNode *node, CtlNode *answer)
 
 /*
  * Sends plain_query to the servers that have not answered as the nodes that they were taken for.  One that runs
- * without pg_leader cannot, so it is asked without that condition.
+ * without pg_leader cannot, so it is asked without that condition.  If it still has the extension, as a standby that
+ * has left does, the condition raises an error.
  */
 static void
 ask_unidentified(const CtlServers *servers, CtlNode *nodes, int count, int64 limit_us)
@@ -191,7 +192,8 @@ ask_unidentified(const CtlServers *servers, CtlNode *nodes, int count, int64 lim
 		addresses[i] = *nodes[i].server;
 		addresses[i].identity = NULL;
 		again[i].server = &addresses[i];
-		chosen[i] = nodes[i].failure == LOGIN_FAILURE_OTHER_CLUSTER && nodes[i].server->identity;
+		chosen[i] = nodes[i].server->identity && !nodes[i].plain &&
+			(nodes[i].failure == LOGIN_FAILURE_OTHER_CLUSTER || nodes[i].state == CTL_REFUSED);
 	}
 	ctl_query_ask_some(servers, again, count, chosen, plain_query, ctl_clock_now_us() + limit_us);
 	for (int i = 0; i < count; i++)
