@@ -375,14 +375,15 @@ HINT(HINT_SAVE_AND_REPLACE_DATA,
 	 "--replace-data|run \"pg_leaderctl setup --replace-data\"].  A setting that is named above can be corrected with "
 	 "--set.  "
 	 OR_KEEP_THAT_DATA)
-HINT(HINT_SAVE_AND_REINIT, "Save what you need.  To discard what only this server has, run \"pg_leaderctl reinit\".")
+HINT(HINT_SAVE_AND_REINIT,
+	 "Save what you need.  To discard what only this server has, run \"pg_leaderctl reinit\".  " OR_KEEP_THAT_DATA)
 HINT(HINT_OPEN_UDP_PORTS, "Open the UDP ports of all nodes in the firewalls between them.")
 HINT(HINT_OPEN_UDP_PORTS_OR_READDRESS,
 	 "Open the UDP ports of all nodes in the firewalls between them, or name another address [with --address|in "
 	 "PG_LEADER_NODES].[--nodes:  Use that address in --nodes too, on all hosts.|]")
 HINT(HINT_TAKE_PLACE_OF_MEMBER,
 	 "To take the place of that member, run \"pg_leaderctl setup --secret-file=FILE\" with the join file of a running "
-	 "node.")
+	 "node.  If that cluster has been given up, stop its remaining servers instead.")
 HINT(HINT_SET_TARGET, "To stop before a mistake, set a recovery target, such as recovery_target_time.  {=}")
 
 /* The first node, and "recover" */

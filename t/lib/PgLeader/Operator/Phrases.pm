@@ -257,6 +257,12 @@ sub _may_want_or_must
 	return _may_want($case) || !@{ $case->{branches} };
 }
 
+# The wanted data is on this host, which is no longer a node.
+sub _is_given_up
+{
+	return _is_wanted(@_) && _none(\&_here, \&_has_cluster)->(@_) ? 1 : 0;
+}
+
 sub _are_spare
 {
 	my ($case) = @_;
@@ -657,7 +663,9 @@ my @conditions = (
 	qr/if that standby is not needed|to go on without its data/          => \&_are_spare,
 	qr/if this node is to stay in its cluster/                           => _any(\&_here, \&_is_fellow),
 	qr/if this host takes its place/                                     => \&_maybe,
-	qr/to take the place of that (?:member|cluster)|to accept that risk/ => \&_yes,
+	qr/to take the place of that member/                                 => sub { !_is_given_up(@_) },
+	qr/if that cluster has been given up/                                => \&_is_given_up,
+	qr/to take the place of that cluster|to accept that risk/            => \&_yes,
 	qr/to replay everything|to go on without it|to finish it/            => \&_yes,
 	qr/to (?:create a cluster|make a cluster of the primary and its standbys)/ => \&_yes,
 	qr/if a new address awaits a restart/                                => \&_yes,
@@ -796,6 +804,7 @@ my @actions = (
 	qr/start (?:it|that node|\S+'s server)(?: with [^,]*)?/          => _do('start', \&_subjects, \&_is_down),
 	qr/stop all but one(?: with "[^"]*")?/                           => _do('stop', \&_all_but_keeper, \&_is_primary),
 	qr/stop one of them with "[^"]*"/                                => _do('stop', \&_all, \&_is_copy),
+	qr/stop its remaining servers instead/                           => _do('stop', \&_subjects, \&_is_running),
 	qr/stop (?:that server|its server permanently)/                  => _do('stop', \&_subjects, \&_is_running),
 	qr/(?:you can also )?stop this (?:standby|server)(?: first)?/    => _do('stop', \&_here, \&_is_running),
 	qr/stop (?:it first|the program that has it|whatever has started it)/ => _do('stop', \&_here, \&_is_running),
