@@ -107,6 +107,7 @@ sub verifying
 my $plain = verifying(0, 1, state => 'plain', is_node => 0, members => undef);
 my $rejecting = [ primary(rejects_standbys => 1), member() ];
 my $drill     = [ primary(), { %{ $lagging->[1] }, members => { 1 => 1 } } ];
+my $copy      = [ primary(), { %{ $lagging->[1] }, members => { 0 => 1 } } ];
 my $no_login =
   report('[note] db0: db1 cannot log in at db0 [node_not_ready]');
 
@@ -130,6 +131,7 @@ my @rows = (
 	[ 'blame', '... nor does one of "list"', $pair, report("[node] db0 is\n  down [node_down]\n  Remedy: No."), $pair ],
 	[ 'blame', '... nor does a replaced host', $lagging, report('[note] db0: it is cut off [isolated]'), $lagging ],
 	[ '', '... but a drill has its own names', $drill, report('[note] db0: it is cut off [isolated]'), $drill ],
+	[ '', '... and so has the copy of a single node', $copy, report('[note] db0: it is cut off [isolated]'), $copy ],
 	[ '', '... although that may fail to reach it', $lagging, $is_down, $lagging ],
 	[ '', 'a finding may blame a node without commits', $lagging, report('[node] db1 is down [node_down]'), $lagging ],
 	[ '', '... or name another host besides', $pair, report('[udp] db0 does not hear db2 [udp_blocked]'), $pair ],

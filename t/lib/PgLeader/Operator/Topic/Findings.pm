@@ -105,10 +105,8 @@ sub promises
 	$judge->count('blame');
 	foreach my $run ($step->{is_lasting} ? @{ $step->{runs} } : ())
 	{
-		# The only node of a drill may have the name of one of production.
-		next
-		  if join(' ', keys %{ $after->[ $run->{host} ]{members} // {} }) eq
-		  $run->{host};
+		# The only node of a cluster speaks of itself.  If it is a drill or a copy, it has the name of the original.
+		next if keys %{ $after->[ $run->{host} ]{members} // {} } == 1;
 		foreach my $finding (_accusations($run))
 		{
 			my ($primary, @others) =
