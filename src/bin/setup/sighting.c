@@ -103,7 +103,9 @@ observe_node(const Run *run, Sighting *seen, const CtlNode *server)
 		seen->has_leader = true;
 	else if (strcmp(name_of(server), run->self->name) == 0 && find_unlisted_leader(run, server))
 		seen->unlisted = find_unlisted_leader(run, server);
-	else if (ctl_sql_text(status, "voters")[0] != '\0' && !ctl_sql_equals(status, "node_role", "removed"))
+	else if (ctl_sql_equals(status, "node_role", "removed"))
+		seen->removed = name_of(server);
+	else if (ctl_sql_text(status, "voters")[0] != '\0')
 	{
 		seen->leaderless.name = name_of(server);
 		seen->leaderless.note = ctl_sql_text(status, "note");
@@ -288,6 +290,9 @@ ctl_sighting_describe(const Sighting *seen)
 		return "A leader has been elected, and is not promoted yet.";
 	if (seen->unlisted)
 		return psprintf("This node follows %s, which is not in option --nodes.", seen->unlisted);
+	if (seen->removed)
+		return psprintf("The node at %s has been removed from its cluster, and no member answers.%s", seen->removed,
+						refusal);
 	return seen->refusal ? seen->refusal : seen->has_busy_server ? "A listed server is not ready for a login." :
 		"No listed host has a node that answers.";
 }

@@ -37,6 +37,7 @@ typedef struct Sighting
 								 * report, as HOST:PORT; or NULL */
 	const char *unlisted;		/* the leader of this host's own node, if the
 								 * list lacks it; or NULL */
+	const char *removed;		/* a node that is no member, or NULL */
 	Leaderless	leaderless;
 	bool		has_leader;		/* some node holds the lease */
 } Sighting;
