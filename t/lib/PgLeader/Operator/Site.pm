@@ -626,6 +626,12 @@ sub copy
 	$self->shell($to, "cp -a $source/$_/. $_")
 	  foreach grep { -d "$source/$_" }
 	  $is_whole ? qw(etc srv) : $self->{layout}{volume};
+
+	# The copy has the same permissions.
+	push @{ $self->{unreadable}{$to} }, $_
+	  foreach grep { -e }
+	  map          { $self->disk($to) . substr $_, length $source }
+	  @{ $self->{unreadable}{$from} // [] };
 	return;
 }
 
