@@ -47,6 +47,14 @@ foreach
 		"another $setting is refused");
 }
 start_with('-c work_mem=7MB');
+halt($first);
+chmod 0, "$data/global/pg_control";
+like(
+	(set_up($first, 'recover', '--yes'))[2],
+	qr/could not read the control file.*hint: Give the server's user access/s,
+	'a control file without permissions has a hint');
+chmod 0600, "$data/global/pg_control";
+start_with('-c work_mem=7MB');
 
 foreach my $case (
 	[ '--allow=127.0.0.0/244', qr/invalid value/ ],

@@ -10,6 +10,7 @@
 #include "postgres_fe.h"
 
 #include <time.h>
+#include <unistd.h>
 
 #include "bin/lib/steps.h"
 #include "bin/server/control_file.h"
@@ -29,8 +30,12 @@ typedef struct ControlListing
 static void
 refuse_control(const ControlListing *listing, const char *detail)
 {
-	ctl_fail(psprintf("could not read the control file in \"%s\"", listing->local->data_directory), detail,
-			 listing->local->control_hint);
+	const CtlLocal *local = listing->local;
+	const char *hint = local->control_hint;
+
+	if (!hint && access(psprintf("%s/global/pg_control", local->data_directory), R_OK) != 0)
+		hint = ctl_steps_hint_for_file(errno);
+	ctl_fail(psprintf("could not read the control file in \"%s\"", local->data_directory), detail, hint);
 }
 
 static char *
