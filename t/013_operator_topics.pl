@@ -136,6 +136,7 @@ my @rows = (
 	[ '', 'a finding may blame a node without commits', $lagging, report('[node] db1 is down [node_down]'), $lagging ],
 	[ '', '... or name another host besides', $pair, report('[udp] db0 does not hear db2 [udp_blocked]'), $pair ],
 	[ '', '... or a login that is rejected', $rejecting, $no_login, $rejecting ],
+	[ '', '... or that lacks TLS', verifying(1, 0, lacks_tls => 1), $no_login, verifying(1, 0, lacks_tls => 1) ],
 	[ 'blame', '... but not one that is admitted', $pair, $no_login, $pair ],
 	[ '', '... or be about something else', $pair, report('[note] db0: restart it [restart_pending]'), $pair ],
 

@@ -263,6 +263,13 @@ sub _is_given_up
 	return _is_wanted(@_) && _none(\&_here, \&_has_cluster)->(@_) ? 1 : 0;
 }
 
+sub _is_member
+{
+	my ($case) = @_;
+	return _any(\&_here, \&_is_fellow)->($case)
+	  && (any { $_ == $case->{here} } _members($case)) ? 1 : 0;
+}
+
 sub _are_spare
 {
 	my ($case) = @_;
@@ -616,7 +623,7 @@ my @conditions = (
 	qr/only then(?= run "pg_leaderctl alter)/            => _none(\&_subjects, \&_is_original),
 	qr/if primary_conninfo names a virtual address[^,]*/ => _any(\&_here, \&_is_detoured),
 	qr/if the standby's log says that its login is refused/ => _any(\&_former_cluster, \&_rejects),
-	qr/for a member/                                     => _any(\&_here, \&_is_fellow),
+	qr/for a member/                                     => \&_is_member,
 	qr/if (?:that|its) cluster still runs/                  => _any(\&_keeper, \&_leads),
 	qr/if that server is a node(?: by now)?/             => _any(\&_subjects, \&_is_node),
 	qr/if the server that refuses .* the right cluster/  => _any(\&_refusing_server, \&_is_fellow),

@@ -123,6 +123,13 @@ sub promises
 			  if $finding->{code} eq 'node_not_ready'
 			  && any { $after->[$_]{rejects_standbys} }
 			  @{ $finding->{hosts} };
+
+			# Nor can a node that verifies certificates log in at one that has none.
+			my @named = @$after[ @{ $finding->{hosts} } ];
+			next
+			  if $finding->{code} eq 'node_not_ready'
+			  && (any { $_->{verifies} } @named)
+			  && (any { $_->{lacks_tls} } @named);
 			push @broken,
 			  "blame: $finding->{code} blames host @{ $finding->{hosts} }, which is healthy"
 			  if $primary >= 0

@@ -141,10 +141,12 @@ sub deeds
 sub examine
 {
 	my ($site, $id, $facts) = @_;
-	my $answer = $facts->{state} && $site->ask($id, 'SHOW primary_conninfo')
+	my $answer = $facts->{state} && $site->ask($id,
+		q{SELECT current_setting('primary_conninfo'), current_setting('ssl')})
 	  or return;
 
-	$facts->{verifies} = $answer->[0][0] =~ /sslmode='?verify-/ ? 1 : 0;
+	$facts->{verifies}  = $answer->[0][0] =~ /sslmode='?verify-/ ? 1 : 0;
+	$facts->{lacks_tls} = $answer->[0][1] eq 'off'               ? 1 : 0;
 	return;
 }
 
