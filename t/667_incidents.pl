@@ -216,6 +216,11 @@ my @incidents = (
 		at_victim => '\w+ wrong_password restore_password streaming',
 		words     => qr/password authentication failed(?!.*secret-file)/,
 		follow    => sub {
+			like(
+				join(' ', ctl_on($victim, qw(pause --dry-run))),
+				qr/hint: Run the command on the host of the leader/,
+				'a command that cannot log in at the leader says where it works'
+			);
 			type_on($primary, grep { /repair-login/ } @_);
 		}
 	},

@@ -102,8 +102,8 @@ ctl_request_find_leader(Ctl *ctl, CtlSummary *summary, Outcome *outcome)
 	{
 		sentence = ctl_print_leader_text(summary);
 		pg_log_error("%s", sentence);
-		if (summary->leadership == CTL_LEADERSHIP_NAMED && have_given_answered && !ctl->local_node)
-			pg_log_error_hint("%s", ctl_hint(HINT_INCLUDE_LEADER));
+		if (summary->leadership == CTL_LEADERSHIP_NAMED && have_given_answered)
+			pg_log_error_hint("%s", ctl_hint(ctl->local_node ? HINT_RUN_ON_LEADER : HINT_INCLUDE_LEADER));
 		pg_free(sentence);
 	}
 	return NULL;

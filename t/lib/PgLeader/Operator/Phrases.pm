@@ -510,10 +510,15 @@ sub _remove_outsiders
 	  map { [ 'run', $_, 'pg_leaderctl leave' ] } @last;
 }
 
+# The message may name the leader.
 sub _try_on_keeper
 {
 	my ($case) = @_;
-	return map { [ 'try on', $_, $case->{here} ] } _other_keeper($case);
+	my @leader = $case->{message} =~ /\(db(\d)\) leads/;
+
+	return
+	  map { [ 'try on', $_, $case->{here} ] }
+	  @leader ? @leader : _other_keeper($case);
 }
 
 sub _try_on_node
