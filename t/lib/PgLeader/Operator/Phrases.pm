@@ -180,6 +180,7 @@ sub _is_stranger { return $_->{is_stranger} }
 sub _is_node     { return $_->{is_node} }
 sub _is_detoured { return $_->{uses_virtual_address} }
 sub _rejects     { return $_->{rejects_standbys} }
+sub _is_mistyped { return $_->{has_wrong_user} }
 sub _is_original { return _is_fellow() && !$_->{is_copy} }
 sub _is_running  { return $_->{is_running} }
 sub _is_standby  { return $_->{has_data} && !$_->{is_primary} }
@@ -412,6 +413,16 @@ sub _remove
 	};
 }
 
+sub _admit_standby
+{
+	my ($case) = @_;
+	my @steps = (
+		_do('admit',        \&_former_cluster, \&_rejects)->($case),
+		_do('correct user', \&_here,           \&_is_mistyped)->($case));
+
+	return @steps;
+}
+
 sub _restart
 {
 	my ($case) = @_;
@@ -627,7 +638,7 @@ my @conditions = (
 	qr/if a server refuses the superuser|if a router translates the given address/ => \&_no,
 	qr/only then(?= run "pg_leaderctl alter)/            => _none(\&_subjects, \&_is_original),
 	qr/if primary_conninfo names a virtual address[^,]*/ => _any(\&_here, \&_is_detoured),
-	qr/if the standby's log says that its login is refused/ => _any(\&_former_cluster, \&_rejects),
+	qr/if the standby's log says that its login is refused/ => sub { !!_admit_standby(@_) },
 	qr/for a member/                                     => \&_is_member,
 	qr/if (?:that|its) cluster still runs/                  => _any(\&_keeper, \&_leads),
 	qr/if that server is a node(?: by now)?/             => _any(\&_subjects, \&_is_node),
@@ -854,7 +865,7 @@ my @actions = (
 	qr/give all nodes the same rules with "pg_leaderctl config hba FILE"/ => \&_nothing,
 	qr/a rule outside the marks .*: remove it from that file, .*/         => _do('admit', \&_all, \&_rejects),
 	qr/repair the login in that node's own files/ => _do('repair logins', \&_keeper),
-	qr/let it log in at the primary/ => _do('admit', \&_former_cluster, \&_rejects),
+	qr/let it log in at the primary/ => \&_admit_standby,
 	qr/give both nodes the same secret.*/ =>
 	  sub { _do('share secret', \&_members, \&_is_fellow)->($_[0], _keeper(@_)) },
 	qr/give each voter and witness a zone .*|(?:spread the|have) voters .*/ =>

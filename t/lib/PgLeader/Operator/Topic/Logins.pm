@@ -233,10 +233,11 @@ sub examine
 
 	$facts->{rejects_standbys} = grep { _has_refusal($_) }
 	  glob $site->disk($id) . '/{etc,srv/*}/pg_hba.conf';
-	$facts->{uses_virtual_address} = index(
-		$site->data_file($id, 'postgresql.auto.conf') =~
-		  s/.*^primary_conninfo//msr,
-		VIRTUAL) >= 0;
+	my $conninfo = $site->data_file($id, 'postgresql.auto.conf') =~
+	  s/.*^primary_conninfo//msr;
+
+	$facts->{uses_virtual_address} = index($conninfo, VIRTUAL) >= 0;
+	$facts->{has_wrong_user}       = index($conninfo, 'user=forgotten') >= 0;
 	my $answer =
 	  $facts->{members}
 	  && $site->ask($id,
@@ -292,6 +293,10 @@ sub deeds
 		'admit' => sub {
 			return _edit($_[0]->site, $_[1], '{etc,srv/*}/pg_hba.conf',
 				"\\#^$refusal#d");
+		},
+		'correct user' => sub {
+			return _edit($_[0]->site, $_[1], 'srv/*/postgresql.auto.conf',
+				's/ user=forgotten//g');
 		},
 		'stream from' =>
 		  sub { return _stream_from($_[0], $_[1], "10.9.0.1$_[2]") });
