@@ -383,7 +383,7 @@ HINT(HINT_OPEN_UDP_PORTS_OR_READDRESS,
 	 "PG_LEADER_NODES].[--nodes:  Use that address in --nodes too, on all hosts.|]")
 HINT(HINT_TAKE_PLACE_OF_MEMBER,
 	 "To take the place of that member, run \"pg_leaderctl setup --secret-file=FILE\" with the join file of a running "
-	 "node.  If that cluster has been given up, stop its remaining servers instead.")
+	 "node.  If that cluster has been given up, stop its remaining servers permanently instead.")
 HINT(HINT_SET_TARGET, "To stop before a mistake, set a recovery target, such as recovery_target_time.  {=}")
 
 /* The first node, and "recover" */
@@ -512,6 +512,9 @@ HINT(HINT_LIST_NODES_OR_COPY_JOIN_FILE,
 HINT(HINT_LIST_PRIMARY_OR_RECOVER,
 	 "List the primary's host too, and start its server.  If that primary is lost or given up, run \"pg_leaderctl "
 	 "recover\" on the newest standby.")
+HINT(HINT_LIST_MEMBERS_OR_RECOVER,
+	 "List the hosts of that cluster's present members too, and start their servers.  Only if the whole cluster is "
+	 "permanently lost, run \"pg_leaderctl recover\" on the host with the newest data.")
 HINT(HINT_CORRECT_LIST_OF_STANDBYS,
 	 "Correct the list.  If that standby is not needed, stop it, and move its data away.")
 HINT(HINT_LIST_SOURCE_OR_RECOVER,

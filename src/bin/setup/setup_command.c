@@ -435,7 +435,7 @@ decide(Run *run, CtlSetup *setup)
 					  is_leaderless(&seen) ? HINT_START_NODES_OR_RECOVER :
 					  seen.unlisted && !seen.has_leader ? HINT_LIST_OWN_PRIMARY :
 					  seen.refusal ? HINT_RUN_ON_ALL_HOSTS_OR_NAME_JOIN_FILE :
-					  seen.removed && !seen.has_leader ? HINT_LIST_PRIMARY_OR_RECOVER :
+					  seen.removed && !seen.has_leader ? HINT_LIST_MEMBERS_OR_RECOVER :
 					  is_only_configured(run->local) ? HINT_MOUNT_OR_RUN_ON_ALL_HOSTS : HINT_RUN_ON_ALL_HOSTS));
 }
 

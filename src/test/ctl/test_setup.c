@@ -688,7 +688,7 @@ test_lost_majority(void **state)
 			 IN_VAIN, "expect no output wrong volume", LEADERLESS("h2", "h1:5433 h2:5433 h3:5433"), UNUSED, USED,
 			 ONLY_SETTINGS, "configure pg_leader.witness = on"),
 		CASE("the members of a node that was removed do not count",
-			 WAITS "a primary*h2:5432 has been removed*pg_leaderctl recover", "expect no output reports:",
+			 WAITS "a primary*h2:5432 has been removed*Only if the whole cluster*", "expect no output reports:",
 			 "login at h2=leader_port=0,is_promoted=f,is_leader=f,voters=h1:5433 h2:5433,node_role=removed"),
 		CASE("a refused login leads to the join file",
 			 WAITS "*refuses the nodes' login*copy of its join file", "login at h2=refused", "answer=none")
