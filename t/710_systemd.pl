@@ -49,7 +49,16 @@ sub stop
 {
 	my ($id) = @_;
 
-	PgLeader::Systemd::as_root('systemctl', 'stop', $services[$id]);
+	# The logs end with this container, so a stop that hangs has to show them.
+	eval {
+		PgLeader::Systemd::as_root('timeout',
+			$PostgreSQL::Test::Utils::timeout_default - 1,
+			'systemctl', 'stop', $services[$id]);
+		1;
+	}
+	  or die $@,
+	  `systemctl status --no-pager --lines=5 '$services[$id]' 2>&1`,
+	  substr $database->log_of($id), -4000;
 	delete $database->{running}{$id};
 	my $seen = seen($id);
 	is( "$seen->{ActiveState} $seen->{Result}",
