@@ -189,7 +189,7 @@ extern int	ctl_check_other_end(const CtlFinding *finding);
 /* Returns the index of the leader's server, or CTL_NONE if that does not answer. */
 extern int	ctl_check_leader_server(const CtlCheck *check);
 
-/* Returns the probable node ID of a server that cannot be reached, or CTL_NONE. */
+/* Returns the probable node ID of a server that cannot be reached or runs without pg_leader, or CTL_NONE. */
 extern int	ctl_check_guess_node(const CtlCheck *check, int server);
 
 /*

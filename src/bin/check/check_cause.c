@@ -50,7 +50,7 @@ depth_of(const CtlFinding *finding)
 
 /*
  * Returns the node at whose server the finding was made, even if that server
- * does not answer, or CTL_NONE.
+ * does not answer or runs without pg_leader, or CTL_NONE.
  */
 static int
 place_of(const CtlCheck *check, const CtlFinding *finding)

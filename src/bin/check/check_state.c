@@ -97,9 +97,10 @@ ctl_check_leader_server(const CtlCheck *check)
 }
 
 /*
- * Guesses the node ID of an unreachable server, or returns CTL_NONE.  The
- * user may have named the server by another address than the membership has,
- * but if only one server and one node are missing, they belong together.
+ * Guesses the node ID of a server that is unreachable or runs without
+ * pg_leader, or returns CTL_NONE.  The user may have named the server by
+ * another address than the membership has, but if only one server and one
+ * node are missing, they belong together.
  */
 int
 ctl_check_guess_node(const CtlCheck *check, int server)

@@ -33,7 +33,7 @@ refuse_control(const ControlListing *listing, const char *detail)
 	const CtlLocal *local = listing->local;
 	const char *hint = local->control_hint;
 
-	if (!hint && access(psprintf("%s/global/pg_control", local->data_directory), R_OK) != 0)
+	if (!hint && access(ctl_local_data_file(local, CTL_CONTROL_FILE), R_OK) != 0)
 		hint = ctl_steps_hint_for_file(errno);
 	ctl_fail(psprintf("could not read the control file in \"%s\"", local->data_directory), detail, hint);
 }

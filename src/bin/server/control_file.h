@@ -10,6 +10,10 @@
 
 #include "bin/server/local.h"
 
+/* The file's path in the data directory, and its length. */
+#define CTL_CONTROL_FILE	"global/pg_control"
+#define CTL_CONTROL_SIZE	8192
+
 /* The contents of the control file at one instant.  On a running server, they lag behind the WAL. */
 typedef struct CtlControl
 {

@@ -14,15 +14,13 @@
 #ifndef PG_LEADER_TRIAL_H
 #define PG_LEADER_TRIAL_H
 
-#include "bin/server/local.h"
+#include "bin/server/control_file.h"
 
 /*
  * ctl_trial_run() fails unless the plan can be applied, and the server would then start.  "control" is the
  * contents of the pg_control that the server will have, or NULL if it keeps its present one.  "settings" has
  * the values of option --set.
  */
-#define CTL_CONTROL_FILE	"global/pg_control"
-#define CTL_CONTROL_SIZE	8192
 extern void ctl_trial_run(const CtlLocal *local, const char *control, const SimpleStringList *settings);
 
 /*
