@@ -9,6 +9,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Assert;
+use PgLeader::Build;
 use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -108,6 +109,24 @@ try_until_logged(
 	'options=-clocal_preload_libraries=missing');
 configure($primary, 'log_min_messages = warning');
 is_now(term(), $term, 'clients cannot depose a primary');
+
+#
+# A trial that exits wherever SIGTERM finds it can leave a lock or its entry in the
+# process array behind, for which a shutdown would wait forever.
+#
+{
+	my $module = PgLeader::Build::module('ill_timed_signal');
+	my $from   = $database->log_size($primary);
+
+	configure($primary, "session_preload_libraries = '$module'");
+	try_until_logged(qr/terminating background worker "pg_leader trial/,
+		'dbname=missing');
+	configure($primary, q{session_preload_libraries = ''});
+	like_now(
+		$database->log_of($primary, $from),
+		qr/has released its lock/,
+		'SIGTERM does not end a trial that holds a lock');
+}
 
 #
 # A fault after authentication, first on all nodes.  One session stays open.

@@ -24,6 +24,7 @@
 #include "port/clock.h"
 #include "shared/shared_state.h"
 #include "storage/ipc.h"
+#include "tcop/tcopprot.h"
 #include "utils/acl.h"
 #include "utils/guc.h"
 #include "utils/memutils.h"
@@ -261,6 +262,12 @@ pg_leader_trial_main(Datum main_arg)
 	fix_setting("client_encoding", "SQL_ASCII");
 	if (COMPAT_HAS_TRANSACTION_TIMEOUT)
 		fix_setting("transaction_timeout", "0");
+
+	/*
+	 * The default handler exits at any instruction, and may leave a lock or
+	 * the entry in the process array behind.
+	 */
+	pqsignal(SIGTERM, die);
 	BackgroundWorkerUnblockSignals();
 	if (OidIsValid(own_plan.target.database))
 		start_in_target(own_plan.target);
