@@ -338,12 +338,19 @@ leave(int code)
 	proc_exit(code);
 }
 
-/* Exits if SIGTERM has come, and the callback may_end() allows this process to exit now. */
+/*
+ * Exits if SIGTERM has come, and the callback may_end() allows this process to exit now.  "waiting" is
+ * false meanwhile, because the handler of a second SIGTERM would enter that callback again.
+ */
 static void
 leave_if_told(void)
 {
-	if (ShutdownRequestPending && may_end())
+	if (!ShutdownRequestPending)
+		return;
+	waiting = false;
+	if (may_end())
 		leave(0);
+	waiting = true;
 }
 
 /*
