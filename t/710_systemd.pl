@@ -57,8 +57,12 @@ sub stop
 		1;
 	}
 	  or die $@,
-	  `systemctl status --no-pager --lines=5 '$services[$id]' 2>&1`,
-	  substr $database->log_of($id), -4000;
+	  PgLeader::Systemd::as_root(
+		'sh',
+		'-c',
+		'systemctl status --no-pager "$0"; ps -eo pid,ppid,stat,wchan:24,args',
+		$services[$id]),
+	  substr $database->log_of($id), -8000;
 	delete $database->{running}{$id};
 	my $seen = seen($id);
 	is( "$seen->{ActiveState} $seen->{Result}",
