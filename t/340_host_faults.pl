@@ -112,7 +112,8 @@ is_now(term(), $term, 'clients cannot depose a primary');
 
 #
 # A trial that exits wherever SIGTERM finds it can leave a lock or its entry in the
-# process array behind, for which a shutdown would wait forever.
+# process array behind, for which a shutdown would wait forever.  ill_timed_signal.c
+# sends that signal.
 #
 {
 	my $module = PgLeader::Build::module('ill_timed_signal');
