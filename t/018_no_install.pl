@@ -103,6 +103,17 @@ is_deeply(
 	[ 1, '', '' ],
 	'with nothing missing, the switch changes nothing');
 
+# Only the tests need a compiler that Debian may lack.
+stand_in('gcc', 'echo 15');
+like(
+	(attempt('script/dev/install_packages.sh core'))[1],
+	qr/need gcc 16 or later in PATH, which has version 15/,
+	'the tests refuse an older compiler');
+like(
+	(attempt('make demo'))[2],
+	qr/apt-get .* install /,
+	'... but the demo does not');
+
 # The pg_config of a temporary installation has no PGXS.
 my ($pg_config) =
   grep { -x && -e qx{'$_' --pgxs} =~ s/\n//r } $ENV{PG_CONFIG} // (),

@@ -72,6 +72,14 @@ jobs:
         uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
+      # conda-forge's compiler would otherwise use its own C library, and not see Debian's headers.
+      - name: Install GCC 16 and Node.js 26
+        run: |
+          micromamba create -y -p /opt/tools --override-channels -c conda-forge gcc_impl_linux-64=16 nodejs=26
+          printf '#!/bin/sh\nexec /opt/tools/bin/x86_64-conda-linux-gnu-gcc --sysroot=/ "$@"\n' >/usr/local/bin/gcc
+          chmod 755 /usr/local/bin/gcc
+          ln -s gcc /usr/local/bin/cc
+          ln -s /opt/tools/bin/node /opt/tools/bin/npm /usr/local/bin
       # The container's own root is an overlay, which cannot hold the overlays that tests make.
       - name: Give the tests a temporary directory in memory
         run: mount -t tmpfs -o mode=1777,size=12g tmpfs /tmp

@@ -51,24 +51,14 @@ pg_major()
 	echo "${major:-15}"
 }
 
-# Debian names the package of clang's libraries after its version.
-clang_major()
-{
-	local major
-	major=$(clang -dumpversion 2>/dev/null | cut -d . -f 1) || true
-	[ -n "$major" ] ||
-		major=$(apt-cache depends clang 2>/dev/null | sed -n 's/.*Depends: clang-\([0-9]*\)$/\1/p' | head -1) || true
-	echo "${major:-14}"
-}
-
 # An ordinary user's PATH lacks sbin, where Debian has haproxy and pgbouncer.
 has_command()	{ PATH=$PATH:/usr/sbin:/sbin command -v "$1"; }
 has_dh_addon()	{ [ -f "/usr/share/perl5/Debian/Debhelper/Sequence/$1.pm" ]; }
-has_fuzzer()	{ echo 'int LLVMFuzzerTestOneInput(void) { return 0; }' | clang -fsanitize=fuzzer -x c -o /dev/null -; }
+has_fuzzer()	{ clang-22 -fsanitize=fuzzer -x c -o /dev/null - <<<'int LLVMFuzzerTestOneInput(void) { return 0; }'; }
 has_header()	{ echo "#include <$1>" | gcc -E -; }
 has_library()	{ [ -z "$(LD_PRELOAD=$1 env true 2>&1)" ]; }
 has_perl()		{ perl -M"$1" -e 1; }
-has_profiler()	{ echo 'int main(void) { return 0; }' | clang -fprofile-instr-generate -x c -o /dev/null -; }
+has_profiler()	{ echo 'int main(void) { return 0; }' | clang-22 -fprofile-instr-generate -x c -o /dev/null -; }
 has_python()	{ /usr/bin/python3 -c "import $1"; }
 has_server()	{ [ -x "$("$PG_CONFIG" --bindir)/postgres" ]; }
 
@@ -97,12 +87,21 @@ need()
 	reasons+=("$why")
 }
 
+# require_version PROGRAM MAJOR OPTION: for a program of which Debian may have only an older version.
+require_version()
+{
+	local found
+	found=$("$1" "$3" 2>/dev/null | grep -oE '[0-9]+' | head -n 1) || true
+	[ "${found:-0}" -ge "$2" ] ||
+		die "the tests need $1 $2 or later in PATH, which has ${found:+version }${found:-none}; see CONTRIBUTING.md"
+}
+
 need_set()
 {
 	case $1 in
 		core)
+			require_version gcc 16 -dumpversion
 			need make "runs the build" has_command make
-			need gcc "compiles" has_command gcc
 			need libc6-dev "the C library's headers" has_header stdio.h
 			need perl "runs the tests (prove)" has_command prove
 			need libcmocka-dev "unit tests in C" has_header cmocka.h
@@ -110,8 +109,8 @@ need_set()
 		fuzz)
 			need_set core
 			need_set build
-			need clang "compiles with libFuzzer" has_command clang
-			need "libclang-rt-$(clang_major)-dev" "libFuzzer and the sanitizers" has_fuzzer
+			need clang-22 "compiles with libFuzzer" has_command clang-22
+			need libclang-rt-22-dev "libFuzzer and the sanitizers" has_fuzzer
 			;;
 		build)
 			need make "runs the build" has_command make
@@ -148,9 +147,9 @@ need_set()
 			;;
 		coverage)
 			need_set check
-			need clang "compiles with counters" has_command clang
-			need "libclang-rt-$(clang_major)-dev" "keeps the counters in files" has_profiler
-			need llvm "reads these files" has_command llvm-cov
+			need clang-22 "compiles with counters" has_command clang-22
+			need libclang-rt-22-dev "keeps the counters in files" has_profiler
+			need llvm-22 "reads these files" has_command llvm-cov-22
 			;;
 		stand)
 			need_set check
@@ -234,14 +233,13 @@ need_set()
 			need libhikaricp-java "pools its connections" test -e /usr/share/java/HikariCP.jar
 			;;
 		drivers)
+			require_version node 26 --version
 			need_set clients
 			need_set jdbc
 			need default-jdk-headless "compiles Java" has_command javac
 			need golang-go "compiles Go" has_command go
 			need golang-github-jackc-pgx-v4-dev "connects Go" test -d /usr/share/gocode/src/github.com/jackc/pgx/v4
 			need golang-golang-x-sys-dev "sets options of sockets" test -d /usr/share/gocode/src/golang.org/x/sys
-			need nodejs "runs JavaScript" has_command node
-			need npm "installs node-postgres" has_command npm
 			;;
 		docs)
 			need mkdocs "makes a web site of the manual" has_command mkdocs
@@ -386,8 +384,9 @@ install_missing()
 install_node_modules()
 {
 	local module wanted=() privilege=()
-	for module in pg@8.23.1 @types/pg@8.23.1 typescript@5.9.3; do
-		[ -d "/usr/local/lib/node_modules/${module%@*}" ] || wanted+=("$module")
+	for module in pg@8.23.1 @types/pg@8.23.1 typescript@7.1.2; do
+		grep -qs "\"version\": \"${module##*@}\"" "/usr/local/lib/node_modules/${module%@*}/package.json" ||
+			wanted+=("$module")
 	done
 	[ ${#wanted[@]} -gt 0 ] || return 0
 	check_may_install "${wanted[*]} from npm"

@@ -5,7 +5,7 @@ set -euo pipefail
 . "$(dirname "$0")/../environment.sh"
 
 mkdir -p build
-gcc -std=gnu99 -Wall -Wextra -Werror -Isrc -o build/lifecycle_page \
+gcc -std=gnu23 -Wall -Wextra -Werror -Isrc -o build/lifecycle_page \
 	src/test/server/lifecycle_page.c src/shared/lifecycle_rules.c
 sed '/^<!-- generated /q' docs/internals/lifecycle.md
 echo

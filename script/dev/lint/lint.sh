@@ -210,7 +210,7 @@ check_program_includes()
 }
 
 # Compiled without the server's headers, core and wire need nothing from
-# outside but four functions on memory.
+# outside but four functions on memory.  Unlike the tests, they also have to be C99; see CONTRIBUTING.md.
 check_core_symbols()
 {
 	local file object
@@ -325,7 +325,7 @@ check_drivers()
 		GO111MODULE=off GOPATH=/usr/share/gocode go vet $folder/pool_writer.go
 	fi
 	if [ -d $modules/typescript ] && [ -d $modules/@types/pg ]; then
-		node $modules/typescript/bin/tsc --noEmit --checkJs --strict --skipLibCheck --module node16 --lib es2022 \
+		node $modules/typescript/bin/tsc --noEmit --checkJs --strict --skipLibCheck --module nodenext --lib esnext \
 			--typeRoots $modules/@types,$modules/@types/pg/node_modules/@types --types node,pg $folder/pool_writer.js
 	fi
 }

@@ -16,7 +16,7 @@ BUILD := build/core
 
 CC := gcc
 SANITIZE := -fsanitize=address,undefined -fno-sanitize-recover=all
-CFLAGS := -std=gnu99 -g1 -O1 -fno-omit-frame-pointer -ffunction-sections -fdata-sections $(SANITIZE) -Isrc \
+CFLAGS := -std=gnu23 -g1 -O1 -fno-omit-frame-pointer -ffunction-sections -fdata-sections $(SANITIZE) -Isrc \
 	-Wall -Wextra -Wdeclaration-after-statement \
 	$(if $(filter-out 0,$(WERROR)),-Werror)
 LDFLAGS := -Wl,--gc-sections,--allow-multiple-definition

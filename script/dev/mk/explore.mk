@@ -10,7 +10,7 @@ BUILD := build/explore/plain
 SANITIZE :=
 
 CC := gcc
-CFLAGS := -std=gnu99 -g -O2 $(SANITIZE) -I$(SOURCE) \
+CFLAGS := -std=gnu23 -g -O2 $(SANITIZE) -I$(SOURCE) \
 	-Wall -Wextra -Wdeclaration-after-statement -Wno-override-init \
 	$(if $(filter-out 0,$(WERROR)),-Werror)
 

@@ -1,7 +1,7 @@
 # Builds the fuzz targets, src/test/fuzz/fuzz_NAME.c, as BUILD/fuzz/NAME, from the
 # objects of core_tests.mk; for fuzz.sh.
 #
-#	CC=clang BUILD=... SANITIZE='-fsanitize=fuzzer,...'	with libFuzzer
+#	CC=clang-22 BUILD=... SANITIZE='-fsanitize=fuzzer,...'	with libFuzzer
 #	nothing		with a main() that goes through the files that it is given
 
 all-fuzzers:

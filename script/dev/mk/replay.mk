@@ -9,7 +9,7 @@ SOURCE := src
 BUILD := build/replay
 
 CC := gcc
-CFLAGS := -std=gnu99 -g -O0 -I$(SOURCE) \
+CFLAGS := -std=gnu23 -g -O0 -I$(SOURCE) \
 	-Wall -Wextra -Wdeclaration-after-statement \
 	$(if $(filter-out 0,$(WERROR)),-Werror)
 

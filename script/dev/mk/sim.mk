@@ -11,7 +11,7 @@ OPTIMISE := -g1 -O1 -fno-omit-frame-pointer -fsanitize=address,undefined \
 else
 OPTIMISE := -g -O3 -flto=auto
 endif
-CFLAGS := -std=gnu99 $(OPTIMISE) -Isrc -Wall -Wextra \
+CFLAGS := -std=gnu23 $(OPTIMISE) -Isrc -Wall -Wextra \
 	-Wdeclaration-after-statement $(if $(filter-out 0,$(WERROR)),-Werror)
 
 # Of the extension, what hosts run as servers do; server/ has the few words of

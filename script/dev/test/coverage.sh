@@ -33,7 +33,7 @@ newest_version=18
 
 # Tests kill servers, so a process cannot write its counters when it exits.  Instead it maps a
 # file, which "%c" in the name asks for.  The name is compiled in, as tests empty the environment.
-compiler='clang -Qunused-arguments -fcoverage-mapping -fprofile-update=atomic -mllvm -runtime-counter-relocation'
+compiler='clang-22 -Qunused-arguments -fcoverage-mapping -fprofile-update=atomic -mllvm -runtime-counter-relocation'
 flags='-O0 -g0 -U_FORTIFY_SOURCE -w'
 
 # collect NAME PROGRAM...: saves what these programs have counted as a file in $results, and
@@ -43,12 +43,12 @@ collect()
 	local name=$1 program
 	shift
 	result=$(mktemp "$results/$name.XXXXXX")
-	llvm-profdata merge -sparse -o "$counters/$name.profdata" "$counters/$name"/*.profraw 2>"$build/$name.log" ||
+	llvm-profdata-22 merge -sparse -o "$counters/$name.profdata" "$counters/$name"/*.profraw 2>"$build/$name.log" ||
 		die "could not read the counters: see $build/$name.log"
 	{
 		find src -name '*.[ch]' -exec sha1sum {} +
 		for program; do
-			llvm-cov export -format=lcov -skip-functions -ignore-filename-regex='/src/test/' \
+			llvm-cov-22 export -format=lcov -skip-functions -ignore-filename-regex='/src/test/' \
 				-instr-profile="$counters/$name.profdata" "$program" 2>>"$build/$name.log" ||
 				die "could not read the coverage of $program: see $build/$name.log"
 		done | sed "s|^SF:$(pwd -P)/\(build/pg[^/]*/\)\?|SF:|"

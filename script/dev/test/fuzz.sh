@@ -19,12 +19,12 @@ build=build/fuzz
 has_fuzzer()
 {
 	echo 'int LLVMFuzzerTestOneInput(void) { return 0; }' |
-		clang -fsanitize=fuzzer,address,undefined -x c -o /dev/null - >/dev/null 2>&1
+		clang-22 -fsanitize=fuzzer,address,undefined -x c -o /dev/null - >/dev/null 2>&1
 }
 
 build_with_fuzzer()
 {
-	make -s -j"$(nproc)" -f script/dev/mk/fuzz.mk CC=clang "BUILD=$build" \
+	make -s -j"$(nproc)" -f script/dev/mk/fuzz.mk CC=clang-22 "BUILD=$build" \
 		'SANITIZE=-fsanitize=fuzzer,address,undefined -fno-sanitize-recover=all' all-fuzzers
 }
 
