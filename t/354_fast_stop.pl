@@ -117,6 +117,32 @@ foreach my $case ('many dirty buffers', 'a checkpoint that hangs')
 	$database->ask($slow, 'SELECT pg_wal_replay_resume()');
 }
 
+# Whether another node could take over changes after the failover worker's last turn.
+foreach my $change (qw(pause resume))
+{
+	my $former = $database->wait_for_primary;
+	my $node   = $database->node($former);
+
+	$database->wait_for_standbys($former);
+	my $worker = $database->wait_for_process($former, qr/failover worker/);
+	my $from   = $database->log_size($former);
+
+	PgLeader::Process::suspend($worker);
+	$database->ask($former,
+		"SELECT pg_leader_alter_cluster(paused => '$change' = 'pause')");
+	kill 'INT', $node->{_pid};
+	$database->wait_for_log($former, qr/"pg_leader launcher" .* exited/,
+		$from);
+	kill 'CONT', $worker;
+	$database->wait_for(sub { !-e $node->data_dir . '/postmaster.pid' },
+		'the primary to stop');
+	$node->_update_pid(0);
+	is( is_standby($former) ? 'standby' : 'primary',
+		$change eq 'pause'  ? 'primary' : 'standby',
+		"a stop heeds a $change that has only just happened");
+	$database->start($former);
+}
+
 # The whole cluster, the primary first.
 {
 	my $first = dirty_buffers();

@@ -575,6 +575,7 @@ void
 pg_leader_failover_main(Datum main_arg)
 {
 	Turn	   *turn;
+	PublishedState *latest;
 
 	worker_begin(WORKER_FAILOVER);
 	MemoryContextSwitchTo(AllocSetContextCreate(TopMemoryContext,
@@ -628,7 +629,13 @@ pg_leader_failover_main(Datum main_arg)
 			proc_exit(1);
 		ResetLatch(MyLatch);
 	}
-	switchover_observe_successor(&turn->published);
+
+	/*
+	 * A command may have changed roles, or paused failover, since the last
+	 * turn.
+	 */
+	latest = palloc(sizeof(*latest));
+	switchover_observe_successor(shared_state_read(latest) ? latest : &turn->published);
 	switchover_at_shutdown();
 	data_check_record_progress(&turn->published);
 
