@@ -94,3 +94,14 @@ ctl_file_is_readable(const char *path)
 		ctl_fail_at_file("could not access \"%s\": %m", path);
 	return false;
 }
+
+bool
+ctl_file_is_denied(const char *path, int mode)
+{
+	for (int look = 0; look < 2; look++)
+	{
+		if (access(path, mode) == 0 || errno != EACCES)
+			return false;
+	}
+	return true;
+}

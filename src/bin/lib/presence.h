@@ -40,4 +40,7 @@ extern bool ctl_file_is_in_reach(const char *path);
 /* Like ctl_file_is_in_reach(), but also returns false for a file that another user keeps unreadable. */
 extern bool ctl_file_is_readable(const char *path);
 
+/* Returns whether the permissions deny this user that access(), which only a refusal that lasts can show. */
+extern bool ctl_file_is_denied(const char *path, int mode);
+
 #endif							/* CTL_PRESENCE_H */

@@ -12,6 +12,7 @@
 #include <sys/stat.h>
 
 #include "bin/lib/path.h"
+#include "bin/lib/presence.h"
 #include "bin/lib/word_list.h"
 #include "bin/output/say.h"
 #include "bin/server/config_editor.h"
@@ -148,11 +149,12 @@ read_included(CtlEditor *editor, const File *file, Line *line, int depth)
 		path = editor->own_path;
 
 	/*
-	 * The server, whose user this is, skips an optional file that it may not
-	 * read.  Ours are not optional.
+	 * The server skips an optional file that it may not read.  Ours are not
+	 * optional.  Root is never the server's user, and may be denied a file
+	 * that the server reads, as on NFS.
 	 */
 	if (pg_strcasecmp(line->name, "include_if_exists") == 0 && path != editor->shared_path &&
-		path != editor->own_path && access(path, R_OK) != 0 && errno == EACCES)
+		path != editor->own_path && geteuid() != 0 && ctl_file_is_denied(path, R_OK))
 		return;
 	if (pg_strcasecmp(line->name, "include_dir") != 0)
 	{

@@ -134,7 +134,7 @@ static const char *
 usable_path(const char *path)
 {
 	/* Only the server knows whether it needs a file that is out of its reach. */
-	if (access(path, F_OK) != 0 && errno == EACCES)
+	if (ctl_file_is_denied(path, F_OK))
 		return path;
 	return ctl_plan_changes(path) || !ctl_plan_exists(path) ? mirror_planned(path) : path;
 }

@@ -71,9 +71,28 @@ ctl_unit_begin(const char *unit, const char *directory)
 	printf("<unit as %d>", (int) geteuid());
 }
 
+static struct stat included;
+
+static void
+restore_included(void)
+{
+	(void) chmod(on_host("etc/more"), included.st_mode);
+}
+
+/* The system refuses the included file even to root, as NFS does with root_squash. */
+static void
+close_included(void)
+{
+	assert_int_equal(fstatat(AT_FDCWD, on_host("etc/more"), &included, 0), 0);
+	assert_int_equal(chmod(on_host("etc/more"), 0), 0);
+	atexit(restore_included);
+}
+
 static CtlExit
 become(Ctl *ctl)
 {
+	if (holds("unreadable"))
+		close_included();
 	ctl_owner_become(on_host("data"), on_host("etc"), fact("unit", NULL));
 	printf("<%d>", (int) geteuid());
 	return CTL_YES;
@@ -102,6 +121,8 @@ test_command_runs_as_the_owner(void **state)
 			 "refused: *do not match", "owner of etc=8"),
 		CASE("root refuses an included file that belongs to a third user",
 			 "refused: *do not match", "create etc/more", "owner of etc/more=8"),
+		CASE("root does not pass over an optional file that only the server may be able to read",
+			 "refused: *more*Permission denied", "create etc/more", "owner of etc/more=8", "unreadable"),
 		CASE("without data, root becomes the owner of the configuration",
 			 "done: <7>", "remove data"),
 		CASE("without any files, root becomes postgres",
