@@ -26,6 +26,7 @@ use warnings;
 
 use File::Basename;
 use IPC::Run;
+use POSIX ();
 use Test::More;
 use Time::HiRes qw(time usleep);
 
@@ -63,6 +64,11 @@ sub prepare
 	($root, $count) = @_;
 
 	die "needs namespaces of its own: make check-deb\n" if $$ != 1;
+
+	# Process 1 ignores a signal for which it has no handler, and so does unshare.
+	$SIG{$_} = sub { POSIX::_exit(1) }
+	  foreach qw(HUP INT TERM);
+
 	_shell(<<'END');
 mount -t tmpfs none /mnt
 ip link set lo up
