@@ -267,6 +267,13 @@ send_capture(World *world, const Capture *capture, Trick trick, uint64_t delay_n
 	packet->trick = (uint8_t) trick;
 	packet->is_from_elsewhere = false;
 	packet->to = (int16_t) find_place(world, play_trick(world, packet, trick));
+
+	/*
+	 * An exit resignation has a number that was reserved earlier, so one of
+	 * those that follow the latest can be the datagram's own.
+	 */
+	if (trick == TRICK_ALTER && memcmp(packet->bytes, capture->bytes, packet->length) == 0)
+		packet->trick = TRICK_REPLAY;
 	world_schedule(world, world->now_ns + delay_ns, EVENT_PACKET, packet->to, index);
 }
 
