@@ -54,19 +54,25 @@ sub release
 my ($leader, $term) = $cluster->wait_for_leader;
 my @others = grep { $_ != $leader } $cluster->ids;
 
-# From then on the leader has no change to publish.
+# The leader must have no change to publish, since it would wait for the lock.
+# Its successor changes whenever a busy machine delays that follower for a few
+# heartbeats, so let it have none.
+$cluster->reload($_, priority => 0) foreach @others;
 $cluster->wait_for(
 	sub {
-		2 == grep { defined $_->{rank} } @{ $cluster->peers($leader) };
+		2 == grep { ($_->{priority} // -1) == 0 } @{ $cluster->peers($leader) };
 	},
-	'both followers to have a rank');
+	'the leader to know that both followers have priority 0');
 $cluster->wait_for_heartbeats($others[0], 20);
 
 hold($leader, 'shared');
 $cluster->wait_for_heartbeats($others[0], 30);
 is($cluster->value($leader, 'SELECT pg_leader_fencing_token()'),
 	$term, 'a slow reader does not cost the leader its lease');
+$cluster->value_is($leader, 'SELECT pg_leader_is_leader()',
+	'f', '... but one that never goes on does');
 
+$cluster->reload($_, priority => 100) foreach @others;
 my ($next, $next_term) =
   $cluster->wait_for_leader(among => \@others, above => $term);
 my $status = $cluster->status($leader);
