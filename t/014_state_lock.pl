@@ -60,7 +60,8 @@ my @others = grep { $_ != $leader } $cluster->ids;
 $cluster->reload($_, priority => 0) foreach @others;
 $cluster->wait_for(
 	sub {
-		2 == grep { ($_->{priority} // -1) == 0 } @{ $cluster->peers($leader) };
+		2 == grep { ($_->{priority} // -1) == 0 }
+		  @{ $cluster->peers($leader) };
 	},
 	'the leader to know that both followers have priority 0');
 $cluster->wait_for_heartbeats($others[0], 20);
@@ -69,8 +70,9 @@ hold($leader, 'shared');
 $cluster->wait_for_heartbeats($others[0], 30);
 is($cluster->value($leader, 'SELECT pg_leader_fencing_token()'),
 	$term, 'a slow reader does not cost the leader its lease');
-$cluster->value_is($leader, 'SELECT pg_leader_is_leader()',
-	'f', '... but one that never goes on does');
+$cluster->value_is(
+	$leader, 'SELECT pg_leader_is_leader()',
+	'f',     '... but one that never goes on does');
 
 $cluster->reload($_, priority => 100) foreach @others;
 my ($next, $next_term) =
