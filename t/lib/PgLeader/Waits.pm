@@ -76,10 +76,10 @@ send_change                     603                        \S+ to take the chang
 try_start                       603                        \S+ to test its configuration
 verify_and_commit               603                        other changes of the configuration
 wait_for_goal                   603                        a leader
-await_cluster                   ctl/test_init              the new cluster to accept writes
-await_comparison                ctl/test_init              all nodes to replay their WAL
-await_newest                    ctl/test_init              node 2 to hear from this node
-await_other_force               ctl/test_init              another node to finish its force
+await_cluster                   ctl/test_force_restored    the new cluster to accept writes
+await_comparison                ctl/test_force_restored    all nodes to replay their WAL
+await_newest                    ctl/test_force_restored    node 2 to hear from this node
+await_other_force               ctl/test_force_restored    another node to finish its force
 await_held_wal_archived         ctl/test_leave             the WAL that this node holds
 await_stream                    ctl/test_leave             this server to stream
 await_hearing_primary           ctl/test_leave             this server to hear the primary
