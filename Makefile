@@ -64,7 +64,7 @@
 #:                        of script/test_stand/scenarios (root)
 #:   make check-systemd   servers under a real systemd, which must not notice that a former
 #:                        primary restarts in place (root)
-#:   make check-upgrade   clusters of versions 0.1 to 0.7, or of RELEASES='0.2 0.3', made from
+#:   make check-upgrade   clusters of versions 0.1 to 0.8, or of RELEASES='0.2 0.3', made from
 #:                        this repository's history, are upgraded node by node while they run
 #:   make check-deb       the package's life in a Debian without a compiler, under systemd:
 #:                        installed, a cluster of three, upgraded, removed; and init,

@@ -21,7 +21,7 @@
 %global __brp_check_rpaths %{nil}
 
 Name:		%{sname}_%{pgmajorversion}
-Version:	0.8.0
+Version:	0.9.0
 Release:	1%{?dist}
 Summary:	High availability with automatic failover for PostgreSQL %{pgmajorversion}
 License:	PostgreSQL

@@ -47,7 +47,7 @@
 #include "utils/builtins.h"
 
 /* The version of the sources, as in pg_leader.control. */
-#define PG_LEADER_VERSION		"0.8"
+#define PG_LEADER_VERSION		"0.9"
 
 PG_MODULE_MAGIC_EXT(
 					.name = "pg_leader",

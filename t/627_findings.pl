@@ -96,7 +96,7 @@ SELECT regexp_replace(note, '[\d.]+ s', '') =
 FROM pg_leader_status
 END
 
-foreach my $version ('0.3', '0.4', '0.8')
+foreach my $version ('0.3', '0.4', '0.9')
 {
 	use_version($version);
 	ok( PgLeader::Process::poll(
@@ -113,7 +113,7 @@ $database->ask_primary('SELECT pg_leader_alter_cluster(paused => false)');
 
 my $stopped = $database->wait_for_primary == 2 ? 1 : 2;
 $database->stop('immediate', $stopped);
-foreach my $version ('0.3', '0.4', '0.8')
+foreach my $version ('0.3', '0.4', '0.9')
 {
 	use_version($version);
 	my @findings = expect_check("$version: a voter is down", \@all, 1,

@@ -214,7 +214,7 @@ tier_ci()
 	local of_internals major_tests=(t/major/{interrupted_primary_{undo,repeat},upgrade,limits,power}.pl)
 	of_internals=$($dev/test/internals_tests.sh)
 	local -x STEP_STRIDE=17
-	SEEDS=150 RELEASES='0.1 0.2 0.3 0.7' all_but_quick "$of_internals" "${further_tests[@]}"
+	SEEDS=150 RELEASES='0.1 0.2 0.3 0.8' all_but_quick "$of_internals" "${further_tests[@]}"
 	stage "tests of PostgreSQL's internals on version 18, and the major upgrade to it" \
 		env "PROVE_TESTS=${of_internals//$'\n'/ }" "MAJOR_TESTS=${major_tests[*]}" \
 		"THEN=STEP_STRIDE=23 $dev/test/check_major.sh" $dev/test/check_versions.sh 18

@@ -27,7 +27,7 @@ on_server()
 	fi
 }
 
-for release in 0.1 0.2 0.3 0.4 0.5 0.6 0.7; do
+for release in 0.1 0.2 0.3 0.4 0.5 0.6 0.7 0.8; do
 	part "upgrade/$release" 3 $dev/upgrade "make check-upgrade RELEASES=$release"
 done
 for batch in 0 1; do

@@ -4,7 +4,7 @@
 # Upgrades running clusters of three to this tree's version, node by node: one of
 # version 0.1 that only elects (check_upgrade.pl), a replicated database of
 # version 0.2 (check_upgrade_failover.pl), and those that "init" and "join" of versions
-# 0.3 to 0.7 have made (check_upgrade_setup.pl).  RELEASES='0.2 0.3' chooses among them.
+# 0.3 to 0.8 have made (check_upgrade_setup.pl).  RELEASES='0.2 0.3' chooses among them.
 #
 # Their source comes from the repository's history, which the copy of the tree
 # that as_test_user.sh works in does not have: it is taken out first.
@@ -19,6 +19,7 @@ declare -A released=(
 	[0.5]=02a7519a23af849c21a1572f5447657c5567b265
 	[0.6]=86a9e19fe48c181c9ad5f7364e894e5f3c27209f
 	[0.7]=f24205b72931cf0eab8e1967848cbcf4704b9463
+	[0.8]=fd3cc08f4607a68e37c92c9eb3a32478ea7bcdb9
 )
 declare -A tests=(
 	[0.1]=check_upgrade.pl
@@ -28,6 +29,7 @@ declare -A tests=(
 	[0.5]=check_upgrade_setup.pl
 	[0.6]=check_upgrade_setup.pl
 	[0.7]=check_upgrade_setup.pl
+	[0.8]=check_upgrade_setup.pl
 )
 
 # take_released_source VERSION FOLDER
