@@ -74,6 +74,9 @@ $site->follow(
 	});
 $site->follow($page, 'Turn on archiving', blocks => [0]);
 $site->settle;
+is($site->value($_, 'SHOW archive_timeout'),
+	'1min', "db$_ would archive a commit that fills no segment")
+  foreach 0 .. 2;
 $site->follow($page, 'Turn on archiving', blocks => [1]);
 like(
 	$site->follow($page, 'Take backups', replace => { '/etc/cron.d' => '~' }),
