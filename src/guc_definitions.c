@@ -616,7 +616,7 @@ define_failover(void)
 							 "so that they survive a failover.",
 							 "This has no effect without pg_leader.failover.",
 							 &guc_failover_slots,
-							 false,
+							 true,
 							 PGC_SIGHUP, 0, NULL, NULL, NULL);
 	DefineCustomBoolVariable("pg_leader.rejoin",
 							 "Sets whether a standby that cannot follow the primary is rewound or cloned "

@@ -18,7 +18,7 @@ use Test::More;
 
 my $database =
   PgLeader::Cluster->new(conf => held_wal_conf()
-	  . "pg_leader.failover_slots = on\nhot_standby_feedback = on\n"
+	  . "hot_standby_feedback = on\n"
 	  . "wal_receiver_status_interval = 1s\nwal_keep_size = 0\n");
 $database->start_database;
 my $primary = install_meddler($database);

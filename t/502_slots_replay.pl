@@ -16,9 +16,7 @@ use PostgreSQL::Test::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database =
-  PgLeader::Cluster->new(
-	conf => held_wal_conf() . "pg_leader.failover_slots = on\n");
+my $database = PgLeader::Cluster->new(conf => held_wal_conf());
 $database->start_database;
 my $primary = install_meddler($database);
 my $standby = ($primary + 1) % 3;

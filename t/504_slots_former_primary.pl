@@ -14,7 +14,9 @@ use PgLeader::Slots;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Cluster->new(conf => held_wal_conf());
+my $database = PgLeader::Cluster->new(
+	settings => { failover_slots => 'off' },
+	conf     => held_wal_conf());
 $database->start_database;
 my $first  = install_meddler($database);
 my $second = ($first + 1) % 3;
@@ -25,7 +27,8 @@ $database->ask($first,
 	  . q{ pg_create_physical_replication_slot('physical', true)});
 $database->ask_primary('INSERT INTO written VALUES (1)');
 $database->wait_for_standbys($first);
-is(slots($database, $second), '', 'by default, slots are not copied');
+is(slots($database, $second),
+	'', 'if the setting is off, slots are not copied');
 
 # With no other primary in between, nothing is lost.
 

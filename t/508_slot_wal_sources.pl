@@ -14,7 +14,7 @@ use Test::More;
 
 my $database = PgLeader::Cluster->new(
 	wal_segment_mb => 1,
-	settings       => { member_wal_keep_size => 0 },
+	settings       => { failover_slots => 'off', member_wal_keep_size => 0 },
 	conf           => "wal_keep_size = 0\nautovacuum = off\n");
 my $http    = PgLeader::Http->new($database);
 my $primary = $database->start_database;

@@ -77,16 +77,16 @@ $database->wait_for_sql($primary,
 );
 pass('a client that is held back can leave');
 
-$database->reload($primary, commit_quorum => 'off');
+$database->reload($primary, commit_quorum => 'off', failover_slots => 'off');
 $creation->{run}->finish;
 like($creation->{output}, qr/^exported\|/,
-	'commit_quorum = off ends the wait');
+	'turning off commit_quorum and failover_slots ends the wait');
 my $end = $database->value($primary, 'SELECT pg_current_wal_flush_lsn()');
 $database->wait_for_sql($primary,
 	"SELECT write_lsn >= '$end' FROM pg_stat_replication WHERE application_name = 'pg_receivewal'"
 );
 pass('also that of a stream');
-$database->reload($primary, commit_quorum => 'on');
+$database->reload($primary, commit_quorum => 'on', failover_slots => 'on');
 release_wal();
 end_clients($clients[0]);
 

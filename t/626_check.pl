@@ -236,8 +236,7 @@ my $startup =
 $database->ask($other, 'SELECT pg_wal_replay_pause()');
 append_to_file(file_of($primary, 'refuse'), '');
 $database->ask_primary(
-	"SELECT pg_create_physical_replication_slot('forgotten', true), pg_create_physical_replication_slot('unused')"
-);
+	"SELECT pg_create_physical_replication_slot('forgotten', true)");
 
 # A query that holds up replay
 configure($one, 'max_standby_streaming_delay = -1');
@@ -251,15 +250,12 @@ expect_check(
 	qr/^warning replay_lag $other -: replay is paused.* -- .*pg_wal_replay_resume/,
 	qr/^warning replay_lag $one -: a query holds up replay; \d+ \w+ of WAL .* -- End the queries/,
 	qr/^warning archive $primary -: .*archiving fails for \w{24}/,
-	qr/^warning slot $primary -: inactive replication slot "forgotten" holds /,
-	qr/^notice slot $primary -: replication slot "unused" does not fail over/
+	qr/^warning slot $primary -: inactive replication slot "forgotten" holds /
 );
 $database->ask($one,   'COMMIT');
 $database->ask($other, 'SELECT pg_wal_replay_resume()');
 unlink file_of($primary, 'refuse');
-$database->ask_primary(
-	"SELECT pg_drop_replication_slot('forgotten'), pg_drop_replication_slot('unused')"
-);
+$database->ask_primary("SELECT pg_drop_replication_slot('forgotten')");
 configure($one);
 
 $database->wait_until_healthy;

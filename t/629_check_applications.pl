@@ -22,9 +22,11 @@ use Test::More;
 my ($own_certificate)   = PgLeader::Certificates::make('IP:127.0.0.1');
 my ($other_certificate) = PgLeader::Certificates::make('DNS:db.example.com');
 
+# Standbys that have copies of the slots check their plugins themselves; t/510 tests that.
 my $database = PgLeader::Cluster->new(
-	roles => [qw(voter voter voter replica)],
-	conf  => "wal_level = logical\nallow_in_place_tablespaces = on\n");
+	settings => { failover_slots => 'off' },
+	roles    => [qw(voter voter voter replica)],
+	conf     => "wal_level = logical\nallow_in_place_tablespaces = on\n");
 my $primary = $database->start_database;
 my ($one, $other) = grep { $_ != $primary } 0 .. 2;
 my $replica = 3;
@@ -61,9 +63,9 @@ sub expect_only
 	ok( PgLeader::Process::poll(
 			sub {
 				($found, @findings) = check(@$all);
-				@findings = grep {
-					!/^notice (?:settings|slot) |^notice node .* last resort/
-				} @findings;
+				@findings =
+				  grep { !/^notice settings |^notice node .* last resort/ }
+				  @findings;
 				foreach my $pattern (@patterns)
 				{
 					return 0 unless grep { /$pattern/ } @findings;

@@ -57,12 +57,10 @@ if ($has_sync)
 sub dry_run { return join '', set_up($first, 'init', '--dry-run', @_) }
 
 wait_until($first, 'SELECT replay_lsn IS NOT NULL FROM pg_stat_replication');
-my $said = dry_run('--set=pg_leader.failover_slots=off');
-like(
-	$said,
-	qr/do not fail over: changes$/m,
-	"init warns of the consumer's slot, but not of the standby's");
-unlike($said, qr/commits do not wait/, '... nor of an asynchronous standby');
+unlike(
+	dry_run(),
+	qr/commits do not wait/,
+	'init does not warn of an asynchronous standby');
 sql("ALTER SYSTEM SET synchronous_standby_names = '*'");
 $first->reload;
 wait_until($first, "SELECT sync_state = 'sync' FROM pg_stat_replication");
@@ -71,14 +69,7 @@ like(
 	qr/warning: commits do not wait/,
 	'... but of a synchronous one');
 
-like(
-	join(
-		'',
-		set_up(
-			$first, 'init',
-			$has_sync ? () : '--set=pg_leader.failover_slots=on')),
-	qr/^0(?!.*do not fail over)/s,
-	'the slots fail over after init');
+set_up_ok($first, 'init');
 set_up_ok($second, 'join', join_file($first));
 cmp_ok(consume(), '>', 0, 'the consumer goes on');
 

@@ -22,7 +22,7 @@ my $page = 'slots.md';
 # t/820_database_alerts.pl runs the commands that make these settings.
 my @settings =
   map { (PgLeader::Runbook::blocks($page, $_))[0]{text} =~ /(\S+=\S+)/g }
-  'Prepare the cluster', 'Let slots fail over';
+  'Prepare the cluster', 'Limit the WAL of slots';
 my $database = PgLeader::Cluster->new(
 	settings => { stall_timeout => 0 },
 	conf     => join("\n", @settings)

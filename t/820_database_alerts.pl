@@ -152,8 +152,8 @@ foreach my $endpoint (@endpoints)
 		'a node has its HTTP endpoint');
 }
 setting_ok($database, 'pg_leader.stale_reads', 'off', 'stale reads are off');
-follow('slots.md', 'Let slots fail over');
-setting_ok($database, 'pg_leader.failover_slots', 'on', 'slots fail over');
+follow('slots.md', 'Limit the WAL of slots');
+setting_ok($database, 'max_slot_wal_keep_size', '50GB', 'slots have a limit');
 follow('slots.md', 'Prepare the cluster');
 setting_ok($database, 'wal_level', 'logical', '... and can be logical');
 

@@ -543,8 +543,6 @@ FINDING(FINDING_RESTORE_COMMAND_MISSING, "restore_command_missing", "archive", S
 		"Set restore_command with \"pg_leaderctl config set\", so that the two files can be compared.")
 FINDING(FINDING_SLOT_HOLDS_WAL, "slot_holds_wal", "slot", SEVERITY_WARNING,
 		"Let its consumer catch up.  To discard the changes that it has not received, call pg_drop_replication_slot().")
-FINDING(FINDING_SLOT_STAYS_BEHIND, "slot_stays_behind", "slot", SEVERITY_NOTICE,
-		"Turn on pg_leader.failover_slots on all nodes.")
 
 /* What applications need */
 FINDING(FINDING_HBA_DIFFERS, "hba_differs", "hba", SEVERITY_WARNING,

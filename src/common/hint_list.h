@@ -415,9 +415,6 @@ HINT(HINT_MOUNT_JOIN_OR_START_OVER,
 	 "that cluster is permanently lost, remove the node directory, the state directory and pg_leader's settings.")
 HINT(HINT_SKIP_UNLOGGED_CHECK, "With --discard-unlogged, the check is left out.")
 HINT(HINT_KEEP_OR_DISCARD_UNLOGGED, "Use ALTER TABLE ... SET LOGGED for what must be kept, or add --discard-unlogged.")
-HINT(HINT_DROP_OR_FAIL_OVER_SLOTS,
-	 "A standby that joins drops its own.  Drop any other that is not needed, and turn on pg_leader.failover_slots "
-	 "for the rest.")
 HINT(HINT_SET_UP_WITH_PRIMARY,
 	 "To make a cluster of the primary and its standbys, run \"pg_leaderctl setup --nodes=HOSTS --secret-file=FILE\" "
 	 "on all their hosts.  If the primary is permanently lost, use \"pg_leaderctl recover\".")

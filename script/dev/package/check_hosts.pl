@@ -198,8 +198,8 @@ sub judge_command
 	note("root\@$host->{name}:~# $command\n$output");
 	die "the command failed\n" unless $is_done;
 
-	# The joins of the standbys settle the first two, and the others only inform.
-	my $expected = join '|', 'commits do not wait', 'these replication slots',
+	# The joins of the standbys settle the first, and the others only inform.
+	my $expected = join '|', 'commits do not wait',
 	  'listen_addresses becomes',
 	  $command =~ /pg_leaderctl leave/   ? 'proxies that check'       : (),
 	  $command =~ /config reset/         ? 'the change ends the runs' : (),

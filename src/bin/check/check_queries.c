@@ -220,11 +220,7 @@ static const QueryCheck query_checks[] = {
 		"SELECT NULL, format('%sreplication slot \"%s\" holds %s of WAL',"
 		"  CASE WHEN NOT (active OR own) THEN 'inactive ' END, slot_name, pg_size_pretty(held)),"
 		" CASE WHEN own THEN 'update_wal_consumers' END"
-	FROM_SLOTS " WHERE holds ORDER BY slot_name"},
-
-	{FINDING_SLOT_STAYS_BEHIND, true,
-		"SELECT NULL, format('replication slot \"%s\" does not fail over', slot_name), NULL"
-	FROM_SLOTS " WHERE NOT (holds OR temporary OR is_copied OR pg_is_in_recovery()) ORDER BY slot_name"}
+	FROM_SLOTS " WHERE holds ORDER BY slot_name"}
 };
 
 /* ----------

@@ -171,13 +171,6 @@ GUARD(inactive_slots,
 GUARDED_CHANGE(drop_inactive_slots,
 			   "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots"
 			   " WHERE slot_name::text = ANY (string_to_array($1, ',')) AND NOT active")
-QUERY(remaining_slots,
-	  "SELECT string_agg(slot_name, ', ') AS names,"
-	  " bool_or(to_jsonb(s) ->> 'failover' = 'true') AS fail_over"
-	  " FROM pg_replication_slots AS s"
-	  " WHERE NOT temporary AND slot_name::text <> ALL (string_to_array($1, ','))"
-	  " AND NOT (slot_type = 'physical' AND EXISTS (SELECT FROM pg_stat_replication AS r"
-	  " WHERE r.pid = s.active_pid AND r.replay_lsn IS NOT NULL))")
 QUERY(synchronous_standbys, "SELECT FROM pg_stat_replication WHERE sync_state <> 'async'")
 GUARD(replaying_standbys, "SELECT FROM pg_stat_replication WHERE replay_lsn IS NOT NULL")
 

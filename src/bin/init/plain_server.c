@@ -73,32 +73,14 @@ ctl_plain_server_check_unlogged_files(const CtlSetup *setup)
 	check_unlogged_files(ctl_local_data_file(setup->local, "pg_tblspc"), 3);
 }
 
-/*
- * Plans what happens to the server's replication slots.  Patroni's unused slots are to be dropped.  If any slot
- * uses PostgreSQL's own failover of slots, pg_leader.failover_slots is turned on, so that it goes on failing
- * over.  Otherwise the remaining slots get a warning, except for those from which a standby streams: "join"
- * drops these, and "check" reports any that are left.  A standby reports a replay position, unlike pg_receivewal.
- */
+/* Plans to drop the replication slots that Patroni has left unused. */
 static void
 plan_slots(const CtlSetup *setup, PGconn *connection)
 {
 	const char *unused = ctl_patroni_find_slots(setup->local, connection);
-	const PGresult *slots = ctl_sql(connection, CTL_SQL(remaining_slots), unused ? unused : "", NULL);
-	CtlEditor  *editor = ctl_local_editor(setup->local);
 
 	if (unused)
 		ctl_plan_write(ctl_local_node_file(setup->local, UNUSED_SLOTS_FILE), unused);
-	if (ctl_sql_is(slots, "fail_over") && !ctl_editor_get(editor, "pg_leader.failover_slots", NULL))
-	{
-		ctl_say("pg_leader.failover_slots takes the place of sync_replication_slots, for all slots");
-		ctl_editor_set(editor, "pg_leader.failover_slots", "on");
-		ctl_editor_save(editor);
-	}
-	if (ctl_sql_text(slots, "names")[0] != '\0' && !ctl_editor_get_boolean(editor, "pg_leader.failover_slots", false))
-	{
-		pg_log_warning("these replication slots retain WAL, and do not fail over: %s", ctl_sql_text(slots, "names"));
-		pg_log_warning_hint("%s", ctl_hint(HINT_DROP_OR_FAIL_OVER_SLOTS));
-	}
 }
 
 void

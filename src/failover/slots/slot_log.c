@@ -182,15 +182,13 @@ slot_log_now(void)
  * replayed the record after a crash.
  *
  * The empty list is repeated after each checkpoint, like any other.  A standby that has replayed it without
- * pg_leader would otherwise trust its old file forever.
+ * pg_leader would otherwise trust its old file forever.  The caller holds slot_store->lock.
  */
 static void
-withdraw(void *argument)
+log_none(void)
 {
-	const SlotList *logged;
+	const SlotList *logged = slot_store_read();
 
-	LWLockAcquire(slot_store->lock, LW_EXCLUSIVE);
-	logged = slot_store_read();
 	if (logged->count > 0 || (logged->lsn != InvalidXLogRecPtr && precedes_checkpoint(logged)))
 	{
 		SlotList	list = slot_table_read();
@@ -204,6 +202,13 @@ withdraw(void *argument)
 		log_and_store(&list);
 	}
 	slot_table_drop_hold();
+}
+
+static void
+withdraw(void *argument)
+{
+	LWLockAcquire(slot_store->lock, LW_EXCLUSIVE);
+	log_none();
 	LWLockRelease(slot_store->lock);
 }
 
@@ -269,6 +274,17 @@ log_what_is_due(void *argument)
 
 	if (!LWLockConditionalAcquire(slot_store->lock, LW_EXCLUSIVE))
 		return;
+
+	/*
+	 * A cluster that has never had a slot gets no records, and the slot that
+	 * keeps catalog rows exists only while there are others.
+	 */
+	if (slot_table_read().count == 0)
+	{
+		log_none();
+		LWLockRelease(slot_store->lock);
+		return;
+	}
 	present = read_slots();
 	logged = slot_store_read();
 	if (needs_complete_list(&present, logged))
@@ -299,7 +315,7 @@ slot_log_changes(bool is_last)
 	 * of slots does not exist, those copies are no longer valid, so have them
 	 * dropped.
 	 */
-	if (guc_failover_slots && !slot_table_find(SLOT_HOLD_NAME, &hold))
+	if (guc_failover_slots && slot_table_read().count > 0 && !slot_table_find(SLOT_HOLD_NAME, &hold))
 	{
 		(void) server_slot_attempt(withdraw, NULL);
 		return psprintf("Its replication slots do not fail over, because it cannot create slot \"%s\": %s.",

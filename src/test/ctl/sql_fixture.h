@@ -163,7 +163,6 @@ static const char *const usual_answers[] = {
 	"primary_lacks_extension with no rows",
 	"progress_of_others with progress=",
 	"read_file with bytes=",
-	"remaining_slots with names=,fail_over=",
 	"replay_and_time with replayed=,time_us=",
 	"replaying_standbys with no rows",
 	"reset_time_limit with no rows",
