@@ -44,7 +44,9 @@
 #:   make check-data      clients write to a replicated database, and note what they are told,
 #:                        while its servers fail in every way; SECONDS=120, NODES=3, SEED=n
 #:                        chooses the faults; LAYOUT=changing also adds, removes and replaces
-#:                        nodes, and LAYOUT=witness has two nodes and a witness; CONSUMERS=1 adds
+#:                        nodes, and LAYOUT=witness has two nodes and a witness; LAYOUT=readme is the
+#:                        quick start's cluster without settings, under a connector, pooled readers,
+#:                        clients of a sequence and an unlogged table; CONSUMERS=1 adds
 #:                        a subscription, pg_recvlogical and pg_receivewal; POWER=1 has pauses, and
 #:                        power cuts that lose what was not synced (root); FAULTS=slow has slow
 #:                        disks, bad links and harmful workloads instead (SECONDS=1200 for all

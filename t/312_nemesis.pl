@@ -16,6 +16,7 @@ use PgLeader::Nemesis::CrashLoop;
 use PgLeader::Nemesis::Members;
 use PgLeader::Nemesis;
 use PgLeader::Nemesis::Power;
+use PgLeader::Nemesis::Readme;
 use PgLeader::Nemesis::Slow;
 use Test::More;
 
@@ -45,6 +46,8 @@ my $class =
   : $ENV{HISTORY_POWER}                       ? 'PgLeader::Nemesis::Power'
   : $layout eq 'fixed'                        ? 'PgLeader::Nemesis'
   :                                             'PgLeader::Nemesis::Members';
+$class = 'PgLeader::Nemesis::Readme' . ($ENV{HISTORY_POWER} ? '::Power' : '')
+  if $layout eq 'readme';
 my $nemesis = $class->new(
 	layout    => $layout,
 	nodes     => $nodes,
@@ -74,13 +77,14 @@ ok($? == 0, 'the cluster serves when it can, and keeps its WAL within limits')
   : diag $gaps;
 
 $nemesis->finish;
-my $verdict = `$^X '$judges/check_history.pl' '$history'`;
+my $option  = $nemesis->has_archive ? '' : '--no-restore';
+my $verdict = `$^X '$judges/check_history.pl' $option '$history'`;
 my $status  = $?;
 
 is(join(' ', $nemesis->differences), '', 'all nodes have the same lists')
   if $has_recovered;
 is($nemesis->refusals, 0, 'no rejoin had committed WAL to discard');
-ok($nemesis->is_archived, 'archiving is not stuck');
+ok($nemesis->is_archived, 'archiving is not stuck') if $nemesis->has_archive;
 is($status, 0, "seed $seed: the history has no contradiction")
   or diag $verdict;
 
@@ -115,6 +119,31 @@ if ($ENV{HISTORY_CONSUMERS})
 	is($?, 0, 'each consumer has the rows of the cluster, and no others')
 	  or diag $consumers;
 	$verdict .= $consumers;
+}
+if ($layout eq 'readme')
+{
+	my ($answers, $decoded) = $nemesis->shop->records;
+
+	foreach my $case (
+		[
+			"slot '$answers' '$decoded'",
+			'the connector has got each row, and no other'
+		],
+		[ "reader '$answers'",  'no pooled reader has had a stale answer' ],
+		[ "numbers '$answers'", 'no number was given twice' ],
+		[
+			"unlogged '$answers' '$events'",
+			'the unlogged table has had the rows that it should'
+		])
+	{
+		my $finding = `$^X '$judges/check_defaults.pl' $case->[0] 2>&1`;
+
+		is($?, 0, $case->[1]) or diag $finding;
+		$verdict .= $finding;
+	}
+	cmp_ok(($verdict =~ /(\d+) after a clean restart/)[0],
+		'>=', $nemesis->clean_restarts,
+		'... and each clean restart was judged as one');
 }
 note $_
   foreach "seed $seed, layout $layout, $nodes nodes, $seconds s",

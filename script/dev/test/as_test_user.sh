@@ -56,7 +56,7 @@ keep_logs()
 			while read -r file; do
 				mkdir -p "$logs/${file%/*}"
 				case $file in
-					*/history | */requests) cp "$file" "$logs/$file" ;; # one line explains another
+					*/history | */requests | */decoded) cp "$file" "$logs/$file" ;; # one line explains another
 					*) tail -c 2000000 "$file" >"$logs/$file" ;;
 				esac
 			done

@@ -5,7 +5,8 @@
 # WAYS are those of t/programs/appender.c, one for each client; FAULTS are names with commas
 # between them, as the output has them, or "failures", "dba", "outages" or "configuration"
 # for all of a kind.  LAYOUT is "fixed", "stored", "changing", which adds the kind
-# "changes", or "witness".
+# "changes", "witness", or "readme".  The last is the cluster of the quick start, without settings.  It adds
+# the kind "routines", and the clients that check_defaults.pl judges.
 #
 # The kinds "slow" (sick hosts and harmful workloads) and "busy" (pgbench) have runs of
 # their own, in the layout "stored".  So has the kind "calm" (maintenance on disks of limited
@@ -33,7 +34,8 @@ export HISTORY_LAYOUT=${6:-stored}
 case $HISTORY_POWER in
 	0) ;;
 	1 | unsynced)
-		[[ $HISTORY_LAYOUT =~ ^(stored|witness)$ ]] || die "POWER is for the layouts \"stored\" and \"witness\""
+		[[ $HISTORY_LAYOUT =~ ^(stored|witness|readme)$ ]] ||
+			die "POWER is for the layouts \"stored\", \"witness\" and \"readme\""
 		;;
 	*) die "POWER is 0, 1 or \"unsynced\"" ;;
 esac
@@ -41,7 +43,11 @@ case $HISTORY_LAYOUT in
 	fixed | stored) ;;
 	changing) [ "$2" -le 5 ] || die "the layout \"changing\" has 3 to 5 nodes" ;;
 	witness) [ "$2" -eq 3 ] || die "the layout \"witness\" has 3 nodes" ;;
-	*) die "the layouts are \"fixed\", \"stored\", \"changing\" and \"witness\"" ;;
+	readme)
+		[[ ${7:-0} == 0 && ${4-} != *prepared* ]] ||
+			die "the layout \"readme\" has no settings, which CONSUMERS and the way \"prepared\" need"
+		;;
+	*) die "the layouts are \"fixed\", \"stored\", \"changing\", \"witness\" and \"readme\"" ;;
 esac
 export HISTORY_CONSUMERS=${7:-0}
 [[ $HISTORY_CONSUMERS == [01] ]] || die "CONSUMERS is 0 or 1"

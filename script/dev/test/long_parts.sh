@@ -49,6 +49,9 @@ draw run fixed changing witness && server[$run]=19
 for run in fixed changing witness impatient unconfirmed; do
 	part "data/$run" 15 "$nemesis" "$(on_server "${server[$run]-own}" "$data ${options[$run]}")"
 done
+# The cluster of the quick start has one run with power cuts, and one with five nodes.
+part data-readme/power 25 "$nemesis" "$data LAYOUT=readme POWER=1 SECONDS=1200"
+part data-readme/five 25 "$nemesis" "$data LAYOUT=readme NODES=5 SECONDS=1200"
 part data-crash-loop 7 "$nemesis" "$data FAULTS='crash loop' CRASHES=200 SECONDS=1"
 alone part data-slow 22 "$nemesis" "$data FAULTS=slow SECONDS=1200"
 alone part data-busy 7 "$nemesis" "$data FAULTS=busy SECONDS=300"

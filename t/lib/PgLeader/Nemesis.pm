@@ -193,7 +193,7 @@ sub new
 	  PgLeader::Nemesis::Consumers->new($self->{database},
 		$self->_connection(0))
 	  if $params{consumers};
-	$self->{dba}->take_first_backup;
+	$self->{dba}->take_first_backup if $self->has_archive;
 	return $self;
 }
 
@@ -466,6 +466,7 @@ sub finish
 	  };
 	$self->_add_lists('final', $database->ask_primary($sql));
 	$self->{application}->finish if $self->{application};
+	return unless $self->has_archive;
 
 	(my $rows, $self->{is_archived}) =
 	  $self->{dba}->restore_first_backup($sql);
@@ -495,6 +496,10 @@ sub finish_consumers
 	return $self->{consumers}->finish($self->{dba});
 }
 
+=item $nemesis->has_archive
+
+Whether the nodes archive their WAL.  If not, finish() restores no backup.
+
 =item $nemesis->is_archived
 
 Whether the primary has archived all its WAL, after finish().
@@ -513,6 +518,11 @@ that WAL can cause.
 The lines of the logs about these.  A server restarts after one, as it does after many faults.
 
 =cut
+
+sub has_archive
+{
+	return 1;
+}
 
 sub is_archived
 {

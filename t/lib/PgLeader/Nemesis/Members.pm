@@ -76,7 +76,7 @@ sub _start_database
 	my ($self) = @_;
 	my $database = $self->{database};
 
-	$database->start_database;
+	$self->_set_up_nodes;
 	$self->_admit_clients($_) foreach $database->witnesses;
 	foreach
 	  my $id (grep { $database->wanted_role($_) eq 'replica' } $database->ids)
@@ -88,6 +88,14 @@ sub _start_database
 	$self->{configuration} =
 	  PgLeader::Nemesis::Configuration->new($self, $database);
 	$self->{decks}{configuration} = [];
+	return;
+}
+
+sub _set_up_nodes
+{
+	my ($self) = @_;
+
+	$self->{database}->start_database;
 	return;
 }
 
