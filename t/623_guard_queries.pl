@@ -148,6 +148,16 @@ my @table = (
 	sub { append_to_file($plain->data_dir . '/note', '12') },
 	[ 'read_file(note)', 'plain', 'bytes=3132', 'a whole file' ],
 
+	# --- Synchronous commits
+	[ 'synchronous_commits', 'plain', 'names=,awaits_replay=f', 'a new server' ],
+	[ 'synchronous_commits', "plain options='-c synchronous_commit=remote_apply'", '*,awaits_replay=t', 'in force' ],
+	map({ (on_plain("ALTER $_ SET synchronous_commit = 'Remote_Apply'"),
+		[ 'synchronous_commits', 'plain', '*,awaits_replay=t', "remote_apply for $_" ],
+		on_plain("ALTER $_ RESET ALL")) } 'ROLE CURRENT_USER IN DATABASE template1', 'DATABASE template1'),
+	[ 'synchronous_commits', $primary, 'names=ANY 1 *,awaits_replay=f', 'a primary that waits' ],
+	[ 'synchronous_standbys', 'plain', 'no rows', 'without standbys' ],
+	[ 'synchronous_standbys', $primary, qr/^name=pg_leader_1\b[^|]*,client=[^|]*$/, 'not the replica' ],
+
 	# --- What users have made
 	[ 'user_objects', 'plain', 'no rows', 'a new server is unused' ],
 	user_object('a database', 'CREATE DATABASE d', 'DROP DATABASE d'),

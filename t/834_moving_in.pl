@@ -165,12 +165,15 @@ $site->check_rows('the database has moved back');
 
 $site->run([4], "configure primary_conninfo host=db0\nserver reload");
 await_source(4, 0);
+$site->run([0], "configure synchronous_standby_names '*'\nserver reload");
 $output = $site->run([ 0, 4 ], "$setup --nodes=db4,db0");
 like(
 	$output,
 	qr/creating the cluster, with node 1 at db0/,
 	'setup takes a primary with its standby');
 unlike($output, qr/cloning/, '... which is not cloned');
+is_now($site->value(0, 'SELECT min_copies FROM pg_leader_status'),
+	2, '... and which commits go on waiting for');
 $site->check_rows('a cluster in place', 4);
 
 # --- An application resets the schema

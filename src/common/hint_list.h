@@ -535,6 +535,12 @@ HINT(HINT_KEEP_ONE_DATABASE,
 	 "server, and move the data away.")
 HINT(HINT_OMIT_ROLE, "Leave out --role here.")
 HINT(HINT_LIST_WITH_PORT, "Write its entry of --nodes as HOST:PORT, on all hosts.")
+HINT(HINT_LIST_SYNCHRONOUS_STANDBYS,
+	 "List each such standby as a voter, by the address from which it connects.  If commits need not wait for it, "
+	 "change synchronous_standby_names first.")
+HINT(HINT_AWAIT_ALL_OR_ANY,
+	 "Let synchronous_standby_names wait for all other voters, or make the further hosts replicas.  If no reader "
+	 "depends on a certain standby, stop using remote_apply until the cluster exists.")
 HINT(HINT_CORRECT_CREATOR, "Correct what the command reports on that host, and run it again on all hosts.")
 HINT(HINT_REPEAT_WITH_FORMER_LIST,
 	 "If that server is a node by now, give --secret-file a copy of its join file.  Otherwise run the command on all "

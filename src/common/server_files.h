@@ -23,6 +23,7 @@
 #define SERVER_LIST_FILE		"pg_logical/pg_leader_servers"
 #define RECOVERY_FILE			"pg_logical/pg_leader_recovery"
 #define TAKEOVER_FILE			"pg_logical/pg_leader_takeover"
+#define COPIES_FILE				"pg_logical/pg_leader_copies"
 
 /* An empty file of that kind, by which "pg_leaderctl upgrade" asks for the planner's statistics. */
 #define UNANALYZED_FILE			"pg_stat/pg_leader_unanalyzed.stat"

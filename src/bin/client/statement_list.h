@@ -171,7 +171,12 @@ GUARD(inactive_slots,
 GUARDED_CHANGE(drop_inactive_slots,
 			   "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots"
 			   " WHERE slot_name::text = ANY (string_to_array($1, ',')) AND NOT active")
-QUERY(synchronous_standbys, "SELECT FROM pg_stat_replication WHERE sync_state <> 'async'")
+GUARD(synchronous_commits,
+	  "SELECT current_setting('synchronous_standby_names') AS names,"
+	  " current_setting('synchronous_commit') = 'remote_apply' OR EXISTS (SELECT FROM pg_db_role_setting,"
+	  "  unnest(setconfig) AS item WHERE lower(item) = 'synchronous_commit=remote_apply') AS awaits_replay")
+GUARD(synchronous_standbys,
+	  "SELECT application_name AS name, host(client_addr) AS client FROM pg_stat_replication WHERE sync_priority > 0")
 GUARD(replaying_standbys, "SELECT FROM pg_stat_replication WHERE replay_lsn IS NOT NULL")
 
 /* ----------

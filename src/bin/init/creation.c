@@ -8,6 +8,7 @@
 #include "postgres_fe.h"
 
 #include "bin/init/creation.h"
+#include "bin/init/sync_commits.h"
 #include "bin/lib/address.h"
 #include "bin/lib/files.h"
 #include "bin/lib/hex.h"
@@ -222,6 +223,7 @@ ctl_creation_finish(const CtlSetup *setup, PGconn *connection, bool has_new_pass
 	const char *unused = ctl_local_node_file(local, UNUSED_SLOTS_FILE);
 	const PGresult *status = ctl_sql(connection, CTL_SQL(is_primary), NULL);
 
+	ctl_sync_commits_resume(setup, connection);
 	if (ctl_sql_is(status, "is_primary"))
 		ctl_creation_prepare_for_joins(setup, connection, has_new_password);
 	if (ctl_sql_is(status, "is_primary") && setup->options->force)
@@ -232,6 +234,7 @@ ctl_creation_finish(const CtlSetup *setup, PGconn *connection, bool has_new_pass
 	if (setup->command == COMMAND_RUN)
 		return;
 	ctl_name_store(setup, connection, NULL, !keeps_name);
+	ctl_sync_commits_finish(setup, connection);
 
 	if (!setup->is_update)
 		ctl_say("UDP port %d is open for messages that are signed with the cluster's secret", setup->udp_port);

@@ -17,6 +17,7 @@
 #include "bin/init/plain_server.h"
 #include "bin/init/recover.h"
 #include "bin/init/recovery.h"
+#include "bin/init/sync_commits.h"
 #include "bin/lib/address.h"
 #include "bin/lib/files.h"
 #include "bin/lib/hex.h"
@@ -144,7 +145,10 @@ plan_server(Init *init, const CtlNewData *new_data, CtlFormerServers *servers)
 	if (is_force)
 		ctl_force_confirm(setup);
 	if (init->step == DO_CONVERT)
+	{
 		init->connection = ctl_plain_server_check(setup);
+		ctl_sync_commits_plan(setup, init->connection);
+	}
 	if (is_force)
 		*servers = ctl_force_find_servers(setup, init->connection);
 
@@ -223,6 +227,8 @@ make_first_node(Init *init)
 	{
 		PGconn	   *plain = init->connection ? init->connection : ctl_plain_server_start(setup);
 
+		if (!init->connection)
+			ctl_sync_commits_check(setup, plain);
 		ctl_plain_server_create_extension(setup, plain);
 		PQfinish(plain);
 	}

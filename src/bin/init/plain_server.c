@@ -91,7 +91,7 @@ ctl_plain_server_examine(const CtlSetup *setup, PGconn *connection)
 	ctl_patroni_check_gone(setup->local, connection);
 	check_unlogged(setup, connection);
 	plan_slots(setup, connection);
-	if (PQntuples(ctl_sql(connection, CTL_SQL(synchronous_standbys), NULL)) > 0)
+	if (setup->command != COMMAND_SETUP && PQntuples(ctl_sql(connection, CTL_SQL(synchronous_standbys), NULL)) > 0)
 		pg_log_warning("commits do not wait for the standbys of this server until they have joined");
 	if (PQntuples(ctl_sql(connection, CTL_SQL(replaying_standbys), NULL)) > 0)
 		ctl_say("until it has joined, a standby with a lower max_worker_processes pauses its replay");

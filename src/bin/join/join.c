@@ -460,6 +460,7 @@ apply_join(Join *join)
 		ctl_plan_write(ctl_local_node_file(local, JOINING_FILE), ctl_found_describe_stopped(local));
 	ctl_plan_apply(local->node_directory);
 	ctl_file_remove(ctl_local_node_file(local, CREATING_FILE));
+	ctl_file_remove(ctl_local_data_file(local, COPIES_FILE));
 	if (!join->keeps_state)
 		ctl_setup_forget_cluster(setup);
 	enter_membership(join);

@@ -42,6 +42,14 @@
 
 #define HTTP_SETTING	"pg_leader.http_address"
 
+/* Another host of the list of "setup", as it has answered the roll call. */
+typedef struct CtlListedNode
+{
+	const char *host;
+	int			udp_port;
+	const char *role;
+} CtlListedNode;
+
 /* What "init" and "join" have found out and chosen about the node that they set up. */
 typedef struct CtlSetup
 {
@@ -68,6 +76,8 @@ typedef struct CtlSetup
 	int			listed_id;		/* the ID that "setup" wishes for a new node;
 								 * 0 asks for the lowest free one */
 	const char *listed_primary; /* the server that it has found, or NULL */
+	const CtlListedNode *others;	/* on the host that creates the cluster */
+	int			other_count;
 
 	/* These are set for a node that is set up already. */
 	bool		is_update;

@@ -34,6 +34,7 @@
 
 #include "bin/init/commands.h"
 #include "bin/init/recovery.h"
+#include "bin/init/sync_commits.h"
 #include "bin/join/commands.h"
 #include "bin/join/lost_node.h"
 #include "bin/lib/address.h"
@@ -57,6 +58,7 @@
 #include "bin/server/installation.h"
 #include "bin/server/node_secrets.h"
 #include "bin/server/postmaster.h"
+#include "bin/server/superuser.h"
 #include "bin/setup/commands.h"
 #include "bin/setup/dead_end.h"
 #include "bin/setup/lost_majority.h"
@@ -205,9 +207,33 @@ report_failed_creation(void)
 		ctl_roll_call_report_failure(&this_run);
 }
 
+/* Records the other hosts with the roles that they have answered, and fails if commits could not wait for them. */
+static void
+check_others(const Run *run, CtlSetup *setup)
+{
+	CtlListedNode *others = pg_malloc(run->count * sizeof(CtlListedNode));
+	PGconn	   *connection = NULL;
+	char	   *error;
+
+	setup->others = others;
+	setup->other_count = 0;
+	for (const RunNode *node = run->nodes; node < run->nodes + run->count; node++)
+	{
+		if (node != run->self)
+			others[setup->other_count++] = (CtlListedNode)
+		{
+			node->host, node->port + 1, pg_strdup(node->role)
+		};
+	}
+	if (ctl_postmaster_is_running(run->local))
+		connection = ctl_superuser_try_connect(run->local, "postgres", &error);
+	ctl_sync_commits_check(setup, connection);
+	PQfinish(connection);
+}
+
 /* Fails unless the cluster can be created from this host.  That has to show before any host makes a pledge. */
 static void
-check_creator(const Run *run)
+check_creator(const Run *run, CtlSetup *setup)
 {
 	creator = getpid();
 	if (strcmp(run->self->role, "voter") != 0)
@@ -221,6 +247,7 @@ check_creator(const Run *run)
 		if (!ctl_access_may_admit(&run->options.networks, node->host))
 			ctl_fail(psprintf("option --allow would lock out %s", node->name), NULL, ctl_hint(HINT_ALLOW_ALL_NODES));
 	}
+	check_others(run, setup);
 	creator = 0;
 }
 
@@ -396,7 +423,7 @@ decide(Run *run, CtlSetup *setup)
 		if (step == STEP_REFUSE)
 			refuse_several_databases(run);
 		if (step >= STEP_PLEDGE)
-			check_creator(run);
+			check_creator(run, setup);
 		if (run->is_dry && step != STEP_WAIT)
 		{
 			answer_for(run, FAREWELL_US);

@@ -18,6 +18,7 @@
 #include "common/file_utils.h"
 #include "common/server_files.h"
 #include "failover/archive/archive.h"
+#include "failover/commit/creation_gate.h"
 #include "failover/commit/server_needs.h"
 #include "failover/commit/server_settings.h"
 #include "failover/commit/write_gate.h"
@@ -307,6 +308,7 @@ startup_install(MemberReader read_members)
 	divergence_install();
 	archive_install();
 	promote_install();
+	creation_gate_install();
 	write_gate_install();
 	file_obstacles_install();
 	rejoin_logins_install();

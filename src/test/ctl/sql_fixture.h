@@ -176,6 +176,7 @@ static const char *const usual_answers[] = {
 	"stale_names with list=",
 	"start_replication with no rows",
 	"streaming_source with no rows",
+	"synchronous_commits with names=,awaits_replay=f",
 	"synchronous_standbys with no rows",
 	"try_force with a row",
 	"unlogged_relation with no rows",

@@ -49,6 +49,14 @@ ctl_roll_call_ask(const Run *run)
 		strcmp(word, "empty") == 0 ? ANSWER_EMPTY : strcmp(word, "used") == 0 ? ANSWER_IN_USE :
 		strcmp(word, "bound") == 0 ? ANSWER_BOUND : ANSWER_NONE;
 	run->nodes[run->self == run->nodes].standby_of = strtou64(fact("standby of", "0"), NULL, 10);
+	for (RunNode *node = run->nodes; node < run->nodes + run->count; node++)
+	{
+		if (node == run->self)
+			continue;
+		node->role = pg_strdup(fact(psprintf("role of %s", node->host), "voter"));
+		if (holds("all hosts answer alike"))
+			node->answer = run->nodes[run->self == run->nodes].answer;
+	}
 }
 
 /*
@@ -363,6 +371,64 @@ test_plain_standbys(void **state)
 	};
 
 	RUN_CASES(ctl_commands_set_up, empty, command, cases);
+}
+
+#define NAMES(value)	"configure synchronous_standby_names = '" value "'"
+#define STREAMS(rows)	RUNNING, "answer user_objects with a row", "answer synchronous_standbys with " rows
+#define TO(host)		"name=a,client=" host
+#define APPLIES			"configure synchronous_commit = Remote_Apply"
+#define TOO_FEW			"refused: *more standbys than the cluster would have*<report of failure>"
+#define OUTSIDER		"refused: *not listed as a voter*\"a\" at "
+#define READERS			"refused: *could miss commits that use remote_apply"
+
+static void
+test_synchronous_commits(void **state)
+{
+	static const char *const used[] = {UNUSED, USED, "--nodes=h1:5432,h2:5432,h3:5432", "all hosts answer alike", NULL};
+	static const Case cases[] = {
+		CASE("a list of names asks for one standby",
+			 CREATES, NAMES("a, b, c"), "role of h3=witness"),
+		CASE("a name may be a number",
+			 CREATES, NAMES("3, 4")),
+		CASE("a name may begin like a keyword",
+			 CREATES, NAMES("any3")),
+		CASE("commits may wait for all other voters",
+			 CREATES, NAMES("2 (a, b)")),
+		CASE("they may not wait for more",
+			 TOO_FEW, NAMES("3(a, b, c)")),
+		CASE("FIRST is understood",
+			 TOO_FEW, NAMES(" First 3 (*)")),
+		CASE("a witness is no standby",
+			 TOO_FEW, NAMES("ANY 2 (*)"), "role of h3=witness"),
+		CASE("the value of the running server counts",
+			 TOO_FEW, STREAMS("no rows"), "answer synchronous_commits with names=3 (*),awaits_replay=f"),
+		CASE("a synchronous standby has to be listed",
+			 OUTSIDER, NAMES("a"), STREAMS(TO("h4"))),
+		CASE("it has to be a voter",
+			 OUTSIDER, NAMES("a"), STREAMS(TO("h3")), "role of h3=replica"),
+		CASE("it need not be listed if commits could do without it",
+			 CREATES, NAMES("*"), STREAMS(TO("h4") "|" TO("h2"))),
+		CASE("remote_apply is kept if commits wait for all other voters",
+			 CREATES, APPLIES, NAMES("2 (a, b)"), STREAMS(TO("h2") "|" TO("h3"))),
+		CASE("it is kept if any standby would do",
+			 CREATES, APPLIES, NAMES("any 1 (*)"), STREAMS(TO("h2") "|" TO("h3"))),
+		CASE("it is not kept for the first of two standbys",
+			 READERS, APPLIES, NAMES("a, b"), STREAMS(TO("h2") "|" TO("h3"))),
+		CASE("it is not kept for the only standby of a quorum",
+			 READERS, APPLIES, NAMES("ANY 1 (*)"), STREAMS(TO("h2"))),
+		CASE("it is kept for that one if the third host is a replica",
+			 CREATES, APPLIES, NAMES("ANY 1 (*)"), STREAMS(TO("h2")), "role of h3=replica"),
+		CASE("it is not kept for a standby outside the cluster",
+			 OUTSIDER, APPLIES, NAMES("2 (*)"), STREAMS(TO("h2") "|" TO("h3") "|" TO("h4"))),
+		CASE("that of a role or a database counts too",
+			 READERS, STREAMS(TO("h2")), "answer synchronous_commits with names=a,awaits_replay=t"),
+		CASE("it promises nothing without synchronous standbys",
+			 CREATES, APPLIES),
+		CASE("a dry run refuses too",
+			 READERS, APPLIES, NAMES("a"), "--dry-run")
+	};
+
+	RUN_CASES(ctl_commands_set_up, used, command, cases);
 }
 
 static void
@@ -837,6 +903,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(test_creation),
 		TEST(test_plain_standbys),
+		TEST(test_synchronous_commits),
 		TEST(test_no_host_waits_in_vain),
 		TEST(test_new_host_joins_only_a_primary),
 		TEST(test_member_stays_what_it_is),
