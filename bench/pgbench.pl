@@ -6,10 +6,11 @@
 # costs.  So they take short turns, and each turn is compared with the one next to it.
 #
 # With WHAT=inserts, one client inserts single rows instead, which shows the cost of a commit
-# itself.  Disks hide that cost, so give it a TMPDIR in memory.
+# itself.  Disks hide that cost, so give it a TMPDIR in memory.  WHAT=reads is "pgbench -S", and
+# with WHAT=numbers the clients only call nextval().
 #
 # With a BASE, the other cluster is not plain PostgreSQL, but the same as the first with
-# pg_leader as of that commit.
+# pg_leader as of that commit.  Without WHAT, reads and numbers are then measured too.
 
 use strict;
 use warnings;
@@ -29,14 +30,37 @@ use constant SIZES => "shared_buffers = 128MB\nmax_wal_size = 1GB\n";
 
 my ($rounds) = @ARGV;
 
-my @workload = ('-c', CLIENTS);
-if (($ENV{WHAT} // '') eq 'inserts')
+# Returns the option that makes pgbench repeat this statement.
+sub script_of
 {
-	my $script = PostgreSQL::Test::Utils::tempdir() . '/insert.sql';
+	my ($sql) = @_;
+	my $script = PostgreSQL::Test::Utils::tempdir() . '/script.sql';
 
-	append_to_file($script, 'INSERT INTO pgbench_history (tid) VALUES (1)');
-	@workload = ('-c', 1, '-f', $script);
+	append_to_file($script, $sql);
+	return "--file=$script";
 }
+
+# The title, and the options of pgbench.
+my %workloads = (
+	pgbench => [
+		'Commits wait for a standby; transactions a second of pgbench',
+		'-c', CLIENTS
+	],
+	inserts => [
+		'Commits wait for a standby; single rows a second',
+		'-c', 1, script_of('INSERT INTO pgbench_history (tid) VALUES (1)')
+	],
+	reads   => [ 'Transactions a second of pgbench -S', '-c', CLIENTS, '-S' ],
+	numbers => [
+		'Transactions a second of SELECT nextval()',
+		'-c', CLIENTS, script_of(q{SELECT nextval('numbers')})
+	]);
+
+# WHAT may be meant for another benchmark of the same run.
+my @names =
+	$workloads{ $ENV{WHAT} // '' }
+  ? $ENV{WHAT}
+  : ('pgbench', $ENV{BASE_BINDIR} ? qw(reads numbers) : ());
 
 my %params = (
 	steady   => 0,
@@ -80,7 +104,7 @@ sub pgbench
 # standing still is an outage, from which it recovers during the warm-up.
 sub measure
 {
-	my ($cluster, $other) = @_;
+	my ($cluster, $other, @workload) = @_;
 
 	$other->freeze($_) foreach $other->ids;
 	$cluster->wait_for_standbys($cluster->wait_for_primary);
@@ -101,22 +125,27 @@ else
 	$peer->start(0);
 	PgLeaderBench::make_plain_standby($peer, 0, $_) foreach 1, 2;
 }
-pgbench($_, '-i', '-q', '-s', SCALE) foreach $own, $peer;
+pgbench($_, '-i', '-q', '-s', SCALE)       foreach $own, $peer;
+$_->ask_primary('CREATE SEQUENCE numbers') foreach $own, $peer;
 
-my (@own, @peer);
-foreach my $turn (1 .. $rounds * TURNS_PER_ROUND)
+foreach my $name (@names)
 {
-	# Neither is always the first, in case a machine gets slower by and by.
-	push @own,  measure($own,  $peer) if $turn % 2;
-	push @peer, measure($peer, $own);
-	push @own,  measure($own,  $peer) unless $turn % 2;
-}
+	my ($title, @workload) = @{ $workloads{$name} };
+	my (@own, @peer);
 
-PgLeaderBench::report(
-	'Commits wait for a standby; transactions a second of pgbench:');
-PgLeaderBench::compare(
-	'',
-	'failover = on'                               => \@own,
-	(defined $base ? 'base' : 'plain PostgreSQL') => \@peer);
-PgLeaderBench::report(sprintf 'median of the ratios     %.2f',
-	PgLeaderBench::median(map { $own[$_] / $peer[$_] } 0 .. $#own));
+	foreach my $turn (1 .. $rounds * TURNS_PER_ROUND)
+	{
+		# Neither is always the first, in case a machine gets slower by and by.
+		push @own,  measure($own,  $peer, @workload) if $turn % 2;
+		push @peer, measure($peer, $own,  @workload);
+		push @own,  measure($own,  $peer, @workload) unless $turn % 2;
+	}
+
+	PgLeaderBench::report("$title:");
+	PgLeaderBench::compare(
+		'',
+		'failover = on'                               => \@own,
+		(defined $base ? 'base' : 'plain PostgreSQL') => \@peer);
+	PgLeaderBench::report(sprintf 'median of the ratios     %.2f',
+		PgLeaderBench::median(map { $own[$_] / $peer[$_] } 0 .. $#own));
+}
