@@ -208,3 +208,29 @@ room_rules_refuses_writes(const VolumeList *volumes, const IdsLeft *ids)
 	}
 	return ids->is_known && (ids->transactions == 0 || ids->multixacts == 0);
 }
+
+/*
+ * WAL is removed only at the end of a restartpoint, and up to max_wal_size more arrives until then.  So a copy is
+ * given up while the volume can still take that much without becoming low.
+ *
+ * But the copy has to be the cause.  It stays if it keeps less than is free, or very little, since a consumer
+ * must not lose its slot because something else has filled the volume.  Older WAL counts as free: either it is
+ * about to be removed, or whatever keeps it also keeps the copy's.
+ *
+ * A copy that was given up needs twice the room, after its WAL has been fetched, so that it does not come and go.
+ */
+bool
+room_rules_can_keep_copy(const Volume *volume, const SlotWal *wal, uint64 segment_size, uint64 max_wal_bytes,
+						 bool is_given_up)
+{
+	uint64		low = byte_limits(volume, segment_size).low;
+	uint64		kept = wal->present;
+	uint64		left = volume->bytes.free + wal->older;
+
+	if (is_given_up)
+	{
+		kept += wal->missing;
+		left = (left - Min(left, wal->missing)) / 2;
+	}
+	return volume->bytes.total == 0 || left >= low + max_wal_bytes || kept < left || kept < Min(low, max_wal_bytes);
+}

@@ -64,4 +64,19 @@ extern RaftRoom room_rules_node_level(const VolumeList *volumes, bool has_reserv
  */
 extern bool room_rules_refuses_writes(const VolumeList *volumes, const IdsLeft *ids);
 
+/* The WAL that concerns a standby's copy of a replication slot, in bytes. */
+typedef struct SlotWal
+{
+	uint64		present;		/* in pg_wal, and kept only for slots */
+	uint64		missing;		/* needed by the copy, but not in pg_wal */
+	uint64		older;			/* in pg_wal, and older than the copy */
+} SlotWal;
+
+/*
+ * Returns whether a standby has room for the copy of a slot.  "volume" is that of pg_wal, and "max_wal_bytes" is
+ * max_wal_size.  "is_given_up" says that the copy is invalid, and would be made valid again.
+ */
+extern bool room_rules_can_keep_copy(const Volume *volume, const SlotWal *wal, uint64 segment_size,
+									 uint64 max_wal_bytes, bool is_given_up);
+
 #endif							/* PG_LEADER_ROOM_RULES_H */

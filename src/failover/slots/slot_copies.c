@@ -18,6 +18,7 @@
 #include "failover/slots/slot_log.h"
 #include "failover/slots/slot_label.h"
 #include "failover/slots/slot_plugins.h"
+#include "failover/slots/slot_room.h"
 #include "failover/slots/slot_store.h"
 #include "failover/slots/slot_table.h"
 #include "internals/compat.h"
@@ -134,6 +135,11 @@ move_copy(CopyTask *task, const SlotEntry *present)
 
 	if (present->invalidated != 0 && entry.invalidated == 0)
 	{
+		if (!slot_room_can_take_back(&entry))
+			ereport(ERROR,
+					(errcode(ERRCODE_DISK_FULL),
+					 errmsg("the copy was given up because its WAL would fill the disk;"
+							" let the consumer catch up, or drop the slot on the primary")));
 		if (task->source != FROM_RECORD || exceeds_wal_limit(&entry))
 			ereport(ERROR,
 					(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),

@@ -20,6 +20,7 @@
 #include "failover/slots/slot_list.h"
 #include "failover/slots/slot_label.h"
 #include "failover/slots/slot_repair.h"
+#include "failover/slots/slot_room.h"
 #include "failover/slots/slot_store.h"
 #include "failover/slots/slot_table.h"
 #include "failover/slots/slot_wal.h"
@@ -476,6 +477,24 @@ look(const Turn *turn)
 		(void) periodic_advance(&attempt, turn);
 }
 
+/*
+ * Gives up the copies for whose WAL there is no room.  That waits until another node leads, because this one may
+ * be a restarted primary, and the last node that has the slot.
+ *
+ * Such a copy loses its files, and replay may make it valid again.  So it is forgotten at once, to be checked anew.
+ */
+static void
+make_room(const Turn *turn)
+{
+	static uint64 due_ns = 0;
+
+	if (turn->leader_id == RAFT_NO_NODE || turn->now_ns < due_ns)
+		return;
+	due_ns = clock_next_multiple_ns(turn->now_ns, LOOK_INTERVAL_NS);
+	if (slot_room_give_up())
+		(void) server_slot_attempt(read_slots, NULL);
+}
+
 long
 slot_wal_watch(const Turn *turn)
 {
@@ -496,6 +515,7 @@ slot_wal_watch(const Turn *turn)
 	}
 	is_idle = periodic_is_idle(&attempt);
 	publish_mappings();
+	make_room(turn);
 	if (turn->life.state != SERVER_STREAMING && turn->life.state != SERVER_PRIMARY)
 		return TURN_IDLE_MS;
 	if (is_idle && !is_cleaned)

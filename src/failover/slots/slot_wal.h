@@ -19,8 +19,8 @@
 
 /*
  * Looks for copies that are not checked yet, starts and watches the child that repairs them, and
- * updates the note.  The failover worker calls this in each iteration of its loop.  Returns the
- * milliseconds until the next call is due.
+ * updates the note.  It also gives up the copies that have no room (slot_room.h).  The failover worker
+ * calls this in each iteration of its loop.  Returns the milliseconds until the next call is due.
  */
 extern long slot_wal_watch(const Turn *turn);
 

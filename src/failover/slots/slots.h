@@ -19,7 +19,7 @@
  * On a standby, the startup process makes real slots from the list, the *copies* (slot_copies.h).
  * They keep WAL as any slot does, but walsenders refuse them until the promotion.  Replay never fails
  * because of a copy: the failover worker retries what has failed, and checks that the output plugins
- * would work here (slot_plugins.h).
+ * would work here (slot_plugins.h).  A copy is given up before its WAL fills the disk (slot_room.h).
  *
  * Base backups and pg_rewind leave out pg_replslot.  So the last complete list is also in a file that
  * they copy (slot_store.h).  A copy that is made from that file can be older than the server's WAL; a

@@ -280,6 +280,64 @@ test_findings(void **state)
 	assert_finding(FINDING_DISK_SPACE_UNKNOWN, "the free disk space could not be measured for 12.0 s");
 }
 
+/* On a volume of 100 GB, which is low below 3 GB, with a max_wal_size of 1 GB. */
+static bool
+has_room_for_copy(uint64 free_bytes, const SlotWal *wal, bool is_given_up)
+{
+	begin(VOLUME_WAL, 100 * GB);
+	volume->bytes.free = free_bytes;
+	return room_rules_can_keep_copy(volume, wal, SEGMENT, GB, is_given_up);
+}
+
+static bool
+keeps_copy(uint64 free_bytes, uint64 present, uint64 older)
+{
+	SlotWal		wal = {.present = present,.older = older,.missing = 10 * GB};
+
+	return has_room_for_copy(free_bytes, &wal, false);
+}
+
+static bool
+takes_copy_back(uint64 free_bytes, uint64 present, uint64 missing)
+{
+	SlotWal		wal = {.present = present,.missing = missing};
+
+	return has_room_for_copy(free_bytes, &wal, true);
+}
+
+static void
+test_copy_of_a_slot_is_given_up_before_the_volume_is_low(void **state)
+{
+	SlotWal		forgotten = {.present = 80 * GB};
+
+	assert_true(keeps_copy(4 * GB, 80 * GB, 0));
+	assert_false(keeps_copy(4 * GB - 1, 80 * GB, 0));
+
+	/* The size of this volume is unknown. */
+	begin(VOLUME_WAL, 0);
+	assert_true(room_rules_can_keep_copy(volume, &forgotten, SEGMENT, GB, false));
+}
+
+static void
+test_copy_of_a_slot_stays_unless_it_is_the_cause(void **state)
+{
+	assert_true(keeps_copy(2 * GB, 2 * GB - 1, 0));
+	assert_false(keeps_copy(2 * GB, 2 * GB, 0));
+	assert_true(keeps_copy(0, GB - 1, 0));
+	assert_false(keeps_copy(0, GB, 0));
+	assert_true(keeps_copy(2 * GB, 5 * GB, 75 * GB));
+}
+
+static void
+test_copy_of_a_slot_comes_back_with_a_margin(void **state)
+{
+	assert_false(takes_copy_back(7 * GB, 80 * GB, 0));
+	assert_false(takes_copy_back(87 * GB, 0, 80 * GB));
+	assert_true(takes_copy_back(88 * GB, 0, 80 * GB));
+	assert_false(takes_copy_back(90 * GB, 0, 200 * GB));
+	assert_true(takes_copy_back(0, 0, 0));
+}
+
 int
 main(void)
 {
@@ -294,6 +352,9 @@ main(void)
 		cmocka_unit_test(test_volumes_may_share_their_space),
 		cmocka_unit_test(test_writes_are_refused_only_when_all_is_used),
 		cmocka_unit_test(test_findings),
+		cmocka_unit_test(test_copy_of_a_slot_is_given_up_before_the_volume_is_low),
+		cmocka_unit_test(test_copy_of_a_slot_stays_unless_it_is_the_cause),
+		cmocka_unit_test(test_copy_of_a_slot_comes_back_with_a_margin),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);
