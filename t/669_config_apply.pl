@@ -134,6 +134,28 @@ is_now(
 	"node $_ replicates, and keeps what init or join has set"
 ) foreach $cluster->ids;
 
+# --- A value that no node takes
+
+$cluster->ask($_, q{ALTER SYSTEM SET lock_timeout = '1h'})
+  foreach $cluster->ids;
+my $unused = qr/error: no node uses the shared value of lock_timeout\n/;
+config_ok([qw(set lock_timeout=2h work_mem=5MB)],
+	1, $unused, '"set" fails if all nodes override a value');
+config_ok([ 'apply', '--yes', file("lock_timeout = 2h\n") ],
+	1, $unused, 'so does "apply", although the value is stored already');
+{
+	local $ENV{VISUAL} = 'sed -i s/2h/3h/';
+	local $ENV{TMPDIR} = $folder;
+
+	config_ok([qw(edit --yes)], 1, $unused, 'and so does "edit"');
+}
+$cluster->ask($host, 'ALTER SYSTEM RESET lock_timeout');
+config_ok([qw(set lock_timeout=4h)], 0,
+	qr/applied/, 'one node that takes the value is enough');
+$cluster->ask($host, q{ALTER SYSTEM SET lock_timeout = '1h'});
+config_ok([qw(reset lock_timeout)], 0, qr/not shared/,
+	'a reset needs no node to take anything');
+
 # --- What a change costs
 
 my $ends_archive = qr/warning: the change would end the archiving of WAL/;

@@ -143,6 +143,8 @@ HINT(HINT_RESUME_RESTART, "Run the command again.  After a change of settings, -
 HINT(HINT_CONFIRM_EMPTY_CONFIG, "To remove all shared settings and rules, add --yes.")
 HINT(HINT_KEEP_RULES_OR_CONFIRM,
 	 "Add the rules that \"pg_leaderctl config export\" prints, or end their sharing with --yes.")
+HINT(HINT_REMOVE_OWN_VALUES,
+	 "If the shared value is to apply, remove each node's own, as by ALTER SYSTEM RESET {=NAME}, and reload.")
 HINT(HINT_NEEDS_NODE_OR_SUPERUSER, "Run the command on the host of a node that is up, or name a superuser with -U.")
 HINT(HINT_RETRY_AFTER_EXPIRY, "An unconfirmed change expires after {=some} seconds.  Run the command again.")
 HINT(HINT_KEEP_ARCHIVING, "To go on archiving, keep archive_mode, and archive_command or archive_library.")

@@ -55,6 +55,9 @@
 #define CONFIG_PENDING_RESTART	"pending restart"
 #define CONFIG_WAITING			"waiting"
 
+/* The detail of CONFIG_OVERRIDDEN if the server has chosen the value itself. */
+#define CONFIG_BY_SERVER		"by pg_leader"
+
 /*
  * To test a change, a server runs "pg_leaderctl --try-config MODE DATA_DIRECTORY CONFIG_FILE HBA_FILE SETTINGS
  * HBA".  The last two arguments are files with the future contents.  The program prints only the reason for a

@@ -85,7 +85,8 @@ extern CtlSetting *ctl_commands_read_config(const Ctl *ctl);
 /*
  * Shows the named settings, or all if the list is empty.  The last survey must
  * have found the primary.  Except after a change, a name that is not in the
- * shared configuration is an error.
+ * shared configuration is an error.  After a change, so is a value that no
+ * node uses.
  */
 extern CtlExit ctl_commands_show_config(const Ctl *ctl, SimpleStringList *names, bool is_after_change);
 

@@ -13,6 +13,7 @@
 #include "bin/cluster/survey.h"
 #include "bin/config/commands.h"
 #include "bin/lib/hex.h"
+#include "bin/output/hint.h"
 #include "bin/output/json.h"
 #include "bin/output/result.h"
 #include "bin/output/table.h"
@@ -158,6 +159,22 @@ is_same_state(const SettingState *one, const SettingState *other)
 	return strcmp(one->state, other->state) == 0 && strcmp(one->detail, other->detail) == 0;
 }
 
+/*
+ * Does each node that has answered override the setting with a value of its own?  A value that the server has chosen
+ * does not count, since it may be just what the shared one asks for, as with wal_buffers = -1.
+ */
+static bool
+is_overridden_everywhere(const SettingState *states, int count)
+{
+	for (int i = 0; i < count; i++)
+	{
+		if (strcmp(states[i].state, "unknown") != 0 &&
+			(strcmp(states[i].state, CONFIG_OVERRIDDEN) != 0 || strcmp(states[i].detail, CONFIG_BY_SERVER) == 0))
+			return false;
+	}
+	return true;
+}
+
 /* Adds the rows for one setting to the table.  Nodes with the same state and detail share a row. */
 static void
 add_to_table(CtlTable *table, const char *name, const char *value, const SettingState *states, int count)
@@ -261,6 +278,18 @@ print_advice(SimpleStringList *seen)
 		puts("To apply what is pending, run \"pg_leaderctl restart --pending\".");
 }
 
+static void
+report_without_effect(const SimpleStringList *names)
+{
+	fflush(stdout);
+	for (const SimpleStringListCell *name = names->head; name; name = name->next)
+	{
+		pg_log_error("no node uses the shared value of %s", name->val);
+		pg_log_error_detail("The value is stored, but each node that answers overrides it.");
+		pg_log_error_hint("%s", ctl_hint_with(HINT_REMOVE_OWN_VALUES, name->val));
+	}
+}
+
 CtlExit
 ctl_commands_show_config(const Ctl *ctl, SimpleStringList *names, bool is_after_change)
 {
@@ -273,6 +302,7 @@ ctl_commands_show_config(const Ctl *ctl, SimpleStringList *names, bool is_after_
 	SettingState *states = pg_malloc(ctl->count * sizeof(SettingState));
 	PQExpBuffer json = createPQExpBuffer();
 	SimpleStringList seen = {0};
+	SimpleStringList without_effect = {0};
 	CtlTable	table;
 	int			rows = 0;
 
@@ -303,6 +333,8 @@ ctl_commands_show_config(const Ctl *ctl, SimpleStringList *names, bool is_after_
 					 OWN_RULES : states[count].state);
 			count++;
 		}
+		if (is_after_change && value_of(of_primary, name->val) && is_overridden_everywhere(states, count))
+			add_name(&without_effect, name->val);
 		qsort(states, count, sizeof(*states), compare_nodes);
 		add_to_table(&table, name->val, meaning_of(of_primary, name->val), states, count);
 		add_to_json(json, name->val, of_primary, states, count);
@@ -324,7 +356,8 @@ ctl_commands_show_config(const Ctl *ctl, SimpleStringList *names, bool is_after_
 			printf("The last change was undone, as %s.\n", refusal);
 		print_advice(&seen);
 	}
-	return simple_string_list_member(&seen, CONFIG_REFUSED) ? CTL_NO :
+	report_without_effect(&without_effect);
+	return without_effect.head || simple_string_list_member(&seen, CONFIG_REFUSED) ? CTL_NO :
 		simple_string_list_member(&seen, CONFIG_WAITING) || simple_string_list_member(&seen, "unknown") ?
 		CTL_CANNOT_TELL : CTL_YES;
 }

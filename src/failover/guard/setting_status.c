@@ -93,7 +93,7 @@ setting_status_find_override(const char *name, const char *value)
 	if (setting.reset_source == PGC_S_OVERRIDE &&
 		!(setting.is_integer && setting_status_awaits_restart(name)) &&
 		strcmp(GetConfigOption(name, false, false), value) != 0)
-		return "by pg_leader";
+		return CONFIG_BY_SERVER;
 	if (last == NULL)
 		return "as no file includes " SHARED_CONFIG_FILE;
 	if (strcmp(last->value, value) == 0)

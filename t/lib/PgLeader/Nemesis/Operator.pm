@@ -618,6 +618,11 @@ sub _share_archive
 	my $site     = $self->{site};
 	my %settings = $site->archive->settings;
 
+	# The reload comes with the shared values.
+	foreach my $host (@hosts)
+	{
+		$site->unconfigure($host, $_) foreach keys %settings;
+	}
 	insist(
 		'share the archive',
 		sub {
@@ -629,11 +634,6 @@ sub _share_archive
 					map { "$_=$settings{$_}" } sort keys %settings
 				]);
 		});
-	foreach my $host (@hosts)
-	{
-		$site->unconfigure($host, $_) foreach keys %settings;
-		$site->ask($host, 'SELECT pg_reload_conf()');
-	}
 	return;
 }
 
