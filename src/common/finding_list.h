@@ -386,6 +386,11 @@ FINDING(FINDING_COLLATION_VERSION, "collation_version", "locale", SEVERITY_CRITI
 		"or \"ALTER DATABASE NAME REFRESH COLLATION VERSION\".",
 		.traits = TRAIT_OF_HOST,
 		.coverage = COVERED_BY_PROBE)
+FINDING(FINDING_COLLATIONS_DIFFER, "collations_differ", "note", SEVERITY_WARNING,
+		"Start a node that has the last primary's versions of the C library and of ICU, or give them to this host.  "
+		"To go on with this host's versions, stop the applications, run \"pg_leaderctl switchover {NODE}\", "
+		"and then \"reindexdb --all\".",
+		.depth = DEPTH_FAULT)
 FINDING(FINDING_LIBRARY_MISSING, "library_missing", "library", SEVERITY_CRITICAL,
 		"Install the package that has it on this host, as with \"apt install PACKAGE\".",
 		.traits = TRAIT_OF_HOST,

@@ -20,7 +20,7 @@ RaftMisfit
 readiness_misfit_beyond(RaftMisfit misfit, RaftMisfit other)
 {
 	static const RaftMisfit kinds[] = {
-		RAFT_MISFIT_LATER, RAFT_MISFIT_COLLATION, RAFT_MISFIT_LIBRARY, RAFT_MISFIT_SESSIONS, RAFT_MISFIT_ENDPOINT,
+		RAFT_MISFIT_ORDER, RAFT_MISFIT_COLLATION, RAFT_MISFIT_LIBRARY, RAFT_MISFIT_SESSIONS, RAFT_MISFIT_ENDPOINT,
 		RAFT_MISFIT_CERTIFICATE, RAFT_MISFIT_SETTINGS, RAFT_MISFIT_FILE
 	};
 
@@ -57,10 +57,10 @@ readiness_misfit_phrase(RaftMisfit kind)
 			return "lacks a library, locale or tablespace that a database needs";
 		case RAFT_MISFIT_COLLATION:
 			return "has another collation version than the indexes were built with";
-		case RAFT_MISFIT_LATER:
+		case RAFT_MISFIT_ORDER:
 			break;
 	}
-	return "has a fault that only a later version of pg_leader can name";
+	return "has other collations than the last primary";
 }
 
 /*
@@ -148,6 +148,11 @@ judge_takeover(const RaftMembership *membership, int leader_id, const ReadinessF
 	*reason = find_bar(&membership->members[node_id], node);
 	if (*reason != NULL)
 		return TAKEOVER_NO;
+	if (node->misfit >= RAFT_MISFIT_ORDER)
+	{
+		*reason = readiness_misfit_phrase(RAFT_MISFIT_ORDER);
+		return TAKEOVER_NO;
+	}
 	if (!node->has_priority)
 	{
 		*reason = "has priority 0";
@@ -237,6 +242,31 @@ is_too_small(const RaftMembership *membership, const ReadinessFacts *facts, bool
 	return voting < 3;
 }
 
+/* Returns whether nothing but its collations keeps the node from taking over. */
+static bool
+must_be_named(const RaftMembership *membership, const ReadinessFacts *facts, int node_id)
+{
+	return facts[node_id].misfit >= RAFT_MISFIT_ORDER &&
+		find_bar(&membership->members[node_id], &facts[node_id]) == NULL;
+}
+
+/* Returns whether other nodes could be elected, but none of them would be promoted by itself. */
+static bool
+has_only_successors_to_name(const RaftMembership *membership, int leader_id, const ReadinessFacts *facts)
+{
+	bool		has_any = false;
+
+	for (int id = 0; id < membership->count; id++)
+	{
+		if (id == leader_id || find_bar(&membership->members[id], &facts[id]) != NULL)
+			continue;
+		if (!must_be_named(membership, facts, id))
+			return false;
+		has_any = true;
+	}
+	return has_any;
+}
+
 Verdict
 readiness_verdict(const RaftMembership *membership, int leader_id, const ReadinessFacts *facts, bool has_database,
 				  int node_id)
@@ -247,6 +277,7 @@ readiness_verdict(const RaftMembership *membership, int leader_id, const Readine
 	find_lack_without(membership, facts, has_database, node_id);
 
 	verdict.takeover = judge_takeover(membership, leader_id, facts, has_database, node_id, &verdict.takeover_reason);
+	verdict.must_be_named = must_be_named(membership, facts, node_id);
 	if (leads && (membership->is_paused || membership_count_wanted(membership, RAFT_NODE_VOTER) == 1))
 	{
 		verdict.needed_reason = membership->is_paused ? "leads, and the cluster is paused" : "is the only voter";
@@ -261,6 +292,8 @@ readiness_verdict(const RaftMembership *membership, int leader_id, const Readine
 			"is needed to confirm commits";
 	else if (lack == READINESS_LACKS_PRIORITY && !has_database)
 		verdict.needed_reason = "leads, and all nodes that could take over have priority 0";
+	else if (leads && has_only_successors_to_name(membership, leader_id, facts))
+		verdict.needed_reason = "leads, and all standbys that could be elected have other collations";
 	verdict.lack = lack;
 	verdict.is_dispensable = verdict.needed_reason == NULL;
 	verdict.is_needed_anyway = !verdict.is_dispensable && is_too_small(membership, facts, has_database, node_id);

@@ -60,6 +60,8 @@ typedef struct Verdict
 {
 	Takeover	takeover;		/* is computed for the leader too */
 	const char *takeover_reason;	/* why not, or NULL with TAKEOVER_YES */
+	bool		must_be_named;	/* with TAKEOVER_NO: a switchover that names
+								 * the node is possible nevertheless */
 
 	/*
 	 * True if, without this node, a majority could still vote and commits

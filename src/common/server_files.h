@@ -20,6 +20,7 @@
 #define SLOT_LIST_FILE			"pg_logical/pg_leader_slots"
 #define PRIMARY_CHANGES_FILE	"pg_logical/pg_leader_primaries"
 #define WRITE_PAUSES_FILE		"pg_logical/pg_leader_pauses"
+#define COLLATIONS_FILE			"pg_logical/pg_leader_collations"
 #define SERVER_LIST_FILE		"pg_logical/pg_leader_servers"
 #define RECOVERY_FILE			"pg_logical/pg_leader_recovery"
 #define TAKEOVER_FILE			"pg_logical/pg_leader_takeover"

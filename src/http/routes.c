@@ -9,6 +9,7 @@
 
 #include <math.h>
 
+#include "failover/fit/collations.h"
 #include "failover/restart/contact.h"
 #include "guc_values.h"
 #include "http/documents.h"
@@ -162,7 +163,7 @@ is_leader(const NodeStatus *status, const HttpRequest *request)
 static bool
 is_replica(const NodeStatus *status, const HttpRequest *request)
 {
-	return status->is_replica && !request->lacks_tag &&
+	return status->is_replica && !collations_differ() && !request->lacks_tag &&
 		!is_given_as(tags_get(&status->tags, TAG_NOLOADBALANCE), "true") &&
 		(double) replay_lag(status) <= read_lag(request->lag, INFINITY) &&
 		(request->replication_state == NULL ||
@@ -195,7 +196,7 @@ is_async(const NodeStatus *status, const HttpRequest *request)
 static bool
 is_readable_primary(const NodeStatus *status, const HttpRequest *request)
 {
-	return (status->is_primary || status->is_promoting) && !request->lacks_tag;
+	return (status->is_primary || (status->is_promoting && !collations_differ())) && !request->lacks_tag;
 }
 
 static bool

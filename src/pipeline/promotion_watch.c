@@ -13,6 +13,7 @@
 #include "access/xlog.h"
 #include "access/xlogrecovery.h"
 #include "common/readiness.h"
+#include "failover/fit/collations.h"
 #include "failover/peer/rejoin_logins.h"
 #include "failover/server/availability_facts.h"
 #include "failover/server/walsenders.h"
@@ -294,6 +295,39 @@ is_worth_waiting(FitterWait *wait, const Drive *drive, int32 successor)
 	return now_ns - wait->advanced_ns < patience_ns && now_ns - wait->began_ns < promotion_watch_timeout_ns() / 2;
 }
 
+/* Could that node be elected with all of this leader's WAL, and would it be promoted? */
+static bool
+could_relieve(const Drive *drive, int32 id)
+{
+	RaftPeerView peer;
+
+	return id != RAFT_NO_NODE && id != guc_node_id && raft_peer_view(drive->node, id, &peer) && peer.is_eligible &&
+		raft_compare_positions(&peer.position, &drive->view.data.position) >= 0 &&
+		availability_facts_peer_misfit(&drive->view, id) < RAFT_MISFIT_ORDER;
+}
+
+/*
+ * If the promotion of this elected node is withheld because of its collations, returns a node that can take over now.
+ * Otherwise returns RAFT_NO_NODE.  Unlike for a lesser misfit, no limit applies to the wait or to the number of
+ * attempts, since this node is no last resort.
+ */
+static int32
+find_relief(const Drive *drive)
+{
+	const RaftView *view = &drive->view;
+
+	if (view->promote_to == 0 || view->promote_to != collations_withheld_term() || view->is_paused)
+		return RAFT_NO_NODE;
+	if (could_relieve(drive, view->successor))
+		return view->successor;
+	for (int32 id = 0; id < members_count(); id++)
+	{
+		if (could_relieve(drive, id))
+			return id;
+	}
+	return RAFT_NO_NODE;
+}
+
 bool
 promotion_watch_awaits_fitter(Drive *drive, DatabaseCarryOut carry_out)
 {
@@ -302,8 +336,15 @@ promotion_watch_awaits_fitter(Drive *drive, DatabaseCarryOut carry_out)
 	RaftInput	input = {.type = RAFT_INPUT_TRANSFER};
 	bool		was_waiting = wait.is_under_way;
 	bool		is_ready;
-	int32		successor = raft_fitter_successor(drive->node, misfit, &is_ready);
+	int32		successor;
 
+	if (misfit >= RAFT_MISFIT_ORDER)
+	{
+		successor = find_relief(drive);
+		is_ready = successor != RAFT_NO_NODE;
+	}
+	else
+		successor = raft_fitter_successor(drive->node, misfit, &is_ready);
 	if (wait.term != drive->view.term)
 		memset(&wait, 0, sizeof(wait));
 	wait.term = drive->view.term;

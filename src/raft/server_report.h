@@ -94,17 +94,20 @@ typedef enum RaftMisfit
 	/* Added for each missing collation version that indexes need. */
 	RAFT_MISFIT_COLLATION = 1 << 12,
 
-	/* The rest of 16 bits is for later versions. */
-	RAFT_MISFIT_LATER = 1 << 15
+	/*
+	 * The node's collations differ from the last primary's, so it is promoted
+	 * only if it is named.  No later version can add a kind above this.
+	 */
+	RAFT_MISFIT_ORDER = 1 << 15
 } RaftMisfit;
 
 /*
  * In datagrams of version 2 and in the algorithm log, RAFT_MISFIT_ENDPOINT has a bit that was left for later versions,
  * and the graver kinds lie one bit lower instead.
  */
-#define RAFT_EXTERNAL_ENDPOINT	(RAFT_MISFIT_LATER >> 1)
-#define RAFT_GRAVER_MISFITS		(RAFT_MISFIT_LATER - RAFT_MISFIT_SESSIONS)
-#define RAFT_UNMOVED_MISFITS	(RAFT_MISFIT_LATER + RAFT_MISFIT_ENDPOINT - 1)
+#define RAFT_EXTERNAL_ENDPOINT	(RAFT_MISFIT_ORDER >> 1)
+#define RAFT_GRAVER_MISFITS		(RAFT_MISFIT_ORDER - RAFT_MISFIT_SESSIONS)
+#define RAFT_UNMOVED_MISFITS	(RAFT_MISFIT_ORDER + RAFT_MISFIT_ENDPOINT - 1)
 
 static inline uint16_t
 raft_misfit_to_external(uint64_t misfit)

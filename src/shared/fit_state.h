@@ -78,6 +78,8 @@ typedef struct FitVisit
 	Oid			databases[FIT_DATABASES_MAX];
 	TransactionId oldest_unseen;	/* all older transactions had ended before
 									 * the visit */
+	uint32		collation_sources;	/* the set that is used; see
+									 * failover/fit/collations.h */
 	FitList		found;
 } FitVisit;
 

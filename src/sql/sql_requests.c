@@ -17,6 +17,7 @@
 
 #include "commands/dbcommands.h"
 #include "common/server_files.h"
+#include "failover/fit/collations.h"
 #include "failover/server/availability_facts.h"
 #include "fmgr.h"
 #include "guc_values.h"
@@ -426,10 +427,13 @@ warn_of_drawbacks(int successor, bool delays_writes)
 {
 	bool		live;
 	Verdict		verdicts[RAFT_MAX_NODES];
+	bool		has_verdicts = availability_facts_verdicts(sql_functions_read_state(&live), verdicts);
 	const char *text = "";
 
-	if (availability_facts_verdicts(sql_functions_read_state(&live), verdicts) &&
-		verdicts[successor].takeover == TAKEOVER_LAST_RESORT)
+	if (has_verdicts && verdicts[successor].must_be_named)
+		text = psprintf("node %d %s, so the indexes have to be rebuilt before applications use it%s", successor,
+						verdicts[successor].takeover_reason, delays_writes ? "; " : "");
+	else if (has_verdicts && verdicts[successor].takeover == TAKEOVER_LAST_RESORT)
 		text = psprintf("node %d should take over only as a last resort: it %s%s", successor,
 						verdicts[successor].takeover_reason, delays_writes ? "; " : "");
 	if (delays_writes)
@@ -440,6 +444,21 @@ warn_of_drawbacks(int successor, bool delays_writes)
 				(errcode(ERRCODE_WARNING),
 				 errmsg_internal("%s", text),
 				 errhint("Run \"pg_leaderctl check\" for the details.")));
+}
+
+/*
+ * If this node is elected, and its collations keep it from being promoted, allows the promotion and returns true.
+ */
+static bool
+name_self(void)
+{
+	uint64		term = lease_cell_valid_term(&shared_state->lease, NULL);
+
+	if (term == 0 || !collations_differ())
+		return false;
+	collations_name_self(term);
+	warn_of_drawbacks(guc_node_id, false);
+	return true;
 }
 
 /*
@@ -456,6 +475,8 @@ pg_leader_transfer(PG_FUNCTION_ARGS)
 	bool		needs_own_vote;
 
 	sql_requests_await_ticker();
+	if (!PG_ARGISNULL(0) && PG_GETARG_INT32(0) == guc_node_id && name_self())
+		PG_RETURN_INT32(guc_node_id);
 	successor = read_successor(fcinfo);
 
 	warn_of_drawbacks(successor, false);

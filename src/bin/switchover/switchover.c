@@ -100,6 +100,17 @@ change_primary(Switchover *run)
 		ctl_switchover_judge(run);
 		return;
 	}
+
+	/*
+	 * The primary would take the choice that was made for a zone for the
+	 * user's own.
+	 */
+	if (run->zone_roles && ctl_switchover_has_other_collations(ctl, ctl->node_id))
+	{
+		(void) ctl_switchover_fail(run, CTL_NO, psprintf("node %d has other collations than the primary", ctl->node_id),
+								   "Such a node takes over only if it is named.", NULL);
+		return;
+	}
 	if (!ctl_switchover_prepare(run))
 		return;
 	if (ctl->dry_run)

@@ -68,6 +68,8 @@ typedef struct Switchover
 	int			former_index;	/* this and the next: index in ctl->nodes */
 	int			primary_index;
 	int			successor_id;	/* -1: unknown */
+	bool		was_withheld;	/* there was no primary at the start, because
+								 * of the elected node's collations */
 
 	/*
 	 * The answer to the request for the transfer.  answered_us is 0 until
@@ -154,6 +156,9 @@ extern bool ctl_switchover_look_again(Switchover *run, CtlWait *wait, const char
  * cluster could otherwise be mistaken for the successor later.
  */
 extern bool ctl_switchover_find_primary(Switchover *run);
+
+/* Does that node, which has answered the last look, say that its collations differ from the last primary's? */
+extern bool ctl_switchover_has_other_collations(const Ctl *ctl, int node_id);
 
 /* switchover/switchover_transfer.c */
 

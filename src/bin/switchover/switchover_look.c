@@ -8,13 +8,17 @@
 #include "postgres_fe.h"
 
 #include "bin/client/extension.h"
+#include "bin/client/query.h"
 #include "bin/cluster/print.h"
 #include "bin/cluster/roster.h"
+#include "bin/lib/clock.h"
 #include "bin/lib/wait.h"
 #include "bin/output/hint.h"
+#include "bin/output/result.h"
 #include "bin/switchover/pgbouncer.h"
 #include "bin/switchover/supervisor.h"
 #include "bin/switchover/switchover.h"
+#include "common/logging.h"
 
 char *
 ctl_switchover_make_look_query(const Ctl *ctl)
@@ -97,7 +101,8 @@ awaits_primary(const Switchover *run)
 	for (int i = 0; i < ctl->count; i++)
 		has_failover |= ctl_view_has_failover(&ctl->nodes[i]);
 	return has_failover && !primary &&
-		(ctl_wait_has_timeout() || run->ticket->is_shared || ctl_view_some_leads(ctl->nodes, ctl->count, NULL));
+		(ctl_wait_has_timeout() || run->ticket->is_shared || run->was_withheld ||
+		 ctl_view_some_leads(ctl->nodes, ctl->count, NULL));
 }
 
 bool
@@ -109,6 +114,62 @@ ctl_switchover_look_again(Switchover *run, CtlWait *wait, const char *awaited)
 		return false;
 	ctl_switchover_look(run, wait);
 	return true;
+}
+
+bool
+ctl_switchover_has_other_collations(const Ctl *ctl, int node_id)
+{
+	bool		has_them = false;
+
+	for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count && !has_them; node++)
+	{
+		CtlNode		answer = {.server = node->server};
+
+		if (ctl_view_number(node, CTL_STATUS_NODE_ID, -1) != node_id)
+			continue;
+		ctl_query_ask(ctl->servers, &answer, 1,
+					  "SELECT count(*) FROM pg_leader_findings WHERE code = 'collations_differ'",
+					  ctl_clock_now_us() + ctl->limit_us, NULL, NULL);
+		has_them = ctl_view_number(&answer, 0, 0) > 0;
+		ctl_query_end(&answer, 1);
+	}
+	return has_them;
+}
+
+/*
+ * If the user has named a successor, and the elected node is not promoted because of its collations, asks that node
+ * to transfer the leadership to the successor.  If it is the successor itself, that allows its promotion.  The caller
+ * repeats this until there is a primary, so a refusal needs no handling.
+ */
+static void
+name_to_withheld_leader(Switchover *run, CtlWait *wait)
+{
+	Ctl		   *ctl = run->ctl;
+
+	if (ctl->node_id < 0 || ctl->dry_run || ctl->zones.head || ctl_supervisor_is_interrupted())
+		return;
+	for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count; node++)
+	{
+		CtlNode		answer = {.server = node->server};
+		char	   *statement;
+
+		if (!ctl_view_is_leader(node) ||
+			!ctl_switchover_has_other_collations(ctl, (int) ctl_view_number(node, CTL_STATUS_NODE_ID, -1)))
+			continue;
+		statement = psprintf("SELECT pg_leader_transfer(%d)", ctl->node_id);
+		ctl_query_act(ctl->servers, &answer, statement, ctl_clock_now_us() + ctl->limit_us);
+		if (answer.state == CTL_ANSWERED && !run->was_withheld)
+		{
+			run->was_withheld = true;
+			ctl_result_mark_changed();
+			ctl_wait_set_default(wait, SWITCH_LIMIT_US);
+			ctl_wait_renew(wait);
+			if (answer.warning && !ctl->quiet)
+				pg_log_warning("%s", answer.warning);
+		}
+		ctl_query_end(&answer, 1);
+		pg_free(statement);
+	}
 }
 
 bool
@@ -128,8 +189,12 @@ ctl_switchover_find_primary(Switchover *run)
 	ctl_switchover_look(run, &wait);
 	lacked_leader = awaits_primary(run) && !run->ticket->is_shared &&
 		!ctl_view_some_leads(ctl->nodes, ctl->count, NULL);
-	while (awaits_primary(run) && ctl_switchover_look_again(run, &wait, "a primary"))
-		;
+	while (awaits_primary(run))
+	{
+		name_to_withheld_leader(run, &wait);
+		if (!ctl_switchover_look_again(run, &wait, "a primary"))
+			break;
+	}
 	for (int i = 0; i < ctl->count; i++)
 	{
 		const CtlNode *node = &ctl->nodes[i];

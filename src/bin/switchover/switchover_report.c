@@ -155,6 +155,8 @@ ctl_switchover_print_result(const Switchover *run)
 		return;
 	else if (measured && run->primary.node_id >= 0 && run->primary.term != run->former.term)
 		ctl_message_print("node %d is the primary; writes stopped for at most %s s\n", run->primary.node_id, seconds);
+	else if (run->status == CTL_YES && run->was_withheld)
+		ctl_message_print("node %d is the primary\n", run->primary.node_id);
 	else if (run->status == CTL_YES && run->primary.node_id >= 0)
 		ctl_message_print("node %d is already the primary%s\n", run->primary.node_id,
 						  run->ctl->pooler_count == 0 ? "" :

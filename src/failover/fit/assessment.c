@@ -24,7 +24,8 @@
  * The misfit counts only what an administrator has configured or created, so that no other role can choose
  * the next primary.  What other roles need is only reported; catalog_visit.c draws the line.
  *
- * The misfit also covers the certificate and the values of settings, which failover/compare watches.
+ * The misfit also covers the certificate and the values of settings, which failover/compare watches, and
+ * collations that differ from the last primary's (collations.c).
  *
  * "pg_leaderctl check" has no probes of its own for these things.  It asks for a new assessment, and
  * waits for the result (sql/sql_assessment.c).
@@ -41,6 +42,7 @@
 #include "failover/compare/compare.h"
 #include "failover/fit/assessment.h"
 #include "failover/fit/catalog_round.h"
+#include "failover/fit/collations.h"
 #include "failover/fit/fit_list.h"
 #include "failover/fit/host_files.h"
 #include "guc_values.h"
@@ -87,6 +89,9 @@ static bool is_assessed = false;
  */
 static uint64 reloaded_ns = 0;
 static uint64 asked_ns = 0;
+
+/* When this node, being elected, began to wait for a round that has seen all WAL; 0: it never has. */
+static uint64 drained_ns = 0;
 
 /* ----------
  * The files
@@ -178,8 +183,9 @@ watch_catalogs(const Turn *turn)
 	static bool is_awaited = false;
 	const FitProgress *progress = &catalogs.progress;
 	bool		is_under_way = progress->began_ns != 0 && !progress->is_complete;
-	bool		is_asked = asked_ns > progress->began_ns;
-	bool		is_calm = (turn->life.state == SERVER_PRIMARY || turn->life.state == SERVER_STREAMING) &&
+	bool		is_asked = Max(asked_ns, drained_ns) > progress->began_ns;
+	bool		is_calm = (turn->life.state == SERVER_PRIMARY || turn->life.state == SERVER_STREAMING ||
+						   (turn->life.state == SERVER_DRAINING && collations_differ())) &&
 	clock_elapsed_ns(turn->life.since_ns, turn->now_ns) >= SETTLED_NS;
 	bool		is_lacking = catalogs.found.cause_count + catalogs.settled.cause_count > 0;
 	bool		is_due;
@@ -247,6 +253,7 @@ publish(uint64 now_ns)
 		(files_found_ns != 0 || periodic_is_stale(PERIODIC_FILES));
 	catalog_round_summarize(&catalogs, summary, now_ns);
 	fit_list_summarize(summary, &files_found);
+	collations_set_used(catalogs.collation_sources | (catalogs.progress.is_complete ? 0 : collations_used()));
 	has_result = is_assessed || fit_list_misfit(summary) > fit_list_misfit(&fit->summary);
 
 	(void) lifecycle_lock();
@@ -273,12 +280,17 @@ publish(uint64 now_ns)
 static void
 tell_misfit(void)
 {
+	PeerStatusTable *status_table = &shared_state->failover.status_table;
 	RaftMisfit	misfit = raft_misfit_sum(fit_list_misfit(&shared_state->fit.summary), compare_misfit());
 
+	if (collations_differ())
+		misfit = raft_misfit_sum(misfit, RAFT_MISFIT_ORDER);
 	if (misfit <= RAFT_MISFIT_NONE && (periodic_is_stale(PERIODIC_FILES) || periodic_is_stale(PERIODIC_CERTIFICATES)))
 		misfit = RAFT_MISFIT_UNASSESSED;
 	if (is_assessed || misfit > RAFT_MISFIT_NONE)
-		peer_status_set_misfit(&shared_state->failover.status_table, guc_node_id, misfit);
+		peer_status_set_misfit(status_table, guc_node_id, misfit);
+	else if (peer_status_misfit(status_table, guc_node_id) >= RAFT_MISFIT_ORDER)
+		peer_status_set_misfit(status_table, guc_node_id, RAFT_MISFIT_UNASSESSED);
 }
 
 /*
@@ -331,6 +343,27 @@ assessment_watch(const Turn *turn)
 	return Min(wait_ms, catalogs_ms);
 }
 
+bool
+assessment_allows_promotion(const Turn *turn)
+{
+	static XLogRecPtr drained_lsn = InvalidXLogRecPtr;
+	const FitProgress *progress = &catalogs.progress;
+	uint64		term = turn->published.raft.promote_to;
+	bool		is_allowed = !collations_have_other_source() || collations_is_named(term);
+
+	collations_set_withheld_term(!is_allowed && collations_differ() ? term : 0);
+	if (is_allowed)
+		return true;
+
+	/* The last WAL may have made a database use the library that differs. */
+	if (drained_lsn != GetXLogReplayRecPtr(NULL))
+	{
+		drained_lsn = GetXLogReplayRecPtr(NULL);
+		drained_ns = turn->now_ns;
+	}
+	return !collations_differ() && progress->began_ns >= drained_ns && (progress->is_complete || progress->lacks_slot);
+}
+
 void
 assessment_describe(Findings *findings)
 {
@@ -342,4 +375,5 @@ assessment_describe(Findings *findings)
 	shared_state_unlock();
 	fit_list_report_own(summary, findings, guc_node_id);
 	pfree(summary);
+	collations_describe(findings);
 }

@@ -20,6 +20,12 @@
 extern long assessment_watch(const Turn *turn);
 
 /*
+ * For the failover worker of an elected node that has replayed all WAL: returns whether its collations allow its
+ * promotion now.  That is true at once if this host has the libraries of the last primary.
+ */
+extern bool assessment_allows_promotion(const Turn *turn);
+
+/*
  * Appends what the last assessment has found lacking to "findings", as findings about this node.  Any
  * process may call this.
  */

@@ -19,6 +19,7 @@
 #include "access/xlogrecovery.h"
 #include "failover/fit/catalog_round.h"
 #include "failover/fit/catalog_visit.h"
+#include "failover/fit/collations.h"
 #include "failover/fit/fit_list.h"
 #include "port/clock.h"
 #include "shared/shared_state.h"
@@ -33,8 +34,8 @@
 /*
  * The interval between two rounds is one of these times multiplied by the number of databases, which
  * counts as at least LEAST_DATABASES.  The first time applies while something is lacking or unknown,
- * the second while transactions write, and the third otherwise.  For comparison, a visit to one
- * database takes about 10 ms.
+ * the second while transactions write, and the third otherwise.  The first also replaces the second on a host whose
+ * libraries sort differently from the primary's.  For comparison, a visit to one database takes about 10 ms.
  */
 #define LACKING_PER_DATABASE_NS	(2 * CLOCK_NS_PER_S)
 #define WRITING_PER_DATABASE_NS	(12 * CLOCK_NS_PER_S)
@@ -122,7 +123,8 @@ catalog_round_interval_ns(const CatalogRound *round)
 {
 	uint64		count = Max(round->progress.database_count, LEAST_DATABASES);
 
-	if (round->found.count > 0 || round->progress.missed_count > 0)
+	if (round->found.count > 0 || round->progress.missed_count > 0 ||
+		(collations_have_other_source() && may_be_stale(round)))
 		return count * LACKING_PER_DATABASE_NS;
 	return count * (may_be_stale(round) ? WRITING_PER_DATABASE_NS : IDLE_PER_DATABASE_NS);
 }
@@ -133,6 +135,7 @@ catalog_round_begin(CatalogRound *round, bool has_templates, uint64 now_ns)
 	round->has_templates = has_templates;
 	round->wal_at_begin = wal_position();
 	round->oldest_unseen = InvalidTransactionId;
+	round->collation_sources = 0;
 	round->progress = (FitProgress)
 	{
 		.began_ns = now_ns,.visit_ns = round->progress.visit_ns
@@ -191,6 +194,7 @@ give_up_visit(CatalogRound *round, FitList *found)
 		}
 	}
 	pfree(kept);
+	round->collation_sources = ALL_COLLATION_SOURCES;
 	add_result(round, round->progress.database, found);
 	round->has_last_list |= is_listing(round);
 	end_visit(round);
@@ -236,6 +240,7 @@ take_result(CatalogRound *round)
 	else if (visit->outcome == VISIT_DONE)
 	{
 		add_result(round, round->progress.database, &visit->found);
+		round->collation_sources |= visit->collation_sources;
 		end_visit(round);
 		if (!was_listing)
 			return;

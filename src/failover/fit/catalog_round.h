@@ -20,6 +20,8 @@ typedef struct CatalogRound
 	FitProgress progress;
 	FitList		found;
 	FitList		settled;		/* what the last complete round has found */
+	uint32		collation_sources;	/* the set that this round has found to be
+									 * used, or could not rule out */
 
 	/* The remaining fields are private to catalog_round.c. */
 	FitProgress settled_progress;

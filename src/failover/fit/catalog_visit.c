@@ -14,6 +14,9 @@
  * The comment of each query says which of its rows are ranked.  Those come first, so that a visit which runs out
  * of time has seen them.
  *
+ * Whether collations differ from the last primary's is another matter (collations.c).  There the use by any role
+ * counts, since no role can invent a difference between the hosts' libraries, and its indexes are at stake too.
+ *
  * A worker reads only catalogs, loads no library, and logs nothing.  It takes SharedState.lock once,
  * as it exits.
  *
@@ -33,6 +36,7 @@
 #include "executor/spi.h"
 #include "failover/files/tablespace_place.h"
 #include "failover/fit/catalog_visit.h"
+#include "failover/fit/collations.h"
 #include "failover/fit/fit_list.h"
 #include "failover/slots/slot_plugins.h"
 #include "internals/compat.h"
@@ -57,6 +61,7 @@ typedef enum LocaleColumn
 	LOCALE_COLLATE,
 	LOCALE_CTYPE,
 	LOCALE_RECORDED_VERSION,
+	LOCALE_PROVIDER,
 	LOCALE_IS_RANKED,
 	LOCALE_IS_VERSION_RANKED,
 	LOCALE_IS_VISITED
@@ -86,8 +91,8 @@ typedef enum LocaleColumn
  * for those reasons.
  */
 #define DATABASES_QUERY \
-	"SELECT oid, format('database \"%%s\"', datname), datcollate, datctype, datcollversion, is_ranked," \
-	" is_superusers OR (is_ranked AND datlocprovider NOT IN" \
+	"SELECT oid, format('database \"%%s\"', datname), datcollate, datctype, datcollversion, datlocprovider," \
+	" is_ranked, is_superusers OR (is_ranked AND datlocprovider NOT IN" \
 	"  (SELECT datlocprovider FROM pg_database WHERE datcollversion IS NOT NULL AND " IS_SUPERUSER("datdba") "))," \
 	" NOT is_superusers OR (datallowconn AND (%s OR NOT datistemplate))" \
 	" FROM pg_database, LATERAL (SELECT " IS_SUPERUSER("datdba") ") AS owner (is_superusers)," \
@@ -97,11 +102,11 @@ typedef enum LocaleColumn
 
 /*
  * Lists the objects that use a collation.  The collation "unicode", which is built in since version 16, has no
- * rows in pg_depend, so pg_index is searched for it if its version differs.
+ * rows in pg_depend, so pg_index is searched for it if its version differs, or if the SQL condition "always" holds.
  */
-#define COLLATION_USES \
+#define COLLATION_USES(always) \
 	"WITH outdated AS MATERIALIZED (SELECT oid FROM pg_collation WHERE collname = 'unicode' AND" \
-	"  CASE WHEN oid < " USERS_OID " THEN collversion <> pg_collation_actual_version(oid) END)" \
+	"  CASE WHEN oid < " USERS_OID " THEN " always " OR collversion <> pg_collation_actual_version(oid) END)" \
 	" SELECT refobjid, classid, objid FROM pg_depend WHERE refclassid = 'pg_collation'::regclass" \
 	" UNION ALL SELECT (TABLE outdated), 'pg_class'::regclass, indexrelid FROM pg_index" \
 	" WHERE EXISTS (TABLE outdated) AND (TABLE outdated) = ANY (indcollation)"
@@ -122,10 +127,10 @@ typedef enum LocaleColumn
  * use it.  One in pg_catalog is ranked if a superuser's object uses it.  The conditions on OIDs, here and in
  * LIBRARIES_QUERY, save reading most pages of the catalogs.
  */
-#define COLLATIONS_QUERY \
-	"WITH uses AS (" COLLATION_USES ")" \
+#define COLLATIONS_QUERY(always) \
+	"WITH uses AS (" COLLATION_USES(always) ")" \
 	" SELECT oid, format('collation \"%s\" of database \"%s\"', collname, current_database())," \
-	" collcollate, collctype, collversion, is_ranked, is_ranked FROM (SELECT *," \
+	" collcollate, collctype, collversion, collprovider, is_ranked, is_ranked FROM (SELECT *," \
 	"  CASE WHEN collnamespace <> 'pg_catalog'::regnamespace" \
 	"  THEN " IS_SUPERUSER("collowner") " AND NOT " IS_OF_USERS_EXTENSION("c.tableoid", "c.oid") \
 	"  ELSE oid IN (SELECT refobjid FROM uses AS u" \
@@ -295,6 +300,7 @@ check_collation(const SPITupleTable *rows, uint64 row, const char *function)
 						 psprintf("%s needs a locale that cannot be used: %s", object, error->message));
 		return false;
 	}
+	visit.collation_sources |= collations_sources_of(field(rows, row, LOCALE_PROVIDER)[0], recorded, actual);
 	if (recorded != NULL && (actual == NULL || strcmp(recorded, actual) != 0))
 		fit_list_add(&visit.found, FINDING_COLLATION_VERSION, weight_of(rows, row, LOCALE_IS_VERSION_RANKED),
 					 psprintf("%s %s", recorded, actual != NULL ? actual : ""),
@@ -319,7 +325,7 @@ check_database(void)
 						 psprintf("database \"%s\" needs library \"%s\", which is not installed",
 								  field(rows, row, 2), library));
 	}
-	rows = select_rows(COLLATIONS_QUERY);
+	rows = select_rows(collations_have_other_source() ? COLLATIONS_QUERY("true") : COLLATIONS_QUERY("false"));
 	for (uint64 row = 0; row < rows->numvals; row++)
 		(void) check_collation(rows, row, "pg_collation_actual_version");
 }

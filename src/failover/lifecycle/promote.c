@@ -13,6 +13,8 @@
 #include "access/xlog_internal.h"
 #include "access/xlogrecovery.h"
 #include "failover/data/origin.h"
+#include "failover/fit/assessment.h"
+#include "failover/fit/collations.h"
 #include "failover/guard/standby_limits.h"
 #include "failover/guard/standby_signal.h"
 #include "failover/lifecycle/follow.h"
@@ -135,6 +137,8 @@ promote_drain(const Turn *turn)
 		decline_promotion(damage);
 	if (!has_stopped || tail != WAL_TAIL_EMPTY)
 		return TURN_URGENT_MS;
+	if (!assessment_allows_promotion(turn))
+		return TURN_WATCH_MS;
 	slots_settle();
 	(void) GetXLogReplayRecPtr(&present);
 	(void) timelines_reserve(present, (TimeLineID) timeline);
@@ -174,6 +178,7 @@ promote_request(const Turn *turn)
 	Assert(turn->life.state == SERVER_PROMOTING && turn->granted_timeline != 0);
 	if (requested_ns == 0)
 	{
+		collations_adopt(turn->published.raft.cluster_id);
 		standby_signal_begin_promotion();
 		origin_grant((TimeLineID) turn->granted_timeline);
 		provide_next_segment((TimeLineID) turn->granted_timeline);
@@ -347,6 +352,7 @@ promote_open(const Turn *turn)
 		declare_stranded(timeline, own_lsn);
 		return TURN_WATCH_MS;
 	}
+	collations_log(turn->published.raft.cluster_id, RAFT_NO_NODE);
 	primary_changes_add(&turn->published.raft, timeline);
 	(void) transition_make(SET_OF(ON_QUORUM));
 	ereport(LOG,

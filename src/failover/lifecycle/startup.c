@@ -28,6 +28,7 @@
 #include "failover/files/file_obstacles.h"
 #include "failover/files/leftovers.h"
 #include "failover/files/start_sync.h"
+#include "failover/fit/collations.h"
 #include "failover/guard/essentials.h"
 #include "failover/guard/standby_limits.h"
 #include "failover/guard/standby_signal.h"
@@ -107,6 +108,7 @@ request_memory(void)
 	RequestAddinShmemSpace(shutdown_notice_size());
 	RequestAddinShmemSpace(standby_limits_size());
 	RequestAddinShmemSpace(primary_changes_size());
+	RequestAddinShmemSpace(collations_size());
 	RequestAddinShmemSpace(dismissal_size());
 	slots_request();
 }
@@ -288,6 +290,7 @@ prepare_start(void)
 	shutdown_notice_prepare();
 	standby_limits_prepare();
 	primary_changes_prepare();
+	collations_prepare();
 	dismissal_prepare();
 	consumer_decoding_install();
 	timelines_clean();

@@ -15,12 +15,14 @@
 #include "access/xlog.h"
 #include "failover/archive/archive.h"
 #include "failover/data/origin.h"
+#include "failover/fit/collations.h"
 #include "failover/lifecycle/checkpoint.h"
 #include "failover/lifecycle/last_commits.h"
 #include "failover/lifecycle/primary_end.h"
 #include "failover/lifecycle/sessions.h"
 #include "failover/lifecycle/switchover.h"
 #include "failover/lifecycle/switchover_check.h"
+#include "failover/server/availability_facts.h"
 #include "failover/server/dismissal.h"
 #include "failover/server/shutdown.h"
 #include "failover/server/transition.h"
@@ -290,6 +292,7 @@ switchover_close(const Turn *turn)
 {
 	const Switchover *switchover = &turn->life.switchover;
 	PublishedState *published;
+	bool		is_named;
 
 	if (switchover->number != closing_attempt)
 	{
@@ -308,10 +311,16 @@ switchover_close(const Turn *turn)
 		return TURN_URGENT_MS;
 
 	published = palloc(sizeof(*published));
+	is_named = switchover_check_names_successor(turn) &&
+		availability_facts_peer_misfit(&turn->published.raft, switchover->successor) >= RAFT_MISFIT_ORDER;
+	if (is_named)
+		collations_log(turn->published.raft.cluster_id, switchover->successor);
 	primary_end_log_request(switchover->call_number);
 	if (hand_over(switchover->successor, switchover, published))
 		restart(switchover, published);
 	primary_end_log_request(0);
+	if (is_named)
+		collations_log(turn->published.raft.cluster_id, RAFT_NO_NODE);
 	if (lifecycle_read().switchover.number == switchover->number)
 		switchover_check_refuse(switchover, psprintf("Node %d did not confirm the last WAL within %d s.  "
 													 "Sessions may have been terminated.",

@@ -294,6 +294,12 @@ judge_successor(const Turn *turn, int32 successor)
 	return verdicts[successor];
 }
 
+bool
+switchover_check_names_successor(const Turn *turn)
+{
+	return turn->life.switchover.call_number != 0 && !turn->life.switchover.may_change;
+}
+
 /*
  * Returns an obstacle to the switchover if the Raft code does not consider the successor eligible, or if the
  * leader's assessment of its health says that it cannot take over.  This is checked in every stage of the
@@ -315,7 +321,7 @@ check_successor(const Turn *turn)
 		diagnosis_ineligible(&text, &turn->published.raft, peer, turn->now_ns);
 		obstacle.text = psprintf("Node %d cannot be elected.  %s", successor, text.data);
 	}
-	else if (verdict.takeover == TAKEOVER_NO)
+	else if (verdict.takeover == TAKEOVER_NO && !(verdict.must_be_named && switchover_check_names_successor(turn)))
 		obstacle.text = psprintf("Node %d %s.", successor, verdict.takeover_reason);
 	return obstacle;
 }

@@ -40,6 +40,9 @@ extern void switchover_check_refuse(const Switchover *switchover, const char *re
  */
 extern bool switchover_check_advance(const Turn *turn);
 
+/* Returns whether a session has asked for the switchover, and has named the successor. */
+extern bool switchover_check_names_successor(const Turn *turn);
+
 /* Returns whether the other nodes could elect the successor, and confirm its commits, without this node. */
 extern bool switchover_check_others_suffice(const PublishedState *published, int32 successor);
 

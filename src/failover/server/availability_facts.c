@@ -30,6 +30,20 @@ availability_facts_own_misfit(const RaftView *view)
 	return view->stamp.version == 0 ? Min(misfit, readiness_misfit_beyond(misfit, RAFT_MISFIT_NONE)) : misfit;
 }
 
+RaftMisfit
+availability_facts_peer_misfit(const RaftView *view, int32 node_id)
+{
+	RaftMisfit	misfit = peer_status_misfit(&shared_state->failover.status_table, node_id);
+	bool		is_shared = availability_facts_own_misfit(view) == RAFT_MISFIT_COLLATION;
+
+	/*
+	 * With a fixed list of nodes, RAFT_MISFIT_ORDER arrives as
+	 * RAFT_MISFIT_COLLATION.  Assume the worse of the two, unless the
+	 * catalogs are stale for this node as well.
+	 */
+	return view->stamp.version == 0 && misfit == RAFT_MISFIT_COLLATION && !is_shared ? RAFT_MISFIT_ORDER : misfit;
+}
+
 AvailabilityFacts
 availability_facts_gather(const PublishedState *state, const RaftMembership *membership, uint64 now_ns)
 {
@@ -53,7 +67,7 @@ availability_facts_gather(const PublishedState *state, const RaftMembership *mem
 		facts.statuses[id] = peer_status_read(&shared_state->failover.status_table, id);
 		facts.rooms[id] = peer_status_room(&shared_state->failover.status_table, id);
 		facts.misfits[id] = id == guc_node_id ? availability_facts_own_misfit(&state->raft) :
-			peer_status_misfit(&shared_state->failover.status_table, id);
+			availability_facts_peer_misfit(&state->raft, id);
 		facts.lacks[id] = peer_status_lacks(&shared_state->failover.status_table, id);
 		facts.has_stale_result[id] = id == guc_node_id ? pg_atomic_read_u32(&shared_state->stale_checks) != 0 :
 			peer_status_has_stale_result(&shared_state->failover.status_table, id);

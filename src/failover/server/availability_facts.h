@@ -32,4 +32,7 @@ extern bool availability_facts_verdicts(const PublishedState *state, Verdict *ve
  */
 extern RaftMisfit availability_facts_own_misfit(const RaftView *view);
 
+/* Likewise, returns the misfit that a follower has reported to this leader. */
+extern RaftMisfit availability_facts_peer_misfit(const RaftView *view, int32 node_id);
+
 #endif							/* PG_LEADER_AVAILABILITY_FACTS_H */

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * test_assessment.c
- *		Unit tests of a check of the host's files that hangs.
+ *		Unit tests of a check of the host's files that hangs, and of the verdict before a promotion.
  *
  * If this broke, an unfit node would become the preferred successor, or a repair would show only after minutes.
  *
@@ -46,7 +46,57 @@ compare_misfit(void)
 	return RAFT_MISFIT_NONE;
 }
 
-/* The catalogs need nothing. */
+/* What collations.c knows, and the sources that the next round finds in use. */
+static uint32 other_sources;
+static uint32 used_sources;
+static uint32 sources_in_catalogs;
+static uint64 named_term;
+static uint64 withheld_term;
+static XLogRecPtr replayed;
+
+bool
+collations_have_other_source(void)
+{
+	return other_sources != 0;
+}
+
+bool
+collations_differ(void)
+{
+	return (other_sources & used_sources) != 0;
+}
+
+uint32
+collations_used(void)
+{
+	return used_sources;
+}
+
+void
+collations_set_used(uint32 sources)
+{
+	used_sources = sources;
+}
+
+bool
+collations_is_named(uint64 term)
+{
+	return term == named_term;
+}
+
+void
+collations_set_withheld_term(uint64 term)
+{
+	withheld_term = term;
+}
+
+XLogRecPtr
+GetXLogReplayRecPtr(TimeLineID *timeline)
+{
+	return replayed;
+}
+
+/* The catalogs lack nothing. */
 void
 catalog_round_begin(CatalogRound *round, bool has_templates, uint64 at_ns)
 {
@@ -60,6 +110,7 @@ void
 catalog_round_advance(CatalogRound *round, uint64 at_ns)
 {
 	round->progress.is_complete = true;
+	round->collation_sources = sources_in_catalogs;
 }
 
 uint64
@@ -90,6 +141,7 @@ set_up(void **state)
 	job_fixture_begin(&files_check);
 	patience_ns = FIRST_PATIENCE_NS;
 	reloaded_ns = 0;
+	other_sources = sources_in_catalogs = 0;
 	if (one_lacking.count == 0)
 		fit_list_add(&one_lacking, FINDING_PROGRAM_MISSING, FIT_RANKED, "program", "it is missing");
 	(void) misfit_after(0);
@@ -159,6 +211,46 @@ test_a_reload_restarts_the_check_without_starving_it(void **state)
 	expect_restart_after(FIRST_PATIENCE_NS);
 }
 
+/* Asks as the node that is elected in term 7, and has replayed the WAL up to there. */
+static bool
+may_promote_at(XLogRecPtr end)
+{
+	static Turn turn = {.published.raft.promote_to = 7};
+
+	replayed = end;
+	turn.now_ns = ++now_ns;
+	return assessment_allows_promotion(&turn);
+}
+
+static void
+test_equal_hosts_do_not_wait_for_the_catalogs(void **state)
+{
+	used_sources = ALL_COLLATION_SOURCES;
+	assert_true(may_promote_at(100));
+}
+
+static void
+test_another_library_needs_a_round_after_the_last_wal(void **state)
+{
+	other_sources = 1 << SOURCE_LIBC;
+	used_sources = 0;
+	sources_in_catalogs = 1 << SOURCE_ICU_ROOT;
+	assert_false(may_promote_at(200));
+	assert_int_equal(withheld_term, 0);
+	assert_true(misfit_after(1) < RAFT_MISFIT_ORDER);
+	assert_true(may_promote_at(200));
+
+	sources_in_catalogs = 1 << SOURCE_LIBC;
+	assert_false(may_promote_at(300));
+	assert_true(misfit_after(1) >= RAFT_MISFIT_ORDER);
+	assert_false(may_promote_at(300));
+	assert_int_equal(withheld_term, 7);
+
+	named_term = 7;
+	assert_true(may_promote_at(300));
+	assert_int_equal(withheld_term, 0);
+}
+
 #define TEST(function) \
 	cmocka_unit_test_setup_teardown(function, set_up, tear_down)
 
@@ -168,7 +260,9 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(test_a_stale_fault_is_hidden_but_counts),
 		TEST(test_a_stale_result_without_faults_is_unassessed),
-		TEST(test_a_reload_restarts_the_check_without_starving_it)
+		TEST(test_a_reload_restarts_the_check_without_starving_it),
+		TEST(test_equal_hosts_do_not_wait_for_the_catalogs),
+		TEST(test_another_library_needs_a_round_after_the_last_wal)
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

@@ -89,6 +89,12 @@ TerminateBackgroundWorker(BackgroundWorkerHandle *handle)
 }
 
 bool
+collations_have_other_source(void)
+{
+	return false;
+}
+
+bool
 RecoveryInProgress(void)
 {
 	return false;

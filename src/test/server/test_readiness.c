@@ -155,12 +155,19 @@ test_without_a_database(void **state)
 }
 
 static void
-test_misfit_of_a_later_version(void **state)
+test_other_collations_need_a_name(void **state)
 {
 	make_cluster("vvv", 1);
-	facts[1].misfit = RAFT_MISFIT_LATER;
+	facts[1].misfit = RAFT_MISFIT_ORDER;
 	facts[2].misfit = RAFT_MISFIT_UNTOLD;
-	assert_verdicts("later", true, "yly", "ddd");
+	assert_verdicts("one differs", true, "yny", "ddd");
+	assert_true(readiness_verdict(&membership, 0, facts, true, 1).must_be_named);
+
+	facts[2].misfit = RAFT_MISFIT_ORDER + RAFT_MISFIT_FILE;
+	assert_verdicts("both differ", true, "ynn", "ndd");
+
+	facts[1].obstacle = "is unwell";
+	assert_false(readiness_verdict(&membership, 0, facts, true, 1).must_be_named);
 }
 
 static void
@@ -178,7 +185,7 @@ main(void)
 		cmocka_unit_test(test_cases),
 		cmocka_unit_test(test_pause_needs_the_leader),
 		cmocka_unit_test(test_without_a_database),
-		cmocka_unit_test(test_misfit_of_a_later_version),
+		cmocka_unit_test(test_other_collations_need_a_name),
 		cmocka_unit_test(test_reason_is_what_the_others_do_not_share),
 	};
 
