@@ -1,7 +1,8 @@
 # The replication clients of a standby get only committed WAL, and those of a stopping primary get all of it.
 #
 # If this broke, the consumers of a standby would get WAL that a failover loses; or
-# consumers would lack the last WAL of a primary that was stopped.
+# consumers would lack the last WAL of a primary that was stopped; or a standby would accept
+# a logical slot that its next restart can invalidate.
 
 use strict;
 use warnings;
@@ -11,6 +12,7 @@ use lib "$FindBin::RealBin/lib";
 use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::HeldWal;
+use PgLeader::Slots;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -52,22 +54,59 @@ sub wait_for_message
 	return;
 }
 
+# Returns what a command on the standby prints.  A new logical slot waits for the primary's WAL.
+sub on_standby
+{
+	my ($command, $options) = @_;
+	my $client =
+	  start_client($database, $standby, 'creation', $command, $options);
+
+	$database->wait_for(
+		sub {
+			$database->ask($primary, 'SELECT pg_log_standby_snapshot()')
+			  if $can_decode;
+			$client->{run}->pump_nb;
+			return !$client->{run}->pumpable;
+		},
+		$command);
+	$client->{run}->finish;
+	return $client->{output};
+}
+
+my $way = qr/on a standby\n.*\nHINT: +Connect with target_session_attrs/;
+$database->ask($primary,
+	q{SELECT pg_create_logical_replication_slot('source', 'test_decoding')});
+wait_for_copies($database, $primary, $standby);
+like(
+	on_standby("SELECT pg_copy_logical_replication_slot('source', $_)"),
+	qr/cannot copy a logical replication slot $way/,
+	"a standby refuses to copy a logical slot to $_"
+) foreach "'new'", "'new', false", "'new', false, 'pgoutput'";
+if ($can_decode)
+{
+	my $function = 'SELECT pg_create_logical_replication_slot';
+	my @protocol = 'replication=database';
+
+	like(
+		on_standby(@$_),
+		qr/cannot create a permanent logical replication slot $way/,
+		"it refuses $_->[0]")
+	  foreach ["$function('new', 'pgoutput')"],
+	  [ 'CREATE_REPLICATION_SLOT new LOGICAL pgoutput', @protocol ];
+	like(on_standby(@$_), qr/^\(?brief/, "it allows $_->[0]")
+	  foreach ["$function('brief1', 'pgoutput', true)"],
+	  [
+		'CREATE_REPLICATION_SLOT brief2 TEMPORARY LOGICAL pgoutput', @protocol
+	  ];
+}
+is(slots($database, $standby), 'source', 'a refusal leaves no slot');
+$database->ask($primary, q{SELECT pg_drop_replication_slot('source')});
+
 my @clients = start_stream($database, $standby, 'pg_receivewal');
 my @streams = 'pg_receivewal';
 if ($can_decode)
 {
-	my $creation = start_client($database, $standby, 'creation',
-		q{SELECT pg_create_logical_replication_slot('slot', 'test_decoding')}
-	);
-	$database->wait_for(
-		sub {
-			$database->ask($primary, 'SELECT pg_log_standby_snapshot()');
-			return $database->value($standby,
-				q{SELECT count(confirmed_flush_lsn) FROM pg_replication_slots WHERE slot_name = 'slot'}
-			);
-		},
-		'a slot on the standby');
-	$creation->{run}->finish;
+	give_own_slot($database, $primary, $standby, 'slot');
 	push @clients,
 	  start_stream($database, $standby, 'pg_recvlogical', '--slot=slot');
 	push @streams, 'pg_recvlogical';

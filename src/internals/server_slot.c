@@ -260,6 +260,13 @@ server_slot_read_own(ServerSlot *copy)
 }
 
 bool
+server_slot_is_creating_logical(void)
+{
+	return MyReplicationSlot != NULL && SlotIsLogical(MyReplicationSlot) &&
+		MyReplicationSlot->data.persistency == RS_EPHEMERAL;
+}
+
+bool
 server_slot_is_syncing(void)
 {
 #if PG_VERSION_NUM >= 170000

@@ -80,6 +80,9 @@ extern int	server_slot_own_index(void);
 /* Copies the slot that this process has acquired, or returns false if it has none. */
 extern bool server_slot_read_own(ServerSlot *copy);
 
+/* Is this process creating a logical slot that is to become persistent?  It takes no lock. */
+extern bool server_slot_is_creating_logical(void);
+
 /* Is this process copying slots from the primary by PostgreSQL's own means, which exist from 17 on? */
 extern bool server_slot_is_syncing(void);
 

@@ -7,7 +7,6 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
-use IPC::Run;
 use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Ctl;
@@ -45,26 +44,7 @@ sub fail_over
 
 ok(create_slot('brief'), 'the standbys copy a logical slot');
 my ($standby) = $database->standbys($primary);
-my $creator = IPC::Run::start(
-	[
-		'psql',
-		'-d',
-		$database->node($standby)->connstr('postgres'),
-		'-c',
-		q{SELECT pg_create_logical_replication_slot('own', 'test_decoding')}
-	],
-	'<',
-	\undef,
-	'>',
-	'/dev/null');
-$database->wait_for(
-	sub {
-		$database->ask($primary, 'SELECT pg_log_standby_snapshot()');
-		return slots($database, $standby, 'slot_name, confirmed_flush_lsn')
-		  =~ /own:/;
-	},
-	'a slot of the standby itself');
-$creator->finish;
+give_own_slot($database, $primary, $standby, 'own');
 $database->ask($primary, q{SELECT pg_drop_replication_slot('brief')});
 $database->value_is($_, 'SHOW effective_wal_level',
 	'replica', "without it, node $_ turns logical decoding off")
@@ -76,6 +56,7 @@ $database->value_is(
 	'... which invalidates a slot from before');
 $database->ask($standby, q{SELECT pg_drop_replication_slot('own')});
 create_slot('logical');
+
 foreach my $id ($database->standbys($primary))
 {
 	$database->stop('immediate', $id);

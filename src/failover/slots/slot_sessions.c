@@ -89,6 +89,23 @@ check_left_slot(const ServerSlot *slot)
 	slot_label_set_own(name);
 }
 
+/*
+ * Refuses a new logical slot on a standby; "action" is the verb for the message.  PostgreSQL protects such a slot
+ * across a restart only through primary_slot_name, which a member cannot have.
+ */
+static void
+refuse_on_standby(const char *action)
+{
+	if (RecoveryInProgress())
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("cannot %s logical replication slot on a standby", action),
+				 errdetail("A permanent slot would become invalid if the primary removed catalog rows"
+						   " while this server restarts."),
+				 errhint("Connect with target_session_attrs=read-write.  A slot on the primary survives"
+						 " restarts and failovers.")));
+}
+
 /* Sleeps for SESSION_LOOK_MS or until the latch is set, and processes interrupts. */
 static void
 look_later(uint32 wait_event)
@@ -145,6 +162,13 @@ slot_sessions_check_use(void)
 	const char *name;
 	SlotLabel	label;
 
+	/*
+	 * No hook sees the arguments of a function or a replication command.  But
+	 * a new slot has to decode a record before it becomes permanent, and an
+	 * error drops it.
+	 */
+	if (server_slot_is_creating_logical())
+		refuse_on_standby("create a permanent");
 	if (index < 0 || (index == checked_index && GetCurrentStatementStartTimestamp() == checked_statement))
 		return;
 	(void) server_slot_read_own(&slot);
@@ -225,6 +249,9 @@ confirm(SlotChange change)
 /*
  * Before a function is executed: notes whether it creates or drops a replication slot, which a majority then has
  * to confirm at the end of the transaction.
+ *
+ * The copying of a logical slot decodes nothing, so this is the only chance to refuse it on a standby, although it
+ * is not known yet whether the new slot is to be permanent.
  */
 static void
 observe_function(Oid function)
@@ -235,9 +262,12 @@ observe_function(Oid function)
 		case F_PG_CREATE_LOGICAL_REPLICATION_SLOT:
 		case F_PG_COPY_PHYSICAL_REPLICATION_SLOT_NAME_NAME:
 		case F_PG_COPY_PHYSICAL_REPLICATION_SLOT_NAME_NAME_BOOL:
+			pending_change = CHANGE_CREATE;
+			break;
 		case F_PG_COPY_LOGICAL_REPLICATION_SLOT_NAME_NAME:
 		case F_PG_COPY_LOGICAL_REPLICATION_SLOT_NAME_NAME_BOOL:
 		case F_PG_COPY_LOGICAL_REPLICATION_SLOT_NAME_NAME_BOOL_NAME:
+			refuse_on_standby("copy a");
 			pending_change = CHANGE_CREATE;
 			break;
 		case F_PG_DROP_REPLICATION_SLOT:

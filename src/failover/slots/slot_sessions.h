@@ -17,9 +17,10 @@ extern void slot_sessions_install(void);
 
 /*
  * Checks that this process may use the slot that it has acquired; to be called before anything is sent
- * through the slot.  It refuses a copy on a standby.  It refuses, or warns of, a slot that was left
- * here when another node became the primary.  For the copy of a logical slot, it waits until the
- * slot's files have been checked.  The check is made only once in each statement.
+ * through the slot.  On a standby it refuses a copy, and a new permanent logical slot.  It refuses, or
+ * warns of, a slot that was left here when another node became the primary.  For the copy of a logical
+ * slot, it waits until the slot's files have been checked.  The check is made only once in each
+ * statement.
  */
 extern void slot_sessions_check_use(void);
 

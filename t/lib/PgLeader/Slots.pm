@@ -13,7 +13,7 @@ use warnings;
 use Exporter 'import';
 use PgLeader::Build;
 
-our @EXPORT = qw(install_meddler slots wait_for_copies consume
+our @EXPORT = qw(install_meddler slots wait_for_copies give_own_slot consume
   crash_primary_in_place);
 
 =head1 FUNCTIONS
@@ -84,6 +84,27 @@ sub wait_for_copies
 		} or die "$@node $id has \"$copies\", and not \"$originals\"\n";
 	}
 	return 1;
+}
+
+=item give_own_slot($database, $primary, $standby, $name)
+
+Gives a standby a logical slot of its own, as it may have from before it became a member.
+
+=cut
+
+sub give_own_slot
+{
+	my ($database, $primary, $standby, $name) = @_;
+
+	$database->ask($primary,
+		"SELECT pg_create_logical_replication_slot('$name', 'test_decoding')"
+	);
+	wait_for_copies($database, $primary, $standby);
+	unlink $database->node($standby)->data_dir
+	  . "/pg_replslot/$name/pg_leader"
+	  or die "could not remove the label: $!";
+	$database->ask($primary, "SELECT pg_drop_replication_slot('$name')");
+	return;
 }
 
 =item consume($database, $id, $slot)
