@@ -192,10 +192,8 @@ is_position_settled(void)
 }
 
 XLogRecPtr
-certainty_flush_unconfirmed(void)
+certainty_flush_unsettled(XLogRecPtr end)
 {
-	XLogRecPtr	end = unconfirmed_end();
-
 	if (XLogRecPtrIsInvalid(end) || !guc_commit_quorum || certainty_is_settled(end))
 		return InvalidXLogRecPtr;
 	XLogFlush(end);
@@ -205,7 +203,7 @@ certainty_flush_unconfirmed(void)
 void
 certainty_await_unconfirmed(void)
 {
-	awaited_position = certainty_flush_unconfirmed();
+	awaited_position = certainty_flush_unsettled(unconfirmed_end());
 	if (!XLogRecPtrIsInvalid(awaited_position))
 		session_wait_for_event(is_position_settled, &shared_state->failover.committed_changed);
 }

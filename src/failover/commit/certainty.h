@@ -59,12 +59,12 @@ extern bool certainty_await_writing(void);
 extern void certainty_await_outcomes(void);
 
 /*
- * Returns a position that covers all unconfirmed commits (unconfirmed.h) that are visible now, and flushes the WAL up
- * to there.  Returns 0 if there is nothing to wait for.
+ * Prepares a wait for the WAL up to "end", which may be 0: flushes it, so that the standbys can get it, and returns
+ * "end".  Returns 0 instead if there is nothing to wait for.
  */
-extern XLogRecPtr certainty_flush_unconfirmed(void);
+extern XLogRecPtr certainty_flush_unsettled(XLogRecPtr end);
 
-/* Waits until a quorum has those commits. */
+/* Waits until a quorum has all unconfirmed commits (unconfirmed.h) that are visible now. */
 extern void certainty_await_unconfirmed(void);
 
 /* Returns whether this server is a promoted leader that has long waited for a quorum for its first record. */

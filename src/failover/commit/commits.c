@@ -21,7 +21,8 @@
  *						memory that a commit is "in doubt", that is, visible but not safe, and
  *						goes on waiting while it holds all its locks.
  *	nothing written		Wait until no commit is in doubt (certainty.h).  If a statement has
- *						meant to write, also wait for the unconfirmed commits of others.
+ *						meant to write, also wait for the unconfirmed commits of others, and
+ *						for the records of the sequences that it has used.
  *
  * COMMIT PREPARED has no such events, so the hook for utility statements (write_gate.c) encloses it in
  * commits_begin_second_phase() and commits_end_second_phase().  No other extension may make a transaction's first write
@@ -44,6 +45,7 @@
  *	all processes with	this file		the end of a transaction
  *	transactions		certainty.c		the waits of those who may have seen what can be lost
  *						abandoned.c		which commits go on waiting without their clients
+ *						sequences.c		the WAL that the numbers of nextval() rest on
  *						late_cancel.c	a cancel that comes during a commit, or just after it
  *	backends			write_gate.c	before a statement: whether it may write, and read
  *						witness.c		takes the place of write_gate.c on a witness
@@ -68,6 +70,7 @@
 #include "failover/commit/certainty.h"
 #include "failover/commit/commits.h"
 #include "failover/commit/late_cancel.h"
+#include "failover/commit/sequences.h"
 #include "failover/commit/session_wait.h"
 #include "failover/commit/subscriber_reports.h"
 #include "failover/commit/unconfirmed.h"
@@ -274,17 +277,22 @@ await_lease(void)
 }
 
 /*
- * Lets a transaction that has meant to write, but leaves no commit record, wait for the unconfirmed commits that it may
- * have seen.  They may be the very reason why it had nothing to do, as with INSERT ... ON CONFLICT DO NOTHING.
+ * Lets a transaction that has meant to write, but leaves no commit record, wait for the WAL of others that it rests on.
+ * That is the records of the sequences that it has used (sequences.h), and the unconfirmed commits that it may have
+ * seen.  These may be the very reason why it had nothing to do, as with INSERT ... ON CONFLICT DO NOTHING.
  *
  * As in await_lease(), the client gets no error.  But once it is disconnected, nothing is left to wait for.
  */
 static void
-await_unconfirmed(void)
+await_wal_of_others(void)
 {
 	ConditionVariable *event = &shared_state->failover.committed_changed;
-	XLogRecPtr	end = certainty_flush_unconfirmed();
+	XLogRecPtr	end = unconfirmed_end();
 
+	/* If there are unconfirmed commits, that position covers all WAL. */
+	if (XLogRecPtrIsInvalid(end))
+		end = sequences_end();
+	end = certainty_flush_unsettled(end);
 	if (XLogRecPtrIsInvalid(end))
 		return;
 	hold_interrupts();
@@ -605,11 +613,14 @@ before_commit(bool prepares)
 		return;
 	}
 	certainty_end_reading();
-	if (!means_to_write)
+
+	/* The statements of a background worker are not observed. */
+	if (!means_to_write && (MyBackendType != B_BG_WORKER || RecoveryInProgress()))
 		return;
 	if (!unconfirmed_is_wanted())
-		await_unconfirmed();
-	await_lease();
+		await_wal_of_others();
+	if (means_to_write)
+		await_lease();
 }
 
 /* Finishes the commit or PREPARE whose record ends at "end", and keeps a cancel or a timeout from denying it. */

@@ -32,6 +32,7 @@
 #include "failover/commit/abandoned.h"
 #include "failover/commit/certainty.h"
 #include "failover/commit/commits.h"
+#include "failover/commit/sequences.h"
 #include "failover/commit/unconfirmed.h"
 #include "failover/server/dismissal.h"
 #include "failover/server/shutdown.h"
@@ -62,6 +63,7 @@ static void (*meanwhile) (void);
 static int	sleeps;
 static XLogRecPtr confirmed;	/* by enough other nodes */
 static XLogRecPtr inserted;
+static XLogRecPtr sequence_record;
 static bool is_in_recovery;
 static bool is_logical_worker;
 static bool is_disconnected;
@@ -139,6 +141,12 @@ bool
 commit_pace_wait(void)
 {
 	return is_paced;
+}
+
+XLogRecPtr
+sequences_end(void)
+{
+	return sequence_record;
 }
 
 bool
@@ -415,7 +423,7 @@ set_up(void **state)
 	guc_commit_quorum = true;
 	MyBackendType = B_BACKEND;
 	top_xid = InvalidTransactionId;
-	XactLastRecEnd = XactLastCommitEnd = confirmed = InvalidXLogRecPtr;
+	XactLastRecEnd = XactLastCommitEnd = confirmed = sequence_record = InvalidXLogRecPtr;
 	synchronous_commit = wait_level = SYNCHRONOUS_COMMIT_ON;
 	client_min_messages = NOTICE;
 	QueryCancelPending = is_disconnected = false;

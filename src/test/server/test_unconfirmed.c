@@ -102,6 +102,24 @@ test_empty_write_waits_without_the_permission(void **state)
 	assert_int_equal(sleeps, 0);
 }
 
+/* Another session has written the record that has reserved the number, and may never flush it. */
+static void
+test_drawn_number_waits_for_its_record(void **state)
+{
+	meanwhile = confirm_late;
+	sequence_record = WRITTEN;
+	assert_false(empty_write_waits());
+	sequence_record = COMMITTED;
+	last_flushed = InvalidXLogRecPtr;
+	assert_true(empty_write_waits());
+	assert_int_equal(last_flushed, COMMITTED);
+	assert_int_equal(confirmed, COMMITTED);
+	assert_answered();
+
+	guc_commit_quorum = false;
+	assert_false(empty_write_waits());
+}
+
 static void
 cancel_in_vain(void)
 {
@@ -221,6 +239,7 @@ main(void)
 		TEST(test_permission_has_its_limits),
 		TEST(test_outcome_waits_for_a_quorum),
 		TEST(test_empty_write_waits_without_the_permission),
+		TEST(test_drawn_number_waits_for_its_record),
 		TEST(test_canceled_empty_write_is_not_answered),
 		TEST(test_report_passes_without_such_commits),
 		TEST(test_report_is_held_back),
