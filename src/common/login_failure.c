@@ -44,7 +44,8 @@ static const struct
 
 	/*
 	 * A witness refuses with the code of a server that is starting, so that
-	 * libpq tries the next host (failover/commit/witness.c).
+	 * libpq tries the next host (failover/commit/witness.c).  One of version
+	 * 0.8 does not give the original code of a failed authentication.
 	 */
 	{"57P03", "check_database, witness.c", LOGIN_FAILURE_NO_DATABASE},
 	{"57P03", "check_login, witness.c", LOGIN_FAILURE_ROLE},
@@ -199,9 +200,12 @@ end_of_error(const char *first)
 static LoginFailure
 judge_server(const char *error, bool has_sent_password)
 {
+	const char *original = strstr(error, LOGIN_ORIGINAL_CODE);
+	const char *sqlstate = original != NULL ? original + strlen(LOGIN_ORIGINAL_CODE) : error;
+
 	for (int i = 0; i < lengthof(causes); i++)
 	{
-		if (strncmp(error, causes[i].sqlstate, strlen(causes[i].sqlstate)) != 0 ||
+		if (strncmp(sqlstate, causes[i].sqlstate, strlen(causes[i].sqlstate)) != 0 ||
 			strstr(error, causes[i].name) == NULL)
 			continue;
 

@@ -19,6 +19,9 @@
 
 #include "libpq-fe.h"
 
+/* In the detail of an error whose code a server has replaced (failover/commit/login_refusal.h), the former follows. */
+#define LOGIN_ORIGINAL_CODE		"The original SQLSTATE is "
+
 /*
  * Why a login, or another contact with a node, has failed.  libpq may try several addresses, each with and
  * without TLS.  If these attempts fail for different reasons, the reason that comes last in this list counts.

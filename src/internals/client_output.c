@@ -15,7 +15,9 @@
 #include "internals/callback_list.h"
 #include "internals/client_output.h"
 #include "libpq/libpq.h"
+#include "nodes/pg_list.h"
 #include "tcop/tcopprot.h"
+#include "utils/memutils.h"
 
 static CALLBACK_LIST(MessageCallback) message_callbacks;
 static CALLBACK_LIST(TurnCallback) turn_callbacks;
@@ -25,13 +27,69 @@ static const StreamHolder *stream_holder = NULL;
 static const PQcommMethods *socket_methods = NULL;
 static PQcommMethods own_methods;
 
-/* Replaces PqCommMethods->putmessage: runs the callbacks, and then sends the message. */
+/* A message that waits for the end of the login. */
+typedef struct HeldMessage
+{
+	char		type;
+	size_t		length;
+	char		body[FLEXIBLE_ARRAY_MEMBER];
+} HeldMessage;
+
+static bool is_holding_login = false;
+static List *held_messages = NIL;
+
 static int
-put_message(char type, const char *body, size_t length)
+send_message(char type, const char *body, size_t length)
 {
 	for (int i = message_callbacks.count - 1; i >= 0; i--)
 		message_callbacks.items[i] (type, body);
 	return socket_methods->putmessage(type, body, length);
+}
+
+static void
+hold_message(char type, const char *body, size_t length)
+{
+	MemoryContext former = MemoryContextSwitchTo(TopMemoryContext);
+	HeldMessage *message = palloc(offsetof(HeldMessage, body) + length);
+
+	message->type = type;
+	message->length = length;
+	if (length > 0)
+		memcpy(message->body, body, length);
+	held_messages = lappend(held_messages, message);
+	MemoryContextSwitchTo(former);
+}
+
+static void
+release_login(void)
+{
+	ListCell   *cell;
+
+	is_holding_login = false;
+	foreach(cell, held_messages)
+	{
+		const HeldMessage *message = lfirst(cell);
+
+		(void) send_message(message->type, message->body, message->length);
+	}
+	client_output_drop_login();
+}
+
+/*
+ * Replaces PqCommMethods->putmessage: runs the callbacks, and then sends the message.  A login ends with
+ * ReadyForQuery or with ErrorResponse.
+ */
+static int
+put_message(char type, const char *body, size_t length)
+{
+	if (is_holding_login && type != 'Z' && type != 'E')
+	{
+		hold_message(type, body, length);
+		return 0;
+	}
+	if (is_holding_login)
+		release_login();
+	return send_message(type, body, length);
 }
 
 /*
@@ -70,6 +128,26 @@ client_output_on_turn(TurnCallback callback)
 {
 	callback_list_add(turn_callbacks, callback);
 	install_once();
+}
+
+void
+client_output_hold_login(void)
+{
+	is_holding_login = true;
+	install_once();
+}
+
+bool
+client_output_is_holding_login(void)
+{
+	return is_holding_login;
+}
+
+void
+client_output_drop_login(void)
+{
+	list_free_deep(held_messages);
+	held_messages = NIL;
 }
 
 void

@@ -30,6 +30,16 @@ extern void client_output_before_message(MessageCallback callback);
 extern void client_output_on_turn(TurnCallback callback);
 
 /*
+ * Holds back all messages until the login has succeeded or failed.  After a call in session_hook_after_login(), the
+ * first of them is the one that reports a successful authentication.
+ */
+extern void client_output_hold_login(void);
+extern bool client_output_is_holding_login(void);
+
+/* Discards what is held back, so that the next error reaches the client as the answer to its authentication. */
+extern void client_output_drop_login(void);
+
+/*
  * A "holder" consists of functions that stand between a streaming walsender
  * and its socket.  While is_holding() returns true, the walsender believes
  * that output is pending: it reads no more WAL, but goes on with replies,

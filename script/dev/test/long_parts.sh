@@ -76,7 +76,7 @@ for mode in $modes; do
 		PROVE_TESTS=t/336_hung_primary.pl
 done
 part clients 4 't/814_*' "$dev/install_packages.sh lint drivers && $dev/lint/lint.sh drivers &&" \
-	DRIVERS=all make check PROVE_TESTS=t/814_runbooks_clients.pl
+	DRIVERS=all make check PROVE_TESTS='t/323_refused_logins.pl t/814_runbooks_clients.pl'
 part haproxy-13 8 't/{824,825,826}_*' "$dev/install_packages.sh clients unpacked &&" \
 	'folder=$(mktemp -d) && trap "rm -rf $folder" EXIT && chmod 755 "$folder" &&' \
 	"$dev/debian_program.sh" 'haproxy "$folder/haproxy" && PATH="$folder/haproxy/bin:$PATH" HAPROXY_VERSION=3.0' \

@@ -65,7 +65,7 @@ await_answer(const CtlLocal *local, char **error)
 PGconn *
 ctl_superuser_connect(const CtlLocal *local)
 {
-	const char *const keywords[] = {"host", "port", "dbname", "user", "connect_timeout", NULL};
+	const char *const keywords[] = {"host", "port", "dbname", "user", "connect_timeout", "application_name", NULL};
 	CtlWait		wait = ctl_wait_begin_fixed(PATIENCE_S * US_PER_S);
 	int			refusals = 0;
 	PGconn	   *connection;
@@ -75,7 +75,7 @@ ctl_superuser_connect(const CtlLocal *local)
 	{
 		const char *const values[] = {
 			ctl_postmaster_host(local), psprintf("%d", ctl_postmaster_port(local)), "postgres", local->superuser, "10",
-			NULL
+			"pg_leaderctl", NULL
 		};
 
 		/*

@@ -13,13 +13,12 @@
 #include "access/htup_details.h"
 #include "access/table.h"
 #include "catalog/pg_database.h"
+#include "failover/commit/login_refusal.h"
 #include "failover/commit/witness.h"
 #include "internals/client_port.h"
-#include "internals/log_hook.h"
 #include "internals/process_flags.h"
 #include "internals/session_hook.h"
 #include "internals/setting_hook.h"
-#include "postmaster/postmaster.h"
 #include "replication/walsender.h"
 #include "utils/acl.h"
 #include "utils/guc.h"
@@ -166,18 +165,11 @@ check_login(void)
 	check_database(client_port_database());
 }
 
-/*
- * A filter of log messages on a witness, a node that votes but has no data.  Changes the code of a failed
- * authentication, such as a wrong password or a refusal by pg_hba.conf, to ERRCODE_CANNOT_CONNECT_NOW, so that
- * libpq tries the next host.
- */
-static bool
-soften_refusal(ErrorData *error)
+/* The roles and rules of a witness are its own, so its refusal says nothing about the primary's. */
+static FinalRefusals
+final_refusals(void)
 {
-	if (error->elevel == FATAL && ClientAuthInProgress &&
-		ERRCODE_TO_CATEGORY(error->sqlerrcode) == ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION)
-		error->sqlerrcode = ERRCODE_CANNOT_CONNECT_NOW;
-	return true;
+	return FINAL_NONE;
 }
 
 void
@@ -189,6 +181,5 @@ witness_install(void)
 	session_hook_before_execution(witness_start_executor);
 	session_hook_around_utility(witness_process_utility);
 	session_hook_after_login(check_login);
-	log_hook_see_all_warnings();
-	log_hook_add_filter(soften_refusal);
+	login_refusal_install(final_refusals);
 }

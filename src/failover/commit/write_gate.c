@@ -24,6 +24,7 @@
 #include "executor/executor.h"
 #include "failover/commit/certainty.h"
 #include "failover/commit/commits.h"
+#include "failover/commit/login_refusal.h"
 #include "failover/commit/node_role.h"
 #include "failover/commit/standby_auth.h"
 #include "failover/commit/unconfirmed.h"
@@ -601,6 +602,26 @@ skip_login_triggers(void)
 		SetConfigOption("event_triggers", "off", PGC_SUSET, PGC_S_OVERRIDE);
 }
 
+/*
+ * Returns which refusals of this client's login the primary would make too.  A standby that has a leader has the same
+ * roles and databases, and a wrong password should not be tried at each host.  pg_leader's own clients and pg_isready
+ * want this very server, so they are not sent on.
+ */
+static FinalRefusals
+final_refusals(void)
+{
+	const volatile RaftView *view = &shared_state->published.raft;
+	const char *application = client_port_application_name();
+	int32		leader_id = view->leader_id;
+
+	if (!turns_sessions_away() || strcmp(client_port_user(), NODE_ROLE) == 0)
+		return FINAL_ALL;
+	if (application != NULL &&
+		(strncmp(application, "pg_leader", strlen("pg_leader")) == 0 || strcmp(application, "pg_isready") == 0))
+		return FINAL_ALL;
+	return RecoveryInProgress() && leader_id != RAFT_NO_NODE && leader_id != guc_node_id ? FINAL_SHARED : FINAL_NONE;
+}
+
 /* Sets up a new backend or walsender.  Runs after authentication, before anything has been sent to the client. */
 static void
 admit(void)
@@ -629,4 +650,5 @@ write_gate_install(void)
 	RegisterXactCallback(finish_startup, NULL);
 	commits_install();
 	dismissal_install();
+	login_refusal_install(final_refusals);
 }

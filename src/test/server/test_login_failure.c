@@ -48,6 +48,10 @@ test_causes(void **state)
 		{ERROR_OF("57P03", "Verbindung erfordert ein Zertifikat", "ClientAuthentication"), LOGIN_FAILURE_CERTIFICATE},
 		{AT "FATAL:  57P03: Rolle\nDETAIL:  A witness.\nORT:  check_login, witness.c:1\n", LOGIN_FAILURE_ROLE},
 		{AT "FATAL:  57P03: Datenbank\nORT:  check_database, witness.c:1\n", LOGIN_FAILURE_NO_DATABASE},
+		{AT "FATAL:  57P03: voll\nDETAIL:  " LOGIN_ORIGINAL_CODE "53300.\nORT:  InitProcess, proc.c:1\n",
+		LOGIN_FAILURE_FULL},
+		{AT "FATAL:  57P03: Datenbank\nDETAIL:  " LOGIN_ORIGINAL_CODE "3D000.\nORT:  InitPostgres, postinit.c:1\n",
+		LOGIN_FAILURE_NO_DATABASE},
 
 		{ERROR_OF("25P04", "Zeit ueberschritten", "ProcessInterrupts"), LOGIN_FAILURE_TRANSACTION_TIMEOUT},
 		{ERROR_OF("3D000", "database \"password options\" does not exist", "InitPostgres"),
