@@ -600,8 +600,8 @@ define_failover(void)
 							0, 0, INT_MAX,
 							PGC_SUSET, GUC_UNIT_KB, NULL, NULL, NULL);
 	DefineCustomBoolVariable("pg_leader.stale_reads",
-							 "Sets whether a primary serves reads while it does not hold the lease.",
-							 "This has no effect without pg_leader.failover.",
+							 "Sets whether new, read-only sessions may read on a primary that lacks the lease.",
+							 "A session that has found the server writable never gets a stale answer.",
 							 &guc_stale_reads,
 							 true,
 							 PGC_SIGHUP, 0, NULL, NULL, NULL);

@@ -44,7 +44,7 @@ foreach my $case ([ off => '' ],
 	my $writer = PgLeader::Writer->start($database);
 	my ($one, $other) = standbys();
 
-	# A session that writes would be dismissed if the standby were slow to start.
+	# A session that reads or writes would be dismissed if the standby were slow to start.
 	my $session = $database->open_session($primary);
 	my $pid     = $session->query('SELECT pg_backend_pid()')->[0][0];
 
@@ -60,8 +60,8 @@ END
 	$database->stop('immediate', $other);
 	$database->wait_for(sub { !$database->takes_writes($primary) },
 		'the primary to accept no writes');
-	is($session->query('SELECT count(*) > 0 FROM written')->[0][0],
-		't', 'without a majority, a session that is there reads');
+	ok( $database->open_session($primary)->query('TABLE written'),
+		'without a majority, a new session reads');
 
 	my @newcomers = map {
 		PgLeaderSession->new(

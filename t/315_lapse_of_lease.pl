@@ -1,7 +1,8 @@
 # Open sessions while the primary lacks its lease for a while.
 #
 # If this broke, two seconds without a network would roll back long transactions, or commit
-# only their foreign part; or a primary that may have been replaced would acknowledge a write.
+# only their foreign part; or a primary that may have been replaced would acknowledge a write,
+# or give a stale answer.
 
 use strict;
 use warnings;
@@ -122,10 +123,10 @@ foreach my $quorum (qw(on off))
 	my $batch = $database->open_session($primary,
 		'BEGIN; INSERT INTO debit VALUES (1)');
 	my %waiting = start_across_lapse(
-		'an INSERT with a statement_timeout' => [
-			'lapse',
-			q{SET statement_timeout = '2s'},
-			'INSERT INTO debit VALUES (1)'
+		'a commit with a statement_timeout' => [
+			'BEGIN', 'INSERT INTO debit VALUES (1)',
+			'lapse', q{SET statement_timeout = '2s'},
+			'COMMIT'
 		],
 		'a foreign table' => [
 			'BEGIN',
@@ -133,20 +134,19 @@ foreach my $quorum (qw(on off))
 			'INSERT INTO credit VALUES (1)',
 			'lapse', 'COMMIT'
 		],
-		'an unlogged table' => [ 'lapse', 'INSERT INTO scratch VALUES (1)' ],
-		'a sequence'        => [ 'lapse', q{SELECT FROM nextval('number')} ],
-		'NOTIFY'            => [ 'lapse', 'NOTIFY news' ],
-		'COMMIT PREPARED'   => [ 'lapse', q{COMMIT PREPARED 'early'} ]);
+		'an unlogged table' =>
+		  [ 'BEGIN', 'INSERT INTO scratch VALUES (1)', 'lapse', 'COMMIT' ],
+		'a sequence'      => [ 'lapse', q{SELECT FROM nextval('number')} ],
+		'NOTIFY'          => [ 'BEGIN', 'NOTIFY news', 'lapse', 'COMMIT' ],
+		'COMMIT PREPARED' => [ 'lapse', q{COMMIT PREPARED 'early'} ]);
 
 	ok( wait_for_event($waiting{$_}, 'SyncRep'),
 		"commit_quorum = $quorum: $_ waits for the lease"
 	) foreach sort keys %waiting;
-	ok( $batch->query('TABLE debit; INSERT INTO debit VALUES (1)'),
-		'... and a transaction that is open reads and writes');
 
 	my $newcomer = $database->open_session($primary, 'SELECT');
 	$newcomer->query('INSERT INTO debit VALUES (100)');
-	is($newcomer->sqlstate, '25006', '... but a new session is read-only');
+	is($newcomer->sqlstate, '25006', '... and a new session is read-only');
 
 	my $chained =
 	  $database->open_session($primary, 'BEGIN READ ONLY; COMMIT AND CHAIN');
@@ -156,8 +156,8 @@ foreach my $quorum (qw(on off))
 	regain_lease();
 	is($clients->finish($waiting{$_}), '', "with the lease, $_ succeeds")
 	  foreach sort keys %waiting;
-	ok($batch->query('INSERT INTO debit VALUES (1); COMMIT'),
-		'... as does the open transaction');
+	ok($batch->query('INSERT INTO debit VALUES (1), (1); COMMIT'),
+		'... as does a transaction that was open');
 	ok( $newcomer->query('INSERT INTO debit VALUES (1)'),
 		'... and the first statement of the new session');
 	$_->query('INSERT INTO debit VALUES (100)')
@@ -192,12 +192,17 @@ foreach my $quorum (qw(on off))
 # A lapse that lasts.  transaction_timeout is new in PostgreSQL 17.
 {
 	my %waiting = start_across_lapse(
-		canceled => [ 'lapse', 'INSERT INTO debit VALUES (1)' ],
-		gone     => [ 'lapse', 'INSERT INTO debit VALUES (2)' ],
-		patient  => [
+		canceled =>
+		  [ 'BEGIN', 'INSERT INTO debit VALUES (1)', 'lapse', 'COMMIT' ],
+		gone =>
+		  [ 'BEGIN', 'INSERT INTO debit VALUES (2)', 'lapse', 'COMMIT' ],
+		reader  => [ 'lapse', 'SELECT count(*) FROM debit' ],
+		patient => [
+			'BEGIN',
+			'INSERT INTO debit VALUES (4)',
 			'lapse',
 			q{SELECT FROM pg_settings, set_config(name, '5s', false) WHERE name = 'transaction_timeout'},
-			'INSERT INTO debit VALUES (4)',
+			'COMMIT',
 			'SELECT WHERE false'
 		]);
 
@@ -209,6 +214,10 @@ foreach my $quorum (qw(on off))
 		qr/commit is not confirmed/,
 		'a commit that is canceled in a long lapse is in doubt');
 	$clients->finish($waiting{gone});
+	like(
+		$clients->finish($waiting{reader}),
+		qr/\AFATAL: .*does not hold the lease/,
+		'... a read ends its session, even in a pause');
 	wait_for_end($_) foreach @waiting{qw(canceled gone)};
 	regain_lease();
 	is($clients->finish($waiting{patient}),
@@ -218,13 +227,26 @@ foreach my $quorum (qw(on off))
 }
 
 # These wait only for as long as a lapse counts as brief, even in a pause.
-$database->reload($primary, commit_quorum => 'on', stale_reads => 'off');
+$database->reload($primary, commit_quorum => 'on');
+$database->ask($primary, q{SELECT lo_from_bytea(1, '')});
 my %waiting = start_across_lapse(
-	'a read with stale_reads = off' => [ 'lapse', 'SELECT FROM debit' ],
-	'a new replication slot'        =>
+	'a read'          => [ 'lapse', 'SELECT FROM debit' ],
+	'a prepared read' =>
+	  [ 'PREPARE q AS SELECT FROM debit', 'EXECUTE q', 'lapse', 'EXECUTE q' ],
+	'a write that returns rows' =>
+	  [ 'BEGIN', 'lapse', 'DELETE FROM scratch WHERE n < 0 RETURNING n' ],
+	'COPY' => [ 'lapse', 'COPY (SELECT FROM debit WHERE n < 0) TO STDOUT' ],
+	'a read of a large object' => [ 'lapse', 'SELECT FROM lo_get(1)' ],
+	'a read of the catalogs'   => [ 'lapse', 'SELECT FROM pg_class LIMIT 1' ],
+	'a question about a privilege' =>
+	  [ 'lapse', q{SELECT FROM has_table_privilege('debit', 'SELECT')} ],
+	'a read of the roles'    => [ 'lapse', 'SELECT FROM pg_roles' ],
+	'a new replication slot' =>
 	  [ 'lapse', q{SELECT FROM pg_create_physical_replication_slot('new')} ]);
 ok(wait_for_event($waiting{$_}, 'SyncRep'), "$_ waits for the lease")
   foreach sort keys %waiting;
+is($clients->finish($clients->start('SELECT sum(n) FROM debit')),
+	4, 'a new session, which is read-only, is answered at once');
 regain_lease();
 is($clients->finish($waiting{$_}), '', "with the lease, $_ succeeds")
   foreach sort keys %waiting;

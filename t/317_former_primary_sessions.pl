@@ -135,15 +135,17 @@ sub stop_process
 		'has used a sequence'  => q{SELECT nextval('number')},
 		'has an advisory lock' => 'SELECT pg_try_advisory_lock(1)',
 		'has run VACUUM'       => 'VACUUM untouched',
-		'has only read'        => 'TABLE had');
+		'has only read'        => 'TABLE had',
+		'only monitors' => 'TABLE pg_leader_status; TABLE pg_stat_activity');
 	my %writes = (
+		'a first read'     => 'TABLE had',
 		'an INSERT'        => 'INSERT INTO had VALUES (4)',
 		'a row lock'       => 'SELECT FROM had FOR UPDATE',
 		'an advisory lock' => 'SELECT pg_advisory_lock_shared(2, 2)',
 		'DDL'              => 'CREATE TABLE more ()',
 		'nextval()'        => q{SELECT nextval('number')},
 		'COMMIT PREPARED'  => q{COMMIT PREPARED 'other'});
-	my %pooled = map { $_ => $database->open_session($primary, 'TABLE had') }
+	my %pooled = map { $_ => $database->open_session($primary, 'SELECT') }
 	  keys %writes;
 
 	$_ = $database->open_session($primary, $_) foreach values %idle;
@@ -181,6 +183,8 @@ sub stop_process
 	lose_majority();
 	$database->wait_for_sql($primary,
 		q{SELECT now() > server_state_since + '2 s' FROM pg_leader_status});
+	my $reader     = $database->open_session($primary, 'TABLE had');
+	my $reader_pid = pid_of($reader);
 	$idle{'was refused a write'} =
 	  $database->open_session($primary, 'SELECT');
 	$pids{'was refused a write'} = pid_of($idle{'was refused a write'});
@@ -195,7 +199,7 @@ sub stop_process
 	like($clients->finish($busy{$_}), $dismissed, "... $_ ends")
 	  foreach sort keys %busy;
 	like($clients->finish($consumer), $dismissed, '... a consumer leaves');
-	foreach my $name (grep { $_ ne 'has only read' } sort keys %idle)
+	foreach my $name (grep { $_ ne 'only monitors' } sort keys %idle)
 	{
 		ok( $database->wait_for(
 				sub { !kill 0, $pids{$name} },
@@ -217,9 +221,11 @@ sub stop_process
 		qr/session is read-only/,
 		'... and a consumer that looks for the primary passes it by');
 
-	my $reader = $idle{'has only read'};
-	is($reader->query('SELECT sum(id) FROM had')->[0][0],
-		3, 'a reader is answered, and sees no commit that is in doubt');
+	is(pid_of($idle{'only monitors'}),
+		$pids{'only monitors'}, 'a session that only monitors stays');
+	is($reader->query('SELECT sum(id) FROM had')->[0][0], 3,
+		'a reader that began read-only is answered, and sees no commit that is in doubt'
+	);
 	is( $database->value(
 			$primary, "SELECT pg_leader_commit_outcome($transaction)"),
 		'in progress',
@@ -236,7 +242,7 @@ sub stop_process
 		'committed',
 		'... the commit takes effect');
 	ok($reader->query(q{ROLLBACK PREPARED 'six'}), '... a session can write');
-	is(pid_of($reader), $pids{'has only read'}, '... which has stayed');
+	is(pid_of($reader), $reader_pid, '... which has stayed');
 	is_now($database->starts($primary),
 		$starts, '... and nothing has restarted');
 	$database->wait_until_healthy;

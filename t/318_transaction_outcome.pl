@@ -112,11 +112,9 @@ is($database->value($primary, 'SELECT balance FROM account'),
 $database->ask($primary, "SELECT lo_from_bytea(1, 'x')");
 $database->reload($primary, stale_reads => 'off');
 
-# A session that has written would be ended, with its prepared statement, if the lease were away for long.
-$database->session($primary)->close;
-$database->ask($primary, 'PREPARE balance AS SELECT balance FROM account');
-is($database->value($primary, 'EXECUTE balance'),
+is($database->value($primary, 'SELECT balance FROM account'),
 	800, 'with stale_reads = off, a primary with a lease serves reads');
+$database->session($primary)->close;
 
 my ($standby) = grep { $_ != $primary } $database->running;
 $database->freeze($standby);
@@ -124,6 +122,9 @@ $database->wait_for(
 	sub { $database->value($primary, 'SELECT pg_leader_is_leader()') eq 'f' },
 	'the lease to end');
 
+# The setting is about sessions that begin now.
+$database->session($primary)->close;
+$database->ask($primary, 'PREPARE balance AS SELECT balance FROM account');
 foreach my $sql (
 	'TABLE account',
 	'EXECUTE balance',

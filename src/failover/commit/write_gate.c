@@ -42,6 +42,7 @@
 #include "utils/acl.h"
 #include "utils/fmgroids.h"
 #include "utils/guc.h"
+#include "utils/lsyscache.h"
 
 /*
  * The "reach" of a statement: what its result can reveal to the client.  A statement with a later value has
@@ -50,6 +51,7 @@
 typedef enum Reach
 {
 	REACH_SERVER,				/* the server itself; always answered */
+	REACH_NAMES,				/* the catalogs that need no quorum */
 	REACH_CATALOGS,
 	REACH_COMMAND,				/* anything, by a utility command */
 	REACH_DATA,					/* the data that clients have stored */
@@ -69,8 +71,11 @@ static bool is_starting = false;
 static bool was_turned_away = false;
 static GucSource read_only_source;
 
-/* True if this session has told its client at its start that the server accepts writes. */
-static bool began_writable = false;
+/*
+ * True if the client may take this server for the current primary, because the server has accepted writes at the
+ * session's start, or at one of its statements.  Until then, the client has only been told that it is read-only.
+ */
+static bool expects_primary = false;
 
 /* True if a statement of the current transaction has run while the session was still turned away. */
 static bool began_turned_away = false;
@@ -84,22 +89,45 @@ static bool is_chained = false;
  */
 
 /*
- * Raises an error if this primary lacks the lease, and pg_leader.stale_reads forbids reading in that case.  A
- * session that began while the server had the lease first waits for it, in case the lapse is brief.
+ * Returns whether this is a session of pg_leaderctl or of another node.  These ask about this very server, also when it
+ * has been replaced.
+ */
+static bool
+is_own_client(void)
+{
+	return strcmp(application_name, "pg_leaderctl") == 0 || strcmp(client_port_user(), NODE_ROLE) == 0;
+}
+
+/*
+ * Keeps a statement from missing what a later primary has committed.  There is none while this one holds the lease,
+ * and it is enough that it does so at some moment after the client has sent the statement.
+ *
+ * A session that expects the primary waits for the lease, and is ended if that stays away, so that its client looks
+ * for another server.  Any other session reads as on a standby, unless pg_leader.stale_reads is off.
  */
 static void
-refuse_stale_read(void)
+refuse_stale_read(Reach reach)
 {
-	if (guc_stale_reads)
+	bool		must_be_current = expects_primary && (reach >= REACH_DATA || !is_own_client());
+
+	if (must_be_current)
+		dismissal_enlist();
+	else if (guc_stale_reads || reach < REACH_DATA)
 		return;
-	if (!was_turned_away)
-		commits_await_brief_lapse();
-	if (lease_cell_valid_term(&shared_state->lease, NULL) == 0)
+	if (lease_cell_valid_term(&shared_state->lease, NULL) != 0)
+		return;
+	if (!must_be_current)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("cannot read data because this server does not hold the lease"),
 				 errdetail("Another node may have become the primary, and pg_leader.stale_reads is off."),
 				 errhint("Connect to the primary and retry the transaction.")));
+	while (lease_cell_valid_term(&shared_state->lease, NULL) == 0)
+	{
+		if (!dismissal_lapse_is_brief())
+			dismissal_end_session();
+		commits_await_brief_lapse();
+	}
 }
 
 /*
@@ -113,7 +141,7 @@ refuse_new_transaction(Reach reach)
 	if (GetCurrentTransactionStartTimestamp() < lifecycle_read().since)
 		return;
 	process_flags_set_read_only(true);
-	if (reach > REACH_SERVER && !was_turned_away && MyBackendType == B_BACKEND)
+	if (reach > REACH_NAMES && !was_turned_away && MyBackendType == B_BACKEND)
 		ereport(FATAL,
 				(errcode(ERRCODE_ADMIN_SHUTDOWN),
 				 errmsg("terminating connection due to a switchover"),
@@ -153,6 +181,7 @@ end_turning_away(bool has_snapshot)
 		return;
 	}
 	was_turned_away = false;
+	expects_primary = true;
 	SetConfigOption("default_transaction_read_only", "off", PGC_USERSET, read_only_source);
 	if (!began_turned_away &&
 		!(has_snapshot && strcmp(GetConfigOption("transaction_isolation", false, false), "serializable") == 0))
@@ -203,7 +232,7 @@ await_safe_data(Reach reach, bool writes)
 					 errhint("Read from a standby.  " STRANDED_HINT)));
 		certainty_await_outcomes();
 	}
-	else if (reach == REACH_DATA && began_writable && certainty_is_stranded())
+	else if (reach == REACH_DATA && expects_primary && certainty_is_stranded())
 		ereport(FATAL,
 				(errcode(ERRCODE_ADMIN_SHUTDOWN),
 				 errmsg("terminating connection because too few standbys follow this server"),
@@ -223,8 +252,10 @@ pass_gate(Reach reach, bool writes)
 		return;
 	if (lifecycle_has(GATE_ENDING))
 		refuse_new_transaction(reach);
-	if (reach >= REACH_DATA)
-		refuse_stale_read();
+	if (!expects_primary)
+		expects_primary = lifecycle_write_status() == WRITES_TAKEN;
+	if (reach >= REACH_NAMES)
+		refuse_stale_read(reach);
 	if (reach >= REACH_CATALOGS)
 		await_safe_data(reach, writes);
 	if (was_turned_away)
@@ -244,7 +275,7 @@ observe_write(void)
 		commits_observe_write();
 }
 
-/* Returns what reading a table can reveal: only facts about the server, the catalogs, or users' data. */
+/* Returns what reading a table can reveal: the catalogs, or users' data. */
 static Reach
 reach_of_relation(Oid relation)
 {
@@ -261,7 +292,7 @@ reach_of_relation(Oid relation)
 		case ExtensionRelationId:
 		case NamespaceRelationId:
 		case TableSpaceRelationId:
-			return REACH_SERVER;
+			return REACH_NAMES;
 		default:
 			return relation < FirstNormalObjectId ? REACH_CATALOGS : REACH_DATA;
 	}
@@ -269,12 +300,14 @@ reach_of_relation(Oid relation)
 
 /*
  * Returns the most that reading any of a plan's tables can reveal: facts about the server, the catalogs, or
- * users' data.
+ * users' data.  A view such as pg_stat_activity joins the rows of a function with the names of roles and databases,
+ * and counts as a question about the server.
  */
 static Reach
 reach_of_plan(const PlannedStmt *statement)
 {
 	Reach		reach = REACH_SERVER;
+	bool		scans_function = false;
 	ListCell   *cell;
 
 	foreach(cell, statement->rtable)
@@ -283,8 +316,9 @@ reach_of_plan(const PlannedStmt *statement)
 
 		if (entry->rtekind == RTE_RELATION && entry->relkind != RELKIND_VIEW)
 			reach = Max(reach, reach_of_relation(entry->relid));
+		scans_function |= entry->rtekind == RTE_FUNCTION;
 	}
-	return reach;
+	return reach == REACH_NAMES && scans_function ? REACH_SERVER : reach;
 }
 
 /* Returns whether a plan writes or locks rows. */
@@ -312,7 +346,29 @@ reach_of_utility(const Node *statement)
 }
 
 /*
- * Runs before a built-in function is executed, for what no plan shows.  One that reads data or tells the outcome of
+ * Returns whether a function may tell of stored objects without a query, as has_table_privilege() does.  Of users'
+ * functions nothing is known, and their very bodies may have been replaced.
+ */
+static bool
+tells_of_objects(Oid function)
+{
+	static const char *const prefixes[] = {"has_", "pg_has_role", "to_reg", "pg_sequence_last_value", "loread"};
+	const char *name = get_func_name(function);
+
+	if (name == NULL)
+		return false;
+	if (function >= FirstNormalObjectId)
+		return strncmp(name, "pg_leader_", strlen("pg_leader_")) != 0;
+	for (int i = 0; i < lengthof(prefixes); i++)
+	{
+		if (strncmp(name, prefixes[i], strlen(prefixes[i])) == 0)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Runs before a function is executed, for what no plan shows.  One that reads data or tells the outcome of
  * commits is checked like a query, so that it reveals no commit that a failover could lose.
  */
 static void
@@ -388,6 +444,8 @@ check_function(Oid function)
 			dismissal_check_write();
 			break;
 		default:
+			if (expects_primary && lease_cell_valid_term(&shared_state->lease, NULL) == 0 && tells_of_objects(function))
+				refuse_stale_read(REACH_NAMES);
 			break;
 	}
 }
@@ -569,12 +627,12 @@ finish_startup(XactEvent event, void *arg)
 	if (!is_starting || event != XACT_EVENT_PRE_COMMIT)
 		return;
 	is_starting = false;
-	if (DefaultXactReadOnly || RecoveryInProgress())
+	if (RecoveryInProgress())
 		return;
-	was_turned_away = turns_sessions_away();
-	began_writable = !was_turned_away;
-	if (began_writable)
+	expects_primary = !turns_sessions_away();
+	if (expects_primary || DefaultXactReadOnly)
 		return;
+	was_turned_away = true;
 
 	/*
 	 * Try changing only the default first.  An override would hide later

@@ -6,8 +6,8 @@
  * On a standby PostgreSQL itself refuses writes.  A primary that has no lease makes new sessions read-only, and so
  * reports itself as read-only to clients that look for a server which accepts writes
  * (target_session_attrs=read-write).  Sessions that are open go on, since the lease may return in a moment, but
- * their commits wait for it (commits.c).  With pg_leader.stale_reads off, their reads wait as well.  If the lease
- * stays away, the server ends the sessions that write; see dismissal.c.
+ * their reads and writes wait for it, as do their commits (commits.c).  If the lease stays away, the server ends
+ * them; see dismissal.c.  A session that has only been told that the server is read-only goes on reading.
  *
  *-------------------------------------------------------------------------
  */

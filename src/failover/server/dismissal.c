@@ -12,7 +12,7 @@
  * lease for longer than a brief failure of the network would explain; see dismissal_is_due().  Only sessions
  * are ended then.  The node stays the leader of its term, and goes on if the lease returns.  The sessions
  * that are ended are those that were enlisted as needing the primary, and those that are stuck.  Other sessions
- * only read, and may stay.
+ * only ask about the server, or know that it is read-only, and may stay.
  *
  * A session is dismissed in two steps:
  *
@@ -260,15 +260,21 @@ dismissal_enlist(void)
 }
 
 void
+dismissal_end_session(void)
+{
+	ereport(FATAL,
+			(errcode(ERRCODE_ADMIN_SHUTDOWN),
+			 errmsg(DISMISSAL_MESSAGE),
+			 errdetail(DISMISSAL_DETAIL),
+			 errhint(DISMISSAL_HINT)));
+}
+
+void
 dismissal_check_write(void)
 {
 	dismissal_enlist();
 	if (own != NULL && dismissal_is_due())
-		ereport(FATAL,
-				(errcode(ERRCODE_ADMIN_SHUTDOWN),
-				 errmsg(DISMISSAL_MESSAGE),
-				 errdetail(DISMISSAL_DETAIL),
-				 errhint(DISMISSAL_HINT)));
+		dismissal_end_session();
 }
 
 /*

@@ -45,10 +45,13 @@ extern void dismissal_forget(void);
 extern int	dismissal_count_other_clients(void);
 
 /*
- * Enlists this session as one that needs the current primary, for instance because it writes.  That lasts
- * until the session ends.  An enlisted session is disconnected as soon as dismissal is due.
+ * Enlists this session as one that needs the current primary, because it writes, or expects current data.  That
+ * lasts until the session ends.  An enlisted session is disconnected as soon as dismissal is due.
  */
 extern void dismissal_enlist(void);
+
+/* Ends this session with FATAL, and tells its client to look for the primary. */
+extern void dismissal_end_session(void);
 
 /* Enlists this session before a statement that writes, and ends it with FATAL if dismissal is already due. */
 extern void dismissal_check_write(void);
