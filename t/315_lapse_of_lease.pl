@@ -40,6 +40,7 @@ CREATE USER MAPPING FOR CURRENT_USER SERVER outside;
 CREATE FOREIGN TABLE credit (n int) SERVER outside;
 CREATE TABLE debit (n int);
 CREATE UNLOGGED TABLE scratch (n int);
+CREATE VIEW flag AS SELECT true AS is_on;
 CREATE SEQUENCE number;
 SELECT nextval('number');
 END
@@ -240,6 +241,7 @@ my %waiting = start_across_lapse(
 	'a read of the catalogs'   => [ 'lapse', 'SELECT FROM pg_class LIMIT 1' ],
 	'a question about a privilege' =>
 	  [ 'lapse', q{SELECT FROM has_table_privilege('debit', 'SELECT')} ],
+	'a view without tables'  => [ 'lapse', 'SELECT FROM flag' ],
 	'a read of the roles'    => [ 'lapse', 'SELECT FROM pg_roles' ],
 	'a new replication slot' =>
 	  [ 'lapse', q{SELECT FROM pg_create_physical_replication_slot('new')} ]);

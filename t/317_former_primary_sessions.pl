@@ -136,7 +136,9 @@ sub stop_process
 		'has an advisory lock' => 'SELECT pg_try_advisory_lock(1)',
 		'has run VACUUM'       => 'VACUUM untouched',
 		'has only read'        => 'TABLE had',
-		'only monitors' => 'TABLE pg_leader_status; TABLE pg_stat_activity');
+		'only monitors'        =>
+		  'TABLE pg_leader_status; TABLE pg_stat_activity; TABLE pg_stat_database'
+	);
 	my %writes = (
 		'a first read'     => 'TABLE had',
 		'an INSERT'        => 'INSERT INTO had VALUES (4)',

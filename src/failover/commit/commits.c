@@ -64,6 +64,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "access/parallel.h"
 #include "access/xact.h"
 #include "access/xlog.h"
 #include "failover/commit/abandoned.h"
@@ -287,7 +288,7 @@ static void
 await_wal_of_others(void)
 {
 	ConditionVariable *event = &shared_state->failover.committed_changed;
-	XLogRecPtr	end = unconfirmed_end();
+	XLogRecPtr	end = means_to_write ? unconfirmed_end() : InvalidXLogRecPtr;
 
 	/* If there are unconfirmed commits, that position covers all WAL. */
 	if (XLogRecPtrIsInvalid(end))
@@ -615,7 +616,7 @@ before_commit(bool prepares)
 	certainty_end_reading();
 
 	/* The statements of a background worker are not observed. */
-	if (!means_to_write && (MyBackendType != B_BG_WORKER || RecoveryInProgress()))
+	if (!means_to_write && (MyBackendType != B_BG_WORKER || IsParallelWorker() || RecoveryInProgress()))
 		return;
 	if (!unconfirmed_is_wanted())
 		await_wal_of_others();

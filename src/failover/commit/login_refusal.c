@@ -21,13 +21,12 @@ static FinalRefusals (*final_refusals) (void);
 
 static bool is_authenticated = false;
 
-/* Runs after the authentication, before the client is told of it. */
+/* Runs after the authentication, before the client is told of it.  A primary can lose its lease during the login. */
 static void
 hold_login(void)
 {
 	is_authenticated = true;
-	if (final_refusals() != FINAL_ALL)
-		client_output_hold_login();
+	client_output_hold_login();
 }
 
 /* Returns whether a refusal keeps that code. */
@@ -41,6 +40,8 @@ is_final(int code)
 		case FINAL_SHARED:
 			return ERRCODE_TO_CATEGORY(code) == ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION ||
 				code == ERRCODE_UNDEFINED_DATABASE;
+		case FINAL_RULES:
+			return code == ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION && !is_authenticated;
 		case FINAL_NONE:
 			break;
 	}

@@ -14,11 +14,15 @@
 #ifndef PG_LEADER_LOGIN_REFUSAL_H
 #define PG_LEADER_LOGIN_REFUSAL_H
 
-/* Which refusals of a login keep their codes, and so end the client's search. */
+/*
+ * Which refusals of a login keep their codes, and so end the client's search.  After that of a rule, libpq may try the
+ * same server with or without encryption, which it would skip for the next host.
+ */
 typedef enum FinalRefusals
 {
 	FINAL_ALL,
-	FINAL_SHARED,				/* those of a role, a password or a database */
+	FINAL_SHARED,				/* of a rule, role, password or database */
+	FINAL_RULES,				/* of a rule in pg_hba.conf */
 	FINAL_NONE
 } FinalRefusals;
 

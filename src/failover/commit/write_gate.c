@@ -88,6 +88,12 @@ static bool is_chained = false;
  * ----------
  */
 
+static bool
+has_prefix(const char *name, const char *prefix)
+{
+	return strncmp(name, prefix, strlen(prefix)) == 0;
+}
+
 /*
  * Returns whether this is a session of pg_leaderctl or of another node.  These ask about this very server, also when it
  * has been replaced.
@@ -95,7 +101,10 @@ static bool is_chained = false;
 static bool
 is_own_client(void)
 {
-	return strcmp(application_name, "pg_leaderctl") == 0 || strcmp(client_port_user(), NODE_ROLE) == 0;
+	const char *version = GetConfigOption(CLIENT_VERSION_SETTING, true, false);
+
+	return has_prefix(application_name, "pg_leader") || strcmp(client_port_user(), NODE_ROLE) == 0 ||
+		(version != NULL && version[0] != '\0');
 }
 
 /*
@@ -298,16 +307,21 @@ reach_of_relation(Oid relation)
 	}
 }
 
-/*
- * Returns the most that reading any of a plan's tables can reveal: facts about the server, the catalogs, or
- * users' data.  A view such as pg_stat_activity joins the rows of a function with the names of roles and databases,
- * and counts as a question about the server.
- */
+/* Returns whether a view is about the server, although it may show the names of roles and databases. */
+static bool
+is_monitoring_view(Oid view)
+{
+	const char *name = get_rel_name(view);
+
+	return name != NULL &&
+		(has_prefix(name, "pg_leader_") || has_prefix(name, "pg_stat_") || has_prefix(name, "pg_replication_"));
+}
+
+/* Returns the most that a plan's tables and views can reveal: facts about the server, the catalogs, or users' data. */
 static Reach
 reach_of_plan(const PlannedStmt *statement)
 {
 	Reach		reach = REACH_SERVER;
-	bool		scans_function = false;
 	ListCell   *cell;
 
 	foreach(cell, statement->rtable)
@@ -316,9 +330,21 @@ reach_of_plan(const PlannedStmt *statement)
 
 		if (entry->rtekind == RTE_RELATION && entry->relkind != RELKIND_VIEW)
 			reach = Max(reach, reach_of_relation(entry->relid));
-		scans_function |= entry->rtekind == RTE_FUNCTION;
 	}
-	return reach == REACH_NAMES && scans_function ? REACH_SERVER : reach;
+	if (reach > REACH_NAMES)
+		return reach;
+
+	/* A user's view may have its values in its definition. */
+	foreach(cell, statement->rtable)
+	{
+		const RangeTblEntry *entry = lfirst_node(RangeTblEntry, cell);
+
+		if (entry->relkind == RELKIND_VIEW && is_monitoring_view(entry->relid))
+			return REACH_SERVER;
+		if (entry->relkind == RELKIND_VIEW && entry->relid >= FirstNormalObjectId)
+			reach = REACH_NAMES;
+	}
+	return reach;
 }
 
 /* Returns whether a plan writes or locks rows. */
@@ -358,10 +384,10 @@ tells_of_objects(Oid function)
 	if (name == NULL)
 		return false;
 	if (function >= FirstNormalObjectId)
-		return strncmp(name, "pg_leader_", strlen("pg_leader_")) != 0;
+		return !has_prefix(name, "pg_leader_");
 	for (int i = 0; i < lengthof(prefixes); i++)
 	{
-		if (strncmp(name, prefixes[i], strlen(prefixes[i])) == 0)
+		if (has_prefix(name, prefixes[i]))
 			return true;
 	}
 	return false;
@@ -661,23 +687,21 @@ skip_login_triggers(void)
 }
 
 /*
- * Returns which refusals of this client's login the primary would make too.  A standby that has a leader has the same
- * roles and databases, and a wrong password should not be tried at each host.  pg_leader's own clients and pg_isready
- * want this very server, so they are not sent on.
+ * Returns which refusals of this client's login the primary would make too.  A standby that streams has the same roles
+ * and databases, and a wrong password should not be tried at each host.  pg_leader's own clients and pg_isready want
+ * this very server, so they are not sent on.
  */
 static FinalRefusals
 final_refusals(void)
 {
-	const volatile RaftView *view = &shared_state->published.raft;
+	const volatile Lifecycle *life = &shared_state->lifecycle;
 	const char *application = client_port_application_name();
-	int32		leader_id = view->leader_id;
 
 	if (!turns_sessions_away() || strcmp(client_port_user(), NODE_ROLE) == 0)
 		return FINAL_ALL;
-	if (application != NULL &&
-		(strncmp(application, "pg_leader", strlen("pg_leader")) == 0 || strcmp(application, "pg_isready") == 0))
+	if (application != NULL && (has_prefix(application, "pg_leader") || strcmp(application, "pg_isready") == 0))
 		return FINAL_ALL;
-	return RecoveryInProgress() && leader_id != RAFT_NO_NODE && leader_id != guc_node_id ? FINAL_SHARED : FINAL_NONE;
+	return life->state == SERVER_STREAMING ? FINAL_SHARED : FINAL_RULES;
 }
 
 /* Sets up a new backend or walsender.  Runs after authentication, before anything has been sent to the client. */

@@ -120,6 +120,22 @@ test_drawn_number_waits_for_its_record(void **state)
 	assert_false(empty_write_waits());
 }
 
+/* No statement tells that a worker has drawn a number, but it does not wait for more than that. */
+static void
+test_worker_waits_only_for_its_numbers(void **state)
+{
+	commit_unconfirmed();
+	MyBackendType = B_BG_WORKER;
+	confirmed = WRITTEN;
+	commit(NULL);
+
+	sequence_record = COMMITTED;
+	is_awaiting_lease = true;
+	meanwhile = confirm_late;
+	commit(NULL);
+	assert_int_equal(confirmed, COMMITTED);
+}
+
 static void
 cancel_in_vain(void)
 {
@@ -240,6 +256,7 @@ main(void)
 		TEST(test_outcome_waits_for_a_quorum),
 		TEST(test_empty_write_waits_without_the_permission),
 		TEST(test_drawn_number_waits_for_its_record),
+		TEST(test_worker_waits_only_for_its_numbers),
 		TEST(test_canceled_empty_write_is_not_answered),
 		TEST(test_report_passes_without_such_commits),
 		TEST(test_report_is_held_back),
