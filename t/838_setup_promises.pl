@@ -1,7 +1,8 @@
 # "pg_leaderctl setup" weakens nothing that a database in use has promised.
 #
 # If this broke, a primary with a synchronous standby would acknowledge commits that only it has, or
-# readers would miss commits that use remote_apply.
+# readers would miss commits that use remote_apply.  It could also be restarted for a cluster that no
+# other host can join.
 
 use strict;
 use warnings;
@@ -63,6 +64,47 @@ like(
 	qr/^1 .*could miss commits that use remote_apply/s,
 	'setup refuses if a role can read its writes on a certain standby');
 $site->run([0], q{psql -c 'ALTER ROLE app RESET synchronous_commit'});
+
+# --- A host that could not clone.  The three paths do not fit into one datagram.
+
+my $tablespace;
+foreach my $name (map { $_ x 80 } qw(r s t))
+{
+	$tablespace = "\$HOME/$name";
+	$site->run(\@all, "mkdir $tablespace");
+	$site->run([0],
+		qq{psql -c "CREATE TABLESPACE $name LOCATION '$tablespace'"});
+	$site->run([0],
+		"psql -c 'CREATE TABLE $name TABLESPACE $name AS SELECT 1'");
+}
+$site->run([2], "touch $tablespace/obstacle");
+my ($of_creator, undef, $of_clone) = attempt(\@all, "$setup --dry-run");
+like(
+	$of_clone,
+	qr/^1 .*tablespace directory "\S+t{80}" is not empty/s,
+	'a dry run names the tablespace for which a host has no place');
+like(
+	$of_creator,
+	qr/db2:5432 could not clone.*would fail/s,
+	'... and the creator names that host');
+$site->run([2], "rm $tablespace/obstacle");
+
+system_or_bail(qw(mount -t tmpfs -o size=4k none /mnt));
+($of_creator, my $of_standby, $of_clone) =
+  outcomes(map({ $site->start($_, $setup) } 0, 1),
+	$site->start(2, "$setup --tablespace-mapping=$tablespace=/mnt/far"));
+like(
+	$of_clone,
+	qr/^1 .*no room for a clone.*\/mnt/s,
+	'a host finds that it lacks the room');
+like(
+	$of_creator,
+	qr/^1 .*db2:5432 could not clone/s,
+	'... so the creator gives up');
+like(
+	$of_standby,
+	qr/^1 .*could not create the cluster/s,
+	'... and so does the third host');
 is(footprint(), $before, 'nothing was restarted or agreed');
 
 # --- The creation is interrupted twice, and the other hosts do not join

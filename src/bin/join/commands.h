@@ -38,4 +38,7 @@ extern void ctl_commands_join_without_start(const Ctl *ctl, CtlJoinFile *file, v
 /* The variant for "setup", which has called ctl_setup_begin(), and supplies the secrets. */
 extern void ctl_commands_join_with(CtlSetup *setup, CtlJoinFile *file);
 
+/* Fails if the local server is one of Debian's clusters, and is not of the primary's major version. */
+extern void ctl_join_check_version(const CtlLocal *local, int version);
+
 #endif							/* CTL_JOIN_COMMANDS_H */

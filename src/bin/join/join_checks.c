@@ -10,6 +10,7 @@
 #include "postgres_fe.h"
 
 #include "bin/cluster/verdict.h"
+#include "bin/join/commands.h"
 #include "bin/join/join.h"
 #include "bin/join/lost_node.h"
 #include "bin/lib/address.h"
@@ -224,15 +225,21 @@ ctl_join_check_former_slot(const Join *join, const char *name)
 }
 
 void
+ctl_join_check_version(const CtlLocal *local, int version)
+{
+	if (local->cluster && local->version != version)
+		ctl_fail(psprintf("cluster %s is of another major version than the primary, which runs PostgreSQL %d",
+						  local->cluster, version), NULL,
+				 ctl_hint_with(HINT_INSTALL_PRIMARY_VERSION, psprintf("%d", version)));
+}
+
+void
 ctl_join_check_data(Join *join, bool is_member)
 {
 	CtlLocal   *local = join->setup->local;
 	int			version = PQserverVersion(join->primary->connection) / 10000;
 
-	if (local->cluster && local->version != version)
-		ctl_fail(psprintf("cluster %s is of another major version than the primary, which runs PostgreSQL %d",
-						  local->cluster, version), NULL,
-				 ctl_hint_with(HINT_INSTALL_PRIMARY_VERSION, psprintf("%d", version)));
+	ctl_join_check_version(local, version);
 	if (ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")))
 		ctl_installation_find(local, local->version);
 	join->data = ctl_found_data(join->setup, join->primary, is_member);

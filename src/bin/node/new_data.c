@@ -373,7 +373,7 @@ vacate_former_place(const CtlNewData *data, const char *link, const char *given)
  * the primary's directory are not created, since their volume may just not be mounted.
  */
 static void
-place_wal(CtlNewData *data, const char *given, const CtlPrimary *primary)
+place_wal(CtlNewData *data, const char *given, const char *of_primary)
 {
 	const char *place = vacate_former_place(data, "pg_wal", given);
 	const char *obstacle = NULL;
@@ -385,7 +385,7 @@ place_wal(CtlNewData *data, const char *given, const CtlPrimary *primary)
 	}
 	else if (!place)
 	{
-		place = ctl_primary_get(primary, "path", "pg_wal");
+		place = of_primary;
 		if (place)
 			obstacle = ctl_file_is_in_reach(ctl_path_parent(place)) ? find_obstacle(data, place) : "does not exist";
 	}
@@ -442,30 +442,41 @@ check_room(CtlNewData *data, const CtlPrimary *primary)
 	data->must_check_room = false;
 }
 
+void
+ctl_new_data_place_clone(CtlNewData *data, const CtlLocalOptions *options, const CtlCloneSource *source)
+{
+	const CtlTablespacePlace *tablespaces = source->places.tablespaces;
+	int			count = source->places.tablespace_count;
+	const char **given = pg_malloc0(count * sizeof(char *));
+
+	for (const SimpleStringListCell *cell = options->tablespace_mappings.head; cell; cell = cell->next)
+	{
+		int			i = 0;
+
+		while (i < count && strcmp(ctl_path("/", tablespaces[i].directory), mapping_part(cell->val, false)) != 0)
+			i++;
+		if (i == count)
+			pg_fatal("server %s has no tablespace in \"%s\"", source->name, mapping_part(cell->val, false));
+		given[i] = mapping_part(cell->val, true);
+	}
+	place_wal(data, options->wal_directory, source->places.wal);
+	for (int i = 0; i < count; i++)
+		place_tablespace(data, tablespaces[i].oid, tablespaces[i].directory, given[i]);
+}
+
 const char *
 ctl_new_data_plan_clone(CtlNewData *data, const CtlLocalOptions *options, const CtlPrimary *primary)
 {
 	const PGresult *rows = ctl_sql(primary->connection, CTL_SQL(outer_tablespaces), NULL);
-	const char **given = pg_malloc0(PQntuples(rows) * sizeof(char *));
+	CtlCloneSource source = {.name = primary->name,.places.wal = ctl_primary_get(primary, "path", "pg_wal")};
 	size_t		length = 0;
 	const char *control = ctl_primary_read(primary, CTL_CONTROL_FILE, &length);
 
 	if (length < CTL_CONTROL_SIZE)
 		pg_fatal("could not read the control file of server %s", primary->name);
-	for (const SimpleStringListCell *cell = options->tablespace_mappings.head; cell; cell = cell->next)
-	{
-		int			row = 0;
-
-		while (row < PQntuples(rows) &&
-			   strcmp(ctl_path("/", ctl_sql_value(rows, row, "path")), mapping_part(cell->val, false)) != 0)
-			row++;
-		if (row == PQntuples(rows))
-			pg_fatal("server %s has no tablespace in \"%s\"", primary->name, mapping_part(cell->val, false));
-		given[row] = mapping_part(cell->val, true);
-	}
-	place_wal(data, options->wal_directory, primary);
 	for (int row = 0; row < PQntuples(rows); row++)
-		place_tablespace(data, ctl_sql_value(rows, row, "oid"), ctl_sql_value(rows, row, "path"), given[row]);
+		ctl_room_add_tablespace(&source.places, ctl_sql_value(rows, row, "oid"), ctl_sql_value(rows, row, "path"));
+	ctl_new_data_place_clone(data, options, &source);
 
 	/*
 	 * If an interrupted run has left a part of its clone, the free space can

@@ -42,6 +42,13 @@ typedef struct CtlNewData
 								 * as in a container */
 } CtlNewData;
 
+/* The server that is to be cloned. */
+typedef struct CtlCloneSource
+{
+	const char *name;
+	CtlClonePlaces places;
+} CtlCloneSource;
+
 /* Returns whether the data directory is empty, apart from what an interrupted run may have left. */
 extern bool ctl_new_data_has_room(const CtlLocal *local);
 
@@ -63,6 +70,9 @@ extern const char *ctl_new_data_plan_initdb(const CtlNewData *data);
  * them, or else as on the primary.  Fails if they have no room.  Returns the future pg_control.
  */
 extern const char *ctl_new_data_plan_clone(CtlNewData *data, const CtlLocalOptions *options, const CtlPrimary *primary);
+
+/* Only chooses those directories, or fails, and needs no connection for that. */
+extern void ctl_new_data_place_clone(CtlNewData *data, const CtlLocalOptions *options, const CtlCloneSource *source);
 
 /*
  * For a run that makes no clone: fails unless WAL and tablespaces are where --waldir and --tablespace-mapping

@@ -11,7 +11,6 @@
 #include "bin/lib/steps.h"
 #include "bin/node/room_check.h"
 #include "bin/output/hint.h"
-#include "common/clone_room.h"
 #include "common/logging.h"
 
 #define INSUFFICIENT_PRIVILEGE	"42501"
@@ -33,15 +32,13 @@ report_unmeasured(PGconn *source)
  * With very many files the query may take longer than this program waits for an answer, so the server is told to
  * cancel it before that.
  */
-void
-ctl_room_measure(PGconn *source, CloneRequest *request)
+CloneSizes
+ctl_room_ask_sizes(PGconn *source)
 {
 	int64		limit_ms = Min(ctl_answer_limit_us(source) / 1000 * 3 / 4, PG_INT32_MAX);
 	PGresult   *rows;
 	CloneSizes	sizes;
 
-	if (!request->checks_room)
-		return;
 	PQclear(ctl_sql_command(source, ctl_statement_fill(CTL_SQL(set_time_limit), psprintf("%d", (int) limit_ms), NULL)));
 	ctl_answer_expect_work(true);
 	rows = ctl_sql_try(source, CTL_SQL(clone_sizes), NULL);
@@ -51,6 +48,17 @@ ctl_room_measure(PGconn *source, CloneRequest *request)
 	PQclear(ctl_sql_command(source, CTL_SQL(reset_time_limit)));
 	sizes = clone_room_read_sizes(rows);
 	PQclear(rows);
+	return sizes;
+}
+
+void
+ctl_room_measure(PGconn *source, CloneRequest *request)
+{
+	CloneSizes	sizes;
+
+	if (!request->checks_room)
+		return;
+	sizes = ctl_room_ask_sizes(source);
 	clone_room_assess(request, &sizes);
 }
 
@@ -73,6 +81,14 @@ ctl_room_add_tablespace(CtlClonePlaces *places, const char *oid, const char *dir
 void
 ctl_room_check(PGconn *source, const CtlLocal *local, const CtlClonePlaces *places)
 {
+	const CloneSizes sizes = ctl_room_ask_sizes(source);
+
+	ctl_room_check_sizes(&sizes, local, places);
+}
+
+void
+ctl_room_check_sizes(const CloneSizes *sizes, const CtlLocal *local, const CtlClonePlaces *places)
+{
 	CloneRequest request = {
 		.data.place.directory = local->data_directory,
 		.wal.place.directory = places->wal ? places->wal : local->data_directory,
@@ -83,7 +99,7 @@ ctl_room_check(PGconn *source, const CtlLocal *local, const CtlClonePlaces *plac
 	for (int i = 0; i < places->tablespace_count; i++)
 		clone_command_add_tablespace(&request, atooid(places->tablespaces[i].oid), NULL,
 									 places->tablespaces[i].directory, NULL);
-	ctl_room_measure(source, &request);
+	clone_room_assess(&request, sizes);
 	if (clone_command_lacks_room(&request, &shortage))
 		ctl_room_refuse(&shortage);
 }

@@ -11,17 +11,17 @@
 #define CTL_ROOM_CHECK_H
 
 #include "bin/server/local.h"
-#include "common/clone_command.h"
+#include "common/clone_room.h"
 #include "libpq-fe.h"
 
-/* The directory that a clone fills with a tablespace. */
+/* The directory of a tablespace. */
 typedef struct CtlTablespacePlace
 {
 	const char *oid;
 	const char *directory;
 } CtlTablespacePlace;
 
-/* Where a clone puts what is not in its data directory. */
+/* Where a server or its clone has what is not in its data directory. */
 typedef struct CtlClonePlaces
 {
 	const char *wal;			/* NULL: in the data directory */
@@ -36,6 +36,10 @@ extern void ctl_room_add_tablespace(CtlClonePlaces *places, const char *oid, con
  * be told.  A tablespace that "places" lacks is not counted.
  */
 extern void ctl_room_check(PGconn *source, const CtlLocal *local, const CtlClonePlaces *places);
+
+/* These are the two halves of that, for a host that cannot log in at the source. */
+extern CloneSizes ctl_room_ask_sizes(PGconn *source);
+extern void ctl_room_check_sizes(const CloneSizes *sizes, const CtlLocal *local, const CtlClonePlaces *places);
 
 /*
  * Measures the places of a request for a clone of that server, if the request asks for a check of the room.  Warns

@@ -13,6 +13,14 @@
 
 #define HOST_MAX_BYTES		253
 
+/* Whether a host could clone the database that is in use; see setup/fitness.h. */
+typedef enum RunFitness
+{
+	FITNESS_UNKNOWN,
+	FITNESS_SHOWN,
+	FITNESS_LACKING
+} RunFitness;
+
 /* One entry of the list of nodes. */
 typedef struct RunNode
 {
@@ -28,7 +36,20 @@ typedef struct RunNode
 	char	   *role;
 	char	   *token;			/* a random text that the node renews at each
 								 * start */
+	RunFitness	fitness;		/* what it has told with that token */
 } RunNode;
+
+/* What a clone of the database in use needs, as that host sends it, or as far as another has received it. */
+typedef struct RunNeeds
+{
+	const char *id;				/* random; NULL if there are none yet */
+	const char *text;
+
+	/* These are used only by the receiver. */
+	const RunNode *sender;
+	bool		is_asked;		/* the text is complete, and an answer is due */
+	bool		is_met;
+} RunNeeds;
 
 /* One run of either command. */
 typedef struct Run
@@ -39,6 +60,7 @@ typedef struct Run
 	bool		is_member;		/* for "setup": the node can be started */
 	CtlLocalOptions options;
 	CtlLocal   *local;
+	CtlSetup   *setup;			/* for "setup" */
 	CtlJoinFile *file;
 	RunNode    *nodes;
 	int			count;
@@ -65,6 +87,8 @@ typedef struct Run
 								 * socket */
 	const char *failed_creator; /* a host that has reported that it could not
 								 * create the cluster, or NULL */
+	RunNeeds	needs;			/* those of this host's database */
+	RunNeeds	heard;			/* those of another's */
 } Run;
 
 /*

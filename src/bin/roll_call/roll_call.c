@@ -13,6 +13,11 @@
  * A plain standby adds STANDBY_SIGN and its system identifier to the word of
  * its answer.  A version that knows nothing of standbys takes that for no answer.
  *
+ * The needs of a database (setup/fitness.h) are sent in pieces, each as
+ * "OFFSET/LENGTH/PIECE" with the length of the whole.  These and their answer
+ * have the ID of the needs in place of a round, and the token of the host that
+ * is to meet them.
+ *
  *-------------------------------------------------------------------------
  */
 #include "postgres_fe.h"
@@ -37,15 +42,21 @@
 #define MAGIC			"pg_leaderctl-run-1"
 #define QUESTION		"ask"
 #define FAILURE			"failed"
+#define NEEDS			"needs"
+#define FIT				"fit"
+#define UNFIT			"unfit"
 #define NOTHING			"-"
 #define STANDBY_SIGN	"+"
 #define DATAGRAM_BYTES	1024
+
+/* This leaves room for the other fields, with the longest name of a host. */
+#define PIECE_BYTES		480
 
 enum
 {
 	FIELD_MAGIC,
 	FIELD_SENDER,
-	FIELD_WORD,					/* QUESTION, FAILURE, or an answer */
+	FIELD_WORD,					/* an answer, or one of the words above */
 	FIELD_ROUND,
 	FIELD_TOKEN,				/* the token of the node that answers */
 	FIELD_ABOUT,				/* in a question, the creation's ID; in an
@@ -209,6 +220,35 @@ ctl_roll_call_report_failure(const Run *run)
 	}
 }
 
+void
+ctl_roll_call_send_needs(const Run *run)
+{
+	size_t		length = run->needs.id ? strlen(run->needs.text) : 0;
+	char		text[DATAGRAM_BYTES];
+
+	for (const RunNode *node = run->nodes; node < run->nodes + run->count; node++)
+	{
+		if (node == run->self || !node->token || node->fitness != FITNESS_UNKNOWN)
+			continue;
+		for (size_t offset = 0; offset < length; offset += PIECE_BYTES)
+		{
+			compose(run, text, NEEDS, run->needs.id, node->token,
+					psprintf("%zu/%zu/%.*s", offset, length, PIECE_BYTES, run->needs.text + offset));
+			ctl_address_send(run->socket, ctl_address_join(node->host, node->port + 1), text);
+		}
+	}
+}
+
+void
+ctl_roll_call_tell_fitness(const Run *run, bool is_fit)
+{
+	const RunNode *sender = run->heard.sender;
+	char		text[DATAGRAM_BYTES];
+
+	compose(run, text, is_fit ? FIT : UNFIT, run->heard.id, run->self->token, NOTHING);
+	ctl_address_send(run->socket, ctl_address_join(sender->host, sender->port + 1), text);
+}
+
 /*
  * The ID in this node's own pledge file is reused, since others may have agreed
  * to it at an earlier start.  An ID that names another creator, as it can after
@@ -269,8 +309,41 @@ observe_answer(RunNode *node, char *const *fields)
 	node->standby_of = database ? strtou64(database, NULL, 10) : 0;
 	pg_free(node->role);
 	node->role = pg_strdup(fields[FIELD_ABOUT]);
+
+	/* The command may have been started again with other options. */
+	if (node->token && strcmp(node->token, fields[FIELD_TOKEN]) != 0)
+		node->fitness = FITNESS_UNKNOWN;
 	pg_free(node->token);
 	node->token = pg_strdup(fields[FIELD_TOKEN]);
+}
+
+/* Takes a piece of the needs if it is the next one.  The sender repeats them all until it has an answer. */
+static void
+observe_needs(Run *run, const RunNode *sender, char *const *fields)
+{
+	RunNeeds   *heard = &run->heard;
+	char	   *piece = fields[FIELD_ABOUT];
+	const char *offset = strsep(&piece, "/");
+	const char *length = strsep(&piece, "/");
+
+	if (!piece || run->volume != ANSWER_EMPTY || strcmp(fields[FIELD_TOKEN], run->self->token) != 0)
+		return;
+	if (!heard->id || strcmp(heard->id, fields[FIELD_ROUND]) != 0)
+		*heard = (RunNeeds)
+	{
+		.id = pg_strdup(fields[FIELD_ROUND]),.text = "",.sender = sender
+	};
+	if (strtou64(offset, NULL, 10) == strlen(heard->text))
+		heard->text = psprintf("%s%s", heard->text, piece);
+	heard->is_asked = strtou64(length, NULL, 10) == strlen(heard->text);
+}
+
+static void
+observe_fitness(const Run *run, RunNode *sender, char *const *fields)
+{
+	if (run->needs.id && strcmp(fields[FIELD_ROUND], run->needs.id) == 0 &&
+		sender->token && strcmp(fields[FIELD_TOKEN], sender->token) == 0)
+		sender->fitness = strcmp(fields[FIELD_WORD], FIT) == 0 ? FITNESS_SHOWN : FITNESS_LACKING;
 }
 
 bool
@@ -311,6 +384,10 @@ ctl_roll_call_receive(Run *run)
 	}
 	else if (strcmp(fields[FIELD_WORD], FAILURE) == 0 && strcmp(fields[FIELD_TOKEN], run->self->token) == 0)
 		run->failed_creator = sender->name;
+	else if (strcmp(fields[FIELD_WORD], NEEDS) == 0)
+		observe_needs(run, sender, fields);
+	else if (strcmp(fields[FIELD_WORD], FIT) == 0 || strcmp(fields[FIELD_WORD], UNFIT) == 0)
+		observe_fitness(run, sender, fields);
 	else if (strcmp(fields[FIELD_ROUND], run->round) == 0)
 		observe_answer(sender, fields);
 	return true;

@@ -39,6 +39,12 @@ extern void ctl_roll_call_ask(const Run *run);
 /* Tells the nodes that have answered that this one has failed to create the cluster.  Their pledges stay. */
 extern void ctl_roll_call_report_failure(const Run *run);
 
+/* Sends run->needs to the hosts that have answered a roll call, but have not told yet whether they meet them. */
+extern void ctl_roll_call_send_needs(const Run *run);
+
+/* Tells the sender of run->heard whether this host meets these needs. */
+extern void ctl_roll_call_tell_fitness(const Run *run, bool is_fit);
+
 /* Processes one datagram: answers a question, or records an answer.  Returns false if none has arrived. */
 extern bool ctl_roll_call_receive(Run *run);
 

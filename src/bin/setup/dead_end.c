@@ -10,6 +10,7 @@
 #include "bin/lib/files.h"
 #include "bin/output/hint.h"
 #include "bin/setup/dead_end.h"
+#include "bin/setup/fitness.h"
 
 #define NO_CLUSTER	"no listed host has a cluster to join, and this host cannot take part in a new one"
 
@@ -54,7 +55,11 @@ const DeadEnd *
 ctl_dead_end_find(const Run *run, RunStep step)
 {
 	const CtlLocal *local = run->local;
+	const char *unfit = ctl_fitness_list(run, FITNESS_LACKING);
 
+	if (unfit)
+		return dead_end(psprintf("%s could not clone the database, or join with it", unfit),
+						"The server has not been restarted.", ctl_hint(HINT_CORRECT_CREATOR));
 	if (step == STEP_LACK_PRIMARY)
 		return dead_end("no listed host has the primary of the standbys",
 						psprintf("There are standbys on %s, and this command never promotes one.",

@@ -12,7 +12,8 @@
  *
  * 1. All hosts answer, within one roll call, that they have no database, an unused one, or one in use.
  *    The creator is the one host whose database is in use, or else the first.  Plain standbys have to
- *    stream from a listed host, and be of that database.
+ *    stream from a listed host, and be of that database.  If it is in use, each other host then shows that it could
+ *    clone it (fitness.h).
  * 2. The creator makes a pledge to its own creation, and each other host makes one when it is asked.
  * 3. The creator runs "init".
  *
@@ -39,6 +40,7 @@
 #include "bin/join/lost_node.h"
 #include "bin/lib/address.h"
 #include "bin/lib/files.h"
+#include "bin/lib/hex.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
 #include "bin/node/found_data.h"
@@ -61,6 +63,7 @@
 #include "bin/server/superuser.h"
 #include "bin/setup/commands.h"
 #include "bin/setup/dead_end.h"
+#include "bin/setup/fitness.h"
 #include "bin/setup/lost_majority.h"
 #include "bin/setup/sighting.h"
 #include "bin/setup/without_list.h"
@@ -95,8 +98,13 @@ answer_for(Run *run, int64 time_us)
 	wait.interval_us = ANSWER_INTERVAL_US;
 	do
 	{
-		while (ctl_roll_call_receive(run) && !ctl_wait_is_over(&wait))
-			;
+		bool		has_received;
+
+		do
+		{
+			has_received = ctl_roll_call_receive(run);
+			ctl_fitness_answer(run);
+		} while (has_received && !ctl_wait_is_over(&wait));
 	} while (ctl_wait_for(&wait, NULL));
 }
 
@@ -115,6 +123,7 @@ call_roll(Run *run)
 	uint64	   *standby_of = pg_malloc(run->count * sizeof(uint64));
 	RunStep		step;
 
+	ctl_roll_call_send_needs(run);
 	ctl_roll_call_ask(run);
 	answer_for(run, ROLL_CALL_US);
 	for (int i = 0; i < run->count; i++)
@@ -233,7 +242,7 @@ check_others(const Run *run, CtlSetup *setup)
 
 /* Fails unless the cluster can be created from this host.  That has to show before any host makes a pledge. */
 static void
-check_creator(const Run *run, CtlSetup *setup)
+check_creator(Run *run, CtlSetup *setup)
 {
 	creator = getpid();
 	if (strcmp(run->self->role, "voter") != 0)
@@ -248,7 +257,24 @@ check_creator(const Run *run, CtlSetup *setup)
 			ctl_fail(psprintf("option --allow would lock out %s", node->name), NULL, ctl_hint(HINT_ALLOW_ALL_NODES));
 	}
 	check_others(run, setup);
+	if (run->volume == ANSWER_IN_USE && !run->needs.id)
+	{
+		run->needs.text = ctl_fitness_describe_needs(run);
+		run->needs.id = ctl_hex_random();
+	}
 	creator = 0;
+}
+
+/* Returns the step of a host that would create the cluster: "step", or STEP_WAIT with the reason in the wait. */
+static RunStep
+await_fitness(const Run *run, RunStep step, CtlWait *wait)
+{
+	const char *awaited = run->needs.id ? ctl_fitness_list(run, FITNESS_UNKNOWN) : NULL;
+
+	if (!awaited)
+		return step;
+	wait->detail = psprintf("It has yet to be shown that the database can be cloned on %s.", awaited);
+	return STEP_WAIT;
 }
 
 /* ----------
@@ -423,7 +449,14 @@ decide(Run *run, CtlSetup *setup)
 		if (step == STEP_REFUSE)
 			refuse_several_databases(run);
 		if (step >= STEP_PLEDGE)
+		{
 			check_creator(run, setup);
+			step = await_fitness(run, step, &wait);
+		}
+
+		/* A dry run stays until it has been asked about the database. */
+		if (run->is_dry && step == STEP_FOLLOW && list_used(run) && !run->heard.is_met)
+			step = STEP_WAIT;
 		if (run->is_dry && step != STEP_WAIT)
 		{
 			answer_for(run, FAREWELL_US);
@@ -615,6 +648,7 @@ ctl_commands_setup(Ctl *ctl)
 	setup = ctl_setup_begin(ctl, COMMAND_SETUP);
 	setup->file = run->file;
 	run->local = setup->local;
+	run->setup = setup;
 	ctl_changes_refuse_upgrade(run->local);
 	if (!run->options.replace_data)
 		ctl_recovery_refuse(run->local);

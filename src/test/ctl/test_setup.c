@@ -59,6 +59,32 @@ ctl_roll_call_ask(const Run *run)
 	}
 }
 
+/* The fact "fitness" is what the other hosts tell of the needs: "shown", "lacking" or "unknown". */
+void
+ctl_roll_call_send_needs(const Run *run)
+{
+	const char *told = fact("fitness", "shown");
+
+	if (run->needs.id && holds("trace needs"))
+		printf("<needs %s>", run->needs.text);
+	for (int i = 0; i < run->count && run->needs.id; i++)
+		run->nodes[i].fitness = strcmp(told, "shown") == 0 ? FITNESS_SHOWN :
+			strcmp(told, "lacking") == 0 ? FITNESS_LACKING : FITNESS_UNKNOWN;
+
+	/* The fact "needs" has those that the other host sends. */
+	if (holds("needs") && !run->heard.id)
+		unconstify(Run *, run)->heard = (RunNeeds)
+	{
+		"1", fact("needs", ""), run->nodes, true
+	};
+}
+
+void
+ctl_roll_call_tell_fitness(const Run *run, bool is_fit)
+{
+	event(is_fit ? "fit" : "unfit");
+}
+
 /*
  * A fact such as "login at h2" has the row of that server, or says why the login fails.  For the password that a node
  * has of its own, "own login at h2" overrides it, and so does "verified login at h2" for sslmode "verify-full".  A row
@@ -429,6 +455,57 @@ test_synchronous_commits(void **state)
 	};
 
 	RUN_CASES(ctl_commands_set_up, used, command, cases);
+}
+
+/* The needs of a database with a tablespace in the place of a file, and of one that fits on no volume. */
+#define MISPLACED	"needs=" PG_MAJORVERSION ",0,0:0:,7:0:2f6465762f6e756c6c"
+#define TEN_BYTES	"2f616161616161616161"
+#define FIFTY_BYTES	TEN_BYTES TEN_BYTES TEN_BYTES TEN_BYTES TEN_BYTES
+#define TOO_LARGE	"needs=" PG_MAJORVERSION ",1048576,0:4000000000000000000:"
+
+static void
+test_hosts_show_that_they_could_clone(void **state)
+{
+	static const char *const used[] = {UNUSED, USED, NULL};
+	static const char *const empty[] = {"create data/", "answer=used", SECOND, NULL};
+	static const Case of_creator[] = {
+		CASE("the creator sends the sizes of its database before it asks for pledges",
+			 "done: *<needs *,1048576,0:8192:>*<ask for pledges>*<init", "trace needs", RUNNING,
+			 "answer user_objects with a row", "answer clone_sizes with a=0,b=8192,c=1048576"),
+		CASE("it sends none if the room is not to be checked",
+			 "done: *<needs *,0,0:0:>*<init", "trace needs", RUNNING, "answer user_objects with a row",
+			 "answer clone_sizes with a=0,b=8192,c=1048576", "configure pg_leader.clone_check_room = off"),
+		CASE("it waits for a host that does not tell",
+			 WAITS "*can be cloned on h2:5432", "fitness=unknown", "expect no output <ask for pledges"),
+		CASE("it gives up for one that could not clone",
+			 "refused: *h2:5432 could not clone*<report of failure>", "fitness=lacking"),
+		CASE("a dry run tells that",
+			 "done: *h2:5432 could not clone*would fail", "fitness=lacking", "--dry-run")
+	};
+	static const Case of_other[] = {
+		CASE("a host with room is fit",
+			 "refused: *<fit>*gave up", "needs=" PG_MAJORVERSION ",1048576,0:8192:"),
+		CASE("one without is not",
+			 "refused: *no room for a clone*<unfit>", TOO_LARGE),
+		CASE("it may turn that check off",
+			 "refused: *<fit>*gave up", TOO_LARGE, "--set=pg_leader.clone_check_room=off"),
+		CASE("a witness needs no room",
+			 "refused: *<fit>*gave up", TOO_LARGE, "--role=witness"),
+		CASE("a standby needs none either",
+			 "refused: *<fit>*gave up", TOO_LARGE, STANDBY, FROM("h2")),
+		CASE("a host needs a place for each tablespace",
+			 "refused: *tablespace directory \"/dev/null\"*<unfit>", MISPLACED),
+		CASE("a dry run tells that",
+			 "refused: *tablespace directory*<unfit>", MISPLACED, "--dry-run"),
+		CASE("no host can clone a tablespace whose path has 100 bytes",
+			 "refused: *too long for a base backup*<unfit>",
+			 "needs=" PG_MAJORVERSION ",0,0:0:,7:0:" FIFTY_BYTES FIFTY_BYTES),
+		CASE("needs that are not understood are not met",
+			 "refused: *could not understand", "needs=15,0,7", "expect no output <fit>")
+	};
+
+	RUN_CASES(ctl_commands_set_up, used, command, of_creator);
+	RUN_CASES(ctl_commands_set_up, empty, command, of_other);
 }
 
 static void
@@ -904,6 +981,7 @@ main(void)
 		TEST(test_creation),
 		TEST(test_plain_standbys),
 		TEST(test_synchronous_commits),
+		TEST(test_hosts_show_that_they_could_clone),
 		TEST(test_no_host_waits_in_vain),
 		TEST(test_new_host_joins_only_a_primary),
 		TEST(test_member_stays_what_it_is),

@@ -1,0 +1,208 @@
+/*-------------------------------------------------------------------------
+ *
+ * fitness.c
+ *		Lets each listed host show that it could clone a database in use, before "setup" restarts that.
+ *
+ * The needs are a text without blanks: "VERSION,SEGMENT_BYTES", and then ",OID:BYTES:PATH" for the data directory
+ * and for each tablespace outside it.  The data directory has OID 0, and the PATH to which its pg_wal leads, if any.
+ * A path is in hexadecimal.  SEGMENT_BYTES is 0 if the room is not to be checked.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <unistd.h>
+
+#include "bin/join/commands.h"
+#include "bin/lib/directory.h"
+#include "bin/lib/files.h"
+#include "bin/lib/hex.h"
+#include "bin/lib/path.h"
+#include "bin/lib/steps.h"
+#include "bin/node/new_data.h"
+#include "bin/output/say.h"
+#include "bin/server/installation.h"
+#include "bin/server/postmaster.h"
+#include "bin/server/superuser.h"
+#include "bin/setup/fitness.h"
+#include "pqexpbuffer.h"
+
+/* The server sends a base backup in the tar format, which limits the target of a link to this length. */
+#define LINK_MAX_BYTES	99
+
+typedef struct Needs
+{
+	int			version;
+	CtlCloneSource source;
+	CloneSizes	sizes;
+} Needs;
+
+/* While a host makes its checks: its run, and the ID of its process, which its children do not have. */
+static const Run *checking_run = NULL;
+static pid_t checking_pid = 0;
+
+/* Returns pg_leader.clone_check_room as --set or this host's files have it. */
+static bool
+checks_room(const Run *run)
+{
+	const char *name = "pg_leader.clone_check_room";
+	CtlEditor  *unsaved = ctl_local_editor(run->local);
+
+	if (ctl_setup_given(run->setup, name))
+		ctl_editor_set(unsaved, name, ctl_setup_given(run->setup, name));
+	return ctl_editor_get_boolean(unsaved, name, true);
+}
+
+/* ----------
+ * The creator
+ * ----------
+ */
+
+static void
+append_part(PQExpBuffer text, Oid oid, const char *path, const CloneSizes *sizes)
+{
+	uint64		bytes = 0;
+
+	for (int i = 0; i < sizes->count; i++)
+	{
+		if (sizes->items[i].oid == oid)
+			bytes = sizes->items[i].bytes;
+	}
+	appendPQExpBuffer(text, ",%u:" UINT64_FORMAT ":%s", oid, bytes, path ? ctl_hex_encode(path, strlen(path)) : "");
+}
+
+const char *
+ctl_fitness_describe_needs(const Run *run)
+{
+	const CtlLocal *local = run->local;
+	const char *links = ctl_local_data_file(local, "pg_tblspc");
+	PQExpBuffer text = createPQExpBuffer();
+	CloneSizes	sizes = {0};
+
+	if (checks_room(run) && ctl_postmaster_is_running(local))
+	{
+		PGconn	   *connection = ctl_superuser_connect(local);
+
+		sizes = ctl_room_ask_sizes(connection);
+		PQfinish(connection);
+	}
+	appendPQExpBuffer(text, "%d," UINT64_FORMAT, local->version, sizes.segment_bytes);
+	append_part(text, InvalidOid, ctl_file_read_link(ctl_local_data_file(local, "pg_wal")), &sizes);
+	for (char **name = ctl_directory_list(links); *name; name++)
+	{
+		const char *path = ctl_file_read_link(ctl_path(links, *name));
+
+		if (path && atooid(*name) != InvalidOid)
+			append_part(text, atooid(*name), path, &sizes);
+	}
+	return text->data;
+}
+
+const char *
+ctl_fitness_list(const Run *run, RunFitness fitness)
+{
+	const char *list = NULL;
+
+	for (const RunNode *node = run->nodes; node < run->nodes + run->count; node++)
+	{
+		if (node != run->self && node->fitness == fitness)
+			list = list ? psprintf("%s, %s", list, node->name) : node->name;
+	}
+	return list;
+}
+
+/* ----------
+ * The other hosts
+ * ----------
+ */
+
+static Needs
+parse_needs(const char *text, const char *sender)
+{
+	char	   *rest = pg_strdup(text);
+	CloneSize  *items = pg_malloc((strlen(text) + 1) * sizeof(CloneSize));
+	Needs		needs = {.source.name = sender,.sizes.items = items};
+
+	needs.version = (int) strtol(strsep(&rest, ","), NULL, 10);
+	needs.sizes.segment_bytes = rest ? strtou64(strsep(&rest, ","), NULL, 10) : 0;
+	do
+	{
+		char	   *part = strsep(&rest, ",");
+		const char *oid = strsep(&part, ":");
+		const char *bytes = strsep(&part, ":");
+		size_t		length;
+		const char *path = part ? ctl_hex_decode(part, &length) : NULL;
+
+		if (!path)
+			pg_fatal("could not understand what %s reports of its database", sender);
+		items[needs.sizes.count].oid = atooid(oid);
+		items[needs.sizes.count++].bytes = strtou64(bytes, NULL, 10);
+		if (atooid(oid) != InvalidOid)
+			ctl_room_add_tablespace(&needs.source.places, oid, path);
+		else if (path[0] != '\0')
+			needs.source.places.wal = path;
+	} while (rest);
+	return needs;
+}
+
+/* Fails as a join would before its first change.  A standby keeps its data, and a witness makes an empty database. */
+static void
+check_needs(const Run *run, const Needs *needs)
+{
+	CtlLocal	local = *run->local;
+	CtlNewData	data = {.local = &local};
+	const CtlClonePlaces *places = &needs->source.places;
+	bool		is_standby = run->self->standby_of != 0;
+
+	ctl_join_check_version(&local, needs->version);
+	ctl_installation_find(&local, needs->version);
+	if (!is_standby && ctl_file_exists(ctl_local_data_file(&local, "PG_VERSION")))
+		data.former = ctl_former_data_plan(&local, NULL);
+	if (is_standby || strcmp(run->self->role, "witness") == 0)
+	{
+		ctl_new_data_check_places(&local, &run->options);
+		return;
+	}
+	ctl_say("checking that this host can clone the database of %s", needs->source.name);
+	for (int i = 0; i < places->tablespace_count; i++)
+	{
+		if (strlen(places->tablespaces[i].directory) > LINK_MAX_BYTES)
+			ctl_fail(psprintf("the path of tablespace directory \"%s\" is too long for a base backup",
+							  places->tablespaces[i].directory),
+					 psprintf("On the primary, it may have at most %d bytes.", LINK_MAX_BYTES), NULL);
+	}
+	ctl_new_data_place_clone(&data, &run->options, &needs->source);
+	if (needs->sizes.segment_bytes != 0 && checks_room(run))
+		ctl_room_check_sizes(&needs->sizes, &local, &data.layout);
+}
+
+/* An exit handler. */
+static void
+report_unfitness(void)
+{
+	if (checking_run && checking_pid == getpid())
+		ctl_roll_call_tell_fitness(checking_run, false);
+}
+
+void
+ctl_fitness_answer(Run *run)
+{
+	RunNeeds   *heard = &run->heard;
+
+	if (!heard->is_asked)
+		return;
+	heard->is_asked = false;
+	if (!heard->is_met)
+	{
+		const Needs needs = parse_needs(heard->text, heard->sender->name);
+
+		if (checking_pid == 0)
+			atexit(report_unfitness);
+		checking_pid = getpid();
+		checking_run = run;
+		check_needs(run, &needs);
+		checking_run = NULL;
+		heard->is_met = true;
+	}
+	ctl_roll_call_tell_fitness(run, true);
+}
