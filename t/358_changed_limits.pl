@@ -15,7 +15,6 @@ use Test::More;
 
 my @names = qw(max_connections max_worker_processes max_wal_senders
   max_prepared_transactions max_locks_per_transaction);
-my $reset = qr/WARNING:  unlogged tables and sequences have been reset/;
 
 my $database = PgLeader::Cluster->new(conf => <<'END');
 max_worker_processes = 20
@@ -59,9 +58,6 @@ sub write_row
 }
 
 $database->start_database;
-unlike_now(join('', map { $database->log_of($_) } $database->ids),
-	$reset, 'there is no warning without unlogged tables');
-$database->ask_primary('CREATE UNLOGGED TABLE scratch AS SELECT 1');
 
 #
 # Lowered node by node, the primary first
@@ -70,10 +66,7 @@ my $first  = write_row();
 my @others = grep { $_ != $first } $database->ids;
 alter_system($_, 50, 15, 8, 5, 32) foreach $database->ids;
 $database->restart($first);
-my $primary = write_row();
-$database->wait_for_log($primary, $reset, 0);
-is($database->ask_primary('SELECT count(*) FROM scratch')->[0][0],
-	0, 'the new primary warns that unlogged tables are empty');
+write_row();
 
 # Standbys without pg_leader depend on that WAL record.
 $database->make_primary($first);

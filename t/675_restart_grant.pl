@@ -166,17 +166,6 @@ typed_ok($cluster, 0, [qw(restart --dry-run)], 1,
 	qr/min_copies.*min-copies/s, '... which the command knows beforehand');
 $cluster->change('SELECT pg_leader_alter_cluster(min_copies => 1)');
 
-unlike(
-	join('',
-		PgLeader::Playbook->start($cluster, [1], qw(restart --dry-run))
-		  ->finish->output),
-	qr/unlogged/,
-	'no warning without unlogged tables');
-$cluster->ask(1, 'CREATE UNLOGGED TABLE scratch (n integer)');
-typed_ok(
-	$cluster, 0, [qw(restart --dry-run)], 0,
-	qr/warning: .*empties all unlogged tables/,
-	'a warning with one');
 $writer->check('restarts');
 
 # A stand-in for the request of the grant meets a conflict with recovery once in each session.

@@ -88,6 +88,13 @@
 #define WAL_FOR_SLOTS			"pg_wal/pgsql_tmp.slots"
 #define WAL_FROM_HELD			"pg_wal/pgsql_tmp.held"
 
+/*
+ * The list of the unlogged relations' files that are kept during a recovery, and how the name of the link begins that
+ * lies beside each of them.
+ */
+#define KEPT_UNLOGGED_FILE		SCRATCH_PREFIX ".unlogged"
+#define KEPT_UNLOGGED_PREFIX	"pgsql_tmp.kept."
+
 /* The label of a base backup that becomes a member's data.  Such a backup is not kept for restoring. */
 #define ARCHIVE_CLONE_LABEL		"pg_leader clone"
 

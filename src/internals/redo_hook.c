@@ -254,6 +254,7 @@ redo_hook_spare_later_slots(void)
 
 static CALLBACK_LIST(RecoveryCallback) start_callbacks;
 static CALLBACK_LIST(RecoveryCallback) end_callbacks;
+static CALLBACK_LIST(RecoveryCallback) promotion_callbacks;
 static RecoveryCallback server_startup = NULL;
 static RecoveryCallback server_cleanup = NULL;
 
@@ -288,6 +289,16 @@ observe_end_without_replay(const ErrorData *message)
 		run_end_callbacks();
 }
 
+static void
+observe_promotion(const ErrorData *message)
+{
+	if (!AmStartupProcess() || message->message_id == NULL ||
+		strcmp(message->message_id, "archive recovery complete") != 0)
+		return;
+	for (int i = 0; i < promotion_callbacks.count; i++)
+		promotion_callbacks.items[i] ();
+}
+
 void
 redo_hook_at_start(RecoveryCallback callback)
 {
@@ -313,6 +324,14 @@ redo_hook_at_end(RecoveryCallback callback)
 		log_hook_add_observer(observe_end_without_replay);
 	}
 	callback_list_add(end_callbacks, callback);
+}
+
+void
+redo_hook_at_promotion(RecoveryCallback callback)
+{
+	if (promotion_callbacks.count == 0)
+		log_hook_add_observer(observe_promotion);
+	callback_list_add(promotion_callbacks, callback);
 }
 
 TimeLineID

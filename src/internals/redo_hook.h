@@ -66,6 +66,12 @@ extern void redo_hook_at_start(RecoveryCallback callback);
 extern void redo_hook_at_end(RecoveryCallback callback);
 
 /*
+ * Calls "callback" when a promotion has reset the unlogged relations, and before it writes WAL or lets a session use
+ * them.  This needs log_hook_see_all_warnings().
+ */
+extern void redo_hook_at_promotion(RecoveryCallback callback);
+
+/*
  * For the startup process: these get and set the timeline at which recovery aims.  A promotion names that one as the
  * parent of its own, whether or not replay has reached it.  Only such a callback may set it.
  */

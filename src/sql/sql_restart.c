@@ -12,9 +12,9 @@
 #include "postgres.h"
 
 #include "access/xlog.h"
+#include "failover/files/unlogged_files.h"
 #include "failover/guard/setting_status.h"
 #include "failover/lifecycle/start_trial.h"
-#include "failover/lifecycle/unlogged.h"
 #include "failover/restart/restart_grant.h"
 #include "fmgr.h"
 #include "guc_values.h"
@@ -52,6 +52,25 @@ refuse_replaceable_primary(bool is_standby)
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("cannot restart the primary while another node could take over"),
 				 errhint("A switchover restarts it.  To restart it as the primary, pause the cluster first.")));
+}
+
+/*
+ * Raises an error if this primary has unlogged data.  A restart in place is no clean shutdown, and would lose it, as
+ * would the switchover that "pg_leaderctl restart" makes instead.
+ */
+static void
+refuse_loss_of_unlogged(void)
+{
+	const char *used = unlogged_files_find_used();
+
+	if (used != NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("this restart of the primary would reset its unlogged tables and sequences"),
+				 errdetail("One that is in use has the file \"%s\".", used),
+				 errhint("Restart each standby by \"pg_leaderctl restart NODE\".  Then run \"pg_leaderctl pause\", "
+						 "stop and start the primary on its host, and run \"pg_leaderctl resume\".  If their contents "
+						 "may be lost, run \"pg_leaderctl switchover\" instead of these steps on the primary.")));
 }
 
 /*
@@ -138,13 +157,13 @@ pg_leader_restart(PG_FUNCTION_ARGS)
 
 	sql_config_check_failover();
 	start_trial_demand();
-	if (!is_standby && unlogged_exists())
-		ereport(WARNING,
-				(errmsg("a restart of the primary empties all unlogged tables, and resets unlogged sequences"),
-				 errhint("Use ALTER TABLE ... SET LOGGED for tables whose rows must be kept.")));
+	if (!is_standby)
+		refuse_loss_of_unlogged();
 	if (PG_GETARG_BOOL(0))
 		PG_RETURN_VOID();
 	await_go_ahead(is_standby);
+	if (!is_standby)
+		refuse_loss_of_unlogged();
 	ereport(LOG,
 			(errmsg("user \"%s\" has asked for a restart", GetUserNameFromId(GetSessionUserId(), false)),
 			 errhidestmt(true)));

@@ -7,7 +7,7 @@
  * All nodes test their configuration before the first one restarts.  The
  * standbys come first, and each has to be back in its role before the next one
  * restarts.  The primary restarts by a switchover, unless no other node may
- * take over.
+ * take over.  It refuses the test if that would empty unlogged tables.
  *
  * Each node waits for the primary's permission, its "grant"
  * (failover/restart/restart_grant.c).  Concurrent runs of the command take
@@ -390,7 +390,7 @@ await_dispensable(Ctl *ctl, const CtlNode *node)
 }
 
 /*
- * Has the node test whether it could start with its configuration.  Ends the
+ * Has the node test whether it could restart without harm.  Ends the
  * program if the test fails.  The answer is lost if another client restarts the
  * node meanwhile.  Only the node's return shows that this was the cause, and it
  * also takes the place of the test.
@@ -854,6 +854,11 @@ ctl_commands_restart(Ctl *ctl)
 		await_dispensable(ctl, &ctl->nodes[next]);
 		if (choose_next(ctl, is_due) != next)
 			continue;
+
+		/* Unlogged tables may have got rows since the primary's first test. */
+		if (count > 0 && !ctl->dry_run && &ctl->nodes[next] == ctl_survey_primary(ctl) && has_successor(ctl) &&
+			!has_restarted(&ctl->nodes[next]))
+			try_start(ctl, &ctl->nodes[next]);
 		if (has_restarted(&ctl->nodes[next]))
 		{
 			(void) await_return(ctl, &ctl->nodes[next], "", false, true);

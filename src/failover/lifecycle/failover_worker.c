@@ -69,7 +69,6 @@
 #include "failover/lifecycle/promote.h"
 #include "failover/lifecycle/sessions.h"
 #include "failover/lifecycle/switchover.h"
-#include "failover/lifecycle/unlogged.h"
 #include "failover/peer/peer_login.h"
 #include "failover/rejoin/rejoin_plan.h"
 #include "failover/rejoin/rejoin_room.h"
@@ -620,8 +619,6 @@ pg_leader_failover_main(Datum main_arg)
 			rejoin_room_watch(turn);
 			if (turn->life.state == SERVER_PRIMARY || turn->life.state == SERVER_STREAMING)
 				wal_forks_trim();
-			if (turn->life.state == SERVER_PRIMARY)
-				unlogged_warn();
 		}
 		MemoryContextReset(CurrentMemoryContext);
 		if (WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_POSTMASTER_DEATH,

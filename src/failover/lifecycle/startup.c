@@ -26,6 +26,7 @@
 #include "failover/data/origin.h"
 #include "failover/fetch/archive_fetch.h"
 #include "failover/files/file_obstacles.h"
+#include "failover/files/kept_unlogged.h"
 #include "failover/files/leftovers.h"
 #include "failover/files/start_sync.h"
 #include "failover/fit/collations.h"
@@ -278,6 +279,7 @@ prepare_start(void)
 	if (origin_begin())
 		restart_server();
 	kept_statistics_prepare();
+	kept_unlogged_prepare();
 
 	/*
 	 * Exit callbacks run in reverse order of registration.  Register this one
@@ -314,6 +316,7 @@ startup_install(MemberReader read_members)
 	creation_gate_install();
 	write_gate_install();
 	file_obstacles_install();
+	kept_unlogged_install();
 	rejoin_logins_install();
 	rewind_session_install();
 	slots_install();
