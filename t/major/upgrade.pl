@@ -98,7 +98,8 @@ INSERT INTO item (tags, body) SELECT ARRAY[i % 7], CASE WHEN i % 500 = 0 THEN
 	(SELECT string_agg(md5((i * j)::text), '') FROM generate_series(1, 400) j) END FROM generate_series(1, 3000) i;
 CREATE INDEX ON item USING gin (tags);
 CREATE MATERIALIZED VIEW total AS SELECT count(*) FROM item;
-CREATE UNLOGGED TABLE scratch (k int PRIMARY KEY);
+CREATE UNLOGGED TABLE scratch (k serial PRIMARY KEY, at point) TABLESPACE space;
+CREATE INDEX ON scratch USING gist (at);
 SELECT lo_from_bytea(0, repeat('large', 5000)::bytea);
 BEGIN; SELECT FROM item WHERE id < 9 FOR SHARE; SAVEPOINT s; UPDATE item SET body = 's' WHERE id < 9; COMMIT;
 BEGIN; DELETE FROM item WHERE id % 3 = 0; ROLLBACK;
@@ -262,6 +263,19 @@ is(join('', map { $major->leftovers($_) } $cluster->ids),
 # The upgrade
 #
 
+sub unlogged_counter
+{
+	my $directory = $cluster->node($primary)->data_dir;
+	my $programs =
+	  slurp_file("$directory/PG_VERSION") == $to
+	  ? "$PgLeader::Major::bindir/"
+	  : '';
+
+	sql('postgres', 'CHECKPOINT');
+	my ($output) = run_command([ "${programs}pg_controldata", $directory ]);
+	return hex(($output =~ m{^Fake LSN counter.*/(\w+)$}m)[0]);
+}
+
 my $state =
   q{SELECT (SELECT string_agg(concat_ws(' ', node_id, name, host, cluster_id), ',') FROM pg_leader_get_servers()),
 	(SELECT settings FROM pg_leader_fetch_config()), current_setting('work_mem'), current_setting('data_checksums'),
@@ -278,7 +292,19 @@ my $position =
 	JOIN pg_subscription_rel ON srsubid = s.oid JOIN pg_replication_origin_status ON external_id = 'pg_' || s.oid};
 my $subscribed = sql('shop', $position);
 
+my $fill =
+  'INSERT INTO scratch (at) SELECT point(random(), random()) FROM generate_series(1, 30000)';
+sql('shop', $fill);
+my $counter = unlogged_counter();
+
 $clients->upgrade_ok;
+cmp_ok(unlogged_counter(), '>=', $counter,
+	'the counter for the pages of unlogged indexes goes on');
+is( sql('shop',
+		qq{$fill; SET enable_seqscan = off; SELECT count(*) FROM scratch WHERE at <@ box '0,0,1,1'}
+	),
+	60000,
+	'an unlogged table has kept its rows, its sequence and its index');
 like(
 	$major->said($primary),
 	qr/analyzes the databases in the background/,

@@ -126,6 +126,14 @@ ctl_control_read(const CtlLocal *local)
 	return control;
 }
 
+uint64
+ctl_control_read_unlogged_counter(const CtlLocal *local)
+{
+	const ControlListing listing = list_control(local);
+
+	return listed_location(&listing, "Fake LSN counter for unlogged rels");
+}
+
 char *
 ctl_control_checkpoint_text(const CtlControl *control)
 {

@@ -45,6 +45,9 @@ typedef struct CtlControl
 /* Fails unless the whole file can be read, and has the right checksum.  The server's programs have to be known. */
 extern CtlControl ctl_control_read(const CtlLocal *local);
 
+/* Likewise reads the counter from which the pages of unlogged indexes get their positions. */
+extern uint64 ctl_control_read_unlogged_counter(const CtlLocal *local);
+
 /* Returns the location of the latest checkpoint as text, in the form in which pg_leaderctl stores it. */
 extern char *ctl_control_checkpoint_text(const CtlControl *control);
 

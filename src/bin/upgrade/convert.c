@@ -19,6 +19,7 @@
 #include "bin/server/installation.h"
 #include "bin/server/trial.h"
 #include "bin/upgrade/upgrade.h"
+#include "common/controldata_utils.h"
 #include "common/own_files.h"
 #include "common/string.h"
 #include "pqexpbuffer.h"
@@ -212,6 +213,26 @@ keep_timeline(const CtlLocal *shadow, const CtlLocal *converted)
 	}
 }
 
+/*
+ * Passes on the counter from which the pages of unlogged GiST indexes have their positions.  pg_upgrade begins it
+ * anew, and a search in such an index might then never end.
+ */
+static void
+keep_unlogged_counter(const CtlLocal *shadow, const CtlLocal *converted)
+{
+	uint64		counter = ctl_control_read_unlogged_counter(shadow);
+	ControlFileData *control;
+	bool		is_sound;
+
+	if (counter <= ctl_control_read_unlogged_counter(converted))
+		return;
+	control = get_controlfile(converted->data_directory, &is_sound);
+	if (!is_sound)
+		pg_fatal("the control file in \"%s\" has an incorrect checksum", converted->data_directory);
+	control->unloggedLSN = counter;
+	update_controlfile(converted->data_directory, control, false);
+}
+
 void
 ctl_upgrade_convert(const Upgrade *upgrade, const PGresult *slots)
 {
@@ -226,6 +247,7 @@ ctl_upgrade_convert(const Upgrade *upgrade, const PGresult *slots)
 	/* pg_upgrade has renamed the control file, to disable the shadow. */
 	ctl_file_rename(psprintf("%s.old", control), control);
 	keep_timeline(shadow, converted);
+	keep_unlogged_counter(shadow, converted);
 	for (const OwnFile *file = own_files; file->path; file++)
 	{
 		if ((file->fates & UPGRADE_COPIES) != 0)

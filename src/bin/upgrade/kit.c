@@ -43,6 +43,7 @@ typedef struct KitFile
 	int			fd;
 	int64		bytes;
 	pg_crc32c	checksum;
+	UpgradeRelations unlogged;	/* those that it leaves out */
 } KitFile;
 
 /* Creates the kit's file, in place of any former kit and its manifest. */
@@ -130,6 +131,8 @@ pack_file_or_link(const Upgrade *upgrade, KitFile *kit, const char *file, const 
 
 	if (packing == PACK_LINK)
 		append_entry_line(kit, 'L', path);
+	else if (packing == PACK_OWN_LINK)
+		ctl_upgrade_add_relation(&kit->unlogged, pg_strdup(path));
 	else if (packing != PACK_NOTHING)
 		pack_file(kit, packing == PACK_EMPTY_FORM ? empty_form : file, path);
 	pg_free(empty_form);
@@ -161,7 +164,7 @@ pack_entry(const Upgrade *upgrade, KitFile *kit, const char *path)
 	pg_free(file);
 }
 
-void
+UpgradeRelations
 ctl_upgrade_kit_pack(Upgrade *upgrade)
 {
 	KitFile		kit = begin_kit(upgrade);
@@ -176,6 +179,9 @@ ctl_upgrade_kit_pack(Upgrade *upgrade)
 	upgrade->record.kit_bytes = kit.bytes;
 	upgrade->record.kit_checksum = kit.checksum;
 	ctl_file_write(ctl_upgrade_path(upgrade, WORK_MANIFEST), ctl_upgrade_record_format(&upgrade->record));
+	if (kit.unlogged.count > 0)
+		qsort(kit.unlogged.paths, kit.unlogged.count, sizeof(char *), pg_qsort_strcmp);
+	return kit.unlogged;
 }
 
 /* ----------

@@ -111,6 +111,7 @@ convert_own_data(Upgrade *upgrade)
 										   "archive_mode", "off");
 	const PGresult *slots;
 	UpgradeRelations relations;
+	UpgradeRelations unlogged;
 	CtlControl	control;
 
 	ctl_upgrade_stop_server(upgrade);
@@ -128,10 +129,11 @@ convert_own_data(Upgrade *upgrade)
 	ctl_upgrade_shadow_stopped(upgrade);
 	slots = ctl_upgrade_slots_take(upgrade);
 	ctl_upgrade_convert(upgrade, slots);
-	ctl_upgrade_kit_pack(upgrade);
+	unlogged = ctl_upgrade_kit_pack(upgrade);
 	relations = ctl_upgrade_kit_unpack(upgrade);
-	ctl_say("linking %zu tables and indexes", relations.count);
+	ctl_say("linking %zu tables and indexes", relations.count + unlogged.count);
 	ctl_upgrade_link_relations(upgrade, &relations);
+	ctl_upgrade_link_relations(upgrade, &unlogged);
 	ctl_upgrade_exchange_begin(upgrade);
 }
 

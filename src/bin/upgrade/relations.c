@@ -15,6 +15,7 @@
 #include "bin/output/hint.h"
 #include "bin/server/superuser.h"
 #include "bin/upgrade/upgrade.h"
+#include "common/string.h"
 
 /*
  * The relations whose files pg_upgrade passes on without reading them.  One that this query misses, because it
@@ -102,7 +103,7 @@ ctl_upgrade_is_of_relation(const char *path, const UpgradeRelations *relations)
 /*
  * Links all files of the given relations in one directory of the new database, and returns how many of the
  * relations it has found.  The old directory is searched, because the forks and segments that a relation has
- * differ between the nodes.
+ * differ between the nodes.  The empty form of an unlogged relation comes from the kit.
  */
 static size_t
 link_directory(const Upgrade *upgrade, const char *directory, const UpgradeRelations *relations)
@@ -121,7 +122,7 @@ link_directory(const Upgrade *upgrade, const char *directory, const UpgradeRelat
 		char	   *from = ctl_path(source, *name);
 		char	   *to = ctl_path(target, *name);
 
-		if (ctl_upgrade_is_of_relation(path, relations))
+		if (ctl_upgrade_is_of_relation(path, relations) && !pg_str_endswith(*name, "_init"))
 		{
 			if (link(from, to) != 0)
 				ctl_fail_at_file("could not link file \"%s\" to \"%s\": %m", from, to);

@@ -204,8 +204,8 @@ ctl_upgrade_rules_match(const UpgradeRecord *record, const UpgradePosition *posi
  */
 
 /*
- * An unlogged relation is not linked.  A standby has only its empty form, which is in the kit, and a promotion
- * resets it to that.  A witness is never promoted.
+ * Only the primary links an unlogged relation.  A standby has only its empty form, which is in the kit, and a
+ * promotion resets it to that.  A witness is never promoted.
  */
 UpgradePacking
 ctl_upgrade_rules_packing(const char *fork, bool is_of_placeholder, bool is_unlogged, bool is_witness)
@@ -216,7 +216,7 @@ ctl_upgrade_rules_packing(const char *fork, bool is_of_placeholder, bool is_unlo
 		return PACK_NOTHING;
 	if (!is_unlogged)
 		return PACK_LINK;
-	return is_witness ? PACK_EMPTY_FORM : PACK_NOTHING;
+	return is_witness ? PACK_EMPTY_FORM : PACK_OWN_LINK;
 }
 
 bool

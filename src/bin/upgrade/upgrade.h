@@ -242,6 +242,7 @@ typedef enum UpgradePacking
 {
 	PACK_CONTENTS,
 	PACK_LINK,
+	PACK_OWN_LINK,				/* nothing, but the kit's maker links it */
 	PACK_EMPTY_FORM,			/* the contents of its fork "_init" */
 	PACK_NOTHING
 } UpgradePacking;
@@ -446,8 +447,11 @@ extern void ctl_upgrade_convert(const Upgrade *upgrade, const PGresult *slots);
 
 /* upgrade/kit.c */
 
-/* Packs WORK_CONVERTED into the kit, and writes the manifest. */
-extern void ctl_upgrade_kit_pack(Upgrade *upgrade);
+/*
+ * Packs WORK_CONVERTED into the kit, and writes the manifest.  Returns the sorted paths of the unlogged relations,
+ * which only this node has to link.
+ */
+extern UpgradeRelations ctl_upgrade_kit_pack(Upgrade *upgrade);
 
 /* Reads another node's manifest into *manifest, which is empty if it has none.  Returns false after an error. */
 extern bool ctl_upgrade_kit_ask(const UpgradeMember *source, UpgradeRecord *manifest);

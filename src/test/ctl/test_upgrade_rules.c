@@ -309,7 +309,7 @@ test_the_kit_has_no_table(void **state)
 		{"", false, true, PACK_CONTENTS, PACK_CONTENTS},
 		{".1", false, false, PACK_CONTENTS, PACK_CONTENTS},
 		{"", true, false, PACK_LINK, PACK_LINK},
-		{"", true, true, PACK_NOTHING, PACK_EMPTY_FORM},
+		{"", true, true, PACK_OWN_LINK, PACK_EMPTY_FORM},
 		{"_init", true, false, PACK_CONTENTS, PACK_CONTENTS},
 		{"_vm", true, false, PACK_NOTHING, PACK_NOTHING}
 	};

@@ -615,7 +615,7 @@ put_control(const char *directory, int version)
 							"Minimum recovery ending location:0/0\nLatest checkpoint's NextOID:16384\n"
 							"max_connections setting:100\nmax_worker_processes setting:8\nmax_wal_senders setting:10\n"
 							"max_prepared_xacts setting:0\nmax_locks_per_xact setting:64\n"
-							"Latest checkpoint's REDO WAL file:%s\n",
+							"Fake LSN counter for unlogged rels:0/3E8\nLatest checkpoint's REDO WAL file:%s\n",
 							version, version == 15 ? 1 : 2, version,
 							version == 15 ? OLD_SEGMENT : "000000010000000000000005"));
 }
@@ -1525,6 +1525,7 @@ DATA "base/5/16400.10 still more\n"
 DATA "base/5/164000 rows\n"
 DATA "base/5/16400_fsm map\n"
 DATA "base/5/16400_fsm.1 more map\n"
+DATA "base/5/16410 rows\n"
 DATA "base/5/16410_init 18\n"
 DATA "base/50/16401 rows\n"
 DATA "global/1262 18\n"
@@ -1620,8 +1621,9 @@ upgraded_files(void)
 	{
 		list = replaced(list, DATA "pg_replslot/copied/state 18\n" DATA "pg_replslot/single/state 18\n", "");
 		list = replaced(replaced(list, "pg_leader_unanalyzed.stat ", ""), ".failover", ".witness");
-		list = replaced(list, DATA "base/5/16410_init", DATA "base/5/16410 18\n" DATA "base/5/16410_init");
 	}
+	if (world->self != PRIMARY)
+		list = replaced(list, DATA "base/5/16410 rows\n", world->self == WITNESS ? DATA "base/5/16410 18\n" : "");
 	return world->is_debian ? replaced(replaced(list, "/15/main", "/18/main"), "/18/main2", "/15/main2") : list;
 }
 
