@@ -60,10 +60,6 @@ set_up_fails(
 	$standby, ['init'],
 	qr/^1 .*this server is a standby/s,
 	'init needs a primary');
-set_up_fails(
-	$primary, ['init'],
-	qr/^1 .*unlogged relations, such as public\.scratch/s,
-	'unlogged tables are not emptied unasked');
 
 my ($input, $output) = ("SELECT 'connected';\n", '');
 my $patroni = IPC::Run::start(
@@ -76,8 +72,7 @@ my $patroni = IPC::Run::start(
 	IPC::Run::timeout($PostgreSQL::Test::Utils::timeout_default));
 $patroni->pump until $output =~ /connected/;
 set_up_fails(
-	$primary,
-	[qw(init --discard-unlogged)],
+	$primary, ['init'],
 	qr/^1 .*Patroni still manages/s,
 	'Patroni has to be gone');
 $patroni->finish;
@@ -86,7 +81,7 @@ wait_until($primary,
 );
 
 like(
-	set_up_ok($primary, qw(init --discard-unlogged --dry-run)),
+	set_up_ok($primary, qw(init --dry-run)),
 	qr/comment out shared_preload_libraries/,
 	'a dry run shows the changes');
 ok( configuration($primary) eq $before && !-e join_file($primary),
@@ -94,7 +89,9 @@ ok( configuration($primary) eq $before && !-e join_file($primary),
 
 my $of_alter_system = $primary->data_dir . '/postgresql.auto.conf.tmp';
 append_to_file($of_alter_system, '');
-set_up_ok($primary, qw(init --discard-unlogged));
+set_up_ok($primary, 'init');
+is($primary->safe_psql('postgres', 'TABLE scratch'),
+	1, 'init keeps the rows of an unlogged table');
 ok(unlink($of_alter_system),
 	'init leaves the temporary file of ALTER SYSTEM alone');
 is_now(

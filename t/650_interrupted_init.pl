@@ -31,7 +31,8 @@ sub make_primary
 		"shared_preload_libraries = 'pg_stat_statements'");
 	system_or_bail(qw(pg_ctl start -s -o --work_mem=7MB -D),
 		$server->data_dir, '-l', $server->logfile);
-	sql('CREATE TABLE kept AS SELECT 1 AS id');
+	sql('CREATE TABLE kept AS SELECT 1 AS id; CREATE UNLOGGED TABLE scratch AS TABLE kept'
+	);
 	return;
 }
 
@@ -42,12 +43,12 @@ check_interruptions(
 	prepare   => \&make_primary,
 	no_return => qr/unlink founding/,
 	observe   => sub {
-		sql('UPDATE kept SET id = 1 RETURNING id; SHOW work_mem; SELECT extname FROM pg_extension'
+		sql('UPDATE kept SET id = 1 RETURNING id; TABLE scratch; SHOW work_mem; SELECT extname FROM pg_extension'
 		);
 	},
 	is_done => sub {
 		is_primary_of_cluster()
-		  && sql('TABLE kept; SHOW work_mem') eq "1\n7MB";
+		  && sql('TABLE kept; TABLE scratch; SHOW work_mem') eq "1\n1\n7MB";
 	});
 
 check_interruptions(

@@ -415,8 +415,7 @@ HINT(HINT_JOIN_OR_RECOVER,
 HINT(HINT_MOUNT_JOIN_OR_START_OVER,
 	 "Mount the volume with its data, or run \"pg_leaderctl setup --secret-file=FILE\" with a node's join file.  If "
 	 "that cluster is permanently lost, remove the node directory, the state directory and pg_leader's settings.")
-HINT(HINT_SKIP_UNLOGGED_CHECK, "With --discard-unlogged, the check is left out.")
-HINT(HINT_KEEP_OR_DISCARD_UNLOGGED, "Use ALTER TABLE ... SET LOGGED for what must be kept, or add --discard-unlogged.")
+HINT(HINT_KEEP_OR_DISCARD_UNLOGGED, "Copy out what must be kept on a plain server, and add --discard-unlogged.")
 HINT(HINT_SET_UP_WITH_PRIMARY,
 	 "To make a cluster of the primary and its standbys, run \"pg_leaderctl setup --nodes=HOSTS --secret-file=FILE\" "
 	 "on all their hosts.  If the primary is permanently lost, use \"pg_leaderctl recover\".")

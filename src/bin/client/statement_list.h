@@ -155,11 +155,6 @@ GUARD(start_replication, "START_REPLICATION %s TIMELINE %s")
 
 GUARD(config_file, "SHOW config_file")
 GUARD(command_line_settings, "SELECT name, current_setting(name) FROM pg_settings WHERE source = 'command line'")
-GUARD(databases, "SELECT datname FROM pg_database WHERE datallowconn AND datconnlimit <> -2")
-GUARD(unlogged_relation,
-	  "SELECT oid::regclass AS name FROM pg_class"
-	  " WHERE relpersistence = 'u' AND relkind IN ('r', 'S')"
-	  " ORDER BY relkind DESC LIMIT 1")
 GUARD(user_objects,
 	  "SELECT FROM pg_database WHERE oid" IS_NEW_OID " UNION SELECT FROM pg_authid WHERE oid" IS_NEW_OID
 	  " UNION SELECT FROM pg_tablespace WHERE oid" IS_NEW_OID " UNION SELECT FROM pg_namespace WHERE oid" IS_NEW_OID

@@ -6,7 +6,7 @@
  * It goes through the stages of node/setup.h.  The host's stage decides how it begins (node/host_rules.h).
  *
  * 1. Check that host and data have not been part of a cluster, that none sends to the UDP port,
- *    that Patroni is gone, and that there are no unlogged tables.
+ *    and that Patroni is gone.
  *    "recover" checks that no other node runs unnoticed (force.c).  Among restored nodes,
  *    force_restored.c takes the place of all steps.  A backup that was restored for an archive
  *    recovery, or a plain standby, is recovered first (recovery.h).

@@ -8,8 +8,6 @@
 #include "postgres_fe.h"
 
 #include "bin/init/plain_server.h"
-#include "bin/lib/directory.h"
-#include "bin/lib/path.h"
 #include "bin/lib/presence.h"
 #include "bin/lib/steps.h"
 #include "bin/node/patroni.h"
@@ -20,58 +18,6 @@
 #include "bin/server/postmaster.h"
 #include "bin/server/start_options.h"
 #include "bin/server/superuser.h"
-
-#define UNLOGGED_DETAIL	"Unlogged tables and sequences are emptied now, and whenever the primary restarts or changes."
-
-/* Fails if any database of the running server has unlogged relations, unless --discard-unlogged was given. */
-static void
-check_unlogged(const CtlSetup *setup, PGconn *connection)
-{
-	PGresult   *databases = ctl_sql(connection, CTL_SQL(databases), NULL);
-
-	for (int row = 0; row < PQntuples(databases) && !setup->options->discard_unlogged; row++)
-	{
-		const char *name = PQgetvalue(databases, row, 0);
-		char	   *error;
-		PGconn	   *database = ctl_superuser_try_connect(setup->local, name, &error);
-		const char *first;
-
-		if (!database)
-			ctl_fail(psprintf("could not check database \"%s\" for unlogged tables", name), error,
-					 ctl_hint(HINT_SKIP_UNLOGGED_CHECK));
-		first = ctl_sql_text(ctl_sql(database, CTL_SQL(unlogged_relation), NULL), "name");
-		if (first[0] != '\0')
-			ctl_fail(psprintf("database \"%s\" has unlogged relations, such as %s", name, first), UNLOGGED_DETAIL,
-					 ctl_hint(HINT_KEEP_OR_DISCARD_UNLOGGED));
-		PQfinish(database);
-	}
-}
-
-/*
- * Fails if a stopped server has unlogged relations, which it recognizes by their init forks.  "depth" is the
- * number of directory levels between "directory" and the files of the databases.
- */
-static void
-check_unlogged_files(const char *directory, int depth)
-{
-	for (char **name = ctl_directory_list_in_reach(directory); *name; name++)
-	{
-		if (depth > 0)
-			check_unlogged_files(ctl_path(directory, *name), depth - 1);
-		else if (strcmp(*name + strspn(*name, "0123456789"), "_init") == 0)
-			ctl_fail(psprintf("the server has unlogged relations, such as that of file \"%s/%s\"", directory, *name),
-					 UNLOGGED_DETAIL, ctl_hint(HINT_KEEP_OR_DISCARD_UNLOGGED));
-	}
-}
-
-void
-ctl_plain_server_check_unlogged_files(const CtlSetup *setup)
-{
-	if (setup->options->discard_unlogged)
-		return;
-	check_unlogged_files(ctl_local_data_file(setup->local, "base"), 1);
-	check_unlogged_files(ctl_local_data_file(setup->local, "pg_tblspc"), 3);
-}
 
 /* Plans to drop the replication slots that Patroni has left unused. */
 static void
@@ -89,7 +35,6 @@ ctl_plain_server_examine(const CtlSetup *setup, PGconn *connection)
 	ctl_start_options_check_config_file(setup->local,
 										ctl_sql_text(ctl_sql(connection, CTL_SQL(config_file), NULL), "config_file"));
 	ctl_patroni_check_gone(setup->local, connection);
-	check_unlogged(setup, connection);
 	plan_slots(setup, connection);
 	if (setup->command != COMMAND_SETUP && PQntuples(ctl_sql(connection, CTL_SQL(synchronous_standbys), NULL)) > 0)
 		pg_log_warning("commits do not wait for the standbys of this server until they have joined");
@@ -109,7 +54,6 @@ ctl_plain_server_check(const CtlSetup *setup)
 	ctl_patroni_check_gone(local, NULL);
 	if (ctl_postmaster_is_running(local))
 		return ctl_superuser_connect(local);
-	ctl_plain_server_check_unlogged_files(setup);
 	if (setup->ctl->dry_run)
 		ctl_say("the server does not run, so the login of its superuser is not checked");
 	return NULL;

@@ -10,9 +10,6 @@
 
 #include "bin/node/setup.h"
 
-/* Fails if the stopped server has unlogged relations, unless --discard-unlogged was given. */
-extern void ctl_plain_server_check_unlogged_files(const CtlSetup *setup);
-
 /* Makes the checks of "init", and plans the changes, for which a connection to the running server is needed. */
 extern void ctl_plain_server_examine(const CtlSetup *setup, PGconn *connection);
 

@@ -17,6 +17,8 @@
 #include "bin/init/recovery.h"
 #include "bin/init/standby_source.h"
 #include "bin/lib/address.h"
+#include "bin/lib/directory.h"
+#include "bin/lib/path.h"
 #include "bin/lib/presence.h"
 #include "bin/lib/steps.h"
 #include "bin/node/forked_wal.h"
@@ -37,6 +39,41 @@
 #include "bin/server/postmaster.h"
 #include "bin/server/superuser.h"
 #include "common/timeline_history.h"
+
+/*
+ * Fails at the init fork of any unlogged relation.  "depth" is the number of directory levels between "directory" and
+ * the files of the databases.
+ */
+static void
+refuse_unlogged_files(const char *directory, int depth)
+{
+	for (char **name = ctl_directory_list_in_reach(directory); *name; name++)
+	{
+		if (depth > 0)
+			refuse_unlogged_files(ctl_path(directory, *name), depth - 1);
+		else if (strcmp(*name + strspn(*name, "0123456789"), "_init") == 0)
+			ctl_fail(psprintf("the server has unlogged relations, such as that of file \"%s/%s\"", directory, *name),
+					 "This data has to replay WAL without pg_leader, which empties them.",
+					 ctl_hint(HINT_KEEP_OR_DISCARD_UNLOGGED));
+	}
+}
+
+/*
+ * Fails if a recovery would empty unlogged relations, unless --discard-unlogged was given.  Only the data of a primary
+ * that has stopped cleanly has their contents, also while a node keeps these for its promotion.
+ */
+static void
+check_unlogged(const CtlSetup *setup)
+{
+	const CtlLocal *local = setup->local;
+
+	if (setup->options->discard_unlogged ||
+		(strcmp(ctl_control_read(local).state, "shut down") != 0 &&
+		 !ctl_file_exists(ctl_local_data_file(local, KEPT_UNLOGGED_FILE))))
+		return;
+	refuse_unlogged_files(ctl_local_data_file(local, "base"), 1);
+	refuse_unlogged_files(ctl_local_data_file(local, "pg_tblspc"), 3);
+}
 
 /* Does for a standby that is to be recovered what plan_server() does for one that is forced as it is. */
 static void
@@ -68,8 +105,8 @@ plan_standby(const CtlSetup *setup, StandbyRecovery how, CtlFormerServers *serve
 	}
 	if (connection)
 		ctl_setup_keep_command_line(local, editor, connection);
-	else if (is_untouched && how == STANDBY_TO_END)
-		ctl_plain_server_check_unlogged_files(setup);
+	if (is_untouched && how == STANDBY_TO_END)
+		check_unlogged(setup);
 	ctl_patroni_configure(local, editor);
 	ctl_editor_save(editor);
 	if (connection)

@@ -120,7 +120,7 @@ const CtlCommand ctl_syntax_commands[] = {
 	},
 	{
 		"setup", ctl_commands_setup, CTL_SCOPE_HOST, CTL_OPERAND_NONE, "",
-		OF_NODES " nodes secret-file role discard-unlogged replace replace-data tablespace-mapping waldir " OF_UNLISTED,
+		OF_NODES " nodes secret-file role replace replace-data tablespace-mapping waldir " OF_UNLISTED,
 		"create a cluster, or add, change or repair a node",
 		"With --nodes and --secret-file, the command is the same on each host.  It creates a cluster only when all "
 		"listed hosts have answered, from the database that is in use, if there is one.  "
@@ -135,7 +135,7 @@ const CtlCommand ctl_syntax_commands[] = {
 	},
 	{
 		"run", ctl_commands_run, CTL_SCOPE_CONTAINER, CTL_OPERAND_NONE, "",
-		"role http-address set sslmode sslrootcert sslcert sslkey discard-unlogged",
+		"role http-address set sslmode sslrootcert sslcert sslkey",
 		"in a container: found or join a cluster, and run the server",
 		"PG_LEADER_NODES lists the host names of all nodes, and PG_LEADER_SECRET_FILE names a file with their secret.  "
 		"The first node creates the cluster, with POSTGRES_PASSWORD, once all others have answered that they are empty."
@@ -265,7 +265,7 @@ const CtlOption ctl_syntax_options[] = {
 	{"auto-restart", OPTION_AUTO_RESTART, "=on|off", "have systemd restart a killed server (default: on)"},
 	{"stop-in-turn", OPTION_STOP_IN_TURN, "=SECS",
 	"let a stop by systemd wait this long for its turn (default: 0, which is off)"},
-	{"discard-unlogged", OPTION_DISCARD_UNLOGGED, "", "accept that unlogged tables are emptied"},
+	{"discard-unlogged", OPTION_DISCARD_UNLOGGED, "", "accept that a recovery empties unlogged tables"},
 	{"force", OPTION_FORCE, "", "do what \"recover\" does"},
 	{"replace", OPTION_REPLACE, "=NODE", "take the place of a lost node"},
 	{"replace-data", OPTION_REPLACE_DATA, "", "rename the data directory, and clone the primary"},

@@ -129,7 +129,6 @@ static const char *const usual_answers[] = {
 	"commit_locally with no rows",
 	"commit_transaction with no rows",
 	"config_file with no rows",
-	"databases with no rows",
 	"enabled_subscriptions with no rows",
 	"has_extension with no rows",
 	"held_replay with is_paused=f,is_delayed=f,has_target=f",
@@ -179,7 +178,6 @@ static const char *const usual_answers[] = {
 	"synchronous_commits with names=,awaits_replay=f",
 	"synchronous_standbys with no rows",
 	"try_force with a row",
-	"unlogged_relation with no rows",
 	"user_objects with no rows"
 };
 

@@ -140,12 +140,14 @@ ctl_start_options_check_config_file(const CtlLocal *local, const char *path)
 {
 }
 
+#define COLD_COPY	STATE "shut down", "create data/standby.signal", "--force"
+
 static void
 test_server_has_to_be_new_to_clusters(void **state)
 {
 	static const char *const plain[] = {
 		A_STANDBY, "remove data/standby.signal", "--dry-run", "create data/pg_wal/", "Bytes per WAL segment=1048576",
-		"answer databases with datname=a|datname=b", NULL
+		NULL
 	};
 	static const Case cases[] = {
 		CASE("a plain primary becomes the first node",
@@ -160,8 +162,6 @@ test_server_has_to_be_new_to_clusters(void **state)
 			 "refused: *is a standby", "create data/standby.signal"),
 		CASE("a standby is accepted with --force",
 			 RECOVERED, "create data/standby.signal", "--force"),
-		CASE("--force does not discard the unlogged tables of a stopped standby",
-			 "refused: *unlogged relations", "create data/standby.signal", "--force", "create data/base/5/16400_init"),
 		CASE("data that has been a node's is refused",
 			 "refused: *this data has been part", "create data/" TIMELINE_FILE),
 		CASE("data that has been a node's is accepted with --force",
@@ -221,30 +221,31 @@ test_server_has_to_be_new_to_clusters(void **state)
 			 DATAGRAM(289, UDP_MESSAGE_2_START) "," DATAGRAM(288, UDP_MESSAGE_1_START) ","
 			 DATAGRAM(224, UDP_MESSAGE_2_START)),
 
-		/* The first start as a node empties unlogged tables. */
-		CASE("an unlogged table is found in the files of a stopped server",
-			 "refused: *unlogged relations", "create data/base/5/16400_init"),
+		/*
+		 * A node keeps unlogged tables, but a recovery without pg_leader does
+		 * not.
+		 */
+		CASE("the unlogged tables of a primary are no obstacle",
+			 FIRST_NODE, STATE "shut down", "create data/base/5/16400_init"),
+		CASE("a standby has no unlogged rows to lose",
+			 RECOVERED, "create data/standby.signal", "--force", "create data/base/5/16400_init"),
+		CASE("a recovery does not empty the unlogged tables of a cleanly stopped primary",
+			 "refused: *unlogged relations", COLD_COPY, "create data/base/5/16400_init"),
+		CASE("a recovery does not empty the unlogged tables that a node keeps",
+			 "refused: *unlogged relations", "create data/standby.signal", "--force", "create data/base/5/16400_init",
+			 "create data/" KEPT_UNLOGGED_FILE),
 		CASE("an unlogged table is found in a tablespace",
-			 "refused: *unlogged relations", "create space/PG_15_1/5/16400_init", "link data/pg_tblspc/9 to space"),
-		CASE("--force does not discard unlogged tables",
-			 "refused: *unlogged relations", "create data/base/5/16400_init", "--force"),
+			 "refused: *unlogged relations", COLD_COPY, "create space/PG_15_1/5/16400_init",
+			 "link data/pg_tblspc/9 to space"),
 		CASE("an unlogged table is found among other files",
-			 "refused: *unlogged relations", "create data/base/1/1", "create data/base/1/2_init",
+			 "refused: *unlogged relations", COLD_COPY, "create data/base/1/1", "create data/base/1/2_init",
 			 "create data/base/5/1"),
 		CASE("similar file names are not taken for unlogged tables",
-			 FIRST_NODE, "create data/base/5/16400_fsm", "create data/base/5/pg_internal.init"),
-		CASE("--discard-unlogged accepts the unlogged tables of a stopped server",
-			 FIRST_NODE, "create data/base/5/16400_init", "--discard-unlogged"),
-		CASE("a running server without unlogged tables is accepted",
+			 RECOVERED, COLD_COPY, "create data/base/5/16400_fsm", "create data/base/5/pg_internal.init"),
+		CASE("--discard-unlogged accepts that a recovery empties unlogged tables",
+			 RECOVERED, COLD_COPY, "create data/base/5/16400_init", "--discard-unlogged"),
+		CASE("a running server is accepted",
 			 FIRST_NODE, RUNNING),
-		CASE("each database of a running server is asked for unlogged tables",
-			 "refused: *\"b\" has unlogged relations", RUNNING, "answer unlogged_relation on own b with name=t"),
-		CASE("--discard-unlogged accepts the unlogged tables of a running server",
-			 FIRST_NODE, RUNNING, "answer unlogged_relation on own b with name=t", "--discard-unlogged"),
-		CASE("--force does not discard a running server's unlogged tables or sequences",
-			 "refused: *\"a\" has unlogged", RUNNING, "answer unlogged_relation on own a with name=t", "--force"),
-		CASE("a database that cannot be asked is not taken to have no unlogged tables",
-			 "refused: *could not check database", RUNNING, "login fails"),
 		CASE("a member list is found in the configured state directory",
 			 "refused: *this host has been part", "create state/members.0",
 			 "configure pg_leader.state_directory = '$HOST/state'"),
@@ -318,9 +319,8 @@ test_first_node_begins_without_an_old_vote(void **state)
 			 "expect no output <extension"),
 		CASE("a stopped server is first started as a plain one",
 			 "done: <trial>*<start*as a plain server*<stop*<start*<creation", STOPPED),
-		CASE("a stopped server is asked for unlogged tables once it runs",
-			 "refused: *unlogged relations", STOPPED, "answer databases with datname=a",
-			 "answer unlogged_relation with name=t"),
+		CASE("a stopped server is examined once it runs",
+			 "refused: *Patroni still manages", STOPPED, "answer patroni_sessions with a row"),
 		CASE("a cluster that has members already is not created again",
 			 "done: ", "answer any_member with a row", "expect no output <creation"),
 		CASE("a failed creation is undone, along with the server's signal file",

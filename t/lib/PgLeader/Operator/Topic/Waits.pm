@@ -36,7 +36,7 @@ sub situations
 	  };
 }
 
-# An unlogged table makes the database a used one, of which no cluster is made without a further option.
+# A table with the name of one of the extension's views makes the database a used one, of which no cluster can be made.
 sub _refuse_creation
 {
 	my ($operator, undef, $host) = @_;
@@ -47,7 +47,7 @@ sub _refuse_creation
 	$site->start($host);
 	$site->ask(
 		$host,
-		'CREATE UNLOGGED TABLE leftover ()',
+		'CREATE TABLE pg_leader_status ()',
 		$PgLeader::Limits::answer_seconds);
 	$site->run(
 		$PgLeader::Limits::answer_seconds,
@@ -62,7 +62,7 @@ sub _refuse_creation
 		} 0 .. 2);
 	$site->ask(
 		$host,
-		'DROP TABLE leftover',
+		'DROP TABLE pg_leader_status',
 		$PgLeader::Limits::answer_seconds);
 	return;
 }
