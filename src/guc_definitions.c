@@ -565,7 +565,19 @@ static void
 define_failover(void)
 {
 	static char *position;
+	static char *inherited;
 
+	/*
+	 * Only pg_leaderctl uses this.  It is defined in order to hide it, as its
+	 * checksums would let any user test a guess at a secret value.
+	 */
+	DefineCustomStringVariable(INHERITED_SETTING,
+							   "Lists the values that ALTER SYSTEM has set before the cluster was created.",
+							   NULL,
+							   &inherited,
+							   "",
+							   PGC_SIGHUP, GUC_NO_SHOW_ALL | GUC_NOT_IN_SAMPLE | GUC_SUPERUSER_ONLY,
+							   NULL, NULL, NULL);
 	DefineCustomStringVariable(POSITION_SETTING,
 							   "Shows where the WAL of this node ends, for other nodes.",
 							   NULL,

@@ -166,6 +166,12 @@
  */
 #define FORMER_SLOT_FILE	"former_slot"
 
+/*
+ * A file in the node directory that pg_leader.conf includes.  It has the inherited values that have given way to shared
+ * ones, if they may be secret and more users can read pg_leader.conf.
+ */
+#define INHERITED_FILE		"inherited_settings"
+
 /* A file in the node directory that records the value of --auto-restart, so that a later run need not repeat it. */
 #define AUTO_RESTART_FILE	"auto_restart"
 
@@ -195,6 +201,9 @@
  * mode yet (bin/run/tls_change.c).
  */
 #define AWAITED_SSLMODE_SETTING	"pg_leaderctl.awaited_sslmode"
+
+/* A setting in postgresql.auto.conf that lists the inherited values of that file (bin/server/inherited_list.h). */
+#define INHERITED_SETTING		"pg_leaderctl.inherited"
 
 /* This comment ends each line of postgresql.auto.conf by which pg_leaderctl overrides a shared setting. */
 #define SET_OPTION_SENTINEL			"\t# from option --set of pg_leaderctl"

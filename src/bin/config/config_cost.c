@@ -26,13 +26,15 @@
 
 /*
  * A query for a node's own values of those settings, in the order in which they replace each other.  The last column
- * says whether a value overrides a shared one, which the last line of pg_leader.conf includes.
+ * says whether a value overrides a shared one, which the last line of pg_leader.conf includes.  An inherited value
+ * (server/inherited_list.h) does not.
  */
 #define OWN_QUERY \
 "WITH line AS (SELECT *, sourcefile LIKE '%/" SHARED_CONFIG_FILE "' AS is_shared FROM pg_file_settings)" \
 " SELECT lower(name), setting, overrides FROM (" \
-"  SELECT name, setting, seqno, sourcefile LIKE '%/postgresql.auto.conf' OR" \
-"  seqno > (SELECT max(seqno) FROM line WHERE is_shared OR sourcefile LIKE '%/" OWN_CONFIG_FILE "') AS overrides" \
+"  SELECT name, setting, seqno, CASE WHEN sourcefile LIKE '%/postgresql.auto.conf' THEN" \
+"  strpos(lower(concat(',', current_setting('" INHERITED_SETTING "', true))), ',' || lower(name) || ':') = 0 ELSE" \
+"  seqno > (SELECT max(seqno) FROM line WHERE is_shared OR sourcefile LIKE '%/" OWN_CONFIG_FILE "') END AS overrides" \
 "  FROM line WHERE NOT is_shared" \
 "  UNION ALL SELECT name, reset_val, NULL, true FROM pg_settings WHERE source = 'command line') AS own" \
 " WHERE lower(name) IN ('" MODE "', '" COMMAND "', '" LIBRARY "', '" QUORUM "', '" HOOK "', '" HTTP "'," \

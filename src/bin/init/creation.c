@@ -60,6 +60,13 @@ void
 ctl_creation_plan_files(CtlSetup *setup, CtlEditor *editor, bool keeps_secret)
 {
 	ctl_setup_configure(setup, editor);
+
+	/*
+	 * The values of restored data may be there to keep it away from its
+	 * original's archive, and so have to override the shared ones.
+	 */
+	if (!setup->options->force)
+		ctl_editor_mark_inherited(editor, &setup->options->settings);
 	choose_secrets(setup, editor, keeps_secret);
 	ctl_plan_write(ctl_local_node_file(setup->local, CREATING_FILE), ctl_address_join(setup->host, setup->udp_port));
 	ctl_setup_plan_secrets(setup);

@@ -18,12 +18,14 @@
 #include "bin/node/new_data.h"
 #include "bin/output/hint.h"
 #include "bin/output/say.h"
+#include "bin/server/inherited_list.h"
 #include "bin/server/plan.h"
 #include "bin/server/tls.h"
 #include "bin/server/trial.h"
 #include "common/hba_sharing.h"
 #include "common/logging.h"
 #include "common/shared_config.h"
+#include "common/string.h"
 
 /* The settings that are not copied.  ctl_http_choose_address() derives this node's HTTP address from the primary's. */
 static const char *const per_node[] = {PER_NODE_SETTINGS, HTTP_SETTING, NULL};
@@ -220,6 +222,20 @@ inherited_value(const CtlSetup *setup, const CtlPrimary *primary, const char *na
 						   name);
 }
 
+/*
+ * Returns whether the primary has a setting in a file to which its inherited values move when they give way to shared
+ * ones (server/inherited_list.h).
+ */
+static bool
+yields_on_primary(const CtlPrimary *primary, const char *name)
+{
+	const char *source = ctl_primary_get(primary, "source", name);
+
+	return source && (pg_str_endswith(source, "/" INHERITED_FILE) ||
+					  (pg_str_endswith(source, "/" OWN_CONFIG_FILE) && !ctl_word_list_contains(name, of_own_file) &&
+					   !ctl_word_list_contains(name, of_cluster)));
+}
+
 /* Copies one of the primary's settings, into the local counterpart of the file that has it on the primary. */
 static void
 set_like_primary(const CtlSetup *setup, const CtlPrimary *primary, CtlEditor *editor, const char *name)
@@ -229,8 +245,11 @@ set_like_primary(const CtlSetup *setup, const CtlPrimary *primary, CtlEditor *ed
 
 	if (ctl_word_list_contains(name, of_own_file) || (!path && ctl_word_list_contains(name, of_cluster)))
 		path = ctl_path(setup->local->config_directory, OWN_CONFIG_FILE);
-	ctl_editor_set_in(editor, path ? path : "", name, inherited_value(setup, primary, name),
-					  mode_on_primary(primary, source));
+	if (yields_on_primary(primary, name))
+		ctl_editor_set_yielding(editor, setup->local->node_directory, name, inherited_value(setup, primary, name));
+	else
+		ctl_editor_set_in(editor, path ? path : "", name, inherited_value(setup, primary, name),
+						  mode_on_primary(primary, source));
 }
 
 /*
@@ -291,9 +310,31 @@ take_separations(const CtlSetup *setup, const CtlPrimary *primary, CtlEditor *ed
 	}
 }
 
+/*
+ * A plain standby has a postgresql.auto.conf of its own, which usually began as a copy of the primary's.  Records as
+ * inherited what it still has in common with the primary's inherited values.  The rest was chosen for this host.
+ */
+static void
+mark_common_values(const CtlPrimary *primary, CtlEditor *editor)
+{
+	const char *list = ctl_primary_get(primary, "own", INHERITED_SETTING);
+
+	for (int row = 0; row < PQntuples(primary->configuration); row++)
+	{
+		const char *name = PQgetvalue(primary->configuration, row, 1);
+		const char *value = PQgetvalue(primary->configuration, row, 2);
+
+		if (is_of_kind(primary, row, "own") && !ctl_word_list_contains(name, per_node) &&
+			(yields_on_primary(primary, name) || (list && ctl_inherited_list_has(list, name, value))))
+			ctl_editor_mark_value(editor, name, value);
+	}
+}
+
 void
 ctl_inherit_cluster_settings(const CtlSetup *setup, const CtlPrimary *primary, CtlEditor *editor)
 {
+	if (!ctl_file_exists(ctl_local_data_file(setup->local, TIMELINE_FILE)))
+		mark_common_values(primary, editor);
 	for (int row = 0; row < PQntuples(primary->configuration); row++)
 	{
 		const char *name = differing_name(setup, primary, row, editor);

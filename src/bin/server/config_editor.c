@@ -16,6 +16,7 @@
 #include "bin/lib/word_list.h"
 #include "bin/output/say.h"
 #include "bin/server/config_editor.h"
+#include "bin/server/inherited_list.h"
 #include "bin/server/plan.h"
 #include "common/file_modes.h"
 #include "common/logging.h"
@@ -64,6 +65,7 @@ struct CtlEditor
 	File	   *shared;			/* the shared settings, which only the server
 								 * edits; NULL if they are not included */
 	char	   *shared_path;
+	File	   *inherited;		/* INHERITED_FILE; NULL if it is not included */
 	bool		is_outside_data;	/* the files are outside the data
 									 * directory, as on Debian, so backups
 									 * lack them */
@@ -187,6 +189,8 @@ add_file(CtlEditor *editor, const char *path)
 		editor->own = file;
 	if (strcmp(path, editor->shared_path) == 0)
 		editor->shared = file;
+	if (pg_str_endswith(path, "/" INHERITED_FILE))
+		editor->inherited = file;
 	return file;
 }
 
@@ -525,6 +529,8 @@ include_own_file(CtlEditor *editor)
 static mode_t
 mode_of(const CtlEditor *editor, const File *file)
 {
+	if (file == editor->inherited)
+		return S_IRUSR | S_IWUSR;
 	return ctl_plan_mode(file == editor->own && !ctl_plan_exists(file->path) ?
 						 editor->main->path : file->path) & DEFFILEMODE;
 }
@@ -696,29 +702,135 @@ ctl_editor_unset(CtlEditor *editor, const char *name)
 }
 
 /* ----------
+ * Inherited values
+ * ----------
+ */
+
+static const char *
+read_inherited(const CtlEditor *editor)
+{
+	const Line *line = find_only_in(editor->automatic, NULL, INHERITED_SETTING);
+
+	return line ? line->value : "";
+}
+
+static void
+write_inherited(CtlEditor *editor, const char *list)
+{
+	Line	   *line;
+
+	if (list[0] != '\0')
+		(void) put_line(editor, editor->automatic, INHERITED_SETTING, list);
+	while (list[0] == '\0' && (line = find_only_in(editor->automatic, NULL, INHERITED_SETTING)) != NULL)
+	{
+		disable_line(editor, editor->automatic, line);
+		line->text = NULL;
+	}
+}
+
+void
+ctl_editor_mark_inherited(CtlEditor *editor, const SimpleStringList *given)
+{
+	static const char *const never_shared[] = {
+		PER_NODE_SETTINGS, "primary_conninfo", "include*", INHERITED_SETTING, NULL
+	};
+	const char *list = "";
+
+	for (const Line *line = editor->automatic->lines; line; line = line->next)
+	{
+		const Line *own = line->name ? find_only_in(editor->own, editor->shared, line->name) : NULL;
+
+		/* A copy for backups ends by end_repetition(). */
+		if (line->name && !ctl_word_list_contains(line->name, never_shared) && !(own && strstr(own->text, REPEATED)))
+			list = ctl_inherited_list_put(list, line->name, line->value);
+	}
+	for (const SimpleStringListCell *cell = given->head; cell; cell = cell->next)
+		list = ctl_inherited_list_put(list, pnstrdup(cell->val, strcspn(cell->val, "=")), NULL);
+	write_inherited(editor, list);
+}
+
+void
+ctl_editor_mark_value(CtlEditor *editor, const char *name, const char *value)
+{
+	const Line *line = find_only_in(editor->automatic, NULL, name);
+	const char *list = read_inherited(editor);
+
+	if (line && strcmp(line->value, value) == 0 && !ctl_inherited_list_has(list, name, value))
+		write_inherited(editor, ctl_inherited_list_put(list, name, value));
+}
+
+void
+ctl_editor_set_yielding(CtlEditor *editor, const char *node_directory, const char *name, const char *value)
+{
+	bool		is_private;
+
+	include_own_file(editor);
+	is_private = would_disclose(editor, editor->own, name, value, 0);
+	if (is_private && !editor->inherited && node_directory)
+	{
+		Line	   *line = add_line(editor, editor->own);
+
+		fill_line(editor->own, line, "include_if_exists", ctl_path(node_directory, INHERITED_FILE));
+		line->included = add_file(editor, line->value);
+	}
+	ctl_editor_set_in(editor, is_private && editor->inherited ? editor->inherited->path : editor->own_path,
+					  name, value, 0);
+}
+
+/* Returns the node directory that the configuration names, or NULL if it names none of this server. */
+static const char *
+find_node_directory(const CtlEditor *editor)
+{
+	const char *secret_file = ctl_editor_get(editor, "pg_leader.secret_file", "");
+	const char *directory = ctl_path_parent(secret_file);
+	const char *owner = is_absolute_path(secret_file) ?
+	ctl_plan_read(ctl_path(directory, NODE_OWNER_FILE), NULL) : NULL;
+
+	return owner && ctl_path_is_same(owner, ctl_path_parent(editor->automatic->path)) ? directory : NULL;
+}
+
+/*
+ * Moves the inherited value of a setting from postgresql.auto.conf to a file that the line "shared" overrides.  The
+ * value thus stays in force until the server has installed the shared one, and returns if that is undone or reset.
+ * Whatever postgresql.auto.conf has from now on is a choice for this node, even if it is the former value.
+ */
+static void
+end_inheritance(CtlEditor *editor, const Line *shared)
+{
+	const char *list = read_inherited(editor);
+	const Line *line = find_only_in(editor->automatic, NULL, shared->name);
+
+	/* A line behind the shared one would take the place of the moved value. */
+	if (line && ctl_inherited_list_has(list, line->name, line->value) &&
+		find_only_in(editor->main, NULL, shared->name) == shared)
+		ctl_editor_set_yielding(editor, find_node_directory(editor), line->name, line->value);
+	write_inherited(editor, ctl_inherited_list_put(list, shared->name, NULL));
+}
+
+/* ----------
  * The shared settings
  * ----------
  */
 
-/* Disables the lines that include the file of the cluster-wide settings, and drops that file from the editor. */
+/* Disables the lines that include *file, which may be NULL, and drops that file from the editor. */
 static void
-exclude_shared(CtlEditor *editor)
+exclude_file(CtlEditor *editor, File **file)
 {
-	for (File **place = &editor->files; *place && editor->shared;)
+	for (File **place = &editor->files; *place && *file;)
 	{
 		for (Line *line = (*place)->lines; line; line = line->next)
 		{
-			if (line->included != editor->shared)
+			if (line->included != *file)
 				continue;
 			disable_line(editor, *place, line);
 			line->included = NULL;
 		}
-		if (*place == editor->shared)
+		if (*place == *file)
 			*place = (*place)->next;
 		else
 			place = &(*place)->next;
 	}
-	editor->shared = NULL;
+	*file = NULL;
 }
 
 /*
@@ -750,7 +862,7 @@ ctl_editor_share(CtlEditor *editor, const char *text)
 {
 	Line	   *line;
 
-	exclude_shared(editor);
+	exclude_file(editor, &editor->shared);
 	include_own_file(editor);
 	line = add_line(editor, editor->own);
 	fill_line(editor->own, line, "include_if_exists",
@@ -761,6 +873,11 @@ ctl_editor_share(CtlEditor *editor, const char *text)
 	{
 		if (find_only_in(editor->shared, NULL, *name))
 			end_repetition(editor, *name);
+	}
+	for (const Line *shared = line->included->lines; shared; shared = shared->next)
+	{
+		if (shared->name)
+			end_inheritance(editor, shared);
 	}
 }
 
@@ -774,9 +891,18 @@ ctl_editor_unshare(CtlEditor *editor)
 		if (line->name && find_without(editor, NULL, line->name, &file) == line)
 			ctl_editor_set(editor, line->name, line->value);
 	}
+	for (const Line *line = editor->inherited ? editor->inherited->lines : NULL; line; line = line->next)
+	{
+		File	   *file;
+
+		if (line->name && find(editor, line->name, &file) == line)
+			(void) put_line(editor, editor->automatic, line->name, line->value);
+	}
+	write_inherited(editor, "");
 	ctl_editor_save(editor);
 	ctl_plan_next_stage();
-	exclude_shared(editor);
+	exclude_file(editor, &editor->shared);
+	exclude_file(editor, &editor->inherited);
 }
 
 /* ----------
@@ -808,12 +934,13 @@ save_file(const CtlEditor *editor, File *file)
 }
 
 /*
- * Plans to write all changed files.  pg_leader.conf comes first, and postgresql.conf next, so that a value is
- * in an included pg_leader.conf before its old line in another file is disabled.
+ * Plans to write all changed files.  INHERITED_FILE and pg_leader.conf come first, and postgresql.conf next, so that
+ * a value is in one of the former, and included, before its old line in another file is disabled.
  */
 void
 ctl_editor_save(CtlEditor *editor)
 {
+	save_file(editor, editor->inherited);
 	save_file(editor, editor->own);
 	for (File *file = editor->files; file; file = file->next)
 		save_file(editor, file);

@@ -63,6 +63,21 @@ extern void ctl_editor_adopt_shared(CtlEditor *editor, const char *name);
  */
 extern void ctl_editor_set_in(CtlEditor *editor, const char *path, const char *name, const char *value, mode_t source);
 
+/*
+ * Sets a parameter to a value that a shared one is to override.  A value that pg_leader.conf would disclose goes to
+ * INHERITED_FILE in the node directory.  If "node_directory" is NULL, it goes to postgresql.auto.conf after all.
+ */
+extern void ctl_editor_set_yielding(CtlEditor *editor, const char *node_directory, const char *name, const char *value);
+
+/*
+ * Records the values of postgresql.auto.conf as inherited (inherited_list.h), apart from those of the settings in
+ * "given", whose items have the form NAME=VALUE.
+ */
+extern void ctl_editor_mark_inherited(CtlEditor *editor, const SimpleStringList *given);
+
+/* Records one value as inherited, provided that postgresql.auto.conf has it. */
+extern void ctl_editor_mark_value(CtlEditor *editor, const char *name, const char *value);
+
 /* Adds a directive such as include_dir to postgresql.conf. */
 extern void ctl_editor_include(CtlEditor *editor, const char *directive, const char *path);
 
@@ -80,8 +95,8 @@ extern void ctl_editor_unset(CtlEditor *editor, const char *name);
 
 /*
  * ctl_editor_share() makes pg_leader.conf include SHARED_CONFIG_FILE, and assumes that the latter has the given
- * text, but does not write it.  ctl_editor_unshare() copies the shared values into the node's own files, and
- * removes the inclusion.
+ * text, but does not write it.  It makes the inherited values of those settings yield to it.  ctl_editor_unshare()
+ * copies the shared values into the node's own files, and removes the inclusion and all record of inherited values.
  */
 extern void ctl_editor_share(CtlEditor *editor, const char *text);
 extern void ctl_editor_unshare(CtlEditor *editor);

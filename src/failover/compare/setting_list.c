@@ -15,6 +15,7 @@
 #include "access/xlog.h"
 #include "catalog/pg_control.h"
 #include "common/hmac.h"
+#include "common/server_files.h"
 #include "common/string.h"
 #include "failover/compare/setting_list.h"
 #include "failover/guard/config_lines.h"
@@ -367,11 +368,13 @@ setting_list_keyed_digest(const char *text)
 /*
  * Returns whether a setting is to be compared at all.  A placeholder, the setting of a library that is not
  * loaded, is left out if nothing sets it any more, as it outlasts the line that created it.  PostgreSQL's hidden
- * settings are left out because they belong to sessions.
+ * settings are left out because they belong to sessions, and INHERITED_SETTING because it only describes a file.
  */
 static bool
 is_listed(const SettingInfo *setting)
 {
+	if (strcmp(setting->name, INHERITED_SETTING) == 0)
+		return false;
 	if (setting->is_placeholder)
 		return setting->source != PGC_S_DEFAULT;
 	return is_custom(setting) || (setting->flags & GUC_NO_SHOW_ALL) == 0;

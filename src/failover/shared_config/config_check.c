@@ -76,7 +76,7 @@
  */
 static const char *const per_node[] = {
 	PER_NODE_SETTINGS, "primary_conninfo", "promote_trigger_file", "unix_socket_*", "pg_leader.allow_discard",
-	"pg_leader.allow_unauthenticated", "pg_leader.cluster_name", NULL
+	"pg_leader.allow_unauthenticated", "pg_leader.cluster_name", INHERITED_SETTING, NULL
 };
 
 /*

@@ -431,12 +431,38 @@ test_settings_of_a_node(void **state)
 	RUN_CASES(configure, plain, NULL, cases);
 }
 
+static void
+write_edits(CtlEditor *editor)
+{
+	ctl_editor_save(editor);
+	ctl_plan_apply(NULL);
+	ctl_steps_keep();
+}
+
 static CtlExit
 edit(Ctl *ctl)
 {
 	const CtlLocal *local = ctl_local_find(ctl->local);
 	CtlEditor  *editor = ctl_local_editor(local);
 
+	if (holds("adopt"))
+	{
+		ctl_editor_mark_inherited(editor, &ctl->local->settings);
+		write_edits(editor);
+		take_steps_at("adoption");
+		editor = ctl_local_editor(local);
+	}
+	if (holds("share"))
+	{
+		const char *text = psprintf("%s = shared\n", fact("name", "work_mem"));
+
+		ctl_editor_share(editor, text);
+		write_edits(editor);
+		take_steps_at("sharing");
+		ctl_plan_write(on_host("data/" SHARED_CONFIG_FILE), text);
+		editor = ctl_local_editor(local);
+		ctl_editor_share(editor, text);
+	}
 	if (holds("set"))
 		ctl_editor_set(editor, fact("name", "work_mem"), fact("set", NULL));
 	if (holds("unset"))
@@ -445,9 +471,7 @@ edit(Ctl *ctl)
 		ctl_editor_unshare(editor);
 	if (holds("dissolve"))
 		ctl_editor_dissolve(editor, "geqo");
-	ctl_editor_save(editor);
-	ctl_plan_apply(NULL);
-	ctl_steps_keep();
+	write_edits(editor);
 	take_steps_at("end");
 	show_setting(local);
 	return CTL_YES;
@@ -514,6 +538,40 @@ test_editor(void **state)
 	};
 
 	RUN_CASES(edit, plain, NULL, cases);
+}
+
+#define UNSHARED	"at end: remove data/" SHARED_CONFIG_FILE
+
+/* What ALTER SYSTEM has set before there was a cluster gives way to a shared value.  What it sets later does not. */
+static void
+test_inherited_values(void **state)
+{
+	static const char *const adopted[] = {
+		"configure work_mem = main", "create " AUTO_FILE " with text Work_Mem = auto\ngeqo = off\n", "adopt", NULL
+	};
+	static const Case cases[] = {
+		CASE("an inherited value stays where it is until it is shared",
+			 "done: <main>", "at end: remove " AUTO_FILE),
+		CASE("a shared value replaces it",
+			 "done: <shared>", "share"),
+		CASE("it returns without the shared value",
+			 "done: <auto>", "share", UNSHARED),
+		CASE("it is in its new place before it leaves the old one",
+			 "done: *to " OWN_FILE ">*to data/postgresql.conf>*to " AUTO_FILE, "share", "trace"),
+		CASE("a value that has been changed since overrides",
+			 "done: <later>", "share",
+			 "at adoption: create " AUTO_FILE " with text work_mem = later\n" INHERITED_SETTING " = 'work_mem:0'"),
+		CASE("so does a value that was not there",
+			 "done: <later>", "share", "name=jit", "at adoption: create " AUTO_FILE " with text jit = later"),
+		CASE("the value of an option is not inherited",
+			 "done: <auto>", "share", "--set=work_mem=auto"),
+		CASE("a value that the shared one could not replace is not given up for another",
+			 "done: <auto>", "share", INCLUDED, "configure work_mem = behind"),
+		CASE("the end of sharing removes the list",
+			 "done: <unset>", "unshare", "name=" INHERITED_SETTING)
+	};
+
+	RUN_CASES(edit, adopted, NULL, cases);
 }
 
 static CtlExit
@@ -754,6 +812,7 @@ main(void)
 		TEST(test_only_the_effect_of_an_option_is_taken_back),
 		TEST(test_settings_of_a_node),
 		TEST(test_editor),
+		TEST(test_inherited_values),
 		TEST(test_replaced_directory_has_only_the_planned_files),
 		TEST(test_own_file_has_to_be_included_and_to_exist),
 		TEST(test_only_an_update_writes_to_a_secret_elsewhere),
