@@ -1,7 +1,7 @@
 # A setting that the user gives takes effect on a database that has been adopted, or he is told.
 #
 # If this broke, "config set" would lose to what ALTER SYSTEM had set before there was a cluster,
-# or would wipe out a value that was chosen for one node.
+# or would wipe out a value that was chosen for one node.  Or a library would be ignored in silence.
 
 use strict;
 use warnings;
@@ -67,20 +67,25 @@ sub values_are
 	{
 		is( join(' ',
 				map { $_->safe_psql('postgres', "SHOW $setting") } @running),
-			$expected, $name);
+			$expected,
+			$name);
 	};
 	return;
 }
 
 # --- A database in use, and a standby that was cloned from it
 
-my $data = plain_server($first, 'wal_keep_size = 64MB')->data_dir;
-my $etc  = separate_files($first, slurp_file("$data/postgresql.conf"));
+my $data =
+  plain_server($first,
+	"wal_keep_size = 64MB\nshared_preload_libraries = auto_explain")
+  ->data_dir;
+my $etc = separate_files($first, slurp_file("$data/postgresql.conf"));
 unlink "$data/postgresql.conf";
-system_or_bail('mv', "$data/pg_hba.conf", "$data/pg_ident.conf", $etc);
+system_or_bail('mv', "$data/pg_hba.conf",    "$data/pg_ident.conf", $etc);
 system_or_bail(qw(pg_ctl start -s -D), $etc, '-l', $first->logfile);
 alter_system(
 	$first,
+	q{SET shared_preload_libraries = plpgsql},
 	q{SET work_mem = '5MB'},
 	q{SET lock_timeout = '1h'},
 	q{SET effective_cache_size = '5MB'},
@@ -115,7 +120,8 @@ like(
 # --- Nodes that join afterwards
 
 like(
-	on_host($first, qw(config set work_mem=6MB archive_cleanup_command=shared)),
+	on_host(
+		$first, qw(config set work_mem=6MB archive_cleanup_command=shared)),
 	qr/^0 (?!.*overridden)/s,
 	'shared values replace inherited ones');
 unlike(join('', map { slurp_file($_) } glob "$etc/*.conf"),
@@ -123,7 +129,9 @@ unlike(join('', map { slurp_file($_) } glob "$etc/*.conf"),
 make_node($standby, 'join', join_file($first));
 separate_files($late, '');
 make_node($late, 'join', join_file($first));
-values_are(work_mem => '6MB 6MB 6MB', 'nodes that join have the shared value');
+values_are(
+	work_mem => '6MB 6MB 6MB',
+	'nodes that join have the shared value');
 values_are(
 	archive_cleanup_command => 'shared shared shared',
 	'... also in place of a secret one');
@@ -136,7 +144,7 @@ values_are(
 	maintenance_work_mem => '5MB 5MB 64MB',
 	'ALTER SYSTEM can reset an inherited value');
 append_to_file("$folder/whole",
-	"work_mem = 6MB\ntemp_buffers = 6MB\nlock_timeout = 2h\n"
+		"work_mem = 6MB\ntemp_buffers = 6MB\nlock_timeout = 2h\n"
 	  . "effective_cache_size = 6MB\n");
 like(on_host($late, qw(config apply), "$folder/whole"),
 	qr/^0 /, 'a file is applied');
@@ -157,6 +165,44 @@ like(
 	qr/^0 .*overridden by ALTER SYSTEM/s,
 	'a node can choose the value that it had inherited');
 values_are(lock_timeout => '3h 1h 3h', '... and keeps it');
+
+# --- A library in the user's own files
+
+sub ignored_is
+{
+	my ($expected, $name) = @_;
+
+	eventually
+	{
+		is( $first->safe_psql(
+				'postgres',
+				q{SELECT substring(note FROM '(shared_preload.* not load [^.;]*)') FROM pg_leader_status}
+			),
+			$expected,
+			$name);
+	};
+	return;
+}
+
+unlike_now(server_log($first), qr/is ignored/,
+	'a library that ALTER SYSTEM had left out is not reported');
+append_to_file("$etc/conf.d/shop.conf",
+	"shared_preload_libraries = '\$libdir/plpgsql.so, pg_stat_statements'\n");
+$first->safe_psql('postgres', 'SELECT pg_reload_conf()');
+ignored_is(
+	'shared_preload_libraries in line 1 of shop.conf, and so will not load pg_stat_statements',
+	'a library that is added in vain is reported');
+like_now(
+	server_log($first),
+	qr/WARNING: +a library .* is ignored\n.*load pg_stat_statements/,
+	'... in the log too');
+like(
+	on_host(
+		$first, qw(config set),
+		'shared_preload_libraries=pg_leader,pg_stat_statements'),
+	qr/^0 .*pending restart/s,
+	'the remedy works');
+ignored_is('', '... and ends the finding');
 
 # --- Leaving
 

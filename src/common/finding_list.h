@@ -46,6 +46,9 @@ FINDING(FINDING_CONFIGURATION_LOST, "configuration_lost", "note", SEVERITY_CRITI
 FINDING(FINDING_SETTING_CORRECTED, "setting_corrected", "note", SEVERITY_WARNING,
 		"Correct or remove each such value, and reload.  pg_file_settings shows where it is set.",
 		.topics = TOPIC(NOTE_NEEDED_SETTINGS))
+FINDING(FINDING_LIBRARY_IGNORED, "library_ignored", "note", SEVERITY_WARNING,
+		"Give the whole list to \"pg_leaderctl config set shared_preload_libraries=...\", and run "
+		"\"pg_leaderctl restart --pending\".  If the library is not wanted, remove it from that line.")
 FINDING(FINDING_START_PREVENTED, "start_prevented", "note", SEVERITY_CRITICAL,
 		"Correct that file or setting on this host, and run \"SELECT pg_reload_conf()\".",
 		.topics = TOPIC(NOTE_START))

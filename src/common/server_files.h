@@ -205,6 +205,12 @@
 /* A setting in postgresql.auto.conf that lists the inherited values of that file (bin/server/inherited_list.h). */
 #define INHERITED_SETTING		"pg_leaderctl.inherited"
 
+/*
+ * A setting in pg_leader.conf: the shared_preload_libraries of the user's files, if ALTER SYSTEM or an option had left
+ * out some of those when the node's list was made.  They are not reported (failover/guard/ignored_libraries.c).
+ */
+#define REPLACED_LIBRARIES_SETTING	"pg_leaderctl.replaced_libraries"
+
 /* This comment ends each line of postgresql.auto.conf by which pg_leaderctl overrides a shared setting. */
 #define SET_OPTION_SENTINEL			"\t# from option --set of pg_leaderctl"
 

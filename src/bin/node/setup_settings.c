@@ -358,7 +358,8 @@ count_other_workers(const CtlEditor *editor, int present)
 void
 ctl_setup_configure(const CtlSetup *setup, CtlEditor *editor)
 {
-	bool		has_workers = ctl_editor_is_preloaded(editor) || ctl_editor_get(editor, "pg_leader.port", NULL);
+	bool		was_preloaded = ctl_editor_is_preloaded(editor);
+	bool		has_workers = was_preloaded || ctl_editor_get(editor, "pg_leader.port", NULL);
 	int			workers = ctl_editor_get_integer(editor, "max_worker_processes", DEFAULT_WORKERS);
 
 	/*
@@ -373,6 +374,8 @@ ctl_setup_configure(const CtlSetup *setup, CtlEditor *editor)
 	if (!has_workers && !ctl_setup_given(setup, "max_worker_processes"))
 		set_number(editor, "max_worker_processes", own_workers + count_other_workers(editor, workers));
 	ctl_editor_set(editor, "shared_preload_libraries", ctl_editor_libraries(editor, true));
+	if (!was_preloaded || ctl_setup_given(setup, "shared_preload_libraries"))
+		ctl_editor_record_replaced_libraries(editor);
 	if (!setup->is_witness)
 		configure_replication(setup, editor);
 
@@ -546,7 +549,10 @@ ctl_setup_update(CtlSetup *setup)
 	if (ctl_setup_given(setup, "listen_addresses"))
 		configure_listening(setup, editor);
 	if (ctl_setup_given(setup, "shared_preload_libraries"))
+	{
 		ctl_editor_set(editor, "shared_preload_libraries", ctl_editor_libraries(editor, true));
+		ctl_editor_record_replaced_libraries(editor);
+	}
 	if (ctl_setup_has_given_tls(setup) || setup->is_witness)
 		ctl_editor_set(editor, "primary_conninfo",
 					   (ctl_setup_given(setup, "primary_conninfo") || setup->is_witness ?

@@ -373,6 +373,16 @@ ctl_editor_has_own_file(const CtlEditor *editor)
 	return editor->own && editor->own->lines;
 }
 
+/* Returns an entry of a list of libraries without its directory, quotes and blanks. */
+static char *
+library_name(const char *entry)
+{
+	const char *slash = strrchr(entry, '/');
+	const char *name = slash ? slash + 1 : entry + strspn(entry, BLANKS "\"");
+
+	return pnstrdup(name, strcspn(name, BLANKS "\""));
+}
+
 /*
  * Appends to "others" the entries of shared_preload_libraries other than pg_leader, as they are spelled.  Only
  * the node's own value counts, not a cluster-wide one.  Returns whether pg_leader is in that setting.
@@ -389,10 +399,8 @@ list_other_libraries(const CtlEditor *editor, PQExpBuffer others)
 	while (rest)
 	{
 		char	   *library = strsep(&rest, ",");
-		const char *slash = strrchr(library, '/');
-		char	   *name = pg_strdup(slash ? slash + 1 : library + strspn(library, BLANKS "\""));
+		char	   *name = library_name(library);
 
-		name[strcspn(name, BLANKS "\"")] = '\0';
 		if (ctl_word_list_contains(name, spellings))
 			is_found = true;
 		else if (name[0] != '\0')
@@ -628,6 +636,25 @@ ctl_editor_set(CtlEditor *editor, const char *name, const char *value)
 	line = overrides ? find_only_in(editor->automatic, NULL, name) : NULL;
 	if (line && line->change && !strstr(line->text, SET_OPTION_SENTINEL))
 		line->text = psprintf("%s%s", line->text, SET_OPTION_SENTINEL);
+}
+
+void
+ctl_editor_record_replaced_libraries(CtlEditor *editor)
+{
+	const Line *of_user = find_only_in(editor->main, editor->own, "shared_preload_libraries");
+	SimpleStringList loaded = {0};
+	bool		lacks_any = false;
+
+	for (char *rest = ctl_editor_libraries(editor, true); rest;)
+		simple_string_list_append(&loaded, library_name(strsep(&rest, ",")));
+	for (char *rest = of_user ? pg_strdup(of_user->value) : NULL; rest;)
+	{
+		const char *name = library_name(strsep(&rest, ","));
+
+		lacks_any |= name[0] != '\0' && !simple_string_list_member(&loaded, name);
+	}
+	if (lacks_any)
+		ctl_editor_set(editor, REPLACED_LIBRARIES_SETTING, of_user->value);
 }
 
 void

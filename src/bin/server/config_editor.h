@@ -108,6 +108,9 @@ extern void ctl_editor_unshare(CtlEditor *editor);
 extern bool ctl_editor_is_preloaded(const CtlEditor *editor);
 extern char *ctl_editor_libraries(const CtlEditor *editor, bool with_pg_leader);
 
+/* Sets REPLACED_LIBRARIES_SETTING if the user's files have a library that the list in pg_leader.conf lacks. */
+extern void ctl_editor_record_replaced_libraries(CtlEditor *editor);
+
 /* Adds the edited files to the plan, in such an order that no value is lost if applying the plan is interrupted. */
 extern void ctl_editor_save(CtlEditor *editor);
 

@@ -20,6 +20,7 @@
 #include "failover/commit/server_needs.h"
 #include "failover/commit/server_settings.h"
 #include "failover/guard/config_lines.h"
+#include "failover/guard/ignored_libraries.h"
 #include "failover/guard/preload_keeper.h"
 #include "failover/guard/setting_status.h"
 #include "failover/retention/wal_retention.h"
@@ -208,6 +209,7 @@ describe_lines(const ConfigVariable *first)
 	PostedNote	note = {.code = FINDING_SETTING_CORRECTED,.text = ""};
 	const char *fatal = find_slot_obstacle(first, &facts);
 	const char *names = NULL;
+	const char *ignored;
 
 	if (fatal != NULL)
 	{
@@ -231,7 +233,29 @@ describe_lines(const ConfigVariable *first)
 		note.text = note.text[0] == '\0' ? psprintf("This node overrides its configuration, in which %s.", problem) :
 			psprintf("This node overrides its configuration of %s.", names);
 	}
+
+	/* A witness has no use for other libraries. */
+	if (names == NULL && !guc_witness && (ignored = ignored_libraries_describe(first)) != NULL)
+	{
+		note.code = FINDING_LIBRARY_IGNORED;
+		note.text = ignored;
+	}
 	return note;
+}
+
+/* Posts that finding.  Whoever misses a library after a restart looks into the log, so it is named there too. */
+static void
+report_lines(const ConfigVariable *first)
+{
+	PostedNote	note = describe_lines(first);
+
+	if (note.code == FINDING_LIBRARY_IGNORED && failover_note_read(NOTE_NEEDED_SETTINGS).code != note.code)
+		ereport(WARNING,
+				(errcode(ERRCODE_CONFIG_FILE_ERROR),
+				 errmsg("a library in shared_preload_libraries is ignored"),
+				 errdetail_internal("%s", note.text),
+				 errhint("Give the whole list to \"pg_leaderctl config set\".")));
+	failover_note_post(NOTE_NEEDED_SETTINGS, note);
 }
 
 long
@@ -251,7 +275,7 @@ server_needs_watch(void)
 
 		/* Files that have lost pg_leader have a finding of their own. */
 		if (begin_reading(&first) && failover_note_read(NOTE_CONFIGURATION).sentence[0] == '\0')
-			failover_note_post(NOTE_NEEDED_SETTINGS, describe_lines(first));
+			report_lines(first);
 		MemoryContextDelete(MemoryContextSwitchTo(previous));
 	}
 	return worker_timeout_ms(now_ns, look_at_ns);

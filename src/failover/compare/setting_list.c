@@ -368,12 +368,12 @@ setting_list_keyed_digest(const char *text)
 /*
  * Returns whether a setting is to be compared at all.  A placeholder, the setting of a library that is not
  * loaded, is left out if nothing sets it any more, as it outlasts the line that created it.  PostgreSQL's hidden
- * settings are left out because they belong to sessions, and INHERITED_SETTING because it only describes a file.
+ * settings are left out because they belong to sessions, and two of pg_leaderctl as they only describe files.
  */
 static bool
 is_listed(const SettingInfo *setting)
 {
-	if (strcmp(setting->name, INHERITED_SETTING) == 0)
+	if (strcmp(setting->name, INHERITED_SETTING) == 0 || strcmp(setting->name, REPLACED_LIBRARIES_SETTING) == 0)
 		return false;
 	if (setting->is_placeholder)
 		return setting->source != PGC_S_DEFAULT;
