@@ -316,7 +316,7 @@ sub _make_disks
 		system_or_bail('mv', $place, "$place.before");
 		mkdir $place or die "could not make \"$place\": $!";
 		system_or_bail('mount', '-t', 'tmpfs', '-o',
-			'mode=0700,size=' . DISK_SIZE,
+			'mode=0700,size=' . $self->DISK_SIZE,
 			'none', $place);
 		system_or_bail('sh', '-c',
 			"mv '$place.before'/* '$place/' && rmdir '$place.before'");

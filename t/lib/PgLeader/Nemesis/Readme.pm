@@ -42,6 +42,9 @@ use PgLeader::Nemesis::Shop;
 use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 
+# "setup" lets each node keep 1 GB of WAL.
+use constant DISK_SIZE => '1600m';
+
 # The first three need an archive.  A reload would leave a setting behind.
 my %is_left_out =
   map { $_ => 1 } 'archive recovery', 'delta restore', 'restore test',
