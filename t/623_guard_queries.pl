@@ -167,6 +167,8 @@ my @table = (
 	user_object('a large object', 'SELECT lo_create(1)', 'SELECT lo_unlink(1)'),
 	user_object('a tablespace', "CREATE TABLESPACE s LOCATION '$tablespace'", 'DROP TABLESPACE s'),
 	[ 'user_objects', 'plain', 'no rows', 'what was dropped does not count' ],
+	# The location is used again, so no crash recovery may replay that tablespace.
+	on_plain('CHECKPOINT'),
 	on_plain("CREATE SUBSCRIPTION s CONNECTION 'host=$tablespace' PUBLICATION p WITH (connect = false)"),
 	[ 'enabled_subscriptions', 'plain', 'no rows', 'a disabled one' ],
 	on_plain('ALTER SUBSCRIPTION s ENABLE'),

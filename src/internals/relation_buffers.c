@@ -54,7 +54,7 @@ open_relation(const char *path)
 }
 
 static void
-apply(void (*operation) (SMgrRelation * relations, int count), const List *paths)
+apply(void (*operation) (SMgrRelation *relations, int count), const List *paths)
 {
 	SMgrRelation *relations = palloc((list_length(paths) + 1) * sizeof(SMgrRelation));
 	int			count = 0;

@@ -134,7 +134,7 @@ unlogged_files_find(void)
 
 /* Reads the first page of a file.  Returns false if there is none. */
 static bool
-read_page(const char *path, PGAlignedBlock * page)
+read_page(const char *path, PGAlignedBlock *page)
 {
 	FILE	   *file = AllocateFile(path, PG_BINARY_R);
 	bool		has_page = file != NULL && fread(page->data, BLCKSZ, 1, file) == 1;
@@ -158,7 +158,7 @@ is_used(const char *path)
 	char	   *empty_path = psprintf("%s_init", path);
 	PGAlignedBlock present;
 	PGAlignedBlock empty;
-	const		PageHeaderData *header = (const PageHeaderData *) empty.data;
+	const PageHeaderData *header = (const PageHeaderData *) empty.data;
 	struct stat found;
 
 	if (!read_page(path, &present))
