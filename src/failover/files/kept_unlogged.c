@@ -211,17 +211,18 @@ restore(void)
 {
 	if (kept == NIL)
 		return;
+
+	/*
+	 * Recovery has reset the counter.  GiST needs it to be beyond the
+	 * positions in its pages, or a search may never end.  This can take a
+	 * while, so it comes first: a restart meanwhile still finds the links.
+	 */
+	while (GetFakeLSNForUnloggedRel() < kept_counter)
+		;
 	put_back(kept);
 
 	/* A process such as autoprewarm may just have read the empty files. */
 	relation_buffers_forget(kept);
-
-	/*
-	 * Recovery has reset the counter.  GiST needs it to be beyond the
-	 * positions in its pages, or a search may never end.
-	 */
-	while (GetFakeLSNForUnloggedRel() < kept_counter)
-		;
 	kept = NIL;
 	ereport(LOG,
 			(errmsg("unlogged tables and sequences have kept their contents")));

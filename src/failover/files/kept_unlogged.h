@@ -6,7 +6,8 @@
  * Every start is a recovery, which removes the files of unlogged relations when it begins, and creates empty ones
  * when it ends.  But the files are still right if the server is promoted without having replayed anything after its
  * own shutdown checkpoint.  No other node has then admitted a client: a leader does that only when a majority has its
- * first record, and a node that lacks this record cannot be elected.
+ * first record, and a node that lacks this record cannot be elected.  With pg_leader.commit_quorum off it can, but all
+ * of that leader's commits are then lost too, so the files still match the other tables.
  *
  * 1. If pg_control says "shut down", the postmaster writes KEPT_UNLOGGED_FILE, and then makes a hard link beside each
  *    of the files.  That list has a line that names the checkpoint, and a line with the path of each file.
