@@ -16,7 +16,6 @@
 #include "common/string.h"
 #include "failover/fetch/archive_restore.h"
 #include "failover/rejoin/rejoin_counts.h"
-#include "failover/retention/wal_retention.h"
 #include "failover/slots/slot_table.h"
 #include "guc_values.h"
 #include "http/documents.h"

@@ -23,7 +23,6 @@
 #include "failover/guard/ignored_libraries.h"
 #include "failover/guard/preload_keeper.h"
 #include "failover/guard/setting_status.h"
-#include "failover/retention/wal_retention.h"
 #include "failover/server/restart.h"
 #include "failover/slots/slot_label.h"
 #include "failover/slots/slot_store.h"

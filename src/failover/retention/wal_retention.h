@@ -14,12 +14,6 @@
 
 #include "access/xlogdefs.h"
 
-/*
- * The name of the replication slot that keeps the WAL.  No client streams through this slot.  It is temporary,
- * so it is gone after a restart, and never outlasts pg_leader.
- */
-#define WAL_SLOT_NAME		"pg_leader"
-
 /* Prepares the checkpointer for keeping more WAL than a slot can.  The postmaster calls this in _PG_init(). */
 extern void wal_retention_install(void);
 

@@ -87,6 +87,22 @@ has_room(const SlotEntry *entry, bool is_given_up)
 	return room_rules_can_keep_copy(&volume, &wal, wal_segment_size, max_wal_bytes, is_given_up);
 }
 
+/*
+ * Returns whether the slot for the members and the archive keeps all the WAL of a copy, so that nothing would be freed.
+ *
+ * That slot may begin where it does only because a copy has kept the files, but its limits do not depend on the copies.
+ * So a forgotten copy falls behind it in the end.  From then on all of the copy's WAL counts, since on a small disk the
+ * part beyond that slot would become large enough only when it is too late.
+ */
+static bool
+is_kept_for_others(const SlotEntry *entry)
+{
+	ServerSlot	slot;
+
+	return server_slot_find(WAL_SLOT_NAME, &slot) && slot.is_temporary && !XLogRecPtrIsInvalid(slot.restart_lsn) &&
+		slot.restart_lsn / wal_segment_size <= entry->restart_lsn / wal_segment_size;
+}
+
 bool
 slot_room_can_take_back(const SlotEntry *listed)
 {
@@ -120,7 +136,7 @@ give_up_copies(void *argument)
 	{
 		const SlotEntry *entry = &list.slots[i].entry;
 
-		if (entry->invalidated != 0 || has_room(entry, false) || !invalidate_copy(entry))
+		if (entry->invalidated != 0 || is_kept_for_others(entry) || has_room(entry, false) || !invalidate_copy(entry))
 			continue;
 		*(bool *) argument = true;
 		ereport(WARNING,

@@ -19,6 +19,12 @@
  */
 #define SLOT_HOLD_NAME		"pg_leader_catalog"
 
+/*
+ * The name of the slot that keeps WAL for the members and for the archive.  No client streams through this slot.  It
+ * is temporary, so it is gone after a restart, and never outlasts pg_leader.
+ */
+#define WAL_SLOT_NAME		"pg_leader"
+
 /* Returns a list of this server's persistent slots, without snapshots. */
 extern SlotList slot_table_read(void);
 
