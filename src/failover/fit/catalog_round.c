@@ -8,7 +8,8 @@
  *
  * The owner of a database can make visits to it fail, by a setting or a lock.  That must neither hide what
  * the host lacks nor keep a repair from being noticed.  So a visit that is not finished inherits the ranked
- * results of the last round for its own database, and has no effect on those of the others.
+ * results and the sources of collations that the last round had for its own database, and has no effect on those
+ * of the others.
  *
  *-------------------------------------------------------------------------
  */
@@ -45,11 +46,12 @@
 /* A lack of worker slots is reported after this time.  Parallel queries may hold all slots for a while. */
 #define SLOT_LIMIT_NS	(60 * CLOCK_NS_PER_S)
 
-/* What one visit has found.  It is kept only if some of that is ranked. */
+/* What one visit has found. */
 typedef struct VisitResult
 {
 	struct VisitResult *next;
 	Oid			database;		/* InvalidOid: the shared catalogs */
+	uint32		collation_sources;
 	FitList		found;			/* allocated only up to its last item */
 } VisitResult;
 
@@ -67,16 +69,16 @@ free_results(VisitResult **results)
 
 /* Adds what was found in a database, or in the shared catalogs, to the result of the round. */
 static void
-add_result(CatalogRound *round, Oid database, const FitList *found)
+add_result(CatalogRound *round, Oid database, const FitList *found, uint32 collation_sources)
 {
 	VisitResult *result;
 
 	fit_list_merge(&round->found, found);
-	if (found->cause_count == 0)
-		return;
+	round->collation_sources |= collation_sources;
 	result = MemoryContextAlloc(TopMemoryContext, offsetof(VisitResult, found) + fit_list_size(found));
 	result->next = round->results;
 	result->database = database;
+	result->collation_sources = collation_sources;
 	memcpy(&result->found, found, fit_list_size(found));
 	round->results = result;
 }
@@ -173,29 +175,36 @@ count_miss(CatalogRound *round, const char *obstacle)
 }
 
 /*
- * Ends a visit that could not be finished.  Its result is "found", which the worker has got so far, together
+ * Ends a visit that could not be finished.  Its result is what the worker has got so far, together
  * with the ranked results of the last round for the same database.  If the visit was to list the databases,
  * the round ends, and the databases that it has not reached keep their ranked results too.
+ *
+ * The same goes for the sources of collations.  A database that the last round has not seen may use any.
  */
 static void
-give_up_visit(CatalogRound *round, FitList *found)
+give_up_visit(CatalogRound *round, FitVisit *visit)
 {
 	FitList    *kept = palloc(sizeof(FitList));
+	uint32		sources = visit->collation_sources;
+	bool		was_seen = false;
 
 	for (const VisitResult *former = round->settled_results; former != NULL; former = former->next)
 	{
 		if (former->database == round->progress.database)
-			fit_list_keep_ranked(found, &former->found);
+		{
+			fit_list_keep_ranked(&visit->found, &former->found);
+			sources |= former->collation_sources;
+			was_seen = true;
+		}
 		else if (is_listing(round) && former->database > last_listed(round))
 		{
 			kept->count = kept->cause_count = 0;
 			fit_list_keep_ranked(kept, &former->found);
-			add_result(round, former->database, kept);
+			add_result(round, former->database, kept, former->collation_sources);
 		}
 	}
 	pfree(kept);
-	round->collation_sources = ALL_COLLATION_SOURCES;
-	add_result(round, round->progress.database, found);
+	add_result(round, round->progress.database, &visit->found, was_seen ? sources : ALL_COLLATION_SOURCES);
 	round->has_last_list |= is_listing(round);
 	end_visit(round);
 }
@@ -236,11 +245,10 @@ take_result(CatalogRound *round)
 	shared_state_unlock();
 
 	if (round->is_worker_late)
-		give_up_visit(round, &visit->found);
+		give_up_visit(round, visit);
 	else if (visit->outcome == VISIT_DONE)
 	{
-		add_result(round, round->progress.database, &visit->found);
-		round->collation_sources |= visit->collation_sources;
+		add_result(round, round->progress.database, &visit->found, visit->collation_sources);
 		end_visit(round);
 		if (!was_listing)
 			return;
@@ -258,7 +266,7 @@ take_result(CatalogRound *round)
 	else if (++round->failures == DATABASE_WORKER_ENTRANCES)
 	{
 		record_failure(round, visit);
-		give_up_visit(round, &visit->found);
+		give_up_visit(round, visit);
 	}
 }
 

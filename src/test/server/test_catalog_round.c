@@ -21,6 +21,7 @@
 #include "access/xlogrecovery.h"
 #include "failover/fit/catalog_round.h"
 #include "failover/fit/catalog_visit.h"
+#include "failover/fit/collations.h"
 #include "failover/fit/fit_list.h"
 #include "port/clock.h"
 #include "shared/shared_state.h"
@@ -150,6 +151,7 @@ static void
 end_with(FitVisit *visit, VisitOutcome outcome, const char *error)
 {
 	visit->outcome = outcome;
+	visit->collation_sources = 0;
 	visit->found.count = visit->found.cause_count = 0;
 	strlcpy(visit->error, error, sizeof(visit->error));
 }
@@ -301,6 +303,39 @@ test_a_missed_list_keeps_all_databases(void **state)
 	assert_true(reports_miss());
 }
 
+static uint32
+sources_of_round(void)
+{
+	(void) run_round();
+	return visits.collation_sources;
+}
+
+static void
+test_a_missed_database_keeps_its_sources_of_collations(void **state)
+{
+	shop.collation_sources = 1U << SOURCE_LIBC;
+	assert_int_equal(sources_of_round(), 1U << SOURCE_LIBC);
+	end_with(&shop, VISIT_BAD_SETTING, "bad");
+	end_with(&rented, VISIT_DISTURBED, "canceled");
+	assert_int_equal(sources_of_round(), 1U << SOURCE_LIBC);
+
+	/* What the visit has seen before its failure counts too. */
+	rented.collation_sources = 1U << SOURCE_ICU_ROOT;
+	assert_int_equal(sources_of_round(), 1U << SOURCE_LIBC | 1U << SOURCE_ICU_ROOT);
+	end_with(&listing, VISIT_DISTURBED, "canceled");
+	assert_int_equal(sources_of_round(), 1U << SOURCE_LIBC | 1U << SOURCE_ICU_ROOT);
+}
+
+static void
+test_a_database_that_was_never_seen_may_use_any_source(void **state)
+{
+	end_with(&shop, VISIT_BAD_SETTING, "bad");
+	assert_int_equal(sources_of_round(), ALL_COLLATION_SOURCES);
+	assert_int_equal(sources_of_round(), ALL_COLLATION_SOURCES);
+	end_with(&shop, VISIT_DONE, "");
+	assert_int_equal(sources_of_round(), 0);
+}
+
 static void
 test_an_error_counts_besides_the_former_items(void **state)
 {
@@ -349,6 +384,8 @@ main(void)
 		cmocka_unit_test_setup(test_a_missed_database_keeps_only_its_own_ranked_items, set_up),
 		cmocka_unit_test_setup(test_a_late_visit_counts_with_what_it_has_found, set_up),
 		cmocka_unit_test_setup(test_a_missed_list_keeps_all_databases, set_up),
+		cmocka_unit_test_setup(test_a_missed_database_keeps_its_sources_of_collations, set_up),
+		cmocka_unit_test_setup(test_a_database_that_was_never_seen_may_use_any_source, set_up),
 		cmocka_unit_test_setup(test_an_error_counts_besides_the_former_items, set_up),
 		cmocka_unit_test_setup(test_errors_cannot_hide_a_library, set_up),
 		cmocka_unit_test_setup(test_a_lasting_lack_of_worker_slots_is_reported, set_up),
