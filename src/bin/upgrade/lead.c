@@ -24,6 +24,13 @@
 #define REPLAY_QUERY \
 "SELECT pg_last_wal_receive_lsn() - pg_last_wal_replay_lsn() <= 64 * 1024 * 1024 AS is_so"
 
+/*
+ * Finds a voter with other collations than the primary's.  It could win the first election of the new version, as
+ * COLLATIONS_FILE is not carried over: the new programs may have another ICU, and then no node would be promoted.
+ */
+#define DIFFERING_QUERY \
+"SELECT node_id FROM pg_leader_readiness WHERE take_over_reason LIKE '%other collations%' ORDER BY 1"
+
 void
 ctl_upgrade_rehearse(const Upgrade *upgrade)
 {
@@ -52,7 +59,14 @@ ctl_upgrade_lead_obstacle(const Upgrade *upgrade)
 {
 	PGresult   *row = ctl_sql(upgrade->self->connection, "SELECT min_copies FROM pg_leader_status", NULL);
 	int			min_copies = ctl_sql_integer(row, "min_copies");
+	char	   *obstacle = NULL;
 
+	PQclear(row);
+
+	/* The extension has this view only from 0.5 on. */
+	row = ctl_sql_try(upgrade->self->connection, DIFFERING_QUERY, NULL);
+	if (PQntuples(row) > 0)
+		obstacle = psprintf("node %d to have the primary's collations", ctl_sql_integer(row, "node_id"));
 	PQclear(row);
 	for (UpgradeMember *member = upgrade->members; member; member = member->next)
 	{
@@ -66,7 +80,7 @@ ctl_upgrade_lead_obstacle(const Upgrade *upgrade)
 		PQclear(row);
 		member->is_lagging = member != upgrade->self && member->is_voter && !answers_true(member, REPLAY_QUERY);
 	}
-	return ctl_upgrade_rules_obstacle(upgrade, min_copies);
+	return obstacle ? obstacle : ctl_upgrade_rules_obstacle(upgrade, min_copies);
 }
 
 /* Warns of what the upgrade leaves behind: nodes that are down, and physical slots. */

@@ -719,6 +719,7 @@ test_the_primary_refuses_to_lose_anything(void **state)
 		.answer = {"SELECT server_state", "server_state is_primary|following f"}},
 		{"would wait for node 2 to have the primary's",.server = 2,.answer = {"data_checksums", "is_so|f"},
 		.options = "--dry-run"},
+		{"for node 2 to have the primary's collations",.answer = {"other collations", "node_id|2"}},
 		{"for node 2 to tell its setting",.server = 2,.answer = {"data_checksums", NULL}},
 		{"for 4 of the 3 voters to run",.answer = {"min_copies", "min_copies|4"}},
 		{"be able to do without this witness", WITNESS,.server = WITNESS,.answer = {"AS may_stop", "may_stop|f"}},
