@@ -117,8 +117,19 @@ differs_ok($old, $upgraded, 'the other node cannot take over');
 #
 # Only such nodes are left
 #
-start_upgraded($first);
-differs_ok($old, $first, 'nor can a former primary after its upgrade');
+my $locales = PostgreSQL::Test::Utils::tempdir();
+{
+	local $ENV{LOCPATH} = $locales;
+	start_upgraded($first);
+}
+
+# "check" waits until all databases have been visited.  Before that, any library counts as used.
+like(
+	(ctl('check', @servers))[1] =~ s/\s+/ /gr,
+	qr/needs locale "sorted"/,
+	'the former primary has lost the locale in its upgrade');
+differs_ok($old, $first, '... and cannot take over either');
+system_or_bail('cp', '-r', "$ENV{LOCPATH}/sorted", $locales);
 verdict_ok($old, $old, 'NOT dispensable', 'so the primary is needed');
 ctl_answers(
 	[ 'switchover', @servers ],
@@ -203,5 +214,28 @@ is($database->wait_for_primary,
 $database->ask($named, "INSERT INTO own.word VALUES ('recovered')");
 is($database->value($named, 'SELECT count(*) FROM own.word'),
 	2, '... which then accepts writes');
+
+#
+# No session is possible
+#
+# With so many subtransactions in progress at the last checkpoint, hot standby cannot begin.
+my $nested = $database->open_session(
+	$named,
+	"BEGIN;"
+	  . join('',
+		map { "SAVEPOINT s; INSERT INTO own.word VALUES ('$_');" } 1 .. 70));
+$database->ask($named, 'CHECKPOINT');
+$from = $database->log_size($named);
+$database->power_off($named);
+$database->start_without_waiting($named);
+$database->wait_for(sub { $database->log_of($named, $from) =~ $withheld },
+	'an election in vain');
+my ($file) = $database->log_of($named, $from) =~ /remove its file "(.*?)"/;
+ok(defined $file, 'a node that accepts no sessions gives another remedy');
+$database->stop('fast', $named);
+unlink $database->node($named)->data_dir . "/$file"
+  or die "could not remove $file: $!";
+$database->start_without_waiting($named);
+is($database->wait_for_primary, $named, '... which allows its promotion');
 
 done_testing();

@@ -283,11 +283,14 @@ check_collation(const SPITupleTable *rows, uint64 row, const char *function)
 	const char *missing = !has_locale(LC_COLLATE_MASK, collate) ? collate :
 	!has_locale(LC_CTYPE_MASK, ctype) ? ctype : NULL;
 	FitWeight	weight = weight_of(rows, row, LOCALE_IS_RANKED);
+	char		provider = field(rows, row, LOCALE_PROVIDER)[0];
 	const char *actual = NULL;
 	const ErrorData *error;
 
+	/* A locale that does not work here may use any source of its provider. */
 	if (missing != NULL)
 	{
+		visit.collation_sources |= collations_sources_of_provider(provider);
 		fit_list_add(&visit.found, FINDING_LOCALE_MISSING, weight, missing,
 					 psprintf("%s needs locale \"%s\", which is not installed", object, missing));
 		return false;
@@ -295,12 +298,14 @@ check_collation(const SPITupleTable *rows, uint64 row, const char *function)
 	error = read_version(function, field(rows, row, LOCALE_OID), &actual);
 	if (error != NULL)
 	{
-		if (error->sqlerrcode != ERRCODE_UNDEFINED_OBJECT)
-			fit_list_add(&visit.found, FINDING_LOCALE_MISSING, weight, error->message,
-						 psprintf("%s needs a locale that cannot be used: %s", object, error->message));
+		if (error->sqlerrcode == ERRCODE_UNDEFINED_OBJECT)
+			return false;
+		visit.collation_sources |= collations_sources_of_provider(provider);
+		fit_list_add(&visit.found, FINDING_LOCALE_MISSING, weight, error->message,
+					 psprintf("%s needs a locale that cannot be used: %s", object, error->message));
 		return false;
 	}
-	visit.collation_sources |= collations_sources_of(field(rows, row, LOCALE_PROVIDER)[0], recorded, actual);
+	visit.collation_sources |= collations_sources_of(provider, recorded, actual);
 	if (recorded != NULL && (actual == NULL || strcmp(recorded, actual) != 0))
 		fit_list_add(&visit.found, FINDING_COLLATION_VERSION, weight_of(rows, row, LOCALE_IS_VERSION_RANKED),
 					 psprintf("%s %s", recorded, actual != NULL ? actual : ""),
@@ -488,6 +493,7 @@ catalog_visit_start(VisitPlan plan)
 	(void) lifecycle_lock();
 	next.number = ++shared_state->fit.visit_number;
 	shared_state->fit.visit.outcome = VISIT_UNFINISHED;
+	shared_state->fit.visit.collation_sources = 0;
 	shared_state->fit.visit.found.count = shared_state->fit.visit.found.cause_count = 0;
 	shared_state_unlock();
 	return database_worker_start(WORKER_TYPE, "pg_leader_visit_main", &next, sizeof(next));

@@ -21,11 +21,15 @@
  * and the versions of another cluster's primary do not count.  From its promotion on, the named node is the last
  * primary, and the others differ.
  *
+ * All of these need a session.  After a crash, hot standby may be unable to begin before a promotion, because the last
+ * list of running transactions has overflowed.  The operator then has to remove the file.
+ *
  *-------------------------------------------------------------------------
  */
 #include "postgres.h"
 
 #include "access/xlog.h"
+#include "access/xlogrecovery.h"
 #include "catalog/pg_collation.h"
 #include "common/server_files.h"
 #include "failover/fit/collations.h"
@@ -96,17 +100,24 @@ static HostCollations own;
  */
 
 uint32
+collations_sources_of_provider(char provider)
+{
+	if (provider == COLLPROVIDER_ICU)
+		return 1U << SOURCE_ICU_ROOT | 1U << SOURCE_ICU_TAILORINGS;
+	return provider == COLLPROVIDER_LIBC ? 1U << SOURCE_LIBC : 0;
+}
+
+uint32
 collations_sources_of(char provider, const char *recorded, const char *actual)
 {
 	const char *root = own.versions[SOURCE_ICU_ROOT];
 
 	if (recorded == NULL && actual == NULL)
 		return 0;
-	if (provider != COLLPROVIDER_ICU)
-		return provider == COLLPROVIDER_LIBC ? 1U << SOURCE_LIBC : 0;
-	if (actual != NULL && strcmp(actual, root) == 0 && (recorded == NULL || strcmp(recorded, root) == 0))
+	if (provider == COLLPROVIDER_ICU && actual != NULL && strcmp(actual, root) == 0 &&
+		(recorded == NULL || strcmp(recorded, root) == 0))
 		return 1U << SOURCE_ICU_ROOT;
-	return 1U << SOURCE_ICU_ROOT | 1U << SOURCE_ICU_TAILORINGS;
+	return collations_sources_of_provider(provider);
 }
 
 /* Returns the set of sources whose versions are not those of this cluster's last primary. */
@@ -306,6 +317,9 @@ collations_set_withheld_term(uint64 term)
 			(errmsg("node %d is not promoted because its collations differ from those of the last primary",
 					guc_node_id),
 			 errdetail("It hands over to any node whose collations do not."),
+			 !HotStandbyActive() ?
+			 errhint("To promote it nevertheless, stop it, remove its file \"%s\", start it, "
+					 "and then rebuild the indexes.", COLLATIONS_FILE) :
 			 errhint("To promote it nevertheless, run \"pg_leaderctl switchover %d\", and then rebuild the indexes.",
 					 guc_node_id)));
 	shared_state_wake_ticker();

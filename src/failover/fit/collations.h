@@ -29,6 +29,9 @@ typedef enum CollationSource
 extern Size collations_size(void);
 extern void collations_prepare(void);
 
+/* Returns the set of sources on which any collation of that provider may depend. */
+extern uint32 collations_sources_of_provider(char provider);
+
 /*
  * Returns the set of sources on which a collation depends.  "recorded" is its version in the catalog, and "actual"
  * that on this host.  Either may be NULL.
