@@ -18,7 +18,7 @@ if [ "${1-}" = --check ]; then
 fi
 
 # perltidy takes minutes for the whole tree.  In this commit, all Perl files have passed the check.
-checked_in=8fb547b67ccb867aa4e3a987ffb11b845423f381
+checked_in=fd3cc08f4607a68e37c92c9eb3a32478ea7bcdb9
 
 # Prints those that are still the same.  Without that commit, or with other options, there are none.
 checked_perl_files()
