@@ -361,6 +361,7 @@ reach_of_utility(const Node *statement)
 	switch (nodeTag(statement))
 	{
 		case T_AlterSystemStmt:
+		case T_CheckPointStmt:
 		case T_VariableSetStmt:
 		case T_VariableShowStmt:
 			return REACH_SERVER;
