@@ -60,7 +60,7 @@ END
 	$database->stop('immediate', $other);
 	$database->wait_for(sub { !$database->takes_writes($primary) },
 		'the primary to accept no writes');
-	ok( $database->open_session($primary)->query('TABLE written'),
+	ok($database->open_session($primary)->query('TABLE written'),
 		'without a majority, a new session reads');
 
 	my @newcomers = map {
