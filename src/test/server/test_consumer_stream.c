@@ -29,6 +29,7 @@
 #include "failover/consumers/whole_records.h"
 #include "failover/guard/standby_signal.h"
 #include "libpq/libpq.h"
+#include "list_fixture.h"
 #include "replication/slot.h"
 #include "replication/walsender_private.h"
 #include "utils/timestamp.h"
