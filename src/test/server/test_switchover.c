@@ -25,6 +25,7 @@
 #include "access/xlog_internal.h"
 #include "error_fixture.h"
 #include "failover/data/origin.h"
+#include "failover/fit/collations.h"
 #include "failover/lifecycle/primary_end.h"
 #include "failover/server/dismissal.h"
 #include "failover/server/shutdown.h"
@@ -222,6 +223,18 @@ void
 switchover_check_refuse(const Switchover *switchover, const char *reason)
 {
 	is_refused = true;
+}
+
+bool
+switchover_check_names_successor(const Turn *turn)
+{
+	return false;
+}
+
+void
+collations_log(uint64 cluster_id, int32 named_id)
+{
+	fail_msg("no successor has other collations");
 }
 
 void
