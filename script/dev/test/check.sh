@@ -24,15 +24,26 @@ long_tests=(t/{116,644}_*.pl)
 # These take long, and go through further cases of a feature.  Continuous integration runs only the
 # files that are named beside them, and "make check-long" runs these.
 further_tests=(
+	t/402_*.pl			# rejoins on differing hosts; t/400 and t/434
 	t/603_*.pl			# the waits of the commands; t/602
-	t/618_*.pl			# "init" and "join"; t/616 and t/620
+	t/612_*.pl			# "reinit" and "leave"; t/614 and t/652
+	t/{618,654}_*.pl	# "init" and "join"; t/616, t/620 and t/655
+	t/621_*.pl			# "recover"; t/620 and t/817
+	t/{629,635}_*.pl	# the findings of "check"; t/626 and t/631
+	t/661_*.pl			# "restart"; t/674
 	t/663_*.pl			# the remedies of "check"; t/664
 	t/667_*.pl			# incidents; t/662
+	t/671_*.pl			# full servers; t/658
 	t/676_*.pl			# commands on all hosts at once; t/668 and t/833
+	t/688_*.pl			# the permission to stop; t/675
+	t/690_*.pl			# "switchover"; t/630 and t/632
 	t/{804,812}_*.pl	# the procedures for operating a cluster; t/806
 	t/810_*.pl			# those for maintenance; t/808
-	t/{809,811}_*.pl	# point-in-time recovery; t/813 and t/815
+	t/{809,811}_*.pl	# point-in-time recovery; t/813
+	t/{815,819}_*.pl	# the same, with mistakes; t/813 and t/817
+	t/825_*.pl			# HAProxy; t/824
 	t/830_*.pl			# a second site; t/835
+	t/832_*.pl			# further kinds of standbys; t/817
 )
 
 # These run as an ordinary user, on disks that root makes for them.

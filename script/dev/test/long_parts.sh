@@ -65,7 +65,8 @@ part data-unsynced 3 "$nemesis" "! $data POWER=unsynced >build/long/unsynced.out
 part operator 21 "t/696_* t/lib/PgLeader/Operator" "make check-operator SECONDS=1200 SEED=$seed"
 part stand 8 't/708_*' "make check-stand SEED=$seed PROVE_TESTS=t/708_stand_nemesis.pl"
 part lasting-faults 9 't/378_*' RETRIES=20 make check PROVE_TESTS=t/378_lasting_faults.pl
-part further-cases 10 't/{603,618,663,667,676,804,809,810,811,812,830}_*' \
+part further-cases 20 \
+	't/{402,603,612,618,621,629,635,654,661,663,667,671,676,688,690,804,809,810,811,812,815,819,825,830,832}_*' \
 	"$dev/install_packages.sh check clients && $dev/test/check.sh further"
 part interrupted-setup 15 't/{650,652}_*' "make check PROVE_TESTS='t/650_*.pl t/652_*.pl'"
 part second-site 2 't/835_*' WAY_BACK=1 make check PROVE_TESTS=t/835_second_site.pl
