@@ -63,14 +63,14 @@ sub share_ok
 		@expected);
 }
 
-# The nodes that admit the role.
+# The nodes that admit the role.  psql gets no input, which it may never read.
 sub admitting
 {
 	my ($role) = @_;
 
 	return join ' ', grep {
 		my $port = $cluster->node($_)->port;
-		$cluster->node($_)->psql('postgres', 'SELECT',
+		$cluster->node($_)->psql('postgres', '',
 			connstr => "host=127.0.0.1 port=$port dbname=postgres user=$role")
 		  == 0;
 	} $cluster->running;
