@@ -41,6 +41,9 @@ CREATE FOREIGN TABLE credit (n int) SERVER outside;
 CREATE TABLE debit (n int);
 CREATE UNLOGGED TABLE scratch (n int);
 CREATE VIEW flag AS SELECT true AS is_on;
+CREATE FUNCTION is_on() RETURNS boolean LANGUAGE sql IMMUTABLE RETURN true;
+CREATE FUNCTION is_off() RETURNS boolean LANGUAGE sql RETURN false;
+CREATE TYPE color AS ENUM ('red');
 CREATE SEQUENCE number;
 SELECT nextval('number');
 END
@@ -197,8 +200,9 @@ foreach my $quorum (qw(on off))
 		  [ 'BEGIN', 'INSERT INTO debit VALUES (1)', 'lapse', 'COMMIT' ],
 		gone =>
 		  [ 'BEGIN', 'INSERT INTO debit VALUES (2)', 'lapse', 'COMMIT' ],
-		reader  => [ 'lapse', 'SELECT count(*) FROM debit' ],
-		patient => [
+		reader   => [ 'lapse', 'SELECT count(*) FROM debit' ],
+		stranger => [ 'lapse', 'TABLE unknown' ],
+		patient  => [
 			'BEGIN',
 			'INSERT INTO debit VALUES (4)',
 			'lapse',
@@ -219,6 +223,10 @@ foreach my $quorum (qw(on off))
 		$clients->finish($waiting{reader}),
 		qr/\AFATAL: .*does not hold the lease/,
 		'... a read ends its session, even in a pause');
+	like(
+		$clients->finish($waiting{stranger}),
+		qr/\AFATAL: .*does not hold the lease/,
+		'... as does one of a table that only a later primary could know');
 	wait_for_end($_) foreach @waiting{qw(canceled gone)};
 	regain_lease();
 	is($clients->finish($waiting{patient}),
@@ -230,9 +238,23 @@ foreach my $quorum (qw(on off))
 # These wait only for as long as a lapse counts as brief, even in a pause.
 $database->reload($primary, commit_quorum => 'on');
 $database->ask($primary, q{SELECT lo_from_bytea(1, '')});
+my $monitor = $database->open_session($primary);
+$monitor->query('SELECT');
 my %waiting = start_across_lapse(
-	'a read'          => [ 'lapse', 'SELECT FROM debit' ],
-	'a prepared read' =>
+	'an error of the parser' => [ 'lapse', 'SELECT; TABLE unknown' ],
+	'an inlined function'    => [ 'lapse', 'SELECT WHERE is_off()' ],
+	'a folded function'      => [ 'lapse', 'SELECT WHERE NOT is_on()' ],
+	'a lookup by OID'  => [ 'lapse', 'SELECT FROM pg_get_userbyid(10)' ],
+	'a lookup by name' => [
+		'lapse',
+		q{SELECT FROM pg_get_viewdef('flag') JOIN pg_leader_status ON true}
+	],
+	'a name as a constant' =>
+	  [ 'lapse', q{SELECT WHERE 'debit'::regclass IS NULL} ],
+	'a value of a type' => [ 'lapse', q{SELECT WHERE 'red'::color IS NULL} ],
+	'SET ROLE'          => [ 'lapse', 'SET ROLE pg_monitor' ],
+	'a read'            => [ 'lapse', 'SELECT FROM debit' ],
+	'a prepared read'   =>
 	  [ 'PREPARE q AS SELECT FROM debit', 'EXECUTE q', 'lapse', 'EXECUTE q' ],
 	'a write that returns rows' =>
 	  [ 'BEGIN', 'lapse', 'DELETE FROM scratch WHERE n < 0 RETURNING n' ],
@@ -249,7 +271,19 @@ ok(wait_for_event($waiting{$_}, 'SyncRep'), "$_ waits for the lease")
   foreach sort keys %waiting;
 is($clients->finish($clients->start('SELECT sum(n) FROM debit')),
 	4, 'a new session, which is read-only, is answered at once');
+ok($monitor->query($_), "so is an old one that asks for $_")
+  foreach
+  'TABLE pg_leader_status; TABLE pg_leader_findings; TABLE pg_leader_peers; TABLE pg_stat_replication',
+  q{SELECT pg_leader_is_leader(), pg_is_in_recovery(), current_setting('port'), now()::text},
+  'SELECT count(*) FROM pg_locks, pg_stat_get_activity(NULL)';
+$monitor->query(q{ALTER SYSTEM SET work_mem = 'much'});
+is($monitor->sqlstate, '22023',
+	'... and that gets the errors of such statements');
 regain_lease();
+like(
+	$clients->finish(delete $waiting{'an error of the parser'}),
+	qr/ERROR: .*"unknown" does not exist/,
+	'with the lease, the error is sent');
 is($clients->finish($waiting{$_}), '', "with the lease, $_ succeeds")
   foreach sort keys %waiting;
 

@@ -13,6 +13,7 @@
 #undef USE_SSL
 
 #include "catalog/objectaccess.h"
+#include "catalog/pg_proc.h"
 #include "executor/executor.h"
 #include "internals/callback_list.h"
 #include "internals/session_hook.h"
@@ -56,11 +57,15 @@ session_hook_after_login(LoginCallback callback)
  */
 
 static CALLBACK_LIST(PlanCallback) plan_callbacks;
-static planner_hook_type next_planner;
+static planner_hook_type next_planner = NULL;
+static QueryTest marking_test = NULL;
 
+/* The mark is a dependency on pg_proc, which can at most cause the query to be planned again. */
 static PlannedStmt *
-announce_plan(PlannedStmt *plan)
+announce_plan(PlannedStmt *plan, bool is_marked)
 {
+	if (is_marked)
+		plan->relationOids = lappend_oid(plan->relationOids, ProcedureRelationId);
 	for (int i = 0; i < plan_callbacks.count; i++)
 		plan_callbacks.items[i] (plan);
 	return plan;
@@ -70,25 +75,48 @@ announce_plan(PlannedStmt *plan)
 static PlannedStmt *
 plan_query(Query *query, const char *text, int options, ParamListInfo parameters, struct ExplainState *explain)
 {
-	return announce_plan(next_planner(query, text, options, parameters, explain));
+	bool		is_marked = marking_test != NULL && marking_test(query);
+
+	return announce_plan(next_planner(query, text, options, parameters, explain), is_marked);
 }
 #else
 static PlannedStmt *
 plan_query(Query *query, const char *text, int options, ParamListInfo parameters)
 {
-	return announce_plan(next_planner(query, text, options, parameters));
+	bool		is_marked = marking_test != NULL && marking_test(query);
+
+	return announce_plan(next_planner(query, text, options, parameters), is_marked);
 }
 #endif
+
+static void
+install_planner_once(void)
+{
+	if (next_planner != NULL)
+		return;
+	next_planner = planner_hook != NULL ? planner_hook : standard_planner;
+	planner_hook = plan_query;
+}
 
 void
 session_hook_after_planning(PlanCallback callback)
 {
-	if (plan_callbacks.count == 0)
-	{
-		next_planner = planner_hook != NULL ? planner_hook : standard_planner;
-		planner_hook = plan_query;
-	}
+	install_planner_once();
 	callback_list_add(plan_callbacks, callback);
+}
+
+void
+session_hook_mark_plans(QueryTest test)
+{
+	Assert(marking_test == NULL);
+	install_planner_once();
+	marking_test = test;
+}
+
+bool
+session_hook_is_marked(const PlannedStmt *plan)
+{
+	return list_member_oid(plan->relationOids, ProcedureRelationId);
 }
 
 static CALLBACK_LIST(ExecutorCallback) executor_callbacks;

@@ -18,6 +18,7 @@
 typedef struct UtilityCall UtilityCall;
 
 typedef void (*LoginCallback) (void);
+typedef bool (*QueryTest) (Query *query);
 typedef void (*PlanCallback) (const PlannedStmt *plan);
 typedef void (*ExecutorCallback) (const QueryDesc *query, int flags);
 typedef void (*FunctionCallback) (Oid function);
@@ -35,6 +36,13 @@ extern void session_hook_after_login(LoginCallback callback);
  * execution is taken.
  */
 extern void session_hook_after_planning(PlanCallback callback);
+
+/*
+ * Has "test" see each query before it is planned, and marks the plan if it returns true.  The mark stays with a cached
+ * plan.  A plan that reads pg_proc counts as marked too.  There can be only one such test.
+ */
+extern void session_hook_mark_plans(QueryTest test);
+extern bool session_hook_is_marked(const PlannedStmt *plan);
 
 /* Calls "callback" before the executor starts a plan, and before the hooks of earlier libraries. */
 extern void session_hook_before_execution(ExecutorCallback callback);

@@ -27,11 +27,14 @@
 #include "failover/commit/login_refusal.h"
 #include "failover/commit/node_role.h"
 #include "failover/commit/standby_auth.h"
+#include "failover/commit/stored_objects.h"
 #include "failover/commit/unconfirmed.h"
 #include "failover/commit/write_gate.h"
 #include "failover/server/dismissal.h"
 #include "guc_values.h"
+#include "internals/client_output.h"
 #include "internals/client_port.h"
+#include "internals/log_hook.h"
 #include "internals/process_flags.h"
 #include "internals/session_hook.h"
 #include "miscadmin.h"
@@ -42,7 +45,6 @@
 #include "utils/acl.h"
 #include "utils/fmgroids.h"
 #include "utils/guc.h"
-#include "utils/lsyscache.h"
 
 /*
  * The "reach" of a statement: what its result can reveal to the client.  A statement with a later value has
@@ -82,6 +84,12 @@ static bool began_turned_away = false;
 
 /* True if the current transaction has been, or is about to be, begun by AND CHAIN, which keeps it read-only. */
 static bool is_chained = false;
+
+/*
+ * True from the moment at which the client's current statement has passed the gate until it is answered.  It has then
+ * seen the lease, or needs none.
+ */
+static bool has_passed = false;
 
 /* ----------
  * Statements
@@ -265,6 +273,7 @@ pass_gate(Reach reach, bool writes)
 		expects_primary = lifecycle_write_status() == WRITES_TAKEN;
 	if (reach >= REACH_NAMES)
 		refuse_stale_read(reach);
+	has_passed = true;
 	if (reach >= REACH_CATALOGS)
 		await_safe_data(reach, writes);
 	if (was_turned_away)
@@ -307,16 +316,6 @@ reach_of_relation(Oid relation)
 	}
 }
 
-/* Returns whether a view is about the server, although it may show the names of roles and databases. */
-static bool
-is_monitoring_view(Oid view)
-{
-	const char *name = get_rel_name(view);
-
-	return name != NULL &&
-		(has_prefix(name, "pg_leader_") || has_prefix(name, "pg_stat_") || has_prefix(name, "pg_replication_"));
-}
-
 /* Returns the most that a plan's tables and views can reveal: facts about the server, the catalogs, or users' data. */
 static Reach
 reach_of_plan(const PlannedStmt *statement)
@@ -339,7 +338,7 @@ reach_of_plan(const PlannedStmt *statement)
 	{
 		const RangeTblEntry *entry = lfirst_node(RangeTblEntry, cell);
 
-		if (entry->relkind == RELKIND_VIEW && is_monitoring_view(entry->relid))
+		if (entry->relkind == RELKIND_VIEW && stored_objects_is_monitoring_view(entry->relid))
 			return REACH_SERVER;
 		if (entry->relkind == RELKIND_VIEW && entry->relid >= FirstNormalObjectId)
 			reach = REACH_NAMES;
@@ -354,15 +353,23 @@ plan_writes(const PlannedStmt *statement)
 	return statement->commandType != CMD_SELECT || statement->hasModifyingCTE || statement->rowMarks != NIL;
 }
 
+static bool
+sets_role(const VariableSetStmt *statement)
+{
+	return statement->kind == VAR_SET_VALUE &&
+		(pg_strcasecmp(statement->name, "role") == 0 || pg_strcasecmp(statement->name, "session_authorization") == 0);
+}
+
 /* Returns what a utility command can reveal to its client. */
 static Reach
 reach_of_utility(const Node *statement)
 {
 	switch (nodeTag(statement))
 	{
+		case T_VariableSetStmt:
+			return sets_role((const VariableSetStmt *) statement) ? REACH_NAMES : REACH_SERVER;
 		case T_AlterSystemStmt:
 		case T_CheckPointStmt:
-		case T_VariableSetStmt:
 		case T_VariableShowStmt:
 			return REACH_SERVER;
 		case T_CopyStmt:
@@ -372,26 +379,11 @@ reach_of_utility(const Node *statement)
 	}
 }
 
-/*
- * Returns whether a function may tell of stored objects without a query, as has_table_privilege() does.  Of users'
- * functions nothing is known, and their very bodies may have been replaced.
- */
+/* Returns whether this session needs the lease for an answer, and the server lacks it. */
 static bool
-tells_of_objects(Oid function)
+lacks_lease(void)
 {
-	static const char *const prefixes[] = {"has_", "pg_has_role", "to_reg", "pg_sequence_last_value", "loread"};
-	const char *name = get_func_name(function);
-
-	if (name == NULL)
-		return false;
-	if (function >= FirstNormalObjectId)
-		return !has_prefix(name, "pg_leader_");
-	for (int i = 0; i < lengthof(prefixes); i++)
-	{
-		if (has_prefix(name, prefixes[i]))
-			return true;
-	}
-	return false;
+	return expects_primary && lease_cell_valid_term(&shared_state->lease, NULL) == 0 && is_gated();
 }
 
 /*
@@ -406,7 +398,10 @@ check_function(Oid function)
 		case F_LO_EXPORT:
 		case F_LO_GET_OID:
 		case F_LO_GET_OID_INT8_INT4:
+		case F_LO_LSEEK:
+		case F_LO_LSEEK64:
 		case F_LO_OPEN:
+		case F_LOREAD:
 			pass_gate(REACH_DATA, false);
 			break;
 		case F_LO_CREAT:
@@ -471,7 +466,8 @@ check_function(Oid function)
 			dismissal_check_write();
 			break;
 		default:
-			if (expects_primary && lease_cell_valid_term(&shared_state->lease, NULL) == 0 && tells_of_objects(function))
+			/* The planner calls functions too, and so does the fast path. */
+			if (!has_passed && lacks_lease() && stored_objects_affect_function(function))
 				refuse_stale_read(REACH_NAMES);
 			break;
 	}
@@ -493,16 +489,22 @@ check_plan(const PlannedStmt *statement)
 /*
  * Runs before a plan is executed, and lets pass_gate() refuse or delay it.  A statement that writes or locks
  * rows also enlists its session as one to disconnect if this primary may have been replaced.
+ *
+ * A plan is marked if it depends on stored objects in any way.  That does not count for the queries that pg_leader's
+ * own functions make within a statement about the server.
  */
 static void
 start_executor(const QueryDesc *query, int flags)
 {
 	const PlannedStmt *statement = query->plannedstmt;
 	bool		writes = (flags & EXEC_FLAG_EXPLAIN_ONLY) == 0 && is_gated() && plan_writes(statement);
+	Reach		reach = reach_of_plan(statement);
 
+	if (reach == REACH_SERVER && !has_passed && session_hook_is_marked(statement) && lacks_lease())
+		reach = REACH_NAMES;
 	if (writes)
 		dismissal_check_write();
-	pass_gate(reach_of_plan(statement), writes);
+	pass_gate(reach, writes);
 	if (writes)
 		observe_write();
 }
@@ -625,6 +627,53 @@ process_utility(Node *statement, const UtilityCall *call)
 }
 
 /* ----------
+ * Answers
+ * ----------
+ */
+
+/* Sees each message to the client.  CommandComplete, PortalSuspended and ReadyForQuery end an answer. */
+static void
+observe_answer(char type, const char *body)
+{
+	if (type == 'C' || type == 's' || type == 'Z')
+		has_passed = false;
+}
+
+/* Returns whether an error is about the state of this server or session, so that the primary need not agree. */
+static bool
+is_local_error(int code)
+{
+	switch (ERRCODE_TO_CATEGORY(code))
+	{
+		case ERRCODE_CONNECTION_EXCEPTION:
+		case ERRCODE_INVALID_TRANSACTION_STATE:
+		case ERRCODE_TRANSACTION_ROLLBACK:
+		case ERRCODE_INSUFFICIENT_RESOURCES:
+		case ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE:
+		case ERRCODE_OPERATOR_INTERVENTION:
+		case ERRCODE_SYSTEM_ERROR:
+		case ERRCODE_INTERNAL_ERROR:
+			return true;
+		default:
+			return false;
+	}
+}
+
+/*
+ * A filter of log messages, for a statement that fails before it reaches the gate, as in the parser.  Its error is an
+ * answer too, and a later primary may have the table that it misses.  So the error waits for the lease, or gives way
+ * to the end of the session.  The errors that may be raised under an LWLock are all local ones.
+ */
+static bool
+hold_stale_error(ErrorData *message)
+{
+	if (message->elevel == ERROR && message->output_to_client && !has_passed && MyBackendType == B_BACKEND &&
+		!is_local_error(message->sqlerrcode) && lacks_lease())
+		refuse_stale_read(REACH_NAMES);
+	return true;
+}
+
+/* ----------
  * Connections
  * ----------
  */
@@ -720,11 +769,13 @@ admit(void)
 	is_starting = !am_walsender || dismissal_is_due();
 	if (am_walsender)
 		standby_auth_admit();
+	client_output_before_message(observe_answer);
 }
 
 void
 write_gate_install(void)
 {
+	session_hook_mark_plans(stored_objects_affect_query);
 	session_hook_after_planning(check_plan);
 	session_hook_before_function(check_function);
 	session_hook_before_execution(start_executor);
@@ -733,5 +784,6 @@ write_gate_install(void)
 	RegisterXactCallback(finish_startup, NULL);
 	commits_install();
 	dismissal_install();
+	log_hook_add_filter(hold_stale_error);
 	login_refusal_install(final_refusals);
 }
