@@ -51,6 +51,33 @@ check_interruptions(
 		  && sql('TABLE kept; TABLE scratch; SHOW work_mem') eq "1\n1\n7MB";
 	});
 
+# Another client creates the cluster just before the command does, which therefore fails.  The startup process
+# stands still until the shutdown, so the data is accepted, but not promoted.
+{
+	my ($data, $script) =
+	  ($server->data_dir, PostgreSQL::Test::Utils::tempdir() . '/overtake');
+	my ($connection, $address) =
+	  ($server->connstr('postgres'), '127.0.0.1:' . $server->port);
+
+	make_primary();
+	append_to_file($script, <<"END");
+startup=\$(psql -XAtc "SELECT pid FROM pg_stat_activity WHERE backend_type = 'startup'" "$connection")
+kill -STOP \$startup
+psql -Xc "SELECT pg_leader_init('$address')" "$connection"
+timeout 60 sh -c 'until [ -e $data/pg_leader.timeline ]; do sleep 0.1; done' && echo 'the data is accepted'
+(timeout 60 sh -c 'until grep -q stopping $data/postmaster.pid; do sleep 0.1; done'
+  kill -CONT \$startup) >/dev/null 2>&1 &
+END
+	like(
+		(ctl_interrupted("run sh $script", 'SQL pg_leader_init(', @init))[2],
+		qr/the data is accepted.*were undone/s,
+		'init is undone just before the promotion');
+	undef $server->{_pid};
+	is(sql('TABLE scratch'), 1, '... which keeps unlogged rows');
+	is_deeply([ glob "$data/{,base/*/}pgsql_tmp.*" ],
+		[], '... and leaves no links');
+}
+
 check_interruptions(
 	'init without data', $server, \@init,
 	prepare   => sub { wipe($server) },

@@ -37,6 +37,7 @@
 #include "bin/node/found_data.h"
 #include "bin/node/rules.h"
 #include "bin/node/setup.h"
+#include "bin/node/unlogged_links.h"
 #include "bin/output/hint.h"
 #include "bin/output/result.h"
 #include "bin/output/say.h"
@@ -258,6 +259,7 @@ remove_own_files(const Leave *leave)
 	/* The configuration no longer runs pg_leader, which would need these. */
 	Assert(ctl_identity_node_id(local) < 0);
 	remove_state(ctl_local_data_file(local, ctl_editor_get(leave->editor, FORMER_STATE, "pg_leader")));
+	ctl_unlogged_links_remove(local);
 	ctl_fates_remove(IN_DATA_DIRECTORY, local->data_directory, LEAVE_REMOVES, NULL);
 	ctl_fates_remove(IN_NODE_DIRECTORY, local->node_directory, LEAVE_REMOVES, NULL);
 }

@@ -17,7 +17,9 @@
 #include "bin/node/fates.h"
 #include "bin/node/new_data.h"
 #include "bin/node/setup.h"
+#include "bin/node/unlogged_links.h"
 #include "bin/output/say.h"
+#include "bin/server/control_file.h"
 #include "bin/server/local.h"
 #include "bin/server/plan.h"
 #include "bin/server/postmaster.h"
@@ -140,6 +142,8 @@ typedef struct FirstStart
 	const char *state_directory;
 	SimpleStringList of_data;
 	SimpleStringList of_state;
+	bool		had_links;		/* to the files of unlogged relations */
+	char	   *control;		/* the bytes of pg_control, or NULL */
 } FirstStart;
 
 void
@@ -152,6 +156,7 @@ ctl_setup_refuse_undo_in_rejoin(const CtlLocal *local)
 /*
  * Undoes the first start as a node: stops the server, and removes the files that pg_leader has created.  That
  * includes standby.signal, since a node always starts as a standby, and a former primary must not remain one.
+ * Unlogged relations get their contents back, unless the data remains a node's, whose next start still finds them.
  */
 static void
 undo_first_start(void *argument)
@@ -170,6 +175,8 @@ undo_first_start(void *argument)
 	{
 		ctl_setup_remove_slot_copies(local, ctl_local_is_standby(local));
 		ctl_fates_remove(IN_DATA_DIRECTORY, local->data_directory, UNDO_FORGETS, NULL);
+		if (!start->had_links)
+			ctl_unlogged_links_give_back(local, start->control);
 	}
 }
 
@@ -178,6 +185,8 @@ ctl_setup_restart(const CtlSetup *setup)
 {
 	CtlLocal   *local = setup->local;
 	FirstStart *start = pg_malloc(sizeof(FirstStart));
+	const char *list_of_links = ctl_local_data_file(local, KEPT_UNLOGGED_FILE);
+	size_t		length = 0;
 
 	ctl_plan_apply(NULL);
 	ctl_unit_apply();
@@ -187,6 +196,11 @@ ctl_setup_restart(const CtlSetup *setup)
 	start->state_directory = ctl_local_data_file(local, setup->state_directory);
 	start->of_data = ctl_fates_list(IN_DATA_DIRECTORY, local->data_directory, UNDO_REMOVES);
 	start->of_state = ctl_fates_list(IN_STATE_DIRECTORY, start->state_directory, UNDO_REMOVES);
+	start->had_links = simple_string_list_member(&start->of_data, list_of_links);
+	simple_string_list_append(&start->of_data, list_of_links);
+	start->control = ctl_file_read(ctl_local_data_file(local, CTL_CONTROL_FILE), &length);
+	if (length != CTL_CONTROL_SIZE)
+		start->control = NULL;
 	ctl_steps_on_failure(undo_first_start, start);
 
 	/*

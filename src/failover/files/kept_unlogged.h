@@ -22,7 +22,8 @@
  * failover takes no longer.
  *
  * If a server ends before a cluster has accepted its data, it may be started as a plain server next, as after a failed
- * "pg_leaderctl setup".  So it takes step 3 at its exit, and lets pg_control say "shut down" again.
+ * "pg_leaderctl setup".  So it takes step 3 at its exit, and lets pg_control say "shut down" again.  If it is killed,
+ * or ends later, the command that undoes the setup does that (bin/node/unlogged_links.h).
  *
  *-------------------------------------------------------------------------
  */
