@@ -41,6 +41,7 @@
 #include "report/library.h"
 #include "report/node_names.h"
 #include "shared/shared_state.h"
+#include "sql/sql_blanket_grants.h"
 #include "sql/sql_config_store.h"
 #include "sql/sql_default_privileges.h"
 #include "state/state_preload.h"
@@ -88,6 +89,7 @@ _PG_init(void)
 {
 	/* The extension can be created in any kind of server. */
 	sql_default_privileges_install();
+	sql_blanket_grants_install();
 
 	/*
 	 * Unless the library is being preloaded, it is too late to define

@@ -1,4 +1,4 @@
-# Default privileges give no role more than the extension's scripts grant.
+# Neither default privileges nor a grant on all objects of a schema give a role more than the extension's scripts grant.
 #
 # If this broke, an application's role could pause failover, remove a node or read
 # passwords, and "pg_leaderctl check" would not say so.
@@ -248,6 +248,13 @@ SELECT proname FROM pg_proc
 WHERE proname = ANY (string_to_array('@public', ' ')) AND NOT has_function_privilege('pgleader', oid, 'EXECUTE')
 END
 
+sql('CREATE ROLE watcher LOGIN IN ROLE pg_monitor',
+	'GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA public TO watcher');
+is_deeply(named(), [], "check does not name the nodes' role");
+sql('GRANT pgleader TO app');
+is_deeply(named(), ['role "app"'], '... but a member of it');
+sql('REVOKE pgleader FROM app');
+
 my $nodes = PgLeader::RunNodes->new;
 append_to_file("$nodes->{scripts}/1.sql", $ROLES . $DEFAULTS);
 $nodes->start($_) foreach 0 .. 2;
@@ -299,6 +306,161 @@ is( anew(
 	'what they withhold is not granted');
 
 #
+# Grants on all objects of a schema
+#
+
+# The rights that remain are those on functions that everybody may call.
+sub restricted
+{
+	my %is_public = map { $_ => 1 } @public;
+
+	return [ grep { /^now (\w+)/ && !$is_public{$1} }
+		  @{ $_[0] // rights() } ];
+}
+
+my $OWN = 'CREATE TABLE own (); CREATE FUNCTION own() RETURNS int RETURN 1;
+	REVOKE ALL ON FUNCTION own FROM PUBLIC';
+my $DROP_OWN = 'DROP TABLE own; DROP FUNCTION own';
+
+sub blanket
+{
+	my ($roles, $schemas) = @_;
+
+	$schemas //= 'public';
+	return join ";\n",
+	  map { "GRANT ALL ON ALL $_ IN SCHEMA $schemas TO $roles" }
+	  qw(FUNCTIONS TABLES);
+}
+
+foreach (
+	[ 'functions and tables', $CREATE, blanket('app') ],
+	[ 'routines',      $CREATE, blanket('app') =~ s/FUNCTIONS/ROUTINES/r ],
+	[ 'several roles', $CREATE, blanket("PUBLIC, pg_monitor, $ODD") ],
+	[
+		'grant options', $CREATE, blanket('app, pg_monitor WITH GRANT OPTION')
+	],
+	[
+		'several schemas',
+		"CREATE SCHEMA other; $CREATE SCHEMA other",
+		blanket('app', 'public, other')
+	],
+	[
+		'a function that is called twice',
+		$CREATE,
+		'CREATE PROCEDURE pg_temp.migrate() LANGUAGE plpgsql AS $$BEGIN '
+		  . blanket('app')
+		  . '; END$$; CALL pg_temp.migrate(); CALL pg_temp.migrate()'
+	],
+	[
+		'a part of CREATE SCHEMA',
+		$CREATE, 'CREATE SCHEMA other ' . blanket('app') =~ s/;//r
+	],
+	[
+		'an extension that is not updated', create('0.3'),
+		blanket('app'),                     '0.3'
+	])
+{
+	my ($name, $before, $statement, $version) = @$_;
+
+	anew($before, $OWN);
+	is( sql($statement,
+			"SELECT has_table_privilege('app', 'own', 'INSERT'), has_function_privilege('app', 'own()', 'EXECUTE')",
+			$DROP_OWN),
+		't|t',
+		"a grant on all objects covers the application's: $name");
+	is_deeply(
+		restricted(),
+		restricted($granted{ $version // $present }),
+		'... and no restricted one');
+}
+
+anew(
+	'BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT;'
+	  . "\n\\! psql -Xq -c '$CREATE' \"@{[ $server->connstr('postgres') ]}\"\n"
+	  . blanket('app'),
+	'COMMIT');
+is_deeply(
+	restricted(),
+	restricted($granted{$present}),
+	'... even if the snapshot is older than the extension');
+
+anew($CREATE, $GRANTS, 'GRANT SELECT (node_id) ON pg_leader_nodes TO app');
+my $deliberate = restricted();
+like(
+	($server->psql('postgres', blanket('app WITH GRANT OPTION')))[2],
+	qr/NOTICE:  skipping the restricted functions and views/,
+	'such a grant says what it leaves out');
+is_deeply(restricted(), $deliberate, '... and keeps deliberate grants');
+is( sql("SELECT has_column_privilege('app', 'pg_leader_nodes', 'node_id', 'SELECT')"
+	),
+	't',
+	'... also of a column');
+
+anew($CREATE,
+	'GRANT EXECUTE ON FUNCTION pg_leader_init TO dba WITH GRANT OPTION');
+sql(<<'END');
+DO $$BEGIN EXECUTE (SELECT 'GRANT EXECUTE ON FUNCTION ' || string_agg(oid::regprocedure::text, ', ') || ' TO dba'
+  FROM pg_proc WHERE pronamespace = 'public'::regnamespace); END$$;
+BEGIN; REVOKE SELECT ON pg_depend FROM PUBLIC;
+SET LOCAL client_min_messages = error; SET LOCAL ROLE dba;
+GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA public TO app;
+RESET ROLE; GRANT SELECT ON pg_depend TO PUBLIC; COMMIT
+END
+is_deeply([ grep { / app / } @{ restricted() } ],
+	[], 'a role with a grant option does not pass it on in this way');
+
+is( anew(
+		$WITHHOLD,
+		$CREATE,
+		blanket('app'),
+		"SELECT count(*) FROM pg_proc WHERE proname ~ '^pg_leader' AND has_function_privilege('app', oid, 'EXECUTE')"
+	),
+	scalar @public,
+	'it does cover the functions that are meant for everybody');
+
+# The library goes by the extension's name, so a grant has its former effect under another.
+sub unguarded
+{
+	return (
+		"UPDATE pg_extension SET extname = 'former' WHERE extname = 'pg_leader'",
+		@_,
+		"UPDATE pg_extension SET extname = 'pg_leader' WHERE extname = 'former'"
+	);
+}
+
+my $former = $versions[-1];
+foreach (
+	[ $former, 'app',                   'app' ],
+	[ '0.1',   'app WITH GRANT OPTION', 'app' ],
+	[ '0.5',   "PUBLIC, $ODD",          'PUBLIC' ],
+	[ $former, 'pg_monitor',            'pg_monitor' ])
+{
+	my ($version, $roles, $named) = @$_;
+
+	anew(create($version),
+		unguarded(blanket($roles) =~ s/ALL(?= ON ALL T)/SELECT/r));
+	like(
+		($server->psql('postgres', $UPDATE))[2],
+		qr/WARNING:  revoked the restricted functions .* from $named$/m,
+		"an update names $named, which had all objects of $version");
+	is_deeply(
+		restricted(),
+		restricted($granted{$present}),
+		'... and leaves what the scripts grant');
+}
+
+my $MONITOR = join '; ',
+  map { "GRANT $_ TO dba" }
+  'EXECUTE ON FUNCTION pg_leader_get_status, pg_leader_transfer',
+  'SELECT ON ALL TABLES IN SCHEMA public';
+anew(create($former), unguarded($MONITOR));
+$deliberate = restricted();
+sql(unguarded(blanket('app')), $UPDATE);
+is_deeply(restricted(), $deliberate, "it keeps another role's rights");
+restore();
+is_deeply(restricted(), $deliberate, '... and so does a later dump');
+
+#
 # What "check" says of an installation that an earlier version has made
 #
 
@@ -328,25 +490,15 @@ sub findings
 
 sub named
 {
-	return [ map { $_->{finding} =~ s/ seems to have .*//r } findings() ];
+	return [ map { $_->{finding} =~ s/ (?:seems to have|can call) .*//r }
+		  findings() ];
 }
 
-sql('CREATE ROLE watcher LOGIN IN ROLE pg_monitor');
 my $FOR_APP = 'ALTER DEFAULT PRIVILEGES GRANT EXECUTE ON FUNCTIONS TO app';
 my @all     = (
 	'PUBLIC', 'role "app"',
 	q{role "node 0's "{app}" [a|b]; %s"},
 	'role "pg_monitor"');
-
-# The rights that remain are those on functions that everybody may call.
-sub restricted
-{
-	my @rights    = @{ rights() };
-	my %is_public = map { /^now (\w+) - EXECUTE/ ? ($1 => 1) : () } @rights;
-
-	return [ grep { /^now (\w+)/ && !$is_public{$1} }
-		  @{ $_[0] // \@rights } ];
-}
 
 foreach (
 	[
@@ -359,8 +511,9 @@ foreach (
 		'an update, after the default was dropped',
 		['role "app"'],
 		$present,
+		create('0.2'),
 		$FOR_APP,
-		as_before(create('0.7')),
+		as_before("$UPDATE TO '0.7'"),
 		$FOR_APP =~ s/GRANT(.*)TO/REVOKE$1FROM/r,
 		$UPDATE
 	],
@@ -386,7 +539,7 @@ foreach (
 		$present,
 		$FOR_APP,
 		$CREATE,
-		'GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA public TO app'
+		unguarded('GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA public TO app')
 	])
 {
 	my ($name, $roles, $version, @history) = @$_;
@@ -418,8 +571,16 @@ foreach (
 		'GRANT EXECUTE ON FUNCTION pg_leader_transfer, pg_leader_prepare_switchover TO dba'
 	],
 	[
-		'a grant of everything',
-		$CREATE, 'GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA public TO dba'
+		'a grant on all objects, which had no effect', $CREATE, blanket('dba')
+	],
+	[
+		'default privileges that an update has revoked',
+		$FOR_APP,
+		as_before(create('0.7')),
+
+		# The disguise comes too late for the first function.
+		'GRANT EXECUTE ON FUNCTION pg_leader_node_id TO app',
+		$UPDATE
 	],
 	[
 		'a grant that a script has recorded as its own',
@@ -433,6 +594,69 @@ foreach (
 
 	anew(@history);
 	is_deeply(named(), [], "check names nobody for $name");
+}
+
+#
+# What "check" says of a role that can do nearly everything
+#
+sub all_functions_to
+{
+	return unguarded(
+		"GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA public TO $_[0]");
+}
+
+my $superuser = sql('SELECT quote_ident(current_user)');
+sql('CREATE ROLE chief SUPERUSER; CREATE ROLE deputy NOINHERIT');
+foreach (
+	[
+		'its own grants',
+		qr/^role "node 0's.* (\d+) of the \1 /,
+		all_functions_to($ODD)
+	],
+	[
+		'PUBLIC', qr/^PUBLIC can call .* cluster$/, all_functions_to('PUBLIC')
+	],
+	[
+		'pg_monitor',
+		qr/^role "pg_monitor" .* member\(s\) "watcher"$/,
+		all_functions_to('pg_monitor')
+	],
+	[
+		'a group',
+		qr/^role "dba" .* member\(s\) "app", "deputy"$/,
+		all_functions_to('dba'),
+		'REVOKE ALL ON FUNCTION pg_leader_init FROM dba; GRANT dba TO app; GRANT app TO deputy'
+	],
+	[ 'a member of the owner', qr/^role "app" /, "GRANT $superuser TO app" ],
+	[
+		'a role that can become a superuser',
+		qr/^role "deputy" /,
+		'GRANT chief TO deputy'
+	],
+	[
+		'rights from two sources',
+		qr/^role "app" /,
+		all_functions_to('app, dba'), 'GRANT dba TO app', <<'END'
+DO $$DECLARE f oid; BEGIN FOR f IN SELECT oid FROM pg_proc WHERE proname ~ '^pg_leader' LOOP
+  EXECUTE format('REVOKE ALL ON FUNCTION %s FROM %s', f::regprocedure,
+    CASE WHEN f::regproc::text < 'pg_leader_pro' THEN 'app' ELSE 'dba' END);
+END LOOP; END$$
+END
+	])
+{
+	my ($name, $expected, @history) = @$_;
+
+	anew($CREATE, @history);
+	my @found = findings();
+	is_deeply(
+		[ map { $_->{code} } @found ],
+		['broad_privileges'],
+		"check has one finding: $name");
+	like($found[0]{finding}, $expected, '... which names the role');
+	sql($found[0]{remedy} =~ s/.*?run: //r);
+	is_deeply(named(), [], '... and none after its statements');
+	sql('SET client_min_messages = error; REVOKE dba FROM app; REVOKE app FROM deputy'
+	);
 }
 
 done_testing();

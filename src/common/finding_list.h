@@ -531,6 +531,9 @@ FINDING(FINDING_SECRET_EXPOSED, "secret_exposed", "secret", SEVERITY_WARNING,
 FINDING(FINDING_DEFAULT_PRIVILEGES, "default_privileges", "privileges", SEVERITY_WARNING,
 		"Revoke them, and then grant what the role is meant to have.  As a superuser, in the database that was checked "
 		"on that node, run: {=REVOKE}")
+FINDING(FINDING_BROAD_PRIVILEGES, "broad_privileges", "privileges", SEVERITY_WARNING,
+		"Revoke them, and then grant what the role is meant to have.  As a superuser, in the database that was checked "
+		"on that node, run: {=REVOKE}")
 FINDING(FINDING_COMMITS_UNPROTECTED, "commits_unprotected", "commit_quorum", SEVERITY_CRITICAL,
 		"On that node, run \"ALTER SYSTEM SET pg_leader.commit_quorum = on\", and then \"SELECT pg_reload_conf()\".")
 FINDING(FINDING_UNCONFIRMED_COMMITS, "unconfirmed_commits", "commit_quorum", SEVERITY_NOTICE,

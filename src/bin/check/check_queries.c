@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "bin/check/check.h"
+#include "bin/check/privilege_queries.h"
 #include "bin/client/extension.h"
 #include "bin/cluster/view.h"
 #include "bin/lib/clock.h"
@@ -70,28 +71,6 @@ typedef struct QueryCheck
 " LATERAL (SELECT restart_lsn IS NOT NULL AND (held > " MAX_WAL_SIZE " OR" \
 "  NOT (active OR temporary OR (is_copied AND pg_is_in_recovery()))) AS holds) AS h"
 
-/*
- * Begins a query with "restricted", the extension's views and the functions that are not for everybody.  "initial" is
- * the ACL with which the scripts have left an object, and "for_monitor" is what they grant to pg_monitor.  The step to
- * 0.6 has made four functions forget their initial ACL, and has given three of them to the roles that had another.
- */
-#define WITH_RESTRICTED \
-"WITH member AS (SELECT classid, objid FROM pg_extension e, pg_depend" \
-"  WHERE extname = 'pg_leader' AND refclassid = e.tableoid AND refobjid = e.oid AND deptype = 'e')," \
-" function AS (SELECT p.oid, classid, substr(proname, 11) AS short, proowner, pronamespace, proacl, initprivs" \
-"  FROM member JOIN pg_proc p ON classid = p.tableoid AND objid = p.oid" \
-"  JOIN pg_init_privs ON classoid = classid AND objoid = objid" \
-"  WHERE NOT EXISTS (SELECT FROM aclexplode(initprivs) WHERE grantee = 0))," \
-" restricted (kind, type, name, short, owner, schema, acl, initial, for_monitor) AS (" \
-"  SELECT 'FUNCTION', 'f', f.oid::regprocedure::text, f.short, f.proowner, f.pronamespace, f.proacl," \
-"   coalesce(model.initprivs, f.initprivs)," \
-"   CASE WHEN f.short ~ '^(get_(?!configuration|layout)|check|probe|awaits_restart|run_note)' THEN 'EXECUTE' END" \
-"  FROM function f LEFT JOIN function model ON (f.short, model.short) IN (('propose_config', 'alter_config')," \
-"   ('confirm_config', 'alter_config'), ('note_zone_move', 'alter_node'))" \
-"  UNION ALL SELECT 'TABLE', 'r', c.oid::regclass::text, '', relowner, relnamespace, relacl, initprivs, 'SELECT'" \
-"  FROM member JOIN pg_class c ON classid = c.tableoid AND objid = c.oid" \
-"  JOIN pg_init_privs ON classoid = classid AND objoid = objid AND objsubid = 0)"
-
 static const char *const functions_query =
 "SELECT " CTL_MAY_CALL("pg_leader_check(interval)") ", " CTL_MAY_CALL("pg_leader_probe(interval, text)");
 
@@ -141,35 +120,8 @@ static const QueryCheck query_checks[] = {
 		" ) AS permitted (who)"
 	" WHERE name = 'pg_leader.max_unconfirmed_wal' HAVING count(*) > 0"},
 
-	/*
-	 * What default privileges have given to a role before version 0.8.  The
-	 * initial ACLs show that, even if the default has been dropped since, and
-	 * so does a default that still exists.  Either counts only if the role
-	 * holds most of what it would explain, since a few privileges are rather
-	 * deliberate grants.  A deliberate grant of pg_leader_init() is also in
-	 * its initial ACL if it was made before the step to 0.5.
-	 */
-	{FINDING_DEFAULT_PRIVILEGES, false,
-		WITH_RESTRICTED ", explained AS ("
-		"  SELECT DISTINCT source, kind, name, short, grantee, privilege_type, EXISTS (SELECT FROM aclexplode(acl) h"
-		"   WHERE (h.grantor, h.grantee, h.privilege_type) = (owner, a.grantee, a.privilege_type)) AS is_held"
-		"  FROM restricted, LATERAL (SELECT 'initial', initial UNION ALL SELECT 'default', defaclacl"
-		"   FROM pg_default_acl WHERE defaclrole = owner AND defaclnamespace IN (0, schema)"
-		"   AND defaclobjtype::text = type) AS s (source, items), aclexplode(items) AS a"
-		"  WHERE grantee <> owner AND (grantee <> 0 OR kind = 'TABLE')"
-		"  AND grantee NOT IN (SELECT oid FROM pg_roles WHERE rolsuper OR rolname = '" NODE_ROLE "')"
-		"  AND (grantee, privilege_type) IS DISTINCT FROM ('pg_monitor'::regrole::oid, for_monitor)),"
-		" weighed AS (SELECT *, avg(is_held::int) OVER w > 0.5 AND bool_or(short <> 'init') OVER w AS counts"
-		"  FROM explained WINDOW w AS (PARTITION BY source, kind, grantee)),"
-		" revocation AS (SELECT grantee, kind, count(DISTINCT name) AS objects,"
-		"  format('REVOKE %s ON %s %s FROM %s CASCADE;', string_agg(DISTINCT privilege_type, ', '), kind,"
-		"   string_agg(DISTINCT name, ', '), CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END) AS sql"
-		"  FROM weighed WHERE is_held AND counts GROUP BY grantee, kind)"
-		" SELECT NULL, format('%s seems to have got rights on %s of the extension by default privileges',"
-		"  CASE grantee WHEN 0 THEN 'PUBLIC' ELSE 'role \"' || pg_get_userbyid(grantee) || '\"' END,"
-		"  string_agg(objects || CASE kind WHEN 'TABLE' THEN ' view(s)' ELSE ' restricted function(s)' END,"
-		"  ' and ' ORDER BY kind)), NULL, string_agg(sql, ' ' ORDER BY kind)"
-	" FROM revocation WHERE NOT pg_is_in_recovery() GROUP BY grantee ORDER BY 2"},
+	{FINDING_DEFAULT_PRIVILEGES, false, DEFAULT_PRIVILEGES_QUERY},
+	{FINDING_BROAD_PRIVILEGES, false, BROAD_PRIVILEGES_QUERY},
 
 	{FINDING_RECEIVE_LAG, true,
 		"SELECT node_id,"

@@ -18,6 +18,7 @@
 #include "bin/server/tls.h"
 #include "bin/server/trial.h"
 #include "common/hba_files.h"
+#include "common/open_functions.h"
 #include "common/shared_config.h"
 #include "pqexpbuffer.h"
 
@@ -74,10 +75,7 @@
 "    'pg_leader_propose_config', 'pg_leader_confirm_config', 'pg_leader_note_zone_move', 'pg_leader_run_note'," \
 "    'pg_leader_prepare_stop_in_turn', 'pg_leader_prepare_stop_until', 'pg_leader_get_configuration'," \
 "    'pg_leader_get_layout') OR" \
-"   (NOT has_function_privilege('public', p.oid, 'EXECUTE') AND proname IN" \
-"    ('pg_leader_node_id', 'pg_leader_term', 'pg_leader_leader_id', 'pg_leader_is_leader', 'pg_leader_wait'," \
-"     'pg_leader_fencing_token', 'pg_leader_commit_outcome', 'pg_leader_version', 'pg_leader_get_database'," \
-"     'pg_leader_get_server_state', 'pg_leader_get_membership', 'pg_leader_get_proposal')) OR p.oid IN" \
+"   (NOT has_function_privilege('public', p.oid, 'EXECUTE') AND proname IN " OPEN_FUNCTIONS ") OR p.oid IN" \
 "   (SELECT refobjid FROM pg_depend, pg_rewrite r, v WHERE classid = 'pg_rewrite'::regclass AND" \
 "    refclassid = 'pg_proc'::regclass AND objid = r.oid AND ev_class = v.oid))) AS privileges"
 
