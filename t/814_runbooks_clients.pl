@@ -160,7 +160,7 @@ start(
 			shipped('haproxy_external_check.cfg'),
 			'/usr/share/pg_leader' => $top,
 			'path /usr/bin'        => "path $ENV{PATH}",
-			'*:5000'               => '*:5002')));
+			':5000'                => ':5002')));
 
 # No name server runs here, so it is given addresses.  "make check-containers" gives it names.
 start(

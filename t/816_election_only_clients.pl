@@ -232,7 +232,7 @@ SKIP:
 	# HAProxy ends a check that takes longer than "inter".  On a busy machine
 	# that has to be long; what has changed is looked at again soon.
 	my %here = (
-		'bind *:5000' =>
+		'bind 127.0.0.1:5000' =>
 		  "bind 127.0.0.1:$listen\n    bind unix\@$sockets/.s.PGSQL.$listen",
 		'path /usr/bin' => "path $ENV{PATH}",
 		'maxconn 85'    => 'maxconn 12',

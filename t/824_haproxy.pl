@@ -54,6 +54,13 @@ $install =~ s{/usr/share/pg_leader}{$FindBin::RealBin/..};
 $install =~ s{/etc/haproxy}{$scratch}g;
 ok(run_log([ 'bash', '-ec', $install ]), "the manual's commands work");
 
+is( join(' ',
+		grep  { slurp_file($_) =~ /^ +bind (?!127\.0\.0\.1:)/m }
+		  map { glob "$FindBin::RealBin/../$_" }
+		  qw(config/*.cfg docs/*/*.md)),
+	'',
+	"no proxy for an application's host lets other hosts in");
+
 my $for_patroni = PgLeader::Runbook::example('variants.md', 'haproxy');
 my %proxies     = (
 	shipped => {

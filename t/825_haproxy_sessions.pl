@@ -147,8 +147,8 @@ sub prepare_case
 
 	s/(?:db|\$\{DB)(\d)\}?:5432/address($case, $1) . ':5432'/ge;
 	s/\$\{DB(\d)\}/db$1/g;
-	s/\*:5000/127.0.0.1:$case->{port}/;
-	s/\*:5001/127.0.0.2:$case->{port}/;
+	s/\S+:5000/127.0.0.1:$case->{port}/;
+	s/\S+:5001/127.0.0.2:$case->{port}/;
 	s/\*:8404/127.0.0.3:$case->{port}/;
 	s/^ *parse-resolv-conf$/    nameserver none 127.0.0.1:53/m;
 	s{/usr/share/pg_leader/\S+}{$scratch/check};

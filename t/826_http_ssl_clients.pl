@@ -109,8 +109,8 @@ foreach my $name (qw(plain container))
 		PostgreSQL::Test::Cluster::get_free_port());
 
 	$ports{$name} = PostgreSQL::Test::Cluster::get_free_port();
-	s/\*:5000/127.0.0.1:$ports{$name}/;
-	s{\*:(5001|8404)}{$scratch/$name.$1}g;
+	s/\S+:5000/127.0.0.1:$ports{$name}/;
+	s{\S+:(5001|8404)}{$scratch/$name.$1}g;
 	s/^ *parse-resolv-conf$/    nameserver none 127.0.0.1:53/m;
 	s{^global$}{global\n    stats socket $scratch/$name.stats}m;
 	s/^(    timeout (?:connect|check)) \ds$/$1 1m/mg;
