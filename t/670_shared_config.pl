@@ -5,8 +5,10 @@
 use strict;
 use warnings;
 
+use Digest::SHA qw(hmac_sha256);
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Configuration;
 use PgLeader::Ctl;
@@ -110,6 +112,67 @@ CREATE FUNCTION trap() RETURNS bigint LANGUAGE sql SECURITY DEFINER RETURN pg_le
 ALTER FUNCTION trap OWNER TO pgleader;
 SELECT trap()
 END
+
+# A role that reads all tables finds nothing of it, as it finds nothing of the files.
+$cluster->ask_primary('CREATE ROLE analyst IN ROLE pg_read_all_data');
+
+# Returns the catalogs in which that role finds the text.
+sub places_of
+{
+	my ($text) = @_;
+
+	$cluster->ask_primary('ANALYZE pg_user_mapping');
+	return join ' ', grep {
+		$cluster->ask_primary(
+			"SET LOCAL ROLE analyst; SELECT count(*) FROM $_ t WHERE t::text ~ '$text'"
+		)->[0][0]
+	} qw(pg_user_mapping pg_statistic pg_foreign_server);
+}
+
+my $hidden =
+  q{SELECT settings ~ 'echo sesame' FROM pg_leader_fetch_config() WHERE version <> 0};
+typed_ok($cluster, 1,
+	[ qw(config set), 'ssl_passphrase_command=echo sesame' ],
+	0, qr/applied/, 'a setting that only superusers see can be shared');
+is(places_of('sesame'), '', 'and is in no catalog');
+$cluster->value_is($_, $hidden, 't', "but node $_ can decrypt it")
+  foreach $cluster->ids;
+
+# The format is stored, so it must not change.
+my ($control) =
+  run_command([ 'pg_controldata', $cluster->node(1)->data_dir ]);
+my $key = pack 'H*', $control =~ /nonce: +(\w+)/;
+my ($tag, $bytes) = unpack 'a32 a*', pack 'H*',
+  $cluster->ask_primary('SELECT umoptions[1] FROM pg_user_mapping')->[0][0]
+  =~ /^sealed=(\w+)$/;
+$bytes ^= substr join('',
+	map { hmac_sha256("P$tag" . pack('N', $_), $key) }
+	  0 .. length($bytes) / 32),
+  0, length $bytes;
+like($bytes, qr/\0settings\0[^\0]*sesame/, 'the control file has the key');
+is(hmac_sha256("T$bytes", $key), $tag, 'which also authenticates the text');
+
+$cluster->ask_primary(q{ALTER EXTENSION pg_leader UPDATE TO '0.8'});
+is( places_of('sesame'),
+	'pg_user_mapping pg_statistic',
+	'a downgrade stores it as the earlier version does');
+$cluster->ask_primary('ALTER EXTENSION pg_leader UPDATE');
+is(places_of('sesame'), '', 'an update hides what that version has stored');
+is($cluster->ask_primary($hidden)->[0][0], 't', 'and keeps it');
+is_deeply_now(
+	$cluster->ask_primary(<<'END'),
+ALTER USER MAPPING FOR PUBLIC SERVER pg_leader OPTIONS (SET sealed 'damaged');
+SELECT version, settings ~ 'echo sesame' FROM pg_leader_fetch_config()
+END
+	[ [ 0, 't' ] ],
+	'if it cannot be decrypted, the files count');
+$cluster->ask_primary(
+	q{SELECT pg_leader_reset_config('ssl_passphrase_command')});
+setting_ok(
+	$cluster,
+	ssl_passphrase_command => '',
+	'the next change works');
+setting_ok($cluster, work_mem => '9MB', 'and begins with those files');
 
 # Rules for logins
 my $of_two = file_of(2, 'pg_hba.conf');

@@ -37,9 +37,6 @@
 "# Do not edit the lines from here to END: pg_leader reverts any edit, and logs that.\n" \
 "# It keeps the edited file as " STATE_EDITED_PREFIX "N in pg_leader.state_directory.\n"
 
-#define SHARED_HBA_PASSWORD_WARNING \
-"the rules contain a password, which members of pg_read_all_data can read once the rules are shared"
-
 /* What has to be known of a node to compute its pg_hba.conf. */
 typedef struct HbaNode
 {

@@ -171,7 +171,6 @@ HINT(HINT_EDIT_IN_SCRIPT,
 	 "In a script, use \"pg_leaderctl config set\" or \"pg_leaderctl config apply\", or set EDITOR and add --yes.")
 HINT(HINT_KEEP_OWN_RULES, "Add those rules to the file, or correct them on their nodes; or accept that with --yes.")
 HINT(HINT_RETRY_WHEN_ALL_ANSWER, "Run the command again when all nodes answer, or accept that with --yes.")
-HINT(HINT_KEEP_RULE_PRIVATE, "To keep it out of the database, make its rule each node's own.")
 
 /* "secret" */
 HINT(HINT_COPY_SECRET, "Copy this file to all other nodes.")

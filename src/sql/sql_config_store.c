@@ -4,7 +4,7 @@
  *		Stores the shared configuration in the database.
  *
  * The configuration is kept in the options of the user mapping for PUBLIC of the extension's
- * foreign server.  That is PostgreSQL's place for secret text that only an object's owner may
+ * foreign server.  That is PostgreSQL's place for text that only an object's owner may
  * change.  A table would not do: a publication FOR ALL TABLES would send it to subscribers, and a
  * member of pg_write_all_data could set archive_command.  The mapping is written without SQL,
  * because the text of a statement reaches the log and pg_stat_statements.
@@ -15,6 +15,14 @@
  * on whichever node is the primary by then.  Version 0.4 ignores those options, and so sees it as
  * expired.
  *
+ * A member of pg_read_all_data can read any catalog, but neither pg_hba.conf nor certain settings.  So
+ * from version 0.9 of the extension on, all those options are encrypted together, and stored as the one
+ * option "sealed".  The key is the nonce of the control file.  It is as readable as the server's files,
+ * and unlike the cluster's secret it is wherever the data is, as in a backup, and never changes.
+ *
+ * A server that cannot open that option, or is too old to know it, finds no configuration, as after the
+ * restore of a dump.  The nodes then keep their files, and the next change begins with those.
+ *
  *-------------------------------------------------------------------------
  */
 #include "postgres.h"
@@ -23,18 +31,24 @@
 
 #include "access/xact.h"
 #include "access/xlog.h"
+#include "auth/seal.h"
 #include "catalog/dependency.h"
+#include "catalog/heap.h"
 #include "catalog/pg_authid.h"
+#include "catalog/pg_control.h"
 #include "catalog/pg_foreign_server.h"
+#include "catalog/pg_user_mapping.h"
 #include "commands/defrem.h"
 #include "commands/extension.h"
 #include "failover/commit/unconfirmed.h"
 #include "foreign/foreign.h"
 #include "internals/session_hook.h"
+#include "lib/stringinfo.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "shared/shared_state.h"
 #include "sql/sql_config_store.h"
+#include "sql/sql_functions.h"
 #include "storage/lmgr.h"
 #include "utils/builtins.h"
 #include "utils/memutils.h"
@@ -43,6 +57,9 @@
 
 #define EXTENSION			"pg_leader"
 #define FOREIGN_SERVER		"pg_leader"
+#define SEALED_OPTION		"sealed"
+
+StaticAssertDecl(MOCK_AUTH_NONCE_LEN == SEAL_KEY_SIZE, "the nonce has to serve as a key");
 
 static RoleSpec everybody =
 {
@@ -124,6 +141,100 @@ add_number(List **options, const char *name, int64 value)
 }
 
 /* ----------
+ * Encryption
+ * ----------
+ */
+
+/*
+ * setting_list_keyed_digest() shows HMACs with the same key, but only of texts.  All that a seal computes here has a
+ * zero byte, so none of those is a part of it.
+ */
+static const uint8 *
+get_key(void)
+{
+	return (const uint8 *) GetMockAuthenticationNonce();
+}
+
+/* Returns whether the configuration is to be encrypted.  Until the extension is updated, a node may be too old. */
+static bool
+needs_seal(void)
+{
+	return !sql_functions_is_before(9);
+}
+
+/* Returns the options as they are to be stored.  The sealed bytes are the names and values, each with its zero byte. */
+static List *
+seal_options(List *options)
+{
+	List	   *sealed = NIL;
+	StringInfoData bytes;
+	ListCell   *cell;
+
+	if (!needs_seal())
+		return options;
+	initStringInfo(&bytes);
+	foreach(cell, options)
+	{
+		const DefElem *option = lfirst(cell);
+
+		appendBinaryStringInfo(&bytes, option->defname, (int) strlen(option->defname) + 1);
+		appendBinaryStringInfo(&bytes, strVal(option->arg), (int) strlen(strVal(option->arg)) + 1);
+	}
+	add_text(&sealed, SEALED_OPTION, seal_close(get_key(), bytes.data, bytes.len));
+	return sealed;
+}
+
+/* Returns the stored options in plain form, or NIL if they cannot be decrypted. */
+static List *
+open_options(List *stored)
+{
+	const char *sealed = text_option(stored, SEALED_OPTION, NULL);
+	List	   *options = NIL;
+	size_t		length;
+	const char *bytes;
+
+	if (sealed == NULL)
+		return stored;
+	if ((bytes = seal_open(get_key(), sealed, &length)) == NULL)
+		return NIL;
+	for (const char *name = bytes; name < bytes + length;)
+	{
+		const char *value = name + strlen(name) + 1;
+
+		add_text(&options, name, value);
+		name = value + strlen(value) + 1;
+	}
+	return options;
+}
+
+/* Stores plain options in the form that suits the extension's version. */
+static void
+store_options(List *options)
+{
+	bool		was_plain = text_option(read_options(), SEALED_OPTION, NULL) == NULL;
+
+	write_options(seal_options(options));
+
+	/* ANALYZE copies options to pg_statistic, which that role can read too. */
+	if (was_plain && needs_seal())
+		RemoveStatistics(UserMappingRelationId, Anum_pg_user_mapping_umoptions);
+}
+
+/* Encrypts or decrypts what is stored, if its form does not suit the extension's version. */
+static void
+follow_version(void)
+{
+	List	   *stored;
+	List	   *options;
+
+	sql_config_store_lock();
+	stored = read_options();
+	options = open_options(stored);
+	if (options != NIL && (options != stored) != needs_seal())
+		store_options(options);
+}
+
+/* ----------
  * Versions
  * ----------
  */
@@ -146,7 +257,7 @@ is_in_force(int64 version, TimestampTz proposed_at, int64 lifetime_us)
 StoredConfig
 sql_config_store_load(void)
 {
-	List	   *options = read_options();
+	List	   *options = open_options(read_options());
 	int64		lifetime_us = number_option(options, "lifetime");
 	StoredConfig stored = {
 		.config.version = number_option(options, "version"),
@@ -285,13 +396,13 @@ sql_config_store_save(const StoredConfig *stored)
 	 */
 	GetUserIdAndSecContext(&caller, &context);
 	SetUserIdAndSecContext(BOOTSTRAP_SUPERUSERID, context | SECURITY_LOCAL_USERID_CHANGE);
-	write_options(make_options(*stored));
+	store_options(make_options(*stored));
 	SetUserIdAndSecContext(caller, context);
 	sql_config_store_announce();
 }
 
 /* ----------
- * DROP EXTENSION
+ * DROP EXTENSION and ALTER EXTENSION
  *
  * A user mapping cannot belong to an extension, so it would be in the way of "pg_restore --clean",
  * which drops the extension and creates it again.  The mapping is therefore dropped first.  No dump has
@@ -337,6 +448,13 @@ creates_extension(const Node *statement)
 		!OidIsValid(get_extension_oid(EXTENSION, true));
 }
 
+static bool
+updates_extension(const Node *statement)
+{
+	return IsA(statement, AlterExtensionStmt) &&
+		strcmp(((const AlterExtensionStmt *) statement)->extname, EXTENSION) == 0;
+}
+
 /*
  * Before DROP EXTENSION, saves the nodes' names and the shared configuration in this session's
  * memory, and drops the user mapping that stores that configuration, which would keep the extension
@@ -375,24 +493,31 @@ put_back(void)
 	if (kept_options == NIL)
 		return;
 	write_options(kept_options);
+	follow_version();
 	sql_config_store_announce();
 }
 
 /*
  * Utility hook that carries the nodes' names and the shared configuration from DROP EXTENSION to
- * CREATE EXTENSION.  A DROP by another user than a superuser, or in a read-only transaction, is
- * left to PostgreSQL to refuse.
+ * CREATE EXTENSION, and converts the latter at an update or a downgrade.  A DROP by another user than a
+ * superuser, or in a read-only transaction, is left to PostgreSQL to refuse.
  */
 static void
 process_utility(Node *statement, const UtilityCall *call)
 {
 	bool		creates = creates_extension(statement);
+	bool		updates = updates_extension(statement);
 
 	if (drops_extension(statement) && !XactReadOnly && superuser() && find_server() != NULL)
 		set_aside();
 	session_hook_run_utility(call);
 	if (creates && find_server() != NULL)
 		put_back();
+	if (!updates)
+		return;
+	CommandCounterIncrement();
+	if (find_server() != NULL)
+		follow_version();
 }
 
 void

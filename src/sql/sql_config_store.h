@@ -71,8 +71,9 @@ extern void sql_config_store_save(const StoredConfig *stored);
 extern void sql_config_store_announce(void);
 
 /*
- * Installs the hook that lets DROP EXTENSION succeed although a configuration is stored.  The
- * postmaster calls this in _PG_init(), before write_gate_install().
+ * Installs the hook that lets DROP EXTENSION succeed although a configuration is stored, and that
+ * encrypts that configuration when the extension is updated.  The postmaster calls this in _PG_init(),
+ * before write_gate_install().
  */
 extern void sql_config_store_install(void);
 

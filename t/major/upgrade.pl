@@ -278,7 +278,8 @@ sub unlogged_counter
 
 my $state =
   q{SELECT (SELECT string_agg(concat_ws(' ', node_id, name, host, cluster_id), ',') FROM pg_leader_get_servers()),
-	(SELECT settings FROM pg_leader_fetch_config()), current_setting('work_mem'), current_setting('data_checksums'),
+	(SELECT version || settings FROM pg_leader_fetch_config()), current_setting('work_mem'),
+	current_setting('data_checksums'),
 	(SELECT string_agg(term || ' ' || primary_id, ',' ORDER BY term) FROM pg_leader_primary_changes WHERE term <= %d)};
 my $term   = sql('postgres', 'SELECT pg_leader_term()');
 my $before = sql('postgres', sprintf $state, $term);

@@ -223,9 +223,7 @@ GUARD(reached_nodes,
 	  "SELECT node_id, host FROM pg_leader_peers"
 	  " WHERE reachable AND NOT is_self"
 	  " UNION ALL SELECT node_id, '' FROM pg_leader_status")
-QUERY(shared_settings,
-	  "SELECT option_value AS settings FROM pg_user_mappings, pg_options_to_table(umoptions)"
-	  " WHERE srvname = 'pg_leader' AND umuser = 0 AND option_name = 'settings'")
+QUERY(shared_settings, "SELECT settings FROM pg_leader_fetch_config() WHERE version <> 0")
 QUERY(differing_shared_setting,
 	  "SELECT FROM pg_leader_config WHERE lower(name) = lower($1::text) AND value <> $2::text")
 CHANGE(alter_shared_settings, "SELECT pg_leader_alter_config($1::json)")

@@ -270,13 +270,6 @@ ctl_commands_change_rules(Ctl *ctl, CtlConfigEdit *edit)
 	CtlExit		status;
 
 	examine_nodes(ctl, &change);
-	if (hba_rules_has_password(rules))
-	{
-		pg_log_warning(SHARED_HBA_PASSWORD_WARNING);
-		if (ctl_survey_is(primary, "is_of_0_4"))
-			pg_log_warning_detail("The primary runs version 0.4, so pg_stat_statements and the log may show it.");
-		pg_log_warning_hint("%s", ctl_hint(HINT_KEEP_RULE_PRIVATE));
-	}
 	edit->role = change.role;
 	status = ctl_commands_change_config(ctl, edit);
 	print_removed(ctl, &change);

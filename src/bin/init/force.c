@@ -22,6 +22,8 @@
 #include "common/server_files.h"
 #include "common/shared_config.h"
 
+#define UNDEFINED_FUNCTION	"42883"
+
 static const CtlForceRefusal *
 refuse(const char *detail, const char *hint, const char *message)
 {
@@ -179,10 +181,14 @@ ctl_force_shared_settings(const CtlLocal *local)
 	char	   *error = NULL;
 	bool		is_running = ctl_postmaster_is_running(local);
 	PGconn	   *connection = is_running ? ctl_superuser_try_connect(local, "postgres", &error) : NULL;
-	const PGresult *stored = connection ? ctl_sql(connection, CTL_SQL(shared_settings), NULL) : NULL;
+	const PGresult *stored = connection ? ctl_sql_try(connection, CTL_SQL(shared_settings), NULL) : NULL;
+
+	/* Without that function, the database has no shared configuration. */
+	if (connection && !stored && strcmp(ctl_sql_error_field(PG_DIAG_SQLSTATE), UNDEFINED_FUNCTION) != 0)
+		error = pg_strdup(ctl_sql_error_field(PG_DIAG_MESSAGE_PRIMARY));
 
 	/* A server that is still recovering accepts no connections. */
-	if (is_running && !connection)
+	if (is_running && (!connection || error))
 		pg_log_warning("the shared configuration is read from its file, which may be out of date: %s", error);
 	PQfinish(connection);
 	return PQntuples(stored) > 0 ? ctl_sql_text(stored, "settings") :

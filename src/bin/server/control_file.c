@@ -12,9 +12,11 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "bin/lib/hex.h"
 #include "bin/lib/steps.h"
 #include "bin/server/control_file.h"
 #include "bin/server/installation.h"
+#include "catalog/pg_control.h"
 #include "common/timeline_history.h"
 
 /* How often a wrong checksum is read before it is believed.  A running server may just be writing the file. */
@@ -132,6 +134,18 @@ ctl_control_read_unlogged_counter(const CtlLocal *local)
 	const ControlListing listing = list_control(local);
 
 	return listed_location(&listing, "Fake LSN counter for unlogged rels");
+}
+
+char *
+ctl_control_read_nonce(const CtlLocal *local)
+{
+	const ControlListing listing = list_control(local);
+	size_t		length = 0;
+	char	   *nonce = ctl_hex_decode(listed_text(&listing, "Mock authentication nonce"), &length);
+
+	if (!nonce || length != MOCK_AUTH_NONCE_LEN)
+		refuse_control(&listing, "Its nonce is invalid.");
+	return nonce;
 }
 
 char *

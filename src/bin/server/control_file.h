@@ -48,6 +48,9 @@ extern CtlControl ctl_control_read(const CtlLocal *local);
 /* Likewise reads the counter from which the pages of unlogged indexes get their positions. */
 extern uint64 ctl_control_read_unlogged_counter(const CtlLocal *local);
 
+/* Likewise reads the MOCK_AUTH_NONCE_LEN bytes of the nonce for mock authentication. */
+extern char *ctl_control_read_nonce(const CtlLocal *local);
+
 /* Returns the location of the latest checkpoint as text, in the form in which pg_leaderctl stores it. */
 extern char *ctl_control_checkpoint_text(const CtlControl *control);
 

@@ -214,22 +214,26 @@ keep_timeline(const CtlLocal *shadow, const CtlLocal *converted)
 }
 
 /*
- * Passes on the counter from which the pages of unlogged GiST indexes have their positions.  pg_upgrade begins it
- * anew, and a search in such an index might then never end.
+ * Passes on two values of the control file that pg_upgrade begins anew.  The pages of unlogged GiST indexes have their
+ * positions from a counter, and a search in such an index might never end if that went back.  The nonce is the key of
+ * the shared configuration (sql/sql_config_store.c).
  */
 static void
-keep_unlogged_counter(const CtlLocal *shadow, const CtlLocal *converted)
+keep_control_values(const CtlLocal *shadow, const CtlLocal *converted)
 {
 	uint64		counter = ctl_control_read_unlogged_counter(shadow);
+	const char *nonce = ctl_control_read_nonce(shadow);
 	ControlFileData *control;
 	bool		is_sound;
 
-	if (counter <= ctl_control_read_unlogged_counter(converted))
+	if (counter <= ctl_control_read_unlogged_counter(converted) &&
+		memcmp(nonce, ctl_control_read_nonce(converted), MOCK_AUTH_NONCE_LEN) == 0)
 		return;
 	control = get_controlfile(converted->data_directory, &is_sound);
 	if (!is_sound)
 		pg_fatal("the control file in \"%s\" has an incorrect checksum", converted->data_directory);
-	control->unloggedLSN = counter;
+	control->unloggedLSN = Max(control->unloggedLSN, counter);
+	memcpy(control->mock_authentication_nonce, nonce, MOCK_AUTH_NONCE_LEN);
 	update_controlfile(converted->data_directory, control, false);
 }
 
@@ -247,7 +251,7 @@ ctl_upgrade_convert(const Upgrade *upgrade, const PGresult *slots)
 	/* pg_upgrade has renamed the control file, to disable the shadow. */
 	ctl_file_rename(psprintf("%s.old", control), control);
 	keep_timeline(shadow, converted);
-	keep_unlogged_counter(shadow, converted);
+	keep_control_values(shadow, converted);
 	for (const OwnFile *file = own_files; file->path; file++)
 	{
 		if ((file->fates & UPGRADE_COPIES) != 0)

@@ -221,9 +221,6 @@ config_rules_check(const char *hba, bool check_only)
 		check_completeness(shared, present, future);
 	if (shared == NULL || (!check_only && config_rules_find_shared(present) == NULL))
 		warn_of_changes(present, future);
-	if (shared != NULL && !check_only && hba_rules_has_password(shared))
-		ereport(WARNING,
-				(errmsg(SHARED_HBA_PASSWORD_WARNING)));
 	if (shared != NULL && has_foreign_rule_of_nodes(hba, present, role))
 		ereport(WARNING,
 				(errmsg("the rules for role \"%s\" are left out, as each node has its own,"

@@ -615,6 +615,8 @@ put_control(const char *directory, int version)
 							"Minimum recovery ending location:0/0\nLatest checkpoint's NextOID:16384\n"
 							"max_connections setting:100\nmax_worker_processes setting:8\nmax_wal_senders setting:10\n"
 							"max_prepared_xacts setting:0\nmax_locks_per_xact setting:64\n"
+							"Mock authentication nonce:0123456789abcdef0123456789abcdef"
+							"0123456789abcdef0123456789abcdef\n"
 							"Fake LSN counter for unlogged rels:0/3E8\nLatest checkpoint's REDO WAL file:%s\n",
 							version, version == 15 ? 1 : 2, version,
 							version == 15 ? OLD_SEGMENT : "000000010000000000000005"));
