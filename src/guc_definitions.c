@@ -263,8 +263,8 @@ check_http_address(char **newval, void **extra, GucSource source)
 	if (peers_parse_listener(*newval, &name, &detail))
 		return true;
 	GUC_check_errdetail("%s", detail);
-	GUC_check_errhint("Write one address with a port, such as \"192.0.2.1:8008\", \"[::1]:8008\" or \"*:8008\" for "
-					  "every address of this host.");
+	GUC_check_errhint("Write a port alone for the node's address, or one address with a port, such as "
+					  "\"192.0.2.1:8008\", \"[::1]:8008\" or \"*:8008\" for every address of this host.");
 	pfree(detail);
 	return false;
 }

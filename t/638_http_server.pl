@@ -225,7 +225,7 @@ sub alter_system
 }
 
 my %refused = (
-	'8008'        => 'port is missing',
+	'0'           => 'port is outside',
 	'*'           => 'port is missing',
 	'*:0'         => 'port is outside',
 	'::1:8008'    => 'must be written in brackets',
@@ -233,7 +233,7 @@ my %refused = (
 like(alter_system($_), qr/$refused{$_}/, "\"$_\" is refused")
   foreach sort keys %refused;
 is(alter_system($_), '', "\"$_\" is accepted")
-  foreach '*:8008', ':8008', '0.0.0.0:8008', '[::]:8008', '';
+  foreach '8008', '*:8008', ':8008', '0.0.0.0:8008', '[::]:8008', '';
 
 SKIP:
 {

@@ -367,7 +367,8 @@ HINT(HINT_OMIT_REPLACED_OPTION,
 	 "Leave that option out.  If its value is the right one, use \"pg_leaderctl config set\" for {=NAME}.")
 HINT(HINT_END_OVERRIDE, "If the shared value is to apply, leave that option out, and run ALTER SYSTEM RESET {=NAME}.")
 HINT(HINT_DEMAND_TLS_EVERYWHERE, "Run \"pg_leaderctl setup {=OPTIONS}\" on each node, beginning with the primary.")
-HINT(HINT_LIMIT_LISTEN_ADDRESSES, "To open only some, list them with --set=listen_addresses=...")
+HINT(HINT_LIST_LISTEN_ADDRESSES,
+	 "Add --set=listen_addresses=..., with localhost, the node's name and that address in the list.")
 HINT(HINT_CHANGE_PORT_BY_HAND,
 	 "Change its configuration, and restart it.  \"pg_leaderctl alter\" tells the cluster of a new UDP address.")
 HINT(HINT_STOP_ONE_IN_TURN, "Leave it out here, or give that server --stop-in-turn=0 first.")

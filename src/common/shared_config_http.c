@@ -16,9 +16,7 @@
 const char *
 shared_config_http_spell(const char *value)
 {
-	if (strcmp(value, "off") == 0)
-		return "";
-	return value[0] != '\0' && value[strspn(value, "0123456789")] == '\0' ? psprintf("*:%s", value) : value;
+	return strcmp(value, "off") == 0 ? "" : value;
 }
 
 bool
@@ -31,5 +29,5 @@ shared_config_http_suits_all(const char *address)
 		if (pg_strncasecmp(address + strspn(address, " \t"), beginnings[i], strlen(beginnings[i])) == 0)
 			return true;
 	}
-	return address[0] == '\0';
+	return address[strspn(address, "0123456789")] == '\0';
 }

@@ -11,10 +11,7 @@
 #define SHARED_HTTP_SETTING		"pg_leader.http_address"
 #define SHARED_HTTP_SSL_SETTING	"pg_leader.http_ssl"
 
-/*
- * Returns the value that is stored for "value".  As in the option --http-address, that may be a port alone, or "off".
- * The stored value has neither form, since a node of version 0.6 could not start with them.
- */
+/* Returns the value that is stored for "value".  As in the option --http-address, that may be "off". */
 extern const char *shared_config_http_spell(const char *value);
 
 /* Returns whether an address, in its stored form, names no particular host, and so suits every node. */

@@ -384,7 +384,7 @@ add_api_url(StringInfo out, int id, const MemberStatus *member)
 	PeerName	own = *members_address(guc_node_id);
 	PeerName	name = *members_address(id);
 	bool		is_at_own_host = strcmp(listening, PEER_HOST_ANY) == 0 || strcmp(listening, "0.0.0.0") == 0 ||
-	strcmp(listening, "::") == 0 || pg_strcasecmp(listening, own.host) == 0;
+	strcmp(listening, "::") == 0 || listening[0] == '\0' || pg_strcasecmp(listening, own.host) == 0;
 
 	if (id != guc_node_id && (!is_at_own_host || member->port != PostPortNumber || name.port != own.port))
 		return;

@@ -12,19 +12,26 @@
 
 #include "guc_values.h"
 #include "http/node_status.h"
+#include "http/own_address.h"
 #include "http/server.h"
 #include "miscadmin.h"
 #include "net/resolver.h"
 #include "port/clock.h"
 #include "postmaster/interrupt.h"
 #include "process/worker.h"
+#include "shared/members.h"
 #include "storage/ipc.h"
 #include "utils/guc.h"
 #include "utils/wait_event.h"
 
 #define RETRY_NS		CLOCK_NS_PER_S
 
+/* For this long after its start, the worker expects the node's address at any moment, and looks more often. */
+#define EARLY_NS		(5 * CLOCK_NS_PER_S)
+#define EARLY_RETRY_NS	(20 * CLOCK_NS_PER_MS)
+
 static uint64 attempt_due_ns = 0;
+static uint64 quiet_until_ns = 0;
 
 /*
  * Publishes the reason why this worker cannot listen for HTTP, so that the status views show it,
@@ -93,6 +100,23 @@ listen_at(const PeerAddress *address)
 					peers_format_address(address, text, sizeof(text)))));
 }
 
+/* Listens at the node's own address.  The launcher resolves those of all nodes soon after the start. */
+static void
+listen_at_own_address(void)
+{
+	KnownAddresses *known = palloc0(sizeof(KnownAddresses));
+	uint64		changes = 0;
+	PeerAddress address;
+
+	(void) shared_state_read_addresses(&changes, known);
+	if (own_address_choose(members_address(guc_node_id), known->nodes, guc_node_id, guc_http_name.port, &address))
+		listen_at(&address);
+	else if (clock_now_ns() < quiet_until_ns)
+		attempt_due_ns = clock_now_ns() + EARLY_RETRY_NS;
+	else
+		report_failure(OWN_ADDRESS_UNKNOWN);
+}
+
 /*
  * Begins an attempt to listen on pg_leader.http_address.  A numeric address is used at once.  A host
  * name is resolved by a child process, because a slow name server would otherwise delay a shutdown.
@@ -104,7 +128,9 @@ begin_attempt(void)
 	PeerAddress address = {0};
 	const char *problem;
 
-	if (resolver_needed(&question.name))
+	if (question.name.host[0] == '\0')
+		listen_at_own_address();
+	else if (resolver_needed(&question.name))
 	{
 		if (!resolver_start(&question, 1, AF_UNSPEC))
 			report_failure(psprintf("%m"));
@@ -168,6 +194,7 @@ pg_leader_http_main(Datum main_arg)
 	MemoryContextSwitchTo(AllocSetContextCreate(TopMemoryContext, "pg_leader HTTP request",
 												ALLOCSET_DEFAULT_SIZES));
 	node_status_observe_settings();
+	quiet_until_ns = clock_now_ns() + EARLY_NS;
 	while (!ShutdownRequestPending)
 	{
 		if (ConfigReloadPending)

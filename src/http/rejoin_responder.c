@@ -13,12 +13,14 @@
 #include "failover/server/restart.h"
 #include "guc_values.h"
 #include "http/node_status.h"
+#include "http/own_address.h"
 #include "http/rejoin_responder.h"
 #include "http/server.h"
 #include "net/resolver.h"
 #include "port/clock.h"
 #include "process/child_process.h"
 #include "process/job.h"
+#include "state/state_preload.h"
 
 #define RETRY_MS		1000
 
@@ -30,6 +32,29 @@ static ServerState told_state;
  * The child
  * ----------
  */
+
+static bool
+resolve(const PeerName *host, PeerAddress *address, const char **problem)
+{
+	return peers_resolve(host, resolver_needed(host) ? AF_INET : AF_UNSPEC, address, problem) ||
+		peers_resolve(host, AF_INET6, address, problem);
+}
+
+/* Finds the node's own address by the stored membership, as there is no launcher that would publish it. */
+static bool
+resolve_own(PeerAddress *address, const char **problem)
+{
+	const PeerName *hosts = state_preload_read()->addresses;
+	PeerAddress *nodes = palloc0(RAFT_MAX_NODES * sizeof(PeerAddress));
+
+	for (int id = 0; id < RAFT_MAX_NODES; id++)
+	{
+		if (hosts[id].host[0] != '\0')
+			(void) resolve(&hosts[id], &nodes[id], problem);
+	}
+	*problem = OWN_ADDRESS_UNKNOWN;
+	return guc_node_id >= 0 && own_address_choose(&hosts[guc_node_id], nodes, guc_node_id, name.port, address);
+}
 
 /*
  * Resolves the HTTP address, and starts to listen on it; only the first failure is logged.  Unlike the
@@ -49,8 +74,7 @@ try_to_listen(void)
 		is_logged = true;
 		return;
 	}
-	if (peers_resolve(&name, resolver_needed(&name) ? AF_INET : AF_UNSPEC, &address, &problem) ||
-		peers_resolve(&name, AF_INET6, &address, &problem))
+	if (name.host[0] == '\0' ? resolve_own(&address, &problem) : resolve(&name, &address, &problem))
 	{
 		if (server_start(&address))
 			return;

@@ -322,15 +322,17 @@ bool
 peers_parse_listener(const char *value, PeerName *name, char **detail)
 {
 	char	   *named;
+	bool		is_port;
 	bool		ok;
 
 	while (is_blank(*value))
 		value++;
-	if (value[0] != ':' && strncmp(value, PEER_HOST_ANY ":", 2) != 0)
+	is_port = value[0] != '\0' && value[strspn(value, "0123456789")] == '\0';
+	if (!is_port && value[0] != ':' && strncmp(value, PEER_HOST_ANY ":", 2) != 0)
 		return peers_parse_one(value, name, detail);
-	named = psprintf("any%s", strchr(value, ':'));
+	named = psprintf("any:%s", is_port ? value : strchr(value, ':') + 1);
 	ok = peers_parse_one(named, name, detail);
-	strlcpy(name->host, PEER_HOST_ANY, sizeof(name->host));
+	strlcpy(name->host, is_port ? "" : PEER_HOST_ANY, sizeof(name->host));
 	pfree(named);
 	return ok;
 }

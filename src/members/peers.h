@@ -51,7 +51,7 @@ extern bool peers_parse_one(const char *value, PeerName *name, char **detail);
 
 /*
  * Parses an address to listen on, as peers_parse_one() does.  The host may also be PEER_HOST_ANY, or
- * empty for the same.
+ * empty for the same.  A port alone stands for the node's own address, and leaves name->host empty.
  */
 extern bool peers_parse_listener(const char *value, PeerName *name, char **detail);
 

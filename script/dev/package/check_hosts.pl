@@ -200,7 +200,6 @@ sub judge_command
 
 	# The joins of the standbys settle the first, and the others only inform.
 	my $expected = join '|', 'commits do not wait',
-	  'listen_addresses becomes',
 	  $command =~ /pg_leaderctl leave/   ? 'proxies that check'       : (),
 	  $command =~ /config reset/         ? 'the change ends the runs' : (),
 	  $command =~ /pg_leaderctl recover/ ? 'a new cluster lacks'      : ();

@@ -693,6 +693,8 @@ ctl_commands_join_with(CtlSetup *setup, CtlJoinFile *file)
 		file->networks = setup->options->networks;
 	ctl_setup_check_cluster_name(setup, file->cluster_name);
 	find_primary(&join);
+	setup->primary_host = join.primary->host;
+	setup->primary_listening = ctl_primary_get(join.primary, "setting", "listen_addresses");
 	if (ctl->local->replaced_name)
 		join.replaced_id = ctl_name_lookup(join.primary->connection, ctl->local->replaced_name);
 	if (ctl->local->replaced_name && join.replaced_id < 0)

@@ -20,6 +20,7 @@
 #include "bin/lib/steps.h"
 #include "bin/lib/word_list.h"
 #include "bin/output/hint.h"
+#include "port/pg_bitutils.h"
 
 #define NETWORK_CHARACTERS	"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.:/-"
 
@@ -125,6 +126,19 @@ bool
 ctl_address_is_known(const char *host)
 {
 	return look_up(host, 0, AF_UNSPEC, 0) != NULL;
+}
+
+bool
+ctl_address_is_ambiguous(const char *host)
+{
+	const struct addrinfo *first = look_up(host, 0, AF_UNSPEC, 0);
+
+	for (const struct addrinfo *each = first; each; each = each->ai_next)
+	{
+		if (strcmp(plain_number(each->ai_addr), plain_number(first->ai_addr)) != 0)
+			return true;
+	}
+	return false;
 }
 
 bool
@@ -265,6 +279,37 @@ ctl_address_of_socket(int fd)
 	return to_text((struct sockaddr *) &address);
 }
 
+static int
+prefix_length(const struct sockaddr *mask, int family)
+{
+	const struct addrinfo address = {.ai_family = family,.ai_addr = unconstify(struct sockaddr *, mask)};
+
+	return (int) pg_popcount((const char *) bytes_of(&address),
+							 family == AF_INET ? sizeof(struct in_addr) : sizeof(struct in6_addr));
+}
+
+SimpleStringList
+ctl_address_list_own(void)
+{
+	static const int families[] = {AF_INET, AF_INET6};
+	SimpleStringList list = {0};
+	struct ifaddrs *interfaces = NULL;
+
+	(void) getifaddrs(&interfaces);
+	for (size_t i = 0; i < lengthof(families); i++)
+	{
+		for (const struct ifaddrs *each = interfaces; each; each = each->ifa_next)
+		{
+			if (each->ifa_addr && each->ifa_netmask && each->ifa_addr->sa_family == families[i] &&
+				(each->ifa_flags & (IFF_UP | IFF_LOOPBACK)) == IFF_UP && !strchr(to_text(each->ifa_addr), '%'))
+				simple_string_list_append(&list, psprintf("%s/%d", to_text(each->ifa_addr),
+														  prefix_length(each->ifa_netmask, families[i])));
+		}
+	}
+	freeifaddrs(interfaces);
+	return list;
+}
+
 /* Returns a socket of the given type that is bound to the address, or -1 with errno set. */
 static int
 try_to_bind(const struct addrinfo *address, int type)
@@ -325,6 +370,25 @@ look_up_own(const char *host, int port)
 	const struct addrinfo *address = look_up(host, port, AF_INET, 0);
 
 	return address ? address : look_up(host, port, AF_INET6, 0);
+}
+
+char *
+ctl_address_toward(const char *host)
+{
+	/*
+	 * Any port will do, as connecting a datagram socket only chooses the
+	 * route.
+	 */
+	const struct addrinfo *address = look_up_own(host, 1);
+	int			fd = address ? socket(address->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0) : -1;
+	char	   *number = NULL;
+
+	if (fd < 0)
+		return NULL;
+	if (connect(fd, address->ai_addr, address->ai_addrlen) == 0)
+		number = ctl_address_of_socket(fd);
+	close(fd);
+	return number;
 }
 
 bool

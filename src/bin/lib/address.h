@@ -8,6 +8,8 @@
 #ifndef CTL_ADDRESS_H
 #define CTL_ADDRESS_H
 
+#include "fe_utils/simple_list.h"
+
 /* Returns HOST:PORT, with brackets around an IPv6 address. */
 extern char *ctl_address_join(const char *host, int port);
 
@@ -25,6 +27,18 @@ extern char *ctl_address_of_host(void);
 
 /* Returns the IP address of this host's end of a connection. */
 extern char *ctl_address_of_socket(int fd);
+
+/* Returns the IP address from which this host would send to "host", or NULL if it has no route.  Sends nothing. */
+extern char *ctl_address_toward(const char *host);
+
+/*
+ * Returns the addresses of the interfaces that are up, in CIDR notation, with those of IPv4 first.  Loopback and
+ * link-local ones are left out.
+ */
+extern SimpleStringList ctl_address_list_own(void);
+
+/* Returns whether "host" resolves to more than one address. */
+extern bool ctl_address_is_ambiguous(const char *host);
 
 /* Returns whether "host" resolves to any address. */
 extern bool ctl_address_is_known(const char *host);

@@ -10,6 +10,7 @@
 #include "bin/lib/address.h"
 #include "bin/lib/steps.h"
 #include "bin/node/http_address.h"
+#include "bin/node/listening.h"
 #include "bin/output/hint.h"
 #include "bin/output/say.h"
 #include "bin/server/identity.h"
@@ -75,6 +76,19 @@ is_http_port_usable(const CtlSetup *setup, const char *host, int port)
 	return port != setup->pg_port && ctl_address_can_listen(host, port);
 }
 
+/* Returns the host that a port alone stands for, which is the one at which the other nodes reach this one. */
+static const char *
+own_http_host(const CtlSetup *setup)
+{
+	const char *host = ctl_listening_host(setup);
+
+	if (!host)
+		ctl_fail("cannot tell at which address to listen for HTTP",
+				 psprintf("Here, \"%s\" is no address of a network interface.", setup->host),
+				 ctl_hint(HINT_NAME_HTTP_HOST));
+	return host;
+}
+
 /*
  * Returns the host at which this node is to listen for HTTP, given the primary's.  A wildcard or loopback
  * address is kept.  Any other is the primary's own address, and is replaced by this node's.
@@ -84,7 +98,7 @@ inherit_http_host(const CtlSetup *setup, const char *host)
 {
 	if (is_wildcard(host) || (ctl_address_is_loopback(host) && !ctl_address_is_loopback(setup->host)))
 		return host;
-	return ctl_address_is_reached(setup->host) ? setup->host : ANY_HOST;
+	return own_http_host(setup);
 }
 
 /*
@@ -212,25 +226,20 @@ ctl_http_choose_address(CtlSetup *setup, const CtlPrimary *primary)
 	if (port == 0)
 		ctl_fail(psprintf("invalid value \"%s\" for setting %s", value, HTTP_SETTING), NULL,
 				 ctl_hint(HINT_WRITE_HOST_AND_PORT));
-	if (is_inherited && host)
+	if (!host)
+		host = own_http_host(setup);
+	else if (is_inherited && !shared)
+		host = inherit_http_host(setup, host);
+	if (is_inherited)
 	{
 		int			wanted = port;
 
-		if (!shared)
-			host = inherit_http_host(setup, host);
 		port = inherit_http_port(setup, primary, host, port);
 		if (shared && port != wanted)
 			ctl_say("the shared HTTP port %d is in use on this host, so this node gets port %d", wanted, port);
 		else if (shared && is_http_port_usable(setup, host, port))
 			return;				/* another spelling would override it */
 	}
-
-	/*
-	 * If only a port was given, choose the host in the same way as for
-	 * PostgreSQL's listen_addresses.
-	 */
-	if (!host)
-		host = ctl_address_is_loopback(setup->host) ? setup->host : ANY_HOST;
 	if (!is_wildcard(host) && !ctl_address_is_local(host))
 		ctl_fail(psprintf("\"%s\" is not an address of this host", host), NULL, ctl_hint(HINT_NAME_HTTP_HOST));
 	setup->http_address = ctl_address_join(host, port);

@@ -78,6 +78,9 @@ typedef struct CtlSetup
 	const char *listed_primary; /* the server that it has found, or NULL */
 	const CtlListedNode *others;	/* on the host that creates the cluster */
 	int			other_count;
+	const char *primary_host;	/* of the server that "join" has found, or
+								 * NULL */
+	const char *primary_listening;	/* its listen_addresses, or NULL */
 
 	/* These are set for a node that is set up already. */
 	bool		is_update;

@@ -14,6 +14,7 @@
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/word_list.h"
+#include "bin/node/listening.h"
 #include "bin/node/setup.h"
 #include "bin/output/hint.h"
 #include "bin/server/access.h"
@@ -107,32 +108,6 @@ raise_to_default(const CtlSetup *setup, CtlEditor *editor, const char *name, int
 		set_default(setup, editor, name, psprintf("%d", by_default));
 }
 
-/* Makes listen_addresses cover the node's address.  Fails if --set gives a value that cannot. */
-static void
-configure_listening(const CtlSetup *setup, CtlEditor *editor)
-{
-	const char *listening = ctl_editor_get(editor, "listen_addresses", "");
-
-	if (ctl_address_is_covered(listening, setup->host))
-		return;
-	if (ctl_address_is_loopback(setup->host))
-		ctl_editor_set(editor, "listen_addresses",
-					   listening[0] == '\0' ? setup->host : psprintf("%s,%s", listening, setup->host));
-	else if (!ctl_setup_given(setup, "listen_addresses"))
-	{
-		/*
-		 * Use "*" rather than the address itself.  If a listed address is not
-		 * up yet when the host boots, the server never listens there.
-		 */
-		ctl_editor_set(editor, "listen_addresses", "*");
-		pg_log_warning("listen_addresses becomes '*', which opens port %d on all addresses of this host",
-					   setup->pg_port);
-		pg_log_warning_hint("%s", ctl_hint(HINT_LIMIT_LISTEN_ADDRESSES));
-	}
-	else if (ctl_address_is_reached(setup->host))
-		pg_fatal("listen_addresses does not include \"%s\", the address of this node", setup->host);
-}
-
 /*
  * Returns the default socket directory if this user can write to it, which on Debian not all users can.
  * Otherwise it returns /tmp, or /dev/shm in a container whose root file system is read-only.
@@ -147,7 +122,7 @@ ctl_setup_socket_directory(void)
 static void
 configure_network(const CtlSetup *setup, CtlEditor *editor)
 {
-	configure_listening(setup, editor);
+	ctl_listening_configure(setup, editor);
 	if (ctl_editor_get_integer(editor, "port", 0) != setup->pg_port)
 		set_number(editor, "port", setup->pg_port);
 	if (!ctl_editor_get(editor, "unix_socket_directories", NULL) && access(DEFAULT_PGSOCKET_DIR, W_OK) != 0)
@@ -409,7 +384,7 @@ rehearse_configuration(const CtlSetup *setup, const char *host, bool is_witness)
 	draft.http_address = "";
 	draft.is_witness = is_witness;
 
-	/* This keeps it from warning of a change that it does not make. */
+	/* The other nodes are not known yet, on which that choice may depend. */
 	ctl_editor_set(editor, "listen_addresses", "*");
 	ctl_setup_configure(&draft, editor);
 }
@@ -547,7 +522,7 @@ ctl_setup_update(CtlSetup *setup)
 			set_given(setup, editor, name, ctl_setup_given(setup, name));
 	}
 	if (ctl_setup_given(setup, "listen_addresses"))
-		configure_listening(setup, editor);
+		ctl_listening_configure(setup, editor);
 	if (ctl_setup_given(setup, "shared_preload_libraries"))
 	{
 		ctl_editor_set(editor, "shared_preload_libraries", ctl_editor_libraries(editor, true));

@@ -64,6 +64,7 @@
 #include "failover/files/tablespace_place.h"
 #include "failover/fit/assessment.h"
 #include "failover/guard/standby_limits.h"
+#include "failover/health/listen_watch.h"
 #include "failover/lifecycle/change_store.h"
 #include "failover/lifecycle/follow.h"
 #include "failover/lifecycle/promote.h"
@@ -612,6 +613,7 @@ pg_leader_failover_main(Datum main_arg)
 			wait_ms = sooner(wait_ms, peer_login_watch());
 			wait_ms = sooner(wait_ms, compare_watch());
 			wait_ms = sooner(wait_ms, config_sync_watch(turn));
+			wait_ms = sooner(wait_ms, listen_watch(turn));
 			wait_ms = sooner(wait_ms, assessment_watch(turn));
 			wait_ms = sooner(wait_ms, renewal_watch(turn));
 			tablespace_place_watch();

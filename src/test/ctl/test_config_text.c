@@ -218,7 +218,8 @@ test_only_libraries_are_stored_in_another_form(void **state)
 
 	assert_true(ctl_config_text_is_stored_as("a", "1", "1"));
 	assert_true(ctl_config_text_is_stored_as("a", NULL, NULL));
-	assert_true(ctl_config_text_is_stored_as("pg_leader.http_address", "8008", "*:8008"));
+	assert_true(ctl_config_text_is_stored_as("pg_leader.http_address", "8008", "8008"));
+	assert_false(ctl_config_text_is_stored_as("pg_leader.http_address", "8008", "*:8008"));
 	assert_true(ctl_config_text_is_stored_as("pg_leader.http_address", "off", ""));
 	assert_true(ctl_config_text_is_stored_as("pg_leader.http_address", "", ""));
 	assert_false(ctl_config_text_is_stored_as("pg_leader.http_address", "localhost:8008", "*:8008"));
