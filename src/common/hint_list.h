@@ -135,6 +135,13 @@ HINT(HINT_CORRECT_VALUE_OR_NAME_NODE,
 HINT(HINT_CORRECT_TLS_OR_NAME_NODE,
 	 "Correct the file or the setting and reload, or name the node that is to restart.")
 HINT(HINT_RESTART_ON_HOST, "A witness, or a node that is down, has to be restarted on its host.")
+HINT(HINT_LET_SLOTS_FOLLOW,
+	 "Run \"pg_leaderctl config set pg_leader.failover_slots=on\", and then this command again.  To give the slots "
+	 "up, drop them, or set that to off.")
+HINT(HINT_UPGRADE_IN_PAUSE,
+	 "Restart each standby by \"pg_leaderctl restart NODE\".  With the new pg_leader installed, then run "
+	 "\"pg_leaderctl pause\", stop and start the primary on its host, and run \"pg_leaderctl resume\".  If their "
+	 "contents may be lost, run \"pg_leaderctl switchover\" instead of these steps on the primary.")
 HINT(HINT_CHECK_LEFT_OUT, "\"pg_leaderctl check\" shows what that node needs.")
 HINT(HINT_SEE_SHARED_CONFIG, "See \"pg_leaderctl config show\".")
 HINT(HINT_RESUME_RESTART, "Run the command again.  After a change of settings, --pending leaves out what is done.")

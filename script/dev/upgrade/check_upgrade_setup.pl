@@ -34,8 +34,12 @@ my $shares_config = $old_version ne '0.3';
 
 # "check" warns of these slots, as nobody reads them, so its exit status would tell nothing.
 my $has_slots = !$shares_config;
-my $bindir    = $ENV{STAGE_BINDIR} =~ s{^.*/build/stage/}{}r;
-my @nodes = map { server("from_${old_version}_node$_" =~ tr/./_/r) } 0 .. 2;
+
+# The last release is upgraded with its own defaults.
+my @copy_slots =
+  $old_version eq '0.8' ? () : '--set=pg_leader.failover_slots=on';
+my $bindir = $ENV{STAGE_BINDIR} =~ s{^.*/build/stage/}{}r;
+my @nodes  = map { server("from_${old_version}_node$_" =~ tr/./_/r) } 0 .. 2;
 my $voters =
 	'dbname=postgres host='
   . join(',', map { $_->host } @nodes[ 0, 1 ])
@@ -84,8 +88,7 @@ sub promises
 on_host(
 	0,
 	sub {
-		set_up_ok(shift, 'init', '--set=wal_level=logical',
-			'--set=pg_leader.failover_slots=on');
+		set_up_ok(shift, 'init', '--set=wal_level=logical', @copy_slots);
 	});
 on_host(1, sub { set_up_ok(shift, 'join', join_file($nodes[0])) });
 on_host(2,
@@ -278,6 +281,50 @@ sub compare_checks
 	return;
 }
 
+# Nothing is lost by surprise at a primary that neither copies its slots nor guards its unlogged tables.
+sub check_refusals
+{
+	my $refuses = sub {
+		my ($command, $words, $about) = @_;
+
+		command_checks_all(
+			on_primary($new_tree, @$command), 1,
+			[qr/\A(?!.*restarting)/s],        [$words],
+			"@$command refuses to $about");
+	};
+
+	value(0,
+		"CREATE UNLOGGED TABLE scratch (id int PRIMARY KEY); INSERT INTO scratch VALUES (1)"
+	);
+	$refuses->(
+		['restart'],
+		qr/would reset its unlogged tables.*pg_leaderctl pause/s,
+		'empty a table');
+	value(0, 'TRUNCATE scratch');
+	value(0,
+		"SELECT pg_create_logical_replication_slot('early', 'test_decoding')"
+	);
+	value(0, 'CREATE TABLE unread AS SELECT 7 AS id');
+	$refuses->(
+		$_,
+		qr/would lack "early".*"pg_leaderctl config set pg_leader.failover_slots=on"/s,
+		'leave a slot behind'
+	) foreach ['restart'], ['switchover'], [qw(transfer 1)];
+	foreach my $value (qw(off on))
+	{
+		system_or_bail(
+			@{
+				on_primary(
+					$new_tree, qw(config set -q),
+					"pg_leader.failover_slots=$value")
+			});
+		command_ok(
+			on_primary($new_tree, qw(restart --dry-run)),
+			"... but not once failover_slots is set to $value");
+	}
+	return;
+}
+
 wait_until_healthy();
 share($old_tree, "version $old_version");
 compare_checks('old');
@@ -287,7 +334,19 @@ compare_checks('old');
 #
 install(1, $new_tree, $new_version);
 share($new_tree, 'the new program, at an old primary,');
+check_refusals() if !@copy_slots;
 switch_over($new_tree, 'an old primary hands over to the new version');
+if (!@copy_slots)
+{
+	like(
+		value(
+			$primary,
+			"SELECT data FROM pg_logical_slot_get_changes('early', NULL, NULL)"
+		),
+		qr/unread: INSERT: id\[integer\]:7/,
+		'... and the slot follows with its changes');
+	value($primary, "SELECT pg_drop_replication_slot('early')");
+}
 share($old_tree, 'the old program, at a new primary,');
 install(2, $new_tree, $new_version);
 

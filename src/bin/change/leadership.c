@@ -9,6 +9,7 @@
 
 #include "bin/change/commands.h"
 #include "bin/change/request.h"
+#include "bin/cluster/left_behind.h"
 #include "bin/cluster/members.h"
 #include "bin/cluster/print.h"
 #include "bin/cluster/ticket.h"
@@ -189,6 +190,9 @@ ctl_commands_transfer(Ctl *ctl)
 		outcome.sentence = psprintf("node %d already leads", ctl->node_id);
 		return ctl_request_report(ctl, leader, &outcome);
 	}
+	if (ctl_view_has_failover(leader) &&
+		(outcome.status = ctl_left_behind_report(ctl_left_behind_slots(ctl, leader))) != CTL_YES)
+		return ctl_request_report(ctl, NULL, &outcome);
 	if (ctl->dry_run)
 	{
 		ctl_result_mark_changed();

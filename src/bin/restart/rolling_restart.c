@@ -22,6 +22,7 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include "bin/cluster/left_behind.h"
 #include "bin/cluster/survey.h"
 #include "bin/cluster/ticket.h"
 #include "bin/lib/clock.h"
@@ -390,6 +391,21 @@ await_dispensable(Ctl *ctl, const CtlNode *node)
 }
 
 /*
+ * Ends the program if the primary, which has passed its own test, would still lose something in its restart.  It may
+ * be restarting for another client by now, so its silence is left to the steps that follow.
+ */
+static void
+refuse_loss(const Ctl *ctl, const CtlNode *primary, const CtlWait *wait)
+{
+	CtlLeftBehind refusal = ctl_left_behind_unlogged(ctl, primary, ctl_wait_end_us(wait));
+
+	if (refusal.status == CTL_YES && has_successor(ctl))
+		refusal = ctl_left_behind_slots(ctl, primary);
+	if (refusal.status == CTL_NO)
+		exit(ctl_left_behind_report(refusal));
+}
+
+/*
  * Has the node test whether it could restart without harm.  Ends the
  * program if the test fails.  The answer is lost if another client restarts the
  * node meanwhile.  Only the node's return shows that this was the cause, and it
@@ -414,6 +430,8 @@ try_start(Ctl *ctl, const CtlNode *node)
 		if (!(node->state == CTL_ANSWERED ? ask_again(ctl, &news, NULL) : ask_again(ctl, &wait, awaited)))
 			exit(ctl_survey_fail(ctl, answer));
 	}
+	if (answer->state == CTL_ANSWERED && node == ctl_survey_primary(ctl))
+		refuse_loss(ctl, node, &wait);
 	ctl_wait_conclude(&wait);
 	if (answer->warning && !ctl->quiet)
 		pg_log_warning("%s: %s", name, answer->warning);

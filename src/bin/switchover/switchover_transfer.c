@@ -9,6 +9,7 @@
 
 #include "bin/client/connection.h"
 #include "bin/client/query.h"
+#include "bin/cluster/left_behind.h"
 #include "bin/cluster/view.h"
 #include "bin/lib/clock.h"
 #include "bin/lib/wait.h"
@@ -145,6 +146,7 @@ ctl_switchover_prepare(Switchover *run)
 	bool		can_prepare = ctl_view_text(former, "can_prepare")[0] == 't';
 	CtlWait		wait;
 	CtlRepetition repetition;
+	CtlLeftBehind slots;
 	char	   *query;
 
 	if (!can_prepare && ctl->dry_run)
@@ -158,6 +160,9 @@ ctl_switchover_prepare(Switchover *run)
 	if (ctl_wait_has_timeout() && ctl->node_id >= 0 && is_silent(ctl, ctl->node_id) &&
 		!await_successor(run, ctl->node_id, true))
 		return false;
+	slots = ctl_left_behind_slots(ctl, former);
+	if (slots.status != CTL_YES)
+		return ctl_switchover_fail(run, slots.status, slots.message, slots.detail, slots.hint);
 	wait = ctl_wait_begin(PREPARE_LIMIT_US);
 	query = make_prepare_query(ctl, can_prepare);
 	repetition = make_repetition(run, query, &wait);
