@@ -24,6 +24,7 @@
 #include "failover/health/connection_probe.h"
 #include "failover/health/session_probe.h"
 #include "failover/lifecycle/startup.h"
+#include "failover/peer/own_certificate.h"
 #include "failover/replay/stalled_clients.h"
 #include "failover/shared_config/config_check.h"
 #include "failover/shared_config/login_log.h"
@@ -153,7 +154,10 @@ _PG_init(void)
 	state_preload_install_hook();
 	guc_rules_check_later();
 	if (guc_failover || guc_witness)
+	{
 		node_role_install();
+		own_certificate_install();
+	}
 	if (guc_failover)
 	{
 		sql_config_store_install();

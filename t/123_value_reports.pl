@@ -16,10 +16,9 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 use constant {
-	EARLIER        => 41,
-	LATER          => 42,
-	CLEAR_PASSWORD => 1,
-	NEVER          => "\2",
+	EARLIER      => 41,
+	LATER        => 42,
+	STALE_RESULT => 2,
 };
 
 my $database  = PgLeader::Cluster->new(roles => [qw(voter voter witness)]);
@@ -76,16 +75,14 @@ my $report = $database->wait_for(
 		return ($peer->reports(LATER))[0];
 	},
 	'a report');
-is_deeply(
-	$report->{values},
-	{ CLEAR_PASSWORD, NEVER },
-	'one that announces it learns that the other never asks in clear');
+is_deeply($report->{values}, {},
+	'one that announces it gets a report, in which a witness has nothing');
 
 my $before   = drops();
 my $datagram = $peer->report(
 	LATER,
 	999 => 'of a later version',
-	CLEAR_PASSWORD, NEVER);
+	STALE_RESULT, "\0");
 $peer->send($datagram) foreach 1 .. 2;
 probe(LATER, reads_reports => 1);
 $before->{dropped_replay}++;

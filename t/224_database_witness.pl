@@ -134,6 +134,7 @@ $database->prepend_hba(
 	$witness_id,
 	'host all hidden all scram-sha-256',
 	'host all barred all reject',
+	'host all pgleader all scram-sha-256',
 	'host all all 127.0.0.1/32 trust');
 passes_over_ok("target_session_attrs=$_")
   foreach qw(read-write primary standby prefer-standby);

@@ -78,7 +78,21 @@ sub streams
 # A standby wants a password, which the other nodes lack
 #
 my $passfile = $database->node($one)->basedir . '/passwords';
+
+# Other methods than SCRAM need the option that the manual names.
+foreach my $id ($database->ids)
+{
+	my $conninfo =
+	  $database->value($id, 'SHOW primary_conninfo') =~ s/'/''/gr;
+
+	$database->node($id)
+	  ->append_conf('postgresql.conf',
+		"primary_conninfo = '$conninfo channel_binding=disable'");
+}
 set_method('trust', $database->ids);
+$database->wait_for_sql($_,
+	"SELECT conninfo ~ 'channel_binding=disable' FROM pg_stat_wal_receiver")
+  foreach $one, $other;
 system_or_bail('cp', '-p', $database->node_directory($one) . '/pgpass',
 	$passfile);
 foreach my $file (map { $database->node_directory($_) . '/pgpass' } $primary,
@@ -111,7 +125,7 @@ $database->note_ok(
 foreach my $id ($primary, $other)
 {
 	$database->node($id)->append_conf('postgresql.conf',
-		"primary_conninfo = 'user=pgleader passfile=$passfile target_session_attrs=primary'"
+		"primary_conninfo = 'user=pgleader passfile=$passfile target_session_attrs=primary channel_binding=disable'"
 	);
 }
 is_deeply(streams(), $streams, 'the attempts leave the streams alone');

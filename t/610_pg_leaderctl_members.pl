@@ -189,7 +189,10 @@ changes_once('alter', 3, "--address=127.0.0.1:$port");
 $cluster->{udp_ports}[3] = $port;
 $cluster->make_server(3, role => 'witness');
 $cluster->set_up(3);
-$cluster->prepend_hba(3, 'host all all 127.0.0.1/32 trust');
+$cluster->prepend_hba(
+	3,
+	'host all pgleader all scram-sha-256',
+	'host all all 127.0.0.1/32 trust');
 $cluster->wait_until_healthy;
 
 is_deeply([ expect_check('a witness and a replica', [ servers() ], 0) ],

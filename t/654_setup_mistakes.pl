@@ -77,7 +77,7 @@ foreach my $case (
 	[ '--set=ssl=on',                           qr/server\.crt/ ],
 	[ '--set=fsync=off',                        qr/cannot change fsync/ ],
 	[ '--set=primary_conninfo=user=me',         qr/a server or a login/ ],
-	[ '--sslmode=require',                      qr/ssl is off/ ],
+	[ '--sslmode=verify-ca',                    qr/ssl is off/ ],
 	[ '--auto-restart=on',                      qr/needs a systemd unit/ ])
 {
 	refuses_ok(

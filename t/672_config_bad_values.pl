@@ -121,11 +121,22 @@ typed_ok(
 	'refused: only the rule that is to be added');
 append_to_file("$folder/tls",
 	"local all all trust\nhostssl all all samenet trust\n");
+
+# A node's own certificate would serve such rules, but not nodes that name an authority.
+foreach my $id ($cluster->ids)
+{
+	my $conninfo = $cluster->value($id, 'SHOW primary_conninfo');
+	$cluster->query($id,
+		"ALTER SYSTEM SET primary_conninfo = \$\$$conninfo sslrootcert=missing\$\$"
+	);
+}
 typed_ok(
 	$cluster, 1, [ qw(config hba), "$folder/tls" ],
 	1,
 	qr/ssl would be off.*nothing was changed/s,
 	'refused: rules that need TLS');
+$cluster->query($_, 'ALTER SYSTEM RESET primary_conninfo')
+  foreach $cluster->ids;
 
 # Hosts that differ: node 2 lacks a library.
 my ($libraries) = run_command([qw(pg_config --pkglibdir)]);

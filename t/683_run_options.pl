@@ -178,11 +178,17 @@ replace($_) foreach grep { $_ != $standby } 2, 1, 0;
 foreach my $id (0 .. 2)
 {
 	$nodes->await_ready($id);
-	is( join(' ',
-			sslmode($id), $nodes->sql($id, 'SHOW ssl'),
+	is( join(
+			' ',
+			sslmode($id),
+			$nodes->sql(
+				$id,
+				"SELECT current_setting('ssl_cert_file') ~ 'state/certificate',"
+				  . " current_setting('primary_conninfo') ~ 'channel_binding=require'"
+			),
 			admits_without_tls($id)),
-		'prefer off 1',
-		"node $id is without TLS again");
+		'prefer t|t 1',
+		"node $id has its own certificate again, and still binds its logins");
 }
 
 done_testing();

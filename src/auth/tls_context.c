@@ -11,16 +11,32 @@
 #include "postgres.h"
 
 #include "auth/tls_context.h"
+#include "common/server_files.h"
 #include "common/string.h"
 #include "utils/guc.h"
+
+/*
+ * Returns the file that the administrator has named in a setting, or else PostgreSQL's default.  The certificate that
+ * a node makes for itself does not count, as no proxy could verify it.
+ */
+static const char *
+provided_file(const char *name, const char *by_default)
+{
+	const char *path = GetConfigOption(name, false, false);
+	char		own[MAXPGPATH];
+
+	snprintf(own, sizeof(own), "%s/" STATE_CERTIFICATE_NAME,
+			 GetConfigOption("pg_leader.state_directory", false, false));
+	return strcmp(path, own) == 0 ? by_default : path;
+}
 
 TlsSettings
 tls_context_settings(bool verifies_clients)
 {
 	TlsSettings settings = {.verifies_clients = verifies_clients};
 
-	settings.cert_file = GetConfigOption("ssl_cert_file", false, false);
-	settings.key_file = GetConfigOption("ssl_key_file", false, false);
+	settings.cert_file = provided_file("ssl_cert_file", "server.crt");
+	settings.key_file = provided_file("ssl_key_file", "server.key");
 	settings.min_protocol_version = GetConfigOption("ssl_min_protocol_version", false, false);
 	settings.max_protocol_version = GetConfigOption("ssl_max_protocol_version", false, false);
 	settings.ca_file = GetConfigOption("ssl_ca_file", false, false);

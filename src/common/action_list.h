@@ -63,7 +63,8 @@ ACTION(ACTION_CHECK_REJECTING, "check_rejecting",
 	   "A server with another cluster's data rejects the login too; \"pg_leaderctl check\" [on its host|in its "
 	   "container] shows that.")
 ACTION(ACTION_CHECK_CERTIFICATES, "check_certificates",
-	   "Check the certificates of both nodes, and the TLS parameters in primary_conninfo on {this node}.")
+	   "Check the certificates of both nodes, and the TLS parameters in primary_conninfo on {this node}.  Channel "
+	   "binding also needs the method scram-sha-256 in pg_hba.conf.")
 ACTION(ACTION_ADMIT_REWIND, "admit_rewind",
 	   "Admit the role of primary_conninfo to database \"postgres\" in pg_hba.conf of {that node}, and run \"SELECT "
 	   "pg_reload_conf()\" there.")

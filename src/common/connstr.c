@@ -189,21 +189,81 @@ connstr_change(const char *connstr, const ConnstrItem *items, char **password)
 }
 
 bool
-connstr_knows_require_auth(void)
+connstr_has(const char *connstr, const char *keyword, const char *value)
 {
-	return PQlibVersion() >= 160000;
+	const char *given = connstr_value(connstr, keyword);
+
+	return given != NULL && strcmp(given, value) == 0;
+}
+
+/* ----------
+ * Channel binding
+ * ----------
+ */
+
+bool
+connstr_declines_binding(const char *connstr)
+{
+	return connstr_has(connstr, "sslmode", "disable") || connstr_has(connstr, "channel_binding", "disable") ||
+		connstr_has(connstr, "gssencmode", "require");
+}
+
+/* Returns the value that libpq takes for a parameter, from the string or else from that environment variable. */
+static const char *
+effective_value(const char *connstr, const char *keyword, const char *variable)
+{
+	const char *value = connstr_value(connstr, keyword);
+
+	if (value == NULL)
+		value = getenv(variable);
+	return value != NULL ? value : "";
+}
+
+/* Returns whether libpq would demand TLS with this string, or might take such a demand from a service. */
+static bool
+may_demand_tls(const char *connstr)
+{
+	static const char *const demanding[] = {"require", "verify-*", NULL};
+
+	if (is_listed(effective_value(connstr, "sslmode", "PGSSLMODE"), demanding))
+		return true;
+	if (connstr_value(connstr, "sslmode") != NULL)
+		return false;
+	return strcmp(effective_value(connstr, "sslrootcert", "PGSSLROOTCERT"), "system") == 0 ||
+		effective_value(connstr, "service", "PGSERVICE")[0] != '\0';
+}
+
+char *
+connstr_bind(const char *connstr)
+{
+	const ConnstrItem binding[] = {{"channel_binding", "require"}, {"gssencmode", "disable"}, {NULL}};
+
+	/*
+	 * In mode "require", libpq verifies the certificate if it finds a
+	 * root.crt in the home directory, which is meant for other servers.
+	 */
+	const ConnstrItem tls[] = {{"sslmode", "require"}, {"sslrootcert", CONNSTR_NO_FILE,.is_default = true}, {NULL}};
+
+	if (connstr_declines_binding(connstr))
+		return pstrdup(connstr);
+	return connstr_change(may_demand_tls(connstr) ? connstr : connstr_change(connstr, tls, NULL), binding, NULL);
+}
+
+bool
+connstr_is_bound(const char *connstr, const char *state_directory)
+{
+	if (connstr_declines_binding(connstr))
+		return false;
+	if (connstr_has(connstr, "channel_binding", "require"))
+		return true;
+
+	/* An error of the disk must not take the demand back. */
+	return access(psprintf("%s/" STATE_BINDING_NAME, state_directory), F_OK) == 0 ||
+		(errno != ENOENT && errno != ENOTDIR);
 }
 
 const char *
-connstr_require_auth(const char *connstr, const char *state_directory)
+connstr_of_node(const char *connstr, const char *state_directory)
 {
-	const char *own = connstr_value(connstr, "require_auth");
-
-	if (own != NULL || !connstr_knows_require_auth() || connstr_value(connstr, "service") != NULL ||
-		getenv("PGSERVICE") != NULL || getenv("PGREQUIREAUTH") != NULL)
-		return own;
-	if (access(psprintf("%s/" STATE_REQUIRE_AUTH_NAME, state_directory), F_OK) != 0 &&
-		(errno == ENOENT || errno == ENOTDIR))
-		return NULL;
-	return "!password";
+	return connstr_is_bound(connstr, state_directory) ? connstr_bind(connstr) : connstr;
 }

@@ -16,6 +16,9 @@
 #include "lib/stringinfo.h"
 #include "libpq-fe.h"
 
+/* A path that cannot exist.  As sslcert or sslrootcert, it keeps libpq from using the file in the home directory. */
+#define CONNSTR_NO_FILE		"/dev/null/none"
+
 /* Which values are put in quotes.  libpq reads both forms alike. */
 typedef enum ConnstrQuoting
 {
@@ -70,14 +73,24 @@ extern char *connstr_select(const char *connstr, const char *const *keywords, bo
  */
 extern char *connstr_change(const char *connstr, const ConnstrItem *items, char **password);
 
-/* Returns whether the libpq of this process has the parameter require_auth, which is so from version 16 on. */
-extern bool connstr_knows_require_auth(void);
+/* Returns whether the string gives the parameter exactly this value. */
+extern bool connstr_has(const char *connstr, const char *keyword, const char *value);
 
 /*
- * Returns the value of require_auth for a login of the node that has this state directory, or NULL for none.  The
- * user's own value comes first.  Otherwise it forbids a password in clear, if failover/peer/clear_password.h has
- * found that no node asks for that.  A service may have a value too, so nothing is added to a string with one.
+ * The following concern the logins of the nodes at each other; see failover/peer/binding.h.  "connstr" is a node's
+ * primary_conninfo, or has its parameters for TLS.
  */
-extern const char *connstr_require_auth(const char *connstr, const char *state_directory);
+
+/* Returns whether the user has ruled channel binding out.  The value "prefer" does not, as pg_basebackup writes it. */
+extern bool connstr_declines_binding(const char *connstr);
+
+/* Returns the string with all that a bound login needs, unless it declines that.  A stricter sslmode stays. */
+extern char *connstr_bind(const char *connstr);
+
+/* Returns whether the node with this state directory binds its logins. */
+extern bool connstr_is_bound(const char *connstr, const char *state_directory);
+
+/* Returns the string with which that node logs in.  Each connection to another node has to pass through this. */
+extern const char *connstr_of_node(const char *connstr, const char *state_directory);
 
 #endif							/* PG_LEADER_CONNSTR_H */

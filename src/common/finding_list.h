@@ -68,6 +68,10 @@ FINDING(FINDING_CONFIG_UNCONFIRMED, "config_unconfirmed", "note", SEVERITY_WARNI
 		.topics = TOPIC(NOTE_PROPOSAL))
 FINDING(FINDING_SSLMODE_PENDING, "sslmode_pending", "note", SEVERITY_WARNING,
 		"Give all nodes the same options for TLS.  If they have them, see this node's log.")
+FINDING(FINDING_LOGIN_UNBOUND, "login_unbound", "note", SEVERITY_NOTICE,
+		"Upgrade and start all members, admit role \"pgleader\" by scram-sha-256, and do not disable TLS or channel "
+		"binding in primary_conninfo.",
+		.traits = TRAIT_ALWAYS_LISTED)
 FINDING(FINDING_LIBRARY_REPLACED, "library_replaced", "note", SEVERITY_NOTICE,
 		"Restart the server.  With failover, \"pg_leaderctl restart --pending\" does that for all such nodes.",
 		.traits = TRAIT_ALWAYS_LISTED)

@@ -200,6 +200,13 @@ HINT(HINT_RUN_AS_USER, "Run the command as that user.")
 HINT(HINT_INSTALL_NSS_WRAPPER,
 	 "Install nss_wrapper, which is Debian's package libnss-wrapper, or add the ID to /etc/passwd.")
 HINT(HINT_CHANGE_LINES, "Change those lines, or remove them.")
+HINT(HINT_DO_WITHOUT_TLS,
+	 "Install a build with OpenSSL.  In a network that you trust, you can give --sslmode=disable on all hosts.")
+HINT(HINT_USE_SCRAM_OR_DECLINE,
+	 "Use that method.  To keep another, give --set=primary_conninfo=channel_binding=disable on all hosts.")
+HINT(HINT_UPGRADE_OR_DECLINE,
+	 "If that server is a member, finish the cluster's upgrade first.  If the cluster does without channel binding, "
+	 "give this host the same options for TLS as the others.")
 HINT(HINT_REQUIRE_TLS, "Use --sslmode=require, or write the line for role \"" NODE_ROLE "\" yourself.")
 HINT(HINT_USE_PLAIN_PATH, "Use a path without dollar signs, double quotes, backquotes and double backslashes.")
 HINT(HINT_FINISH_OR_UNDO_UPGRADE,
@@ -216,8 +223,8 @@ HINT(HINT_NAME_LOCAL_SERVER,
 HINT(HINT_FINISH_LEAVE, "Run \"pg_leaderctl leave\" again to finish, unless that is still running.")
 HINT(HINT_CHOOSE_LOCAL_SERVER, "Choose one with -D, --cluster or -p.")
 HINT(HINT_NAME_TLS_FILES,
-	 "[--sslrootcert:Options --sslrootcert, --sslcert and --sslkey name the files of this host.  If that server does "
-	 "not support SSL yet, leave out the options for TLS|Check the TLS parameters in primary_conninfo].")
+	 "[--sslrootcert:Options --sslrootcert, --sslcert and --sslkey name the files of this host|"
+	 "Check the TLS parameters in primary_conninfo].")
 HINT(HINT_READ_LOG_ON_TLS,
 	 "Its log says why.[--sslrootcert:  Options --sslrootcert, --sslcert and --sslkey name the files of this host.|]")
 HINT(HINT_ADMIT_NODES,

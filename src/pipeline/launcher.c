@@ -45,7 +45,7 @@
 #include "failover/commit/server_needs.h"
 #include "failover/guard/standby_signal.h"
 #include "failover/guard/preload_keeper.h"
-#include "failover/peer/clear_password.h"
+#include "failover/peer/binding.h"
 #include "failover/lifecycle/start_trial.h"
 #include "failover/server/dismissal.h"
 #include "guc_values.h"
@@ -194,6 +194,7 @@ end_launcher(int code, Datum argument)
 	revoke_lease();
 	addresses_end();
 	name_watch_end();
+	binding_end_watch();
 	start_trial_end_watch();
 	if (PostmasterIsAlive())
 	{
@@ -553,9 +554,9 @@ wait_for_something(uint64 now_ns)
 		long		trial_ms = start_trial_watch();
 		long		signal_ms = standby_signal_watch();
 		long		names_ms = guc_witness ? name_watch() : files_ms;
+		long		binding_ms = binding_watch();
 
-		clear_password_watch();
-		needs_ms = Min(needs_ms, trial_ms);
+		needs_ms = Min(Min(needs_ms, trial_ms), binding_ms);
 		files_ms = Min(Min(files_ms, signal_ms), Min(names_ms, needs_ms));
 		timeout_ms = timeout_ms < 0 ? files_ms : Min(timeout_ms, files_ms);
 	}

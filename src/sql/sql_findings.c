@@ -11,12 +11,15 @@
  */
 #include "postgres.h"
 
+#include "access/xlogrecovery.h"
+#include "common/connstr.h"
 #include "common/remedy.h"
 #include "common/server_files.h"
 #include "failover/compare/compare.h"
 #include "failover/consumers/consumer_gate.h"
 #include "failover/fit/assessment.h"
 #include "failover/lifecycle/change_store.h"
+#include "failover/peer/binding.h"
 #include "failover/peer/rejoin_logins.h"
 #include "failover/server/dismissal.h"
 #include "funcapi.h"
@@ -220,16 +223,22 @@ add_missing_workers(Findings *findings)
 }
 
 /*
- * Adds a finding if a requested sslmode for the connections between the nodes is not in effect yet.
+ * Adds a finding if a requested sslmode for the connections between the nodes is not in effect yet, or if the channel
+ * binding is not.
  */
 static void
-add_awaited_sslmode(Findings *findings)
+add_awaited_tls(Findings *findings)
 {
 	const char *sslmode = GetConfigOption(AWAITED_SSLMODE_SETTING, true, false);
 
 	if (sslmode != NULL && sslmode[0] != '\0')
 		findings_add(findings, FINDING_SSLMODE_PENDING, guc_node_id,
 					 psprintf("sslmode \"%s\" is not in effect until all running nodes accept it", sslmode));
+	if ((guc_failover || guc_witness) && binding_is_missing())
+		findings_add(findings, FINDING_LOGIN_UNBOUND, guc_node_id,
+					 connstr_declines_binding(PrimaryConnInfo) ?
+					 "its logins at other nodes have no channel binding, as primary_conninfo declines that" :
+					 "its logins at other nodes have no channel binding until all members accept that");
 }
 
 /*
@@ -386,7 +395,7 @@ gather(const PublishedState *state, bool live, uint64 now_ns)
 					 "replication clients wait for WAL that is not known to be on a majority of the nodes");
 	add_missing_workers(&findings);
 	periodic_describe(&findings);
-	add_awaited_sslmode(&findings);
+	add_awaited_tls(&findings);
 	if (guc_failover)
 	{
 		AvailabilityFacts availability = availability_facts_gather(state, &membership, now_ns);

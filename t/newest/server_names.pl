@@ -68,7 +68,10 @@ sub certificate_ok
 foreach my $id ($database->ids)
 {
 	give_certificate($id);
-	$database->prepend_hba($id, 'hostssl postgres all 127.0.0.1/32 trust');
+	$database->prepend_hba(
+		$id,
+		'hostssl postgres pgleader all scram-sha-256',
+		'hostssl postgres all 127.0.0.1/32 trust');
 	$database->reload_with($id, "ssl_sni = on\nwork_mem = " . (100 + $id));
 }
 my @findings;

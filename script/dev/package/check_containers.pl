@@ -692,9 +692,9 @@ sub check_tls
 				  @nodes;
 			}),
 		'all nodes demand TLS, and stream with it');
-	update_in_turn('TLS no longer demanded', \@certificate);
-	update_in_turn('TLS turned off',         undef);
-	is(answer_to($streams), "f\nf", 'the nodes stream without TLS');
+	update_in_turn('no authority demanded',   \@certificate);
+	update_in_turn('the certificate removed', undef);
+	is(answer_to($streams), "t\nt", 'the nodes still stream with TLS');
 	return;
 }
 

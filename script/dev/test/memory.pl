@@ -82,7 +82,9 @@ sub exercise
 	# longer than that too, and their repetitions keep the machine busy.
 	foreach my $id ($database->ids)
 	{
-		my $conninfo = $database->value($id, 'SHOW primary_conninfo')
+		my $conninfo =
+			$database->value($id, 'SHOW primary_conninfo')
+		  . ' sslmode=disable channel_binding=disable'
 		  . " connect_timeout=$PgLeader::Limits::answer_seconds";
 		$database->node($id)
 		  ->append_conf('postgresql.conf',

@@ -412,6 +412,24 @@ switch_over($old_tree, 'the old pg_leaderctl works with the new version');
 #
 # The way back, and a failover to it
 #
+wait_until($_,
+	"SELECT count(*) = 0 FROM pg_leader_findings WHERE code = 'login_unbound'"
+) foreach @nodes;
+wait_until($nodes[$primary],
+	'SELECT bool_and(ssl) FROM pg_stat_replication JOIN pg_stat_ssl USING (pid)'
+);
+pass('the upgraded nodes have begun to demand channel binding');
+foreach my $id (0 .. 2)
+{
+	on_host(
+		$id,
+		sub {
+			system_or_bail(
+				$program_of{$new_tree}, 'setup', '-D',
+				$nodes[$id]->data_dir,
+				'--set=primary_conninfo=channel_binding=disable');
+		});
+}
 value($primary, "ALTER EXTENSION pg_leader UPDATE TO '$old_version'");
 install(1, $old_tree, $old_version);
 check_shared('the old version reads what the new one has shared');

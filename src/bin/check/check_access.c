@@ -183,7 +183,7 @@ does_voter_have(const CtlCheck *check, const char *verdict)
 /*
  * Adds a finding about the server's certificate, by the verdict that the
  * server has returned: "own" if it is for the node's own name, "other" if it
- * is for another name, "default" for Debian's self-signed one, "" if unknown,
+ * is for another name, "default" for a self-signed default, "" if unknown,
  * and otherwise a phrase for its defect.  We do not know what clients verify.
  * If no node has a certificate for its own name, they probably use a shared
  * name, or verify none.  So a wrong name is a warning only if some voter has
@@ -202,7 +202,7 @@ check_certificate(CtlCheck *check, int server, const char *path, const char *ver
 	{
 		finding = ctl_check_add(check, FINDING_CERTIFICATE_NAME, server, CTL_NONE,
 								ctl_check_text(check, "its certificate \"%s\" is %s", path,
-											   is_default ? "Debian's self-signed default" :
+											   is_default ? "a self-signed default" :
 											   "neither for its address nor for its host's name"));
 		if (!is_worse || !ctl_check_may_become_primary(check, server))
 			finding->severity = SEVERITY_NOTICE;

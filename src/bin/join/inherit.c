@@ -434,7 +434,9 @@ choose_tls_file(Joiner *joiner, const char *name, bool uses_tls)
 static void
 choose_tls_files(Joiner *joiner)
 {
-	bool		uses_tls = strcmp(ctl_primary_show(joiner->primary, "ssl"), "on") == 0;
+	/* Without this setting, the primary has a certificate of its own making. */
+	bool		uses_tls = ctl_primary_get(joiner->primary, "setting", "ssl") &&
+	strcmp(ctl_primary_show(joiner->primary, "ssl"), "on") == 0;
 
 	for (const char *const *name = ctl_tls_settings; *name; name++)
 	{

@@ -578,8 +578,7 @@ warn_of_weaker_tls(const CtlSetup *setup, const char *of_primary)
 	/* The other hosts may be getting the same option at this moment. */
 	if (ctl_conninfo_get(setup->options->tls, "sslmode")[0] != '\0')
 		return;
-	if (ctl_tls_strictness(sslmode) >= ctl_tls_strictness("require") &&
-		ctl_tls_strictness(sslmode) > ctl_tls_strictness(effective_sslmode(of_primary)))
+	if (ctl_tls_verifies(tls) && ctl_tls_strictness(sslmode) > ctl_tls_strictness(effective_sslmode(of_primary)))
 	{
 		pg_log_warning("this node uses sslmode \"%s\", but the primary will demand less when it becomes a standby",
 					   ctl_conninfo_get(tls, "sslmode"));

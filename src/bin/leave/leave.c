@@ -22,6 +22,7 @@
 
 #include <fcntl.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "bin/client/sql.h"
@@ -52,6 +53,7 @@
 #include "bin/server/superuser.h"
 #include "bin/server/trial.h"
 #include "bin/server/unit.h"
+#include "common/connstr.h"
 #include "common/hba_sharing.h"
 #include "common/needed_settings.h"
 #include "common/server_files.h"
@@ -76,6 +78,30 @@ is_role(const Leave *leave, const char *role)
  */
 
 /*
+ * Plans to keep TLS on for a server that has it only from pg_leader (failover/peer/own_certificate.h).  Its standbys
+ * go on demanding it, and rules in pg_hba.conf may do so too.  The node's own certificate moves to the usual place.
+ */
+static void
+plan_tls(const Leave *leave)
+{
+	const CtlLocal *local = leave->local;
+	CtlEditor  *editor = leave->editor;
+	const char *own = ctl_file_read(ctl_path(ctl_identity_state_directory(local), STATE_CERTIFICATE_NAME), NULL);
+	const char *key = own ? strstr(own, "-----BEGIN PRIVATE KEY") : NULL;
+	const char *usual = ctl_local_data_file(local, "server.crt");
+
+	if (!key || ctl_editor_get_boolean(editor, "ssl", false) ||
+		connstr_has(ctl_editor_get(editor, "primary_conninfo", ""), "sslmode", "disable"))
+		return;
+	if (!ctl_editor_get(editor, "ssl_cert_file", NULL) && !ctl_plan_exists(usual))
+	{
+		ctl_plan_write_bytes(ctl_local_data_file(local, "server.key"), key, strlen(key), S_IRUSR | S_IWUSR);
+		ctl_plan_write_bytes(usual, own, key - own, 0);
+	}
+	ctl_editor_set(editor, "ssl", "on");
+}
+
+/*
  * Edits the settings that replication needs once the server runs without pg_leader.  Those that pg_leader has
  * been overriding would take effect again, and are removed; wal_keep_size gets a default, since pg_leader no
  * longer keeps WAL for the standbys.  A witness, which has no data, is only made read-only.
@@ -97,6 +123,7 @@ plan_replication_settings(const Leave *leave)
 	}
 	if (!ctl_editor_get(editor, "wal_keep_size", NULL))
 		ctl_editor_set(editor, "wal_keep_size", "1GB");
+	plan_tls(leave);
 	if (leave->primary)
 		ctl_editor_set(editor, "primary_conninfo", ctl_primary_conninfo(leave->local, leave->primary));
 }

@@ -150,15 +150,45 @@ ctl_setup_choose_address(CtlSetup *setup, const char *default_host)
 		close(ctl_address_bind(setup->host, setup->pg_port, false));
 }
 
+/*
+ * Returns the options for TLS that a plain server brings into the cluster.  What it demands stays, but that its own
+ * replication did without TLS or channel binding is no choice for the nodes.
+ */
+static const char *
+adopted_tls(const char *conninfo)
+{
+	static const char *const binding[] = {"channel_binding", NULL};
+	static const char *const mode[] = {"sslmode", NULL};
+	const char *tls = ctl_conninfo_select(ctl_tls_override("", conninfo), binding, false);
+
+	return connstr_has(tls, "sslmode", "disable") ? ctl_conninfo_select(tls, mode, false) : tls;
+}
+
 void
 ctl_setup_choose_tls(CtlSetup *setup, const char *of_cluster)
 {
+	const CtlLocal *local = setup->local;
 	const char *given = ctl_setup_given(setup, "primary_conninfo");
-	const char *own = ctl_editor_get(ctl_local_editor(setup->local), "primary_conninfo", "");
+	const char *own = ctl_editor_get(ctl_local_editor(local), "primary_conninfo", "");
+	bool		is_new = ctl_identity_node_id(local) < 0;
+	const char *tls = ctl_tls_merge(of_cluster ? of_cluster : "", is_new ? adopted_tls(own) : own);
+	bool		wants_binding = is_new;
 
-	setup->file->tls = ctl_tls_override(ctl_tls_override(ctl_tls_merge(of_cluster ? of_cluster : "", own),
-														 given ? given : ""),
-										setup->options->tls);
+	/*
+	 * A node without that parameter begins to bind by itself, when all
+	 * members are ready.  It is written down only along with other options.
+	 */
+	if (!is_new && ctl_setup_has_given_tls(setup))
+		wants_binding = connstr_is_bound(own, ctl_identity_state_directory(local));
+	if (connstr_has(given ? given : own, "gssencmode", "require"))
+		wants_binding = false;
+	tls = ctl_tls_override(ctl_tls_override(tls, given ? given : ""), setup->options->tls);
+	setup->file->tls = ctl_tls_settle_binding(tls, wants_binding);
+#ifndef USE_SSL
+	if (ctl_tls_is_bound(setup->file->tls))
+		ctl_fail("this PostgreSQL was built without TLS, so the nodes could not verify each other", NULL,
+				 ctl_hint(HINT_DO_WITHOUT_TLS));
+#endif
 }
 
 void
@@ -173,10 +203,10 @@ ctl_setup_warn_of_lost_service(const CtlSetup *setup)
 	pg_log_warning_hint("%s", ctl_hint_with(HINT_DEMAND_TLS_EVERYWHERE, "--sslmode=MODE --sslrootcert=FILE"));
 }
 
-char *
+const char *
 ctl_setup_tls(const CtlSetup *setup)
 {
-	return ctl_tls_resolve(setup->file->tls, setup->local->data_directory, setup->local->data_directory);
+	return ctl_tls_login(setup->local, setup->file->tls);
 }
 
 /* ----------
@@ -356,16 +386,17 @@ ctl_setup_verify(CtlSetup *setup, const char *control)
 	const CtlLocal *local = setup->local;
 	bool		checks_tls = !setup->is_witness &&
 	(!setup->is_update || ctl_setup_has_given_tls(setup) || setup->options->settings.head);
+	const char *tls = setup->file->tls;
+	bool		has_certificate = ctl_editor_get_boolean(ctl_local_editor(local), "ssl", false);
+	bool		needs_certificate = ctl_tls_is_bound(tls) ? ctl_tls_verifies(tls) : ctl_tls_demands(tls, "require");
 
 	if (!ctl_access_may_admit(&setup->options->networks, setup->host))
 		ctl_fail(psprintf("option --allow does not include %s, the address of this node", setup->host),
 				 "It could not log in at the other nodes after a failover.", NULL);
-	if (checks_tls && ctl_tls_demands(setup->file->tls, "require") &&
-		!ctl_editor_get_boolean(ctl_local_editor(local), "ssl", false))
+	if (checks_tls && needs_certificate && !has_certificate)
 		ctl_fail("the nodes demand TLS of each other, but ssl is off on this server", NULL,
 				 ctl_hint(HINT_GIVE_CERTIFICATE));
-	if (setup->is_witness && ctl_tls_demands(setup->file->tls, "require") &&
-		!ctl_editor_get_boolean(ctl_local_editor(local), "ssl", false))
+	if (setup->is_witness && needs_certificate && !has_certificate)
 		pg_log_warning("the nodes demand TLS, so pg_leaderctl on their hosts cannot log in at this witness until it "
 					   "has a certificate");
 	check_given_places(setup);
@@ -374,7 +405,7 @@ ctl_setup_verify(CtlSetup *setup, const char *control)
 	plan_auto_restart(setup);
 	plan_stop_in_turn(setup);
 	ctl_trial_run(local, control, &setup->options->settings);
-	if (checks_tls && ctl_tls_demands(setup->file->tls, "require"))
+	if (checks_tls && has_certificate && (needs_certificate || ctl_tls_demands(tls, "require")))
 		ctl_trial_tls(local, setup->host, ctl_setup_tls(setup));
 	ctl_trial_end();
 	if (setup->is_update && setup->ctl->dry_run)

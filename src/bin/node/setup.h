@@ -136,7 +136,7 @@ extern void ctl_setup_choose_tls(CtlSetup *setup, const char *of_cluster);
 extern void ctl_setup_warn_of_lost_service(const CtlSetup *setup);
 
 /* Returns setup->file->tls with absolute paths, for the connections that this program makes. */
-extern char *ctl_setup_tls(const CtlSetup *setup);
+extern const char *ctl_setup_tls(const CtlSetup *setup);
 
 /* Plans the secret file, the password file, and the node's copy of the join file. */
 extern void ctl_setup_plan_secrets(const CtlSetup *setup);

@@ -89,13 +89,10 @@ typedef struct Repair
 static PGconn *
 log_in(const Repair *repair, const char *host, int port, const char *database, const CtlWait *wait, char **error)
 {
-	const char *directory = repair->local->data_directory;
-	const char *tls = ctl_tls_resolve(ctl_tls_override("", repair->conninfo), directory, directory);
-	const char *required = connstr_require_auth(repair->conninfo, ctl_identity_state_directory(repair->local));
+	const char *tls = ctl_tls_login(repair->local, ctl_tls_override("", repair->conninfo));
 
 	tls = ctl_conninfo_limit(tls, ctl_wait_answer_limit_us(wait, ctl_roster_default_limit_us()));
-	return ctl_sql_connect(host, port, database, NODE_ROLE, repair->password,
-						   required ? connstr_add(tls, "require_auth", required) : tls, error);
+	return ctl_sql_connect(host, port, database, NODE_ROLE, repair->password, tls, error);
 }
 
 /*

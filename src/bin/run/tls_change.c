@@ -85,8 +85,7 @@ ctl_tls_change_is_awaited(const Run *run)
 static const Ctl *
 ask(const Run *run, const char *tls)
 {
-	const char *directory = run->local->data_directory;
-	const char *login = psprintf("%s user=" NODE_ROLE " dbname=postgres", ctl_tls_resolve(tls, directory, directory));
+	const char *login = psprintf("%s user=" NODE_ROLE " dbname=postgres", ctl_tls_login(run->local, tls));
 	Ctl		   *roster = ctl_roster_make(connstr_add(login, "password", ctl_node_secrets_read(run->local)->password),
 										 ctl_roster_default_limit_us());
 
@@ -175,7 +174,7 @@ choose_interim(const char *former, const char *wanted)
 	static const char *const authority[] = {"sslrootcert", NULL};
 
 	if (!ctl_tls_demands(wanted, "allow") && ctl_tls_demands(former, "allow"))
-		return "sslmode='prefer'";
+		return ctl_tls_settle_binding("sslmode='prefer'", ctl_tls_is_bound(former));
 	if (!ctl_tls_demands(wanted, "require") || ctl_tls_demands(former, sslmode_of(wanted)))
 		return NULL;
 
@@ -214,6 +213,7 @@ ctl_tls_change_plan(Run *run, CtlSetup *setup, const CtlLocalOptions *all, const
 	if (!has_ssl && !setup->is_witness && ctl_conninfo_get(given, "sslmode")[0] == '\0' &&
 		ctl_tls_demands(wanted, "require"))
 		wanted = given;
+	wanted = ctl_tls_settle_binding(wanted, ctl_tls_is_bound(configured_tls(before)));
 	run->options.tls = given;
 	plan_parameters(run, setup, wanted, NULL);
 	ctl_setup_verify(setup, NULL);
@@ -245,7 +245,7 @@ static bool
 try_to_finish(Run *run, bool reports)
 {
 	const char *present = configured_tls(ctl_local_editor(run->local));
-	const char *wanted = ctl_tls_override(present, given_tls(&run->options));
+	const char *wanted = ctl_tls_settle_binding(ctl_tls_override(present, given_tls(&run->options)), false);
 	const char *obstacle = ctl_postmaster_is_running(run->local) ? find_obstacle(run, present, wanted) :
 	"The server does not run.";
 	CtlSetup   *setup;

@@ -103,6 +103,7 @@ typedef struct HbaSummary
 {
 	int			role_lines;
 	bool		admits_role_without_tls;
+	bool		admits_role_by_scram;
 	bool		demands_tls;	/* a line demands TLS of some other client */
 } HbaSummary;
 
@@ -194,6 +195,8 @@ summarize(char *text, HbaSummary *summary)
 		summary->role_lines += hba_files_has_word(line, NODE_ROLE);
 		summary->admits_role_without_tls |= hba_files_has_word(line, NODE_ROLE) && !rejects &&
 			!hba_files_has_word(line, "hostssl");
+		summary->admits_role_by_scram |= hba_files_has_word(line, NODE_ROLE) &&
+			(hba_files_has_word(line, "scram-sha-256") || hba_files_has_word(line, "md5"));
 	}
 }
 
@@ -234,7 +237,7 @@ skip_own_lines(const char **text, SimpleStringList *networks)
  * description of them to "sentence".
  */
 static char *
-make_lines(const SimpleStringList *networks, bool demands_tls, PQExpBuffer sentence)
+make_lines(const SimpleStringList *networks, bool demands_tls, bool is_bound, PQExpBuffer sentence)
 {
 	PQExpBuffer lines = createPQExpBuffer();
 
@@ -245,7 +248,8 @@ make_lines(const SimpleStringList *networks, bool demands_tls, PQExpBuffer sente
 		appendPQExpBuffer(sentence, " %s,", strcmp(cell->val, "all") == 0 ? "any address (see --allow)" : cell->val);
 	}
 	appendPQExpBufferStr(lines, demands_tls ? REJECTION : "");
-	appendPQExpBufferStr(sentence, demands_tls ? " with TLS only" : " also without TLS");
+	appendPQExpBufferStr(sentence, demands_tls ? " with TLS only" : is_bound ? " and the nodes do so with TLS" :
+						 " also without TLS");
 	return lines->data;
 }
 
@@ -263,7 +267,8 @@ ctl_access_plan(const CtlLocal *local, const CtlJoinFile *file, const CtlLocalOp
 	const char *former = ctl_plan_exists(path) ? ctl_plan_read(path, NULL) : "";
 	const char *heading = strstr(former, NODE_RULES_HEADING);
 	const char *rest = heading ? heading + strlen(NODE_RULES_HEADING) : psprintf("\n%s", former);
-	bool		has_tls = ctl_editor_get_boolean(ctl_local_editor(local), "ssl", false);
+	bool		is_bound = ctl_tls_is_bound(file->tls);
+	bool		has_tls = is_bound || ctl_editor_get_boolean(ctl_local_editor(local), "ssl", false);
 	SimpleStringList networks = {0};
 	int			own_lines = skip_own_lines(&rest, &networks);
 	PQExpBuffer sentence = createPQExpBuffer();
@@ -286,6 +291,10 @@ ctl_access_plan(const CtlLocal *local, const CtlJoinFile *file, const CtlLocalOp
 	if (summary.role_lines > own_lines && replaces_networks)
 		ctl_fail(psprintf("option --allow cannot take effect, as \"%s\" has other lines for role \"%s\"", path,
 						  NODE_ROLE), NULL, ctl_hint(HINT_CHANGE_LINES));
+	if (summary.role_lines > own_lines && is_bound && !summary.admits_role_by_scram)
+		ctl_fail(psprintf("\"%s\" has lines for role \"%s\", but none with method scram-sha-256", path, NODE_ROLE),
+				 "The nodes verify each other by the channel binding of that method.",
+				 ctl_hint(HINT_USE_SCRAM_OR_DECLINE));
 	if (summary.role_lines > own_lines)
 		return NULL;
 	if (has_tls && summary.demands_tls && !ctl_tls_demands(file->tls, "allow"))
@@ -295,7 +304,8 @@ ctl_access_plan(const CtlLocal *local, const CtlJoinFile *file, const CtlLocalOp
 		networks = file->networks;
 	if (!networks.head)
 		simple_string_list_append(&networks, "all");
-	lines = make_lines(&networks, has_tls && (summary.demands_tls || ctl_tls_demands(file->tls, "require")), sentence);
+	lines = make_lines(&networks, has_tls && (summary.demands_tls || ctl_tls_demands(file->tls, "require")),
+					   is_bound, sentence);
 	text = psprintf("%.*s" NODE_RULES_HEADING "%s%s", heading ? (int) (heading - former) : 0, former, lines, rest);
 	if (strcmp(text, former) == 0)
 		return sentence->data;

@@ -211,8 +211,6 @@ describe(const CtlLocalOptions *options, bool is_named, HostNode *node)
 	const CtlJoinFile *file = ctl_node_secrets_read(local);
 	const char *tls = ctl_editor_get_boolean(editor, "pg_leader.witness", false) ?
 	file->tls : ctl_editor_get(editor, "primary_conninfo", NULL);
-	const char *conninfo = ctl_editor_get(editor, "primary_conninfo", "");
-	const char *required;
 	const char *kept_data;
 	int			port;
 
@@ -250,7 +248,7 @@ describe(const CtlLocalOptions *options, bool is_named, HostNode *node)
 	if (node->node_id < 0 || !file->password || !file->servers.head)
 		pg_fatal("the server in \"%s\" has not been set up as a node, or has left its cluster",
 				 local->data_directory);
-	tls = ctl_tls_resolve(ctl_tls_override("", tls ? tls : ""), local->data_directory, local->data_directory);
+	tls = ctl_tls_login(local, ctl_tls_override("", tls ? tls : ""));
 
 	/*
 	 * An sslkey with a colon names an OpenSSL engine.  That is a library,
@@ -269,14 +267,6 @@ describe(const CtlLocalOptions *options, bool is_named, HostNode *node)
 			sizeof(node->secret_file));
 	strlcpy(node->host, ctl_postmaster_host(local), sizeof(node->host));
 	strlcpy(node->address, ctl_address_split(file->servers.head->val, &port), sizeof(node->address));
-
-	/*
-	 * Only a running server keeps track of how the other nodes ask for the
-	 * password.
-	 */
-	if (node->is_running &&
-		(required = connstr_require_auth(conninfo, ctl_identity_state_directory(local))) != NULL)
-		tls = connstr_add(tls, "require_auth", required);
 	if (strlcpy(node->login,
 				connstr_add(psprintf("%s user=" NODE_ROLE " dbname=postgres", tls), "password", file->password),
 				sizeof(node->login)) >= sizeof(node->login))

@@ -16,6 +16,9 @@
 void
 ctl_login_error_report(const char *server, LoginFailure failure, const char *error)
 {
+	if (failure == LOGIN_FAILURE_TLS && (strstr(error, "channel binding") || strstr(error, "SSL was required")))
+		ctl_fail(psprintf("server %s has not proved that it is a member", server), error,
+				 ctl_hint(HINT_UPGRADE_OR_DECLINE));
 	if (failure == LOGIN_FAILURE_TLS || failure == LOGIN_FAILURE_CERTIFICATE)
 		ctl_fail(psprintf("could not establish TLS with server %s", server), error, ctl_hint(HINT_NAME_TLS_FILES));
 	if (failure == LOGIN_FAILURE_IDENTITY)

@@ -428,13 +428,14 @@ own_parameters(const CtlLocal *local)
 char *
 ctl_primary_conninfo(const CtlLocal *local, const CtlPrimary *primary)
 {
-	return psprintf("%s port=%d %s", connstr_add("", "host", primary->host), primary->port, own_parameters(local));
+	return psprintf("%s port=%d %s", connstr_add("", "host", primary->host), primary->port,
+					connstr_of_node(own_parameters(local), ctl_identity_state_directory(local)));
 }
 
-char *
+const char *
 ctl_primary_login(const CtlLocal *local)
 {
-	return ctl_tls_resolve(own_parameters(local), local->data_directory, local->data_directory);
+	return ctl_tls_login(local, own_parameters(local));
 }
 
 /* Connects to a server with the local primary_conninfo and further parameters.  Returns NULL if that fails. */

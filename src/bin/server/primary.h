@@ -79,7 +79,7 @@ extern CtlPrimary *ctl_primary_find_for_standby(const Ctl *ctl, const CtlLocal *
 												const CtlWait *wait, char **problems);
 
 /* Returns the parameters with which the local server logs in at other nodes, with the paths in them made absolute. */
-extern char *ctl_primary_login(const CtlLocal *local);
+extern const char *ctl_primary_login(const CtlLocal *local);
 
 /* Returns the local server's primary_conninfo, with the host and port of the given primary. */
 extern char *ctl_primary_conninfo(const CtlLocal *local, const CtlPrimary *primary);

@@ -10,6 +10,7 @@
 #include "bin/client/sql.h"
 #include "bin/lib/conninfo.h"
 #include "bin/lib/path.h"
+#include "bin/server/identity.h"
 #include "bin/server/tls.h"
 
 const char *const ctl_tls_settings[] = {
@@ -82,6 +83,37 @@ ctl_tls_resolve(const char *tls, const char *data_directory, const char *moved)
 			resolved = connstr_add(resolved, *keyword, below ? ctl_path(moved, below) : path);
 	}
 	return resolved;
+}
+
+const char *
+ctl_tls_login(const CtlLocal *local, const char *tls)
+{
+	return connstr_of_node(ctl_tls_resolve(tls, local->data_directory, local->data_directory),
+						   ctl_identity_state_directory(local));
+}
+
+bool
+ctl_tls_is_bound(const char *tls)
+{
+	return connstr_has(tls, "channel_binding", "require") && !connstr_declines_binding(tls);
+}
+
+bool
+ctl_tls_verifies(const char *tls)
+{
+	bool		demands_tls = ctl_tls_demands(tls, "require") || ctl_tls_is_bound(tls);
+
+	return ctl_tls_demands(tls, "verify-ca") || (demands_tls && connstr_value(tls, "sslrootcert") != NULL);
+}
+
+const char *
+ctl_tls_settle_binding(const char *tls, bool is_wanted)
+{
+	static const char *const binding[] = {"channel_binding", NULL};
+
+	if (!connstr_declines_binding(tls))
+		return is_wanted ? ctl_tls_override(tls, "channel_binding=require") : tls;
+	return connstr_has(tls, "channel_binding", "require") ? ctl_conninfo_select(tls, binding, false) : tls;
 }
 
 char *

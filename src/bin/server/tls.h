@@ -11,6 +11,8 @@
 #ifndef PG_LEADER_TLS_H
 #define PG_LEADER_TLS_H
 
+#include "bin/server/local.h"
+
 /* The server settings that name files for TLS, followed by NULL. */
 extern const char *const ctl_tls_settings[];
 
@@ -46,6 +48,18 @@ extern char *ctl_tls_override(const char *first, const char *second);
  * data directory.  Paths within the data directory are redirected to "moved", where that directory may now be.
  */
 extern char *ctl_tls_resolve(const char *tls, const char *data_directory, const char *moved);
+
+/* Returns the connection string with which this program logs in at another node, in the name of the local one. */
+extern const char *ctl_tls_login(const CtlLocal *local, const char *tls);
+
+/* Returns whether the options themselves demand channel binding; see failover/peer/binding.h. */
+extern bool ctl_tls_is_bound(const char *tls);
+
+/* Returns whether the options demand a certificate from an authority, which that of a node itself is not. */
+extern bool ctl_tls_verifies(const char *tls);
+
+/* Returns the options without that demand if they decline the binding, and otherwise with it if "is_wanted". */
+extern const char *ctl_tls_settle_binding(const char *tls, bool is_wanted);
 
 /*
  * Returns the path of the file that one of ctl_tls_settings names with "value", or by default if "value" is

@@ -258,7 +258,7 @@ const CtlOption ctl_syntax_options[] = {
 	"directory for secrets and the state file (default: the data directory's name plus \".pg_leader\")"},
 	{"set", OPTION_SET, "=NAME=VALUE", "also write this setting; can be repeated"},
 	{"allow", OPTION_ALLOW, "=NETWORK", "let nodes log in only from there; can be repeated"},
-	{"sslmode", OPTION_SSLMODE, "=MODE", "how nodes use TLS, as in libpq (default: like the cluster, or else prefer)"},
+	{"sslmode", OPTION_SSLMODE, "=MODE", "how nodes use TLS, as in libpq (default: like the cluster, or else require)"},
 	{"sslrootcert", OPTION_SSLROOTCERT, "=FILE", "authority of the certificates of all nodes"},
 	{"sslcert", OPTION_SSLCERT, "=FILE", "client certificate of this node"},
 	{"sslkey", OPTION_SSLKEY, "=FILE", "key of that certificate"},

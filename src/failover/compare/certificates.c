@@ -14,10 +14,12 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "common/connstr.h"
 #include "common/ip.h"
 #include "common/sha2.h"
 #include "common/string.h"
 #include "failover/compare/certificates.h"
+#include "failover/peer/own_certificate.h"
 #include "guc_values.h"
 #include "port/clock.h"
 #include "postmaster/postmaster.h"
@@ -27,12 +29,6 @@
 #include "utils/guc.h"
 
 #define DEBIAN_CERTIFICATE	"ssl-cert-snakeoil.pem"
-
-/*
- * A path that cannot exist.  As sslcert and sslrootcert, it keeps libpq from using the files in the home
- * directory.
- */
-#define NO_FILE				"/dev/null/none"
 
 /*
  * The functions of OpenSSL that this file uses.  A server that can use TLS has loaded OpenSSL, so they are
@@ -101,7 +97,8 @@ certificates_are_on(void)
 bool
 certificates_is_default(void)
 {
-	return pg_str_endswith(GetConfigOption("ssl_cert_file", false, false), DEBIAN_CERTIFICATE);
+	return own_certificate_is_used() ||
+		pg_str_endswith(GetConfigOption("ssl_cert_file", false, false), DEBIAN_CERTIFICATE);
 }
 
 /* ----------
@@ -262,7 +259,7 @@ certificates_ask_server(const char *address, const char *host, int timeout_ms)
 {
 	const char *keywords[] = {"hostaddr", "port", "user", "sslmode", "gssencmode", "sslrootcert", "sslcert", NULL};
 	const char *port = psprintf("%d", PostPortNumber);
-	const char *values[] = {address, port, "pgleader", "prefer", "disable", NO_FILE, NO_FILE, NULL};
+	const char *values[] = {address, port, "pgleader", "prefer", "disable", CONNSTR_NO_FILE, CONNSTR_NO_FILE, NULL};
 	ServedCertificate served = {.state = SERVED_UNKNOWN};
 	Client		client = {.deadline_ns = clock_now_ns() + timeout_ms * CLOCK_NS_PER_MS,.timeout_error = "timeout"};
 

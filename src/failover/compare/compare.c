@@ -24,6 +24,7 @@
 #include "failover/compare/certificates.h"
 #include "failover/compare/compare.h"
 #include "failover/compare/setting_list.h"
+#include "failover/peer/own_certificate.h"
 #include "guc_values.h"
 #include "internals/auth_files.h"
 #include "port/clock.h"
@@ -158,6 +159,7 @@ examine(int socket, const void *argument)
 	const char *certificate = connstr_value(PrimaryConnInfo, "sslcert");
 	const char *authority = connstr_value(PrimaryConnInfo, "sslrootcert");
 
+	own_certificate_choose();
 	if (request.wants_files)
 	{
 		report.rules = digest_rules();

@@ -51,11 +51,10 @@ conninfo_for_stream(const char *conninfo, const char *host, const char *address,
 		{"hostaddr", address},
 		{"port", psprintf("%d", port)},
 		{"application_name", name},
-		{"require_auth", connstr_require_auth(conninfo, guc_state_directory)},
 		{NULL}
 	};
 
-	return connstr_change(conninfo, items, NULL);
+	return connstr_change(connstr_of_node(conninfo, guc_state_directory), items, NULL);
 }
 
 /*
@@ -97,7 +96,6 @@ conninfo_for_rejoin(const char *conninfo, const char *host, int port, bool is_re
 		{"application_name", REJOIN_APPLICATION_NAME},
 		{"options", make_options(conninfo)},
 		{"target_session_attrs", "any"},
-		{"require_auth", connstr_require_auth(conninfo, guc_state_directory)},
 		{"connect_timeout", "5",.is_default = true},
 		{"keepalives_idle", "2",.is_default = true},
 		{"keepalives_interval", "1",.is_default = true},
@@ -106,5 +104,5 @@ conninfo_for_rejoin(const char *conninfo, const char *host, int port, bool is_re
 		{NULL}
 	};
 
-	return connstr_change(conninfo, items, NULL);
+	return connstr_change(connstr_of_node(conninfo, guc_state_directory), items, NULL);
 }

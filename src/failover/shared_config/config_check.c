@@ -17,7 +17,9 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "access/xlogrecovery.h"
 #include "auth/tls_context.h"
+#include "common/connstr.h"
 #include "common/hba_rules.h"
 #include "common/server_files.h"
 #include "common/shared_config_http.h"
@@ -26,6 +28,7 @@
 #include "failover/commit/server_needs.h"
 #include "failover/guard/config_lines.h"
 #include "failover/guard/essentials.h"
+#include "failover/peer/own_certificate.h"
 #include "failover/shared_config/config_check.h"
 #include "failover/shared_config/config_rules.h"
 #include "failover/shared_config/config_store.h"
@@ -563,11 +566,14 @@ has_few_connections(void)
 
 /*
  * Returns whether pg_hba.conf has hostssl rules while ssl is off.  PostgreSQL only logs that such
- * rules cannot match, and then refuses their clients.
+ * rules cannot match, and then refuses their clients.  A node's own certificate prevents that, unless
+ * the nodes verify their certificates.
  */
 static bool
 has_dead_rules(void)
 {
+	if (own_certificate_forces_tls() && connstr_value(PrimaryConnInfo, "sslrootcert") == NULL)
+		return false;
 	return strcmp(GetConfigOption("ssl", false, false), "off") == 0 && config_rules_has_type(read_hba(), "hostssl");
 }
 

@@ -432,10 +432,11 @@ test_takeover_does_not_verify_less_in_silence(void **state)
 	};
 	static const Case cases[] = {
 		CASE("the host's join file outranks a weaker mode of the data",
-			 RECOVERED "*<sslmode='verify-full'>", "TLS of the join file=sslmode=verify-full",
+			 RECOVERED "*<channel_binding=require sslmode='verify-full'>", "TLS of the join file=sslmode=verify-full",
 			 "configure primary_conninfo = 'sslmode=prefer'"),
 		CASE("an option outranks both",
-			 RECOVERED "*<sslmode=require>", "TLS of the join file=sslmode=verify-full", "--tls=sslmode=require"),
+			 RECOVERED "*<channel_binding=require sslmode=require>", "TLS of the join file=sslmode=verify-full",
+			 "--tls=sslmode=require"),
 		CASE("the loss of a connection service is reported",
 			 "done: *warning: *loses its connection service", BY_SERVICE),
 		CASE("it is not if an option gives the mode",

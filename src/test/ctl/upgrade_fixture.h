@@ -1314,7 +1314,7 @@ ctl_sql_open(const char *conninfo)
 	return make_session(atoi(strstr(conninfo, "port=") + strlen("port=")) - FIRST_PORT, "postgres");
 }
 
-char *
+const char *
 ctl_primary_login(const CtlLocal *local)
 {
 	return "";

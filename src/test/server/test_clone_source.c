@@ -234,7 +234,7 @@ ctl_setup_given(const CtlSetup *setup, const char *name)
 	return own_tags;
 }
 
-char *
+const char *
 ctl_setup_tls(const CtlSetup *setup)
 {
 	return NULL;

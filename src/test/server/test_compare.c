@@ -18,6 +18,7 @@
 #include "error_fixture.h"
 #include "failover/compare/certificates.h"
 #include "failover/compare/compare.h"
+#include "failover/peer/own_certificate.h"
 #include "internals/auth_files.h"
 #include "process/periodic.h"
 #include "shared_fixture.h"
@@ -38,6 +39,11 @@ bool
 certificates_are_on(void)
 {
 	abort();
+}
+
+void
+own_certificate_choose(void)
+{
 }
 
 bool

@@ -1,10 +1,10 @@
 /*-------------------------------------------------------------------------
  *
  * test_conninfo.c
- *		Unit tests of a primary_conninfo that libpq cannot parse, and of require_auth.
+ *		Unit tests of a primary_conninfo that libpq cannot parse, and of the demand for channel binding.
  *
  * If this broke, libpq's error message would carry a part of the password into the
- * log and into the note, which pg_monitor can read, or a login would fail on a parameter.
+ * log and into the note, which pg_monitor can read, or a stranger could get the password.
  *
  *-------------------------------------------------------------------------
  */
@@ -64,44 +64,54 @@ test_invalid_string_is_not_quoted(void **state)
 	}
 }
 
-static int	libpq_version;
-
-int
-PQlibVersion(void)
+/* Returns the parameters for TLS of a stream, after checking that a rejoin has the same. */
+static char *
+tls_of(const char *conninfo)
 {
-	return libpq_version;
-}
+	static const char *const keywords[] = {"ssl*", "channel_binding", "gssencmode", nullptr};
+	char	   *of_stream = connstr_select(conninfo_for_stream(conninfo, "db", "", 1, "name"), keywords, true);
 
-static bool
-requires_auth(const char *conninfo)
-{
-	const char *refusal = "require_auth='!password'";
-	bool		of_stream = strstr(conninfo_for_stream(conninfo, "db", "", 1, "name"), refusal) != NULL;
-
-	assert_int_equal(strstr(conninfo_for_rejoin(conninfo, "db", 1, false), refusal) != NULL, of_stream);
+	assert_string_equal(connstr_select(conninfo_for_rejoin(conninfo, "db", 1, false), keywords, true), of_stream);
 	return of_stream;
 }
 
+#define BOUND			"channel_binding=require "
+#define NO_GSS			"gssencmode=disable"
+#define ANY_CERTIFICATE	BOUND "sslmode=require sslrootcert='/dev/null/none' " NO_GSS
+
 static void
-test_require_auth_is_added_only_where_it_breaks_nothing(void **state)
+test_binding_is_demanded_and_weakens_nothing(void **state)
 {
 	char		directory[] = "/tmp/pg_leader_state_XXXXXX";
-	const char *path = psprintf("%s/" STATE_REQUIRE_AUTH_NAME, guc_state_directory = mkdtemp(directory));
+	const char *path = psprintf("%s/" STATE_BINDING_NAME, guc_state_directory = mkdtemp(directory));
 
 	unsetenv("PGSERVICE");
-	unsetenv("PGREQUIREAUTH");
-	libpq_version = 160000;
-	assert_false(requires_auth("user=a"));
+	unsetenv("PGSSLMODE");
+	assert_string_equal(tls_of("user=a"), "");
+	assert_string_equal(tls_of("channel_binding=require"), ANY_CERTIFICATE);
 	fclose(fopen(path, "w"));
-	assert_true(requires_auth("user=a"));
-	assert_false(requires_auth("service=a"));
-	if (connstr_is_valid("require_auth=password"))
-		assert_non_null(strstr(conninfo_for_rejoin("require_auth=password", "db", 1, false), "require_auth=password"));
-	setenv("PGREQUIREAUTH", "password", 1);
-	assert_false(requires_auth("user=a"));
-	unsetenv("PGREQUIREAUTH");
-	libpq_version = 150018;
-	assert_false(requires_auth("user=a"));
+	assert_string_equal(tls_of("user=a"), ANY_CERTIFICATE);
+	assert_string_equal(tls_of("sslmode=prefer channel_binding=prefer gssencmode=prefer"), ANY_CERTIFICATE);
+	assert_string_equal(tls_of("sslmode=allow"), ANY_CERTIFICATE);
+
+	assert_string_equal(tls_of("sslmode=verify-full"), BOUND "sslmode='verify-full' " NO_GSS);
+	assert_string_equal(tls_of("sslmode=require"), BOUND "sslmode=require " NO_GSS);
+	assert_string_equal(tls_of("sslrootcert=ca"), BOUND "sslmode=require sslrootcert=ca " NO_GSS);
+	assert_string_equal(tls_of("sslrootcert=system"), BOUND "sslrootcert=system " NO_GSS);
+	assert_string_equal(tls_of("service=a"), BOUND NO_GSS);
+	setenv("PGSSLMODE", "require", 1);
+	assert_string_equal(tls_of("user=a"), BOUND NO_GSS);
+	setenv("PGSSLMODE", "disable", 1);
+	assert_string_equal(tls_of("user=a"), ANY_CERTIFICATE);
+
+	assert_string_equal(tls_of("sslmode=disable"), "sslmode=disable");
+	assert_string_equal(tls_of("channel_binding=disable"), "channel_binding=disable");
+	assert_string_equal(tls_of("gssencmode=require"), "gssencmode=require");
+
+	/* A file that cannot be looked at counts as present. */
+	unlink(path);
+	assert_int_equal(symlink(STATE_BINDING_NAME, path), 0);
+	assert_string_equal(tls_of("user=a"), ANY_CERTIFICATE);
 	unlink(path);
 	rmdir(directory);
 }
@@ -120,7 +130,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_invalid_string_is_not_quoted),
-		cmocka_unit_test(test_require_auth_is_added_only_where_it_breaks_nothing)
+		cmocka_unit_test(test_binding_is_demanded_and_weakens_nothing)
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

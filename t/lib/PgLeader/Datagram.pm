@@ -173,8 +173,10 @@ sub decode_report
 	my ($datagram) = @_;
 	my %fields;
 
+	# unpack() fails on a report without values, so add one with the unused key 0.
 	(@fields{ qw(magic version), @report_fields }, my %values) =
-	  unpack $report_format, substr $datagram, 0, -32;
+	  unpack $report_format, substr($datagram, 0, -32) . "\0\0\0";
+	delete $values{0};
 	return (%fields, values => \%values);
 }
 

@@ -68,18 +68,21 @@ sub _turn_tls_on
 {
 	my ($site) = @_;
 
-	$site->follow('setup.md', $_)
+	$site->follow('clients.md', $_)
 	  foreach 'Make the certificates', 'Install the certificates';
 	my $primary = $site->settle;
 	$site->follow(
-		'security.md',
+		'variants.md',
 		'Use host names',
 		replace => { db0 => "db$primary", "db$primary" => 'db0' });
-	$site->follow('security.md', 'Turn TLS on', first => $site->settle);
-	$site->primary;
+	$site->settle;
+	$site->follow('clients.md', 'Use the certificates');
 	$site->follow(
-		'security.md',
-		'Verify the result',
+		'variants.md',
+		'Verify the certificates of the nodes',
+		first => $site->settle);
+	$site->primary;
+	$site->follow('variants.md', 'Show the sslmode',
 		until => qr/verify-full/);
 	pass('the standbys verify the primary');
 	return;

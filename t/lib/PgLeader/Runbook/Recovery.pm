@@ -148,9 +148,9 @@ sub run
 
 	$site->create_archive;
 	$site->create_database(3);
-	$site->follow('setup.md', $_)
-	  foreach 'Make the secret', 'Make the certificates',
-	  'Install the certificates';
+	$site->follow('setup.md',   'Make the secret');
+	$site->follow('clients.md', $_)
+	  foreach 'Make the certificates', 'Install the certificates';
 	if ($layout eq 'Debian')
 	{
 		# These hosts have no systemd.

@@ -1,0 +1,132 @@
+/*-------------------------------------------------------------------------
+ *
+ * own_certificate.c
+ *		Gives each node TLS, with a certificate of its own if the administrator has provided none.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <unistd.h>
+
+#include "access/xlogrecovery.h"
+#include "auth/self_signed.h"
+#include "common/atomic_file.h"
+#include "common/connstr.h"
+#include "common/server_files.h"
+#include "failover/peer/own_certificate.h"
+#include "guc_values.h"
+#include "internals/server_tls.h"
+#include "storage/fd.h"
+#include "utils/guc.h"
+
+/* PostgreSQL's defaults of ssl_cert_file and ssl_key_file. */
+#define USUAL_CERTIFICATE	"server.crt"
+#define USUAL_KEY			"server.key"
+
+/* The file with the node's own certificate and key, or "" if the server has started with "ssl" on. */
+static char own_path[MAXPGPATH];
+
+static bool
+has_value(const char *name, const char *value)
+{
+	return strcmp(GetConfigOption(name, false, false), value) == 0;
+}
+
+bool
+own_certificate_is_used(void)
+{
+	return own_path[0] != '\0' && has_value("ssl_cert_file", own_path);
+}
+
+void
+own_certificate_choose(void)
+{
+	bool		names_certificate = !has_value("ssl_cert_file", USUAL_CERTIFICATE) && !own_certificate_is_used();
+	bool		names_key = !has_value("ssl_key_file", USUAL_KEY) && !has_value("ssl_key_file", own_path);
+	bool		is_provided = names_certificate || names_key || access(USUAL_CERTIFICATE, F_OK) == 0;
+
+	if (own_path[0] == '\0')
+		return;
+
+	/* These are only defaults, so any value in the files comes first. */
+	SetConfigOption("ssl_cert_file", is_provided ? USUAL_CERTIFICATE : own_path, PGC_POSTMASTER,
+					PGC_S_DYNAMIC_DEFAULT);
+	SetConfigOption("ssl_key_file", is_provided ? USUAL_KEY : own_path, PGC_POSTMASTER, PGC_S_DYNAMIC_DEFAULT);
+}
+
+/* Writes a new certificate.  If that fails, as on a full disk, the one of the last start still serves. */
+static void
+renew_file(void)
+{
+	const char *problem = NULL;
+	char	   *text = self_signed_make(&problem);
+
+	if (text == NULL)
+	{
+		ereport(LOG, (errmsg("could not make a certificate: %s", problem)));
+		return;
+	}
+	(void) MakePGDirectory(guc_state_directory);
+
+	/* The flag makes the file private, which PostgreSQL demands of a key. */
+	problem = atomic_file_write(own_path, text, strlen(text), ATOMIC_FILE_CONCURRENT | ATOMIC_FILE_NO_SYNC);
+	if (problem != NULL)
+		ereport(LOG, (errcode_for_file_access(), errmsg("could not %s file \"%s\": %m", problem, own_path)));
+	explicit_bzero(text, strlen(text));
+}
+
+/* Until the next start, disregards the settings that name files for TLS. */
+static void
+override_files(void)
+{
+	static const char *const optional[] = {"ssl_ca_file", "ssl_crl_file", "ssl_crl_dir", "ssl_dh_params_file"};
+
+	ereport(LOG,
+			(errmsg("node %d uses a certificate of its own in place of the configured files", guc_node_id),
+			 errhint("To use those, correct them, and restart the server.")));
+	SetConfigOption("ssl_cert_file", own_path, PGC_POSTMASTER, PGC_S_OVERRIDE);
+	SetConfigOption("ssl_key_file", own_path, PGC_POSTMASTER, PGC_S_OVERRIDE);
+	for (int i = 0; i < lengthof(optional); i++)
+		SetConfigOption(optional[i], "", PGC_POSTMASTER, PGC_S_OVERRIDE);
+}
+
+/*
+ * Sets up TLS for a server whose "ssl" is off, and returns whether it works.  The other settings have had no effect
+ * so far, and so may name files that cannot be used.  That would end the start once "ssl" is on.
+ */
+static bool
+provide_files(void)
+{
+	snprintf(own_path, sizeof(own_path), "%s/" STATE_CERTIFICATE_NAME, guc_state_directory);
+	renew_file();
+	own_certificate_choose();
+	server_tls_before_loading(own_certificate_choose);
+	if (server_tls_try())
+		return true;
+	if (access(own_path, R_OK) != 0)
+		return false;
+	override_files();
+	return server_tls_try();
+}
+
+bool
+own_certificate_forces_tls(void)
+{
+	return (guc_witness || (guc_failover && connstr_has(PrimaryConnInfo, "user", NODE_ROLE))) &&
+		!connstr_has(PrimaryConnInfo, "sslmode", "disable");
+}
+
+void
+own_certificate_install(void)
+{
+	/* A trial start must not replace the file of the server that runs. */
+	if (!own_certificate_forces_tls() || getenv(TRIAL_VARIABLE) != NULL)
+		return;
+	if (has_value("ssl", "on") || provide_files())
+		SetConfigOption("ssl", "on", PGC_POSTMASTER, PGC_S_OVERRIDE);
+	else
+		ereport(WARNING,
+				(errmsg("node %d starts without TLS", guc_node_id),
+				 errdetail("Other nodes cannot log in at it if they demand channel binding.")));
+}

@@ -1,0 +1,20 @@
+/*-------------------------------------------------------------------------
+ *
+ * server_tls.h
+ *		Lets the postmaster try its settings for TLS, and change them before it loads them.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef PG_LEADER_SERVER_TLS_H
+#define PG_LEADER_SERVER_TLS_H
+
+/*
+ * Loads the certificate and all else that the settings name, as a reload does, even if "ssl" is off.  Returns
+ * whether that has worked; otherwise the reason has been logged.  It never prompts for a passphrase.
+ */
+extern bool server_tls_try(void);
+
+/* Has the postmaster call "prepare" each time before it reads the files that the settings name.  Call it once. */
+extern void server_tls_before_loading(void (*prepare) (void));
+
+#endif							/* PG_LEADER_SERVER_TLS_H */
