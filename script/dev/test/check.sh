@@ -46,6 +46,9 @@ further_tests=(
 	t/832_*.pl			# further kinds of standbys; t/817
 )
 
+# Continuous integration runs these on both the installed and the newest PostgreSQL.
+both_versions_tests=(t/659_*.pl)
+
 # These run as an ordinary user, on disks that root makes for them.
 disk_tests=(t/716_*.pl)
 on_disks=("$dev/test/with_disks.sh" "$dev/test/as_test_user.sh" "$dev/test/run_tests.sh" tap)
@@ -227,7 +230,7 @@ tier_ci()
 	local -x STEP_STRIDE=17
 	SEEDS=150 RELEASES='0.1 0.2 0.3 0.8' all_but_quick "$of_internals" "${further_tests[@]}"
 	stage "tests of PostgreSQL's internals on version 18, and the major upgrade to it" \
-		env "PROVE_TESTS=${of_internals//$'\n'/ }" "MAJOR_TESTS=${major_tests[*]}" \
+		env "PROVE_TESTS=${of_internals//$'\n'/ } ${both_versions_tests[*]}" "MAJOR_TESTS=${major_tests[*]}" \
 		"THEN=STEP_STRIDE=23 $dev/test/check_major.sh" $dev/test/check_versions.sh 18
 	await_serverless
 }

@@ -60,6 +60,10 @@ sub _compile
 
 Compiles $name.c, a client of libpq, and returns its path.
 
+=item PgLeader::Build::tls_program($name)
+
+Likewise for a program that uses the system's OpenSSL, and nothing of PostgreSQL.
+
 =item PgLeader::Build::module($name, @options)
 
 Likewise for a module that the server loads.
@@ -90,6 +94,17 @@ sub program
 	my $libdir = _directory('libdir');
 	return $built{$name} =
 	  _compile($name, "-L$libdir", "-Wl,-rpath,$libdir", '-lpq');
+}
+
+sub tls_program
+{
+	my ($name) = @_;
+
+	return $built{$name} if $built{$name};
+	my $path = PostgreSQL::Test::Utils::tempdir() . "/$name";
+	system_or_bail($ENV{CC} // 'cc',
+		'-o', $path, "$sources/$name.c", qw(-lssl -lcrypto));
+	return $built{$name} = $path;
 }
 
 sub module
