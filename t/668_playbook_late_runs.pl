@@ -1,7 +1,7 @@
 # A playbook's run that begins after those of the other hosts have ended.
 #
 # If this broke, a playbook with more hosts than forks would restart nodes or move the primary several
-# times, or give each node another secret.  Or a command that is repeated on purpose would do nothing.
+# times.  Or a command that is repeated on purpose would do nothing.
 
 use strict;
 use warnings;
@@ -9,7 +9,6 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
-use List::Util qw(uniq);
 use PgLeader::Cluster;
 use PgLeader::Playbook;
 use PostgreSQL::Test::Utils;
@@ -133,47 +132,6 @@ is(in_sequence([ 0, 1 ], qw(remove 7)),
 	'1 1: 0', '... and none that has failed on another host');
 
 #
-# The secret
-#
-sub file_of { return $cluster->node_directory($_[0]) . '/secret' }
-
-sub secrets
-{
-	return uniq map { slurp_file(file_of($_)) } $cluster->ids;
-}
-
-sub add_secret
-{
-	is( play([ 0, 1 ], qw(secret add), \&file_of)->output
-		  . play([2], qw(secret add), \&file_of)->output,
-		'',
-		'"secret add" prints nothing');
-	is(scalar secrets(), 1, '... and gives all hosts the same file');
-	return (split /\n/, (secrets())[0])[1];
-}
-
-my ($old) = secrets();
-my $first = add_secret();
-like($first, qr/\A[0-9a-f]{64}\z/, '... with one more secret');
-unlike($cluster->value(0, 'SELECT pg_leader_run_note(NULL)'),
-	qr/$first/, '... which no server was told');
-play([ 0 .. 2 ], qw(secret drop), \&file_of);
-is_deeply([ secrets() ], [$old], '"secret drop" takes it back');
-
-# Node 2 has its configuration apart from its data for this step, and only PGDATA leads there.
-my ($data, $apart) =
-  ($cluster->node(2)->data_dir, PostgreSQL::Test::Utils::tempdir());
-append_to_file("$apart/postgresql.conf",
-	"data_directory = '$data'\ninclude '$data/moved.conf'\n");
-rename "$data/postgresql.conf", "$data/moved.conf" or die "rename: $!";
-my $second = do { local $ENV{PGDATA} = $apart; add_secret() };
-rename "$data/moved.conf", "$data/postgresql.conf" or die "rename: $!";
-isnt($second, $first, '... which does not follow from the old one');
-play([ 0 .. 2 ], 'secret', $_, \&file_of) foreach qw(use drop);
-is_deeply([ secrets() ],
-	["$second\n"], 'the rotation ends with the new secret');
-
-#
 # The removal of a host that has a run too
 #
 $primary = $cluster->wait_until_healthy;
@@ -200,14 +158,5 @@ is_deeply(
 		"a finding about node $kept"),
 	[ 't', 'f' ],
 	'version 0.4 gets findings without names');
-
-$cluster->stop('immediate', $primary, $removed);
-my $alone =
-  PgLeader::Playbook->start($cluster, [0], qw(secret add), \&file_of);
-$cluster->wait_for(sub { $alone->has_ended }, 'the end of "secret add"');
-like(
-	$alone->output,
-	qr/warning: too few servers.*Copy this file/s,
-	'without servers, it says what is left to do');
 
 done_testing();

@@ -16,6 +16,7 @@
 
 #include "auth/auth.h"
 #include "auth/signer.h"
+#include "common/node_password.h"
 #include "common/server_files.h"
 
 typedef struct Secret
@@ -392,12 +393,12 @@ verify(void *context, const uint8_t *data, size_t length, const uint8_t *tag)
  */
 
 /*
- * Computes the proof of a statement, which is its HMAC with that secret, as hexadecimal text.
+ * Computes the proof of a statement, which is its HMAC with that secret, as "length" hexadecimal digits.
  * Returns false if out of memory.  No statement begins as a datagram does, so the tag of a captured
  * datagram can never serve as a proof.
  */
 static bool
-prove_by(const Secret *secret, const char *statement, char proof[AUTH_PROOF_LENGTH + 1])
+prove_by(const Secret *secret, const char *statement, char *proof, int length)
 {
 	uint8_t		tag[WIRE_TAG_SIZE];
 	Signer		signer = {0};	/* not kept, as the caller's resource owner
@@ -409,7 +410,7 @@ prove_by(const Secret *secret, const char *statement, char proof[AUTH_PROOF_LENG
 	signer_end(&signer);
 	if (!is_signed)
 		return false;
-	for (int i = 0; i < AUTH_PROOF_LENGTH / 2; i++)
+	for (int i = 0; i < length / 2; i++)
 		snprintf(proof + 2 * i, 3, "%02x", tag[i]);
 	return true;
 }
@@ -417,7 +418,14 @@ prove_by(const Secret *secret, const char *statement, char proof[AUTH_PROOF_LENG
 bool
 auth_prove(const char *statement, char proof[AUTH_PROOF_LENGTH + 1])
 {
-	return prove_by(&secrets.list[0], statement, proof);
+	return prove_by(&secrets.list[0], statement, proof, AUTH_PROOF_LENGTH);
+}
+
+bool
+auth_make_new_password(char password[AUTH_PASSWORD_LENGTH + 1])
+{
+	return secrets.count > 1 &&
+		prove_by(&secrets.list[secrets.count - 1], PASSWORD_STATEMENT, password, AUTH_PASSWORD_LENGTH);
 }
 
 bool
@@ -429,7 +437,7 @@ auth_is_proof(const char *statement, const char *proof, size_t length)
 		return false;
 	for (int i = 0; i < secrets.count; i++)
 	{
-		if (prove_by(&secrets.list[i], statement, expected) &&
+		if (prove_by(&secrets.list[i], statement, expected, AUTH_PROOF_LENGTH) &&
 			is_same((const uint8_t *) expected, (const uint8_t *) proof, length))
 			return true;
 	}

@@ -53,6 +53,14 @@ extern bool auth_prove(const char *statement, char proof[AUTH_PROOF_LENGTH + 1])
  */
 extern bool auth_is_proof(const char *statement, const char *proof, size_t length);
 
+#define AUTH_PASSWORD_LENGTH	64
+
+/*
+ * Computes the password that follows from the last secret (common/node_password.h).  Returns false if there is only one
+ * secret, or if out of memory.  Needs a resource owner.
+ */
+extern bool auth_make_new_password(char password[AUTH_PASSWORD_LENGTH + 1]);
+
 /*
  * Sets the callbacks that sign datagrams with the first secret and verify them with any, or clears them
  * if no secret is loaded.  The callbacks need a resource owner that lasts as long as the process.

@@ -180,12 +180,19 @@ HINT(HINT_KEEP_OWN_RULES, "Add those rules to the file, or correct them on their
 HINT(HINT_RETRY_WHEN_ALL_ANSWER, "Run the command again when all nodes answer, or accept that with --yes.")
 
 /* "secret" */
-HINT(HINT_COPY_SECRET, "Copy this file to all other nodes.")
 HINT(HINT_REPLACE_SECRET_FILE,
 	 "Create the new secret in another file, replace this file on every node, and restart the nodes.")
 HINT(HINT_DROP_SECRET_FIRST, "Use \"secret drop\" first.")
-HINT(HINT_ADD_SECRET_FIRST, "Use \"secret add\" first, and reload all nodes with that file.")
-HINT(HINT_STEPS_OF_SECRET, "The steps are add, use and drop.")
+HINT(HINT_ADD_SECRET_FIRST,
+	 "Run \"pg_leaderctl secret add\" on every node first, with the same --secret-file.  If the nodes have added "
+	 "different secrets, \"secret drop\" takes them back.")
+HINT(HINT_USE_SECRET_FIRST, "Run \"pg_leaderctl secret use\" on every node first.")
+HINT(HINT_USE_SECRET_ON_PRIMARY,
+	 "Run \"pg_leaderctl secret use\" on the primary's host, and try again when this node has caught up.")
+HINT(HINT_DROP_WHEN_STARTED, "Take this step when the server has started.")
+HINT(HINT_ROTATE_ON_RETURN, "Take all three steps on each of them when it is back.  Until then, it is shut out.")
+HINT(HINT_NAME_NODE_OF_SECRET, "Name the node with -D or --cluster, and leave out the file.")
+HINT(HINT_STEPS_OF_SECRET, "The steps are add, use and drop.  Only add takes the new secret.")
 
 /* A server of this host */
 HINT(HINT_GIVE_ACCESS,
@@ -368,8 +375,8 @@ HINT(HINT_RESTART_AND_RETRY, "Restart the server, and run the command again.")
 HINT(HINT_START_WITH_EMPTY_VOLUME, "Start this container with an empty volume.")
 HINT(HINT_REMOVE_LINK, "Remove that link.")
 HINT(HINT_CHANGE_EXPOSED_SECRET,
-	 "When no node exposes it any longer, change the password of that role, and then the secret with \"pg_leaderctl "
-	 "secret\", as the manual's page \"Security\" describes.")
+	 "When no node exposes it any longer, change the secret and the password with \"pg_leaderctl secret\", as the "
+	 "manual's page \"Security\" describes.")
 HINT(HINT_RESTORE_INCLUDE, "Put the line \"include '" OWN_CONFIG_FILE "'\" back at its end, and reload.")
 HINT(HINT_RETRY_WITHOUT_DRY_RUN, "Run the command without --dry-run.")
 HINT(HINT_RENAME_CLUSTER,

@@ -195,7 +195,7 @@ static void
 end_all(void)
 {
 	for (CtlTicket *ticket = tickets; ticket; ticket = ticket->next)
-		(void) ctl_ticket_end(ticket);
+		ctl_ticket_end(ticket);
 }
 
 /*
@@ -390,13 +390,11 @@ ctl_ticket_renew(CtlTicket *ticket, const Ctl *ctl)
  * connection by a moment, in which the next command could mistake itself for
  * part of this run.
  */
-int
+void
 ctl_ticket_end(CtlTicket *ticket)
 {
-	int			stored_count = 0;
-
 	if (ticket->count == 0 || ticket->owner != getpid())
-		return 0;
+		return;
 	ticket->memo.began_us = ticket->began_us;
 	ticket->memo.purpose = ticket->purpose;
 	ticket->memo.leader_id = ticket->leader_id;
@@ -406,9 +404,6 @@ ctl_ticket_end(CtlTicket *ticket)
 	ctl_query_ask_some(&ticket->servers, ticket->nodes, ticket->count, ticket->is_asked,
 					   psprintf(FAREWELL, ctl_run_memo_compose(&ticket->memo)),
 					   ctl_clock_now_us() + (ticket->payload[0] != '\0' ? ticket->answer_us : ANSWER_LIMIT_US));
-	for (int i = 0; i < ticket->count; i++)
-		stored_count += ctl_view_field(&ticket->nodes[i], 0) != NULL;
 	ctl_query_end(ticket->nodes, ticket->count);
 	ticket->count = 0;
-	return stored_count;
 }

@@ -99,9 +99,8 @@ extern void ctl_ticket_renew(CtlTicket *ticket, const Ctl *ctl);
 
 /*
  * Leaves the queue, so that the next run can proceed, and writes the run's
- * memo.  This also happens when the program exits.  Returns the number of
- * servers that have stored the memo.
+ * memo.  This also happens when the program exits.
  */
-extern int	ctl_ticket_end(CtlTicket *ticket);
+extern void ctl_ticket_end(CtlTicket *ticket);
 
 #endif							/* CTL_TICKET_H */

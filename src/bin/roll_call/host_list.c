@@ -16,6 +16,7 @@
 #include "bin/output/hint.h"
 #include "bin/roll_call/host_list.h"
 #include "common/logging.h"
+#include "common/node_password.h"
 #include "common/secret_format.h"
 #include "common/string.h"
 
@@ -169,7 +170,7 @@ read_secret(Run *run, const char *path)
 		file->cluster_name = name ? name : "pg_leader";
 		file->secret = psprintf("%s\n", text);
 		file->secret_length = strlen(file->secret);
-		file->password = ctl_hex_sign(text, strlen(text), "password");
+		file->password = ctl_hex_sign(text, strlen(text), PASSWORD_STATEMENT);
 	}
 	else if (!ctl_join_file_parse(text, file))
 		refuse(hint, "file \"%s\" is neither one line of %d to %d characters, nor a join file", path,

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * commands.h
- *		The command "secret".  new_secret.c runs it, and secret.c changes the file.
+ *		The command "secret".  rotation.c runs it, and secret.c changes the file.
  *
  *-------------------------------------------------------------------------
  */

@@ -3,30 +3,17 @@
  * secret.c
  *		Changes the file of pg_leader.secret_file, for "pg_leaderctl secret".
  *
- * src/auth/auth.h has the rules for the file's contents.  new_secret.c makes the new secrets.
+ * src/auth/auth.h has the rules for the file's contents.
  *
  *-------------------------------------------------------------------------
  */
 #include "postgres_fe.h"
 
-#include <limits.h>
-
 #include "bin/output/hint.h"
-#include "bin/output/result.h"
 #include "bin/secret/secret.h"
 #include "common/atomic_file.h"
 #include "common/logging.h"
-#include "common/secret_format.h"
 #include "common/string.h"
-
-typedef struct SecretFile
-{
-	char		path[PATH_MAX]; /* with symbolic links resolved */
-	bool		is_new;
-	char		text[SECRET_FILE_MAX_BYTES + 2];
-	char	   *lines[AUTH_SECRETS_MAX];
-	int			count;
-} SecretFile;
 
 /* The errors of this file do not end the program, so their hints are freed. */
 static void
@@ -72,12 +59,8 @@ take_line(SecretFile *file, char *line)
 	return true;
 }
 
-/*
- * Reads the secrets at "path" into *file.  A missing file is no error, but sets file->is_new.  Reports an error
- * and returns false if the file cannot be read, or does not have one secret on each line.
- */
-static bool
-read_secrets(SecretFile *file, const char *path)
+bool
+ctl_secret_read(SecretFile *file, const char *path)
 {
 	FILE	   *stream;
 	size_t		length;
@@ -138,103 +121,97 @@ read_secrets(SecretFile *file, const char *path)
 	return true;
 }
 
-/*
- * Writes the secrets back, and returns false after reporting an error.  The file is replaced atomically, and
- * its contents are at no time readable by more users than before.
- */
-static bool
-write_secrets(const SecretFile *file)
+size_t
+ctl_secret_format(const SecretFile *file, char *text)
 {
-	char		text[SECRET_FILE_MAX_BYTES + 1];
 	size_t		length = 0;
-	const char *failed;
 
 	for (int i = 0; i < file->count; i++)
-		length += snprintf(text + length, sizeof(text) - length, "%s\n", file->lines[i]);
-	failed = atomic_file_write(file->path, text, length, ATOMIC_FILE_CONCURRENT | ATOMIC_FILE_KEEP_OWNER);
+		length += snprintf(text + length, SECRET_FILE_MAX_BYTES + 1 - length, "%s\n", file->lines[i]);
+	return length;
+}
+
+bool
+ctl_secret_write(const SecretFile *file)
+{
+	char		text[SECRET_FILE_MAX_BYTES + 1];
+	size_t		length = ctl_secret_format(file, text);
+	const char *failed = atomic_file_write(file->path, text, length, ATOMIC_FILE_CONCURRENT | ATOMIC_FILE_KEEP_OWNER);
+
 	if (failed)
 		pg_log_error("could not %s file \"%s\": %m", failed, file->path);
 	return !failed;
 }
 
-/* Does "secret add": appends a secret from "make_secret".  Reports an error and returns false if the file is full. */
-static bool
-add_secret(SecretFile *file, const char *given_path, CtlNewSecret make_secret)
+bool
+ctl_secret_is_used(const SecretFile *file)
 {
-	if (file->count == AUTH_SECRETS_MAX)
+	return file->count > 1 && strcmp(file->lines[0], file->lines[file->count - 1]) == 0;
+}
+
+/* Reports an error and returns false unless the file has room for that many more lines. */
+static bool
+has_room(const SecretFile *file, int lines)
+{
+	if (file->count + lines <= AUTH_SECRETS_MAX)
+		return true;
+	pg_log_error("secret file \"%s\" contains too many secrets", file->path);
+	give_hint(HINT_DROP_SECRET_FIRST);
+	return false;
+}
+
+/* Reports an error and returns false if a server would not read each line as a secret. */
+static bool
+has_separate_lines(const SecretFile *file)
+{
+	if (!secret_is_wrapped(file->lines, file->count))
+		return true;
+	pg_log_error("servers would read the lines of secret file \"%s\" as a single secret", file->path);
+	give_hint(HINT_GIVE_SECRET);
+	return false;
+}
+
+bool
+ctl_secret_add(SecretFile *file, char *secret)
+{
+	if (file->count > 0 && strcmp(file->lines[file->count - 1], secret) == 0)
+		return true;
+	for (int i = 0; i < file->count; i++)
 	{
-		pg_log_error("secret file \"%s\" already contains the maximum of %d secrets",
-					 file->path, AUTH_SECRETS_MAX);
+		if (strcmp(file->lines[i], secret) != 0)
+			continue;
+		pg_log_error("the given secret is an old one of secret file \"%s\"", file->path);
+		give_hint(HINT_GIVE_SECRET);
+		return false;
+	}
+	if (ctl_secret_is_used(file))
+	{
+		pg_log_error("the last rotation of secret file \"%s\" is unfinished", file->path);
 		give_hint(HINT_DROP_SECRET_FIRST);
 		return false;
 	}
-	file->lines[file->count] = make_secret(given_path, file->lines, file->count);
-	file->count++;
-	return true;
+
+	/* "use" needs a line too. */
+	if (!has_room(file, 2))
+		return false;
+	file->lines[file->count++] = secret;
+	return has_separate_lines(file);
 }
 
-/*
- * Does "secret use": moves the last secret to the top of the file, which makes it the one that signs messages.
- * Reports an error and returns false if that cannot be done.
- */
-static bool
-use_newest(SecretFile *file)
+bool
+ctl_secret_use(SecretFile *file)
 {
-	char	   *newest;
-
-	if (file->count < 2)
-	{
-		pg_log_error("secret file \"%s\" has no second secret to use", file->path);
-		give_hint(HINT_ADD_SECRET_FIRST);
+	if (file->count < 2 || ctl_secret_is_used(file))
+		return true;
+	if (!has_room(file, 1))
 		return false;
-	}
-	newest = file->lines[file->count - 1];
-	memmove(file->lines + 1, file->lines, (file->count - 1) * sizeof(char *));
-	file->lines[0] = newest;
-	if (secret_is_wrapped(file->lines, file->count))
-	{
-		pg_log_error("cannot reorder secret file \"%s\" because servers would read it as a single secret",
-					 file->path);
-		give_hint(HINT_ADD_SECRET_FIRST);
-		return false;
-	}
-	return true;
+	memmove(file->lines + 1, file->lines, file->count * sizeof(char *));
+	file->lines[0] = file->lines[file->count++];
+	return has_separate_lines(file);
 }
 
-CtlExit
-ctl_secret_change(const char *step, const char *path, CtlNewSecret make_secret, bool dry_run)
+void
+ctl_secret_drop(SecretFile *file)
 {
-	SecretFile	content = {0};
-	SecretFile *file = &content;
-	bool		is_done;
-	bool		changes;
-
-	if (strcmp(step, "add") != 0 && strcmp(step, "use") != 0 && strcmp(step, "drop") != 0)
-	{
-		pg_log_error("unrecognized step \"%s\"", step);
-		give_hint(HINT_STEPS_OF_SECRET);
-		return CTL_USAGE;
-	}
-	if (!read_secrets(file, path))
-		return CTL_NO;
-	if (file->is_new && step[0] != 'a')
-	{
-		pg_log_error("secret file \"%s\" does not exist", path);
-		return CTL_NO;
-	}
-	changes = step[0] != 'd' || file->count > 1;
-	if (step[0] == 'a')
-		is_done = add_secret(file, path, make_secret);
-	else if (step[0] == 'u')
-		is_done = use_newest(file);
-	else
-	{
-		file->count = Min(file->count, 1);
-		is_done = true;
-	}
-	if (!is_done || (!dry_run && !write_secrets(file)))
-		return CTL_NO;
-	if (changes)
-		ctl_result_mark_changed();
-	return CTL_YES;
+	file->count = Min(file->count, 1);
 }

@@ -83,15 +83,16 @@
 "DO $$DECLARE what text; BEGIN FOR what IN SELECT privilege FROM " JOIN_PRIVILEGES \
 " LOOP EXECUTE 'GRANT ' || what || ' TO " NODE_ROLE "'; END LOOP; END$$"
 
-/*
- * Returns a row if ctl_access_role_statements() would give the role nothing new.  It has the parts of the role's SCRAM
- * verifier, if there is one.
- */
-#define ROLE_QUERY \
+/* Returns the parts of the role's SCRAM verifier, if there is one. */
+#define VERIFIER_QUERY \
 "SELECT m[1] AS iterations, encode(decode(m[2], 'base64'), 'hex') AS salt," \
 " encode(decode(m[3], 'base64'), 'hex') AS server_key" \
 " FROM pg_authid AS a, regexp_match(rolpassword, '^SCRAM-SHA-256[$]([0-9]+):(.+)[$].+:(.+)$') AS m" \
-" WHERE a.oid = " ROLE_OID " AND rolcanlogin AND rolreplication AND " LIFTED_LIMITS " = ''" \
+" WHERE a.oid = " ROLE_OID
+
+/* Does the same only if ctl_access_role_statements() would give the role nothing new. */
+#define ROLE_QUERY \
+VERIFIER_QUERY " AND rolcanlogin AND rolreplication AND " LIFTED_LIMITS " = ''" \
 " AND has_database_privilege(a.oid, 'postgres', 'CONNECT') AND pg_has_role(a.oid, 'pg_monitor', 'MEMBER')" \
 " AND (SELECT bool_and(has_function_privilege(a.oid, f, 'EXECUTE')) FROM unnest(ARRAY[" \
 "  'pg_ls_dir(text, boolean, boolean)', 'pg_stat_file(text, boolean)', 'pg_read_binary_file(text)'," \
@@ -148,14 +149,42 @@ make_server_key(const char *password, const char *hex_salt, int iterations)
 	return ctl_hex_sign(salted, sizeof(salted), "Server Key");
 }
 
+/* Returns whether a result of VERIFIER_QUERY is the verifier of that password. */
+static bool
+is_verifier_of(const PGresult *row, const char *password)
+{
+	return ctl_sql_equals(row, "server_key", make_server_key(password, ctl_sql_text(row, "salt"),
+															 ctl_sql_integer(row, "iterations")));
+}
+
 bool
 ctl_access_is_role_complete(PGconn *connection, const char *password)
 {
 	const PGresult *row = ctl_sql_try(connection, ROLE_QUERY, NULL);
 
-	return PQntuples(row) > 0 &&
-		(!password || ctl_sql_equals(row, "server_key", make_server_key(password, ctl_sql_text(row, "salt"),
-																		ctl_sql_integer(row, "iterations"))));
+	return PQntuples(row) > 0 && (!password || is_verifier_of(row, password));
+}
+
+bool
+ctl_access_has_password(PGconn *connection, const char *password)
+{
+	return is_verifier_of(ctl_sql(connection, VERIFIER_QUERY, NULL), password);
+}
+
+bool
+ctl_access_set_password(PGconn *connection, const char *password)
+{
+	const char *const statements[] = {
+		NO_LOGGING, "SET lock_timeout = '10s'",
+		psprintf("ALTER ROLE " NODE_ROLE " %s", make_login_options(connection, password)), NULL
+	};
+
+	for (const char *const *statement = statements; *statement; statement++)
+	{
+		if (!ctl_sql_try(connection, *statement, NULL))
+			return false;
+	}
+	return true;
 }
 
 bool

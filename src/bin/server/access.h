@@ -21,6 +21,12 @@ extern const char **ctl_access_role_statements(PGconn *connection, const char *p
 /* Returns whether the role has all that those statements would give it.  The connection must be a superuser's. */
 extern bool ctl_access_is_role_complete(PGconn *connection, const char *password);
 
+/* Returns whether the role has that password, as a SCRAM verifier.  The connection must be a superuser's. */
+extern bool ctl_access_has_password(PGconn *connection, const char *password);
+
+/* Gives the role that password, by an ordinary commit.  Returns false on an error of ctl_sql_try(). */
+extern bool ctl_access_set_password(PGconn *connection, const char *password);
+
 /*
  * Lets the nodes' role log in with that password, by the statement that a leader commits without a quorum
  * (failover/commit/node_role.c).  Returns false on an error, which is then that of ctl_sql_try().

@@ -10,9 +10,7 @@
 
 #include "bin/server/join_file.h"
 #include "bin/server/local.h"
-
-/* The text that precedes the password in a node's password file. */
-#define PASSWORD_LINE_START	"*:*:*:" NODE_ROLE ":"
+#include "common/node_password.h"
 
 /*
  * Returns the node's join file, updated with the cluster name, secret and password that the node uses now.  The

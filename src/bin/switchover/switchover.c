@@ -213,7 +213,7 @@ switch_over(Switchover *run)
 		change_zone(run);
 	else
 		change_primary(run);
-	(void) ctl_ticket_end(run->ticket);
+	ctl_ticket_end(run->ticket);
 }
 
 /*

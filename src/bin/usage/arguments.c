@@ -568,7 +568,8 @@ take_operand(char ***words, CtlArguments *arguments)
 		case CTL_OPERAND_WORDS:
 			for (ctl->words = *words; **words; (*words)++)
 				ctl->word_count++;
-			return arguments->command->scope == CTL_SCOPE_FILE && ctl->word_count != 2 ? "a step and a file" : NULL;
+			return arguments->command->scope == CTL_SCOPE_FILE && (ctl->word_count < 1 || ctl->word_count > 2) ?
+				"a step, and at most one file" : NULL;
 	}
 	(*words)++;
 	return NULL;

@@ -40,7 +40,7 @@ static const char *const of_scope[] = {
 	[CTL_SCOPE_SERVERS] = OF_CONNECTIONS,
 	[CTL_SCOPE_HOST] = OF_CHANGES " json verbose pgdata cluster unit username",
 	[CTL_SCOPE_CONTAINER] = "verbose pgdata",
-	[CTL_SCOPE_FILE] = "dry-run json",
+	[CTL_SCOPE_FILE] = OF_CHANGES " json pgdata cluster username",
 };
 
 const CtlCommand ctl_syntax_commands[] = {
@@ -101,10 +101,11 @@ const CtlCommand ctl_syntax_commands[] = {
 		"end the pause"
 	},
 	{
-		"secret", ctl_commands_secret, CTL_SCOPE_FILE, CTL_OPERAND_WORDS, "add FILE\nuse FILE\ndrop FILE", "",
-		"change a file of secrets",
-		"The steps add a new secret, use the newest, and drop all but the first.  "
-		"Take each step on all nodes before the next."
+		"secret", ctl_commands_secret, CTL_SCOPE_FILE, CTL_OPERAND_WORDS, "add [FILE]\nuse [FILE]\ndrop [FILE]",
+		"secret-file",
+		"change the secret and the password of the nodes",
+		"The steps add the secret of --secret-file or else a random one, use it, and drop the old one.  "
+		"Take each step on all nodes before the next.  FILE is a file of secrets, by default that of this host's node."
 	},
 	{
 		"init", ctl_commands_init, CTL_SCOPE_HOST, CTL_OPERAND_NONE, "", OF_SETUP " discard-unlogged force yes",

@@ -21,6 +21,7 @@
 #include "access/xlog.h"
 #include "access/xlogrecovery.h"
 #include "common/remedy.h"
+#include "failover/peer/new_password.h"
 #include "failover/peer/peer_login.h"
 #include "failover/peer/peer_probe.h"
 #include "failover/server/shutdown.h"
@@ -499,9 +500,10 @@ look_around(uint64 now_ns)
 		/*
 		 * Do not try the login at the leader until this node streams from it.
 		 * The walreceiver needs the free walsender there, and its own errors
-		 * are more informative.
+		 * are more informative.  But only a probe can find the new password.
 		 */
-		if (id == published.raft.leader_id && life.state != SERVER_STREAMING)
+		if (id == published.raft.leader_id && life.state != SERVER_STREAMING &&
+			!(is_refused && new_password_is_pending()))
 		{
 			peers[id].failures = 0;
 			peers[id].is_awaited = false;

@@ -15,6 +15,7 @@
 #include "common/ip.h"
 #include "failover/files/file_obstacles.h"
 #include "failover/peer/member_name.h"
+#include "failover/peer/new_password.h"
 #include "failover/peer/peer_probe.h"
 #include "failover/server/conninfo.h"
 #include "guc_values.h"
@@ -149,6 +150,9 @@ peer_probe_run(const PeerProbe *probe, const PublishedState *published, PeerProb
 	for (int i = 1;; i++)
 	{
 		attempt(conninfo, probe->wants_limits, deadline_ns, result);
+		if (result->failure == LOGIN_FAILURE_PASSWORD && probe->node_id == published->raft.leader_id &&
+			new_password_adopt(conninfo))
+			attempt(conninfo, probe->wants_limits, deadline_ns, result);
 		if (!result->is_full || i == ATTEMPTS_IF_FULL)
 			return;
 		(void) poll(NULL, 0, FULL_PAUSE_MS);

@@ -16,6 +16,7 @@
 #include "common/controldata_utils.h"
 #include "failover/fetch/archive_restore.h"
 #include "failover/files/tablespace_place.h"
+#include "failover/peer/new_password.h"
 #include "failover/rejoin/rejoin_source.h"
 #include "failover/server/conninfo.h"
 #include "failover/wal/position.h"
@@ -144,7 +145,13 @@ connect_to(const char *conninfo)
 static Client
 open_session(const RejoinSource *source, bool is_replication)
 {
-	return connect_to(make_conninfo(source, is_replication));
+	const char *conninfo = make_conninfo(source, is_replication);
+	Client		session = connect_to(conninfo);
+
+	if (session.failure != LOGIN_FAILURE_PASSWORD || !new_password_adopt(conninfo))
+		return session;
+	(void) client_close(&session);
+	return connect_to(conninfo);
 }
 
 /*

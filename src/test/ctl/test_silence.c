@@ -298,7 +298,7 @@ test_a_ticket_gives_up_only_servers_that_may_be_hung(void **state)
 			kept_count += ticket->is_asked[j];
 		assert_int_equal(kept_count, rows[i].kept_count);
 		assert_int_equal(now_us, rows[i].end_ms * MS);
-		(void) ctl_ticket_end(ticket);
+		ctl_ticket_end(ticket);
 	}
 }
 

@@ -64,9 +64,8 @@ accepts(Tag tag)
 	return wire.verify(NULL, message, sizeof(message), tag.bytes);
 }
 
-/* A CtlNewSecret. */
 static char *
-make_secret(const char *file, char *const *secrets, int count)
+make_secret(void)
 {
 	static char secret[65];
 
@@ -78,6 +77,20 @@ make_secret(const char *file, char *const *secrets, int count)
 
 /* False: refused. */
 static bool
+change(const char *step)
+{
+	SecretFile	file = {0};
+
+	if (!ctl_secret_read(&file, path) || (step[0] == 'a' && !ctl_secret_add(&file, make_secret())) ||
+		(step[0] == 'u' && !ctl_secret_use(&file)))
+		return false;
+	if (step[0] == 'd')
+		ctl_secret_drop(&file);
+	return ctl_secret_write(&file);
+}
+
+/* False: refused. */
+static bool
 take_step(const char *step)
 {
 	Tag			before = sign();
@@ -85,7 +98,7 @@ take_step(const char *step)
 	bool		is_taken;
 
 	FUZZ_CHECK(link(path, former_path) == 0);
-	is_taken = ctl_secret_change(step, path, make_secret, false) == CTL_YES;
+	is_taken = change(step);
 	auth_reload(path, LOG);
 	FUZZ_CHECK(accepts(before));
 	after = sign();
@@ -105,7 +118,7 @@ rotate(void)
 
 	if (take_step("add"))
 	{
-		FUZZ_CHECK(take_step("use") && take_step("drop"));
+		FUZZ_CHECK(take_step("use") && take_step("use") && take_step("drop"));
 		FUZZ_CHECK(!accepts(first));
 	}
 }
@@ -140,7 +153,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	{
 		write_file(input);
 		if (!start_server())
-			(void) ctl_secret_change(steps[i], path, make_secret, false);
+			(void) change(steps[i]);
 		else if (i == 0)
 			rotate();
 		else

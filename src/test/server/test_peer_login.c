@@ -55,6 +55,12 @@ diagnosis_reachable(const RaftView *view, const RaftPeerView *peer, uint64 at_ns
 	return !is_down[peer - published.peers];
 }
 
+bool
+new_password_is_pending(void)
+{
+	return false;
+}
+
 void
 peer_probe_prepare(PeerProbe *probe, const PublishedState *state, int32 node_id)
 {

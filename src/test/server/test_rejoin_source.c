@@ -97,6 +97,12 @@ client_connect(Client *client, const char *conninfo)
 }
 
 bool
+new_password_adopt(const char *conninfo)
+{
+	return false;
+}
+
+bool
 client_ask(Client *client, const char *query)
 {
 	static char hexadecimal[2 * sizeof(its_control) + 1];

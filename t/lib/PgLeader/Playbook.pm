@@ -82,7 +82,7 @@ sub start
 		my @own = map { ref $_ ? $_->($id) : $_ } @arguments;
 
 		unshift @own, '--pgdata=' . $database->node($id)->data_dir
-		  unless grep { $_ eq '-d' || $_ eq 'secret' } @own;
+		  unless grep { $_ eq '-d' } @own;
 
 		# Each waits for a line, so that all begin together even on a busy machine.
 		pipe my $gate, $run->{opener} or die "could not create a pipe: $!";

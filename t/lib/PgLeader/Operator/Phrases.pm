@@ -927,6 +927,8 @@ my @actions = (
 		qr/a setting that is named above can be corrected with --set|give up the present one/,
 		qr/if a stop by systemctl would wait for its turn, add "--job-mode=ignore-requirements"/,
 		qr/change the cluster's secret with "pg_leaderctl secret"/,
+		qr/run "pg_leaderctl secret \w+" on .*|if the nodes have added different secrets, .*|use "secret drop" first/,
+		qr/take this step when the server has started|take all three steps on each .*|until then, it is shut out/,
 		qr/correct what the command reports on that host|option -h names another node/,
 		qr/make sure that .*? leads to the right host|keep the clients away .*? and discard its data/,
 		qr/restore the line that includes pg_leader\.conf, and restart that server|the server is not running.*/,

@@ -41,24 +41,8 @@ sub _rotate_secret
 	my ($site) = @_;
 	my $file   = $site->path(0, '$PGDATA.pg_leader/secret');
 	my $old    = slurp_file($file);
-	my $read   = qr/has read its secret file again/;
 
-	foreach my $step (qw(add use drop))
-	{
-		my @from = map { length $site->log_of($_) } 0 .. 2;
-
-		$site->follow(
-			'security.md', 'Rotating the secret',
-			blocks  => [ 0, 1 ],
-			replace => { 'secret add' => "secret $step" });
-		foreach my $id (0 .. 2)
-		{
-			$site->wait_for(
-				sub { substr($site->log_of($id), $from[$id]) =~ $read },
-				"db$id to read the secret");
-		}
-	}
-	$site->follow('security.md', 'Rotating the secret', blocks => [2]);
+	$site->follow('security.md', 'Rotating the secret');
 	unlike(slurp_file($file), qr/\Q$old\E/, 'the old secret is gone');
 	$site->check_rows('a new secret');
 	return;
@@ -99,8 +83,7 @@ sub _configure
 	$site->follow('operation.md', 'A setting for one node', host => 1);
 	$site->wait_for_value(1, 'SHOW work_mem', '8MB');
 	$site->primary;
-	$site->follow('security.md', $_)
-	  foreach 'What setup opens', 'Change the replication password';
+	$site->follow('security.md', 'What setup opens');
 
 	# One round of restarts serves both sections.
 	$site->follow(
@@ -109,7 +92,7 @@ sub _configure
 		replace => { 'shared_buffers=256MB' => 'max_connections=50' });
 	$site->follow('variants.md', 'Archiving');
 	$site->follow(@restart,      blocks => [1]);
-	$site->check_rows('new settings, a new password, and TLS');
+	$site->check_rows('new settings, and TLS');
 	is($site->value($_, 'SHOW max_connections'),
 		'50', "... db$_ has the lower value")
 	  foreach 0 .. 2;

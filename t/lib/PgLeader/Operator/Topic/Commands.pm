@@ -112,6 +112,10 @@ sub spell_out
 	if ($command eq 'secret')
 	{
 		$file = $site->HOME . "/$secret";
+		push @$arguments,
+		  '--secret-file='
+		  . $site->private_file('rotated', sprintf("%064d\n", 7))
+		  if $form eq 'add';
 	}
 	elsif ($command eq 'config' && $files{$form})
 	{
@@ -126,7 +130,6 @@ sub command_line
 	my ($site, $id, $words) = @_;
 	my (undef, $command) = @$words;
 
-	@$words = grep { !/^--timeout=/ } @$words if $command eq 'secret';
 	unshift @$words, 'env',
 	  q{VISUAL=sed -i -e /^work_mem/d -e '1iwork_mem = 6MB'}
 	  if "@$words" =~ / config edit /;
