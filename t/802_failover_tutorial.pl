@@ -38,6 +38,8 @@ pg_leaderctl()
 }
 scp() { cp "$1" "${HOME%?}${2:2:1}/${2#*:}" "$3"; }
 sudo() { [ "$1" != -iu ] || shift 2; PGDATABASE=postgres "$@"; }
+createuser() { printf 'typed\ntyped\n' | setsid -w createuser "$@"; }
+psql() { PGPASSWORD=typed command psql "$@"; }
 systemctl() { kill -KILL "$(head -n 1 "$PGDATA/postmaster.pid")"; }
 END
 

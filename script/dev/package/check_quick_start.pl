@@ -38,6 +38,10 @@ sub type
 		$input    = (type($other, "cat $file"))[1] . "\n";
 		$commands = "umask 077; cat >$file";
 	}
+
+	# Without a terminal, a prompt reads the standard input.
+	$input = "typed\ntyped\n" if $commands =~ /--pwprompt/;
+	$commands =~ s/^psql /PGPASSWORD=typed psql /;
 	$host->run('cat >/run/typed', $commands);
 	return $host->attempt($as_reader, $input);
 }

@@ -318,6 +318,10 @@ sub _translate
 	for ($commands)
 	{
 		s/\bsudo (?:-i?u \w+ )?//g;
+
+		# The reader types a password.  Without a terminal, a prompt reads the standard input.
+		s/^(?=createuser --pwprompt)/printf '%s\\n' typed typed | setsid -w /gm;
+		s/^(read -rsp .*)/$1 <<<typed/gm;
 		s/(?<=systemctl stop) --job-mode=ignore-requirements//g;
 		s/\bsystemctl (\w+) postgresql\@(?:15|\$PG_MAJOR)-main/server $1/g;
 
