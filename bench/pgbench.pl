@@ -2,20 +2,21 @@
 #
 # Two clusters of three servers, in both of which a commit waits for one standby of
 # two.  One is made by "pg_leaderctl init" and "join", and has pg_leader.max_replay_lag set; the
-# other is plain PostgreSQL.  A machine's speed changes more within seconds than pg_leader
+# other is plain PostgreSQL, with TLS too.  A machine's speed changes more within seconds than pg_leader
 # costs.  So they take short turns, and each turn is compared with the one next to it.
 #
 # With WHAT=inserts, one client inserts single rows instead, which shows the cost of a commit
 # itself.  Disks hide that cost, so give it a TMPDIR in memory.  WHAT=reads is "pgbench -S", and
-# with WHAT=numbers the clients only call nextval().
+# with WHAT=numbers the clients only call nextval() of one sequence.  WHAT=loop has one such client.
 #
 # With a BASE, the other cluster is not plain PostgreSQL, but the same as the first with
-# pg_leader as of that commit.  Without WHAT, reads and numbers are then measured too.
+# pg_leader as of that commit.  Without WHAT, reads, numbers and the loop are then measured too.
 
 use strict;
 use warnings;
 
 use PgLeaderBench;
+use PgLeader::Certificates;
 use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 
@@ -54,13 +55,17 @@ my %workloads = (
 	numbers => [
 		'Transactions a second of SELECT nextval()',
 		'-c', CLIENTS, script_of(q{SELECT nextval('numbers')})
+	],
+	loop => [
+		'Transactions a second of SELECT nextval(), by one client',
+		'-c', 1, script_of(q{SELECT nextval('numbers')})
 	]);
 
 # WHAT may be meant for another benchmark of the same run.
 my @names =
 	$workloads{ $ENV{WHAT} // '' }
   ? $ENV{WHAT}
-  : ('pgbench', $ENV{BASE_BINDIR} ? qw(reads numbers) : ());
+  : ('pgbench', $ENV{BASE_BINDIR} ? qw(reads numbers loop) : ());
 
 my %params = (
 	steady   => 0,
@@ -76,6 +81,7 @@ my $peer = $base // PgLeader::Cluster->new(
 	fixed_list => 1,
 	steady     => 0,
 	conf       => SIZES
+	  . (PgLeader::Certificates::make('IP:127.0.0.1'))[0]
 	  . "shared_preload_libraries = ''\n"
 	  . "wal_keep_size = '1GB'\n"
 	  . "synchronous_standby_names = 'ANY 1 (node1, node2)'\n");
