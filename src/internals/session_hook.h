@@ -13,6 +13,7 @@
 #define PG_LEADER_SESSION_HOOK_H
 
 #include "executor/execdesc.h"
+#include "nodes/parsenodes.h"
 
 /* A utility command on its way to the server's own code. */
 typedef struct UtilityCall UtilityCall;
