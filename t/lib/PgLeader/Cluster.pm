@@ -40,6 +40,7 @@ package PgLeader::Cluster;
 use strict;
 use warnings;
 
+use Cwd ();
 use PgLeader::Build;
 use PgLeader::Cluster::Membership;
 use PgLeader::Cluster::Observe;
@@ -591,7 +592,12 @@ sub _has_postmaster
 	my $pid = $self->node($id)->{_pid} // return 0;
 
 	open my $file, '<', "/proc/$pid/cmdline" or return 0;
-	return index(readline($file) // '', $self->node($id)->data_dir) >= 0;
+	my $command   = readline($file) // '';
+	my $directory = $self->node($id)->data_dir;
+
+	# pg_leaderctl starts a server by the path without links.
+	return scalar grep { index($command, $_) >= 0 } $directory,
+	  Cwd::abs_path($directory) // ();
 }
 
 =item $cluster->stop($mode, @ids), $cluster->stop_all($mode)
