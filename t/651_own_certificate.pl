@@ -121,6 +121,8 @@ subject_is(
 	$second,
 	'pg_leader node',
 	'files that were not in use, and cannot be used, do not end a start');
+reload($second, 'ALTER SYSTEM RESET ssl_ca_file');
+subject_is($second, 'server', '... and take over once they are corrected');
 
 # --- A node that began without the binding
 

@@ -14,6 +14,13 @@
  */
 extern bool server_tls_try(void);
 
+/*
+ * Has the postmaster's start use this file as its certificate and key, and none of the other files that the settings
+ * name.  The settings keep their values, and a reload tries them again.  Returns whether that works; otherwise the
+ * reason has been logged.  For _PG_init(), after server_tls_before_loading().
+ */
+extern bool server_tls_start_with(const char *path);
+
 /* Has the postmaster call "prepare" each time before it reads the files that the settings name.  Call it once. */
 extern void server_tls_before_loading(void (*prepare) (void));
 

@@ -76,21 +76,6 @@ renew_file(void)
 	explicit_bzero(text, strlen(text));
 }
 
-/* Until the next start, disregards the settings that name files for TLS. */
-static void
-override_files(void)
-{
-	static const char *const optional[] = {"ssl_ca_file", "ssl_crl_file", "ssl_crl_dir", "ssl_dh_params_file"};
-
-	ereport(LOG,
-			(errmsg("node %d uses a certificate of its own in place of the configured files", guc_node_id),
-			 errhint("To use those, correct them, and restart the server.")));
-	SetConfigOption("ssl_cert_file", own_path, PGC_POSTMASTER, PGC_S_OVERRIDE);
-	SetConfigOption("ssl_key_file", own_path, PGC_POSTMASTER, PGC_S_OVERRIDE);
-	for (int i = 0; i < lengthof(optional); i++)
-		SetConfigOption(optional[i], "", PGC_POSTMASTER, PGC_S_OVERRIDE);
-}
-
 /*
  * Sets up TLS for a server whose "ssl" is off, and returns whether it works.  The other settings have had no effect
  * so far, and so may name files that cannot be used.  That would end the start once "ssl" is on.
@@ -104,10 +89,12 @@ provide_files(void)
 	server_tls_before_loading(own_certificate_choose);
 	if (server_tls_try())
 		return true;
-	if (access(own_path, R_OK) != 0)
+	if (!server_tls_start_with(own_path))
 		return false;
-	override_files();
-	return server_tls_try();
+	ereport(LOG,
+			(errmsg("node %d uses a certificate of its own in place of the configured files", guc_node_id),
+			 errhint("To use those, correct them, and reload the configuration.")));
+	return true;
 }
 
 bool
