@@ -309,7 +309,7 @@ sub check_refusals
 		$_,
 		qr/would lack "early".*"pg_leaderctl config set pg_leader.failover_slots=on"/s,
 		'leave a slot behind'
-	) foreach ['restart'], ['switchover'], [qw(transfer 1)];
+	) foreach ['restart'], ['switchover'], ['step-down'], [qw(transfer 1)];
 	foreach my $value (qw(off on))
 	{
 		system_or_bail(

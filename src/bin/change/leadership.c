@@ -273,6 +273,9 @@ ctl_commands_step_down(Ctl *ctl)
 		ctl_query_end(&ctl->nodes[--ctl->count], 1);
 	if ((leader = ctl_request_find_leader(ctl, &summary, &outcome)) == NULL)
 		return ctl_request_report(ctl, NULL, &outcome);
+	if (ctl_view_has_failover(leader) &&
+		(outcome.status = ctl_left_behind_report(ctl_left_behind_slots(ctl, leader))) != CTL_YES)
+		return ctl_request_report(ctl, NULL, &outcome);
 	if (ctl->dry_run)
 	{
 		ctl_result_mark_changed();
