@@ -163,10 +163,25 @@ is_brief_lapse_over(void)
 	return lifecycle_write_status() != WRITES_REFUSED || !dismissal_lapse_is_brief();
 }
 
+/* The server holds interrupts off while it reports an error, so a wait at that point has to look for them itself. */
+static bool
+has_held_interrupt(void)
+{
+	return InterruptHoldoffCount > 0 && (ProcDiePending || QueryCancelPending);
+}
+
+static bool
+is_wait_for_lapse_over(void)
+{
+	return is_brief_lapse_over() || has_held_interrupt();
+}
+
 void
 commits_await_brief_lapse(void)
 {
-	session_wait_until(is_brief_lapse_over);
+	session_wait_until(is_wait_for_lapse_over);
+	if (!is_brief_lapse_over() && has_held_interrupt())
+		dismissal_end_session();
 }
 
 /* ----------
