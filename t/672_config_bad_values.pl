@@ -126,7 +126,7 @@ append_to_file("$folder/tls",
 foreach my $id ($cluster->ids)
 {
 	my $conninfo = $cluster->value($id, 'SHOW primary_conninfo');
-	$cluster->query($id,
+	$cluster->ask($id,
 		"ALTER SYSTEM SET primary_conninfo = \$\$$conninfo sslrootcert=missing\$\$"
 	);
 }
@@ -135,7 +135,7 @@ typed_ok(
 	1,
 	qr/ssl would be off.*nothing was changed/s,
 	'refused: rules that need TLS');
-$cluster->query($_, 'ALTER SYSTEM RESET primary_conninfo')
+$cluster->ask($_, 'ALTER SYSTEM RESET primary_conninfo')
   foreach $cluster->ids;
 
 # Hosts that differ: node 2 lacks a library.

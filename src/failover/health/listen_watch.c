@@ -35,7 +35,7 @@ typedef enum Opening
 	OPENING_NONE,				/* it is loopback, or no address of this host */
 	OPENING_IN_USE,
 	OPENING_MISSED				/* nothing listens there, but something could */
-}			Opening;
+} Opening;
 
 /* The input of the child, which cannot read shared memory. */
 static PeerName own_name;
