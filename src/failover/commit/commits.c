@@ -167,7 +167,7 @@ is_brief_lapse_over(void)
 static bool
 has_held_interrupt(void)
 {
-	return InterruptHoldoffCount > 0 && (ProcDiePending || QueryCancelPending);
+	return !INTERRUPTS_CAN_BE_PROCESSED() && (ProcDiePending || QueryCancelPending);
 }
 
 static bool
