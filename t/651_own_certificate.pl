@@ -82,6 +82,19 @@ refuses_ok(
 unlink $rules;
 append_to_file($rules, $usual);
 
+my $key = $first->basedir . '/edwards.pem';
+system_or_bail(qw(openssl req -x509 -newkey ed25519 -nodes -subj /CN=edwards),
+	'-keyout', $key, '-out', "$key.crt");
+chmod 0600, $key;
+refuses_ok(
+	$first,
+	[
+		'init',                         '--set=ssl=on',
+		"--set=ssl_cert_file=$key.crt", "--set=ssl_key_file=$key"
+	],
+	qr/cannot serve for channel binding/,
+	'a certificate that is signed without a hash function');
+
 # --- A new cluster
 
 set_up_ok($first, 'init');

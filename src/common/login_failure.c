@@ -238,7 +238,8 @@ judge_libpq(const char *line, bool has_hint)
 	if (has_hint && (strstr(line, strerror(ETIMEDOUT)) || strstr(line, strerror(EHOSTUNREACH))))
 		return LOGIN_FAILURE_UNREACHED;
 	if (strstr(cause, "certificate") || strstr(cause, "SSL error") || strstr(cause, "SSL was required") ||
-		strstr(cause, "SSL support") || strstr(cause, "channel binding"))
+		strstr(cause, "SSL support") || strstr(cause, "channel binding") ||
+		strstr(cause, "could not find digest"))
 		return LOGIN_FAILURE_TLS;
 	return LOGIN_FAILURE_NETWORK;
 }

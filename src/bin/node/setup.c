@@ -380,6 +380,20 @@ check_given_places(const CtlSetup *setup)
 	ctl_setup_check_tls_files(setup);
 }
 
+/* Fails if the server's certificate would keep all other nodes from logging in. */
+static void
+check_signature(const CtlLocal *local)
+{
+	const char *path = ctl_tls_path("ssl_cert_file", ctl_editor_get(ctl_local_editor(local), "ssl_cert_file", NULL),
+									local->data_directory);
+	const char *text = path && ctl_file_is_readable(path) ? ctl_file_read(path, NULL) : NULL;
+
+	if (text && ctl_tls_lacks_digest(text))
+		ctl_fail(psprintf("certificate \"%s\" cannot serve for channel binding", path),
+				 "Its authority has to sign with RSA or ECDSA, and not with Ed25519 or Ed448.",
+				 ctl_hint(HINT_GIVE_CERTIFICATE));
+}
+
 void
 ctl_setup_verify(CtlSetup *setup, const char *control)
 {
@@ -399,6 +413,8 @@ ctl_setup_verify(CtlSetup *setup, const char *control)
 	if (setup->is_witness && needs_certificate && !has_certificate)
 		pg_log_warning("the nodes demand TLS, so pg_leaderctl on their hosts cannot log in at this witness until it "
 					   "has a certificate");
+	if (checks_tls && ctl_tls_is_bound(tls))
+		check_signature(local);
 	check_given_places(setup);
 	setup->safe_directory = ctl_secret_move_plan(local, setup->options, setup->is_update, setup->ctl->dry_run);
 	setup->admission = ctl_access_plan(local, setup->file, setup->options);

@@ -7,6 +7,11 @@
  */
 #include "postgres_fe.h"
 
+#ifdef USE_OPENSSL
+#include <openssl/pem.h>
+#include <openssl/x509.h>
+#endif
+
 #include "bin/client/sql.h"
 #include "bin/lib/conninfo.h"
 #include "bin/lib/path.h"
@@ -114,6 +119,23 @@ ctl_tls_settle_binding(const char *tls, bool is_wanted)
 	if (!connstr_declines_binding(tls))
 		return is_wanted ? ctl_tls_override(tls, "channel_binding=require") : tls;
 	return connstr_has(tls, "channel_binding", "require") ? ctl_conninfo_select(tls, binding, false) : tls;
+}
+
+bool
+ctl_tls_lacks_digest(const char *text)
+{
+	bool		lacks_digest = false;
+#ifdef USE_OPENSSL
+	BIO		   *buffer = BIO_new_mem_buf(text, -1);
+	X509	   *certificate = buffer ? PEM_read_bio_X509(buffer, NULL, NULL, "") : NULL;
+	int			digest;
+
+	lacks_digest = certificate && X509_get_signature_info(certificate, &digest, NULL, NULL, NULL) &&
+		digest == NID_undef;
+	X509_free(certificate);
+	BIO_free(buffer);
+#endif
+	return lacks_digest;
 }
 
 char *

@@ -62,6 +62,12 @@ extern bool ctl_tls_verifies(const char *tls);
 extern const char *ctl_tls_settle_binding(const char *tls, bool is_wanted);
 
 /*
+ * Returns whether the first certificate in a PEM text is signed without a hash function, as with Ed25519.  Channel
+ * binding cannot use such a one.
+ */
+extern bool ctl_tls_lacks_digest(const char *text);
+
+/*
  * Returns the path of the file that one of ctl_tls_settings names with "value", or by default if "value" is
  * NULL.  Returns NULL if the setting names no file.
  */

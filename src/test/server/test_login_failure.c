@@ -66,6 +66,8 @@ test_causes(void **state)
 		{"connection to server on socket \"/tmp/.s.PGSQL.1\" failed: No such file or directory\n",
 		LOGIN_FAILURE_NOT_LISTENING},
 		{"connection to server at \"db\" failed: SSL error: certificate verify failed\n", LOGIN_FAILURE_TLS},
+		{"connection to server at \"db\" failed: channel binding required, but SSL not in use\n", LOGIN_FAILURE_TLS},
+		{"connection to server at \"db\" failed: could not find digest for NID UNDEF\n", LOGIN_FAILURE_TLS},
 		{"connection to server at \"certificates\" failed: timeout expired\n", LOGIN_FAILURE_NETWORK},
 		{"", LOGIN_FAILURE_NETWORK},
 
