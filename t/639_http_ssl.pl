@@ -458,8 +458,9 @@ $database->stop('fast', $other);
 unlink $database->node($other)->data_dir . '/server.key'
   or die "could not remove the key: $!";
 $database->start_without_waiting($other);
-$database->value_is($other, 'SHOW ssl', 'off',
-	'one without its key returns to earlier values');
+$database->value_is(
+	$other, "SELECT count(*) FROM pg_file_settings WHERE name = 'ssl'",
+	0,      'one without its key returns to earlier values');
 is_now($database->value($other, 'SHOW pg_leader.http_ssl'),
 	'on', '... but not to plain text for HTTP');
 
