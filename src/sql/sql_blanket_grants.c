@@ -50,14 +50,14 @@
 static bool
 is_blanket_grant(const Node *statement)
 {
-	const		GrantStmt *grant = (const GrantStmt *) statement;
+	const GrantStmt *grant = (const GrantStmt *) statement;
 
 	return IsA(statement, GrantStmt) && grant->is_grant && grant->targtype == ACL_TARGET_ALL_IN_SCHEMA;
 }
 
 /* Returns the OIDs of the statement's grantees, separated by commas. */
 static char *
-list_grantees(const GrantStmt * grant)
+list_grantees(const GrantStmt *grant)
 {
 	StringInfoData list;
 	ListCell   *cell;

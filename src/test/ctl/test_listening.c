@@ -37,7 +37,7 @@ typedef struct Row
 	bool		has_one_address;
 	bool		is_witness;
 	bool		is_container;
-}			Row;
+} Row;
 
 static const char *const names[][3] = {
 	{"localhost", "127.0.0.1"}, {"db0", "10.0.0.1"}, {"db1", "10.0.0.2"}, {"debian", "127.0.1.1"},
