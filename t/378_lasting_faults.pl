@@ -259,7 +259,6 @@ hold(
 		ctl_answers(
 			[ 'repair-login', '-D', $database->node($leader)->data_dir ],
 			0, qr//, 'repair-login');
-		set_method('trust', $database->ids);
 	});
 
 # The former primary is elected again, as the second standby is down.
@@ -299,9 +298,9 @@ hold(
 			'a leader does not show what a failover might lose');
 	},
 	remedy => sub {
-		set_method('trust', $database->running);
+		set_method('scram-sha-256', $database->running);
 		$database->start_all;
-		set_method('trust', $database->ids);
+		set_method('scram-sha-256', $database->ids);
 	});
 
 # The third node is never elected, as it lacks the others' timelines.
@@ -316,7 +315,7 @@ hold(
 		wait_until_stranded(2);
 	},
 	remedy => sub {
-		set_method('trust', $database->ids);
+		set_method('scram-sha-256', $database->ids);
 		$database->reload($primary, priority => 100);
 	});
 
