@@ -258,9 +258,16 @@ causes_ok(
 
 my $session = $database->open_session($primary);
 my $pid     = $session->query('SELECT pg_backend_pid()')->[0][0];
-$session->query(
-	'SELECT count(pg_advisory_lock(n)) FROM (SELECT generate_series(1, 10000000)) AS numbers (n)'
-);
+
+# A worker that checks the databases after the reload may hold some locks at first, and free them later.
+$database->wait_for(
+	sub {
+		$session->query(
+			'SELECT count(pg_advisory_lock(n)) FROM (SELECT generate_series(1, 10000000)) AS numbers (n)'
+		);
+		return $database->node($primary)->psql('postgres', 'SELECT') != 0;
+	},
+	'the lock table to be full');
 causes_ok(
 	[ $_, @all ],
 	'resource_exhausted',
