@@ -100,8 +100,12 @@ provide_files(void)
 bool
 own_certificate_forces_tls(void)
 {
-	return (guc_witness || (guc_failover && connstr_has(PrimaryConnInfo, "user", NODE_ROLE))) &&
-		!connstr_has(PrimaryConnInfo, "sslmode", "disable");
+	if (!(guc_failover || guc_witness) || connstr_has(PrimaryConnInfo, "sslmode", "disable"))
+		return false;
+
+	/* The others go on demanding TLS, even if this node's login is wrong. */
+	return guc_witness || connstr_has(PrimaryConnInfo, "user", NODE_ROLE) ||
+		access(psprintf("%s/" STATE_CERTIFICATE_NAME, guc_state_directory), F_OK) == 0;
 }
 
 void
