@@ -118,9 +118,11 @@ foreach my $protocol (qw(udp tcp))
 	$database->stop('fast', $former);
 	$from = $database->log_size($former);
 	$database->start($former);
+
+	# With the larger keys of OpenSSL 3.5, the handshake of TLS is among the lost packets.
 	$database->log_ok(
 		$former,
-		qr/selected new timeline.*resigns because its standbys receive no WAL/s,
+		qr/selected new timeline.*resigns because its standbys (?:receive no WAL|cannot log in)/s,
 		'if it is elected again, it detects the stall again',
 		$from);
 	$hosts->mend;
