@@ -268,10 +268,11 @@ system_or_bail(
 	-keyfile => "$keys/root.key",
 	-out     => "$keys/root.crl");
 my $conninfo = $database->value($one, 'SHOW primary_conninfo') =~ s/'/''/gr;
+my $short    = "$keys/short.crt";
 append_to_file(file_of($one, 'postgresql.auto.conf'), <<"END");
 ssl_cert_file = '$keys/server.crt'
 ssl_crl_file = '$keys/root.crl'
-primary_conninfo = '$conninfo sslmode=disable sslcert=$keys/short.crt sslrootcert=$keys/short.crt'
+primary_conninfo = '$conninfo sslmode=disable channel_binding=disable sslcert=$short sslrootcert=$short'
 END
 $database->reload($one);
 expect_only(

@@ -58,9 +58,12 @@ sub mock
 		}
 		POSIX::_exit(0);
 	}
+
+	# It has no TLS, so the file is that of a cluster which does without.
 	append_to_file("$folder/$port",
 		slurp_file(join_file($first)) =~
-		  s/^server=.*/server=127.0.0.1:$port/mr);
+		  s/^server=.*/server=127.0.0.1:$port/mr =~
+		  s/^tls=.*/tls=sslmode=disable/mr);
 	chmod 0600, "$folder/$port";
 	return ("$folder/$port", $port);
 }
