@@ -281,6 +281,7 @@ expect_only(
 	qr/^warning certificate $other -: .* the last reload has failed/,
 	qr/^critical note $other -: .* not survive a restart: .* private key/,
 	qr/^warning certificate $one -: .* by other revocation lists/,
+	qr/^notice note $one -: its logins .* no channel binding/,
 	qr/^warning note $one -: the revocation list .* expired on/,
 	qr/^warning note $one -: the certificate with which it logs in .* expires on/,
 	qr/^warning note $one -: the authority by which it verifies .* expires on/
