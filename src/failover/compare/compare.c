@@ -159,7 +159,6 @@ examine(int socket, const void *argument)
 	const char *certificate = connstr_value(PrimaryConnInfo, "sslcert");
 	const char *authority = connstr_value(PrimaryConnInfo, "sslrootcert");
 
-	own_certificate_choose();
 	if (request.wants_files)
 	{
 		report.rules = digest_rules();
@@ -253,6 +252,7 @@ compare_watch(void)
 		request.wants_files = known_reload != 0 || !is_reload_examined();
 		request.wants_handshake = true;
 		known_reload = PgReloadTime;
+		own_certificate_choose();
 		pg_atomic_write_u64(&shared_state->failover.status_table.own_settings, setting_list_digest(false));
 		digest_with_computed = setting_list_digest(true);
 		periodic_restart(&examination);
