@@ -5,7 +5,7 @@
  *
  * With channel_binding=require, libpq goes on only if SCRAM has shown that the holder of this very TLS session knows
  * the verifier of the nodes' password.  So whatever else listens at a member's port gets neither that password nor a
- * query, and cannot pass the login on.  No authority is needed, and any certificate will do (own_certificate.h).
+ * query, and cannot pass the login on.  A self-signed certificate will do (own_certificate.h).
  *
  * "pg_leaderctl setup" gives a new node that parameter in its primary_conninfo.  A node that lacks it may belong to
  * a cluster in which some member cannot serve such a login.  So it tries one at each member, and when all have

@@ -3,8 +3,8 @@
  * own_certificate.h
  *		Gives each node TLS, with a certificate of its own if the administrator has provided none.
  *
- * The nodes' logins are bound to their TLS sessions (binding.h), which works with any certificate.  So a node that
- * logs in as NODE_ROLE, or has done so, runs with "ssl" on, whatever its files say.  If they name none, it presents a
+ * The nodes' logins are bound to their TLS sessions (binding.h), which needs no authority.  So a node that
+ * logs in as NODE_ROLE, or has done so, runs with "ssl" on, whatever its files say.  Without a certificate, it has a
  * self-signed one from its state directory.  That is made anew at each start, so it can be neither lost nor damaged,
  * and no copy of a node shares its key.
  *
