@@ -16,9 +16,10 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 use constant {
-	EARLIER      => 41,
-	LATER        => 42,
-	STALE_RESULT => 2,
+	EARLIER        => 41,
+	LATER          => 42,
+	CLEAR_PASSWORD => 1,
+	NEVER          => "\2",
 };
 
 my $database  = PgLeader::Cluster->new(roles => [qw(voter voter witness)]);
@@ -75,14 +76,16 @@ my $report = $database->wait_for(
 		return ($peer->reports(LATER))[0];
 	},
 	'a report');
-is_deeply($report->{values}, {},
-	'one that announces it gets a report, in which a witness has nothing');
+is_deeply(
+	$report->{values},
+	{ CLEAR_PASSWORD, NEVER },
+	'one that announces it learns that the other never asks in clear');
 
 my $before   = drops();
 my $datagram = $peer->report(
 	LATER,
 	999 => 'of a later version',
-	STALE_RESULT, "\0");
+	CLEAR_PASSWORD, NEVER);
 $peer->send($datagram) foreach 1 .. 2;
 probe(LATER, reads_reports => 1);
 $before->{dropped_replay}++;

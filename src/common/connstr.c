@@ -197,7 +197,7 @@ connstr_has(const char *connstr, const char *keyword, const char *value)
 }
 
 /* ----------
- * Channel binding
+ * The logins of the nodes at each other
  * ----------
  */
 
@@ -249,21 +249,44 @@ connstr_bind(const char *connstr)
 	return connstr_change(may_demand_tls(connstr) ? connstr : connstr_change(connstr, tls, NULL), binding, NULL);
 }
 
+/* Returns whether the state directory has that file.  An error of the disk must not take a demand back. */
+static bool
+has_sign(const char *state_directory, const char *name)
+{
+	return access(psprintf("%s/%s", state_directory, name), F_OK) == 0 || (errno != ENOENT && errno != ENOTDIR);
+}
+
 bool
 connstr_is_bound(const char *connstr, const char *state_directory)
 {
 	if (connstr_declines_binding(connstr))
 		return false;
-	if (connstr_has(connstr, "channel_binding", "require"))
-		return true;
+	return connstr_has(connstr, "channel_binding", "require") || has_sign(state_directory, STATE_BINDING_NAME);
+}
 
-	/* An error of the disk must not take the demand back. */
-	return access(psprintf("%s/" STATE_BINDING_NAME, state_directory), F_OK) == 0 ||
-		(errno != ENOENT && errno != ENOTDIR);
+bool
+connstr_knows_require_auth(void)
+{
+	return PQlibVersion() >= 160000;
+}
+
+/* Returns whether the user has given require_auth, or a service that may have it. */
+static bool
+may_require_auth(const char *connstr)
+{
+	return effective_value(connstr, "require_auth", "PGREQUIREAUTH")[0] != '\0' ||
+		effective_value(connstr, "service", "PGSERVICE")[0] != '\0';
 }
 
 const char *
 connstr_of_node(const char *connstr, const char *state_directory)
 {
-	return connstr_is_bound(connstr, state_directory) ? connstr_bind(connstr) : connstr;
+	const ConnstrItem never_in_clear[] = {{"require_auth", "!password"}, {NULL}};
+
+	if (connstr_is_bound(connstr, state_directory))
+		return connstr_bind(connstr);
+	if (connstr_knows_require_auth() && !may_require_auth(connstr) &&
+		has_sign(state_directory, STATE_REQUIRE_AUTH_NAME))
+		return connstr_change(connstr, never_in_clear, NULL);
+	return connstr;
 }

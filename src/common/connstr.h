@@ -90,7 +90,13 @@ extern char *connstr_bind(const char *connstr);
 /* Returns whether the node with this state directory binds its logins. */
 extern bool connstr_is_bound(const char *connstr, const char *state_directory);
 
-/* Returns the string with which that node logs in.  Each connection to another node has to pass through this. */
+/* Returns whether the libpq of this process has the parameter require_auth, which is so from version 16 on. */
+extern bool connstr_knows_require_auth(void);
+
+/*
+ * Returns the string with which that node logs in.  Each connection to another node has to pass through this.  For a
+ * login that is not bound, see failover/peer/clear_password.h.
+ */
 extern const char *connstr_of_node(const char *connstr, const char *state_directory);
 
 #endif							/* PG_LEADER_CONNSTR_H */

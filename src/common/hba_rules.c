@@ -343,6 +343,45 @@ hba_rules_conflict(const HbaRule *one, const HbaRule *other)
  * ----------
  */
 
+/* Returns whether the rule decides all logins of its type that the nodes make as "user", which is a list of one. */
+static bool
+takes_all_logins(const HbaRule *rule, const char *user)
+{
+	return (has_item(rule->users, user) || has_item(rule->users, "all\n")) &&
+		has_item(rule->databases, "replication\n") &&
+		(has_item(rule->databases, "postgres\n") || has_item(rule->databases, "all\n")) &&
+		begins_with(rule->key, psprintf("%s %s %s all\n", rule->type, rule->databases, rule->users));
+}
+
+bool
+hba_rules_may_ask_in_clear(HbaRules rules, const char *role)
+{
+	const char *user = psprintf("%s\n", role != NULL ? role : "all");
+	bool		has_decided_tls = false;
+	bool		has_decided_plain = false;
+
+	for (int i = 0; i < rules.count && !(has_decided_tls && has_decided_plain); i++)
+	{
+		const HbaRule *rule = &rules.lines[i];
+
+		if (rule->key == NULL || strcmp(rule->type, "local\n") == 0)
+			continue;
+		if (rule->method == NULL)
+			return true;
+		if ((role != NULL && !may_cover(rule->users, user, false)) ||
+			!(may_cover(rule->databases, "replication\n", true) || may_cover(rule->databases, "postgres\n", true)))
+			continue;
+		if (rule->method[0] == '@' || has_item("password\nldap\npam\nradius\nbsd\n", rule->method))
+			return true;
+		if (takes_all_logins(rule, user))
+		{
+			has_decided_tls |= has_item("host\nhostssl\n", rule->type);
+			has_decided_plain |= has_item("host\nhostnossl\n", rule->type);
+		}
+	}
+	return false;
+}
+
 char *
 hba_rules_show(const HbaRule *rule)
 {

@@ -73,6 +73,12 @@ extern bool hba_rules_overlap(const HbaRule *one, const HbaRule *other);
 /* Returns whether the order of two rules could decide what happens to a login: they overlap, with other methods. */
 extern bool hba_rules_conflict(const HbaRule *one, const HbaRule *other);
 
+/*
+ * Returns whether the rules may ask the role for its password in clear, when it logs in over TCP for replication
+ * or in the database "postgres".  If that depends on another file, the answer is true.  NULL stands for any role.
+ */
+extern bool hba_rules_may_ask_in_clear(HbaRules rules, const char *role);
+
 /* Returns the rule's text for a message, without its options and its comment, which may contain a password. */
 extern char *hba_rules_show(const HbaRule *rule);
 

@@ -238,6 +238,7 @@
 #define STATE_PROGRESS_NAME		"progress"
 #define STATE_DATABASE_NAME		"database"
 #define STATE_REJOINS_NAME		"rejoins"
+#define STATE_REQUIRE_AUTH_NAME	"require_auth"
 #define STATE_BINDING_NAME		"channel_binding"
 #define STATE_CERTIFICATE_NAME	"certificate"
 #define STATE_RENEWAL_PREFIX	"renewal."	/* followed by two OIDs */

@@ -46,6 +46,7 @@
 #include "failover/guard/standby_signal.h"
 #include "failover/guard/preload_keeper.h"
 #include "failover/peer/binding.h"
+#include "failover/peer/clear_password.h"
 #include "failover/lifecycle/start_trial.h"
 #include "failover/server/dismissal.h"
 #include "guc_values.h"
@@ -556,6 +557,7 @@ wait_for_something(uint64 now_ns)
 		long		names_ms = guc_witness ? name_watch() : files_ms;
 		long		binding_ms = binding_watch();
 
+		clear_password_watch();
 		needs_ms = Min(Min(needs_ms, trial_ms), binding_ms);
 		files_ms = Min(Min(files_ms, signal_ms), Min(names_ms, needs_ms));
 		timeout_ms = timeout_ms < 0 ? files_ms : Min(timeout_ms, files_ms);

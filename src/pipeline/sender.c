@@ -332,7 +332,7 @@ send_report(const RaftMessage *message)
 
 	if (!(guc_failover || guc_witness) || exit_resignation.is_sent)
 		return;
-	peer_status_tell_values(table, &report, pg_atomic_read_u32(&shared_state->stale_checks) != 0);
+	peer_status_tell_values(table, &report, auth_enabled(), pg_atomic_read_u32(&shared_state->stale_checks) != 0);
 	if (!value_report_is_due(&sent[to], &report, pg_atomic_read_u64(&table->readers[to]), clock_now_ns()))
 		return;
 	report.sequence = ++sequences[to];

@@ -46,6 +46,7 @@ peer_status_init(PeerStatusTable *status_table)
 		pg_atomic_init_u64(&status_table->archived[i], 0);
 		pg_atomic_init_u32(&status_table->rooms[i], RAFT_ROOM_UNTOLD);
 		pg_atomic_init_u32(&status_table->misfits[i], RAFT_MISFIT_UNTOLD);
+		pg_atomic_init_u32(&status_table->clear_passwords[i], CLEAR_PASSWORD_PENDING);
 		pg_atomic_init_u32(&status_table->stale_results[i], false);
 		pg_atomic_init_u64(&status_table->readers[i], 0);
 		pg_atomic_init_u32(&status_table->slow_sessions[i], false);
@@ -87,6 +88,18 @@ peer_status_write(PeerStatusTable *status_table, int32 node_id, PeerStatus statu
 	pg_atomic_write_u32(&status_table->statuses[node_id], pack(status));
 }
 
+ClearPassword
+peer_status_clear_password(PeerStatusTable *status_table, int32 node_id)
+{
+	return (ClearPassword) pg_atomic_read_u32(&status_table->clear_passwords[node_id]);
+}
+
+void
+peer_status_set_clear_password(PeerStatusTable *status_table, int32 node_id, ClearPassword report)
+{
+	pg_atomic_write_u32(&status_table->clear_passwords[node_id], report);
+}
+
 bool
 peer_status_has_stale_result(PeerStatusTable *status_table, int32 node_id)
 {
@@ -117,15 +130,21 @@ peer_status_lacks_endpoint(PeerStatusTable *status_table, int32 node_id)
 }
 
 void
-peer_status_tell_values(PeerStatusTable *status_table, ValueReport *report, bool has_stale_result)
+peer_status_tell_values(PeerStatusTable *status_table, ValueReport *report, bool is_signed, bool has_stale_result)
 {
 	report->values[VALUE_STALE_RESULT] = has_stale_result;
 	report->values[VALUE_HAS_ENDPOINT] = has_endpoint(status_table, report->from);
+	if (is_signed)
+		report->values[VALUE_CLEAR_PASSWORD] = peer_status_clear_password(status_table, report->from);
 }
 
 void
 peer_status_learn_values(PeerStatusTable *status_table, const ValueReport *report)
 {
+	uint64		clear_password = Min(report->values[VALUE_CLEAR_PASSWORD], CLEAR_PASSWORD_POSSIBLE);
+
+	if (clear_password != CLEAR_PASSWORD_PENDING)
+		peer_status_set_clear_password(status_table, report->from, (ClearPassword) clear_password);
 	pg_atomic_write_u32(&status_table->stale_results[report->from], report->values[VALUE_STALE_RESULT] != 0);
 	peer_status_set_endpoint(status_table, report->from, report->values[VALUE_HAS_ENDPOINT] != 0);
 }

@@ -70,9 +70,10 @@ typedef struct PeerStatusTable
 													 * by the ticker */
 
 	/*
-	 * What travels in the reports of wire/value_report.h.  The receiver
-	 * writes the elements of the other nodes.
+	 * What travels in the reports of wire/value_report.h.  The launcher
+	 * writes this node's elements, and the receiver those of the other nodes.
 	 */
+	pg_atomic_uint32 clear_passwords[RAFT_MAX_NODES];
 	pg_atomic_uint32 stale_results[RAFT_MAX_NODES]; /* only for the others */
 	pg_atomic_uint64 readers[RAFT_MAX_NODES];	/* the last session that is
 												 * known to read reports */
@@ -171,6 +172,10 @@ extern bool peer_status_set_slow_sessions(PeerStatusTable *status_table, int32 n
  */
 extern RaftMisfit peer_status_leader_misfit(PeerStatusTable *status_table);
 
+/* Returns whether a node may ask for the nodes' password in clear, by its last report, if there was one. */
+extern ClearPassword peer_status_clear_password(PeerStatusTable *status_table, int32 node_id);
+extern void peer_status_set_clear_password(PeerStatusTable *status_table, int32 node_id, ClearPassword report);
+
 /* Returns whether a periodic check of another node has no current result, by that node's last report. */
 extern bool peer_status_has_stale_result(PeerStatusTable *status_table, int32 node_id);
 
@@ -187,7 +192,8 @@ extern void peer_status_set_endpoint(PeerStatusTable *status_table, int32 node_i
 extern bool peer_status_lacks_endpoint(PeerStatusTable *status_table, int32 node_id);
 
 /* The first fills in the values of an outgoing report, for the sender.  The second stores them, for the receiver. */
-extern void peer_status_tell_values(PeerStatusTable *status_table, ValueReport *report, bool has_stale_result);
+extern void peer_status_tell_values(PeerStatusTable *status_table, ValueReport *report, bool is_signed,
+									bool has_stale_result);
 extern void peer_status_learn_values(PeerStatusTable *status_table, const ValueReport *report);
 
 /* Fills in the status fields of an outgoing message.  Ticker only. */

@@ -54,13 +54,23 @@
 /* The keys are part of the wire format.  A released one is never used for anything else. */
 typedef enum ValueKey
 {
-	VALUE_RETIRED = 1,			/* sent by versions 0.6 to 0.8, and ignored */
+	VALUE_CLEAR_PASSWORD = 1,	/* a ClearPassword */
 	VALUE_STALE_RESULT = 2,		/* not zero: a periodic check has no current
 								 * result */
 	VALUE_HAS_ENDPOINT = 3		/* not zero: it has data, and listens for HTTP */
 } ValueKey;
 
 #define VALUE_KEYS		(VALUE_HAS_ENDPOINT + 1)
+
+/* Whether a node's pg_hba.conf may ask the other nodes for their password in clear. */
+typedef enum ClearPassword
+{
+	CLEAR_PASSWORD_UNTOLD = 0,	/* by a version before 0.6, or without a
+								 * secret */
+	CLEAR_PASSWORD_PENDING,		/* not known yet */
+	CLEAR_PASSWORD_NEVER,
+	CLEAR_PASSWORD_POSSIBLE
+} ClearPassword;
 
 typedef struct ValueReport
 {

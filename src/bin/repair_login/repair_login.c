@@ -89,7 +89,7 @@ typedef struct Repair
 static PGconn *
 log_in(const Repair *repair, const char *host, int port, const char *database, const CtlWait *wait, char **error)
 {
-	const char *tls = ctl_tls_login(repair->local, ctl_tls_override("", repair->conninfo));
+	const char *tls = ctl_tls_login_like(repair->local, repair->conninfo);
 
 	tls = ctl_conninfo_limit(tls, ctl_wait_answer_limit_us(wait, ctl_roster_default_limit_us()));
 	return ctl_sql_connect(host, port, database, NODE_ROLE, repair->password, tls, error);

@@ -248,7 +248,7 @@ describe(const CtlLocalOptions *options, bool is_named, HostNode *node)
 	if (node->node_id < 0 || !file->password || !file->servers.head)
 		pg_fatal("the server in \"%s\" has not been set up as a node, or has left its cluster",
 				 local->data_directory);
-	tls = ctl_tls_login(local, ctl_tls_override("", tls ? tls : ""));
+	tls = ctl_tls_login_like(local, tls ? tls : "");
 
 	/*
 	 * An sslkey with a colon names an OpenSSL engine.  That is a library,

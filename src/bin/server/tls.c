@@ -16,6 +16,7 @@
 #include "bin/lib/conninfo.h"
 #include "bin/lib/path.h"
 #include "bin/server/identity.h"
+#include "bin/server/postmaster.h"
 #include "bin/server/tls.h"
 
 const char *const ctl_tls_settings[] = {
@@ -91,10 +92,30 @@ ctl_tls_resolve(const char *tls, const char *data_directory, const char *moved)
 }
 
 const char *
+ctl_tls_protect(const CtlLocal *local, const char *conninfo)
+{
+	const char *directory = ctl_identity_state_directory(local);
+
+	/*
+	 * Only a running server keeps track of how the other nodes ask for the
+	 * password.
+	 */
+	return connstr_is_bound(conninfo, directory) || ctl_postmaster_is_running(local) ?
+		connstr_of_node(conninfo, directory) : conninfo;
+}
+
+const char *
 ctl_tls_login(const CtlLocal *local, const char *tls)
 {
-	return connstr_of_node(ctl_tls_resolve(tls, local->data_directory, local->data_directory),
-						   ctl_identity_state_directory(local));
+	return ctl_tls_protect(local, ctl_tls_resolve(tls, local->data_directory, local->data_directory));
+}
+
+const char *
+ctl_tls_login_like(const CtlLocal *local, const char *conninfo)
+{
+	static const char *const keywords[] = {"ssl*", "channel_binding", "require_auth", NULL};
+
+	return ctl_tls_login(local, ctl_conninfo_select(conninfo, keywords, true));
 }
 
 bool

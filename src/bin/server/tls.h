@@ -49,8 +49,14 @@ extern char *ctl_tls_override(const char *first, const char *second);
  */
 extern char *ctl_tls_resolve(const char *tls, const char *data_directory, const char *moved);
 
+/* Returns the connection string with the demands that the local node makes of the others; see connstr_of_node(). */
+extern const char *ctl_tls_protect(const CtlLocal *local, const char *conninfo);
+
 /* Returns the connection string with which this program logs in at another node, in the name of the local one. */
 extern const char *ctl_tls_login(const CtlLocal *local, const char *tls);
+
+/* Does the same with those parameters of a primary_conninfo that protect a login. */
+extern const char *ctl_tls_login_like(const CtlLocal *local, const char *conninfo);
 
 /* Returns whether the options themselves demand channel binding; see failover/peer/binding.h. */
 extern bool ctl_tls_is_bound(const char *tls);

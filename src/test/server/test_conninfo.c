@@ -116,6 +116,47 @@ test_binding_is_demanded_and_weakens_nothing(void **state)
 	rmdir(directory);
 }
 
+static int	libpq_version;
+
+int
+PQlibVersion(void)
+{
+	return libpq_version;
+}
+
+static bool
+refuses_clear(const char *conninfo)
+{
+	return strstr(connstr_of_node(conninfo, guc_state_directory), "require_auth='!password'") != nullptr;
+}
+
+static void
+test_unbound_login_keeps_the_password(void **state)
+{
+	char		directory[] = "/tmp/pg_leader_state_XXXXXX";
+	const char *path = psprintf("%s/" STATE_REQUIRE_AUTH_NAME, guc_state_directory = mkdtemp(directory));
+
+	unsetenv("PGSERVICE");
+	unsetenv("PGREQUIREAUTH");
+	libpq_version = 160000;
+	assert_false(refuses_clear("user=a"));
+	fclose(fopen(path, "w"));
+	assert_true(refuses_clear("user=a"));
+	assert_true(refuses_clear("sslmode=disable"));
+	assert_true(refuses_clear("channel_binding=disable"));
+	assert_false(refuses_clear("channel_binding=require"));
+	assert_false(refuses_clear("service=a"));
+	if (connstr_is_valid("require_auth=password"))
+		assert_string_equal(connstr_of_node("require_auth=password", directory), "require_auth=password");
+	setenv("PGREQUIREAUTH", "password", 1);
+	assert_false(refuses_clear("user=a"));
+	unsetenv("PGREQUIREAUTH");
+	libpq_version = 150018;
+	assert_false(refuses_clear("user=a"));
+	unlink(path);
+	rmdir(directory);
+}
+
 /* The server frees with a memory context what was allocated in it. */
 extern const char *__asan_default_options(void);
 
@@ -130,7 +171,8 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_invalid_string_is_not_quoted),
-		cmocka_unit_test(test_binding_is_demanded_and_weakens_nothing)
+		cmocka_unit_test(test_binding_is_demanded_and_weakens_nothing),
+		cmocka_unit_test(test_unbound_login_keeps_the_password)
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

@@ -345,6 +345,40 @@ test_included_files(void **state)
 	assert_string_equal(visited, "/o /o /o /o /o /o /o /o /o /o /o ");
 }
 
+static void
+test_rules_that_may_ask_in_clear(void **state)
+{
+	static const struct
+	{
+		const char *rules;
+		bool		may_ask;
+	}			cases[] = {
+		{NODES "host all all all ldap ldapserver=a\n", false},
+		{"host all all all ldap ldapserver=a\n" NODES, true},
+		{"host all all all trust\nhostssl all all all cert\nhost all all all md5\nhost all all all gss\n", false},
+		{"host replication pgleader all password\n", true},
+		{"host postgres +group all pam\n", true},
+		{"host all @file all radius\n", true},
+		{"local all all password\nhost all app all password\nhost shop all all password\n", false},
+		{"include other.conf\n" NODES, true},
+		{NODES "include other.conf\n", false},
+		{"host replication,postgres pgleader 10.0.0.0/8 md5\nhost all all all pam\n", true},
+		{"host replication pgleader all md5\nhost all all all pam\n", true},
+		{"hostssl replication,postgres pgleader all md5\nhost all all all pam\n", true},
+		{
+			"hostssl replication,postgres pgleader all md5\nhostnossl replication,all pgleader all reject\n"
+			"host all all all pam\n", false
+		}
+	};
+
+	for (int i = 0; i < lengthof(cases); i++)
+	{
+		if (hba_rules_may_ask_in_clear(hba_rules_parse(cases[i].rules), "pgleader") != cases[i].may_ask)
+			fail_msg("wrong for %s", cases[i].rules);
+	}
+	assert_true(hba_rules_may_ask_in_clear(hba_rules_parse(NODES "host all app all password\n"), NULL));
+}
+
 int
 main(void)
 {
@@ -364,6 +398,7 @@ main(void)
 		cmocka_unit_test(test_end_of_sharing),
 		cmocka_unit_test(test_no_password_is_shown),
 		cmocka_unit_test(test_no_control_character_is_shown),
+		cmocka_unit_test(test_rules_that_may_ask_in_clear),
 		cmocka_unit_test(test_included_files)
 	};
 

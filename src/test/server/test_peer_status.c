@@ -234,7 +234,7 @@ test_endpoint_is_compared_with_the_last_primary(void **state)
 	assert_false(peer_status_lacks_endpoint(follower, FOLLOWER));
 
 	peer_status_set_endpoint(leader, LEADER, true);
-	peer_status_tell_values(leader, &report, false);
+	peer_status_tell_values(leader, &report, false, false);
 	peer_status_learn_values(follower, &report);
 	(void) deliver(heartbeat);
 	peer_status_set_endpoint(follower, LEADER, false);

@@ -991,30 +991,32 @@ test_answer_needs_a_fresh_token(void **state)
 /* ----- reports ----- */
 
 static void
-report_from(int host_number, uint64 stale_result)
+report_from(int host_number, uint64 clear_password)
 {
 	WireConfig	config = wire;
 	Incoming   *incoming = &network[network_count++];
 	ValueReport report = {1, SELF, ++former.sequence, former.session, OWN_SESSION};
 
 	config.node_id = 1;
-	report.values[VALUE_STALE_RESULT] = stale_result;
+	report.values[VALUE_CLEAR_PASSWORD] = clear_password;
+	report.values[VALUE_STALE_RESULT] = clear_password > CLEAR_PASSWORD_NEVER;
 	incoming->length = value_report_encode(&config, &report, incoming->bytes);
 	incoming->source = host(host_number);
 }
 
 static void
-expect_values(bool has_stale_result, uint64 reader)
+expect_values(ClearPassword clear_password, uint64 reader)
 {
+	assert_int_equal(peer_status_clear_password(&shared_state->failover.status_table, 1), clear_password);
 	assert_int_equal(pg_atomic_read_u64(&shared_state->failover.status_table.readers[1]), reader);
-	assert_int_equal(peer_status_has_stale_result(&shared_state->failover.status_table, 1), has_stale_result);
+	assert_int_equal(peer_status_has_stale_result(&shared_state->failover.status_table, 1),
+					 clear_password > CLEAR_PASSWORD_NEVER);
 }
 
 static void
 speak_as_earlier_version(void)
 {
-	expect_values(false, 0);
-	pg_atomic_write_u32(&shared_state->failover.status_table.stale_results[1], true);
+	expect_values(CLEAR_PASSWORD_PENDING, 0);
 	former.session++;
 	say(&former, RAFT_MESSAGE_PROBE, 0);
 }
@@ -1022,26 +1024,27 @@ speak_as_earlier_version(void)
 static void
 send_reports(void)
 {
-	expect_values(false, 0);
-	report_from(1, 1);
-	report_from(1, 0);
+	expect_values(CLEAR_PASSWORD_UNTOLD, 0);
+	report_from(1, CLEAR_PASSWORD_POSSIBLE);
+	report_from(1, CLEAR_PASSWORD_NEVER);
 	network[network_count++] = network[0];
-	report_from(2, 1);
+	report_from(1, CLEAR_PASSWORD_PENDING);
+	report_from(2, CLEAR_PASSWORD_POSSIBLE);
 }
 
 static void
 send_value_of_later_version(void)
 {
-	expect_values(false, former.session);
+	expect_values(CLEAR_PASSWORD_NEVER, former.session);
 	assert_int_equal(dropped(WIRE_DROP_REPLAY), 1);
 	assert_int_equal(dropped(WIRE_DROP_ADDRESS), 1);
-	report_from(1, UINT64CONST(1) << 32);
+	report_from(1, UINT64CONST(1) << 32 | CLEAR_PASSWORD_NEVER);
 }
 
 static void
 expect_caution(void)
 {
-	expect_values(true, former.session);
+	expect_values(CLEAR_PASSWORD_POSSIBLE, former.session);
 }
 
 static void
@@ -1063,20 +1066,20 @@ report_as_stranger(void)
 	/* An echo no longer suffices, and no list of another test is recent. */
 	now_ns += 3600 * CLOCK_NS_PER_S;
 	say(&former, RAFT_MESSAGE_PROBE, 0);
-	report_from(1, 1);
+	report_from(1, CLEAR_PASSWORD_NEVER);
 	say_from(9, &former, RAFT_MESSAGE_PROBE, 0);
-	report_from(9, 1);
+	report_from(9, CLEAR_PASSWORD_NEVER);
 }
 
 static void
 report_in_later_version(void)
 {
-	expect_values(false, 0);
+	expect_values(CLEAR_PASSWORD_PENDING, 0);
 	assert_int_equal(dropped(WIRE_DROP_SESSION), 0);
 	assert_int_equal(dropped(WIRE_DROP_ADDRESS), 2);
 	assert_string_equal(shared_state->receiver.peer_source[1], "10.0.0.9:0");
 	assert_non_null(strstr(error.hint, "pg_leader_nodes"));
-	report_from(1, 1);
+	report_from(1, CLEAR_PASSWORD_NEVER);
 	network[0].bytes[strlen("PGLR")] = 9;
 }
 

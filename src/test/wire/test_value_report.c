@@ -18,7 +18,7 @@
 
 static const ValueReport plain = {
 	.from = 1,.to = 0,.sequence = 2,.from_session = PEER_SESSION,.to_session = OWN_SESSION,
-	.values = {[VALUE_RETIRED] = 2}
+	.values = {[VALUE_CLEAR_PASSWORD] = CLEAR_PASSWORD_NEVER}
 };
 
 static WireDrop
@@ -59,7 +59,7 @@ test_golden_report(void **state)
 	WireConfig	config = {.node_id = 1,.name_fingerprint = UINT64_C(0x0807060504030201)};
 	const ValueReport report = {
 		1, 127, UINT64_C(0x1817161514131211), UINT64_C(0x2827262524232221), UINT64_C(0x3837363534333231),
-		{[VALUE_RETIRED] = 2,[VALUE_STALE_RESULT] = 1,[VALUE_HAS_ENDPOINT] = 1}
+		{[VALUE_CLEAR_PASSWORD] = CLEAR_PASSWORD_NEVER,[VALUE_STALE_RESULT] = 1,[VALUE_HAS_ENDPOINT] = 1}
 	};
 	uint8_t		d[VALUE_REPORT_MAX_SIZE];
 	WireHeader	header;
@@ -79,9 +79,9 @@ test_unknown_values_are_skipped(void **state)
 	ValueReport report;
 
 	assert_int_equal(decode_values("\x01\x09\x0b" "eleven byte" "\1\0\1\3" "\xff\xff\0", 21, &report), WIRE_OK);
-	assert_int_equal(report.values[VALUE_RETIRED], 3);
+	assert_int_equal(report.values[VALUE_CLEAR_PASSWORD], CLEAR_PASSWORD_POSSIBLE);
 	assert_int_equal(decode_values("\1\0\x09" "nine byte", 12, &report), WIRE_OK);
-	assert_int_equal(report.values[VALUE_RETIRED], 0);
+	assert_int_equal(report.values[VALUE_CLEAR_PASSWORD], CLEAR_PASSWORD_UNTOLD);
 	assert_int_equal(decode_values("", 0, &report), WIRE_OK);
 	for (size_t size = 1; size < 4; size++)
 		assert_int_equal(decode_values("\1\0\1\3", size, &report), WIRE_DROP_MALFORMED);
@@ -158,7 +158,7 @@ test_news_is_sent_at_once_and_then_repeated(void **state)
 	assert_int_equal(count_due(&sent, &report, 0), VALUE_REPORT_COPIES);
 	assert_int_equal(count_due(&sent, &report, VALUE_REPORT_INTERVAL_NS - 1), 0);
 	assert_int_equal(count_due(&sent, &report, VALUE_REPORT_INTERVAL_NS), 1);
-	report.values[VALUE_RETIRED]++;
+	report.values[VALUE_CLEAR_PASSWORD]++;
 	assert_int_equal(count_due(&sent, &report, VALUE_REPORT_INTERVAL_NS), VALUE_REPORT_COPIES);
 	report.to_session++;
 	assert_int_equal(count_due(&sent, &report, VALUE_REPORT_INTERVAL_NS), VALUE_REPORT_COPIES);
