@@ -146,7 +146,7 @@ OBJS = $(CORE_OBJS) $(SERVER_OBJS)
 
 SHLIB_EXPORTS = src/exports.txt
 PG_CPPFLAGS = -Isrc -I$(libpq_srcdir)
-SHLIB_LINK = $(libpq) $(filter -lcrypto,$(LIBS))
+SHLIB_LINK = $(libpq) $(filter -lssl -lcrypto,$(LIBS))
 ifneq ($(filter-out 0,$(WERROR)),)
 PG_CFLAGS = -Wall -Wextra -Werror
 endif

@@ -275,7 +275,7 @@ ACTION(ACTION_USE_OTHER_TABLESPACE, "use_other_tablespace",
 ACTION(ACTION_ALLOW_ASSESSMENT, "allow_assessment",
 	   "Allow more time, raise max_worker_processes, or see the server log.")
 ACTION(ACTION_LISTEN_FOR_TLS, "listen_for_tls",
-	   "Let the server listen at its node's address.  It must be linked dynamically with OpenSSL 1.1.1 or later.")
+	   "Let the server listen at its node's address.")
 ACTION(ACTION_RENEW_REVOCATION_LIST, "renew_revocation_list",
 	   "Install a current list, and reload.")
 ACTION(ACTION_RENEW_LOGIN_CERTIFICATE, "renew_login_certificate",

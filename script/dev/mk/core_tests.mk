@@ -49,7 +49,7 @@ SERVER_CFLAGS := -O0 -D_GNU_SOURCE -DWITHOUT_HTTP -DWITHOUT_GNUTLS -isystem $(di
 
 # Debian keeps the libraries in pkglibdir, an installation from source in libdir.
 PG_LIBS := -L$(shell $(PG_CONFIG) --pkglibdir) -L$(shell $(PG_CONFIG) --libdir) -lpgfeutils -lpgcommon -lpgport \
-	-lpq $(filter -lcrypto,$(shell $(PG_CONFIG) --libs))
+	-lpq $(filter -lssl -lcrypto,$(shell $(PG_CONFIG) --libs))
 endif
 
 TESTS := $(CORE_TESTS) $(SERVER_TESTS) $(CTL_TESTS)

@@ -10,9 +10,15 @@
  */
 #include "postgres.h"
 
-#include <dlfcn.h>
 #include <time.h>
 #include <unistd.h>
+
+#ifdef USE_OPENSSL
+#include <openssl/err.h>
+#include <openssl/pem.h>
+#include <openssl/ssl.h>
+#include <openssl/x509v3.h>
+#endif
 
 #include "common/connstr.h"
 #include "common/ip.h"
@@ -30,64 +36,6 @@
 
 #define DEBIAN_CERTIFICATE	"ssl-cert-snakeoil.pem"
 
-/*
- * The functions of OpenSSL that this file uses.  A server that can use TLS has loaded OpenSSL, so they are
- * looked up in the running process.  Thus this library is built without OpenSSL, and cannot bring a second
- * version of it into the process.
- */
-static struct
-{
-	void	   *(*PEM_read_X509) (FILE *file, void *into, void *callback, void *argument);
-	void	   *(*PEM_read_X509_CRL) (FILE *file, void *into, void *callback, void *argument);
-	void	   *(*SSL_get_peer_cert_chain) (const void *connection);
-	int			(*OPENSSL_sk_num) (const void *stack);
-	void	   *(*OPENSSL_sk_value) (const void *stack, int index);
-	int			(*X509_check_host) (void *certificate, const char *name, size_t length, unsigned flags, char **match);
-	int			(*X509_check_ip_asc) (void *certificate, const char *address, unsigned flags);
-	int			(*X509_print_fp) (FILE *file, void *certificate);
-	int			(*X509_cmp) (const void *one, const void *other);
-	const void *(*X509_get0_notBefore) (const void *certificate);
-	const void *(*X509_get0_notAfter) (const void *certificate);
-	const void *(*X509_CRL_get0_nextUpdate) (const void *list);
-	int			(*X509_digest) (const void *certificate, const void *method, uint8 *digest, unsigned *length);
-	int			(*X509_CRL_digest) (const void *list, const void *method, uint8 *digest, unsigned *length);
-	const void *(*EVP_sha256) (void);
-	int			(*ASN1_TIME_to_tm) (const void *time, struct tm *fields);
-	void		(*X509_free) (void *certificate);
-	void		(*X509_CRL_free) (void *list);
-	void		(*ERR_clear_error) (void);
-}			openssl;
-
-#define LOOK_UP(name)	((openssl.name = dlsym(RTLD_DEFAULT, #name)) != NULL)
-
-/* Looks up the functions of OpenSSL in this process, and returns whether all of them were found. */
-static bool
-has_openssl(void)
-{
-	return LOOK_UP(PEM_read_X509) && LOOK_UP(PEM_read_X509_CRL) && LOOK_UP(SSL_get_peer_cert_chain) &&
-		LOOK_UP(OPENSSL_sk_num) && LOOK_UP(OPENSSL_sk_value) && LOOK_UP(X509_check_host) &&
-		LOOK_UP(X509_check_ip_asc) && LOOK_UP(X509_print_fp) && LOOK_UP(X509_cmp) && LOOK_UP(X509_get0_notBefore) &&
-		LOOK_UP(X509_get0_notAfter) && LOOK_UP(X509_CRL_get0_nextUpdate) && LOOK_UP(X509_digest) &&
-		LOOK_UP(X509_CRL_digest) && LOOK_UP(EVP_sha256) && LOOK_UP(ASN1_TIME_to_tm) && LOOK_UP(X509_free) &&
-		LOOK_UP(X509_CRL_free) && LOOK_UP(ERR_clear_error);
-}
-
-/* Converts an ASN1_TIME to seconds since 1970, but at least 1.  Returns 0 if the time is missing or invalid. */
-static pg_time_t
-seconds_of(const void *time)
-{
-	struct tm	fields = {0};
-
-	return time != NULL && openssl.ASN1_TIME_to_tm(time, &fields) == 1 ? Max(timegm(&fields), 1) : 0;
-}
-
-/* Returns the earlier of two times, of which 0 stands for none and is ignored. */
-static pg_time_t
-earlier_of(pg_time_t one, pg_time_t other)
-{
-	return one == 0 || (other != 0 && other < one) ? other : one;
-}
-
 bool
 certificates_are_on(void)
 {
@@ -100,57 +48,6 @@ certificates_is_default(void)
 	return own_certificate_is_used() ||
 		pg_str_endswith(GetConfigOption("ssl_cert_file", false, false), DEBIAN_CERTIFICATE);
 }
-
-/* ----------
- * Files
- * ----------
- */
-
-/* Returns a summary of the certificates in a PEM file, or of its revocation lists if "wants_lists". */
-static CertificateFile
-read_file(const char *path, bool wants_lists)
-{
-	CertificateFile result = {0};
-	FILE	   *file;
-	void	   *item;
-
-	if (path == NULL || path[0] == '\0' || !has_openssl() || (file = AllocateFile(path, "r")) == NULL)
-		return result;
-	while ((item = (wants_lists ? openssl.PEM_read_X509_CRL : openssl.PEM_read_X509) (file, NULL, NULL, "")) != NULL)
-	{
-		const void *until = (wants_lists ? openssl.X509_CRL_get0_nextUpdate : openssl.X509_get0_notAfter) (item);
-		pg_time_t	end = seconds_of(until);
-		uint8		digest[PG_SHA256_DIGEST_LENGTH] = {0};
-		uint64		part;
-
-		(void) (wants_lists ? openssl.X509_CRL_digest : openssl.X509_digest) (item, openssl.EVP_sha256(), digest, NULL);
-		memcpy(&part, digest, sizeof(part));
-		result.digest += part;
-		result.first_end = earlier_of(result.first_end, end);
-		result.last_end = Max(result.last_end, end);
-		(wants_lists ? openssl.X509_CRL_free : openssl.X509_free) (item);
-	}
-	FreeFile(file);
-	openssl.ERR_clear_error();
-	return result;
-}
-
-CertificateFile
-certificates_read(const char *path)
-{
-	return read_file(path, false);
-}
-
-CertificateFile
-certificates_read_revocations(const char *path)
-{
-	return read_file(path, true);
-}
-
-/* ----------
- * The handshake
- * ----------
- */
 
 /*
  * Returns the loopback address if the server listens on all addresses, and otherwise the address by which the
@@ -174,12 +71,116 @@ certificates_own_address(void)
 	return text;
 }
 
+#ifdef USE_OPENSSL
+
+/* Converts an ASN1_TIME to seconds since 1970, but at least 1.  Returns 0 if the time is missing or invalid. */
+static pg_time_t
+seconds_of(const ASN1_TIME *time)
+{
+	struct tm	fields = {0};
+
+	return time != NULL && ASN1_TIME_to_tm(time, &fields) == 1 ? Max(timegm(&fields), 1) : 0;
+}
+
+/* Returns the earlier of two times, of which 0 stands for none and is ignored. */
+static pg_time_t
+earlier_of(pg_time_t one, pg_time_t other)
+{
+	return one == 0 || (other != 0 && other < one) ? other : one;
+}
+
+/* ----------
+ * Files
+ * ----------
+ */
+
+/* Opens a PEM file, or returns NULL.  The path may be empty or NULL. */
+static FILE *
+open_file(const char *path)
+{
+	return path != NULL && path[0] != '\0' ? AllocateFile(path, "r") : NULL;
+}
+
+static void
+close_file(FILE *file)
+{
+	if (file != NULL)
+		FreeFile(file);
+	ERR_clear_error();
+}
+
+/* Returns the first certificate of a PEM file, which the caller has to free, or NULL. */
+static X509 *
+read_first(const char *path)
+{
+	FILE	   *file = open_file(path);
+	X509	   *certificate = file != NULL ? PEM_read_X509(file, NULL, NULL, "") : NULL;
+
+	close_file(file);
+	return certificate;
+}
+
+static void
+add_item(CertificateFile *summary, const uint8 *digest, const ASN1_TIME *until)
+{
+	pg_time_t	end = seconds_of(until);
+	uint64		part;
+
+	memcpy(&part, digest, sizeof(part));
+	summary->digest += part;
+	summary->first_end = earlier_of(summary->first_end, end);
+	summary->last_end = Max(summary->last_end, end);
+}
+
+CertificateFile
+certificates_read(const char *path)
+{
+	CertificateFile summary = {0};
+	FILE	   *file = open_file(path);
+	X509	   *certificate;
+
+	while (file != NULL && (certificate = PEM_read_X509(file, NULL, NULL, "")) != NULL)
+	{
+		uint8		digest[PG_SHA256_DIGEST_LENGTH] = {0};
+
+		(void) X509_digest(certificate, EVP_sha256(), digest, NULL);
+		add_item(&summary, digest, X509_get0_notAfter(certificate));
+		X509_free(certificate);
+	}
+	close_file(file);
+	return summary;
+}
+
+CertificateFile
+certificates_read_revocations(const char *path)
+{
+	CertificateFile summary = {0};
+	FILE	   *file = open_file(path);
+	X509_CRL   *list;
+
+	while (file != NULL && (list = PEM_read_X509_CRL(file, NULL, NULL, "")) != NULL)
+	{
+		uint8		digest[PG_SHA256_DIGEST_LENGTH] = {0};
+
+		(void) X509_CRL_digest(list, EVP_sha256(), digest, NULL);
+		add_item(&summary, digest, X509_CRL_get0_nextUpdate(list));
+		X509_CRL_free(list);
+	}
+	close_file(file);
+	return summary;
+}
+
+/* ----------
+ * The handshake
+ * ----------
+ */
+
 /*
  * Returns whether a certificate is valid for a host name or an IP address.  The host name followed by any
  * domain counts too, because a host need not know its own domain, and a name server might not answer.
  */
 static bool
-is_for_host(void *certificate, const char *host)
+is_for_host(X509 *certificate, const char *host)
 {
 	const char *in_domain = psprintf("DNS:%s.", host);
 	char	   *text;
@@ -187,12 +188,12 @@ is_for_host(void *certificate, const char *host)
 	FILE	   *stream;
 	bool		is_named;
 
-	if (openssl.X509_check_host(certificate, host, 0, 0, NULL) == 1 ||
-		openssl.X509_check_ip_asc(certificate, host, 0) == 1)
+	if (X509_check_host(certificate, host, 0, 0, NULL) == 1 ||
+		X509_check_ip_asc(certificate, host, 0) == 1)
 		return true;
 	if ((stream = open_memstream(&text, &size)) == NULL)
 		return false;
-	(void) openssl.X509_print_fp(stream, certificate);
+	(void) X509_print_fp(stream, certificate);
 	is_named = fclose(stream) == 0 && strcasestr(text, in_domain) != NULL;
 	free(text);
 	return is_named;
@@ -200,43 +201,37 @@ is_for_host(void *certificate, const char *host)
 
 /* Returns whether the certificate equals the first one that is in ssl_cert_file now. */
 static bool
-is_as_in_file(void *certificate)
+is_as_in_file(X509 *certificate)
 {
-	FILE	   *file = AllocateFile(GetConfigOption("ssl_cert_file", false, false), "r");
-	void	   *stored;
-	bool		is_same;
+	X509	   *stored = read_first(GetConfigOption("ssl_cert_file", false, false));
+	bool		is_same = stored != NULL && X509_cmp(stored, certificate) == 0;
 
-	if (file == NULL)
-		return false;
-	stored = openssl.PEM_read_X509(file, NULL, NULL, "");
-	FreeFile(file);
-	is_same = stored != NULL && openssl.X509_cmp(stored, certificate) == 0;
-	openssl.X509_free(stored);
+	X509_free(stored);
 	return is_same;
 }
 
 /* Fills in *served from the chain of certificates that the server has presented, of which the first is its own. */
 static void
-examine_chain(const void *chain, const char *node_host, ServedCertificate *served)
+examine_chain(const STACK_OF(X509) *chain, const char *node_host, ServedCertificate *served)
 {
-	void	   *own = openssl.OPENSSL_sk_value(chain, 0);
+	X509	   *own = sk_X509_value(chain, 0);
 	char		host[256] = "";
 
 	if (own == NULL)
 		return;
 	served->state = SERVED_CERTIFICATE;
-	for (int i = 0; i < openssl.OPENSSL_sk_num(chain); i++)
+	for (int i = 0; i < sk_X509_num(chain); i++)
 	{
-		void	   *certificate = openssl.OPENSSL_sk_value(chain, i);
-		pg_time_t	begin = seconds_of(openssl.X509_get0_notBefore(certificate));
+		X509	   *certificate = sk_X509_value(chain, i);
+		pg_time_t	begin = seconds_of(X509_get0_notBefore(certificate));
 
 		served->begins_at = Max(served->begins_at, begin);
-		served->ends_at = earlier_of(served->ends_at, seconds_of(openssl.X509_get0_notAfter(certificate)));
+		served->ends_at = earlier_of(served->ends_at, seconds_of(X509_get0_notAfter(certificate)));
 	}
 	served->is_for_host = is_for_host(own, node_host) ||
 		(gethostname(host, sizeof(host) - 1) == 0 && is_for_host(own, host));
 	served->is_as_in_file = is_as_in_file(own);
-	openssl.ERR_clear_error();
+	ERR_clear_error();
 }
 
 /*
@@ -251,7 +246,7 @@ shake_hands(Client *client, const char *host, ServedCertificate *served)
 	if (!PQsslInUse(client->connection))
 		served->state = SERVED_NONE;
 	else if (PQsslStruct(client->connection, "OpenSSL") != NULL)
-		examine_chain(openssl.SSL_get_peer_cert_chain(PQsslStruct(client->connection, "OpenSSL")), host, served);
+		examine_chain(SSL_get_peer_cert_chain(PQsslStruct(client->connection, "OpenSSL")), host, served);
 }
 
 ServedCertificate
@@ -263,7 +258,7 @@ certificates_ask_server(const char *address, const char *host, int timeout_ms)
 	ServedCertificate served = {.state = SERVED_UNKNOWN};
 	Client		client = {.deadline_ns = clock_now_ns() + timeout_ms * CLOCK_NS_PER_MS,.timeout_error = "timeout"};
 
-	if (address[0] == '\0' || !has_openssl())
+	if (address[0] == '\0')
 		return served;
 	client.connection = PQconnectStartParams(keywords, values, false);
 	PG_TRY();
@@ -277,3 +272,29 @@ certificates_ask_server(const char *address, const char *host, int timeout_ms)
 	PG_END_TRY();
 	return served;
 }
+
+#else							/* !USE_OPENSSL */
+
+CertificateFile
+certificates_read(const char *path)
+{
+	const CertificateFile nothing = {0};
+
+	return nothing;
+}
+
+CertificateFile
+certificates_read_revocations(const char *path)
+{
+	return certificates_read(path);
+}
+
+ServedCertificate
+certificates_ask_server(const char *address, const char *host, int timeout_ms)
+{
+	const ServedCertificate unknown = {.state = SERVED_UNKNOWN};
+
+	return unknown;
+}
+
+#endif							/* USE_OPENSSL */
