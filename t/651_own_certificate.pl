@@ -137,6 +137,29 @@ subject_is(
 reload($second, 'ALTER SYSTEM RESET ssl_ca_file');
 subject_is($second, 'server', '... and take over once they are corrected');
 
+# --- A certificate with which no other node could log in
+
+my $offset = length server_log($second);
+reload(
+	$second,
+	'ALTER SYSTEM SET ssl = on',
+	"ALTER SYSTEM SET ssl_cert_file = '$key.crt'",
+	"ALTER SYSTEM SET ssl_key_file = '$key'");
+eventually
+{
+	like(
+		substr(server_log($second), $offset),
+		qr/cannot serve for channel binding.*SSL configuration was not reloaded/s,
+		'a reload refuses a certificate that is signed without a hash function'
+	);
+};
+subject_is($second, 'server', '... and keeps the former one');
+restart_second();
+subject_is($second, 'pg_leader node', "... and a start uses the node's own");
+reload($second,
+	map { "ALTER SYSTEM SET $_ = '$provided{$_}'" } sort keys %provided);
+subject_is($second, 'server', '... until a usable one is back');
+
 # --- A node that began without the binding
 
 my $conninfo = $second->safe_psql('postgres', 'SHOW primary_conninfo');

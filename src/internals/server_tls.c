@@ -17,7 +17,7 @@
 #ifdef USE_OPENSSL
 
 static openssl_tls_init_hook_typ next_init_hook;
-static void (*prepare_settings) (void);
+static bool (*prepare_settings) (void);
 
 /* The variables of the settings that name files, and the values that take their place during the start. */
 static char **const variables[] = {
@@ -47,11 +47,19 @@ restore_values(void)
 		swap_values();
 }
 
+/* A security callback of OpenSSL, with which the context takes no certificate. */
+static int
+refuse_certificates(const SSL *connection, const SSL_CTX *context, int operation, int bits, int id, void *object,
+					void *argument)
+{
+	return 0;
+}
+
 static void
 init_hook(SSL_CTX *context, bool is_server_start)
 {
-	if (!are_swapped)
-		prepare_settings();
+	if (!are_swapped && !prepare_settings() && !is_server_start)
+		SSL_CTX_set_security_callback(context, refuse_certificates);
 	if (is_server_start && stand_ins[0] != NULL)
 		swap_values();
 	next_init_hook(context, is_server_start);
@@ -78,7 +86,7 @@ server_tls_start_with(const char *path)
 }
 
 void
-server_tls_before_loading(void (*prepare) (void))
+server_tls_before_loading(bool (*prepare) (void))
 {
 	prepare_settings = prepare;
 	next_init_hook = openssl_tls_init_hook;
@@ -100,7 +108,7 @@ server_tls_start_with(const char *path)
 }
 
 void
-server_tls_before_loading(void (*prepare) (void))
+server_tls_before_loading(bool (*prepare) (void))
 {
 }
 

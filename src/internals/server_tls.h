@@ -21,7 +21,10 @@ extern bool server_tls_try(void);
  */
 extern bool server_tls_start_with(const char *path);
 
-/* Has the postmaster call "prepare" each time before it reads the files that the settings name.  Call it once. */
-extern void server_tls_before_loading(void (*prepare) (void));
+/*
+ * Has the postmaster call "prepare" each time before it reads the files that the settings name.  If that returns
+ * false, a reload or server_tls_try() fails as it does for a bad file, and the former certificate stays.  Call it once.
+ */
+extern void server_tls_before_loading(bool (*prepare) (void));
 
 #endif							/* PG_LEADER_SERVER_TLS_H */

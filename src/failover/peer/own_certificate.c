@@ -14,6 +14,7 @@
 #include "common/atomic_file.h"
 #include "common/connstr.h"
 #include "common/server_files.h"
+#include "failover/compare/certificates.h"
 #include "failover/peer/own_certificate.h"
 #include "guc_values.h"
 #include "internals/server_tls.h"
@@ -24,7 +25,7 @@
 #define USUAL_CERTIFICATE	"server.crt"
 #define USUAL_KEY			"server.key"
 
-/* The file with the node's own certificate and key, or "" if the server has started with "ssl" on. */
+/* The file with the node's own certificate and key, or "" if this start has had no need of it. */
 static char own_path[MAXPGPATH];
 
 static bool
@@ -55,6 +56,28 @@ own_certificate_choose(void)
 	SetConfigOption("ssl_key_file", is_provided ? USUAL_KEY : own_path, PGC_POSTMASTER, PGC_S_DYNAMIC_DEFAULT);
 }
 
+/* Returns whether the configured certificate would keep the other nodes from logging in. */
+static bool
+prevents_binding(void)
+{
+	return certificates_lacks_digest(GetConfigOption("ssl_cert_file", false, false)) &&
+		connstr_is_bound(PrimaryConnInfo, guc_state_directory);
+}
+
+/* Chooses the certificate that the postmaster is about to load, and returns whether it may be used. */
+static bool
+prepare_loading(void)
+{
+	own_certificate_choose();
+	if (!prevents_binding())
+		return true;
+	ereport(LOG,
+			(errmsg("certificate \"%s\" cannot serve for channel binding",
+					GetConfigOption("ssl_cert_file", false, false)),
+			 errdetail("Its authority has to sign with RSA or ECDSA, and not with Ed25519 or Ed448.")));
+	return false;
+}
+
 /* Writes a new certificate.  If that fails, as on a full disk, the one of the last start still serves. */
 static void
 renew_file(void)
@@ -77,8 +100,8 @@ renew_file(void)
 }
 
 /*
- * Sets up TLS for a server whose "ssl" is off, and returns whether it works.  The other settings have had no effect
- * so far, and so may name files that cannot be used.  That would end the start once "ssl" is on.
+ * Sets up TLS for a server whose "ssl" is off, or whose certificate prevents the binding, and returns whether it works.
+ * If "ssl" is off, the other settings may name files that cannot be used.  That would end the start once it is on.
  */
 static bool
 provide_files(void)
@@ -86,7 +109,6 @@ provide_files(void)
 	snprintf(own_path, sizeof(own_path), "%s/" STATE_CERTIFICATE_NAME, guc_state_directory);
 	renew_file();
 	own_certificate_choose();
-	server_tls_before_loading(own_certificate_choose);
 	if (server_tls_try())
 		return true;
 	if (!server_tls_start_with(own_path))
@@ -111,10 +133,16 @@ own_certificate_forces_tls(void)
 void
 own_certificate_install(void)
 {
+	const char *sni = GetConfigOption("ssl_sni", true, false);
+
 	/* A trial start must not replace the file of the server that runs. */
 	if (!own_certificate_forces_tls() || getenv(TRIAL_VARIABLE) != NULL)
 		return;
-	if (has_value("ssl", "on") || provide_files())
+
+	/* With ssl_sni, PostgreSQL 19 warns of a hook, and does not call it. */
+	if (!has_value("ssl", "on") || sni == NULL || strcmp(sni, "on") != 0)
+		server_tls_before_loading(prepare_loading);
+	if ((has_value("ssl", "on") && !prevents_binding()) || provide_files())
 		SetConfigOption("ssl", "on", PGC_POSTMASTER, PGC_S_OVERRIDE);
 	else
 		ereport(WARNING,

@@ -9,7 +9,8 @@
  * and no copy of a node shares its key.
  *
  * None of this is written into the configuration files.  A backup, a clone and a server that has left therefore never
- * depend on a file that they lack.  A certificate that the administrator provides later takes over at a reload.
+ * depend on a file that they lack.  A certificate that the administrator provides later takes over at a reload,
+ * unless channel binding could not use it.
  *
  *-------------------------------------------------------------------------
  */
