@@ -198,10 +198,14 @@ has_own_layout(700, 600, 'in join --replace-data');
 # --- An empty host
 
 $data = $empty->data_dir;
-like(
-	join('', set_up($empty, join_as(2), "--waldir=$folder/wal2")),
-	qr/^0.*gets the primary's, with its private key/s,
-	'a host without a certificate is warned');
+my @certificate = map { "--set=ssl_$_->[0]_file=$keys/server.$_->[1]" }
+  [qw(cert crt)], [qw(key key)];
+refuses_ok(
+	$empty, [ join_as(2) ],
+	qr/this host has no certificate.*Give this host a certificate/s,
+	"a host without a certificate does not get the primary's");
+set_up_ok($empty, join_as(2), "--waldir=$folder/wal2", @certificate);
+ok(!-e "$data/server.key", '... nor does its clone bring the key along');
 my @servers = ($first, $prepared, $empty);
 like(
 	join(
@@ -242,7 +246,7 @@ like(
 	join(
 		'',
 		set_up(
-			$split, join_as(3), '-D', $etc, '--role=replica',
+			$split, join_as(3), '-D', $etc, '--role=replica', @certificate,
 			'--set=restore_command=KEY=hunter2 false')),
 	qr/^0.*pg_wal will be in the data directory/s,
 	"join says if it cannot have the primary's WAL directory");

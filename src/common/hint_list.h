@@ -474,7 +474,7 @@ HINT(HINT_STOP_ALL_SOURCES,
 HINT(HINT_OMIT_REPLACE,
 	 "Run the command again without --replace, or with one of the nodes that \"pg_leaderctl list\" shows.")
 HINT(HINT_KEEP_SETTING, "If it is meant to last, give it with --set, or set it on this node later.")
-HINT(HINT_NAME_OWN_CERTIFICATE, "Name its own with --set=ssl_cert_file and --set=ssl_key_file.")
+HINT(HINT_NAME_OWN_CERTIFICATE, "Name one with --set=ssl=on, --set=ssl_cert_file and --set=ssl_key_file.")
 HINT(HINT_FORMER_FILE_KEPT, "The former file is kept as \"{=FILE}.orig\".")
 HINT(HINT_ALTER_ROLE, "Use \"pg_leaderctl alter\" to change its role.")
 HINT(HINT_STOP_REPLACED_NODE, "Stop its server permanently, and run the command again.")

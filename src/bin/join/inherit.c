@@ -383,10 +383,17 @@ check_directories(Joiner *joiner)
 	}
 }
 
+/* Returns whether a setting for TLS names the server's certificate or its key, which never leave their host. */
+static bool
+is_identity(const char *name)
+{
+	return strcmp(name, "ssl_cert_file") == 0 || strcmp(name, "ssl_key_file") == 0;
+}
+
 /*
  * Chooses the file for one of the TLS settings of a server that joins, and returns whether this host will have
  * one.  The host's own file is preferred, then a local file at the primary's path, then a copy of the
- * primary's file.  Debian's self-signed default comes last.
+ * primary's file, if that is a public one.  Debian's self-signed default comes last.
  */
 static bool
 choose_tls_file(Joiner *joiner, const char *name, bool uses_tls)
@@ -408,16 +415,10 @@ choose_tls_file(Joiner *joiner, const char *name, bool uses_tls)
 	{
 		if (below ? ctl_plan_exists(path) : ctl_file_is_readable(path))
 			return true;
-		if (below && uses_tls && (bytes = ctl_primary_read(joiner->primary, below, &length)) != NULL)
+		if (below && uses_tls && !is_identity(name) &&
+			(bytes = ctl_primary_read(joiner->primary, below, &length)) != NULL)
 		{
-			bool		is_key = strcmp(name, "ssl_key_file") == 0;
-
-			ctl_plan_write_bytes(path, bytes, length, is_key ? S_IRUSR | S_IWUSR : 0);
-			if (is_key)
-			{
-				pg_log_warning("this host has no certificate, so it gets the primary's, with its private key");
-				pg_log_warning_hint("%s", ctl_hint(HINT_NAME_OWN_CERTIFICATE));
-			}
+			ctl_plan_write_bytes(path, bytes, length, 0);
 			return true;
 		}
 		if (uses_tls && ctl_primary_get(joiner->primary, "setting", name))
@@ -428,8 +429,8 @@ choose_tls_file(Joiner *joiner, const char *name, bool uses_tls)
 }
 
 /*
- * Chooses all files for TLS.  If this host will have no key, the primary's "ssl = on" is not copied.  Neither is
- * "ssl_sni = on", unless this host has certificates in a pg_hosts.conf of its own.
+ * Chooses all files for TLS.  If this host will have no certificate, the primary's "ssl = on" is not copied, and
+ * the node makes one itself.  Neither is "ssl_sni = on", unless this host has certificates in a pg_hosts.conf.
  */
 static void
 choose_tls_files(Joiner *joiner)
@@ -437,12 +438,19 @@ choose_tls_files(Joiner *joiner)
 	/* Without this setting, the primary has a certificate of its own making. */
 	bool		uses_tls = ctl_primary_get(joiner->primary, "setting", "ssl") &&
 	strcmp(ctl_primary_show(joiner->primary, "ssl"), "on") == 0;
+	bool		has_certificate = true;
 
 	for (const char *const *name = ctl_tls_settings; *name; name++)
 	{
 		if (!ctl_word_list_contains(*name, directories) && !choose_tls_file(joiner, *name, uses_tls) &&
-			strcmp(*name, "ssl_key_file") == 0 && uses_tls)
-			decline_with_warning(joiner, "ssl");
+			is_identity(*name))
+			has_certificate = false;
+	}
+	if (uses_tls && !has_certificate)
+	{
+		simple_string_list_append(&joiner->declined, "ssl");
+		pg_log_warning("unlike the primary, this host has no certificate, so clients cannot verify it");
+		pg_log_warning_hint("%s", ctl_hint(HINT_NAME_OWN_CERTIFICATE));
 	}
 	if (ctl_primary_get(joiner->primary, "setting", "ssl_sni") &&
 		strcmp(ctl_primary_show(joiner->primary, "ssl_sni"), "on") == 0 &&
