@@ -45,19 +45,6 @@ WHERE grantee <> owner AND grantee::regrole::text <> 'pgleader' AND (kind = 'now
 ORDER BY 1
 END
 
-# With a list of nodes, the UDP port is the one after PostgreSQL's.
-sub server_with_next_port
-{
-	my ($name) = @_;
-
-	for (my $attempt = 0;; $attempt++)
-	{
-		my $new = server("$name$attempt");
-		return $new
-		  if PgLeader::Cluster::Servers::free_udp_port() == $new->port + 1;
-	}
-}
-
 my $server = plain_server(server_with_next_port('first'));
 
 sub sql    { return $server->safe_psql('postgres', join ";\n", @_) }

@@ -198,10 +198,12 @@ has_own_layout(700, 600, 'in join --replace-data');
 # --- An empty host
 
 $data = $empty->data_dir;
-my @certificate = map { "--set=ssl_$_->[0]_file=$keys/server.$_->[1]" }
-  [qw(cert crt)], [qw(key key)];
+my @certificate =
+  map { "--set=ssl_$_->[0]_file=$keys/server.$_->[1]" }[qw(cert crt)],
+  [qw(key key)];
 refuses_ok(
-	$empty, [ join_as(2) ],
+	$empty,
+	[ join_as(2) ],
 	qr/this host has no certificate.*Give this host a certificate/s,
 	"a host without a certificate does not get the primary's");
 set_up_ok($empty, join_as(2), "--waldir=$folder/wal2", @certificate);

@@ -65,7 +65,7 @@ sub ask_for_password
 	return;
 }
 
-set_up_ok($first, 'init', '--sslmode=disable');
+set_up_ok($first,  'init', '--sslmode=disable');
 set_up_ok($second, 'join', join_file($first));
 ok(await_refusal($_, 1), 'a node knows that none asks in clear')
   foreach $first, $second;

@@ -387,7 +387,13 @@ HINT(HINT_NAME_OWN_ADDRESS,
 HINT(HINT_OMIT_REPLACED_OPTION,
 	 "Leave that option out.  If its value is the right one, use \"pg_leaderctl config set\" for {=NAME}.")
 HINT(HINT_END_OVERRIDE, "If the shared value is to apply, leave that option out, and run ALTER SYSTEM RESET {=NAME}.")
-HINT(HINT_DEMAND_TLS_EVERYWHERE, "Run \"pg_leaderctl setup {=OPTIONS}\" on each node, beginning with the primary.")
+HINT(HINT_DEMAND_TLS_EVERYWHERE,
+	 "First run \"pg_leaderctl setup {=OPTIONS}\" on each node, beginning with the primary.")
+HINT(HINT_NAME_SERVICE_OR_MODE,
+	 "Give its values with --sslmode and --sslrootcert, or give --sslmode=prefer if it verifies nothing.")
+HINT(HINT_COPY_FILE_OF_STANDBYS,
+	 "Copy that file from a standby, and run the command again on all hosts.  If this host has the authority elsewhere, "
+	 "name it with --sslrootcert.")
 HINT(HINT_LIST_LISTEN_ADDRESSES,
 	 "Add --set=listen_addresses=..., with localhost, the node's name and that address in the list.")
 HINT(HINT_CHANGE_PORT_BY_HAND,

@@ -555,38 +555,24 @@ ask_for_primary(const CtlSetup *setup, const char *server)
 	return ctl_primary_find_for_join(setup->ctl, &file, ctl_setup_tls(setup));
 }
 
-/* Returns the sslmode that libpq applies.  With an authority, it verifies the certificate in mode "require" too. */
-static const char *
-effective_sslmode(const char *tls)
-{
-	const char *sslmode = ctl_conninfo_get(tls, "sslmode");
-
-	return strcmp(sslmode, "require") == 0 && ctl_conninfo_get(tls, "sslrootcert")[0] != '\0' ? "verify-ca" : sslmode;
-}
-
 /*
- * Warns if the cluster would verify certificates less than this server has done.  A plain primary has no
- * primary_conninfo that would show the policy of its standbys.
+ * Fails if this plain server verifies certificates, but the primary would do so less as a standby.  Only a roll call
+ * can tell a plain primary of that demand (setup/fitness.h), since it has no primary_conninfo that would show it.
  */
 static void
-warn_of_weaker_tls(const CtlSetup *setup, const char *of_primary)
+check_verification(const CtlSetup *setup, const char *of_primary)
 {
-	const char *tls = setup->file->tls;
-	const char *sslmode = effective_sslmode(tls);
-	const char *authority = ctl_conninfo_get(tls, "sslrootcert");
+	const char *own = ctl_setup_verification(setup);
+	const char *sslmode = ctl_conninfo_get(own, "sslmode");
+	const char *authority = ctl_conninfo_get(own, "sslrootcert");
 
-	/* The other hosts may be getting the same option at this moment. */
-	if (ctl_conninfo_get(setup->options->tls, "sslmode")[0] != '\0')
+	if (own[0] == '\0' || ctl_tls_demands(of_primary, sslmode) ||
+		(strcmp(sslmode, "verify-ca") == 0 && ctl_tls_verifies(of_primary)))
 		return;
-	if (ctl_tls_verifies(tls) && ctl_tls_strictness(sslmode) > ctl_tls_strictness(effective_sslmode(of_primary)))
-	{
-		pg_log_warning("this node uses sslmode \"%s\", but the primary will demand less when it becomes a standby",
-					   ctl_conninfo_get(tls, "sslmode"));
-		pg_log_warning_hint("%s", ctl_hint_with(HINT_DEMAND_TLS_EVERYWHERE,
-												psprintf("--sslmode=%s%s%s", ctl_conninfo_get(tls, "sslmode"),
-														 authority[0] != '\0' ? " --sslrootcert=" : "", authority)));
-	}
-	ctl_setup_warn_of_lost_service(setup);
+	ctl_fail(psprintf("this server uses sslmode \"%s\", but the primary would demand less as a standby", sslmode), NULL,
+			 ctl_hint_with(HINT_DEMAND_TLS_EVERYWHERE,
+						   psprintf("--sslmode=%s%s%s", sslmode, authority[0] != '\0' ? " --sslrootcert=" : "",
+									authority)));
 }
 
 /*
@@ -602,6 +588,7 @@ find_primary(Join *join)
 	const char *tried;
 
 	ctl_setup_choose_tls(setup, setup->file->tls);
+	ctl_setup_warn_of_lost_service(setup);
 	tried = setup->file->tls;
 	join->primary = ask_for_primary(setup, setup->listed_primary);
 	of_primary = ctl_primary_get(join->primary, "setting", "primary_conninfo");
@@ -612,7 +599,7 @@ find_primary(Join *join)
 		join->primary = ask_for_primary(setup, join->primary->name);
 	}
 	ctl_say("the primary is %s", join->primary->name);
-	warn_of_weaker_tls(setup, of_primary ? of_primary : "");
+	check_verification(setup, of_primary ? of_primary : "");
 }
 
 /*

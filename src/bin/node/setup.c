@@ -155,13 +155,36 @@ ctl_setup_choose_address(CtlSetup *setup, const char *default_host)
  * replication did without TLS or channel binding is no choice for the nodes.
  */
 static const char *
-adopted_tls(const char *conninfo)
+adopted_tls(const CtlLocal *local, const char *conninfo)
 {
 	static const char *const binding[] = {"channel_binding", NULL};
 	static const char *const mode[] = {"sslmode", NULL};
-	const char *tls = ctl_conninfo_select(ctl_tls_override("", conninfo), binding, false);
+	const char *verification = ctl_tls_verification(conninfo, local->data_directory);
+	const char *tls = ctl_conninfo_select(ctl_tls_override(verification, conninfo), binding, false);
 
 	return connstr_has(tls, "sslmode", "disable") ? ctl_conninfo_select(tls, mode, false) : tls;
+}
+
+const char *
+ctl_setup_given_tls(const CtlSetup *setup)
+{
+	const char *given = ctl_setup_given(setup, "primary_conninfo");
+
+	return ctl_tls_override(given ? given : "", setup->options->tls);
+}
+
+const char *
+ctl_setup_verification(const CtlSetup *setup)
+{
+	static const char *const overridden[] = {"sslmode", "sslrootcert", NULL};
+	const CtlLocal *local = setup->local;
+	const char *given = ctl_setup_given_tls(setup);
+	const char *own;
+
+	if (ctl_identity_node_id(local) >= 0 || ctl_tls_names_lax_mode(given))
+		return "";
+	own = ctl_tls_verification(ctl_editor_get(ctl_local_editor(local), "primary_conninfo", ""), local->data_directory);
+	return own[0] != '\0' ? ctl_tls_override(own, ctl_conninfo_select(given, overridden, true)) : "";
 }
 
 void
@@ -171,7 +194,7 @@ ctl_setup_choose_tls(CtlSetup *setup, const char *of_cluster)
 	const char *given = ctl_setup_given(setup, "primary_conninfo");
 	const char *own = ctl_editor_get(ctl_local_editor(local), "primary_conninfo", "");
 	bool		is_new = ctl_identity_node_id(local) < 0;
-	const char *tls = ctl_tls_merge(of_cluster ? of_cluster : "", is_new ? adopted_tls(own) : own);
+	const char *tls = ctl_tls_merge(of_cluster ? of_cluster : "", is_new ? adopted_tls(local, own) : own);
 	bool		wants_binding = is_new;
 
 	/*
@@ -182,25 +205,27 @@ ctl_setup_choose_tls(CtlSetup *setup, const char *of_cluster)
 		wants_binding = connstr_is_bound(own, ctl_identity_state_directory(local));
 	if (connstr_has(given ? given : own, "gssencmode", "require"))
 		wants_binding = false;
-	tls = ctl_tls_override(ctl_tls_override(tls, given ? given : ""), setup->options->tls);
+	if (setup->tls_of_standbys)
+		tls = ctl_tls_merge(setup->tls_of_standbys, tls);
+	tls = ctl_tls_override(tls, ctl_setup_given_tls(setup));
 	setup->file->tls = ctl_tls_settle_binding(tls, wants_binding);
-#ifndef USE_SSL
-	if (ctl_tls_is_bound(setup->file->tls))
+	if (ctl_tls_is_bound(setup->file->tls) && !ctl_tls_is_supported())
 		ctl_fail("this PostgreSQL was built without TLS, so the nodes could not verify each other", NULL,
 				 ctl_hint(HINT_DO_WITHOUT_TLS));
-#endif
 }
 
 void
 ctl_setup_warn_of_lost_service(const CtlSetup *setup)
 {
 	const char *own = ctl_editor_get(ctl_local_editor(setup->local), "primary_conninfo", "");
+	const char *service = ctl_conninfo_get(own, "service");
 
-	if (ctl_conninfo_get(own, "service")[0] == '\0' || ctl_conninfo_get(setup->file->tls, "sslmode")[0] != '\0' ||
-		ctl_identity_node_id(setup->local) >= 0)
+	if (service[0] == '\0' || ctl_conninfo_get(setup->file->tls, "sslmode")[0] != '\0' ||
+		ctl_identity_node_id(setup->local) >= 0 || ctl_tls_of_service(service))
 		return;
-	pg_log_warning("primary_conninfo loses its connection service, and with it any verification of certificates");
-	pg_log_warning_hint("%s", ctl_hint_with(HINT_DEMAND_TLS_EVERYWHERE, "--sslmode=MODE --sslrootcert=FILE"));
+	ctl_fail(psprintf("could not find connection service \"%s\" of primary_conninfo", service),
+			 "It may demand verified certificates, which the nodes would have to demand too.",
+			 ctl_hint(HINT_NAME_SERVICE_OR_MODE));
 }
 
 const char *

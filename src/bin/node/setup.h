@@ -78,6 +78,8 @@ typedef struct CtlSetup
 	const char *listed_primary; /* the server that it has found, or NULL */
 	const CtlListedNode *others;	/* on the host that creates the cluster */
 	int			other_count;
+	const char *tls_of_standbys;	/* how its plain standbys verify it, or
+									 * NULL */
 	const char *primary_host;	/* of the server that "join" has found, or
 								 * NULL */
 	const char *primary_listening;	/* its listen_addresses, or NULL */
@@ -132,7 +134,19 @@ extern void ctl_setup_choose_address(CtlSetup *setup, const char *default_host);
  */
 extern void ctl_setup_choose_tls(CtlSetup *setup, const char *of_cluster);
 
-/* A node uses no connection service.  Warns if a plain server has one, and no sslmode was chosen in its place. */
+/* Returns the parameters for TLS that the options of the command give. */
+extern const char *ctl_setup_given_tls(const CtlSetup *setup);
+
+/*
+ * Returns how this plain server verifies its primary (ctl_tls_verification()), as far as the command's options leave
+ * that.  Every node has to do likewise.  The result is empty for a server that is a node already.
+ */
+extern const char *ctl_setup_verification(const CtlSetup *setup);
+
+/*
+ * A node uses no connection service.  Fails if a plain server has one that cannot be found, so that its demands are
+ * not known, and no sslmode was chosen in its place.
+ */
 extern void ctl_setup_warn_of_lost_service(const CtlSetup *setup);
 
 /* Returns setup->file->tls with absolute paths, for the connections that this program makes. */

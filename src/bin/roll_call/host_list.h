@@ -37,6 +37,8 @@ typedef struct RunNode
 	char	   *token;			/* a random text that the node renews at each
 								 * start */
 	RunFitness	fitness;		/* what it has told with that token */
+	const char *tls;			/* told along with it: how its plain standby
+								 * verifies the primary; or NULL */
 } RunNode;
 
 /* What a clone of the database in use needs, as that host sends it, or as far as another has received it. */

@@ -16,7 +16,7 @@
  * The needs of a database (setup/fitness.h) are sent in pieces, each as
  * "OFFSET/LENGTH/PIECE" with the length of the whole.  These and their answer
  * have the ID of the needs in place of a round, and the token of the host that
- * is to meet them.
+ * is to meet them.  The answer has any parameters for TLS in hexadecimal.
  *
  *-------------------------------------------------------------------------
  */
@@ -243,9 +243,10 @@ void
 ctl_roll_call_tell_fitness(const Run *run, bool is_fit)
 {
 	const RunNode *sender = run->heard.sender;
+	const char *tls = run->self->tls ? ctl_hex_encode(run->self->tls, strlen(run->self->tls)) : "";
 	char		text[DATAGRAM_BYTES];
 
-	compose(run, text, is_fit ? FIT : UNFIT, run->heard.id, run->self->token, NOTHING);
+	compose(run, text, is_fit ? FIT : UNFIT, run->heard.id, run->self->token, tls[0] != '\0' ? tls : NOTHING);
 	ctl_address_send(run->socket, ctl_address_join(sender->host, sender->port + 1), text);
 }
 
@@ -341,9 +342,13 @@ observe_needs(Run *run, const RunNode *sender, char *const *fields)
 static void
 observe_fitness(const Run *run, RunNode *sender, char *const *fields)
 {
-	if (run->needs.id && strcmp(fields[FIELD_ROUND], run->needs.id) == 0 &&
-		sender->token && strcmp(fields[FIELD_TOKEN], sender->token) == 0)
-		sender->fitness = strcmp(fields[FIELD_WORD], FIT) == 0 ? FITNESS_SHOWN : FITNESS_LACKING;
+	size_t		length;
+
+	if (!run->needs.id || strcmp(fields[FIELD_ROUND], run->needs.id) != 0 ||
+		!sender->token || strcmp(fields[FIELD_TOKEN], sender->token) != 0)
+		return;
+	sender->fitness = strcmp(fields[FIELD_WORD], FIT) == 0 ? FITNESS_SHOWN : FITNESS_LACKING;
+	sender->tls = ctl_hex_decode(fields[FIELD_ABOUT], &length);
 }
 
 bool

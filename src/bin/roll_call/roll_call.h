@@ -24,6 +24,9 @@
 /* How long a roll call waits for its answers. */
 #define ROLL_CALL_US		1000000L
 
+/* The greatest length of RunNode.tls for which a datagram has room. */
+#define ROLL_CALL_TLS_BYTES	256
+
 /* Determines what this node's volume holds, and opens the socket for roll calls. */
 extern void ctl_roll_call_open(Run *run);
 
@@ -42,7 +45,7 @@ extern void ctl_roll_call_report_failure(const Run *run);
 /* Sends run->needs to the hosts that have answered a roll call, but have not told yet whether they meet them. */
 extern void ctl_roll_call_send_needs(const Run *run);
 
-/* Tells the sender of run->heard whether this host meets these needs. */
+/* Tells the sender of run->heard whether this host meets these needs, and run->self->tls. */
 extern void ctl_roll_call_tell_fitness(const Run *run, bool is_fit);
 
 /* Processes one datagram: answers a question, or records an answer.  Returns false if none has arrived. */

@@ -15,9 +15,13 @@
 #include "bin/client/sql.h"
 #include "bin/lib/conninfo.h"
 #include "bin/lib/path.h"
+#include "bin/lib/presence.h"
 #include "bin/server/identity.h"
 #include "bin/server/postmaster.h"
 #include "bin/server/tls.h"
+#include "common/logging.h"
+
+#define MIN_VERSION		"ssl_min_protocol_version"
 
 const char *const ctl_tls_settings[] = {
 	"ssl_cert_file", "ssl_key_file", "ssl_ca_file", "ssl_crl_file", "ssl_crl_dir", "ssl_dh_params_file", NULL
@@ -62,8 +66,12 @@ char *
 ctl_tls_merge(const char *first, const char *second)
 {
 	const char *sslmode = ctl_conninfo_get(first, "sslmode");
+	const char *version = ctl_conninfo_get(first, MIN_VERSION);
 	char	   *merged = ctl_tls_override(first, second);
 
+	/* The names of the versions sort as their numbers do. */
+	if (pg_strcasecmp(version, ctl_conninfo_get(merged, MIN_VERSION)) > 0)
+		merged = ctl_tls_override(merged, connstr_add("", MIN_VERSION, version));
 	if (sslmode[0] == '\0' || ctl_tls_demands(merged, sslmode))
 		return merged;
 	return ctl_tls_override(merged, connstr_add("", "sslmode", sslmode));
@@ -130,6 +138,86 @@ ctl_tls_verifies(const char *tls)
 	bool		demands_tls = ctl_tls_demands(tls, "require") || ctl_tls_is_bound(tls);
 
 	return ctl_tls_demands(tls, "verify-ca") || (demands_tls && connstr_value(tls, "sslrootcert") != NULL);
+}
+
+bool
+ctl_tls_names_lax_mode(const char *tls)
+{
+	return connstr_value(tls, "sslmode") != NULL && !ctl_tls_demands(tls, "verify-ca");
+}
+
+static void
+set_service(const char *service)
+{
+	if (service)
+		setenv("PGSERVICE", service, 1);
+	else
+		unsetenv("PGSERVICE");
+}
+
+/* Returns libpq's defaults as they are with a service, which may be NULL.  Only the environment can name that. */
+static char *
+defaults_with(const char *service)
+{
+	static const char *const name[] = {"service", NULL};
+	const char *former = getenv("PGSERVICE") ? pg_strdup(getenv("PGSERVICE")) : NULL;
+	PQconninfoOption *options;
+	StringInfoData string;
+
+	set_service(service);
+	options = PQconndefaults();
+	set_service(former);
+	if (!options)
+		pg_fatal("out of memory");
+	initStringInfo(&string);
+	connstr_append_selected(&string, options, name, false, CONNSTR_QUOTE_AS_BASEBACKUP);
+	PQconninfoFree(options);
+	return string.data;
+}
+
+const char *
+ctl_tls_of_service(const char *service)
+{
+	const char *defaults = defaults_with(service);
+
+	return strcmp(defaults, defaults_with(NULL)) != 0 ? defaults : NULL;
+}
+
+/* Returns whether libpq would find the file of an authority, with which it verifies in mode "require" too. */
+static bool
+has_authority(const char *tls, const char *data_directory)
+{
+	const char *named = connstr_value(tls, "sslrootcert");
+	char		home[MAXPGPATH];
+
+	if (named)
+		return ctl_file_is_readable(ctl_path(data_directory, named));
+	return get_home_path(home) && ctl_file_is_readable(ctl_path(home, ".postgresql/root.crt"));
+}
+
+const char *
+ctl_tls_verification(const char *conninfo, const char *data_directory)
+{
+	static const char *const keywords[] = {"sslmode", "sslrootcert", "sslcrl", "sslcrldir", MIN_VERSION, NULL};
+	const char *service = connstr_value(conninfo, "service");
+	const char *of_service = service ? ctl_tls_of_service(service) : NULL;
+	const char *tls = ctl_conninfo_select(ctl_tls_override(of_service ? of_service : "", conninfo), keywords, true);
+
+	if (connstr_has(tls, "sslrootcert", "system"))
+		return ctl_tls_override(tls, "sslmode=verify-full");
+	if (connstr_has(tls, "sslmode", "require") && has_authority(tls, data_directory))
+		return ctl_tls_override(tls, "sslmode=verify-ca");
+	return ctl_tls_demands(tls, "verify-ca") ? tls : "";
+}
+
+bool
+ctl_tls_is_supported(void)
+{
+#ifdef USE_SSL
+	return true;
+#else
+	return false;
+#endif
 }
 
 const char *

@@ -33,7 +33,7 @@ extern bool ctl_tls_demands(const char *tls, const char *sslmode);
 
 /*
  * Returns the TLS parameters of two connection strings.  The second overrides the first, but cannot lower its
- * sslmode.
+ * sslmode or its least version of the protocol.
  */
 extern char *ctl_tls_merge(const char *first, const char *second);
 
@@ -64,7 +64,22 @@ extern bool ctl_tls_is_bound(const char *tls);
 /* Returns whether the options demand a certificate from an authority, which that of a node itself is not. */
 extern bool ctl_tls_verifies(const char *tls);
 
-/* Returns the options without that demand if they decline the binding, and otherwise with it if "is_wanted". */
+/* Returns whether the options name an sslmode that does not itself ask for a verified certificate. */
+extern bool ctl_tls_names_lax_mode(const char *tls);
+
+/* Returns the parameters that a connection service gives, along with libpq's defaults, or NULL if it is not found. */
+extern const char *ctl_tls_of_service(const char *service);
+
+/*
+ * Returns the parameters by which a plain server with this primary_conninfo verifies the certificate of its primary,
+ * including those of a service.  The result is empty if it does not, and otherwise has an sslmode of "verify-*".
+ */
+extern const char *ctl_tls_verification(const char *conninfo, const char *data_directory);
+
+/* Returns whether PostgreSQL was built with TLS. */
+extern bool ctl_tls_is_supported(void);
+
+/* Returns the options without the demand for binding if they decline it, and otherwise with it if "is_wanted". */
 extern const char *ctl_tls_settle_binding(const char *tls, bool is_wanted);
 
 /*

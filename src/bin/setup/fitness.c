@@ -14,16 +14,19 @@
 #include <unistd.h>
 
 #include "bin/join/commands.h"
+#include "bin/lib/conninfo.h"
 #include "bin/lib/directory.h"
 #include "bin/lib/files.h"
 #include "bin/lib/hex.h"
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
 #include "bin/node/new_data.h"
+#include "bin/output/hint.h"
 #include "bin/output/say.h"
 #include "bin/server/installation.h"
 #include "bin/server/postmaster.h"
 #include "bin/server/superuser.h"
+#include "bin/server/tls.h"
 #include "bin/setup/fitness.h"
 #include "pqexpbuffer.h"
 
@@ -96,6 +99,35 @@ ctl_fitness_describe_needs(const Run *run)
 			append_part(text, atooid(*name), path, &sizes);
 	}
 	return text->data;
+}
+
+void
+ctl_fitness_adopt_tls(const Run *run, CtlSetup *setup)
+{
+	const char *demanded = "";
+	const char *tls;
+
+	for (const RunNode *node = run->nodes; node < run->nodes + run->count; node++)
+	{
+		if (node != run->self && node->tls)
+			demanded = ctl_tls_merge(demanded, node->tls);
+	}
+	setup->tls_of_standbys = NULL;
+	if (demanded[0] == '\0' || ctl_tls_names_lax_mode(ctl_setup_given_tls(setup)))
+		return;
+	setup->tls_of_standbys = demanded;
+	ctl_setup_choose_tls(setup, NULL);
+	tls = ctl_setup_tls(setup);
+	for (const char *const *keyword = ctl_tls_parameters; *keyword; keyword++)
+	{
+		const char *path = ctl_conninfo_get(tls, *keyword);
+
+		/* libpq would silently go on without a revocation list. */
+		if (connstr_value(demanded, *keyword) && is_absolute_path(path) && !ctl_file_is_readable(path))
+			ctl_fail(psprintf("the standbys verify certificates, but this host cannot read file \"%s\"", path),
+					 "This server has to verify them too when it becomes a standby.",
+					 ctl_hint(HINT_COPY_FILE_OF_STANDBYS));
+	}
 }
 
 const char *
@@ -176,6 +208,20 @@ check_needs(const Run *run, const Needs *needs)
 		ctl_room_check_sizes(&needs->sizes, &local, &data.layout);
 }
 
+/* Records how this host's plain standby verifies its primary, for the answer. */
+static void
+describe_verification(const Run *run)
+{
+	const char *tls;
+
+	ctl_setup_warn_of_lost_service(run->setup);
+	tls = ctl_setup_verification(run->setup);
+	if (strlen(tls) > ROLL_CALL_TLS_BYTES)
+		ctl_fail("the parameters for TLS in primary_conninfo are too long to be sent to the primary",
+				 psprintf("They may have at most %d bytes.", ROLL_CALL_TLS_BYTES), NULL);
+	run->self->tls = tls;
+}
+
 /* An exit handler. */
 static void
 report_unfitness(void)
@@ -201,6 +247,8 @@ ctl_fitness_answer(Run *run)
 		checking_pid = getpid();
 		checking_run = run;
 		check_needs(run, &needs);
+		if (run->self->standby_of != 0)
+			describe_verification(run);
 		checking_run = NULL;
 		heard->is_met = true;
 	}

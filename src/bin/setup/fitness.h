@@ -8,6 +8,9 @@
  * it is fit, or fails as the join would, and tells the creator as it exits.  The creator asks for no pledge until all
  * are fit.
  *
+ * A plain standby that verifies the certificate of its primary says how in its answer.  The creator demands the same,
+ * since it will be a standby one day, and since the nodes that join take their options for TLS from it.
+ *
  *-------------------------------------------------------------------------
  */
 #ifndef CTL_FITNESS_H
@@ -20,6 +23,9 @@ extern const char *ctl_fitness_describe_needs(const Run *run);
 
 /* If needs have just arrived, fails unless this host meets them, and tells their sender either way. */
 extern void ctl_fitness_answer(Run *run);
+
+/* When all hosts are fit, sets setup->tls_of_standbys.  Fails if this host lacks a file that those options name. */
+extern void ctl_fitness_adopt_tls(const Run *run, CtlSetup *setup);
 
 /* Returns the other hosts of which that is known, with commas between them, or NULL if there are none. */
 extern const char *ctl_fitness_list(const Run *run, RunFitness fitness);

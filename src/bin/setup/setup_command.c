@@ -257,6 +257,8 @@ check_creator(Run *run, CtlSetup *setup)
 			ctl_fail(psprintf("option --allow would lock out %s", node->name), NULL, ctl_hint(HINT_ALLOW_ALL_NODES));
 	}
 	check_others(run, setup);
+	if (run->needs.id && !ctl_fitness_list(run, FITNESS_UNKNOWN))
+		ctl_fitness_adopt_tls(run, setup);
 	if (run->volume == ANSWER_IN_USE && !run->needs.id)
 	{
 		run->needs.text = ctl_fitness_describe_needs(run);

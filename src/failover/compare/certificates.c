@@ -224,7 +224,7 @@ is_as_in_file(X509 *certificate)
 
 /* Fills in *served from the chain of certificates that the server has presented, of which the first is its own. */
 static void
-examine_chain(const STACK_OF(X509) *chain, const char *node_host, ServedCertificate *served)
+examine_chain(const STACK_OF(X509) * chain, const char *node_host, ServedCertificate *served)
 {
 	X509	   *own = sk_X509_value(chain, 0);
 	char		host[256] = "";

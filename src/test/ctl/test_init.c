@@ -413,7 +413,8 @@ test_node_is_forced_only_after_the_checks(void **state)
 	RUN_CASES(ctl_commands_init, node, set_up, cases);
 }
 
-#define BY_SERVICE	"configure primary_conninfo = 'service=main'", "create services with text [main]\nhost=h0\n"
+#define BY_SERVICE(lines) \
+	"configure primary_conninfo = 'service=main'", "create services with text [main]\nhost=h0\n" lines
 
 static CtlExit
 tell_tls(Ctl *ctl)
@@ -437,10 +438,10 @@ test_takeover_does_not_verify_less_in_silence(void **state)
 		CASE("an option outranks both",
 			 RECOVERED "*<channel_binding=require sslmode=require>", "TLS of the join file=sslmode=verify-full",
 			 "--tls=sslmode=require"),
-		CASE("the loss of a connection service is reported",
-			 "done: *warning: *loses its connection service", BY_SERVICE),
-		CASE("it is not if an option gives the mode",
-			 RECOVERED, BY_SERVICE, "--tls=sslmode=verify-full", "expect no output loses its")
+		CASE("a connection service passes its verification on",
+			 RECOVERED "*sslmode='verify-full' sslrootcert='/ca'", BY_SERVICE("sslmode=verify-full\nsslrootcert=/ca\n")),
+		CASE("one that has none adds nothing",
+			 RECOVERED "*<channel_binding=require>", BY_SERVICE(""))
 	};
 
 	RUN_CASES(tell_tls, standby, NULL, cases);

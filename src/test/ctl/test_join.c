@@ -369,24 +369,34 @@ ctl_primary_get(const CtlPrimary *primary, const char *kind, const char *name)
 }
 
 static void
-test_weaker_verification_is_reported(void **state)
+test_weaker_verification_is_refused(void **state)
 {
 	static const Case cases[] = {
 		CASE("a standby that verifies names the command for a primary that does not",
-			 "done: *warning: *demand less*setup --sslmode=verify-full --sslrootcert=/ca",
+			 "refused: *demand less*setup --sslmode=verify-full --sslrootcert=/ca",
 			 STREAMS("sslmode=verify-full sslrootcert=/ca")),
-		CASE("it is silent if the primary verifies too",
+		CASE("it joins if the primary verifies too",
 			 OWN_DATA, STREAMS("sslmode=verify-full"), "primary's primary_conninfo=sslmode=verify-full",
 			 "expect no output warning"),
+		CASE("the primary has to verify names as well",
+			 "refused: *demand less", STREAMS("sslmode=verify-full"), "primary's primary_conninfo=sslmode=verify-ca"),
 		CASE("an authority makes mode \"require\" verify",
-			 "done: *demand less", STREAMS("sslmode=require sslrootcert=/ca"),
+			 "refused: *demand less*--sslmode=verify-ca", STREAMS("sslmode=require sslrootcert=/dev/null"),
 			 "primary's primary_conninfo=sslmode=require"),
-		CASE("a mode that an option gives is no surprise",
+		CASE("it does so on the primary too",
+			 OWN_DATA, STREAMS("sslmode=verify-ca"), "primary's primary_conninfo=sslmode=require sslrootcert=/ca"),
+		CASE("an option that repeats the mode changes nothing",
+			 "refused: *demand less", STREAMS("sslmode=verify-full"), "--tls=sslmode=verify-full"),
+		CASE("an option may give the verification up",
+			 OWN_DATA, STREAMS("sslmode=verify-full"), "--tls=sslmode=require"),
+		CASE("a mode that only an option gives is no surprise",
 			 OWN_DATA, "--tls=sslmode=verify-full", "expect no output warning"),
 		CASE("a standby that demands nothing is silent",
 			 OWN_DATA, STREAMS("sslmode=prefer"), "expect no output warning"),
-		CASE("the loss of a connection service is reported",
-			 "done: *warning: *loses its connection service", STREAMS("service=main"))
+		CASE("a connection service that cannot be found may verify",
+			 "refused: *could not find connection service*--sslmode", STREAMS("service=absent")),
+		CASE("an option stands in for it",
+			 OWN_DATA, STREAMS("service=absent"), "--tls=sslmode=prefer")
 	};
 
 	RUN_CASES(ctl_commands_join, standby, dry_run, cases);
@@ -1303,7 +1313,7 @@ main(void)
 		TEST(test_former_node_has_to_be_of_this_cluster),
 		TEST(test_server_is_recognized_as_a_member),
 		TEST(test_member_that_is_set_up),
-		TEST(test_weaker_verification_is_reported),
+		TEST(test_weaker_verification_is_refused),
 		TEST(test_member_that_is_replaced),
 		TEST(test_state_and_files_of_the_host),
 		TEST(test_undoing),

@@ -283,6 +283,13 @@ test_names(void **state)
 	RUN_CASES(check, node, NULL, cases);
 }
 
+bool
+ctl_tls_is_supported(void)
+{
+	return !holds("built without TLS");
+}
+
+#define NEW_WITHOUT_TLS	"built without TLS", "configure pg_leader.node_id = -1"
 #define DEMANDED	"TLS of the cluster=sslmode=require"
 
 static void
@@ -301,6 +308,10 @@ test_files_and_units(void **state)
 			 "refused: *demand TLS of each other", DEMANDED),
 		CASE("the certificate is tried if the nodes demand TLS",
 			 ALLOWED "*<certificate>", DEMANDED, "configure ssl = on"),
+		CASE("a build without TLS names the option that does without",
+			 "refused: *built without TLS*--sslmode=disable", NEW_WITHOUT_TLS, "expect no output <trial"),
+		CASE("that option lets it go on",
+			 ALLOWED, NEW_WITHOUT_TLS, "--tls=sslmode=disable"),
 		CASE("a witness needs no certificate",
 			 ALLOWED, DEMANDED, "witness", "expect no output <certificate"),
 		CASE("--auto-restart=on is refused without a unit",

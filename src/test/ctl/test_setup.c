@@ -68,8 +68,11 @@ ctl_roll_call_send_needs(const Run *run)
 	if (run->needs.id && holds("trace needs"))
 		printf("<needs %s>", run->needs.text);
 	for (int i = 0; i < run->count && run->needs.id; i++)
+	{
 		run->nodes[i].fitness = strcmp(told, "shown") == 0 ? FITNESS_SHOWN :
 			strcmp(told, "lacking") == 0 ? FITNESS_LACKING : FITNESS_UNKNOWN;
+		run->nodes[i].tls = fact(psprintf("TLS of %s", run->nodes[i].host), NULL);
+	}
 
 	/* The fact "needs" has those that the other host sends. */
 	if (holds("needs") && !run->heard.id)
@@ -82,6 +85,8 @@ ctl_roll_call_send_needs(const Run *run)
 void
 ctl_roll_call_tell_fitness(const Run *run, bool is_fit)
 {
+	if (holds("trace TLS"))
+		printf("<TLS %s>", run->self->tls);
 	event(is_fit ? "fit" : "unfit");
 }
 
@@ -193,6 +198,11 @@ void
 ctl_commands_init_with(CtlSetup *setup, const CtlJoinFile *secrets)
 {
 	event(psprintf("init with %s secret", whose(secrets)));
+	if (holds("trace TLS"))
+	{
+		ctl_setup_choose_tls(setup, NULL);
+		printf("<TLS %s>", setup->file->tls);
+	}
 	if (!secrets)
 		setup->file = ctl_node_secrets_read(setup->local);
 	setup->file->tls = "";
@@ -462,6 +472,60 @@ test_synchronous_commits(void **state)
 #define TEN_BYTES	"2f616161616161616161"
 #define FIFTY_BYTES	TEN_BYTES TEN_BYTES TEN_BYTES TEN_BYTES TEN_BYTES
 #define TOO_LARGE	"needs=" PG_MAJORVERSION ",1048576,0:4000000000000000000:"
+
+#define VERIFIES(tls)	"TLS of h2=sslmode=verify-full " tls
+#define STREAMS_BY(tls)	"configure primary_conninfo = '" tls "'"
+
+static void
+test_takeover_keeps_verification(void **state)
+{
+	static const char *const used[] = {UNUSED, USED, "trace TLS", NULL};
+	static const char *const standby[] = {
+		STANDBY, FROM("h2"), "answer=used", SECOND, "needs=" PG_MAJORVERSION ",0,0:0:", "trace TLS", NULL
+	};
+	static const Case of_creator[] = {
+		CASE("the creator demands what a standby does",
+			 "done: *<TLS channel_binding=require sslmode='verify-full' sslrootcert='/dev/null'>",
+			 VERIFIES("sslrootcert=/dev/null")),
+		CASE("it demands no authority if none does",
+			 "done: *<TLS channel_binding=require>"),
+		CASE("the strictest standby counts",
+			 "done: *sslmode='verify-full'", VERIFIES(""), "TLS of h3=sslmode=verify-ca",
+			 "--nodes=h1:5432,h2:5432,h3:5432", "all hosts answer alike"),
+		CASE("what is left of its own time as a standby lowers nothing",
+			 "done: *sslmode='verify-full'*TLSv1.3", VERIFIES("ssl_min_protocol_version=TLSv1.3"),
+			 STREAMS_BY("sslmode=prefer ssl_min_protocol_version=TLSv1.2")),
+		CASE("it asks for no pledge if it lacks the authority",
+			 "refused: *cannot read file \"/nonexistent\"*--sslrootcert*<report of failure>",
+			 VERIFIES("sslrootcert=/nonexistent"), "expect no file " PLEDGE),
+		CASE("nor if it lacks the revocation list",
+			 "refused: *cannot read file \"/nonexistent\"", VERIFIES("sslcrl=/nonexistent")),
+		CASE("an option may name its own copy of the authority",
+			 "done: *sslmode='verify-full' sslrootcert='/dev/null'>", VERIFIES("sslrootcert=/nonexistent"),
+			 "--tls=sslrootcert=/dev/null"),
+		CASE("an option may give the verification up",
+			 "done: *<TLS channel_binding=require sslmode=require>", VERIFIES("sslrootcert=/nonexistent"),
+			 "--tls=sslmode=require")
+	};
+	static const Case of_standby[] = {
+		CASE("a standby tells how it verifies, but not how it identifies itself",
+			 "refused: *<TLS sslmode='verify-full' sslrootcert='/ca'><fit>",
+			 STREAMS_BY("password=a sslmode=verify-full sslrootcert=/ca sslkey=/key sslpassword=b")),
+		CASE("an authority makes mode \"require\" verify",
+			 "refused: *<TLS sslmode='verify-ca' sslrootcert='/dev/null'><fit>",
+			 STREAMS_BY("sslmode=require sslrootcert=/dev/null")),
+		CASE("a missing one does not",
+			 "refused: *<TLS ><fit>", STREAMS_BY("sslmode=require sslrootcert=/nonexistent")),
+		CASE("a service that cannot be found keeps the primary as it is",
+			 "refused: *could not find connection service*<unfit>", STREAMS_BY("service=absent")),
+		CASE("so do parameters that a datagram cannot hold",
+			 "refused: *too long to be sent*<unfit>",
+			 STREAMS_BY("sslmode=verify-ca sslrootcert=" FIFTY_BYTES FIFTY_BYTES FIFTY_BYTES))
+	};
+
+	RUN_CASES(ctl_commands_set_up, command, used, of_creator);
+	RUN_CASES(ctl_commands_set_up, command, standby, of_standby);
+}
 
 static void
 test_hosts_show_that_they_could_clone(void **state)
@@ -981,6 +1045,7 @@ main(void)
 		TEST(test_creation),
 		TEST(test_plain_standbys),
 		TEST(test_synchronous_commits),
+		TEST(test_takeover_keeps_verification),
 		TEST(test_hosts_show_that_they_could_clone),
 		TEST(test_no_host_waits_in_vain),
 		TEST(test_new_host_joins_only_a_primary),

@@ -35,7 +35,7 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 our @EXPORT =
-  qw(server options_of set_up set_up_ok set_up_changes set_up_fails join_file
+  qw(server server_with_next_port options_of set_up set_up_ok set_up_changes set_up_fails join_file
   server_log halt wait_until plain_server wipe is_running files_of refuses_ok
   check_interruptions);
 
@@ -64,6 +64,24 @@ sub server
 
 	push @servers, PostgreSQL::Test::Cluster->new($name, port => $port);
 	return $servers[-1];
+}
+
+=item server_with_next_port($name)
+
+The same, with the next UDP port free as well, as "setup --nodes" needs it.
+
+=cut
+
+sub server_with_next_port
+{
+	my ($name) = @_;
+
+	for (my $attempt = 0;; $attempt++)
+	{
+		my $new = server("$name$attempt");
+		return $new
+		  if PgLeader::Cluster::Servers::free_udp_port() == $new->port + 1;
+	}
 }
 
 =item options_of($server)
