@@ -119,7 +119,7 @@ foreach my $row (
 	$site->run([1], "configure recovery_target_$kind '$passed'");
 	like(
 		force('--set=restore_command=false'),
-		qr/^1 .*has passed recovery target/,
+		qr/^1 .*(?:has|may have) passed recovery target/,
 		"a $kind that has passed is refused");
 	$site->run([1], "configure recovery_target_$kind");
 }

@@ -221,6 +221,8 @@ HINT(HINT_FINISH_OR_UNDO_UPGRADE,
 HINT(HINT_RUN_AS_ROOT, "Run the command as root.  It changes files as the server's user.")
 HINT(HINT_MOUNT_OR_PERMIT, "If a volume belongs there, mount it.  Otherwise let the server's user write there.")
 HINT(HINT_INSTALL_PROGRAMS, "Install them, or add their directory to PATH.")
+HINT(HINT_INSTALL_WALDUMP,
+	 "Make sure that pg_waldump is installed beside \"postgres\".  If the file is damaged, restore a backup.")
 HINT(HINT_INSTALL_EXTENSION,
 	 "Install it for PostgreSQL {=VERSION}.  Its package for Debian is postgresql-{=VERSION}-pg-leader.")
 HINT(HINT_COPY_JOIN_FILE, "Copy the file \"" NODE_JOIN_FILE "\" from the node directory of any node.")

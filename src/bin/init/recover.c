@@ -99,7 +99,7 @@ plan_standby(const CtlSetup *setup, StandbyRecovery how, CtlFormerServers *serve
 	if (is_untouched && how == STANDBY_TO_END && ctl_identity_node_id(local) < 0 && !servers->awaits_source)
 	{
 		const CtlControl control = ctl_control_read(local);
-		WalEnding	ending = ctl_forked_wal_ending(ctl_local_data_file(local, "pg_wal"), &control);
+		WalEnding	ending = ctl_forked_wal_ending(local, &control);
 
 		ctl_restore_command_check_timeline(setup, ending.timeline, ending.end);
 	}
@@ -232,7 +232,7 @@ is_unused(const CtlLocal *local)
 
 	/* After a crash, a node's start changes the state without a checkpoint. */
 	return control.next_oid <= FirstNormalObjectId && strcmp(control.state, "in production") != 0 &&
-		ctl_forked_wal_ending(ctl_local_data_file(local, "pg_wal"), &control).last_transaction_us == 0;
+		ctl_forked_wal_ending(local, &control).last_transaction_us == 0;
 }
 
 /* Is the data that of a plain primary, and not the new database of an interrupted "init"? */
@@ -267,7 +267,7 @@ static bool
 lacks_wal(const CtlSetup *setup)
 {
 	const CtlControl control = ctl_control_read(setup->local);
-	WalEnding	ending = ctl_forked_wal_ending(ctl_local_data_file(setup->local, "pg_wal"), &control);
+	WalEnding	ending = ctl_forked_wal_ending(setup->local, &control);
 
 	return ending.end == control.checkpoint ||
 		say_if_behind(ctl_restore_command_has_more(setup, ending.timeline, ending.end));

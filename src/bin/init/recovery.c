@@ -290,7 +290,7 @@ end_with_own_wal(CtlLocal *started, const CtlRecovery *recovery)
 {
 	CtlControl	control = ctl_control_read(started);
 
-	if (!ctl_forked_wal_ending(ctl_local_data_file(started, "pg_wal"), &control).is_replayed)
+	if (!ctl_forked_wal_ending(started, &control).is_replayed)
 		return;
 	simple_string_list_append(&started->start_options, "--recovery_target=");
 	simple_string_list_append(&started->start_options,

@@ -89,7 +89,7 @@ read_ending(const CtlLocal *local)
 {
 	CtlControl	control = ctl_control_read(local);
 
-	return ctl_forked_wal_ending(ctl_local_data_file(local, "pg_wal"), &control);
+	return ctl_forked_wal_ending(local, &control);
 }
 
 void

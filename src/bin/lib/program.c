@@ -23,6 +23,7 @@
 #include "bin/process/child.h"
 #include "common/command.h"
 #include "common/string.h"
+#include "lib/stringinfo.h"
 #include "pqexpbuffer.h"
 
 /* A private flag beside those of program.h: the program is a user's command, as for ctl_program_run_shell(). */
@@ -219,6 +220,31 @@ bool
 ctl_program_run(const char *const *arguments, int flags, char **output)
 {
 	return run(arguments, flags, DEVNULL, output);
+}
+
+bool
+ctl_program_run_by_lines(const char *const *arguments, int flags, void (*take) (const char *, void *), void *argument)
+{
+	StringInfoData line;
+	FILE	   *output;
+	int			ends[2];
+	int			status;
+	pid_t		child;
+
+	if (pipe2(ends, O_CLOEXEC) != 0 || (output = fdopen(ends[0], "r")) == NULL)
+		pg_fatal("could not create pipe: %m");
+	child = begin(arguments, flags, DEVNULL, ends[1]);
+	close(ends[1]);
+	initStringInfo(&line);
+	while (pg_get_line_buf(output, &line))
+	{
+		pg_strip_crlf(line.data);
+		take(line.data, argument);
+	}
+	if (ferror(output))
+		pg_fatal("could not read the output of \"%s\": %m", arguments[0]);
+	fclose(output);
+	return waitpid(child, &status, 0) == child && status == 0;
 }
 
 bool

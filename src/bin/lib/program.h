@@ -38,6 +38,10 @@ extern void ctl_program_execute(const char *const *arguments);
  */
 extern bool ctl_program_run(const char *const *arguments, int flags, char **output);
 
+/* Like ctl_program_run(), for more output than memory may hold.  "take" gets each line, without its end. */
+extern bool ctl_program_run_by_lines(const char *const *arguments, int flags, void (*take) (const char *, void *),
+									 void *argument);
+
 /*
  * Like ctl_program_run() with PROGRAM_HAS_CHILDREN and without capturing the output.  While the program runs,
  * "goes_on" is called at the given interval; if it returns false, the program is terminated.

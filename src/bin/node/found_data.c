@@ -142,12 +142,11 @@ read_history(const CtlLocal *local, uint32 timeline)
 static ForkedWal
 find_forked_wal(const CtlLocal *local, const CtlPrimary *primary, int64 segment_bytes, uint32 first_timeline)
 {
-	const char *directory = ctl_local_data_file(local, "pg_wal");
 	const JoinHistory of_primary = {.timeline = primary->timeline,.text = primary->history};
 	ForkedWal	wal = {0};
 
-	for (uint32 timeline = ctl_forked_wal_next_timeline(directory, first_timeline - 1); timeline != 0;
-		 timeline = ctl_forked_wal_next_timeline(directory, timeline))
+	for (uint32 timeline = ctl_forked_wal_next_timeline(local, first_timeline - 1); timeline != 0;
+		 timeline = ctl_forked_wal_next_timeline(local, timeline))
 	{
 		const JoinHistory own = read_history(local, timeline);
 		uint64		fork = ctl_join_rules_fork(&own, &of_primary);
@@ -155,7 +154,7 @@ find_forked_wal(const CtlLocal *local, const CtlPrimary *primary, int64 segment_
 		if (fork == 0)
 			wal.exists = true;
 		else if (fork != JOIN_NO_FORK)
-			wal = ctl_forked_wal_read(directory, segment_bytes, timeline, fork);
+			wal = ctl_forked_wal_read(local, segment_bytes, timeline, fork);
 		if (wal.exists)
 			break;
 	}

@@ -152,7 +152,7 @@ ctl_held_replay_check_join(const CtlLocal *local)
 }
 
 /*
- * Reads the target from the files, and returns it as it is written there, or an empty string if it cannot be checked.
+ * Reads the target from the files, and returns it as it is written there, or an empty string if there is none to check.
  * A running server knows better than its control file how far it has replayed, and understands any form of a time.
  */
 static const char *
@@ -190,13 +190,10 @@ read_target(const CtlLocal *local, WalTarget *target, CtlControl *control)
 
 	/* The snapshot of a primary is consistent only at the end of its WAL. */
 	if (strcmp(control->state, "in production") == 0 && !ctl_file_exists(ctl_local_data_file(local, "backup_label")))
-		control->min_recovery_point = ctl_forked_wal_ending(ctl_local_data_file(local, "pg_wal"), control).end;
+		control->min_recovery_point = ctl_forked_wal_ending(local, control).end;
 	if (stamp[0] != '\0' && target->time_us == 0)
-	{
-		pg_log_warning("could not check that the recovery can stop at target \"%s\"", stamp);
-		pg_log_warning_hint("%s", ctl_hint(HINT_WRITE_UTC_OFFSET));
-		return "";
-	}
+		ctl_fail(psprintf("could not check that the recovery can stop at target \"%s\"", stamp), NULL,
+				 ctl_hint(HINT_WRITE_UTC_OFFSET));
 	return text;
 }
 
@@ -212,19 +209,6 @@ format_time(int64 time_us)
 }
 
 /*
- * A backup, and a standby that was made from one, lacks the WAL before its first checkpoint, whose time has whole
- * seconds.  Returns whether the target is a time in that second, given that it is no earlier one.
- */
-static bool
-is_in_second_of_backup(const CtlLocal *local, const CtlControl *control, WalTarget target)
-{
-	if (target.time_us == 0)
-		return false;
-	target.time_us -= US_PER_S;
-	return ctl_forked_wal_find_target(ctl_local_data_file(local, "pg_wal"), control, &target) == TARGET_MAYBE_PASSED;
-}
-
-/*
  * Fails if the data has passed its target.  PostgreSQL would either stop at once, and call that a success, or
  * replay all WAL in search of it.  Returns the target's text if pg_wal does not have it, and otherwise NULL.
  */
@@ -237,18 +221,14 @@ check_not_passed(const CtlLocal *local)
 	TargetPlace place = TARGET_AHEAD;
 
 	if (text[0] != '\0')
-		place = ctl_forked_wal_find_target(ctl_local_data_file(local, "pg_wal"), &control, &target);
-	if (place == TARGET_PASSED || place == TARGET_MAYBE_PASSED)
+		place = ctl_forked_wal_find_target(local, &control, &target);
+	if (place == TARGET_PASSED)
 		ctl_fail(psprintf("this data has passed recovery target \"%s\"", text),
-				 place == TARGET_PASSED ? "A recovery cannot undo what has been replayed." :
-				 psprintf("Its checkpoint is of %s, and the WAL before that is gone.",
-						  format_time(control.checkpoint_s * US_PER_S)), ctl_hint(HINT_RESTORE_EARLIER_BACKUP));
-
-	if (text[0] != '\0' && is_in_second_of_backup(local, &control, target))
-	{
-		pg_log_warning("could not check that the recovery can stop at target \"%s\"", text);
-		pg_log_warning_detail("The backup of this data began in the same second, and may have later commits.");
-	}
+				 "A recovery cannot undo what has been replayed.", ctl_hint(HINT_RESTORE_EARLIER_BACKUP));
+	if (place == TARGET_MAYBE_PASSED)
+		ctl_fail(psprintf("this data may have passed recovery target \"%s\"", text),
+				 psprintf("It may have commits whose WAL is gone.  The earliest safe target is %s.",
+						  format_time((control.checkpoint_s + 1) * US_PER_S)), ctl_hint(HINT_RESTORE_EARLIER_BACKUP));
 	return place == TARGET_NOT_FOUND ? text : NULL;
 }
 
@@ -281,7 +261,7 @@ check_target_is_ahead(const CtlSetup *setup, const HeldReplayFacts *facts)
 	if (!missing)
 		return;
 	control = ctl_control_read(local);
-	ending = ctl_forked_wal_ending(ctl_local_data_file(local, "pg_wal"), &control);
+	ending = ctl_forked_wal_ending(local, &control);
 	message = psprintf("recovery target \"%s\" is not in the WAL that this standby has yet to replay", missing);
 	detail = ending.last_transaction_us != 0 ?
 		psprintf("The last transaction that it has received is of %s.", format_time(ending.last_transaction_us)) :

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * test_forked_wal.c
- *		Unit tests of how "join" and "recover" read a standby's WAL.
+ *		Unit tests of how "join" and "recover" read a standby's WAL, with PostgreSQL's own pg_waldump.
  *
  * If this broke, "join" would overlook commits, or refuse a standby for what an old or a torn record has left, and
  * "recover" would promise after a crash that no commit is lost.
@@ -10,20 +10,183 @@
  */
 #include "postgres_fe.h"
 
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "access/xact.h"
 #include "access/xlog_internal.h"
+#include "bin/lib/directory.h"
 #include "bin/lib/files.h"
 #include "bin/node/forked_wal.h"
 #include "catalog/pg_control.h"
+#include "common/logging.h"
+#include "common/string.h"
+#include "port/pg_crc32c.h"
 #include "titled_rows.h"
 
-/* The WAL is that of segment 3.  The fork is in its first page. */
-#define SEGMENT_BYTES	(4 * XLOG_BLCKSZ)
-#define BEGIN			(3 * SEGMENT_BYTES)
-#define FORK			(BEGIN + 0x100)
+/* The WAL is that of segment 3.  All records but long ones have the same size. */
+#define SEGMENT_BYTES	(1024 * 1024)
+#define BEGIN			((uint64) 3 * SEGMENT_BYTES)
+#define RECORD_BYTES	256
+#define LONG_BYTES		(2 * XLOG_BLCKSZ)
+#define AT(record)		(BEGIN + SizeOfXLogLongPHD + (record) * RECORD_BYTES)
 
+/* 2000-01-01, from which the times in WAL count, in seconds since 1970. */
+#define WAL_EPOCH_S		INT64CONST(946684800)
+#define TIME(second)	((WAL_EPOCH_S + (second)) * USECS_PER_SEC)
+#define SECOND(n)		"", 0, 0, TIME(n)
+
+#define PREPARED		4711
+
+static CtlLocal local;
+static alignas(8)
+char		segment[SEGMENT_BYTES];
+
+static int
+make_directory(void **state)
+{
+	FILE	   *output = popen("\"${PG_CONFIG:-pg_config}\" --bindir", "r");
+
+	local.bin_directory = pg_get_line(output, NULL);
+	pg_strip_crlf(local.bin_directory);
+	local.data_directory = mkdtemp(psprintf("%s/forked_wal.XXXXXX", getenv("TMPDIR") ? getenv("TMPDIR") : "/tmp"));
+	ctl_directory_make(ctl_local_data_file(&local, XLOGDIR));
+	return pclose(output);
+}
+
+static int
+remove_directory(void **state)
+{
+	ctl_file_remove(local.data_directory);
+	return 0;
+}
+
+/* Begins a page, on which so many bytes of a record are left. */
+static uint64
+begin_page(uint64 offset, uint16 flags, uint32 left)
+{
+	const XLogLongPageHeaderData header = {
+		{XLOG_PAGE_MAGIC, flags, 1, BEGIN + offset, left}, 42, SEGMENT_BYTES, XLOG_BLCKSZ
+	};
+
+	memcpy(segment + offset, &header, XLogPageHeaderSize(&header.std));
+	return offset + XLogPageHeaderSize(&header.std);
+}
+
+/* Makes record N, which is of second 10 * N, and of transaction 100 + N. */
+static XLogRecord *
+make_record(char kind, int number, uint64 previous)
+{
+	static const struct
+	{
+		RmgrId		manager;
+		uint8		info;
+	}			types[128] = {
+		['c'] = {RM_XACT_ID, XLOG_XACT_COMMIT},
+		['C'] = {RM_XACT_ID, XLOG_XACT_COMMIT},
+		['e'] = {RM_XACT_ID, XLOG_XACT_COMMIT},
+		['x'] = {RM_XACT_ID, XLOG_XACT_COMMIT},
+		['a'] = {RM_XACT_ID, XLOG_XACT_ABORT},
+		['P'] = {RM_XACT_ID, XLOG_XACT_PREPARE},
+		['t'] = {RM_XACT_ID, XLOG_XACT_COMMIT_PREPARED | XLOG_XACT_HAS_INFO},
+		['T'] = {RM_XACT_ID, XLOG_XACT_ABORT_PREPARED | XLOG_XACT_HAS_INFO},
+		['i'] = {RM_XACT_ID, XLOG_XACT_INVALIDATIONS},
+		['k'] = {RM_XLOG_ID, XLOG_CHECKPOINT_ONLINE},
+		['s'] = {RM_XLOG_ID, XLOG_CHECKPOINT_SHUTDOWN},
+		['p'] = {RM_XLOG_ID, XLOG_RESTORE_POINT},
+		['n'] = {RM_XLOG_ID, XLOG_RESTORE_POINT},
+		['.'] = {RM_HEAP_ID, 0}
+	};
+	XLogRecord *record = pg_malloc0(LONG_BYTES);
+	char	   *body = (char *) record + SizeOfXLogRecord;
+	char	   *data = body + SizeOfXLogRecordDataHeaderLong;
+	const TimestampTz stamp = kind == 'e' ? 1 : 10 * number * USECS_PER_SEC;
+	const uint32 of_prepared[] = {XACT_XINFO_HAS_TWOPHASE, PREPARED};
+	const CheckPoint checkpoint = {.oldestActiveXid = 100};
+	uint32		length;
+
+	*record = (XLogRecord)
+	{
+		kind == 'C' ? LONG_BYTES : RECORD_BYTES, 100 + number, previous, types[(int) kind].info,
+			types[(int) kind].manager
+	};
+	length = record->xl_tot_len - (data - (char *) record);
+	body[0] = (char) XLR_BLOCK_ID_DATA_LONG;
+	memcpy(body + 1, &length, sizeof(length));
+	if (strchr("ks", kind))
+		memcpy(data, &checkpoint, sizeof(checkpoint));
+	else if (!strchr("iP", kind))
+		memcpy(data, &stamp, sizeof(stamp));
+	if (strchr("tT", kind))
+		memcpy(data + sizeof(stamp), of_prepared, sizeof(of_prepared));
+	if (strchr("pn.", kind))
+		strcpy(data + sizeof(stamp), kind == 'n' ? "two\nlines" : "noon");
+	INIT_CRC32C(record->xl_crc);
+	COMP_CRC32C(record->xl_crc, body, record->xl_tot_len - SizeOfXLogRecord);
+	COMP_CRC32C(record->xl_crc, record, offsetof(XLogRecord, xl_crc));
+	FIN_CRC32C(record->xl_crc);
+	record->xl_crc += kind == 'x';
+	return record;
+}
+
+/*
+ * Puts a record for each letter into "segment":
+ *
+ *	c, C, e, x	a commit: a plain, a long, a very early and a damaged one
+ *	a			an abort
+ *	P, t, T		PREPARE, and the commit and the abort of PREPARED
+ *	i			invalidations
+ *	k, s		an online and a shutdown checkpoint, at which no transaction before 100 is running
+ *	p, n		the restore point "noon", and one whose name has two lines
+ *	.			any other
+ */
+static void
+make_segment(const char *kinds)
+{
+	uint64		previous = AT(-1);
+	uint64		offset;
+
+	memset(segment, 0, sizeof(segment));
+	offset = begin_page(0, XLP_LONG_HEADER, 0);
+	for (int i = 0; kinds[i] != '\0'; i++)
+	{
+		XLogRecord *record = make_record(kinds[i], i, previous);
+
+		previous = BEGIN + offset;
+		for (uint32 done = 0; done < record->xl_tot_len; done++)
+		{
+			if (offset % XLOG_BLCKSZ == 0)
+				offset = begin_page(offset, XLP_FIRST_IS_CONTRECORD, record->xl_tot_len - done);
+			segment[offset++] = ((char *) record)[done];
+		}
+		pg_free(record);
+	}
+}
+
+static void
+write_segment(uint32 timeline, int number)
+{
+	FILE	   *file = fopen(ctl_local_data_file(&local, psprintf(XLOGDIR "/%08X%016X", timeline, number)), "w");
+
+	assert_int_equal(fwrite(segment, sizeof(segment), 1, file), 1);
+	fclose(file);
+}
+
+/* Timeline 1 gets the records before any "|", and timeline 2 all.  Returns a control file for the first record. */
+static CtlControl
+write_kinds(const char *kinds)
+{
+	const CtlControl control = {.segment_bytes = SEGMENT_BYTES,.checkpoint_timeline = 1,.checkpoint = AT(0)};
+	size_t		length = strcspn(kinds, "|");
+
+	make_segment(pnstrdup(kinds, length));
+	write_segment(1, 3);
+	make_segment(kinds[length] == '|' ? psprintf("%.*s%s", (int) length, kinds, kinds + length + 1) : "");
+	write_segment(2, 3);
+	return control;
+}
+
+/* The fork is after the first record. */
 static void
 test_only_whole_records_count(void **state)
 {
@@ -31,115 +194,40 @@ test_only_whole_records_count(void **state)
 	{
 		const char *title;
 		ForkedWal	expected;
-		XLogRecord	at_fork;
-		XLogPageHeaderData next_page;
-		XLogRecord	on_next_page;
+		const char *kinds;
+		uint64		place;		/* if not 0, this gets another value */
+		uint64		value;
 	}			rows[] = {
-		{"zeroes are the end of WAL", {false}},
-		{"a commit is counted", {true, 1}, {40,.xl_prev = FORK - 40,.xl_rmid = RM_XACT_ID}},
-		{"another record is no commit", {true}, {40,.xl_prev = FORK - 40,.xl_rmid = RM_HEAP_ID}},
-		{"a recycled file's record is old", {false}, {40,.xl_prev = FORK - 40 - SEGMENT_BYTES}},
-		{"a record cannot follow itself", {false}, {40,.xl_prev = FORK}},
-		{"a commit can span pages", {true, 1}, {XLOG_BLCKSZ,.xl_prev = FORK - 40,.xl_rmid = RM_XACT_ID},
-		{.xlp_pageaddr = BEGIN + XLOG_BLCKSZ,.xlp_rem_len = 0x100}},
-		{"a recycled page continues nothing", {false}, {XLOG_BLCKSZ,.xl_prev = FORK - 40},
-		{.xlp_pageaddr = XLOG_BLCKSZ,.xlp_rem_len = 0x100}},
-		{"a torn record does not count", {false}, {2 * XLOG_BLCKSZ,.xl_prev = FORK - 40},
-		{.xlp_pageaddr = BEGIN + XLOG_BLCKSZ,.xlp_rem_len = XLOG_BLCKSZ + 0x100}},
-		{"WAL goes on after an overwritten record", {true, 1}, {2 * XLOG_BLCKSZ,.xl_prev = FORK - 40},
-		{.xlp_info = XLP_FIRST_IS_OVERWRITE_CONTRECORD,.xlp_pageaddr = BEGIN + XLOG_BLCKSZ},
-		{40,.xl_prev = FORK - 40,.xl_rmid = RM_XACT_ID}},
-		{"damage before a later page is no end", {true}, {0}, {.xlp_pageaddr = BEGIN + XLOG_BLCKSZ}}
+		{"zeroes are the end of WAL", {false}, "c"},
+		{"commits are counted", {true, 3}, "kcPta"},
+		{"another record is no commit", {true}, "k."},
+		{"a recycled file's record is old", {false}, "kc", AT(1) + offsetof(XLogRecord, xl_prev), 8},
+		{"a record cannot follow itself", {false}, "kc", AT(1) + offsetof(XLogRecord, xl_prev), AT(1)},
+		{"a commit can span pages", {true, 1}, "kC"},
+		{"a record that a recycled page has torn does not count", {false}, "kC",
+		BEGIN + 2 * XLOG_BLCKSZ + offsetof(XLogPageHeaderData, xlp_pageaddr), XLOG_BLCKSZ},
+		{"a wrong checksum is no end of WAL", {true, 0}, "kx"},
+		{"commits are counted up to it", {true, 1}, "kcxc"},
+		{"damage before the fork is no end", {true, 0}, "xc"},
+		{"nor is damage before a later page", {true, 0}, "kC", AT(1), 0}
 	};
-	static char bytes[SEGMENT_BYTES];
-	const XLogPageHeaderData first_page = {.xlp_info = XLP_LONG_HEADER,.xlp_pageaddr = BEGIN};
-	char	   *directory = mkdtemp(psprintf("%s/forked_wal.XXXXXX", getenv("TMPDIR") ? getenv("TMPDIR") : "/tmp"));
 
-	assert_non_null(directory);
 	for (int i = 0; BEGIN_ROW(rows, i); i++)
 	{
 		ForkedWal	wal;
 
-		memcpy(bytes, &first_page, sizeof(first_page));
-		memcpy(bytes + (FORK - BEGIN), &rows[i].at_fork, sizeof(XLogRecord));
-		memcpy(bytes + XLOG_BLCKSZ, &rows[i].next_page, sizeof(XLogPageHeaderData));
-		memcpy(bytes + XLOG_BLCKSZ + SizeOfXLogShortPHD, &rows[i].on_next_page, sizeof(XLogRecord));
-		ctl_file_write_bytes(psprintf("%s/000000010000000000000003", directory), bytes, sizeof(bytes), 0);
-		wal = ctl_forked_wal_read(directory, SEGMENT_BYTES, 1, FORK);
+		make_segment(rows[i].kinds);
+		if (rows[i].place != 0)
+			memcpy(segment + (rows[i].place - BEGIN), &rows[i].value, sizeof(uint64));
+		write_segment(1, 3);
+		wal = ctl_forked_wal_read(&local, SEGMENT_BYTES, 1, AT(1));
 		assert_int_equal(wal.exists, rows[i].expected.exists);
 		assert_int_equal(wal.commits, rows[i].expected.commits);
 	}
 
 	/* The segment of the fork is lost, or has not been received. */
-	assert_true(ctl_forked_wal_read(directory, SEGMENT_BYTES, 1, FORK - SEGMENT_BYTES).exists);
-	assert_false(ctl_forked_wal_read(directory, SEGMENT_BYTES, 1, FORK + SEGMENT_BYTES).exists);
-	ctl_file_remove(directory);
-}
-
-/* 2000-01-01, from which the times in WAL count, in seconds since 1970. */
-#define WAL_EPOCH_S		INT64CONST(946684800)
-
-#define RECORD_BYTES	MAXALIGN(SizeOfXLogRecord + SizeOfXLogRecordDataHeaderShort + sizeof(CheckPoint))
-#define AT(record)		(BEGIN + SizeOfXLogLongPHD + (record) * RECORD_BYTES)
-#define SECOND(n)		"", 0, 0, (WAL_EPOCH_S + (n)) * USECS_PER_SEC
-
-/* The ID of a prepared transaction, which has no zero byte. */
-#define PREPARED		0x41424344
-
-/* Turns a commit into that of PREPARED.  With wal_level "logical", its name and its origin follow the ID. */
-static void
-add_prepared_id(char *data, bool is_logical)
-{
-	const uint32 flags = XACT_XINFO_HAS_TWOPHASE | (is_logical ? XACT_XINFO_HAS_GID | XACT_XINFO_HAS_ORIGIN : 0);
-	const TransactionId xid = PREPARED;
-	char	   *end = data + RECORD_BYTES - SizeOfXLogRecord - SizeOfXLogRecordDataHeaderShort;
-
-	memcpy(data + sizeof(TimestampTz), &flags, sizeof(flags));
-	if (is_logical)
-		end = memcpy(end - sizeof(xl_xact_origin) - sizeof("name"), "name", sizeof("name"));
-	memcpy(end - sizeof(xid), &xid, sizeof(xid));
-}
-
-/*
- * Writes a record for each letter: a commit, the restore point "noon", a checkpoint, invalidations, the commit of
- * PREPARED in its two forms ("t" and "T"), or another one.  Record N is of second 10 * N, and of transaction 100 + N.
- * No transaction before 100 is still running at a checkpoint.
- */
-static void
-write_kinds(const char *directory, const char *kinds)
-{
-	static char bytes[SEGMENT_BYTES];
-	const XLogPageHeaderData page = {.xlp_info = XLP_LONG_HEADER,.xlp_pageaddr = BEGIN};
-
-	memset(bytes, 0, sizeof(bytes));
-	memcpy(bytes, &page, sizeof(page));
-	for (int i = 0; kinds[i] != '\0'; i++)
-	{
-		static const uint8 infos[128] = {
-			['c'] = XLOG_XACT_COMMIT,['p'] = XLOG_RESTORE_POINT,['.'] = XLOG_RESTORE_POINT,
-			['k'] = XLOG_CHECKPOINT_ONLINE,['i'] = XLOG_XACT_INVALIDATIONS,
-			['t'] = XLOG_XACT_COMMIT_PREPARED | XLOG_XACT_HAS_INFO,
-			['T'] = XLOG_XACT_COMMIT_PREPARED | XLOG_XACT_HAS_INFO
-		};
-		const XLogRecord record = {
-			RECORD_BYTES, 100 + i, AT(i - 1), infos[(int) kinds[i]],
-			strchr("citT", kinds[i]) ? RM_XACT_ID : kinds[i] == '.' ? RM_HEAP_ID : RM_XLOG_ID
-		};
-		const xl_restore_point point = {10 * i * USECS_PER_SEC, "noon"};
-		const CheckPoint checkpoint = {.time = WAL_EPOCH_S + 10 * i,.oldestActiveXid = 100};
-		char	   *place = bytes + (AT(i) - BEGIN);
-
-		memcpy(place, &record, SizeOfXLogRecord);
-		place[SizeOfXLogRecord] = (char) XLR_BLOCK_ID_DATA_SHORT;
-		place += SizeOfXLogRecord + SizeOfXLogRecordDataHeaderShort;
-		if (kinds[i] == 'k')
-			memcpy(place, &checkpoint, sizeof(checkpoint));
-		else
-			memcpy(place, &point, sizeof(point));
-		if (strchr("tT", kinds[i]))
-			add_prepared_id(place, kinds[i] == 'T');
-	}
-	ctl_file_write_bytes(psprintf("%s/000000010000000000000003", directory), bytes, sizeof(bytes), 0);
+	assert_true(ctl_forked_wal_read(&local, SEGMENT_BYTES, 1, AT(1) - SEGMENT_BYTES).exists);
+	assert_false(ctl_forked_wal_read(&local, SEGMENT_BYTES, 1, AT(1) + SEGMENT_BYTES).exists);
 }
 
 /* The control file names the last checkpoint, or one that is missing. */
@@ -172,7 +260,7 @@ test_target_has_to_lie_ahead(void **state)
 		{"a restore point is never left out", "kp", 2, TARGET_AHEAD, {"noon",.is_exclusive = true}},
 		{"other records of a transaction do not end it", "ki.", 3, TARGET_NOT_FOUND, {"", 101}},
 		{"a prepared transaction ends with its commit", "kt", 1, TARGET_AHEAD, {"", PREPARED}},
-		{"that may have its name", "kT", 1, TARGET_AHEAD, {"", PREPARED}},
+		{"or with its abort", "kT", 1, TARGET_AHEAD, {"", PREPARED}},
 		{"another prepared transaction is not found", "ktT", 1, TARGET_NOT_FOUND, {"", PREPARED + 1}},
 		{"replay may have passed that commit too", "kT.", 3, TARGET_PASSED, {"", PREPARED}},
 		{"a position that is left out must not be replayed", "k.", 2, TARGET_PASSED, {"", 0, AT(1), 0, true}},
@@ -187,69 +275,27 @@ test_target_has_to_lie_ahead(void **state)
 		{"a time before a replayed commit has passed", "kcc", 2, TARGET_PASSED, {SECOND(9)}},
 		{"also if a checkpoint has followed", "cc.kc", 4, TARGET_PASSED, {SECOND(9)}},
 		{"a checkpoint alone passes no time", "cc.kc", 4, TARGET_AHEAD, {SECOND(10)}},
-		{"an earlier checkpoint shows that too", ".k.kc", 4, TARGET_AHEAD, {SECOND(10)}},
-		{"before that, commits may be gone", ".k.kc", 4, TARGET_MAYBE_PASSED, {SECOND(9)}},
-		{"a backup without WAL goes by its control file", "", 0, TARGET_MAYBE_PASSED, {SECOND(-1)}},
-		{"and may reach a later time", "", 0, TARGET_NOT_FOUND, {SECOND(0)}}
+		{"without an earlier commit, later ones may be gone", ".kc", 2, TARGET_MAYBE_PASSED, {SECOND(9)}},
+		{"also in the second of the checkpoint", ".kc", 2, TARGET_MAYBE_PASSED, {SECOND(10)}},
+		{"but not after that", ".kc", 2, TARGET_AHEAD, {SECOND(11)}},
+		{"a commit after a damaged record is out of reach", "kxc", 1, TARGET_NOT_FOUND, {SECOND(11)}},
+		{"a backup without WAL goes by its control file", "", 0, TARGET_MAYBE_PASSED, {SECOND(0)}},
+		{"and may reach a later time", "", 0, TARGET_NOT_FOUND, {SECOND(1)}},
+		{"a position may be on the next timeline", "k|.", 1, TARGET_AHEAD, {"", 0, AT(1)}},
+		{"so may a commit", "k|c", 1, TARGET_AHEAD, {"", 101}},
+		{"a name with a line break hides no later record", "knp", 1, TARGET_AHEAD, {"noon"}}
 	};
-	char	   *directory = mkdtemp(psprintf("%s/forked_wal.XXXXXX", getenv("TMPDIR") ? getenv("TMPDIR") : "/tmp"));
 
-	assert_non_null(directory);
 	for (int i = 0; BEGIN_ROW(rows, i); i++)
 	{
 		int			last = strchr(rows[i].kinds, 'k') ? (int) (strrchr(rows[i].kinds, 'k') - rows[i].kinds) : 0;
-		const CtlControl control = {
-			.segment_bytes = SEGMENT_BYTES,.checkpoint_timeline = 1,.checkpoint = AT(last),
-			.checkpoint_s = WAL_EPOCH_S + 10 * last,.min_recovery_point = AT(rows[i].replayed)
-		};
+		CtlControl	control = write_kinds(rows[i].kinds);
 
-		write_kinds(directory, rows[i].kinds);
-		assert_int_equal(ctl_forked_wal_find_target(directory, &control, &rows[i].target), rows[i].place);
+		control.checkpoint = AT(last);
+		control.checkpoint_s = WAL_EPOCH_S + 10 * last;
+		control.min_recovery_point = AT(rows[i].replayed);
+		assert_int_equal(ctl_forked_wal_find_target(&local, &control, &rows[i].target), rows[i].place);
 	}
-	ctl_file_remove(directory);
-}
-
-/* The headers that can precede the data of a record without blocks. */
-#define SHORT_DATA		{XLR_BLOCK_ID_DATA_SHORT}, 2
-#define LONG_DATA		{XLR_BLOCK_ID_DATA_LONG}, 5
-#define SUBSCRIBED_DATA	{XLR_BLOCK_ID_ORIGIN, 1, 0, XLR_BLOCK_ID_DATA_SHORT}, 5
-#define SUBXACT_DATA	{XLR_BLOCK_ID_TOPLEVEL_XID, 7, 0, 0, 0, XLR_BLOCK_ID_DATA_SHORT}, 7
-
-#define SHUTDOWN		{RM_XLOG_ID, XLOG_CHECKPOINT_SHUTDOWN, 99, SHORT_DATA}
-#define COMMIT_AT(second)	{RM_XACT_ID, XLOG_XACT_COMMIT, second, SHORT_DATA}
-
-#define TIMED_BYTES		64
-
-typedef struct TimedRecord
-{
-	RmgrId		manager;
-	uint8		info;
-	int64		second;			/* its data begins with this time */
-	uint8		headers[8];
-	size_t		headers_length; /* 0: there is no such record */
-	bool		is_promoted;	/* only the next timeline has it */
-} TimedRecord;
-
-/* Writes the segment of a timeline, with those of three records that it has, from FORK on. */
-static void
-write_records(const char *directory, uint32 timeline, const TimedRecord *records)
-{
-	char		bytes[SEGMENT_BYTES] = {0};
-	const XLogPageHeaderData page = {.xlp_info = XLP_LONG_HEADER,.xlp_pageaddr = BEGIN};
-	const uint32 length = TIMED_BYTES;
-
-	memcpy(bytes, &page, sizeof(page));
-	for (int i = 0; i < 3 && records[i].headers_length > 0 && (timeline > 1 || !records[i].is_promoted); i++)
-	{
-		const XLogRecord record = {length, 7, FORK + i * length - length, records[i].info, records[i].manager};
-		const TimestampTz stamp = records[i].second * USECS_PER_SEC;
-		char	   *at = bytes + (FORK - BEGIN) + i * length;
-
-		memcpy(at, &record, SizeOfXLogRecord);
-		memcpy(at + SizeOfXLogRecord, records[i].headers, records[i].headers_length);
-		memcpy(at + SizeOfXLogRecord + records[i].headers_length, &stamp, sizeof(stamp));
-	}
-	ctl_file_write_bytes(psprintf("%s/%08X0000000000000003", directory, timeline), bytes, sizeof(bytes), 0);
 }
 
 static void
@@ -258,53 +304,43 @@ test_only_the_last_record_is_the_end(void **state)
 	static const struct
 	{
 		const char *title;
+		const char *kinds;
+		int			valid;		/* records */
 		bool		is_shutdown;
 		int64		last_second;	/* 0: no transaction has ended */
-		TimedRecord records[3];
+		bool		is_promoted;
 	}			rows[] = {
-		{"WAL that is missing shows no shutdown", false, 0},
-		{"a shutdown checkpoint ends the WAL", true, 5, {COMMIT_AT(5), SHUTDOWN}},
-		{"a shutdown before a commit is an earlier one", false, 5, {SHUTDOWN, COMMIT_AT(5)}},
-		{"so is one before any other record", false, 0, {SHUTDOWN, {RM_HEAP_ID, 0, 99, SHORT_DATA}}},
-		{"a second shutdown counts again", true, 5, {SHUTDOWN, COMMIT_AT(5), SHUTDOWN}},
-		{"an online checkpoint is no shutdown", false, 0, {{RM_XLOG_ID, XLOG_CHECKPOINT_ONLINE, 99, SHORT_DATA}}},
-		{"the next timeline is read too", false, 5, {SHUTDOWN, {RM_XACT_ID, XLOG_XACT_COMMIT, 5, SHORT_DATA, true}}},
-		{"the latest time counts, in any order", false, 7, {COMMIT_AT(5), COMMIT_AT(7), COMMIT_AT(6)}},
-		{"an abort ends a transaction", false, 5, {{RM_XACT_ID, XLOG_XACT_ABORT | XLOG_XACT_HAS_INFO, 5, SHORT_DATA}}},
-		{"so does COMMIT PREPARED", false, 5, {{RM_XACT_ID, XLOG_XACT_COMMIT_PREPARED, 5, SHORT_DATA}}},
-		{"so does ROLLBACK PREPARED", false, 5, {{RM_XACT_ID, XLOG_XACT_ABORT_PREPARED, 5, SHORT_DATA}}},
-		{"PREPARE ends no transaction", false, 0, {{RM_XACT_ID, XLOG_XACT_PREPARE, 5, SHORT_DATA}}},
-		{"a long commit has its time", false, 5, {{RM_XACT_ID, XLOG_XACT_COMMIT, 5, LONG_DATA}}},
-		{"so has that of a subscription", false, 5, {{RM_XACT_ID, XLOG_XACT_COMMIT, 5, SUBSCRIBED_DATA}}},
-		{"so has the abort of a subtransaction", false, 5, {{RM_XACT_ID, XLOG_XACT_ABORT, 5, SUBXACT_DATA}}}
+		{"WAL that is missing shows no shutdown", "", 0, false},
+		{"a shutdown checkpoint ends the WAL", "kcs", 3, true, 10},
+		{"a shutdown before a commit is an earlier one", "sc", 2, false, 10},
+		{"so is one before any other record", "s..", 3, false},
+		{"or before a damaged one", "sx", 1, false},
+		{"a second shutdown counts again", "scs", 3, true, 10},
+		{"an online checkpoint is no shutdown", "k", 1, false},
+		{"the next timeline is read too", "s|c", 2, false, 10, true},
+		{"it counts only if it has further records", "s.|", 2, false},
+		{"the latest time counts, in any order", "kcce", 4, false, 20},
+		{"an abort ends a transaction", "ka", 2, false, 10},
+		{"so does COMMIT PREPARED", "kt", 2, false, 10},
+		{"so does ROLLBACK PREPARED", "kT", 2, false, 10},
+		{"PREPARE ends no transaction", "kP", 2, false},
+		{"a recovery would end at a wrong checksum", "kcxc", 2, false, 10}
 	};
-	const CtlControl control = {.segment_bytes = SEGMENT_BYTES,.checkpoint_timeline = 1,.checkpoint = FORK};
-	char	   *directory = mkdtemp(psprintf("%s/forked_wal.XXXXXX", getenv("TMPDIR") ? getenv("TMPDIR") : "/tmp"));
 
-	assert_non_null(directory);
+	/* A file that was made in advance does not disturb. */
+	memset(segment, 0, sizeof(segment));
+	write_segment(1, 4);
 	for (int i = 0; BEGIN_ROW(rows, i); i++)
 	{
-		WalEnding	ending;
+		const CtlControl control = write_kinds(rows[i].kinds);
+		const WalEnding ending = ctl_forked_wal_ending(&local, &control);
 
-		write_records(directory, 1, rows[i].records);
-		write_records(directory, 2, rows[i].records);
-		ending = ctl_forked_wal_ending(directory, &control);
+		assert_int_equal(ending.end, AT(rows[i].valid));
+		assert_int_equal(ending.last_record, rows[i].valid == 0 ? 0 : AT(rows[i].valid - 1));
 		assert_int_equal(ending.is_shutdown, rows[i].is_shutdown);
-		assert_int_equal(ending.last_transaction_us,
-						 rows[i].last_second == 0 ? 0 : (WAL_EPOCH_S + rows[i].last_second) * USECS_PER_SEC);
+		assert_int_equal(ending.last_transaction_us, rows[i].last_second == 0 ? 0 : TIME(rows[i].last_second));
+		assert_int_equal(ending.timeline, 1 + rows[i].is_promoted);
 	}
-
-	/* A timeline counts only if it has records beyond the earlier one. */
-	for (uint32 timeline = 1; timeline <= 2; timeline++)
-	{
-		const TimedRecord records[3] = {SHUTDOWN, {RM_HEAP_ID, 0, 0, SHORT_DATA, timeline == 2}};
-
-		write_records(directory, 1, records);
-		write_records(directory, 2, records);
-		assert_int_equal(ctl_forked_wal_ending(directory, &control).timeline, timeline);
-		assert_int_equal(ctl_forked_wal_ending(directory, &control).end, FORK + 2 * TIMED_BYTES);
-	}
-	ctl_file_remove(directory);
 }
 
 static void
@@ -315,31 +351,64 @@ test_whether_any_record_is_left_to_replay(void **state)
 		const char *title;
 		bool		is_replayed;
 		int			needed;		/* the records up to min_recovery_point */
-		TimedRecord records[3];
+		const char *kinds;
 	}			rows[] = {
-		{"a standby may have replayed all", true, 2, {SHUTDOWN, COMMIT_AT(5)}},
-		{"or have a record left", false, 1, {SHUTDOWN, COMMIT_AT(5)}},
-		{"which may be a later shutdown", false, 1, {SHUTDOWN, SHUTDOWN}},
-		{"data may need more than pg_wal has", false, 3, {SHUTDOWN, COMMIT_AT(5)}},
-		{"even after a shutdown", false, 2, {SHUTDOWN}},
-		{"a primary that was shut down has nothing left", true, 0, {SHUTDOWN}},
-		{"an online checkpoint does not show that", false, 0, {{RM_XLOG_ID, XLOG_CHECKPOINT_ONLINE, 99, SHORT_DATA}}},
-		{"nor does WAL that is missing", false, 0}
+		{"a standby may have replayed all", true, 2, "sc"},
+		{"or have a record left", false, 1, "sc"},
+		{"which may be a later shutdown", false, 1, "ss"},
+		{"data may need more than pg_wal has", false, 3, "sc"},
+		{"even after a shutdown", false, 2, "s"},
+		{"a primary that was shut down has nothing left", true, 0, "s"},
+		{"an online checkpoint does not show that", false, 0, "k"},
+		{"nor does WAL that is missing", false, 0, ""}
 	};
-	char	   *directory = mkdtemp(psprintf("%s/forked_wal.XXXXXX", getenv("TMPDIR") ? getenv("TMPDIR") : "/tmp"));
 
-	assert_non_null(directory);
 	for (int i = 0; BEGIN_ROW(rows, i); i++)
 	{
-		const CtlControl control = {
-			.segment_bytes = SEGMENT_BYTES,.checkpoint_timeline = 1,.checkpoint = FORK,
-			.min_recovery_point = FORK + rows[i].needed * TIMED_BYTES
-		};
+		CtlControl	control = write_kinds(rows[i].kinds);
 
-		write_records(directory, 1, rows[i].records);
-		assert_int_equal(ctl_forked_wal_ending(directory, &control).is_replayed, rows[i].is_replayed);
+		control.min_recovery_point = AT(rows[i].needed);
+		assert_int_equal(ctl_forked_wal_ending(&local, &control).is_replayed, rows[i].is_replayed);
 	}
-	ctl_file_remove(directory);
+}
+
+/* Each row has the script that stands for pg_waldump.  $REAL is the real one. */
+static void
+test_error_is_no_end_of_wal(void **state)
+{
+	static const struct
+	{
+		const char *title;
+		const char *script;
+	}			rows[] = {
+		{"the program may fail", "exit 1"},
+		{"it may print nothing", "exit 0"},
+		{"it may fail during a listing", "\"$REAL\" \"$@\"; exit 1"},
+		{"its listing may have an unknown form", "\"$REAL\" \"$@\" | sed s/^rmgr/manager/"}
+	};
+	const CtlControl control = write_kinds("kc");
+	CtlLocal	broken = local;
+
+	broken.bin_directory = local.data_directory;
+	setenv("REAL", psprintf("%s/pg_waldump", local.bin_directory), 1);
+	for (int i = 0; BEGIN_ROW(rows, i); i++)
+	{
+		const char *script = psprintf("#!/bin/sh\n%s\n", rows[i].script);
+		int			status;
+
+		ctl_file_write_bytes(ctl_local_data_file(&local, "pg_waldump"), script, strlen(script), S_IRWXU);
+		assert_true(ctl_forked_wal_read(&broken, SEGMENT_BYTES, 1, AT(1)).exists);
+		fflush(NULL);
+		if (fork() == 0)
+		{
+			pg_logging_init("test");
+			assert_non_null(freopen(DEVNULL, "w", stderr));
+			(void) ctl_forked_wal_ending(&broken, &control);
+			_exit(0);
+		}
+		assert_true(wait(&status) > 0 && WIFEXITED(status));
+		assert_int_equal(WEXITSTATUS(status), EXIT_FAILURE);
+	}
 }
 
 int
@@ -349,9 +418,10 @@ main(void)
 		TABLE_TEST(test_only_whole_records_count),
 		TABLE_TEST(test_target_has_to_lie_ahead),
 		TABLE_TEST(test_only_the_last_record_is_the_end),
-		TABLE_TEST(test_whether_any_record_is_left_to_replay)
+		TABLE_TEST(test_whether_any_record_is_left_to_replay),
+		TABLE_TEST(test_error_is_no_end_of_wal)
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, make_directory, remove_directory);
 }

@@ -27,8 +27,6 @@
 #define AS_NODE					"configure shared_preload_libraries = pg_leader", "configure pg_leader.node_id = 1"
 #define ARCHIVE					"configure restore_command = fetch"
 #define TIMELINE				"configure recovery_target_timeline = 2"
-#define SINCE_MIDNIGHT			"no earlier WAL", "Time of latest checkpoint=Thu Jan  1 00:00:00 2026"
-#define BACKUP_OF_MIDNIGHT		"create data/recovery.signal", "create data/backup_label", SINCE_MIDNIGHT
 
 static const char *const standby[] = {
 	A_STANDBY, "create data/pg_wal/", "Database cluster state=shut down in recovery", "Bytes per WAL segment=1048576",
@@ -37,7 +35,7 @@ static const char *const standby[] = {
 
 /* The fact "last transaction" is in seconds since 1970. */
 WalEnding
-ctl_forked_wal_ending(const char *directory, const CtlControl *control)
+ctl_forked_wal_ending(const CtlLocal *local, const CtlControl *control)
 {
 	WalEnding	ending = {strtol(fact("last transaction", "0"), NULL, 10) * US_PER_S, holds("shutdown")};
 
@@ -47,12 +45,10 @@ ctl_forked_wal_ending(const char *directory, const CtlControl *control)
 
 /* The fact "place" says where the WAL has the target.  By default, it has only a time. */
 TargetPlace
-ctl_forked_wal_find_target(const char *directory, const CtlControl *control, const WalTarget *target)
+ctl_forked_wal_find_target(const CtlLocal *local, const CtlControl *control, const WalTarget *target)
 {
 	const char *place = fact("place", target->time_us != 0 ? "ahead" : "nowhere");
 
-	if (target->time_us != 0 && target->time_us < control->checkpoint_s * US_PER_S && holds("no earlier WAL"))
-		return TARGET_MAYBE_PASSED;
 	if (holds("show target"))
 		printf("%s " INT64_FORMAT ", replayed " UINT64_FORMAT "\n", target->is_exclusive ? "before" : "time",
 			   target->time_us, control->min_recovery_point);
@@ -113,8 +109,8 @@ test_force_obeys_a_target(void **state)
 		CASE("a time outranks a delay and a pause", "done: to the target", TARGET, DELAYED, PAUSED),
 		CASE("a loaded target is obeyed", "done: to the target", TARGET, SERVER_SAYS("has_target=t")),
 		CASE("a missing position is refused", "refused: *not in the WAL", "configure recovery_target_lsn = '0/100'"),
-		CASE("a time that cannot be checked is obeyed with a warning",
-			 "done: *could not check*to the target", "configure recovery_target_time = 'Jan 1 2026'"),
+		CASE("a time that cannot be checked is refused",
+			 "refused: *could not check*offset from UTC", "configure recovery_target_time = 'Jan 1 2026'"),
 		CASE("a time after the last transaction is refused",
 			 "refused: *not in the WAL*has received is of 1970-01-02 00:00:00.000000+00*start the source", TARGET,
 			 "place=nowhere", "last transaction=86400"),
@@ -124,15 +120,12 @@ test_force_obeys_a_target(void **state)
 		CASE("an archive does not change that",
 			 "refused: *has passed", TARGET, "place=passed", ARCHIVE, "archive has more"),
 		CASE("nor does the signal file of a backup",
-			 "refused: *has passed*WAL before that is gone", TARGET, "place=unknown", "create data/recovery.signal"),
+			 "refused: *may have passed*WAL is gone", TARGET, "place=unknown", "create data/recovery.signal"),
 		CASE("a backup may have its target in the archive",
 			 "done: as usual", TARGET, "place=nowhere", "create data/recovery.signal"),
-		CASE("a time in the second in which a backup began is obeyed with a warning",
-			 "done: *began in the same second*as usual", BACKUP_OF_MIDNIGHT, TARGET),
-		CASE("so it is for a standby that was made from that backup",
-			 "done: *began in the same second*to the target", SINCE_MIDNIGHT, TARGET),
-		CASE("a time in a later second needs none",
-			 "done: as usual", BACKUP_OF_MIDNIGHT, "configure recovery_target_time = '2026-01-01 00:00:01'"),
+		CASE("a time that may have passed is refused, and the first safe one is named",
+			 "refused: *may have passed*safe target is 2026-01-01 00:00:01.000000+00", TARGET, "place=unknown",
+			 "Time of latest checkpoint=Thu Jan  1 00:00:00 2026"),
 		CASE("a target may pass after the check", "refused: to the target*has passed", TARGET, "passes meanwhile"),
 		CASE("a running server tells how far it has replayed, and reads any form of a time",
 			 "done: time 5, replayed 77", RUNNING, "answer replay_and_time with replayed=77,time_us=5",

@@ -574,7 +574,7 @@ test_backup_does_not_harm_its_cluster(void **state)
 
 /* The fact "shutdown" says that the WAL ends with that of the source. */
 WalEnding
-ctl_forked_wal_ending(const char *directory, const CtlControl *control)
+ctl_forked_wal_ending(const CtlLocal *local, const CtlControl *control)
 {
 	WalEnding	ending = {.is_shutdown = holds("shutdown"),.end = control->checkpoint + !holds("no WAL")};
 

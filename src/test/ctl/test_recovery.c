@@ -320,7 +320,7 @@ ctl_replay_progress_read(const CtlLocal *local)
 }
 
 WalEnding
-ctl_forked_wal_ending(const char *directory, const CtlControl *control)
+ctl_forked_wal_ending(const CtlLocal *local, const CtlControl *control)
 {
 	WalEnding	ending = {.is_replayed = holds("all is replayed")};
 
