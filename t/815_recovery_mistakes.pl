@@ -184,7 +184,7 @@ is(timelines_in_archive(), $timelines, '... which leaves the archive alone');
 
 # The recovery waits at its first segment.
 restore(0, $target,
-	"restore_command = 'case %f in *.history) ;; *) touch $archive/waits; "
+		"restore_command = 'case %p in */RECOVERYXLOG) touch $archive/waits; "
 	  . "until [ -e $archive/go ]; do sleep 0.1; done; esac; cp $archive/%f %p'"
 );
 foreach my $sign ("$archive/waits", $site->path(0, '$PGDATA/standby.signal'))

@@ -136,7 +136,7 @@ is($site->value(1, 'SELECT pg_is_in_recovery()'),
 $site->run([1], 'configure recovery_target_name good');
 like(
 	force(
-		q{--set=restore_command='case %f in *.history) exit 1; esac; exit 9'}
+		q{--set=restore_command='case %p in */RECOVERY*) exit 200; esac; cp pg_wal/%f %p'}
 	),
 	qr/^1 .*could not restore file/s,
 	'an error of the archive does not end the recovery');

@@ -326,8 +326,14 @@ HINT(HINT_RESTORE_EARLIER_BACKUP,
 	 "Restore a backup from before the target.  To keep the data as it is, set recovery_target to \"immediate\" "
 	 "instead.")
 HINT(HINT_REPAIR_RESTORE_COMMAND,
-	 "Repair the archive or restore_command, which has to exit with status 1 for a missing file.  To give up the "
-	 "commits that only the archive has, add --set=restore_command=.")
+	 "Repair the archive or restore_command, which has to fail alike for all missing files, or print nothing.  To give "
+	 "up the commits that only the archive has, add --set=restore_command=.")
+HINT(HINT_MOUNT_ARCHIVE,
+	 "Repair the archive or restore_command, and make sure that any volume is mounted.  To give up the commits that "
+	 "only the archive has, add --set=restore_command=.")
+HINT(HINT_CLOSE_GAP,
+	 "Repair the archive, and run the command again.  To give up the commits after the gap, set recovery_target_lsn "
+	 "to \"{=LSN}\" in postgresql.auto.conf.")
 HINT(HINT_RESTORE_BACKUP_OR_FORGO_ARCHIVE,
 	 "Restore a backup, and run the command again.  To give up the commits that only the archive has, add "
 	 "--set=restore_command=.")

@@ -175,7 +175,7 @@ ctl_recover_by_replay(CtlSetup *setup, StandbyRecovery of_standby, bool has_new_
 	ctl_setup_verify(setup, NULL);
 
 	if (will_read_archive(local, recovery))
-		recovery->restore_command = ctl_restore_command_make_strict(local, recovery->restore_command);
+		recovery->restore_command = ctl_restore_command_prepare(local, recovery->restore_command, &recovery->aim);
 	if (setup->ctl->dry_run)
 	{
 		ctl_say("nothing was changed; without --dry-run, the command would recover the database, "

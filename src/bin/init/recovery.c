@@ -114,7 +114,7 @@ ctl_recovery_begin(CtlSetup *setup, StandbyRecovery of_standby)
 	recovery->stage = of_standby != STANDBY_NOT_RECOVERED ? RECOVERY_REPLAYING : ctl_host_facts_recovery(local);
 	recovery->of_standby = of_standby;
 	recovery->restore_command = ctl_restore_command_find(setup);
-	recovery->has_end_command = ctl_editor_get(ctl_local_editor(local), "recovery_end_command", "")[0] != '\0';
+	recovery->aim = ctl_held_replay_aim(setup);
 	recovery->stops_at_once = strcmp(ctl_editor_get(ctl_local_editor(local), "recovery_target", ""), "immediate") == 0;
 	recovery->keeps_state = was_member(setup, &members);
 	if (recovery->keeps_state)
@@ -250,6 +250,7 @@ describe_private_start(const CtlSetup *setup, const CtlRecovery *recovery)
 		simple_string_list_append(&options, psprintf("--%s", cell->val));
 	for (size_t i = 0; i < lengthof(fixed); i++)
 		simple_string_list_append(&options, fixed[i]);
+	simple_string_list_append(&options, psprintf("--recovery_target_timeline=%s", recovery->aim.timeline));
 
 	/*
 	 * PostgreSQL demands this command, even if all WAL is in pg_wal.  A
@@ -368,7 +369,7 @@ ctl_recovery_await(const CtlLocal *local)
 
 /* Says where the recovery has ended.  The server no longer knows that if it has done so in an interrupted run. */
 static void
-report_end(const CtlLocal *local, const CtlRecovery *recovery, PGconn *connection, bool is_repeated)
+report_end(const CtlLocal *local, PGconn *connection, bool is_repeated)
 {
 	const PGresult *end = ctl_sql(connection, CTL_SQL(last_replayed_commit), NULL);
 	const char *lsn = ctl_sql_text(end, "lsn");
@@ -380,9 +381,6 @@ report_end(const CtlLocal *local, const CtlRecovery *recovery, PGconn *connectio
 		ctl_say("the recovery has ended; \"%s\" has its position and its last transaction", local->log_file);
 	else
 		ctl_say("the recovery has ended%s%s", lsn[0] != '\0' ? " at " : "", lsn);
-	if ((lsn[0] != '\0' || is_repeated) && recovery->restore_command[0] != '\0' && !recovery->has_end_command &&
-		!recovery->servers.awaits_source)
-		ctl_restore_command_warn_of_gap(local, recovery->restore_command);
 }
 
 /* A plain primary must not be rolled forward from an archive, nor must data whose recovery has ended. */
@@ -439,7 +437,7 @@ ctl_recovery_replay(const CtlSetup *setup, const CtlRecovery *recovery)
 	ctl_recovery_await(&started);
 	ctl_postmaster_check_running(&started);
 	connection = ctl_superuser_connect(&started);
-	report_end(local, recovery, connection, is_repeated);
+	report_end(local, connection, is_repeated);
 	return connection;
 }
 

@@ -38,7 +38,7 @@ typedef struct CtlRecovery
 									 * another node */
 	StandbyRecovery of_standby;
 	const char *restore_command;	/* empty if there is no archive */
-	bool		has_end_command;	/* which may remove that archive */
+	ReplayAim	aim;
 	bool		stops_at_once;	/* its target is "immediate" */
 	CtlFormerServers servers;
 } CtlRecovery;

@@ -252,6 +252,7 @@ ctl_program_watch(const char *const *arguments, int64 interval_us, bool (*goes_o
 {
 	pid_t		child = begin(arguments, PROGRAM_HAS_CHILDREN, DEVNULL, -1);
 	int64		due_us = ctl_clock_now_us() + interval_us;
+	int64		pause_us = LOOK_INTERVAL_US / 2;
 	int			status = -1;
 
 	while (waitpid(child, &status, WNOHANG) == 0)
@@ -262,7 +263,10 @@ ctl_program_watch(const char *const *arguments, int64 interval_us, bool (*goes_o
 				(void) kill(child, SIGTERM);
 			due_us = ctl_clock_now_us() + interval_us;
 		}
-		pg_usleep(WATCH_INTERVAL_US);
+
+		/* A short program may be run hundreds of times. */
+		pg_usleep(pause_us);
+		pause_us = Min(pause_us + pause_us / 4, WATCH_INTERVAL_US);
 	}
 	return status == 0;
 }

@@ -238,6 +238,22 @@ ctl_held_replay_has_target(const CtlLocal *local)
 	return read_files(local).has_target;
 }
 
+ReplayAim
+ctl_held_replay_aim(const CtlSetup *setup)
+{
+	ReplayAim	aim = {ctl_held_replay_has_target(setup->local), ctl_setup_given(setup, "recovery_target_timeline")};
+
+	for (const char *const *name = targets; *name; name++)
+	{
+		const char *given = ctl_setup_given(setup, *name);
+
+		aim.has_target |= given && given[0] != '\0';
+	}
+	if (!aim.timeline)
+		aim.timeline = ctl_editor_get(ctl_local_editor(setup->local), "recovery_target_timeline", "latest");
+	return aim;
+}
+
 void
 ctl_held_replay_check_again(const CtlLocal *local)
 {

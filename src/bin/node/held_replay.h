@@ -12,7 +12,7 @@
 #ifndef CTL_HELD_REPLAY_H
 #define CTL_HELD_REPLAY_H
 
-#include "bin/node/setup.h"
+#include "bin/node/restore_command.h"
 
 /* Fails if the server is a standby that holds WAL back in any way. */
 extern void ctl_held_replay_check_join(const CtlLocal *local);
@@ -33,6 +33,9 @@ extern StandbyRecovery ctl_held_replay_check_force(const CtlSetup *setup);
 
 /* Returns whether the configuration files have a recovery target. */
 extern bool ctl_held_replay_has_target(const CtlLocal *local);
+
+/* Returns where the options and the files tell a recovery to end.  Call this before any change is planned. */
+extern ReplayAim ctl_held_replay_aim(const CtlSetup *setup);
 
 /* Fails if the data has passed its target, as a running standby may have since that check. */
 extern void ctl_held_replay_check_again(const CtlLocal *local);

@@ -3,8 +3,10 @@
  * restore_command.h
  *		Asks the archive what it has, before a new cluster is made without that.
  *
- * PostgreSQL takes nearly every failure of restore_command for the end of the archive.  Here a failure counts as that
- * answer only if its exit status or its message says that the file is missing.  Any other ends the command.
+ * PostgreSQL takes nearly every failure of restore_command for the end of the archive.  Here an archive is believed
+ * only after it has delivered a file of the data's own past.  A failure then counts as a missing file if it is like
+ * that for a file which no archive has.  Any other ends the command.  The archive ends where the next gigabyte of WAL
+ * is missing, on the newest timeline.
  *
  *-------------------------------------------------------------------------
  */
@@ -19,8 +21,18 @@
  */
 extern const char *ctl_restore_command_find(const CtlSetup *setup);
 
-/* Fails unless the command works.  Returns it in a form whose errors stop a recovery, instead of ending it. */
-extern const char *ctl_restore_command_make_strict(const CtlLocal *local, const char *command);
+/* Where a recovery is to end. */
+typedef struct ReplayAim
+{
+	bool		has_target;
+	const char *timeline;		/* a value of recovery_target_timeline */
+} ReplayAim;
+
+/*
+ * Fails unless the command reaches the archive.  Replaces timeline "latest" by the newest one.  Returns the command in
+ * a form with which a recovery without a target fails, instead of ending before the archive does.
+ */
+extern const char *ctl_restore_command_prepare(const CtlLocal *local, const char *command, ReplayAim *aim);
 
 /*
  * Returns whether the archive goes on after WAL that ends at "end" on that timeline.  Fails if it has WAL of a later
@@ -33,8 +45,5 @@ extern bool ctl_restore_command_has_more(const CtlSetup *setup, uint32 timeline,
  * standby has received, or fail when that is no standby any more.
  */
 extern void ctl_restore_command_check_timeline(const CtlSetup *setup, uint32 timeline, uint64 end);
-
-/* For a server that has just ended its recovery: warns if the archive goes on after a missing segment. */
-extern void ctl_restore_command_warn_of_gap(const CtlLocal *local, const char *command);
 
 #endif							/* CTL_RESTORE_COMMAND_H */
