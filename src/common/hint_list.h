@@ -400,8 +400,8 @@ HINT(HINT_DEMAND_TLS_EVERYWHERE,
 HINT(HINT_NAME_SERVICE_OR_MODE,
 	 "Give its values with --sslmode and --sslrootcert, or give --sslmode=prefer if it verifies nothing.")
 HINT(HINT_COPY_FILE_OF_STANDBYS,
-	 "Copy that file from a standby, and run the command again on all hosts.  If this host has the authority elsewhere, "
-	 "name it with --sslrootcert.")
+	 "Copy that file from a standby, and run the command again on all hosts.  If this host has the authority "
+	 "elsewhere, name it with --sslrootcert.")
 HINT(HINT_LIST_LISTEN_ADDRESSES,
 	 "Add --set=listen_addresses=..., with localhost, the node's name and that address in the list.")
 HINT(HINT_CHANGE_PORT_BY_HAND,

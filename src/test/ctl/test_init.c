@@ -439,7 +439,8 @@ test_takeover_does_not_verify_less_in_silence(void **state)
 			 RECOVERED "*<channel_binding=require sslmode=require>", "TLS of the join file=sslmode=verify-full",
 			 "--tls=sslmode=require"),
 		CASE("a connection service passes its verification on",
-			 RECOVERED "*sslmode='verify-full' sslrootcert='/ca'", BY_SERVICE("sslmode=verify-full\nsslrootcert=/ca\n")),
+			 RECOVERED "*sslmode='verify-full' sslrootcert='/ca'",
+			 BY_SERVICE("sslmode=verify-full\nsslrootcert=/ca\n")),
 		CASE("one that has none adds nothing",
 			 RECOVERED "*<channel_binding=require>", BY_SERVICE(""))
 	};
