@@ -120,18 +120,6 @@ read_first(const char *path)
 	return certificate;
 }
 
-bool
-certificates_lacks_digest(const char *path)
-{
-	X509	   *certificate = read_first(path);
-	int			digest;
-	bool		lacks_digest = certificate != NULL && X509_get_signature_info(certificate, &digest, NULL, NULL, NULL) &&
-	digest == NID_undef;
-
-	X509_free(certificate);
-	return lacks_digest;
-}
-
 static void
 add_item(CertificateFile *summary, const uint8 *digest, const ASN1_TIME *until)
 {
@@ -286,12 +274,6 @@ certificates_ask_server(const char *address, const char *host, int timeout_ms)
 }
 
 #else							/* !USE_OPENSSL */
-
-bool
-certificates_lacks_digest(const char *path)
-{
-	return false;
-}
 
 CertificateFile
 certificates_read(const char *path)

@@ -78,7 +78,4 @@ extern ServedCertificate certificates_ask_server(const char *address, const char
 extern CertificateFile certificates_read(const char *path);
 extern CertificateFile certificates_read_revocations(const char *path);
 
-/* Returns whether the first certificate in a PEM file is signed without a hash function, as with Ed25519. */
-extern bool certificates_lacks_digest(const char *path);
-
 #endif							/* PG_LEADER_CERTIFICATES_H */
