@@ -47,7 +47,7 @@ further_tests=(
 )
 
 # Continuous integration runs these on both the installed and the newest PostgreSQL.
-both_versions_tests=(t/659_*.pl)
+both_versions_tests=(t/{649,659}_*.pl)
 
 # These run as an ordinary user, on disks that root makes for them.
 disk_tests=(t/716_*.pl)
