@@ -23,7 +23,9 @@ my @all     = $cluster->ids;
 END
 {
 	local $? = $?;
-	$hosts->run($_, 'pg_ctl -m immediate stop') foreach $hosts ? @all : ();
+	$hosts->run($_,
+		'cd; pg_ctl -m immediate stop; pg_ctl -D lone -m immediate stop')
+	  foreach $hosts ? @all : ();
 }
 
 # As on Debian, the names of db0 and db1 lead to loopback on their own hosts.
@@ -106,6 +108,26 @@ run(0, "pg_leaderctl config set pg_leader.http_address=8009 $limit");
 run(1, "pg_leaderctl restart 1 $limit");
 addresses_ok(1, 8009, '10.9.0.11', 'so it does with a port that is shared');
 
+# Two clusters of one node start before their addresses exist.  That on db1 has an unlogged table.
+foreach my $id (0, 1)
+{
+	my $address  = "10.9.0.3$id";
+	my $unlogged = $id == 1 ? 'UNLOGGED' : '';
+
+	$hosts->ip($id, "address add $address/24 dev eth0");
+	run($id, <<"END");
+pg_leaderctl init -D lone --address=$address --pg-port=5442 @options
+psql -Xp 5442 -c 'CREATE $unlogged TABLE kept AS SELECT 1' postgres
+pg_ctl -D lone stop
+END
+	$hosts->ip($id, "address del $address/24 dev eth0");
+	run($id, <<'END');
+pg_ctl -D lone -l lone.log start
+pg_leaderctl wait -D lone --for=writable
+END
+	$hosts->ip($id, "address add $address/24 dev eth0");
+}
+
 # The name of a running standby gets another address.
 $hosts->ip(2, 'address add 10.9.0.22/24 dev eth0');
 give_names($_, '10.9.0.22') foreach @all;
@@ -114,5 +136,27 @@ addresses_ok(
 	'10.9.0.22 127.0.0.1',
 	'a standby restarts to listen at the new address of its name');
 addresses_ok(2, 8009, '10.9.0.22', 'and so does its endpoint');
+
+addresses_ok(
+	0, 5442,
+	'10.9.0.30 127.0.0.1',
+	'a lone primary restarts to listen at an address that has come late');
+eventually
+{
+	is( run(0,
+			q{psql -XAtp 5442 -c 'INSERT INTO kept VALUES (2)' postgres 2>&1 || :}
+		),
+		"INSERT 0 1\n",
+		'... and accepts writes again');
+};
+eventually
+{
+	like(
+		run(1, 'cat lone.log'),
+		qr/would empty the unlogged tables/,
+		'one with an unlogged table only warns');
+};
+is(run(1, q{psql -XAtp 5442 -c 'TABLE kept' postgres}),
+	"1\n", '... and keeps its rows');
 
 done_testing();

@@ -31,6 +31,7 @@
 #include "net/udp.h"
 #include "port/clock.h"
 #include "process/worker.h"
+#include "shared/members.h"
 #include "shared/shared_state.h"
 #include "utils/memutils.h"
 
@@ -407,6 +408,9 @@ addresses_can_listen(uint64 now_ns)
  * Checks, while the workers run, that the addresses to which they are bound still belong to this
  * host, and reports it if not.  Returns true if this node's address has newly become one of this
  * host's.  The sender process is bound to another address then, so the workers have to restart.
+ *
+ * That would depose a primary that no other node can replace, and empty its unlogged tables.  So in a cluster with one
+ * voter, the sender is only told to open a new socket.
  */
 static bool
 watch_sockets(uint64 now_ns)
@@ -421,6 +425,9 @@ watch_sockets(uint64 now_ns)
 		address_notes_socket(listen, now_ns);
 	else
 		address_notes_end_socket_trouble(&addresses[LISTEN_KEY], now_ns);
+	if (is_local && !was_local && guc_port != 0 &&
+		membership_count_role(&members_current()->membership, RAFT_NODE_VOTER) == 1)
+		was_local = publish_due = true;
 	return is_local && !was_local;
 }
 

@@ -450,7 +450,7 @@ open_socket(void)
 
 /*
  * Adopts newly published addresses: reopens the socket if this node's own has
- * changed, and sends what was postponed.
+ * changed or could not be used so far, and sends what was postponed.
  */
 static void
 follow_addresses(void)
@@ -459,7 +459,8 @@ follow_addresses(void)
 
 	if (!shared_state_read_addresses(&addresses_changes, &addresses))
 		return;
-	if (!peers_same_host(&own, &addresses.nodes[guc_node_id]))
+	if (!peers_same_host(&own, &addresses.nodes[guc_node_id]) ||
+		(guc_port != 0 && !peers_same_host(&source, &own)))
 		open_socket();
 
 	for (int32 to = 0; to < RAFT_MAX_NODES; to++)

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * listen_watch.h
- *		Restarts a standby whose address was not there when it started.
+ *		Restarts a server whose address was not there when it started.
  *
  *-------------------------------------------------------------------------
  */
