@@ -267,11 +267,42 @@ $database     = PgLeader::Cluster->new(roles => [qw(voter voter witness)]);
 $primary      = $database->start_database;
 $old_password = password_of($primary);
 all_take_ok(\@all, 'add', $given);
-step_ok($primary, ['use'], 0, qr//, 'the primary uses the secret');
 ($standby) = grep { $_ != $primary } 0, 1;
-$database->wait_for(
-	sub { password_of($standby) eq $password },
-	'its standby to take up the password');
+
+# A rewind or a clone is known by the name of its session.
+sub spares_copy_ok
+{
+	my ($id, $step, $name, $its_password) = @_;
+	my $session = IPC::Run::start(
+		[
+			qw(psql -Xwc),
+			'SELECT pg_sleep(3600)',
+			login($id, $its_password) . " application_name='$name'"
+		],
+		'<',
+		\undef,
+		'>&',
+		\my $output);
+
+	$database->wait_for_sql($id, "SELECT ($sleepers) = 1");
+	step_ok(
+		$id, [ $step, $_ ],
+		1,
+		qr/is being rewound or cloned.*from 127\.0\.0\.1/s,
+		"$step $_ refuses beside \"$name\""
+	) foreach qw(--timeout=0 --dry-run);
+	is_now($database->value($id, $sleepers), 1, '... and leaves it alone');
+	is(admitting($its_password), "@all", '... and the password');
+	step_ok($id, [ $step, '--yes' ], 0, qr//, '... unless it is confirmed');
+	$database->value_is($id, $sleepers, 0, '... which ends it');
+	$session->kill_kill;
+	return;
+}
+
+# A playbook may go on to replace the standby's file, after which it could not find the password.
+spares_copy_ok($primary, 'use', 'pg_leader rejoin', $old_password);
+is(password_of($standby), $password,
+	'when the primary has used the secret, its standby has the password');
 step_ok($_, ['use'], 0, qr//, "node $_ uses the secret") foreach $standby, 2;
 
 # A login that has begun with the old password could be finished at any time.
@@ -283,8 +314,9 @@ my $startup = pack('N', 3 << 16) . "user\0slow\0database\0postgres\0\0";
 syswrite $slow, pack('N', 4 + length $startup) . $startup;
 sysread $slow, my $request, 1000;
 like($request, qr/SCRAM/, 'a client delays its answer');
-step_ok($_, ['drop'], 0, qr//, "node $_ drops the old one")
-  foreach reverse @all;
+step_ok(2, ['drop'], 0, qr//, 'the witness drops the old one');
+spares_copy_ok($standby, 'drop', 'pg_basebackup of node 3',    $password);
+spares_copy_ok($primary, 'drop', 'pg_leader rejoin of node 3', $password);
 ok(IO::Select->new($slow)->can_read(0), '... which ends that login');
 is(admitting($old_password), '',     'no server admits the old password');
 is(admitting($password),     "@all", 'all admit the new one');

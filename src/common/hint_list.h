@@ -191,6 +191,10 @@ HINT(HINT_USE_SECRET_ON_PRIMARY,
 	 "Run \"pg_leaderctl secret use\" on the primary's host, and try again when this node has caught up.")
 HINT(HINT_DROP_WHEN_STARTED, "Take this step when the server has started.")
 HINT(HINT_ROTATE_ON_RETURN, "Take all three steps on each of them when it is back.  Until then, it is shut out.")
+HINT(HINT_FINISH_ROTATION_THERE, "Run \"pg_leaderctl secret use\" on that node too, and later \"secret drop\".")
+HINT(HINT_AWAIT_OR_END_COPY,
+	 "Try again when that has ended.  If the rotation cannot wait, or no node is at that address, add --yes to end the "
+	 "session.")
 HINT(HINT_NAME_NODE_OF_SECRET, "Name the node with -D or --cluster, and leave out the file.")
 HINT(HINT_STEPS_OF_SECRET, "The steps are add, use and drop.  Only add takes the new secret.")
 
@@ -391,7 +395,8 @@ HINT(HINT_RENAME_CLUSTER,
 	 "For another name, [run \"pg_leaderctl leave\" on all nodes, and set the cluster up again|set up a new cluster].")
 HINT(HINT_NAME_OWN_ADDRESS,
 	 "Name an address of this host [with --address|in PG_LEADER_NODES].[--nodes:  Use that address in --nodes too, on "
-	 "all hosts.|]  If a router translates the given address, add --set=pg_leader.listen_addresses='*' instead.")
+	 "all hosts.|]  If a router translates the given address, add --set=pg_leader.listen_addresses=ADDRESS instead, "
+	 "with the address to which it forwards.")
 HINT(HINT_OMIT_REPLACED_OPTION,
 	 "Leave that option out.  If its value is the right one, use \"pg_leaderctl config set\" for {=NAME}.")
 HINT(HINT_END_OVERRIDE, "If the shared value is to apply, leave that option out, and run ALTER SYSTEM RESET {=NAME}.")

@@ -40,6 +40,14 @@
 "SELECT pg_leader_node_id() AS node_id, value AS checksum, pg_leader_version() ~ '^0[.][1-8]$' AS is_old" \
 " FROM pg_leader_get_configuration() WHERE kind = 'checksum'"
 
+#define STANDBYS_QUERY \
+"SELECT node_id, s.host, s.port, pg_leader_node_id() AS own_id FROM pg_leader_nodes n" \
+" JOIN pg_leader_get_servers() s USING (node_id) WHERE node_id = ANY ($1::integer[]) AND s.port > 0 AND" \
+" NOT n.is_self AND n.wanted_role <> 'witness' AND EXISTS (SELECT FROM pg_leader_nodes WHERE is_self AND is_leader)"
+
+/* Has a standby try its login at a node, and returns a row if that fails. */
+#define LOGIN_QUERY		"SELECT FROM pg_leader_check() WHERE check_name = 'login' AND peer = %d"
+
 typedef struct NodePoll
 {
 	RotationNeed need;
@@ -233,4 +241,52 @@ ctl_other_nodes_require(RotationNeed need, PGconn *own, const char *login, const
 		pg_log_warning_hint("%s", ctl_hint(HINT_ROTATE_ON_RETURN));
 	}
 	return psprintf("{%s}", poll.ready->data);
+}
+
+/* Has the standbys that are not done try their logins, marks those that succeed, and returns whether all have. */
+static bool
+try_logins(const PGresult *standbys, const char *login, bool *is_done)
+{
+	Ctl		   *roster = ctl_roster_make(login, Max(ctl_roster_default_limit_us(), PATIENCE_US));
+	NodePoll	poll = {.members = standbys};
+	bool		are_done = true;
+
+	for (int row = 0; row < PQntuples(standbys); row++)
+	{
+		if (!is_done[row])
+			(void) node_in(roster, &poll, row);
+	}
+	ctl_roster_ask(roster, psprintf(LOGIN_QUERY, ctl_sql_integer(standbys, "own_id")), NULL, NULL);
+	ctl_roster_end(roster);
+	for (int row = 0; row < PQntuples(standbys); row++)
+	{
+		const CtlNode *node = is_done[row] ? NULL : node_in(roster, &poll, row);
+
+		is_done[row] = !node || (node->state == CTL_ANSWERED && PQntuples(node->result) == 0);
+		are_done &= is_done[row];
+	}
+	return are_done;
+}
+
+void
+ctl_other_nodes_await_logins(PGconn *own, const char *ready, const char *login, const char *password)
+{
+	const PGresult *standbys = ctl_sql(own, STANDBYS_QUERY, ready, NULL);
+	bool	   *is_done = pg_malloc0((PQntuples(standbys) + 1) * sizeof(bool));
+	CtlWait		wait = ctl_wait_begin_optional(PATIENCE_US);
+
+	/* A standby wants the old password until it has replayed the change. */
+	do
+	{
+		if (PQntuples(standbys) == 0 || try_logins(standbys, connstr_add(login, "password", password), is_done) ||
+			try_logins(standbys, login, is_done))
+			return;
+	} while (ctl_wait_for(&wait, NULL));
+
+	for (int row = 0; row < PQntuples(standbys); row++)
+	{
+		if (!is_done[row])
+			pg_log_warning("node %s has not shown that it can log in here", ctl_sql_value(standbys, row, "node_id"));
+	}
+	pg_log_warning_hint("%s", ctl_hint(HINT_FINISH_ROTATION_THERE));
 }

@@ -31,4 +31,11 @@ typedef enum RotationNeed
 extern char *ctl_other_nodes_require(RotationNeed need, PGconn *own, const char *login,
 									 const SimpleStringList *recorded, const SecretFile *file, const char *password);
 
+/*
+ * After the role has got "password" on this node, has the standbys among the nodes "ready" try their logins here, and
+ * so take it up.  "ready" is a result of ctl_other_nodes_require().  Warns of those that cannot log in, or do not
+ * answer.  Does nothing unless this node leads.
+ */
+extern void ctl_other_nodes_await_logins(PGconn *own, const char *ready, const char *login, const char *password);
+
 #endif							/* CTL_OTHER_NODES_H */

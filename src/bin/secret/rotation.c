@@ -10,11 +10,15 @@
  *	add		The node accepts the new secret.
  *	use		When all nodes do, it signs with that.  On a primary or a witness, the role gets the new password.  The
  *			other nodes take it up by themselves (failover/peer/new_password.h), so a failover may come at any time.
+ *			They can do so only while they have both secrets, so the primary's run waits for that.
  *	drop	When all nodes sign with it, the node forgets the old secret and the old password, renews its join file,
  *			and ends the sessions that may have been opened with them.
  *
  * Each part of a step can be repeated.  "drop" changes the secret file last, since a file with one secret means that
  * nothing is left to do.
+ *
+ * A rewind that loses its session leaves unusable data, and a clone has to begin anew.  So a step that would end such a
+ * session is refused.  Anybody with the old password can pose as one, and so --yes overrides that.
  *
  * Of a node that was set up by hand, or of none, only the file is changed.
  *
@@ -39,6 +43,7 @@
 #include "bin/server/node_secrets.h"
 #include "bin/server/postmaster.h"
 #include "bin/server/superuser.h"
+#include "common/clone_rules.h"
 #include "common/connstr.h"
 #include "common/logging.h"
 #include "common/node_password.h"
@@ -53,12 +58,24 @@
 /* How often the password is set while another session keeps changing it. */
 #define PASSWORD_ATTEMPTS	5
 
+/* How long a step waits for a rewind or a clone before it refuses. */
+#define COPY_LIMIT_US		(30 * US_PER_S)
+
+/* Is this a session of a node's rewind or clone, or of the clone of a host that joins? */
+#define IS_COPY		"application_name ~ '^(pg_leader rejoin|pg_basebackup" CLONE_NAME_SUFFIX ")'"
+
+#define COPIES_QUERY \
+"SELECT coalesce(host(client_addr), 'this host') AS client FROM pg_stat_activity" \
+" WHERE usename = '" NODE_ROLE "' AND " IS_COPY " ORDER BY backend_start"
+
 /*
  * Ends the sessions of the nodes' role, except the streams of the nodes $1, on which commits depend.  Only a member can
- * stream under its name, and only once (failover/commit/standby_auth.c).
+ * stream under its name, and only once (failover/commit/standby_auth.c).  If $2 is true, rewinds and clones are spared
+ * too.  The result has a row for each of the other sessions.
  */
 #define END_SESSIONS \
-"SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = '" NODE_ROLE "' AND pid NOT IN" \
+"SELECT CASE WHEN $2::boolean AND " IS_COPY " THEN NULL ELSE pg_terminate_backend(pid) END AS is_ended" \
+" FROM pg_stat_activity WHERE usename = '" NODE_ROLE "' AND pid NOT IN" \
 " (SELECT pid FROM pg_stat_replication, unnest($1::integer[]) AS id WHERE state <> 'startup' AND" \
 "  split_part(application_name, ' ', 1) = concat('pg_leader_', id))"
 
@@ -78,6 +95,7 @@
 typedef struct Rotation
 {
 	bool		dry_run;
+	bool		ends_copies;	/* --yes */
 	SecretFile	file;
 	const CtlLocal *local;		/* the node that uses the file, or NULL */
 	const char *login;			/* how it logs in at the others; NULL unless
@@ -183,9 +201,43 @@ has_new_password(const Rotation *rotation)
 	return ctl_access_has_password(rotation->connection, rotation->password);
 }
 
-/* Ends the role's sessions after a change of its password, except the streams of the nodes "streaming". */
+/* Fails if this server goes on serving a rewind or a clone. */
 static void
+await_copies(const Rotation *rotation)
+{
+	CtlWait		wait = ctl_wait_begin_optional(rotation->dry_run ? 0 : COPY_LIMIT_US);
+	const PGresult *copies;
+
+	while (!rotation->ends_copies && PQntuples(copies = ctl_sql(rotation->connection, COPIES_QUERY, NULL)) > 0)
+	{
+		if (!ctl_wait_for(&wait, NULL))
+			ctl_fail("a node is being rewound or cloned from this one",
+					 psprintf("This step would end its session, which comes from %s.", ctl_sql_text(copies, "client")),
+					 ctl_hint(HINT_AWAIT_OR_END_COPY));
+	}
+}
+
+/*
+ * Ends the role's sessions, except the streams of the nodes "streaming".  Returns false if it has spared a rewind or a
+ * clone, which has begun since await_copies().
+ */
+static bool
 end_sessions(const Rotation *rotation, const char *streaming)
+{
+	const PGresult *sessions = ctl_sql(rotation->connection, END_SESSIONS, streaming,
+									   rotation->ends_copies ? "false" : "true", NULL);
+
+	for (int row = 0; row < PQntuples(sessions); row++)
+	{
+		if (PQgetisnull(sessions, row, 0))
+			return false;
+	}
+	return true;
+}
+
+/* After a change of the password, waits for the logins that may have begun with the old one, or ends them. */
+static void
+end_logins(const Rotation *rotation)
 {
 	const char *logins = ctl_sql_text(ctl_sql(rotation->connection, LOGINS_QUERY, NULL), "ids");
 	CtlWait		wait = ctl_wait_begin_fixed(LOGIN_LIMIT_US);
@@ -194,7 +246,6 @@ end_sessions(const Rotation *rotation, const char *streaming)
 		   ctl_wait_for(&wait, NULL))
 		;
 	(void) ctl_sql(rotation->connection, "SELECT pg_terminate_backend(pid)" OF_LOGINS, logins, NULL);
-	(void) ctl_sql(rotation->connection, END_SESSIONS, streaming, NULL);
 }
 
 /*
@@ -206,12 +257,13 @@ set_password(const Rotation *rotation, const char *streaming)
 {
 	for (int i = 0; i < PASSWORD_ATTEMPTS; i++)
 	{
-		(void) ctl_sql(rotation->connection, END_SESSIONS, streaming, NULL);
+		await_copies(rotation);
+		(void) end_sessions(rotation, streaming);
 		if (!ctl_access_set_password(rotation->connection, rotation->password))
 			ctl_fail("could not change the password of role \"" NODE_ROLE "\"", ctl_answer_error(rotation->connection),
 					 ctl_hint(HINT_RETRY_WHEN_WRITABLE));
-		end_sessions(rotation, streaming);
-		if (has_new_password(rotation))
+		end_logins(rotation);
+		if (end_sessions(rotation, streaming) && has_new_password(rotation))
 			return;
 	}
 	ctl_fail("another session keeps changing the password of role \"" NODE_ROLE "\"", NULL, ctl_hint(HINT_RETRY));
@@ -229,7 +281,11 @@ await_password(const Rotation *rotation)
 			ctl_fail("role \"" NODE_ROLE "\" does not have the new password on this standby yet", NULL,
 					 ctl_hint(HINT_USE_SECRET_ON_PRIMARY));
 	}
-	end_sessions(rotation, "{}");
+	end_logins(rotation);
+	do
+	{
+		await_copies(rotation);
+	} while (!end_sessions(rotation, "{}"));
 }
 
 static bool
@@ -246,19 +302,23 @@ store_password(const Rotation *rotation)
 }
 
 /*
- * Calls ctl_other_nodes_require().  A witness or a standby that lags may still want the old password when this node has
- * the new one.  The join file has the old one until the last step.
+ * Returns this node's login with the old password.  A witness or a standby that lags may still want that when this node
+ * has the new one.  The join file has the old one until the last step.
  */
+static const char *
+make_old_login(const Rotation *rotation)
+{
+	if (!is_password_stored(rotation))
+		return rotation->login;
+	return connstr_add(rotation->login, "password",
+					   ctl_join_file_read(ctl_local_node_file(rotation->local, NODE_JOIN_FILE))->password);
+}
+
 static const char *
 require_of_others(const Rotation *rotation, RotationNeed need)
 {
-	const char *login = rotation->login;
-
-	if (is_password_stored(rotation))
-		login = connstr_add(login, "password",
-							ctl_join_file_read(ctl_local_node_file(rotation->local, NODE_JOIN_FILE))->password);
-	return ctl_other_nodes_require(need, rotation->connection, login, &rotation->recorded, &rotation->file,
-								   rotation->password);
+	return ctl_other_nodes_require(need, rotation->connection, make_old_login(rotation), &rotation->recorded,
+								   &rotation->file, rotation->password);
 }
 
 static void
@@ -339,7 +399,9 @@ use(Rotation *rotation)
 		streaming = require_of_others(rotation, NEED_ADDED);
 	if (sets_password)
 		ctl_result_mark_changed();
-	if (sets_password && !rotation->dry_run)
+	if (sets_password && rotation->dry_run)
+		await_copies(rotation);
+	else if (sets_password)
 		set_password(rotation, streaming);
 	if (rotation->connection && has_new_password(rotation) && !is_password_stored(rotation))
 	{
@@ -347,8 +409,8 @@ use(Rotation *rotation)
 		if (!rotation->dry_run)
 			store_password(rotation);
 	}
-
-	/* The reload also makes the standbys test their logins. */
+	if (streaming && !rotation->dry_run && !is_standby(rotation))
+		ctl_other_nodes_await_logins(rotation->connection, streaming, make_old_login(rotation), rotation->password);
 	store_secrets(rotation, count);
 }
 
@@ -366,7 +428,9 @@ drop(Rotation *rotation)
 	if (rotation->connection && !is_used && has_new_password(rotation))
 		ctl_fail("this node has yet to use the new secret", "Role \"" NODE_ROLE "\" has its password already.",
 				 ctl_hint(HINT_USE_SECRET_FIRST));
-	if (rotation->connection && is_used && !rotation->dry_run)
+	if (rotation->connection && is_used && rotation->dry_run)
+		await_copies(rotation);
+	else if (rotation->connection && is_used)
 	{
 		ctl_result_mark_changed();
 
@@ -409,6 +473,7 @@ ctl_commands_secret(Ctl *ctl)
 	/* The file is read before the program changes its user and its directory. */
 	secret = given ? read_given_secret(given) : ctl_hex_random();
 	rotation.dry_run = ctl->dry_run;
+	rotation.ends_copies = ctl->is_confirmed;
 	path = find_node(&rotation, *ctl->local, ctl->words[1]);
 	if (!ctl_secret_read(file, path))
 		return CTL_NO;

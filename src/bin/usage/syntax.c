@@ -102,7 +102,7 @@ const CtlCommand ctl_syntax_commands[] = {
 	},
 	{
 		"secret", ctl_commands_secret, CTL_SCOPE_FILE, CTL_OPERAND_WORDS, "add [FILE]\nuse [FILE]\ndrop [FILE]",
-		"secret-file",
+		"secret-file yes",
 		"change the secret and the password of the nodes",
 		"The steps add the secret of --secret-file or else a random one, use it, and drop the old one.  "
 		"Take each step on all nodes before the next.  FILE is a file of secrets, by default that of this host's node."
