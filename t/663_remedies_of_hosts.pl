@@ -157,10 +157,10 @@ $database->restart($one);
 remedy_ok(
 	'not_listening',
 	$all,
-	qr/listen_addresses/,
+	qr/listen_addresses = 'localhost,127\.0\.0\.1'/,
 	sub {
 		my (undef, @if_it_runs) = @_;
-		run_on($one, { '*' => '127.0.0.1' }, @if_it_runs);
+		run_on($one, {}, @if_it_runs);
 	});
 $database->ask($primary,
 	q{SELECT pg_create_logical_replication_slot('feed', 'pgoutput')});

@@ -98,7 +98,7 @@ typedef enum CheckColumns
 } CheckColumns;
 
 /* Adds a finding that a login at "peer" has failed. */
-static void
+static Finding *
 add_failed_login(Findings *findings, FindingCode code, int peer, const char *text, LoginFailure seen,
 				 FindingAction action)
 {
@@ -111,6 +111,7 @@ add_failed_login(Findings *findings, FindingCode code, int peer, const char *tex
 	/* The user who runs the check has chosen the login's timeout. */
 	if (seen == LOGIN_FAILURE_SLOW)
 		finding->next_action = ACTION_ALLOW_PROBE_MORE_TIME;
+	return finding;
 }
 
 /* Adds a finding that the named check could not be made. */
@@ -443,10 +444,14 @@ check_login(Findings *findings, const PublishedState *state, int peer, int timeo
 	if (!result.works)
 	{
 		bool		is_closed = result.failure == LOGIN_FAILURE_NOT_LISTENING;
+		const char *text = psprintf("it could not stream from node %d: %s", peer, result.error);
 
-		add_failed_login(findings, is_closed ? FINDING_NOT_LISTENING : FINDING_CANNOT_STREAM, peer,
-						 psprintf("it could not stream from node %d: %s", peer, result.error), result.failure,
-						 is_closed ? ACTION_OF(FINDING_NOT_LISTENING) : remedy_for_replication(result.failure));
+		if (is_closed)
+			add_failed_login(findings, FINDING_NOT_LISTENING, peer, text, result.failure,
+							 ACTION_OF(FINDING_NOT_LISTENING))->argument = pstrdup(probe.address);
+		else
+			add_failed_login(findings, FINDING_CANNOT_STREAM, peer, text, result.failure,
+							 remedy_for_replication(result.failure));
 	}
 	else if (guc_rejoin)
 		return check_rewind_login(findings, &probe);
