@@ -1,8 +1,9 @@
-# instructions.pl: how many instructions does a backend run for a commit, beside that of the commit BASE?
+# instructions.pl: how many instructions does a backend run for a statement, beside that of the commit BASE?
 #
-# Times vary by more than a change of the commit's path may cost, so Valgrind counts instead.  One client
-# inserts single rows by a prepared statement, and each commit waits for a standby.  The difference between
-# a longer and a shorter session leaves out the start and the end.  It fails if the ratio is above 1.01.
+# Times vary by more than a change of a statement's path may cost, so Valgrind counts instead.  One client
+# inserts single rows by a prepared statement, and each commit waits for a standby.  Others read a row by its key, as
+# "pgbench -S" does, or call nextval().  The difference between a longer and a shorter session leaves out the start and
+# the end.  It fails if the ratio for a commit is above 1.01.
 
 use strict;
 use warnings;
@@ -12,8 +13,13 @@ use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-use constant COMMITS    => 1000;
-use constant MOST_RATIO => 1.01;
+use constant REPETITIONS => 1000;
+use constant MOST_RATIO  => 1.01;
+
+my %statements = (
+	commit => 'EXECUTE tick',
+	number => q{SELECT nextval('numbers')},
+	query  => 'SELECT balance FROM account WHERE id = 7');
 
 if (!$ENV{BASE_BINDIR} || system('valgrind --version >/dev/null 2>&1') != 0)
 {
@@ -43,13 +49,14 @@ END
 	return;
 }
 
-# Returns the instructions of a backend that has made so many commits.
+# Returns the instructions of a backend that has run a statement so many times.
 sub count_session
 {
-	my ($database, $id, $commits) = @_;
-	my $pid = $database->node($id)->safe_psql('postgres',
+	my ($database, $id, $statement, $times) = @_;
+	my ($pid) = split /\n/,
+	  $database->node($id)->safe_psql('postgres',
 		'SELECT pg_backend_pid(); PREPARE tick AS INSERT INTO tick VALUES (1);'
-		  . "EXECUTE tick;\n" x $commits);
+		  . "$statement;\n" x $times);
 
 	return $database->wait_for(
 		sub {
@@ -60,31 +67,47 @@ sub count_session
 		"the count of process $pid");
 }
 
-sub count_commit
+# Returns the instructions for each of the statements, by its name.
+sub count_statements
 {
 	my ($database) = @_;
 	my $primary    = $database->start_database;
 	my $id         = ($primary + 1) % 3;
+	my %instructions;
 
-	$database->ask($primary, 'CREATE TABLE tick (id int)');
+	$database->ask(
+		$primary, q{
+		CREATE TABLE tick (id int);
+		CREATE SEQUENCE numbers;
+		CREATE TABLE account (id int PRIMARY KEY, balance int);
+		INSERT INTO account SELECT generate_series(1, 10000), 0});
 	$database->stop('fast', $id);
 	start_under_valgrind($database, $id);
 	$database->wait_until_healthy;
 	$database->hand_over($primary, $id);
 	$database->wait_until_healthy;
 
-	# The first session also fills the caches.
-	my (undef, $short, $long) =
-	  map { count_session($database, $id, $_ * COMMITS) } 1, 1, 2;
+	foreach my $name (sort keys %statements)
+	{
+		# The first session also fills the caches.
+		my (undef, $short, $long) = map {
+			count_session($database, $id, $statements{$name},
+				$_ * REPETITIONS)
+		} 1, 1, 2;
+
+		$instructions{$name} = ($long - $short) / REPETITIONS;
+	}
 	$database->stop_all('immediate');
-	return ($long - $short) / COMMITS;
+	return %instructions;
 }
 
 my %params = (conf => "log_statement = none\nautovacuum = off\n");
-my $own    = count_commit(PgLeader::Cluster->new(%params));
-my $base   = count_commit(PgLeaderBench::base_cluster(%params));
+my %own    = count_statements(PgLeader::Cluster->new(%params));
+my %base   = count_statements(PgLeaderBench::base_cluster(%params));
 
-report sprintf 'instructions for a commit: %.0f, base %.0f, ratio %.3f',
-  $own, $base, $own / $base;
-cmp_ok($own / $base, '<=', MOST_RATIO, 'a commit costs no more than before');
+report sprintf 'instructions for a %s: %.0f, base %.0f, ratio %.3f', $_,
+  $own{$_}, $base{$_}, $own{$_} / $base{$_}
+  foreach sort keys %statements;
+cmp_ok($own{commit} / $base{commit},
+	'<=', MOST_RATIO, 'a commit costs no more than before');
 done_testing();
