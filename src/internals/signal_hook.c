@@ -39,6 +39,23 @@ handle_signal(int signal_number, siginfo_t *information, void *context)
 }
 
 /*
+ * Puts the handler that really acts on a signal into *action.  This may reset the signal, which has to be blocked.
+ *
+ * From version 17 on, the kernel has only a wrapper, which looks the handler up in a table.  A library that chains its
+ * own handler by pqsignal(), as PostGIS did, changes that table, so that the wrapper would lead from the filter back to
+ * the library.  SIG_DFL leaves the table alone, for a library that has saved the wrapper.  In version 18, pqsignal()
+ * returns nothing, so no library can chain by it.
+ */
+static void
+unwrap(int signal_number, struct sigaction *action)
+{
+#if PG_VERSION_NUM < 180000
+	if ((action->sa_flags & SA_SIGINFO) == 0)
+		action->sa_handler = pqsignal(signal_number, SIG_DFL);
+#endif
+}
+
+/*
  * Installs a filter in front of the server's handler, keeping that handler's
  * signal mask and flags.
  */
@@ -46,17 +63,23 @@ void
 signal_hook_filter(int signal_number, SignalFilter filter)
 {
 	struct sigaction action;
+	sigset_t	blocked;
+	sigset_t	usual;
 
 	expectation_check(sigaction(signal_number, NULL, &action) == 0 &&
 					  action.sa_handler != SIG_DFL && action.sa_handler != SIG_IGN,
 					  "a process has set its signal handlers before it calls the library");
 	if (action.sa_sigaction == handle_signal)
 		elog(FATAL, "signal %d already has a filter", signal_number);
+	(void) sigfillset(&blocked);
+	(void) sigprocmask(SIG_BLOCK, &blocked, &usual);
+	unwrap(signal_number, &action);
 	filters[signal_number] = filter;
 	server_actions[signal_number] = action;
 	action.sa_sigaction = handle_signal;
 	action.sa_flags |= SA_SIGINFO;
 	(void) sigaction(signal_number, &action, NULL);
+	(void) sigprocmask(SIG_SETMASK, &usual, NULL);
 }
 
 void
