@@ -7,6 +7,9 @@
  * and for each tablespace outside it.  The data directory has OID 0, and the PATH to which its pg_wal leads, if any.
  * A path is in hexadecimal.  SEGMENT_BYTES is 0 if the room is not to be checked.
  *
+ * If the standbys' answers show that the nodes will verify each other, the needs are sent once more, followed by
+ * ";TLS;CERTIFICATE" in hexadecimal: the parameters for that, and the creator's ssl_cert_file.
+ *
  *-------------------------------------------------------------------------
  */
 #include "postgres_fe.h"
@@ -38,6 +41,8 @@ typedef struct Needs
 	int			version;
 	CtlCloneSource source;
 	CloneSizes	sizes;
+	const char *tls;			/* NULL unless the nodes will verify */
+	const char *certificate;
 } Needs;
 
 /* While a host makes its checks: its run, and the ID of its process, which its children do not have. */
@@ -54,6 +59,21 @@ checks_room(const Run *run)
 	if (ctl_setup_given(run->setup, name))
 		ctl_editor_set(unsaved, name, ctl_setup_given(run->setup, name));
 	return ctl_editor_get_boolean(unsaved, name, true);
+}
+
+/* Fails if this host lacks a file that the standbys' demands name.  "tls" has the paths that it will use for those. */
+static void
+check_verifying_files(const char *demanded, const char *tls)
+{
+	for (const char *const *keyword = ctl_tls_parameters; *keyword; keyword++)
+	{
+		const char *path = ctl_conninfo_get(tls, *keyword);
+
+		/* libpq would silently go on without a revocation list. */
+		if (connstr_value(demanded, *keyword) && is_absolute_path(path) && !ctl_file_is_readable(path))
+			ctl_fail(psprintf("the standbys verify certificates, but this host cannot read file \"%s\"", path),
+					 "As a node, it has to verify them too.", ctl_hint(HINT_COPY_FILE_OF_STANDBYS));
+	}
 }
 
 /* ----------
@@ -101,11 +121,29 @@ ctl_fitness_describe_needs(const Run *run)
 	return text->data;
 }
 
+/* Has all hosts check their needs again, now with those of the verification. */
+static void
+add_verification(Run *run, const char *tls)
+{
+	const CtlLocal *local = run->local;
+	const char *given = ctl_setup_given(run->setup, "ssl_cert_file");
+	const char *path = ctl_tls_path("ssl_cert_file",
+									given ? given : ctl_editor_get(ctl_local_editor(local), "ssl_cert_file", NULL),
+									local->data_directory);
+	const char *below = path ? ctl_path_below(local->data_directory, path) : NULL;
+	const char *certificate = below ? below : path ? path : "";
+
+	run->needs.text = psprintf("%s;%s;%s", run->needs.text, ctl_hex_encode(tls, strlen(tls)),
+							   ctl_hex_encode(certificate, strlen(certificate)));
+	run->needs.id = ctl_hex_random();
+	for (RunNode *node = run->nodes; node < run->nodes + run->count; node++)
+		node->fitness = FITNESS_UNKNOWN;
+}
+
 void
-ctl_fitness_adopt_tls(const Run *run, CtlSetup *setup)
+ctl_fitness_adopt_tls(Run *run, CtlSetup *setup)
 {
 	const char *demanded = "";
-	const char *tls;
 
 	for (const RunNode *node = run->nodes; node < run->nodes + run->count; node++)
 	{
@@ -117,17 +155,9 @@ ctl_fitness_adopt_tls(const Run *run, CtlSetup *setup)
 		return;
 	setup->tls_of_standbys = demanded;
 	ctl_setup_choose_tls(setup, NULL);
-	tls = ctl_setup_tls(setup);
-	for (const char *const *keyword = ctl_tls_parameters; *keyword; keyword++)
-	{
-		const char *path = ctl_conninfo_get(tls, *keyword);
-
-		/* libpq would silently go on without a revocation list. */
-		if (connstr_value(demanded, *keyword) && is_absolute_path(path) && !ctl_file_is_readable(path))
-			ctl_fail(psprintf("the standbys verify certificates, but this host cannot read file \"%s\"", path),
-					 "This server has to verify them too when it becomes a standby.",
-					 ctl_hint(HINT_COPY_FILE_OF_STANDBYS));
-	}
+	check_verifying_files(demanded, ctl_setup_tls(setup));
+	if (!strchr(run->needs.text, ';'))
+		add_verification(run, demanded);
 }
 
 const char *
@@ -148,13 +178,30 @@ ctl_fitness_list(const Run *run, RunFitness fitness)
  * ----------
  */
 
+static const char *
+decode(const char *hexadecimal, const char *sender)
+{
+	size_t		length;
+	const char *text = hexadecimal ? ctl_hex_decode(hexadecimal, &length) : NULL;
+
+	if (!text)
+		pg_fatal("could not understand what %s reports of its database", sender);
+	return text;
+}
+
 static Needs
 parse_needs(const char *text, const char *sender)
 {
-	char	   *rest = pg_strdup(text);
+	char	   *verification = pg_strdup(text);
+	char	   *rest = strsep(&verification, ";");
 	CloneSize  *items = pg_malloc((strlen(text) + 1) * sizeof(CloneSize));
 	Needs		needs = {.source.name = sender,.sizes.items = items};
 
+	if (verification)
+	{
+		needs.tls = decode(strsep(&verification, ";"), sender);
+		needs.certificate = decode(verification, sender);
+	}
 	needs.version = (int) strtol(strsep(&rest, ","), NULL, 10);
 	needs.sizes.segment_bytes = rest ? strtou64(strsep(&rest, ","), NULL, 10) : 0;
 	do
@@ -162,11 +209,8 @@ parse_needs(const char *text, const char *sender)
 		char	   *part = strsep(&rest, ",");
 		const char *oid = strsep(&part, ":");
 		const char *bytes = strsep(&part, ":");
-		size_t		length;
-		const char *path = part ? ctl_hex_decode(part, &length) : NULL;
+		const char *path = decode(part, sender);
 
-		if (!path)
-			pg_fatal("could not understand what %s reports of its database", sender);
 		items[needs.sizes.count].oid = atooid(oid);
 		items[needs.sizes.count++].bytes = strtou64(bytes, NULL, 10);
 		if (atooid(oid) != InvalidOid)
@@ -206,6 +250,35 @@ check_needs(const Run *run, const Needs *needs)
 	ctl_new_data_place_clone(&data, &run->options, &needs->source);
 	if (needs->sizes.segment_bytes != 0 && checks_room(run))
 		ctl_room_check_sizes(&needs->sizes, &local, &data.layout);
+}
+
+/* Returns whether this host has the file that ssl_cert_file would name with that value, which may be NULL. */
+static bool
+has_certificate(const CtlLocal *local, const char *value)
+{
+	const char *path = ctl_tls_path("ssl_cert_file", value, local->data_directory);
+
+	return path && ctl_file_exists(path);
+}
+
+/*
+ * Fails if the nodes will verify each other, and this host lacks the authority, or a certificate at any of the places
+ * at which a join looks.  A standby that verifies has an authority of its own.
+ */
+static void
+check_verification(const Run *run, const Needs *needs)
+{
+	const CtlLocal *local = run->local;
+	const char *given = ctl_setup_given(run->setup, "ssl_cert_file");
+
+	if (!needs->tls || ctl_tls_names_lax_mode(ctl_setup_given_tls(run->setup)))
+		return;
+	if (!run->self->tls || run->self->tls[0] == '\0')
+		check_verifying_files(needs->tls, ctl_tls_override(needs->tls, ctl_setup_given_tls(run->setup)));
+	if (strcmp(run->self->role, "witness") == 0 || given || has_certificate(local, needs->certificate) ||
+		has_certificate(local, ctl_editor_get(ctl_local_editor(local), "ssl_cert_file", NULL)))
+		return;
+	ctl_fail("the standbys verify certificates, but this host has none", NULL, ctl_hint(HINT_GIVE_CERTIFICATE));
 }
 
 /* Records how this host's plain standby verifies its primary, for the answer. */
@@ -249,6 +322,7 @@ ctl_fitness_answer(Run *run)
 		check_needs(run, &needs);
 		if (run->self->standby_of != 0)
 			describe_verification(run);
+		check_verification(run, &needs);
 		checking_run = NULL;
 		heard->is_met = true;
 	}

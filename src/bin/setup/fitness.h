@@ -24,8 +24,11 @@ extern const char *ctl_fitness_describe_needs(const Run *run);
 /* If needs have just arrived, fails unless this host meets them, and tells their sender either way. */
 extern void ctl_fitness_answer(Run *run);
 
-/* When all hosts are fit, sets setup->tls_of_standbys.  Fails if this host lacks a file that those options name. */
-extern void ctl_fitness_adopt_tls(const Run *run, CtlSetup *setup);
+/*
+ * When all hosts are fit, sets setup->tls_of_standbys.  Fails if this host lacks a file that those options name.  If
+ * there are any, the fitness of the hosts is unknown again, until they have shown that they have such files too.
+ */
+extern void ctl_fitness_adopt_tls(Run *run, CtlSetup *setup);
 
 /* Returns the other hosts of which that is known, with commas between them, or NULL if there are none. */
 extern const char *ctl_fitness_list(const Run *run, RunFitness fitness);

@@ -476,9 +476,16 @@ test_synchronous_commits(void **state)
 #define VERIFIES(tls)	"TLS of h2=sslmode=verify-full " tls
 #define STREAMS_BY(tls)	"configure primary_conninfo = '" tls "'"
 
+/* In hexadecimal: "/dev/null", "/nx", and the needs with "sslrootcert=" and a certificate. */
+#define DEV_NULL	"2f6465762f6e756c6c"
+#define NONEXISTENT	"2f6e78"
+#define NEEDS_TLS(authority, certificate) \
+	"needs=" PG_MAJORVERSION ",0,0:0:;73736c726f6f74636572743d" authority ";" certificate
+
 static void
 test_takeover_keeps_verification(void **state)
 {
+	static const char *const empty[] = {"create data/", "answer=used", SECOND, NULL};
 	static const char *const used[] = {UNUSED, USED, "trace TLS", NULL};
 	static const char *const standby[] = {
 		STANDBY, FROM("h2"), "answer=used", SECOND, "needs=" PG_MAJORVERSION ",0,0:0:", "trace TLS", NULL
@@ -487,8 +494,10 @@ test_takeover_keeps_verification(void **state)
 		CASE("the creator demands what a standby does",
 			 "done: *<TLS channel_binding=require sslmode='verify-full' sslrootcert='/dev/null'>",
 			 VERIFIES("sslrootcert=/dev/null")),
+		CASE("it asks the hosts about that before it asks for pledges",
+			 "done: *<needs *;*;7365727665722e637274>*<ask for pledges>", VERIFIES(""), "trace needs"),
 		CASE("it demands no authority if none does",
-			 "done: *<TLS channel_binding=require>"),
+			 "done: *<TLS channel_binding=require>", "trace needs", "expect no output <needs *;"),
 		CASE("the strictest standby counts",
 			 "done: *sslmode='verify-full'", VERIFIES(""), "TLS of h3=sslmode=verify-ca",
 			 "--nodes=h1:5432,h2:5432,h3:5432", "all hosts answer alike"),
@@ -522,9 +531,24 @@ test_takeover_keeps_verification(void **state)
 			 "refused: *too long to be sent*<unfit>",
 			 STREAMS_BY("sslmode=verify-ca sslrootcert=" FIFTY_BYTES FIFTY_BYTES FIFTY_BYTES))
 	};
+	static const Case of_empty_host[] = {
+		CASE("a host with the authority and a certificate at the primary's path is fit",
+			 "refused: *<fit>*gave up", NEEDS_TLS(DEV_NULL, DEV_NULL)),
+		CASE("one without the authority is not",
+			 "refused: *cannot read file \"/nx\"*<unfit>", NEEDS_TLS(NONEXISTENT, DEV_NULL)),
+		CASE("an option may name its own copy",
+			 "refused: *<fit>*gave up", NEEDS_TLS(NONEXISTENT, DEV_NULL), "--tls=sslrootcert=/dev/null"),
+		CASE("one without a certificate is not fit",
+			 "refused: *this host has none*--set=ssl_cert_file*<unfit>", NEEDS_TLS(DEV_NULL, NONEXISTENT)),
+		CASE("an option may name its certificate",
+			 "refused: *<fit>*gave up", NEEDS_TLS(DEV_NULL, NONEXISTENT), "--set=ssl_cert_file=/dev/null"),
+		CASE("a witness needs none",
+			 "refused: *<fit>*gave up", NEEDS_TLS(DEV_NULL, NONEXISTENT), "--role=witness")
+	};
 
 	RUN_CASES(ctl_commands_set_up, command, used, of_creator);
 	RUN_CASES(ctl_commands_set_up, command, standby, of_standby);
+	RUN_CASES(ctl_commands_set_up, empty, command, of_empty_host);
 }
 
 static void
