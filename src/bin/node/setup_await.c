@@ -23,6 +23,8 @@
 #include "bin/server/login_error.h"
 #include "bin/server/postmaster.h"
 #include "bin/server/superuser.h"
+#include "bin/server/tls.h"
+#include "common/connstr.h"
 #include "common/finding.h"
 
 #define NOTE_QUERY	"SELECT note FROM pg_leader_status"
@@ -75,17 +77,22 @@ typedef struct Progress
  * Connects to the local server.  With "as_node", it uses the database role with which the nodes log in at each
  * other, tries once, and returns NULL and sets *error on failure.  Otherwise it logs in as the superuser, and
  * waits for the server, or fails.
+ *
+ * The certificate of a witness, or one at "localhost", cannot be verified, but the binding still protects the password.
  */
 static PGconn *
 try_to_connect(const CtlSetup *setup, bool as_node, char **error)
 {
 	const char *host = ctl_address_is_local(setup->host) ? setup->host : "localhost";
+	const char *tls;
 
 	if (!as_node)
 		return ctl_superuser_connect(setup->local);
 	ctl_postmaster_check_running(setup->local);
-	return ctl_sql_connect(host, setup->pg_port, "postgres", NODE_ROLE, setup->file->password,
-						   setup->is_witness || host != setup->host ? "" : ctl_setup_tls(setup), error);
+	tls = ctl_setup_tls(setup);
+	if (setup->is_witness || host != setup->host)
+		tls = ctl_tls_is_bound(tls) ? connstr_bind("") : "";
+	return ctl_sql_connect(host, setup->pg_port, "postgres", NODE_ROLE, setup->file->password, tls, error);
 }
 
 /*
