@@ -429,7 +429,7 @@ char *
 ctl_primary_conninfo(const CtlLocal *local, const CtlPrimary *primary)
 {
 	return psprintf("%s port=%d %s", connstr_add("", "host", primary->host), primary->port,
-					ctl_tls_protect(local, own_parameters(local)));
+					ctl_tls_keep_binding(local, own_parameters(local)));
 }
 
 const char *

@@ -100,9 +100,16 @@ ctl_tls_resolve(const char *tls, const char *data_directory, const char *moved)
 }
 
 const char *
-ctl_tls_protect(const CtlLocal *local, const char *conninfo)
+ctl_tls_keep_binding(const CtlLocal *local, const char *conninfo)
+{
+	return connstr_is_bound(conninfo, ctl_identity_state_directory(local)) ? connstr_bind(conninfo) : conninfo;
+}
+
+const char *
+ctl_tls_login(const CtlLocal *local, const char *tls)
 {
 	const char *directory = ctl_identity_state_directory(local);
+	const char *conninfo = ctl_tls_resolve(tls, local->data_directory, local->data_directory);
 
 	/*
 	 * Only a running server keeps track of how the other nodes ask for the
@@ -110,12 +117,6 @@ ctl_tls_protect(const CtlLocal *local, const char *conninfo)
 	 */
 	return connstr_is_bound(conninfo, directory) || ctl_postmaster_is_running(local) ?
 		connstr_of_node(conninfo, directory) : conninfo;
-}
-
-const char *
-ctl_tls_login(const CtlLocal *local, const char *tls)
-{
-	return ctl_tls_protect(local, ctl_tls_resolve(tls, local->data_directory, local->data_directory));
 }
 
 const char *

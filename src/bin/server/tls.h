@@ -49,8 +49,11 @@ extern char *ctl_tls_override(const char *first, const char *second);
  */
 extern char *ctl_tls_resolve(const char *tls, const char *data_directory, const char *moved);
 
-/* Returns the connection string with the demands that the local node makes of the others; see connstr_of_node(). */
-extern const char *ctl_tls_protect(const CtlLocal *local, const char *conninfo);
+/*
+ * Returns the connection string with the binding, if the local node demands that.  The result may be stored, since it
+ * lacks the demands of connstr_of_node() that the node may withdraw.
+ */
+extern const char *ctl_tls_keep_binding(const CtlLocal *local, const char *conninfo);
 
 /* Returns the connection string with which this program logs in at another node, in the name of the local one. */
 extern const char *ctl_tls_login(const CtlLocal *local, const char *tls);
