@@ -499,7 +499,7 @@ FINDING(FINDING_NOT_LISTENING, "not_listening", "login", SEVERITY_CRITICAL,
 		"{That server} is not running, or not listening on that address and TCP port.  Start it {with the command "
 		"that \"pg_leaderctl list\" prints}[ on its host|].  If it runs, run \"ALTER SYSTEM SET listen_addresses = "
 		"'localhost,{=ADDRESS}'\" there, with any other addresses that it needs, and then \"pg_leaderctl restart "
-		"{NODE}\".",
+		"{NODE}\".  If a router translates that address, name the one to which it forwards.",
 		.depth = DEPTH_TEST_LOGIN)
 FINDING(FINDING_CANNOT_STREAM, "cannot_stream", "login", SEVERITY_CRITICAL,
 		"Correct what the error names.  {This node} logs in with its primary_conninfo.  [\"pg_leaderctl setup "
