@@ -110,6 +110,15 @@ groups:
           summary: 'WAL of cluster {{ $labels.cluster }} has waited {{ $value | humanizeDuration }} to be archived'
           manual: docs/guide/backup.md#turn-on-archiving
 
+      - alert: PgLeaderUnpublished
+        expr: count by (cluster) (pg_leader_findings{code="unpublished"} > 0)
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Cluster {{ $labels.cluster }} was recovered, and archives nothing until it is published'
+          manual: docs/guide/backup.md#point-in-time-recovery
+
       - alert: PgLeaderSlotKeepsWal
         expr: max by (cluster, slot) (pg_leader_slot_wal_kept_bytes) > 8 * 1024 * 1024 * 1024
         for: 5m

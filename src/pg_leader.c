@@ -38,6 +38,7 @@
 #include "internals/server_layout.h"
 #include "internals/shmem_hook.h"
 #include "miscadmin.h"
+#include "process/publication.h"
 #include "process/worker.h"
 #include "report/library.h"
 #include "report/node_names.h"
@@ -157,6 +158,7 @@ _PG_init(void)
 	{
 		node_role_install();
 		own_certificate_install();
+		publication_install();
 	}
 	if (guc_failover)
 	{

@@ -169,10 +169,6 @@ my @table = (
 	[ 'user_objects', 'plain', 'no rows', 'what was dropped does not count' ],
 	# The location is used again, so no crash recovery may replay that tablespace.
 	on_plain('CHECKPOINT'),
-	on_plain("CREATE SUBSCRIPTION s CONNECTION 'host=$tablespace' PUBLICATION p WITH (connect = false)"),
-	[ 'enabled_subscriptions', 'plain', 'no rows', 'a disabled one' ],
-	on_plain('ALTER SUBSCRIPTION s ENABLE'),
-	[ 'enabled_subscriptions', 'plain', 'a row', 'an enabled one' ],
 
 	# --- Tablespaces, and the room for a clone
 	[ 'tablespaces', 'plain', 'no rows', 'the built-in ones do not count' ],

@@ -78,6 +78,10 @@ is($site->value($_, 'SHOW archive_timeout'),
 	'1min', "db$_ would archive a commit that fills no segment")
   foreach 0 .. 2;
 $site->follow($page, 'Turn on archiving', blocks => [1]);
+$site->run([ 0 .. 2 ], 'mkdir ~/space');
+$site->value($site->primary,
+	"CREATE TABLESPACE space LOCATION '$site->{home}/space'");
+$site->run([ 0 .. 2 ], "configure work_mem 7MB\nserver reload");
 like(
 	$site->follow($page, 'Take backups', replace => { '/etc/cron.d' => '~' }),
 	qr/status: ok.*full backup/s,
@@ -91,20 +95,27 @@ $site->run(
 );
 is(backups(), 2, 'the schedule takes one more, on the next primary');
 
-$site->value($site->primary, 'CREATE TABLE deleted AS SELECT 42');
+$site->value($site->primary,
+	'CREATE TABLE deleted TABLESPACE space AS SELECT 42');
 my @archived = $site->wait_for_rows;
 my $moment   = $site->value($site->primary, 'SELECT now()');
 $site->value($site->primary, 'DROP TABLE deleted');
 $site->follow($page, 'Turn on archiving', blocks => [1]);
-$site->follow(
-	$page, 'Restore a copy',
-	host    => 3,
-	replace => { '2026-12-27 12:00:00+00' => $moment });
-$site->wait_for_value(3, 'SELECT pg_is_in_recovery()', 'f');
-is($site->value(3, 'TABLE deleted'),
-	42, 'a restored copy has what was deleted');
-is(join(' ', $site->missing(3, @archived)), '', '... and all earlier rows');
-is($site->value(3, 'SHOW archive_mode'), 'off', '... and does not archive');
+foreach my $about ('a restored copy', 'a second one on that host')
+{
+	$site->follow(
+		$page, 'Restore a copy',
+		host    => 3,
+		replace => { '2026-12-27 12:00:00+00' => $moment });
+	is( $site->value(
+			3, q{SELECT *, current_setting('work_mem') FROM deleted}),
+		'42|7MB',
+		"$about has what was deleted, and the settings");
+	is(join(' ', $site->missing(3, @archived)),
+		'', '... and all earlier rows');
+}
+is($site->value(3, 'SELECT archived_count FROM pg_stat_archiver'),
+	0, '... and does not archive');
 $site->replace_hosts(3);
 
 my $standby = ($site->primary + 1) % 3;
@@ -133,9 +144,10 @@ my @recovery = (
 	$page,
 	'Point-in-time recovery',
 	replace => { '2026-12-27 12:00:00+00' => $time });
-my $output = $site->follow(@recovery, blocks => [ 0 .. 2 ]);
+my $output = $site->follow(@recovery, blocks => [ 0 .. 3 ]);
 $site->primary;
-$output .= $site->follow(@recovery, blocks => [3]);
+$site->run([ 1, 2 ], 'mv ~/space ~/space.former; mkdir ~/space');
+$output .= $site->follow(@recovery, blocks => [4]);
 unlike($output, qr/warning/, 'a point-in-time recovery warns of nothing');
 
 foreach my $id (0 .. 2)
@@ -153,6 +165,7 @@ foreach my $id (0 .. 2)
 			'... and its name');
 	};
 }
+$site->give_up_rows(@rows);
 check_passes('after the recovery');
 $site->follow($page, 'Take backups', blocks => [0]);
 is(backups(), 3, 'the new cluster takes backups');
@@ -160,6 +173,16 @@ unlike_now(
 	$site->log_of(0),
 	qr/archive may lack|another server's file|archive refuses|cannot be used/,
 	'... and has never doubted its archive');
+
+@rows = $site->wait_for_rows;
+$site->follow($page, 'Turn on archiving', blocks => [1]);
+$site->replace_hosts(0 .. 2);
+$site->run([0], 'mkdir ~/space');
+like(
+	$site->follow($page, 'If all hosts are lost'),
+	qr/second primary: (?=.*db1:5432).*db2:5432/,
+	'a new host names the former ones');
+is(join(' ', $site->missing(0, @rows)), '', '... and has all archived rows');
 is(join('', $site->left_out($page)), '', 'all commands of the page were run');
 
 done_testing();

@@ -16,7 +16,7 @@ use Test::More;
 
 my $site    = PgLeader::Runbook->new('plain', hosts => 4);
 my $archive = '/mnt/archive';
-my $force   = 'pg_leaderctl recover';
+my $force   = 'pg_leaderctl recover --yes';
 my $join =
   'ssh db0 cat $PGDATA.pg_leader/cluster.join | pg_leaderctl join --address=$(hostname)';
 
@@ -75,25 +75,9 @@ my $target    = q{recovery_target_name = 'good'};
 
 restore(3, $target, 'recovery_target_action = shutdown');
 like(
-	attempt(3, "$force --yes"),
-	qr/^1 .*is still running.*write into its archive.*archive_mode=off/s,
-	'a spare host does not use the archive of a running cluster');
-my $command = $site->value(0, 'SHOW archive_command');
-like(
-	attempt(3, "$force --yes --set=archive_command='$command'"),
-	qr/^1 .*write into its archive/s,
-	'... nor if an option repeats its command');
-ok(-e $site->path(3, '$PGDATA/backup_label'), '... and is left as it was');
-like(
-	attempt(3, "$force --yes --set=archive_mode=off"),
-	qr/^1 .*is still running.*subscriptions.*replication_workers=0/s,
-	'it does not use the subscriptions of that cluster');
-my $drill =
-  "$force --set=archive_mode=off --set=max_logical_replication_workers=0";
-like(
-	attempt(3, $drill),
-	qr/^0 .*is the primary/s,
-	'without either, it makes a separate cluster');
+	attempt(3, $force),
+	qr/^0 .*is still running.*is the primary.*pg_leaderctl publish/s,
+	'a spare host makes a separate cluster');
 is_now(
 	$site->value(
 		3, 'SELECT *, (SELECT term > 100 FROM pg_leader_status) FROM orders'),
@@ -103,10 +87,10 @@ isnt(
 	slurp_file($site->path(3, '$PGDATA.pg_leader/secret')),
 	slurp_file($site->path(0, '$PGDATA.pg_leader/secret')),
 	'... with another secret');
-$site->value(3, 'ALTER SYSTEM RESET archive_mode');
-$site->run([3], "server stop\nserver start");
-is($site->value(3, 'SHOW archive_mode'),
-	'off', '... which does not archive without its own setting either');
+like(
+	attempt(3, 'pg_leaderctl publish --yes'),
+	qr/^1 .*of the former cluster is still running/s,
+	'... which cannot be published');
 
 # The host is now the only member of a cluster.
 $site->run([3], 'server stop');
@@ -114,17 +98,9 @@ restore(
 	3,
 	'recovery_target = immediate',
 	"archive_cleanup_command = 'pg_archivecleanup $archive %r'");
-like(
-	attempt(3, $drill),
-	qr/^1 .*remove files from its archive.*archive_cleanup_command=/s,
-	'it does not clean up the archive of a running cluster');
 $site->run([3], 'rm "$PGDATA/pg_logical/pg_leader_servers"');
 like(
-	attempt(3, "$drill --yes"),
-	qr/^1 .*does not name the servers.*archive_cleanup_command=/s,
-	'nor does a backup of 0.4, also on a host of another cluster');
-like(
-	attempt(3, "$drill --set=archive_cleanup_command="),
+	attempt(3, $force),
 	qr/^0 .*is the primary/s,
 	'another target can be tried');
 is($site->value(3, q{SELECT to_regclass('orders') IS NULL}),
@@ -150,7 +126,7 @@ $site->wait_for_value(0, $is_member, 'f');
 $site->run([0], 'server stop');
 restore(0, q{recovery_target_name = 'mistyped'});
 like(
-	attempt(0, "$force --yes --set=archive_mode=off"),
+	attempt(0, $force),
 	qr/^1 .*of the former cluster is still running.*take the place/s,
 	'a member is not recovered while other nodes run');
 like(
@@ -162,15 +138,15 @@ like(
 
 $site->run([ 1, 2 ], 'server stop');
 like(
-	attempt(0, "$force --yes"),
+	attempt(0, $force),
 	qr/^1 .*db3:5432 of the former cluster is still running/s,
 	'a witness has to be stopped too');
 $site->run([3], 'server stop');
 $site->run([2], 'ip address del 10.9.0.12/24 dev eth0');
 like(
-	attempt(0, "PGCONNECT_TIMEOUT=2 $force"),
+	attempt(0, 'PGCONNECT_TIMEOUT=2 pg_leaderctl recover'),
 	qr/^3 .*could not verify.*no answer from db2:5432\..*add --yes/s,
-	'a silent host needs a confirmation');
+	'a silent host is named before the confirmation');
 $site->run([2], 'ip address add 10.9.0.12/24 dev eth0');
 
 # --- A target that is not reached, and interruptions
@@ -214,6 +190,11 @@ like(
 	attempt(0, $force),
 	qr/^0 .*is the primary/s,
 	'once more, it changes nothing');
+is(timelines_in_archive(), $timelines,
+	'... and the archive is still as it was');
+$site->run([0], 'pg_leaderctl publish');
+$site->wait_for(sub { timelines_in_archive() ne $timelines },
+	'the new timeline to be archived');
 
 # --- The other hosts start with the former data, and are a majority
 

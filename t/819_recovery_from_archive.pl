@@ -13,15 +13,13 @@ use Test::More;
 
 my $site = PgLeader::Runbook->new('Debian', hosts => 4);
 
-# Each recovery is to find the archive as the cluster has left it.
-my $apart = '--yes --set=archive_mode=off';
-
+# No recovery is published, so each finds the archive as the cluster has left it.
 sub recover
 {
 	my ($id,     @options) = @_;
 	my ($status, $output)  = $site->finish(
 		$site->start(
-			$id, "pg_leaderctl recover --address=db$id $apart @options"));
+			$id, "pg_leaderctl recover --address=db$id --yes @options"));
 
 	note $output;
 	return ($status >> 8) . " $output";
@@ -67,7 +65,7 @@ $site->wait_for_value(3, 'SELECT pg_get_wal_replay_pause_state()', 'paused');
 $site->run([$_], 'server stop') foreach $other, $primary;
 my @takeover = ('nodes.md', 'Take over at the second site');
 $site->run([3], (PgLeader::Runbook::blocks(@takeover))[0]{text});
-$site->follow(@takeover, blocks => [1], replace => { '--yes' => $apart });
+$site->follow(@takeover, blocks => [1]);
 is($site->value(3, 'TABLE orders'), 42, 'a delayed standby undoes a mistake');
 is(join(' ', $site->missing(3, @kept)),
 	'', '... with all rows since the switchover');

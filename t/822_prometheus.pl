@@ -369,6 +369,17 @@ foreach (1 .. 5)
 check_alert('CrashLoop', 'after five crashes', severity => 'warning');
 
 #
+# A recovered cluster, which t/836 makes by the command
+#
+$database->stop_all('immediate');
+append_to_file($database->node($_)->data_dir . '/pg_leader.unpublished',
+	"1\n")
+  foreach $database->ids;
+$database->start_all;
+$primary = $database->wait_for_primary;
+check_alert('Unpublished', 'for a cluster with the mark');
+
+#
 # No primary
 #
 $database->stop('immediate', grep { $_ != $primary } $database->ids);

@@ -98,7 +98,7 @@ my $output = $site->follow(
 		$site->wait_for_rows;
 		$site->follow($page, 'Move a database in', blocks => [1]);
 	});
-$output .= $site->follow($page, 'Move a database in', blocks => [2]);
+$output .= $site->follow($page, 'Move a database in', blocks => [ 2, 3 ]);
 like($output, qr/ends with the shutdown/,
 	'recover says that nothing is lost');
 $site->members(1 .. 3);

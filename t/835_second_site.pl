@@ -69,7 +69,7 @@ $site->give_up_rows(@received);
 my $output =
   $site->follow($page, 'Take over at the second site', blocks => [ 0, 1 ]);
 $site->primary;
-$site->follow($page, 'Take over at the second site', blocks => [2]);
+$site->follow($page, 'Take over at the second site', blocks => [ 2, 3 ]);
 like(
 	$output,
 	qr/does not end with a shutdown/,

@@ -111,6 +111,11 @@ FINDING(FINDING_OTHER_CLUSTER_SENDS, "other_cluster_sends", "note", SEVERITY_NOT
 		"Run \"pg_leaderctl list\" on {=that host}.  If this host is a member of that cluster, keep the clients "
 		"away from this server, and follow the remedy that is shown there.",
 		.traits = TRAIT_ALWAYS_LISTED | TRAIT_LISTED_FIRST)
+FINDING(FINDING_FORMER_CLUSTER_SENDS, "former_cluster_sends", "note", SEVERITY_CRITICAL,
+		"Stop the server on {=that host}.  To discard what only that server has, [run "
+		"\"pg_leaderctl setup --secret-file=FILE --replace-data\" there, with this cluster's join file|start it with "
+		"an empty volume].",
+		.traits = TRAIT_LISTED_FIRST)
 
 /* Elections */
 FINDING(FINDING_NOT_VOTING_YET, "not_voting_yet", "note", SEVERITY_WARNING,
@@ -361,6 +366,8 @@ FINDING(FINDING_WAL_NOT_KEPT, "wal_not_kept", "note", SEVERITY_WARNING,
 FINDING(FINDING_WAL_HELD, "wal_held", "note", SEVERITY_WARNING,
 		"Keep this node until the segments are archived.  If this lasts, repair the archive.",
 		.topics = TOPIC(NOTE_HELD_WAL))
+FINDING(FINDING_UNPUBLISHED, "unpublished", "note", SEVERITY_CRITICAL,
+		"If this cluster is to replace the former one, run \"pg_leaderctl publish\" on the primary.")
 FINDING(FINDING_ARCHIVE_PROBLEM, "archive_problem", "note", SEVERITY_WARNING,
 		"See the server log, and the archive notes in the manual.",
 		.topics = TOPIC(NOTE_ARCHIVE))

@@ -443,9 +443,6 @@ HINT(HINT_FENCE_AND_CONFIRM, "Make sure that {=the former cluster} cannot start 
 HINT(HINT_RUN_ON_NODE, "Run the command on node {=ID}.")
 HINT(HINT_NODES_GO_ON, "The nodes go on by themselves.  \"pg_leaderctl list\" shows what they wait for.")
 HINT(HINT_ALLOW_TIME_TO_LISTEN, "Allow at least that much time with --timeout, or leave out the option.")
-HINT(HINT_STOP_OR_SEPARATE,
-	 "For a drill beside it, add{= the options that separate it}.  To take the place of that cluster, stop all its "
-	 "servers, including any witness.[  " WITHOUT_TURN "|]")
 HINT(HINT_STOP_FORMER_CLUSTER,
 	 "Stop all its servers, including any witness.[  " WITHOUT_TURN "|]  To restore only this node, restore it as a "
 	 "standby, and run \"pg_leaderctl setup --secret-file=FILE\" with a node's join file.")
@@ -471,14 +468,11 @@ HINT(HINT_RECOVER_BACKUP,
 	 "node's join file.  To make a new cluster from that data, run \"pg_leaderctl recover\".  If it is not needed, "
 	 "move it away.")
 HINT(HINT_CONFIRM_SERVERS_DOWN, "Make sure that its servers are down, then add --yes.")
-HINT(HINT_SEPARATE_OR_CONFIRM,
-	 "For a drill on a spare host, add{= the options that separate it}.  To take the place of that cluster, make sure "
-	 "that its servers are down, then add --yes.")
-HINT(HINT_SEPARATE_OR_DECIDE,
-	 "To make a separate cluster beside it, add{= the options that separate it}.  If it is permanently lost, add the "
-	 "same options with the values that the new cluster is to have, such as --set=archive_mode=on.")
+HINT(HINT_STOP_BEFORE_PUBLISHING,
+	 "To take the place of that cluster, stop all its servers, including any witness.[  " WITHOUT_TURN "|]")
+HINT(HINT_PUBLISH_ON_PRIMARY, "Run \"pg_leaderctl publish\" on the primary.")
 HINT(HINT_NAME_SOURCES, "Write their hosts and ports into primary_conninfo.")
-#define OR_DRILL	"For a drill, stop this standby first, and leave out --timeout."
+#define OR_DRILL	"For a drill, stop this standby first."
 HINT(HINT_STOP_SOURCE,
 	 "Stop that server, or run \"pg_leaderctl recover\" there if it is a standby too.  For a planned move, allow "
 	 "enough time with --timeout=SECS, and stop that server while the command waits.  " OR_DRILL)
@@ -542,6 +536,8 @@ HINT(HINT_CREATE_OR_JOIN,
 	 "To create a cluster, run \"pg_leaderctl setup --nodes=HOSTS --secret-file=FILE\" on all its hosts.  To add this "
 	 "host to one, give --secret-file the join file of a node.")
 HINT(HINT_NAME_POSTGRES_PORT, "Both name the port of PostgreSQL.  For that of pg_leader, use --udp-port.")
+HINT(HINT_JOIN_SUCCESSOR_OR_START,
+	 "Run \"pg_leaderctl setup --secret-file=FILE\" with a node's join file.  If that server is no node, stop it.")
 HINT(HINT_JOIN_NEW_CLUSTER,
 	 "Run \"pg_leaderctl setup --secret-file=FILE\" with the new cluster's join file.")
 HINT(HINT_ALLOW_ALL_NODES, "Give --allow the networks of all nodes.")

@@ -23,10 +23,17 @@
 #define COLLATIONS_FILE			"pg_logical/pg_leader_collations"
 #define SERVER_LIST_FILE		"pg_logical/pg_leader_servers"
 #define RECOVERY_FILE			"pg_logical/pg_leader_recovery"
-#define TAKEOVER_FILE			"pg_logical/pg_leader_takeover"
 #define COPIES_FILE				"pg_logical/pg_leader_copies"
 
-/* An empty file of that kind, by which "pg_leaderctl upgrade" asks for the planner's statistics. */
+/*
+ * The mark of a recovered cluster that is not published yet, and the name that it gets when the cluster is
+ * (process/publication.h).  Its first line has the random number of the recovery, and each further line a server of the
+ * former cluster, as HOST:PORT.
+ */
+#define UNPUBLISHED_FILE		"pg_leader.unpublished"
+#define PUBLISHED_FILE			"pg_leader.published"
+
+/* An empty file in the data directory, by which "pg_leaderctl upgrade" asks for the planner's statistics. */
 #define UNANALYZED_FILE			"pg_stat/pg_leader_unanalyzed.stat"
 
 /* The directories that PostgreSQL empties at each start. */

@@ -30,6 +30,7 @@
 #include "pgstat.h"
 #include "port/clock.h"
 #include "postmaster/interrupt.h"
+#include "process/publication.h"
 #include "process/worker.h"
 #include "report/diagnosis.h"
 #include "shared/shared_state.h"
@@ -331,12 +332,12 @@ again_at_ns(void)
 /*
  * Returns when to start the next run of the hook command, given that none is active.  While the
  * newest recorded change of the leader may be out of date, the result is NEVER; a later
- * leader_change_look() settles that question.
+ * leader_change_look() settles that question.  So it is until the reload that follows a publication.
  */
 static uint64
 next_start_ns(void)
 {
-	if (!leader_change_is_true(&watch))
+	if (!leader_change_is_true(&watch) || publication_is_withheld())
 		return NEVER;
 	if (leader_change_is_untold(&watch))
 		return start_at_ns;

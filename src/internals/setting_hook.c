@@ -31,6 +31,16 @@ static SettingCheck own_name_check = NULL;
 static int	configured_keep_mb;
 static volatile sig_atomic_t least_keep_mb = 0;
 
+/* A setting whose value the server does not act on for now. */
+typedef struct WithheldSetting
+{
+	char	   *configured;		/* where the setting keeps its value instead */
+	char	  **variable;		/* that by which the server acts */
+} WithheldSetting;
+
+static WithheldSetting withheld[4];
+static bool (*withholds) (void);
+
 /* Returns PostgreSQL's record of a setting, which has to exist and to be of that type. */
 static struct config_generic *
 find_record(const char *name, enum config_type type)
@@ -86,6 +96,92 @@ setting_hook_divert_restore_command(char **command)
 	*command = recoveryRestoreCommand;
 	setting->variable = command;
 	recoveryRestoreCommand = nothing;
+}
+
+/*
+ * Renews the server's variables.  The setting with the index "changed", if any, is about to get "value", and its
+ * present one may be freed.
+ */
+static void
+renew_withheld(int changed, const char *value)
+{
+	static char nothing[] = "";
+	bool		is_withheld = withholds();
+
+	for (int i = 0; i < (int) lengthof(withheld); i++)
+	{
+		char	   *configured = i == changed ? unconstify(char *, value) : withheld[i].configured;
+
+		*withheld[i].variable = is_withheld ? nothing : configured;
+	}
+}
+
+static void
+assign_archive_command(const char *value, void *extra)
+{
+	renew_withheld(0, value);
+}
+
+static void
+assign_archive_library(const char *value, void *extra)
+{
+	renew_withheld(1, value);
+}
+
+static void
+assign_cleanup_command(const char *value, void *extra)
+{
+	renew_withheld(2, value);
+}
+
+static void
+assign_end_command(const char *value, void *extra)
+{
+	renew_withheld(3, value);
+}
+
+static void
+assign_other(const char *value, void *extra)
+{
+	renew_withheld(-1, NULL);
+}
+
+static struct config_string *
+add_assign_hook(const char *name, GucStringAssignHook hook)
+{
+	struct config_string *setting = setting_as_string(find_record(name, PGC_STRING));
+
+	if (setting->assign_hook != NULL)
+		expectation_check(false, psprintf("setting %s has no assign hook", name));
+	setting->assign_hook = hook;
+	return setting;
+}
+
+static void
+withhold(int index, const char *name, GucStringAssignHook hook)
+{
+	struct config_string *setting = add_assign_hook(name, hook);
+
+	withheld[index].variable = setting->variable;
+	withheld[index].configured = *setting->variable;
+	setting->variable = &withheld[index].configured;
+}
+
+void
+setting_hook_withhold_archiving(bool (*is_withheld) (void))
+{
+	withholds = is_withheld;
+	withhold(0, "archive_command", assign_archive_command);
+	withhold(1, "archive_library", assign_archive_library);
+	withhold(2, "archive_cleanup_command", assign_cleanup_command);
+	withhold(3, "recovery_end_command", assign_end_command);
+
+	/*
+	 * A reload assigns no value that comes from the command line.  The files
+	 * of every node have this setting.
+	 */
+	(void) add_assign_hook("primary_conninfo", assign_other);
+	renew_withheld(-1, NULL);
 }
 
 static void

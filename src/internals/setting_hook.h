@@ -36,6 +36,13 @@ extern void setting_hook_stop_reporting(const char *name);
 extern void setting_hook_divert_restore_command(char **command);
 
 /*
+ * Makes the server act as if archive_command, archive_library, archive_cleanup_command and recovery_end_command were
+ * empty, for as long as "is_withheld" returns true.  Each process asks that again when it reloads.  An override of the
+ * settings could not be ended without a restart.
+ */
+extern void setting_hook_withhold_archiving(bool (*is_withheld) (void));
+
+/*
  * Lets the WAL that checkpoints keep exceed wal_keep_size, which SHOW and a reload do not notice.  After the first
  * function, the second one sets a lower bound in megabytes for the calling process.  A signal handler may call it.
  */

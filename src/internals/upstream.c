@@ -22,6 +22,7 @@ static WalReceiverFunctionsType own_functions;
 static WalReceiverFunctionsType server_functions;
 static const UpstreamDriver *own_driver = NULL;
 static const UpstreamSubscriber *subscriber = NULL;
+static const char *(*subscription_bar) (void) = NULL;
 
 /*
  * The walreceiver's present connection; NULL if there is none.  The walreceiver itself keeps passing its first
@@ -140,9 +141,14 @@ upstream_ensure_reports(void)
 static WalReceiverConn *
 route_connect(COMPAT_CONNECT_PARAMETERS)
 {
-	if (!AmWalReceiverProcess())
+	const char *bar;
+
+	if (AmWalReceiverProcess())
+		return own_driver->connect(conninfo, appname, err) ? upstream : NULL;
+	if (subscription_bar == NULL || (bar = subscription_bar()) == NULL)
 		return (server_functions.walrcv_connect) (COMPAT_CONNECT_ARGUMENTS(conninfo));
-	return own_driver->connect(conninfo, appname, err) ? upstream : NULL;
+	*err = pstrdup(bar);
+	return NULL;
 }
 
 static void
@@ -276,4 +282,10 @@ upstream_install(const UpstreamDriver *driver)
 	own_functions.walrcv_receive = route_receive;
 	own_functions.walrcv_send = route_send;
 	WalReceiverFunctions = &own_functions;
+}
+
+void
+upstream_bar_subscriptions(const char *(*find_bar) (void))
+{
+	subscription_bar = find_bar;
 }

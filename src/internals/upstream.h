@@ -43,6 +43,12 @@ typedef struct UpstreamDriver
 extern void upstream_install(const UpstreamDriver *driver);
 
 /*
+ * Makes each connection of a subscription fail, in its workers and in its commands, for as long as "find_bar" returns a
+ * reason.  This takes effect with upstream_install().
+ */
+extern void upstream_bar_subscriptions(const char *(*find_bar) (void));
+
+/*
  * Opens a physical replication connection with the application name "name".  Returns false, and sets *problem, if that
  * fails.  Any earlier connection has to be closed first.
  */

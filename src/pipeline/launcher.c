@@ -57,6 +57,7 @@
 #include "pipeline/queues.h"
 #include "port/clock.h"
 #include "postmaster/interrupt.h"
+#include "process/publication.h"
 #include "process/worker.h"
 #include "storage/ipc.h"
 #include "storage/latch.h"
@@ -556,9 +557,10 @@ wait_for_something(uint64 now_ns)
 		long		signal_ms = standby_signal_watch();
 		long		names_ms = guc_witness ? name_watch() : files_ms;
 		long		binding_ms = binding_watch();
+		long		publication_ms = publication_watch();
 
 		clear_password_watch();
-		needs_ms = Min(Min(needs_ms, trial_ms), binding_ms);
+		needs_ms = Min(Min(needs_ms, trial_ms), Min(binding_ms, publication_ms));
 		files_ms = Min(Min(files_ms, signal_ms), Min(names_ms, needs_ms));
 		timeout_ms = timeout_ms < 0 ? files_ms : Min(timeout_ms, files_ms);
 	}

@@ -51,6 +51,7 @@ peer_status_init(PeerStatusTable *status_table)
 		pg_atomic_init_u64(&status_table->readers[i], 0);
 		pg_atomic_init_u32(&status_table->slow_sessions[i], false);
 		pg_atomic_init_u32(&status_table->endpoints[i], false);
+		pg_atomic_init_u64(&status_table->publications[i], 0);
 	}
 	pg_atomic_init_u32(&status_table->primary_endpoint, NO_PRIMARY_SEEN);
 	pg_atomic_init_u64(&status_table->own_settings, 0);
@@ -136,6 +137,7 @@ peer_status_tell_values(PeerStatusTable *status_table, ValueReport *report, bool
 	report->values[VALUE_HAS_ENDPOINT] = has_endpoint(status_table, report->from);
 	if (is_signed)
 		report->values[VALUE_CLEAR_PASSWORD] = peer_status_clear_password(status_table, report->from);
+	report->values[VALUE_PUBLISHED] = pg_atomic_read_u64(&status_table->publications[report->from]);
 }
 
 void
@@ -147,6 +149,7 @@ peer_status_learn_values(PeerStatusTable *status_table, const ValueReport *repor
 		peer_status_set_clear_password(status_table, report->from, (ClearPassword) clear_password);
 	pg_atomic_write_u32(&status_table->stale_results[report->from], report->values[VALUE_STALE_RESULT] != 0);
 	peer_status_set_endpoint(status_table, report->from, report->values[VALUE_HAS_ENDPOINT] != 0);
+	pg_atomic_write_u64(&status_table->publications[report->from], report->values[VALUE_PUBLISHED]);
 }
 
 uint8

@@ -87,6 +87,12 @@ typedef struct PeerStatusTable
 	pg_atomic_uint32 primary_endpoint;
 
 	/*
+	 * The recovery that a node knows to be published, or 0.  This travels
+	 * likewise, but the launcher writes this node's element.
+	 */
+	pg_atomic_uint64 publications[RAFT_MAX_NODES];
+
+	/*
 	 * Digests of the settings that applications' sessions get, or 0 if not
 	 * known.  The failover worker writes this node's digest.  The ticker
 	 * writes that of the last primary, unless this node is that primary.

@@ -28,6 +28,7 @@
 #include "miscadmin.h"
 #include "port/clock.h"
 #include "process/periodic.h"
+#include "process/publication.h"
 #include "report/diagnosis.h"
 #include "report/library.h"
 #include "report/member_notes.h"
@@ -275,7 +276,10 @@ add_drops(Findings *findings, const RaftMembership *membership, uint64 now_ns)
 	}
 }
 
-/* Adds a finding if a cluster that has another secret is sending to this node.  It is a notice for the same reason. */
+/*
+ * Adds a finding if a cluster that has another secret is sending to this node.  It is a notice for the same reason,
+ * unless a recovery has made this cluster.  The sender is then most likely a node of the former one.
+ */
 static void
 add_other_cluster(Findings *findings, uint64 now_ns)
 {
@@ -286,10 +290,16 @@ add_other_cluster(Findings *findings, uint64 now_ns)
 	if (!change_try_copy(&receiver->source_changes, &stranger, &receiver->stranger, sizeof(stranger)) ||
 		stranger.at_ns == 0 || clock_elapsed_ns(stranger.at_ns, now_ns) > DROP_RECENT_NS)
 		return;
-	finding = findings_add(findings, FINDING_OTHER_CLUSTER_SENDS, guc_node_id,
-						   "datagrams of another cluster arrive, so this host may be a member of that one");
+	if (publication_follows_recovery())
+		finding = findings_add(findings, FINDING_FORMER_CLUSTER_SENDS, guc_node_id,
+							   "datagrams of the former cluster arrive, so there may be a second primary");
+	else
+	{
+		finding = findings_add(findings, FINDING_OTHER_CLUSTER_SENDS, guc_node_id,
+							   "datagrams of another cluster arrive, so this host may be a member of that one");
+		finding->seen = LOGIN_FAILURE_OTHER_CLUSTER;
+	}
 	finding->detail = psprintf("they come from %s", stranger.host);
-	finding->seen = LOGIN_FAILURE_OTHER_CLUSTER;
 	finding->argument = pstrdup(stranger.host);
 }
 
@@ -410,6 +420,10 @@ gather(const PublishedState *state, bool live, uint64 now_ns)
 		add_rejoins(&findings, state, &membership, now_ns);
 		if (state->raft.data.state == RAFT_DATA_PRIMARY)
 			sql_findings_add_clone_slot(&findings);
+		if (state->raft.data.state == RAFT_DATA_PRIMARY && publication_is_withheld())
+			findings_add(&findings, FINDING_UNPUBLISHED, guc_node_id,
+						 "this recovered cluster is not published, so it archives nothing, and runs neither its hook "
+						 "nor its subscriptions");
 	}
 	if (state->raft.standing != RAFT_MEMBER || membership_is_stored(&membership))
 		add_sentence(&findings, FINDING_STATE_PROBLEM, guc_node_id, state->state_note);

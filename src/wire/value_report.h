@@ -57,10 +57,12 @@ typedef enum ValueKey
 	VALUE_CLEAR_PASSWORD = 1,	/* a ClearPassword */
 	VALUE_STALE_RESULT = 2,		/* not zero: a periodic check has no current
 								 * result */
-	VALUE_HAS_ENDPOINT = 3		/* not zero: it has data, and listens for HTTP */
+	VALUE_HAS_ENDPOINT = 3,		/* not zero: it has data, and listens for HTTP */
+	VALUE_PUBLISHED = 4			/* the number of a recovery that it knows to
+								 * be published */
 } ValueKey;
 
-#define VALUE_KEYS		(VALUE_HAS_ENDPOINT + 1)
+#define VALUE_KEYS		(VALUE_PUBLISHED + 1)
 
 /* Whether a node's pg_hba.conf may ask the other nodes for their password in clear. */
 typedef enum ClearPassword

@@ -264,6 +264,25 @@ tests:
               summary: 'WAL of cluster stuck has waited 7m 0s to be archived'
               manual: docs/guide/backup.md#turn-on-archiving
 
+  - name: unpublished
+    interval: 30s
+    input_series:
+      - series: pg_leader_findings{cluster="published",instance="a",code="unpublished"}
+        values: 1x5 0x15
+      - series: pg_leader_findings{cluster="forgotten",instance="a",code="unpublished"}
+        values: 1x20
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: PgLeaderUnpublished
+        exp_alerts: []
+      - eval_time: 6m
+        alertname: PgLeaderUnpublished
+        exp_alerts:
+          - exp_labels: {cluster: forgotten, severity: critical}
+            exp_annotations:
+              summary: 'Cluster forgotten was recovered, and archives nothing until it is published'
+              manual: docs/guide/backup.md#point-in-time-recovery
+
   - name: slot keeps WAL
     interval: 30s
     input_series:

@@ -224,12 +224,6 @@ GUARD(reached_nodes,
 	  " WHERE reachable AND NOT is_self"
 	  " UNION ALL SELECT node_id, '' FROM pg_leader_status")
 QUERY(shared_settings, "SELECT settings FROM pg_leader_fetch_config() WHERE version <> 0")
-QUERY(differing_shared_setting,
-	  "SELECT FROM pg_leader_config WHERE lower(name) = lower($1::text) AND value <> $2::text")
-CHANGE(alter_shared_settings, "SELECT pg_leader_alter_config($1::json)")
-QUERY(shared_settings_in_force,
-	  "SELECT FROM pg_leader_fetch_config() c, pg_leader_get_proposal() p"
-	  " WHERE c.node_version >= c.version AND NOT p.on_probation")
 QUERY(any_finding, "SELECT FROM pg_leader_findings")
 QUERY(cluster_given_up, "SELECT FROM pg_leader_findings WHERE code = 'cluster_given_up'")
 QUERY(nodes_are_restored, "SELECT FROM pg_leader_findings WHERE code = 'nodes_restored'")
@@ -264,7 +258,6 @@ GUARD(replay_and_time,
 	  " (extract(epoch FROM nullif($1, '')::timestamptz) * 1000000)::bigint AS time_us")
 GUARD(streaming_source,
 	  "SELECT sender_host AS host, sender_port AS port FROM pg_stat_wal_receiver WHERE status = 'streaming'")
-GUARD(enabled_subscriptions, "SELECT FROM pg_subscription WHERE subenabled")
 
 /* ----------
  * "join"

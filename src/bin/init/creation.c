@@ -13,13 +13,11 @@
 #include "bin/lib/files.h"
 #include "bin/lib/hex.h"
 #include "bin/lib/steps.h"
-#include "bin/lib/wait.h"
 #include "bin/node/name.h"
 #include "bin/node/new_data.h"
 #include "bin/node/patroni.h"
 #include "bin/node/secret_move.h"
 #include "bin/node/setup.h"
-#include "bin/output/json.h"
 #include "bin/output/result.h"
 #include "bin/output/say.h"
 #include "bin/server/access.h"
@@ -28,9 +26,6 @@
 #include "bin/server/superuser.h"
 
 #define CREATING_MESSAGE	"creating the cluster, with node %d at %s"
-
-/* How long the command waits for the node to apply a change of the shared configuration. */
-#define SHARING_LIMIT_US	(30 * US_PER_S)
 
 /*
  * Fills in the password, the secret and the cluster name of the file with which other nodes will join the new
@@ -62,8 +57,8 @@ ctl_creation_plan_files(CtlSetup *setup, CtlEditor *editor, bool keeps_secret)
 	ctl_setup_configure(setup, editor);
 
 	/*
-	 * The values of restored data may be there to keep it away from its
-	 * original's archive, and so have to override the shared ones.
+	 * The values of restored data may name another archive than its
+	 * original's, and so have to override the shared ones.
 	 */
 	if (!setup->options->force)
 		ctl_editor_mark_inherited(editor, &setup->options->settings);
@@ -130,7 +125,6 @@ ctl_creation_end(const CtlLocal *local)
 {
 	ctl_file_remove(ctl_local_node_file(local, CREATING_FILE));
 	ctl_file_remove(ctl_local_data_file(local, RECOVERY_FILE));
-	ctl_file_remove(ctl_local_data_file(local, TAKEOVER_FILE));
 }
 
 void
@@ -160,69 +154,6 @@ ctl_creation_prepare_for_joins(const CtlSetup *setup, PGconn *connection, bool h
 		ctl_sql(connection, *statement, NULL);
 }
 
-/* The extension of version 0.3 has no shared configuration. */
-static bool
-may_differ_from_shared(PGconn *connection, const char *name, const char *value)
-{
-	const PGresult *rows = ctl_sql_try(connection, CTL_SQL(differing_shared_setting), name, value, NULL);
-
-	return rows ? PQntuples(rows) > 0 : !ctl_sql_lacks_extension();
-}
-
-/* Returns the values of --set that separate a copy from its original, and differ from shared ones, as JSON; or NULL. */
-static const char *
-find_separations(const CtlSetup *setup, PGconn *connection)
-{
-	PQExpBuffer json = createPQExpBuffer();
-
-	ctl_json_open(json, '{');
-	for (const SimpleStringListCell *cell = setup->options->settings.head; cell; cell = cell->next)
-	{
-		const char *name = pnstrdup(cell->val, strcspn(cell->val, "="));
-		const char *value = ctl_setup_given(setup, name);
-
-		if (!ctl_setup_separates(name, value) || !may_differ_from_shared(connection, name, value))
-			continue;
-		ctl_say("the shared value of %s becomes '%s'", name, value);
-		ctl_json_key(json, name);
-		ctl_json_text(json, value);
-	}
-	return json->len > 1 ? psprintf("%s}", json->data) : NULL;
-}
-
-/*
- * Replaces the original's shared values, which would otherwise return with an ALTER SYSTEM RESET.  The node's own
- * values have been in force since its first start, and stay, so an interruption or an undone change does no harm.
- */
-static void
-share_separations(const CtlSetup *setup, PGconn *connection)
-{
-	const char *changes = find_separations(setup, connection);
-	const PGresult *in_force;
-	CtlWait		wait;
-
-	if (!changes)
-		return;
-	ctl_result_mark_changed();
-	if (!ctl_sql_try(connection, CTL_SQL(alter_shared_settings), changes, NULL))
-	{
-		pg_log_warning("could not change the shared configuration: %s", ctl_answer_error(connection));
-		pg_log_warning_detail("Only this node's own values keep the new cluster apart from the original, so they must "
-							  "not be removed.");
-		return;
-	}
-
-	/*
-	 * A restart before this would bring the former file back.  An older
-	 * extension cannot tell.
-	 */
-	wait = ctl_wait_begin_optional(SHARING_LIMIT_US);
-	do
-	{
-		in_force = ctl_sql_try(connection, CTL_SQL(shared_settings_in_force), NULL);
-	} while (in_force && PQntuples(in_force) == 0 && ctl_wait_for(&wait, NULL));
-}
-
 void
 ctl_creation_finish(const CtlSetup *setup, PGconn *connection, bool has_new_password, bool keeps_name)
 {
@@ -233,8 +164,6 @@ ctl_creation_finish(const CtlSetup *setup, PGconn *connection, bool has_new_pass
 	ctl_sync_commits_resume(setup, connection);
 	if (ctl_sql_is(status, "is_primary"))
 		ctl_creation_prepare_for_joins(setup, connection, has_new_password);
-	if (ctl_sql_is(status, "is_primary") && setup->options->force)
-		share_separations(setup, connection);
 	ctl_patroni_drop_slots(connection, ctl_file_read(unused, NULL));
 	ctl_file_remove(unused);
 	ctl_setup_end(setup, connection);

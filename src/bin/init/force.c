@@ -17,7 +17,6 @@
 #include "bin/output/say.h"
 #include "bin/server/postmaster.h"
 #include "bin/server/superuser.h"
-#include "catalog/pg_subscription_d.h"
 #include "common/refusal.h"
 #include "common/server_files.h"
 #include "common/shared_config.h"
@@ -63,7 +62,7 @@ check_all_are_reached(const CtlSetup *setup, const SimpleStringList *silent, con
 	servers.reached = reached;
 	ctl_former_servers_add(&servers.of_host, silent);
 	ctl_former_servers_add(&servers.of_host, &setup->file->servers);
-	if (ctl_former_servers_ask(setup, &servers, false, &name) <= FORMER_SILENT)
+	if (ctl_former_servers_ask(setup, &servers, &name) <= FORMER_SILENT)
 		return NULL;
 	return refuse("It may belong to a cluster that has a leader, or have newer data.",
 				  ctl_hint(HINT_REACH_OR_STOP_SERVER), psprintf("server %s runs, but this node cannot reach it", name));
@@ -151,28 +150,13 @@ ctl_force_check_alone(const CtlSetup *setup)
 	ctl_force_fail_if(check_all_are_reached(setup, &servers, NULL));
 }
 
-CtlFormerServers
-ctl_force_find_servers(const CtlSetup *setup, PGconn *connection)
+/* Any "init" takes a plain primary, as nothing shows it to be a copy. */
+bool
+ctl_force_is_copy(const CtlSetup *setup, PGconn *connection)
 {
-	const CtlLocal *local = setup->local;
-	const CtlFormerServers none = {.is_origin_known = true};
-	CtlFormerServers servers = ctl_former_servers_find(setup);
-	struct stat catalog;
-
-	/* Any "init" takes a plain primary, as nothing shows it to be a copy. */
-	if (!ctl_file_exists(ctl_local_data_file(local, SERVER_LIST_FILE)) &&
-		!ctl_file_exists(ctl_local_data_file(local, "backup_label")) &&
-		(connection || setup->command != COMMAND_RECOVER))
-		return none;
-
-	/*
-	 * A server that is stopped has no subscriptions if their catalog is
-	 * empty. Its file has another name after a VACUUM FULL.
-	 */
-	servers.has_subscriptions = connection ? PQntuples(ctl_sql(connection, CTL_SQL(enabled_subscriptions), NULL)) > 0 :
-		!ctl_file_stat(ctl_local_data_file(local, "global/" CppAsString2(SubscriptionRelationId)), &catalog) ||
-		catalog.st_size > 0;
-	return servers;
+	return ctl_file_exists(ctl_local_data_file(setup->local, SERVER_LIST_FILE)) ||
+		ctl_file_exists(ctl_local_data_file(setup->local, "backup_label")) ||
+		(!connection && setup->command == COMMAND_RECOVER);
 }
 
 const char *
@@ -213,26 +197,47 @@ show_shared_settings(const CtlLocal *local)
 }
 
 static void
-confirm(const CtlSetup *setup, const char *holders, const char *rival, const char *stopped)
+confirm(const CtlSetup *setup, const char *stopped, const char *detail)
 {
-	show_shared_settings(setup->local);
-	pg_log_warning("a new cluster lacks the commits that only %s have, even acknowledged ones", holders);
-	pg_log_warning_detail("If %s ever runs again, there will be two primaries.", rival);
 	if (setup->ctl->is_confirmed || setup->ctl->dry_run)
 		return;
 	pg_log_error("no new cluster was made, as that was not confirmed");
+	if (detail)
+		pg_log_error_detail("%s", detail);
 	pg_log_error_hint("%s", ctl_hint_with(HINT_FENCE_AND_CONFIRM, stopped));
 	exit(CTL_USAGE);
+}
+
+static void
+warn_of_loss(const char *holders, const char *rival)
+{
+	pg_log_warning("a new cluster lacks the commits that only %s have, even acknowledged ones", holders);
+	pg_log_warning_detail("If %s ever runs again, there will be two primaries.", rival);
 }
 
 void
 ctl_force_confirm(const CtlSetup *setup)
 {
-	confirm(setup, "other nodes", "a majority of the former nodes", "the lost nodes");
+	show_shared_settings(setup->local);
+	warn_of_loss("other nodes", "a majority of the former nodes");
+	confirm(setup, "the lost nodes", NULL);
 }
 
 void
 ctl_force_confirm_standby(const CtlSetup *setup)
 {
-	confirm(setup, "other servers", "the former primary", "the former primary");
+	warn_of_loss("other servers", "the former primary");
+	confirm(setup, "the former primary", NULL);
+}
+
+void
+ctl_force_confirm_backup(const CtlSetup *setup, const char *silent)
+{
+	if (silent)
+	{
+		pg_log_warning("could not verify that the former cluster is stopped");
+		pg_log_warning_detail("There is no answer from %s.", silent);
+	}
+	confirm(setup, "the former cluster",
+			"A new cluster lacks the commits after the target, and those that were not archived.");
 }

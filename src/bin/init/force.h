@@ -37,15 +37,19 @@ extern void ctl_force_fail_if(const CtlForceRefusal *refusal);
  */
 extern void ctl_force_check_alone(const CtlSetup *setup);
 
-/* Does ctl_former_servers_find() for data that needs no recovery.  "connection" is NULL unless it runs as a primary. */
-extern CtlFormerServers ctl_force_find_servers(const CtlSetup *setup, PGconn *connection);
+/*
+ * Returns whether data that needs no recovery may be a copy, whose cluster has to begin unpublished.  "connection" is
+ * NULL unless it runs as a primary.
+ */
+extern bool ctl_force_is_copy(const CtlSetup *setup, PGconn *connection);
 
 /*
- * These warn of what a force may lose, and exit with CTL_USAGE unless --yes or --dry-run was given.  The second is for
- * a standby that is no node.
+ * These tell what a force may lose, and exit with CTL_USAGE unless --yes or --dry-run was given.  The second is for
+ * a standby that is no node, and the third for a backup.  "silent" is the result of ctl_former_servers_check().
  */
 extern void ctl_force_confirm(const CtlSetup *setup);
 extern void ctl_force_confirm_standby(const CtlSetup *setup);
+extern void ctl_force_confirm_backup(const CtlSetup *setup, const char *silent);
 
 /*
  * Returns the text of the shared settings in the server's data, or NULL if there are none.  They are read from

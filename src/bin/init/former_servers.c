@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * former_servers.c
- *		Asks the servers beside which a forced cluster would be a second primary, or which it would harm.
+ *		Asks the servers beside which a forced cluster would be a second primary.
  *
  *-------------------------------------------------------------------------
  */
@@ -16,19 +16,14 @@
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
 #include "bin/node/found_data.h"
+#include "bin/node/unpublished.h"
 #include "bin/output/hint.h"
 #include "bin/server/access.h"
 #include "bin/server/control_file.h"
 #include "bin/server/identity.h"
-#include "bin/server/plan.h"
 #include "bin/server/postmaster.h"
 #include "common/server_files.h"
-#include "common/shared_config.h"
 
-#define HOOK_SETTING	"pg_leader.on_leader_change"
-#define CLEANUP_SETTING	"archive_cleanup_command"
-#define END_SETTING		"recovery_end_command"
-#define WORKERS_SETTING	"max_logical_replication_workers"
 #define SOURCE_OPTION	"--primary_conninfo="
 
 /* How long the force of a node waits for an answer.  Its server has listened for the other nodes already. */
@@ -69,11 +64,8 @@ find_port(const char *list, const char *host, int udp_port)
 	return line ? (int) strtol(line + strlen(start), NULL, 10) : 0;
 }
 
-/*
- * Adds the servers that a primary_conninfo names, whether in a list or by a service.  Fails if libpq cannot tell them.
- * Returns whether one of them is named in a way that means the same on every host.
- */
-static bool
+/* Adds the servers that a primary_conninfo names, in a list or by a service.  Fails if libpq cannot tell them. */
+static void
 add_sources(const CtlLocal *local, const char *conninfo, SimpleStringList *servers)
 {
 	static const char *const naming[] = {"host*", "port", "service", NULL};
@@ -81,10 +73,9 @@ add_sources(const CtlLocal *local, const char *conninfo, SimpleStringList *serve
 	const char *service = getenv("PGSERVICE");
 	const CtlServers *sources;
 	char	   *error = NULL;
-	bool		has_remote = false;
 
 	if (ctl_conninfo_select(conninfo, naming, true)[0] == '\0')
-		return false;
+		return;
 	if ((sources = ctl_servers_read(&arguments, &error)) == NULL)
 		ctl_fail(psprintf("could not find the servers that primary_conninfo names: %s", error), NULL,
 				 ctl_hint(HINT_NAME_SOURCES));
@@ -100,9 +91,7 @@ add_sources(const CtlLocal *local, const char *conninfo, SimpleStringList *serve
 		/* A backup that was taken on the primary's host leads to itself. */
 		if (!is_local || port != ctl_postmaster_port(local))
 			add_server(servers, host, port);
-		has_remote |= !is_local;
 	}
-	return has_remote;
 }
 
 CtlFormerServers
@@ -112,14 +101,7 @@ ctl_former_servers_find(const CtlSetup *setup)
 	const char *text = ctl_file_read(ctl_local_data_file(local, SERVER_LIST_FILE), NULL);
 	const char *list = text ? text : "";
 	FoundMembers members = ctl_found_members(setup->state_directory);
-	const char *owner = ctl_file_read(ctl_local_data_file(local, OWNER_FILE), NULL);
-	const CtlEditor *editor = ctl_local_editor(local);
-	bool		is_resumed = ctl_file_exists(ctl_local_node_file(local, CREATING_FILE));
-	bool		is_own_data;
-	char	   *recorded = NULL;
-	CtlFormerServers servers = {0};
-	bool		has_list;
-	bool		has_remote_source;
+	CtlFormerServers servers = {.are_nodes = text || members.addresses.head};
 
 	/*
 	 * A node whose secrets were moved out of the data directory has left its
@@ -137,15 +119,12 @@ ctl_former_servers_find(const CtlSetup *setup)
 		if (udp_port > 0)
 			add_node(setup, &servers.of_data, host, udp_port, find_port(list, host, udp_port));
 	}
-	has_list = servers.of_data.head != NULL;
-	has_remote_source = add_sources(local, ctl_editor_get(editor, "primary_conninfo", ""), &servers.of_data);
+	add_sources(local, ctl_editor_get(ctl_local_editor(local), "primary_conninfo", ""), &servers.of_data);
 	for (const SimpleStringListCell *cell = local->last_options.head; cell; cell = cell->next)
 	{
 		if (strncmp(cell->val, SOURCE_OPTION, strlen(SOURCE_OPTION)) == 0)
-			has_remote_source |= add_sources(local, cell->val + strlen(SOURCE_OPTION), &servers.of_data);
+			add_sources(local, cell->val + strlen(SOURCE_OPTION), &servers.of_data);
 	}
-	servers.may_name_wrong_host = !has_list && !has_remote_source &&
-		ctl_file_exists(ctl_local_data_file(local, "backup_label"));
 	for (const SimpleStringListCell *cell = members.addresses.head; cell; cell = cell->next)
 	{
 		int			udp_port;
@@ -161,24 +140,10 @@ ctl_former_servers_find(const CtlSetup *setup)
 	if (!members.addresses.head)
 		ctl_former_servers_add(&servers.of_host, &setup->file->servers);
 
-	servers.cleans_at_end = strstr(ctl_editor_get(editor, END_SETTING, ""), "%r") != NULL;
-
-	/* An interrupted run has passed the checks, and replaced the settings. */
-	is_own_data = owner && members.addresses.head && strtou64(owner, NULL, 10) == members.cluster_id;
-	servers.is_origin_known = is_resumed || is_own_data;
-	servers.former_settings = is_resumed ? NULL : editor;
-	if (members.addresses.head && !is_own_data)
-		servers.host_settings = ctl_file_read(ctl_local_node_file(local, NODE_STATE "/" STATE_OWN_SETTINGS_NAME), NULL);
-	if (ctl_file_exists(ctl_local_data_file(local, RECOVERY_FILE)))
-		recorded = ctl_file_read(ctl_local_data_file(local, TAKEOVER_FILE), NULL);
-	servers.is_takeover = recorded != NULL;
-	while (recorded)
-	{
-		int			port;
-		const char *host = ctl_address_split(strsep(&recorded, "\n"), &port);
-
-		add_server(&servers.of_data, host, port);
-	}
+	/* An interrupted run may have replaced the settings that named some. */
+	if (ctl_file_exists(ctl_local_node_file(local, CREATING_FILE)) ||
+		ctl_file_exists(ctl_local_data_file(local, RECOVERY_FILE)))
+		(void) ctl_unpublished_read(local, &servers.of_data);
 	return servers;
 }
 
@@ -190,93 +155,6 @@ ctl_former_servers_add(SimpleStringList *servers, const SimpleStringList *more)
 		if (!simple_string_list_member(servers, cell->val))
 			simple_string_list_append(servers, cell->val);
 	}
-}
-
-/* ----------
- * What the new cluster would share with them
- * ----------
- */
-
-/* A CtlRewriter that changes nothing, but adds each setting to a SimpleStringList, as NAME=VALUE. */
-static const char *
-list_setting(const char *name, const char *value, void *list)
-{
-	simple_string_list_append(list, psprintf("%s=%s", name, value));
-	return value;
-}
-
-/* Returns whether the text of a configuration file, which may be NULL, has that setting with that value. */
-static bool
-has_setting(const char *text, const char *name, const char *value)
-{
-	SimpleStringList settings = {0};
-
-	(void) ctl_editor_rewrite(text ? text : "", list_setting, &settings);
-	return simple_string_list_member(&settings, psprintf("%s=%s", name, value));
-}
-
-static bool
-can_be_asked(const CtlFormerServers *servers)
-{
-	return (servers->of_data.head && !servers->may_name_wrong_host) || servers->is_origin_known;
-}
-
-/*
- * Returns whether the planned configuration has the former cluster's command for that setting.  A command of option
- * --set counts if it repeats the shared one in the data.  Where that cluster can be asked, so does the one that was
- * found in the files, unless an earlier drill on this host has used it.
- */
-static bool
-inherits_command(const CtlSetup *setup, const CtlFormerServers *servers, const char *name)
-{
-	const char *command = ctl_editor_get(ctl_local_editor(setup->local), name, "");
-	const char *shared = ctl_plan_read(ctl_local_data_file(setup->local, SHARED_CONFIG_FILE), NULL);
-	const char *found = servers->former_settings ? ctl_editor_get(servers->former_settings, name, "") : "";
-	bool		is_of_drill = has_setting(servers->host_settings, name, command) &&
-	!has_setting(servers->host_settings, "archive_mode", "off");
-
-	if (command[0] == '\0')
-		return false;
-	if (!ctl_setup_given(setup, name) || has_setting(shared, name, command))
-		return true;
-	return can_be_asked(servers) && strcmp(command, found) == 0 && !is_of_drill;
-}
-
-const char *
-ctl_former_servers_find_harm(const CtlSetup *setup, const CtlFormerServers *servers, const char **options)
-{
-	const CtlEditor *editor = ctl_local_editor(setup->local);
-	const struct
-	{
-		const char *setting;
-		const char *harmless;
-		bool		applies;
-		const char *sentence;
-	}			harms[] = {
-		{"archive_mode", "off", ctl_setup_archives(editor) &&
-			(inherits_command(setup, servers, "archive_command") ||
-			 inherits_command(setup, servers, "archive_library")),
-		"The new cluster would write into its archive."},
-		{CLEANUP_SETTING, "", inherits_command(setup, servers, CLEANUP_SETTING),
-		"The new cluster would remove files from its archive."},
-		{END_SETTING, "", servers->cleans_at_end && !ctl_setup_given(setup, END_SETTING),
-		"The new cluster would remove files from its archive."},
-		{HOOK_SETTING, "", inherits_command(setup, servers, HOOK_SETTING),
-		"The new cluster would run its " HOOK_SETTING "."},
-		{WORKERS_SETTING, "0", servers->has_subscriptions && ctl_editor_get_integer(editor, WORKERS_SETTING, 1) > 0,
-		"The new cluster would take changes away from its subscriptions."}
-	};
-	const char *first = NULL;
-
-	*options = "";
-	for (size_t i = 0; i < lengthof(harms); i++)
-	{
-		if (!harms[i].applies || (!can_be_asked(servers) && ctl_setup_given(setup, harms[i].setting)))
-			continue;
-		first = first ? first : harms[i].sentence;
-		*options = psprintf("%s --set=%s=%s", *options, harms[i].setting, harms[i].harmless);
-	}
-	return first;
 }
 
 /* ----------
@@ -293,6 +171,22 @@ is_own(const CtlSetup *setup, const CtlFormerServers *servers, const char *serve
 
 	return port == setup->pg_port && (servers->is_of_node ? strcmp(host, setup->host) == 0 :
 									  ctl_address_is_same(host, setup->host) || ctl_address_is_of_interface(host));
+}
+
+SimpleStringList
+ctl_former_servers_list(const CtlSetup *setup, const CtlFormerServers *servers)
+{
+	SimpleStringList all = {0};
+	SimpleStringList others = {0};
+
+	ctl_former_servers_add(&all, &servers->of_host);
+	ctl_former_servers_add(&all, &servers->of_data);
+	for (const SimpleStringListCell *cell = all.head; cell; cell = cell->next)
+	{
+		if (!is_own(setup, servers, cell->val))
+			simple_string_list_append(&others, cell->val);
+	}
+	return others;
 }
 
 /* Returns whether any row of the query "reached_nodes" has the value in that column. */
@@ -346,34 +240,23 @@ is_expected(const CtlSetup *setup, const CtlFormerServers *servers, const char *
 }
 
 FormerVerdict
-ctl_former_servers_ask(const CtlSetup *setup, const CtlFormerServers *servers, bool would_harm, const char **names)
+ctl_former_servers_ask(const CtlSetup *setup, const CtlFormerServers *servers, const char **names)
 {
 	int64		limit_us = servers->is_of_node ? NODE_LIMIT_US : ctl_roster_default_limit_us();
 	bool		is_short = ctl_wait_limit_us(limit_us) > 0 && ctl_wait_limit_us(limit_us) < limit_us;
 	int64		ping_us = is_short ? ctl_wait_shortened_us(limit_us) : limit_us;
 	CtlWait		wait = ctl_wait_backdate(ctl_wait_begin(limit_us));
 	CtlWait		ping_wait = ctl_wait_begin_fixed(ping_us);
-	FormerServerFacts facts = {
-		.takes_place = servers->is_of_node,.is_takeover = servers->is_takeover,.would_harm = would_harm
-	};
+	FormerServerFacts facts = {.takes_place = servers->is_of_node,.is_in_service = servers->is_in_service};
 	SimpleStringList of_host = servers->of_host;
-	SimpleStringList of_data = servers->of_data;
-	SimpleStringList all = {0};
-	SimpleStringList others = {0};
+	SimpleStringList others = ctl_former_servers_list(setup, servers);
 	FormerVerdict worst = FORMER_NO_OBSTACLE;
 	bool		is_late;
 	bool		needs_answer = false;
 	const LoginFailure *ping;
 
-	ctl_former_servers_add(&all, &of_host);
-	ctl_former_servers_add(&all, &of_data);
-	for (const SimpleStringListCell *cell = all.head; cell; cell = cell->next)
-	{
-		if (!is_own(setup, servers, cell->val))
-			simple_string_list_append(&others, cell->val);
-		else if (simple_string_list_member(&of_data, cell->val))
-			facts.takes_place = true;
-	}
+	for (const SimpleStringListCell *cell = servers->of_data.head; cell; cell = cell->next)
+		facts.takes_place |= is_own(setup, servers, cell->val);
 	ping = ctl_roster_ping(&others, ping_us);
 	is_late = ctl_wait_is_over(&ping_wait);
 	for (const SimpleStringListCell *cell = others.head; cell; cell = cell->next, ping++)
@@ -413,33 +296,26 @@ const char *
 ctl_former_servers_check(const CtlSetup *setup, const CtlFormerServers *servers)
 {
 	static bool has_warned = false;
-	const char *options;
-	const char *harm = ctl_former_servers_find_harm(setup, servers, &options);
 	const char *names = "";
-	FormerVerdict verdict = ctl_former_servers_ask(setup, servers, harm != NULL, &names);
+	FormerVerdict verdict = ctl_former_servers_ask(setup, servers, &names);
 	bool		streams = servers->source && strcmp(names, servers->source) == 0;
 	const char *message = streams ? psprintf("server %s still streams to this standby", names) :
 	psprintf("server %s of the former cluster is still running", names);
 
 	if (verdict == FORMER_REPLACED)
 		ctl_fail(message, "The new cluster would take the place of that one.", ctl_hint(HINT_STOP_FORMER_CLUSTER));
-	if (verdict == FORMER_HARMED)
-		ctl_fail(message, harm, ctl_hint_with(HINT_STOP_OR_SEPARATE, options));
 
 	/* A dry run may precede the outage. */
-	if (verdict == FORMER_TAKEN_OVER && !setup->ctl->dry_run)
+	if (verdict == FORMER_SHARES_CLIENTS && !setup->ctl->dry_run)
 		ctl_fail(message, CTL_SECOND_PRIMARY_DETAIL,
 				 ctl_hint(ctl_file_exists(ctl_local_data_file(setup->local, RECOVERY_FILE)) ? HINT_STOP_FORMER_CLUSTER :
 						  streams ? HINT_STOP_SOURCE : HINT_STOP_ALL_SOURCES));
-	if (harm && !can_be_asked(servers))
-		ctl_fail("the data does not name the servers of its cluster, which may still run", harm,
-				 ctl_hint_with(HINT_SEPARATE_OR_DECIDE, options));
-	if ((verdict == FORMER_TAKEN_OVER || verdict == FORMER_RUNS_APART) && !has_warned)
+	if ((verdict == FORMER_SHARES_CLIENTS || verdict == FORMER_RUNS_APART) && !has_warned)
 	{
 		pg_log_warning("%s", message);
-		pg_log_warning_detail("%s", verdict == FORMER_TAKEN_OVER ? CTL_SECOND_PRIMARY_DETAIL :
+		pg_log_warning_detail("%s", verdict == FORMER_SHARES_CLIENTS ? CTL_SECOND_PRIMARY_DETAIL :
 							  "The new cluster is a separate copy, which the clients of that one must not reach.");
 		has_warned = true;
 	}
-	return verdict == FORMER_SILENT ? psprintf("There is no answer from %s.", names) : NULL;
+	return verdict == FORMER_SILENT ? names : NULL;
 }

@@ -1,12 +1,15 @@
 /*-------------------------------------------------------------------------
  *
  * former_servers.h
- *		Asks the servers beside which a forced cluster would be a second primary, or which it would harm.
+ *		Asks the servers beside which a forced cluster would be a second primary.
  *
  * Two clusters may be affected, which are usually the same.  The node directory names the servers of the one that this
  * host has belonged to.  The one that the data comes from is named by the data (failover/data/server_list.h) and by
  * primary_conninfo, and need not run pg_leader.  Every force asks all of these by ctl_former_servers_ask(), and again
  * after each wait.  ctl_rules_former_server() decides which of them may run.
+ *
+ * The last of these questions comes when the new node listens, but has no cluster yet.  So of two hosts that name each
+ * other and are recovered at the same time, at least one finds the other.
  *
  *-------------------------------------------------------------------------
  */
@@ -23,17 +26,10 @@ typedef struct CtlFormerServers
 	/* The servers of both clusters, as HOST:PORT, including the local one. */
 	SimpleStringList of_host;
 	SimpleStringList of_data;
-	bool		is_origin_known;	/* no server is missing although of_data
-									 * is empty */
-	bool		may_name_wrong_host;	/* a backup names only "localhost", or
-										 * the like */
-	bool		has_subscriptions;	/* the data may have enabled ones */
-	const CtlEditor *former_settings;	/* NULL if a run has changed them */
-	const char *host_settings;	/* their record from another cluster, or NULL */
-	bool		cleans_at_end;	/* its recovery_end_command uses %r */
+	bool		are_nodes;		/* they run pg_leader */
 
 	/* These are for a standby (standby_source.h). */
-	bool		is_takeover;
+	bool		is_in_service;
 	const char *source;			/* the server from which it streams, or NULL */
 	bool		awaits_source;
 
@@ -48,25 +44,16 @@ extern CtlFormerServers ctl_former_servers_find(const CtlSetup *setup);
 /* Appends to a list those of the other servers that it lacks. */
 extern void ctl_former_servers_add(SimpleStringList *servers, const SimpleStringList *more);
 
-/*
- * Returns a sentence on how the planned cluster would harm the one that its data comes from, or NULL if it would not.
- * Sets *options to the options that avoid all such harm.  If no server of that cluster can be asked, the user decides,
- * so a setting that option --set gives does not count.
- */
-extern const char *ctl_former_servers_find_harm(const CtlSetup *setup, const CtlFormerServers *servers,
-												const char **options);
+/* Returns the servers of both clusters, without the local one. */
+extern SimpleStringList ctl_former_servers_list(const CtlSetup *setup, const CtlFormerServers *servers);
 
 /*
  * Asks all servers at once, and returns the gravest verdict.  Sets *names to a server that has it, or to all silent
  * ones.  Fails if --timeout is too short to call a server silent.
  */
-extern FormerVerdict ctl_former_servers_ask(const CtlSetup *setup, const CtlFormerServers *servers, bool would_harm,
-											const char **names);
+extern FormerVerdict ctl_former_servers_ask(const CtlSetup *setup, const CtlFormerServers *servers, const char **names);
 
-/*
- * Asks the servers, and fails if one runs that has to be stopped, judging by the planned configuration.  It also fails
- * if that would harm servers that nothing names.  Returns NULL, or a sentence on those that are silent.
- */
+/* Asks the servers, and fails if one runs that has to be stopped.  Returns NULL, or those that are silent. */
 extern const char *ctl_former_servers_check(const CtlSetup *setup, const CtlFormerServers *servers);
 
 #endif							/* CTL_FORMER_SERVERS_H */

@@ -15,6 +15,7 @@
 #include "bin/init/creation.h"
 #include "bin/init/force.h"
 #include "bin/init/plain_server.h"
+#include "bin/init/publish.h"
 #include "bin/init/recover.h"
 #include "bin/init/recovery.h"
 #include "bin/init/sync_commits.h"
@@ -53,6 +54,7 @@ typedef struct Init
 	HostStep	step;
 	bool		is_configured;	/* there is a database, with a node's settings */
 	bool		has_new_password;
+	bool		is_copy;		/* the data may be another server's */
 	PGconn	   *connection;		/* a superuser's, to the local server; or NULL */
 } Init;
 
@@ -109,7 +111,7 @@ refuse_member(const Init *init)
 
 /*
  * Plans and verifies all changes, and connects to a user's server if it is running.  "new_data" is NULL if there is a
- * database.  A force sets *servers.
+ * database.  For a copy, it sets *servers.
  */
 static void
 plan_server(Init *init, const CtlNewData *new_data, CtlFormerServers *servers)
@@ -149,8 +151,9 @@ plan_server(Init *init, const CtlNewData *new_data, CtlFormerServers *servers)
 		init->connection = ctl_plain_server_check(setup);
 		ctl_sync_commits_plan(setup, init->connection);
 	}
-	if (is_force)
-		*servers = ctl_force_find_servers(setup, init->connection);
+	init->is_copy = is_force && ctl_force_is_copy(setup, init->connection);
+	if (init->is_copy)
+		*servers = ctl_former_servers_find(setup);
 
 	control = new_data ? ctl_new_data_plan_initdb(new_data) : NULL;
 	editor = ctl_local_editor(local);
@@ -208,6 +211,7 @@ make_first_node(Init *init)
 	CtlNewData	empty = {.local = local,.is_for_users = true};
 	CtlNewData *new_data = init->step == DO_INITDB ? &empty : NULL;
 	bool		is_forced = setup->options->force && !is_new_to_clusters(init);
+	bool		is_node = ctl_publish_is_obeyed(local);
 	CtlFormerServers servers = {0};
 	bool		creates;
 
@@ -223,6 +227,8 @@ make_first_node(Init *init)
 
 	Assert(init->step != REFUSE_MEMBER);
 	ctl_changes_begin(local, ctl_setup_command(setup, "init"));
+	if (init->is_copy)
+		ctl_publish_withhold(setup, &servers, is_node);
 	if (init->step == DO_CONVERT)
 	{
 		PGconn	   *plain = init->connection ? init->connection : ctl_plain_server_start(setup);
@@ -243,6 +249,8 @@ make_first_node(Init *init)
 		ctl_creation_create_cluster(setup, init->connection, is_forced);
 	await_cluster(init, creates);
 	ctl_creation_finish(setup, init->connection, init->has_new_password, false);
+	if (init->is_copy)
+		ctl_publish_name_former_servers(setup, &servers);
 }
 
 /* ----------
@@ -536,6 +544,8 @@ ctl_commands_init_with(CtlSetup *setup, const CtlJoinFile *secrets)
 		force_node(&init);
 	else
 		make_first_node(&init);
+	if (setup->options->force && !setup->ctl->dry_run)
+		ctl_publish_advise(local);
 }
 
 CtlExit

@@ -13,6 +13,7 @@
 #include "bin/init/creation.h"
 #include "bin/init/force.h"
 #include "bin/init/plain_server.h"
+#include "bin/init/publish.h"
 #include "bin/init/recover.h"
 #include "bin/init/recovery.h"
 #include "bin/init/standby_source.h"
@@ -147,6 +148,9 @@ ctl_recover_by_replay(CtlSetup *setup, StandbyRecovery of_standby, bool has_new_
 	CtlLocal   *local = setup->local;
 	CtlRecovery *recovery = ctl_recovery_begin(setup, of_standby);
 	bool		is_plain = ctl_host_facts_recovery(local) == RECOVERY_NONE && ctl_identity_node_id(local) < 0;
+	bool		is_node = ctl_publish_is_obeyed(local);
+	bool		is_move;
+	const char *silent;
 	PGconn	   *connection;
 
 	Assert(setup->options->force);
@@ -163,15 +167,15 @@ ctl_recover_by_replay(CtlSetup *setup, StandbyRecovery of_standby, bool has_new_
 	/* The join file must not lead a new node to the former cluster. */
 	setup->file->servers.head = setup->file->servers.tail = NULL;
 	ctl_creation_plan_files(setup, ctl_local_editor(local), recovery->keeps_state);
+	silent = ctl_former_servers_check(setup, &recovery->servers);
 	if (of_standby != STANDBY_NOT_RECOVERED)
 	{
-		(void) ctl_former_servers_check(setup, &recovery->servers);
 		if (is_plain && of_standby == STANDBY_TO_END && !recovery->servers.awaits_source)
 			ctl_standby_source_say_loss(local);
 		ctl_force_confirm_standby(setup);
 	}
 	else
-		ctl_recovery_check(setup, recovery);
+		ctl_force_confirm_backup(setup, silent);
 	ctl_setup_verify(setup, NULL);
 
 	if (will_read_archive(local, recovery))
@@ -182,15 +186,16 @@ ctl_recover_by_replay(CtlSetup *setup, StandbyRecovery of_standby, bool has_new_
 				"and make a new cluster from it");
 		return;
 	}
-	if (recovery->servers.awaits_source)
+	is_move = recovery->servers.awaits_source;
+	if (is_move)
 		ctl_standby_source_await(setup, &recovery->servers, of_standby == STANDBY_TO_END);
 	if (of_standby == STANDBY_TO_TARGET && ctl_postmaster_is_running(local))
 		ctl_held_replay_check_again(local);
 
 	/* A recovery cannot be undone, so this is the point of no return. */
 	ctl_changes_begin(local, "recover");
+	ctl_publish_withhold(setup, &recovery->servers, is_node);
 	ctl_steps_keep();
-	ctl_standby_source_record(local, &recovery->servers);
 	if (recovery->stage == RECOVERY_REPLAYING)
 	{
 		connection = ctl_recovery_replay(setup, recovery);
@@ -198,7 +203,7 @@ ctl_recover_by_replay(CtlSetup *setup, StandbyRecovery of_standby, bool has_new_
 		ctl_recovery_end(setup, recovery, connection);
 	}
 	ctl_postmaster_keep_stopped(local);
-	if (local->cluster && of_standby != STANDBY_NOT_RECOVERED && !recovery->keeps_state)
+	if (local->cluster && is_move && !recovery->keeps_state)
 	{
 		local->while_starting = ctl_creation_create_cluster_early;
 		local->while_starting_argument = setup;
@@ -207,10 +212,15 @@ ctl_recover_by_replay(CtlSetup *setup, StandbyRecovery of_standby, bool has_new_
 	local->while_starting = NULL;
 	connection = ctl_setup_await_node(setup);
 	if (!ctl_sql_is(ctl_sql(connection, CTL_SQL(own_standing), NULL), "is_alone"))
+	{
+		(void) ctl_former_servers_check(setup, &recovery->servers);
 		ctl_creation_create_cluster(setup, connection, PQntuples(ctl_sql(connection, CTL_SQL(any_member), NULL)) > 0);
+	}
 	connection = ctl_setup_await(setup, false, "accept writes", ctl_setup_is_primary, NULL);
 	ctl_creation_end(local);
 	ctl_creation_finish(setup, connection, has_new_password, true);
+	if (!recovery->keeps_state)
+		ctl_publish_name_former_servers(setup, &recovery->servers);
 }
 
 bool

@@ -115,6 +115,7 @@ ctl_recovery_begin(CtlSetup *setup, StandbyRecovery of_standby)
 	recovery->of_standby = of_standby;
 	recovery->restore_command = ctl_restore_command_find(setup);
 	recovery->aim = ctl_held_replay_aim(setup);
+	recovery->end_command = ctl_editor_get(ctl_local_editor(local), "recovery_end_command", "");
 	recovery->stops_at_once = strcmp(ctl_editor_get(ctl_local_editor(local), "recovery_target", ""), "immediate") == 0;
 	recovery->keeps_state = was_member(setup, &members);
 	if (recovery->keeps_state)
@@ -181,23 +182,6 @@ ctl_recovery_plan_settings(const CtlSetup *setup, const CtlRecovery *recovery)
 	plan_commands(setup->local);
 }
 
-void
-ctl_recovery_check(const CtlSetup *setup, const CtlRecovery *recovery)
-{
-	const char *doubt = ctl_former_servers_check(setup, &recovery->servers);
-	const char *options;
-
-	if (!doubt || setup->ctl->is_confirmed)
-		return;
-	pg_log_generic(setup->ctl->dry_run ? PG_LOG_WARNING : PG_LOG_ERROR, PG_LOG_PRIMARY,
-				   "could not verify that the former cluster is stopped");
-	pg_log_error_detail("%s  A cluster that still runs would be harmed, and so would its archive.", doubt);
-	pg_log_error_hint("%s", ctl_former_servers_find_harm(setup, &recovery->servers, &options) ?
-					  ctl_hint_with(HINT_SEPARATE_OR_CONFIRM, options) : ctl_hint(HINT_CONFIRM_SERVERS_DOWN));
-	if (!setup->ctl->dry_run)
-		exit(CTL_USAGE);
-}
-
 /* ----------
  * The recovery
  * ----------
@@ -223,7 +207,7 @@ describe_private_start(const CtlSetup *setup, const CtlRecovery *recovery)
 		"--max_logical_replication_workers=0",
 
 		/* The archive may be that of a cluster which still runs. */
-		"--archive_cleanup_command=",
+		"--archive_cleanup_command=", "--recovery_end_command=",
 
 		/* A failure is reported with the end of the log file. */
 		"--logging_collector=off", "--log_destination=stderr",
@@ -438,6 +422,8 @@ ctl_recovery_replay(const CtlSetup *setup, const CtlRecovery *recovery)
 	ctl_postmaster_check_running(&started);
 	connection = ctl_superuser_connect(&started);
 	report_end(local, connection, is_repeated);
+	if (recovery->end_command[0] != '\0')
+		ctl_say("recovery_end_command was not run, as it may change the archive: %s", recovery->end_command);
 	return connection;
 }
 
@@ -500,18 +486,15 @@ ctl_recovery_end(CtlSetup *setup, CtlRecovery *recovery, PGconn *connection)
 
 	drop_names(connection, recovery->keeps_state ? setup->node_id : -1);
 	renew_shared_settings(setup, recovery);
-	recovery->servers.has_subscriptions =
-		PQntuples(ctl_sql(connection, CTL_SQL(enabled_subscriptions), NULL)) > 0;
 	PQfinish(connection);
 	ctl_postmaster_keep_stopped(local);
 	correct_history(local);
 
 	/*
-	 * Check again, as the recovery may have taken hours, and may have brought
-	 * subscriptions or other shared settings.  The end of the recovery is not
-	 * recorded yet, so a repeated command looks for those too.
+	 * The recovery may have taken hours.  A node that keeps its state must
+	 * not start among the former ones.
 	 */
-	ctl_recovery_check(setup, recovery);
+	(void) ctl_former_servers_check(setup, &recovery->servers);
 
 	/*
 	 * Remove pg_leader's records of the data and of the archive, which are as

@@ -6,7 +6,8 @@
  * A member cannot recover to a target, so the command lets PostgreSQL do that without pg_leader.  The
  * server runs privately meanwhile (server/local.h): it has no clients and archives nothing, so a
  * recovery that fails leaves no trace, and the former cluster can be started again.  Then the command
- * makes the server a node, and creates the cluster, as for any other data.
+ * makes the server a node, and creates the cluster, as for any other data.  That cluster leaves no trace
+ * either until it is published (process/publication.h).
  *
  * A standby that is no node is recovered in the same way, from the WAL that it has, and to its recovery target if it
  * has one (held_replay.h).  So is any data that lacks WAL which the archive has (restore_command.h).
@@ -39,6 +40,7 @@ typedef struct CtlRecovery
 	StandbyRecovery of_standby;
 	const char *restore_command;	/* empty if there is no archive */
 	ReplayAim	aim;
+	const char *end_command;	/* recovery_end_command, which is not run */
 	bool		stops_at_once;	/* its target is "immediate" */
 	CtlFormerServers servers;
 } CtlRecovery;
@@ -58,18 +60,12 @@ extern CtlRecovery *ctl_recovery_begin(CtlSetup *setup, StandbyRecovery of_stand
 /* Plans to remove the settings that serve only the recovery, and those that describe another node. */
 extern void ctl_recovery_plan_settings(const CtlSetup *setup, const CtlRecovery *recovery);
 
-/*
- * Fails if the new cluster would harm one that is running.  If that cannot be found out, exits with CTL_USAGE
- * unless --yes or --dry-run was given.  The node's configuration must have been planned.
- */
-extern void ctl_recovery_check(const CtlSetup *setup, const CtlRecovery *recovery);
-
 /* Waits while the server is starting, and shows the progress of its recovery.  Fails if it makes none. */
 extern void ctl_recovery_await(const CtlLocal *local);
 
 /*
  * ctl_recovery_replay() lets the server recover to its target, and returns a superuser's connection to it.
- * ctl_recovery_end() closes that connection, stops the server, repeats ctl_recovery_check(), and leaves the data
+ * ctl_recovery_end() closes that connection, stops the server, asks the former servers again, and leaves the data
  * ready for a new cluster.
  */
 extern PGconn *ctl_recovery_replay(const CtlSetup *setup, const CtlRecovery *recovery);

@@ -63,9 +63,8 @@ ctl_standby_source_plan(const CtlSetup *setup, CtlFormerServers *servers, PGconn
 	LoginFailure ping;
 
 	/* After an interruption, a server that runs is the command's own. */
-	if (!ctl_file_exists(ctl_local_data_file(local, RECOVERY_FILE)))
-		servers->is_takeover = ctl_postmaster_is_running(local) ||
-			(is_planned && !ctl_file_exists(ctl_local_data_file(local, "backup_label")));
+	servers->is_in_service = ctl_postmaster_is_running(local) &&
+		!ctl_file_exists(ctl_local_data_file(local, RECOVERY_FILE));
 	if (PQntuples(stream) == 0)
 		return;
 	servers->source = ctl_address_join(ctl_sql_text(stream, "host"), ctl_sql_integer(stream, "port"));
@@ -124,19 +123,6 @@ ctl_standby_source_await(const CtlSetup *setup, CtlFormerServers *servers, bool 
 	(void) ctl_former_servers_check(setup, servers);
 	if (replays_all)
 		ctl_say(NO_LOSS_MESSAGE);
-}
-
-void
-ctl_standby_source_record(const CtlLocal *local, const CtlFormerServers *servers)
-{
-	const char *lines = "";
-
-	for (const SimpleStringListCell *cell = servers->of_data.head; cell; cell = cell->next)
-		lines = psprintf("%s%s\n", lines, cell->val);
-	if (servers->is_takeover)
-		ctl_file_write(ctl_local_data_file(local, TAKEOVER_FILE), lines);
-	else
-		ctl_file_remove(ctl_local_data_file(local, TAKEOVER_FILE));
 }
 
 void

@@ -4,8 +4,8 @@
  *		Tells what a new cluster from a plain standby loses, and keeps it from being made beside its source.
  *
  * The source is the server from which the standby streams.  It need not run pg_leader, and nothing will tell it of
- * the new cluster.  A standby takes over from it if the standby runs, or if --timeout asks for a planned move.  No
- * server of the source's cluster may run then.  A standby that was stopped may also serve for a drill, like a backup.
+ * the new cluster.  Clients may know a standby that runs, and would find two primaries.  So only a stopped one is
+ * recovered beside a server of the source's cluster, like a backup.
  *
  *-------------------------------------------------------------------------
  */
@@ -27,12 +27,6 @@ extern void ctl_standby_source_plan(const CtlSetup *setup, CtlFormerServers *ser
  * "replays_all", it then says that no commit is lost.
  */
 extern void ctl_standby_source_await(const CtlSetup *setup, CtlFormerServers *servers, bool replays_all);
-
-/*
- * If the standby takes over, records the servers of its source in TAKEOVER_FILE.  A repeated command may find it
- * stopped, as for a drill, and without its primary_conninfo.
- */
-extern void ctl_standby_source_record(const CtlLocal *local, const CtlFormerServers *servers);
 
 /* Says which commits of the source the standby may lack, by the way in which its WAL ends. */
 extern void ctl_standby_source_say_loss(const CtlLocal *local);

@@ -286,31 +286,6 @@ take_shared_settings(const CtlSetup *setup, const CtlPrimary *primary, CtlEditor
 }
 
 /*
- * Copies the settings by which the primary of a drill keeps away from production.  The files of a backup or of a
- * standby still have production's values, and so has the shared configuration until "recover" has ended.
- */
-static void
-take_separations(const CtlSetup *setup, const CtlPrimary *primary, CtlEditor *editor)
-{
-	bool		is_backup = ctl_file_exists(ctl_local_data_file(setup->local, "backup_label"));
-
-	for (int row = 0; row < PQntuples(primary->configuration); row++)
-	{
-		const char *name = PQgetvalue(primary->configuration, row, 1);
-		const char *value = PQgetvalue(primary->configuration, row, 2);
-		bool		is_shared = ctl_editor_get_shared(editor, name) != NULL;
-
-		if (!is_of_kind(primary, row, "setting") || !ctl_setup_separates(name, value) || ctl_setup_given(setup, name))
-			continue;
-		if ((is_shared || is_backup) && strcmp(ctl_editor_get(editor, name, ""), value) != 0)
-		{
-			ctl_say("this node gets the primary's setting %s = '%s'", name, value);
-			ctl_editor_set(editor, name, value);
-		}
-	}
-}
-
-/*
  * A plain standby has a postgresql.auto.conf of its own, which usually began as a copy of the primary's.  Records as
  * inherited what it still has in common with the primary's inherited values.  The rest was chosen for this host.
  */
@@ -343,7 +318,6 @@ ctl_inherit_cluster_settings(const CtlSetup *setup, const CtlPrimary *primary, C
 			set_like_primary(setup, primary, editor, name);
 	}
 	take_shared_settings(setup, primary, editor);
-	take_separations(setup, primary, editor);
 	for (int i = 0; i < lengthof(transient); i++)
 	{
 		const char *value = inherited_value(setup, primary, transient[i].name);

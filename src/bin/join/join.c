@@ -33,6 +33,7 @@
 #include "bin/node/secret_move.h"
 #include "bin/node/setup.h"
 #include "bin/node/udp_check.h"
+#include "bin/node/unpublished.h"
 #include "bin/output/hint.h"
 #include "bin/output/result.h"
 #include "bin/output/say.h"
@@ -138,7 +139,10 @@ plan_settings(const Join *join, bool inherits_all)
 	if (!needs_new_data(join))
 		is_restored = ctl_own_settings_plan(setup->local, is_copy_of_other(join));
 	editor = inherits_all ? ctl_inherit_configuration(setup, join->primary) : ctl_local_editor(setup->local);
-	if (join->data != DATA_UNUSED && !inherits_all)
+
+	/* The server of an abandoned recovery has that command's options. */
+	if (join->data != DATA_UNUSED && !inherits_all &&
+		!ctl_file_exists(ctl_local_data_file(setup->local, RECOVERY_FILE)))
 		ctl_setup_keep_command_line(setup->local, editor, join->superuser);
 	ctl_inherit_cluster_settings(setup, join->primary, editor);
 	if (is_restored && !setup->options->http_address && !ctl_setup_given(setup, HTTP_SETTING))
@@ -236,6 +240,9 @@ plan_join(Join *join, const PGresult *self)
 		ctl_new_data_check_places(local, setup->options);
 	if (needs_new_data(join))
 		control = plan_new_data(join);
+
+	/* The mark has to precede the settings that make the server a node. */
+	join->is_unpublished = ctl_unpublished_plan_copy(local, join->primary);
 	if (join->data == DATA_STANDBY)
 		plan_adoption(join);
 	if (join->data == DATA_STANDBY || (join->data == DATA_FRESH && is_clone(join)))
@@ -648,6 +655,7 @@ plan_update(Join *join, const PGresult *self)
 	ctl_say("this server is node %d already", setup->node_id);
 	ctl_installation_find(local, local->version);
 	ctl_new_data_check_places(local, setup->options);
+	join->is_unpublished = ctl_unpublished_plan_copy(local, join->primary);
 	(void) ctl_own_settings_plan(local, false);
 	ctl_http_choose_address(setup, NULL);
 	keep_servers(setup);
@@ -740,6 +748,8 @@ ctl_commands_join_with(CtlSetup *setup, CtlJoinFile *file)
 	 * and confirm commits at any moment.
 	 */
 	ctl_steps_keep();
+	if (!join.is_unpublished)
+		ctl_unpublished_forget(local);
 	ctl_new_data_end(local);
 	ctl_file_remove(ctl_local_node_file(local, JOINING_FILE));
 
@@ -797,6 +807,8 @@ ctl_commands_join_without_start(const Ctl *ctl, CtlJoinFile *file, void (*found)
 	join.host = ctl_host_facts_read(setup->local, HOST_LOOK_AT_FILES);
 	plan_join(&join, ctl_join_find_self(&join));
 	apply_join(&join);
+	if (!join.is_unpublished)
+		ctl_unpublished_forget(setup->local);
 	ctl_setup_end(setup, NULL);
 	ctl_new_data_end(setup->local);
 	ctl_file_remove(ctl_local_node_file(setup->local, JOINING_FILE));

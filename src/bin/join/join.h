@@ -28,6 +28,7 @@ typedef struct Join
 								 * server has that */
 	PGconn	   *superuser;		/* a connection to the local server, or NULL */
 	bool		awaits_third;
+	bool		is_unpublished; /* the cluster, and so this node too */
 } Join;
 
 /* join/join_checks.c */

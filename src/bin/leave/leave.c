@@ -39,6 +39,7 @@
 #include "bin/node/rules.h"
 #include "bin/node/setup.h"
 #include "bin/node/unlogged_links.h"
+#include "bin/node/unpublished.h"
 #include "bin/output/hint.h"
 #include "bin/output/result.h"
 #include "bin/output/say.h"
@@ -446,6 +447,9 @@ ctl_commands_leave(Ctl *ctl)
 		ctl_say("this server does not run pg_leader; there is nothing to do");
 		return CTL_YES;
 	}
+	if (ctl_unpublished_read(local, NULL))
+		ctl_fail("this cluster is not published", "Without pg_leader, its servers would archive and subscribe.",
+				 ctl_hint(ACTION_OF(FINDING_UNPUBLISHED)));
 	ctl_installation_find(local, local->version);
 	if (!is_node)
 	{

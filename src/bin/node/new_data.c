@@ -29,6 +29,7 @@
 #include "bin/output/hint.h"
 #include "bin/output/say.h"
 #include "bin/server/installation.h"
+#include "bin/server/pinned_lines.h"
 #include "bin/server/plan.h"
 #include "bin/server/tls.h"
 #include "bin/server/trial.h"
@@ -244,8 +245,9 @@ plan_carrying_over(const CtlLocal *local, const char *named, bool is_of_tls)
 	else
 	{
 		size_t		length;
-		const char *bytes = ctl_file_read(path, &length);
+		char	   *bytes = ctl_file_read(path, &length);
 
+		(void) ctl_pinned_lines_cut(bytes, &length);
 		if (bytes)
 			ctl_plan_write_bytes(path, bytes, length, carried_mode(local, &found, is_of_tls));
 	}

@@ -128,7 +128,7 @@ ctl_rules_force_replay(const HeldReplayFacts *facts)
 bool
 ctl_rules_former_must_be_down(const FormerServerFacts *facts)
 {
-	return facts->is_of_host || facts->takes_place || facts->is_takeover || facts->would_harm;
+	return facts->is_of_host || facts->takes_place || facts->is_in_service;
 }
 
 FormerVerdict
@@ -140,7 +140,5 @@ ctl_rules_former_server(const FormerServerFacts *facts)
 		return facts->runs ? FORMER_RUNS_APART : FORMER_NO_OBSTACLE;
 	if (!facts->runs)
 		return FORMER_SILENT;
-	if (facts->is_takeover && !facts->is_of_host)
-		return FORMER_TAKEN_OVER;
-	return facts->is_of_host || facts->takes_place ? FORMER_REPLACED : FORMER_HARMED;
+	return facts->is_in_service && !facts->is_of_host ? FORMER_SHARES_CLIENTS : FORMER_REPLACED;
 }

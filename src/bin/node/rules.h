@@ -133,8 +133,7 @@ typedef struct FormerServerFacts
 	bool		is_expected;	/* the force deals with it in another way */
 	bool		is_of_host;		/* this host has been in its cluster */
 	bool		takes_place;	/* this server has an address of its cluster */
-	bool		is_takeover;	/* this standby is to succeed its source */
-	bool		would_harm;		/* they would share an archive or the like */
+	bool		is_in_service;	/* this standby runs, and may have clients */
 } FormerServerFacts;
 
 /* The gravest comes last. */
@@ -145,8 +144,7 @@ typedef enum FormerVerdict
 	FORMER_SILENT,				/* the user has to confirm that it is down */
 
 	/* The others are refusals. */
-	FORMER_HARMED,
-	FORMER_TAKEN_OVER,
+	FORMER_SHARES_CLIENTS,
 	FORMER_REPLACED
 } FormerVerdict;
 

@@ -178,9 +178,6 @@ extern void ctl_setup_keep_command_line(const CtlLocal *local, CtlEditor *editor
 /* Returns whether the configuration turns archive_mode on. */
 extern bool ctl_setup_archives(const CtlEditor *editor);
 
-/* Returns whether that value keeps a cluster's copy from the archive, hook or subscriptions of the original. */
-extern bool ctl_setup_separates(const char *name, const char *value);
-
 /* Returns a directory in which a server of this user can create its socket. */
 extern const char *ctl_setup_socket_directory(void);
 

@@ -71,17 +71,6 @@ ctl_setup_archives(const CtlEditor *editor)
 		pg_strcasecmp(ctl_editor_get(editor, "archive_mode", ""), "always") == 0;
 }
 
-bool
-ctl_setup_separates(const char *name, const char *value)
-{
-	static const char *const separations[] = {
-		"archive_mode=off", "archive_cleanup_command=", "pg_leader.on_leader_change=",
-		"max_logical_replication_workers=0", NULL
-	};
-
-	return ctl_word_list_contains(psprintf("%s=%s", name, value), separations);
-}
-
 static void
 set_number(CtlEditor *editor, const char *name, int value)
 {
@@ -228,12 +217,12 @@ configure_replication(const CtlSetup *setup, CtlEditor *editor)
 /*
  * Sets the value that an option gives, and warns if the shared one differs.  If the node's own files have that value
  * already, the option is only being repeated, and a shared value that has replaced it since stays in force.  But
- * the shared values of a forced copy are its original's, so this does not hold for an option that sets the two apart.
+ * the shared values of a forced copy are its original's, so this does not hold for its archive and its hook.
  */
 static void
 set_given(const CtlSetup *setup, CtlEditor *editor, const char *name, const char *value)
 {
-	static const char *const commands[] = {"archive_c*", "archive_library", "pg_leader.on_leader_change", NULL};
+	static const char *const commands[] = {"archive_*", "pg_leader.on_leader_change", NULL};
 	const char *shared = ctl_editor_get_shared(editor, name);
 	const char *own = ctl_editor_get_own(editor, name);
 	const char *in_force = ctl_editor_get(editor, name, "");
@@ -241,15 +230,13 @@ set_given(const CtlSetup *setup, CtlEditor *editor, const char *name, const char
 	if (shared && strcmp(shared, value) != 0 && pg_strcasecmp(name, "shared_preload_libraries") != 0)
 	{
 		bool		is_replaced = own && strcmp(own, value) == 0 && strcmp(in_force, shared) == 0;
-		bool		sets_apart = ctl_setup_separates(name, value) || ctl_word_list_contains(name, commands);
-		bool		stays = is_replaced && !(setup->options->force && sets_apart);
+		bool		stays = is_replaced && !(setup->options->force && ctl_word_list_contains(name, commands));
 
 		if (stays)
 			pg_log_warning("the shared value of %s stays in force, although an option gives another", name);
 		else
 			pg_log_warning("an option overrides the shared value of %s on this node", name);
-		if (stays || !ctl_setup_separates(name, value))
-			pg_log_warning_hint("%s", ctl_hint_with(stays ? HINT_OMIT_REPLACED_OPTION : HINT_END_OVERRIDE, name));
+		pg_log_warning_hint("%s", ctl_hint_with(stays ? HINT_OMIT_REPLACED_OPTION : HINT_END_OVERRIDE, name));
 		if (stays)
 			return;
 	}

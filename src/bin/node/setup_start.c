@@ -18,6 +18,7 @@
 #include "bin/node/new_data.h"
 #include "bin/node/setup.h"
 #include "bin/node/unlogged_links.h"
+#include "bin/node/unpublished.h"
 #include "bin/output/say.h"
 #include "bin/server/control_file.h"
 #include "bin/server/local.h"
@@ -191,6 +192,7 @@ ctl_setup_restart(const CtlSetup *setup)
 	ctl_plan_apply(NULL);
 	ctl_unit_apply();
 	ctl_postmaster_stop(local);
+	ctl_unpublished_unpin(local);
 	ctl_new_data_end(local);
 	start->local = local;
 	start->state_directory = ctl_local_data_file(local, setup->state_directory);

@@ -17,6 +17,7 @@
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
 #include "bin/output/hint.h"
+#include "bin/server/pinned_lines.h"
 #include "bin/server/plan.h"
 #include "common/file_perm.h"
 
@@ -25,6 +26,7 @@ typedef struct FileContents
 	char	   *bytes;			/* NULL if the file does not exist */
 	size_t		length;
 	mode_t		mode;
+	bool		is_pinned;		/* the file also has PINNED_LINES */
 } FileContents;
 
 typedef struct FileChange
@@ -87,6 +89,7 @@ read_present(const char *path)
 	if (!is_emptied(path) && (contents.bytes = ctl_file_read(path, &contents.length)) != NULL &&
 		ctl_file_stat(path, &found))
 		contents.mode = found.st_mode & ACCESSPERMS;
+	contents.is_pinned = ctl_pinned_lines_cut(contents.bytes, &contents.length);
 	return contents;
 }
 
@@ -345,6 +348,17 @@ ctl_plan_verify(void)
  * ----------
  */
 
+static void
+write_contents(const char *path, FileContents contents, bool is_pinned)
+{
+	if (is_pinned)
+	{
+		contents.bytes = psprintf("%s" PINNED_LINES, contents.bytes);
+		contents.length = strlen(contents.bytes);
+	}
+	ctl_file_write_bytes(path, contents.bytes, contents.length, contents.mode);
+}
+
 /* Carries out one change at "path", and creates its parent directory if that is missing. */
 static void
 make_change(const FileChange *change, const char *path)
@@ -368,7 +382,7 @@ make_change(const FileChange *change, const char *path)
 	if (change->link)
 		ctl_file_write_link(path, change->link);
 	else if (!change->is_directory)
-		ctl_file_write_bytes(path, change->wanted.bytes, change->wanted.length, change->wanted.mode);
+		write_contents(path, change->wanted, change->former.is_pinned);
 }
 
 /*
@@ -395,7 +409,7 @@ undo_change(void *argument)
 		ctl_file_remove(change->path);
 	present = read_present(change->path);
 	if (change->former.bytes && (!has_same_bytes(present, change->former) || present.mode != change->former.mode))
-		ctl_file_write_bytes(change->path, change->former.bytes, change->former.length, change->former.mode);
+		write_contents(change->path, change->former, present.is_pinned);
 }
 
 /*
@@ -424,9 +438,12 @@ ctl_plan_apply(const char *directory)
 
 	while ((change = take_change(directory)) != NULL)
 	{
-		if (!change->is_directory && !has_same_bytes(read_present(change->path), change->former))
+		FileContents present = change->is_directory ? change->former : read_present(change->path);
+
+		if (!has_same_bytes(present, change->former))
 			ctl_fail(psprintf("somebody else has changed file \"%s\" meanwhile", change->path), NULL,
 					 ctl_hint(HINT_RETRY));
+		change->former.is_pinned = present.is_pinned;
 		ctl_steps_on_failure(undo_change, change);
 		make_change(change, change->path);
 	}

@@ -66,6 +66,7 @@
 #include "bin/setup/fitness.h"
 #include "bin/setup/lost_majority.h"
 #include "bin/setup/sighting.h"
+#include "bin/setup/successor.h"
 #include "bin/setup/without_list.h"
 
 /* How long the command waits for a primary or for the other hosts, and how long a dry run does. */
@@ -615,13 +616,15 @@ choose_step(Run *run, CtlSetup *setup)
 	{
 		bool		starts = !run->options.replace_data;
 
+		keep_identity(run, setup);
+		if (starts && step == DO_START && !ctl_postmaster_is_running(local))
+			starts = !ctl_successor_answers(setup, setup->file, run->file);
 		if (starts && run->is_dry && !ctl_postmaster_is_running(local))
 		{
 			ctl_say("nothing was changed; without --dry-run, the command would start the server");
 			ctl_result_set_text("step", "start");
 			return STEP_WAIT;
 		}
-		keep_identity(run, setup);
 
 		/* An interrupted creator goes on.  It began only with all pledges. */
 		if (find_pledge(run) == PLEDGE_OWN)

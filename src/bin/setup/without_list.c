@@ -26,6 +26,7 @@
 #include "bin/server/postmaster.h"
 #include "bin/server/stored_state.h"
 #include "bin/server/superuser.h"
+#include "bin/setup/successor.h"
 #include "bin/setup/without_list.h"
 
 #define NO_NODE	"this host has no node, or lacks its secrets, so the command needs option --secret-file"
@@ -172,6 +173,12 @@ choose_step(const CtlSetup *setup, const HostFacts *facts)
 	return facts->is_creating ? DO_RESUME : ctl_host_rules_step(COMMAND_SETUP_ALONE, ctl_host_rules_stage(facts));
 }
 
+static void
+refuse_given_up(void)
+{
+	ctl_fail("the cluster of this node has been given up for a new one", NULL, ctl_hint(HINT_JOIN_NEW_CLUSTER));
+}
+
 /*
  * Starts a node whose setup is complete, since the election of a primary may need its vote.  Fails if its cluster has
  * been given up, as its own files do not lead to the new one.
@@ -186,11 +193,20 @@ resume_node(const CtlSetup *setup)
 	ctl_changes_refuse_upgrade(local);
 	ctl_recovery_refuse(local);
 	ctl_installation_find(local, local->version);
+	if (!ctl_postmaster_is_running(local))
+	{
+		CtlJoinFile *own = ctl_node_secrets_read(local);
+
+		add_members(own, local, 0);
+		add_members(own, local, 1);
+		if (ctl_successor_answers(setup, own, NULL))
+			refuse_given_up();
+	}
 	if (!setup->ctl->dry_run)
 		ctl_own_settings_start_member(local, false);
 	connection = ctl_postmaster_is_running(local) ? ctl_superuser_try_connect(local, "postgres", &error) : NULL;
 	if (connection && PQntuples(ctl_sql_try(connection, CTL_SQL(cluster_given_up), NULL)) > 0)
-		ctl_fail("the cluster of this node has been given up for a new one", NULL, ctl_hint(HINT_JOIN_NEW_CLUSTER));
+		refuse_given_up();
 	PQfinish(connection);
 }
 

@@ -132,7 +132,14 @@ const CtlCommand ctl_syntax_commands[] = {
 		"recover", ctl_commands_recover, CTL_SCOPE_HOST, CTL_OPERAND_NONE, "", OF_SETUP " discard-unlogged yes",
 		"make a new cluster from a survivor, a standby or a backup",
 		"This is for a cluster whose majority, or whose primary without pg_leader, is permanently lost, "
-		"and for point-in-time recovery.  It says what may be lost, and then needs --yes, except for a backup."
+		"and for point-in-time recovery.  It says what may be lost, and then needs --yes.  "
+		"A cluster that is made from a backup or a plain standby has yet to be published."
+	},
+	{
+		"publish", ctl_commands_publish, CTL_SCOPE_HOST, CTL_OPERAND_NONE, "", "yes",
+		"let a recovered cluster archive, run its hook and subscribe",
+		"Run it on the primary's host.  It refuses while a server of the former cluster runs, and needs --yes if it "
+		"cannot find that out."
 	},
 	{
 		"run", ctl_commands_run, CTL_SCOPE_CONTAINER, CTL_OPERAND_NONE, "",

@@ -102,6 +102,8 @@ ctl_primary_connect_as_receiver(const CtlLocal *local)
 char *
 ctl_primary_read(const CtlPrimary *primary, const char *name, size_t *length)
 {
+	if (strcmp(name, UNPUBLISHED_FILE) == 0)
+		return holds("unpublished primary") ? pg_strdup("77\nh9:5432\n") : NULL;
 	if (length)
 		*length = CTL_CONTROL_SIZE - holds("short control file");
 	return pg_malloc0(CTL_CONTROL_SIZE);

@@ -129,7 +129,6 @@ static const char *const usual_answers[] = {
 	"commit_locally with no rows",
 	"commit_transaction with no rows",
 	"config_file with no rows",
-	"enabled_subscriptions with no rows",
 	"has_extension with no rows",
 	"held_replay with is_paused=f,is_delayed=f,has_target=f",
 	"hide_notices with no rows",

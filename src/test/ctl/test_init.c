@@ -10,9 +10,11 @@
 #include "postgres_fe.h"
 
 #include "bin/init/force.h"
+#include "bin/lib/hex.h"
 #include "bin/node/forked_wal.h"
 #include "bin/node/restore_command.h"
 #include "bin/server/access.h"
+#include "bin/server/pinned_lines.h"
 #include "common/refusal.h"
 #include "force_fixture.h"
 
@@ -459,16 +461,25 @@ ctl_http_move_to_host(CtlSetup *setup)
 {
 }
 
-#define SEPARATED(rows) \
-	"--set=archive_mode=off", "answer is_primary with is_primary=t", \
-	"answer differing_shared_setting with " rows, "answer shared_settings_in_force with a row"
-#define HARMLESS_COPY	"any server=running", "remove data/standby.signal", "configure archive_mode = off"
+/* The number of each recovery is 1. */
+char *
+ctl_hex_random(void)
+{
+	return pg_strdup("0");
+}
+
+#define MARK		"data/" UNPUBLISHED_FILE
+#define AUTO_FILE	"data/postgresql.auto.conf"
+#define OWN_LINES	"archive_command = 'theirs'\n"
+#define MARKED		"expect file " MARK
+#define UNPUBLISHED	"done: *<creation*pg_leaderctl publish"
+#define FOR_REAL	"no --dry-run", "--yes", "report create_cluster as creation"
 
 static void
 test_backup_does_not_harm_its_cluster(void **state)
 {
 	static const char *const backup[] = {
-		A_NODE, "--force", "create data/recovery.signal", "create data/pg_logical/",
+		A_NODE, "--force", "--yes", "create data/recovery.signal", "create data/pg_logical/",
 		"report create_cluster as creation", NULL
 	};
 	static const char *const copy[] = {
@@ -479,20 +490,20 @@ test_backup_does_not_harm_its_cluster(void **state)
 		CASE("a backup is recovered, restarted, and then made a cluster",
 			 "done: *<start*recovery has ended*<hold*<start*<creation", "expect no file data/" RECOVERY_FILE,
 			 "expect no file node/" CREATING_FILE),
-		CASE("a value that separates a drill replaces the shared one",
-			 "done: *<creation*<sent alter_shared_settings({\"archive_mode\":\"off\"})", SEPARATED("a row")),
-		CASE("it is not shared if no other value is",
-			 "done: ", SEPARATED("no rows"), "expect no output alter_shared_settings"),
-		CASE("nor is any other value",
-			 "done: ", SEPARATED("a row"), "--set=work_mem=5MB", "expect no output alter_shared_settings"),
-		CASE("an extension without a shared configuration has nothing to replace",
-			 "done: ", SEPARATED("an error"), NO_SUCH_VIEW, "expect no output alter_shared_settings"),
-		CASE("any other error is not taken for that",
-			 "done: *alter_shared_settings", SEPARATED("an error")),
-		CASE("an extension that cannot tell when it is in force is not awaited",
-			 "done: *alter_shared_settings", SEPARATED("a row"), "answer shared_settings_in_force with an error"),
-		CASE("a failure to share it is reported",
-			 "done: *could not change the shared", SEPARATED("a row"), "answer alter_shared_settings with an error"),
+		CASE("its cluster is not published", UNPUBLISHED, MARKED),
+		CASE("the mark is durable before any other step",
+			 "done: *to " MARK ">*<sync data>*to data/" RECOVERY_FILE ">*<start", "trace"),
+		CASE("a backup needs --yes although all servers are down",
+			 "refused: *not confirmed", "no --yes"),
+		CASE("a host that is recovered at the same time is found when both listen",
+			 "failed: *h2:5432 of the former cluster is still running", "at start: at start: h2=running",
+			 "expect no output <creation", "expect file " MARK),
+		CASE("former nodes that cannot recognize the new cluster are named",
+			 "done: *second primary: h0:5432, h2:5432*touch recovery.signal",
+			 "create data/" SERVER_LIST_FILE " with text h0 5433 5432\n"),
+		CASE("those that can are not",
+			 "done: ", "create node/state/database with text 1 42", "Database system identifier=42",
+			 "expect no output touch"),
 		CASE("a standby with a target is recovered like a backup",
 			 "done: *standby to its target*recovery has ended*<creation", "remove data/recovery.signal",
 			 "configure recovery_target = immediate", "--yes", "expect no file data/standby.signal"),
@@ -533,44 +544,79 @@ test_backup_does_not_harm_its_cluster(void **state)
 			 "expect file node/state/state")
 	};
 	static const Case of_copy[] = {
-		CASE("a copy may keep the archive of a cluster that is down",
-			 RECOVERED),
-		CASE("a copy must not write into the archive of a running cluster",
-			 "refused: *write into its archive", "any server=running"),
-		CASE("the hint then begins with the harmless way",
-			 "refused: *hint: For a drill beside it, add --set=archive_mode=off.*stop all", "any server=running"),
-		CASE("so it does if that cluster is silent",
-			 "refused: *hint: For a drill on a spare host, add --set=archive_mode=off.*--yes", "any server=silent",
-			 "create data/recovery.signal", "remove data/standby.signal", "no --dry-run", "no --yes"),
-		CASE("nor must a copy of a primary, which needs no recovery",
-			 "refused: *write into its archive", "any server=running", "remove data/standby.signal"),
-		CASE("such a copy may have subscriptions",
-			 "refused: *its subscriptions", HARMLESS_COPY, "create data/global/6100 with text rows"),
-		CASE("so may one whose catalog is not found",
-			 "refused: *its subscriptions", HARMLESS_COPY),
-		CASE("it has none if that catalog is empty",
-			 "done: *separate copy", HARMLESS_COPY, "create data/global/6100"),
+		CASE("a copy may be recovered beside its cluster, which the mark names",
+			 UNPUBLISHED, MARKED " with text 1\nh0:5432\n", FOR_REAL, "any server=running"),
+		CASE("a copy of a primary, which needs no recovery, is not published either",
+			 UNPUBLISHED, MARKED, FOR_REAL, "any server=running", "remove data/standby.signal"),
+		CASE("a failure leaves such a copy without the mark",
+			 "refused: *could not start", FOR_REAL, "remove data/standby.signal", "start fails",
+			 "create " AUTO_FILE " with text " OWN_LINES),
+
+		/* A boot would start a server that is no node yet without pg_leader. */
+		CASE("an unfinished recovery of a plain server keeps that from archiving",
+			 "failed: *could not start", FOR_REAL, "start fails", "create " AUTO_FILE " with text " OWN_LINES,
+			 "expect file " AUTO_FILE " with text " OWN_LINES PINNED_LINES),
+		CASE("the node does not get those lines",
+			 "done: ", FOR_REAL, "create " AUTO_FILE " with text " OWN_LINES,
+			 "expect file " AUTO_FILE " with text " OWN_LINES),
+		CASE("nor those of an interrupted run",
+			 "done: ", FOR_REAL, "create " AUTO_FILE " with text " PINNED_LINES OWN_LINES,
+			 "expect file " AUTO_FILE " with text " OWN_LINES),
 		CASE("such a copy first starts without its archive and its subscriptions",
 			 "done: *<private --max_logical_replication_workers=0>*<sent create_extension", "no --dry-run", "--yes",
 			 "remove data/standby.signal", "trace options"),
 		CASE("a server that is found after the start of such a copy prevents the cluster",
-			 "*write into its archive", "remove data/standby.signal", "no --dry-run", "--yes",
-			 "at start: any server=running", "report create_cluster as creation", "expect no output <creation"),
+			 "*take the place", "remove data/standby.signal", FOR_REAL,
+			 "create data/" SERVER_LIST_FILE " with text h0 5433 5432\nh1 5433 5432",
+			 "at start: any server=running", "expect no output <creation"),
 		CASE("a plain primary keeps its archive, as with any init",
-			 "done: ", "remove data/standby.signal", "remove data/" SERVER_LIST_FILE)
+			 "done: ", FOR_REAL, "remove data/standby.signal", "remove data/" SERVER_LIST_FILE, "expect no file " MARK)
 	};
 	static const Case of_recover[] = {
 		CASE("recover needs no --force",
 			 RECOVERED, "no --force"),
 		CASE("it makes no empty database",
 			 "refused: *no database to recover", "remove data"),
-		CASE("it asks who else may use the archive of a plain primary that is stopped",
-			 "refused: *does not name the servers", "remove data/standby.signal", "remove data/" SERVER_LIST_FILE)
+		CASE("it takes a plain primary that is stopped for a copy",
+			 UNPUBLISHED, MARKED, FOR_REAL, "remove data/standby.signal", "remove data/" SERVER_LIST_FILE)
 	};
 
 	RUN_CASES(ctl_commands_init, backup, NULL, cases);
 	RUN_CASES(ctl_commands_init, copy, NULL, of_copy);
 	RUN_CASES(ctl_commands_recover, copy, NULL, of_recover);
+}
+
+#define PUBLISHED	"done: *the cluster is published"
+#define RENAMED		"expect no file " MARK, "expect file data/" PUBLISHED_FILE
+
+/* The mark names the hosts of node 0, which is silent, and of node 2, which has joined the new cluster. */
+static void
+test_publication_needs_the_former_cluster_gone(void **state)
+{
+	static const char *const recovered[] = {
+		"create " MARK " with text 7\nh0:5432\nh2:5432\n", "answer is_primary with is_primary=t",
+		"answer own_peer with host=h1,port=5433", NULL
+	};
+	static const Case cases[] = {
+		CASE("the cluster is published if the former servers are down", PUBLISHED, RENAMED, "no --yes"),
+		CASE("a former server that runs prevents that",
+			 "refused: *h0:5432 of the former cluster is still running", "h0=running"),
+		CASE("so does one with another password", "refused: *h0:5432 of the former", "h0=refusing"),
+		CASE("so does one that is starting", "refused: *h0:5432 of the former", "h0=starting"),
+		CASE("a former host that has joined does not", PUBLISHED, RENAMED, "h2=running"),
+		CASE("unless it leads another cluster",
+			 "refused: *h2:5432 of the former", "h2=running", "answer node_id on h2 with node_id=2,is_leader=t"),
+		CASE("a silent server needs --yes", "refused: *no answer from h0:5432", "h0=silent", "no --yes"),
+		CASE("which accepts it", PUBLISHED, RENAMED, "h0=silent", "--yes"),
+		CASE("so does a mark that names no server",
+			 "refused: *names none", "create " MARK " with text 7\n", "no --yes"),
+		CASE("a standby does not publish", "refused: *not the primary", "answer is_primary with is_primary=f"),
+		CASE("nor does a stopped node", "refused: *no node is running", STOPPED),
+		CASE("nor an unfinished recovery", "refused: *archive recovery", "create data/recovery.signal"),
+		CASE("a repetition changes nothing", "done: *nothing was changed", "remove " MARK, "h0=running")
+	};
+
+	RUN_CASES(ctl_commands_publish, node, recovered, cases);
 }
 
 /* The fact "shutdown" says that the WAL ends with that of the source. */
@@ -587,7 +633,6 @@ ctl_forked_wal_ending(const CtlLocal *local, const CtlControl *control)
 #define AWAITED		STREAMS, "--timeout=30"
 #define SHUTS_DOWN	"at pause: answer streaming_source with no rows", "shutdown"
 #define RUNS(host)	"server " host ":5432 of the former cluster is still running"
-#define TAKEOVER	"data/" TAKEOVER_FILE
 #define BEGUN		STOPPED, "create data/" RECOVERY_FILE, "configure recovery_target = immediate"
 
 static void
@@ -612,7 +657,7 @@ test_source_has_to_be_gone(void **state)
 		CASE("so does one that the data names", "refused: *" RUNS("h3"), "h0=down", "h3=running",
 			 "create data/" SERVER_LIST_FILE " with text h3 5433 5432"),
 		CASE("a lost host does not stream, whatever the walreceiver says",
-			 "done: *may be lost*<creation", AWAITED, "h0=silent", "expect no file " TAKEOVER),
+			 "done: *may be lost*<creation", AWAITED, "h0=silent"),
 		CASE("a timeline of the archive that it cannot follow is refused before any change",
 			 "refused: *cannot follow", "h0=down", "archive has forked"),
 		CASE("a failed query is no answer", "refused: ", "h0=down", "answer streaming_source with an error"),
@@ -647,21 +692,17 @@ test_source_has_to_be_gone(void **state)
 			 "refused: *" RUNS("h2"), AWAITED, SHUTS_DOWN, "at pause: h0=down", "at pause: h2=running"),
 		CASE("a source that returns during the replay prevents the cluster",
 			 "failed: *" RUNS("h0"), "h0=down", "at start: h0=running", "expect no output <creation",
-			 "expect file " TAKEOVER " with text h0:5432\nh2:5432\n"),
-		CASE("the repeated command does not take that standby for a drill",
-			 "refused: *" RUNS("h0"), BEGUN, "create " TAKEOVER),
-		CASE("it remembers the source that primary_conninfo no longer names",
-			 "refused: *" RUNS("h0"), BEGUN, "create " TAKEOVER " with text h0:5432\n",
-			 "configure primary_conninfo = ''"),
+			 "expect file " MARK " with text 1\nh0:5432\nh2:5432\n"),
+		CASE("the repeated command remembers the source that primary_conninfo no longer names",
+			 "done: *" RUNS("h0"), BEGUN, "create " MARK " with text 7\nh0:5432\n", "configure primary_conninfo = ''",
+			 "expect file " MARK " with text 1\nh0:5432\n"),
 
 		/* A drill */
 		CASE("a standby that was stopped may serve for a drill", "done: *separate copy*<creation", STOPPED),
 		CASE("an interrupted drill goes on", "done: *separate copy*<creation", BEGUN, RUNNING),
-		CASE("the record of a takeover that has not begun is void",
-			 "done: *separate copy*<creation", STOPPED, "create " TAKEOVER),
-		CASE("a drill must not share the archive", "refused: *write into its archive", STOPPED,
-			 "configure archive_mode = on", "configure archive_command = 'theirs'"),
-		CASE("a planned move is no drill", "refused: *" RUNS("h0"), STOPPED, "--timeout=30")
+		CASE("a drill with the settings of its source is not published",
+			 UNPUBLISHED, MARKED, STOPPED, "configure archive_mode = on", "configure archive_command = 'theirs'"),
+		CASE("a plain source is told to stay a standby", "done: *touch standby.signal", "h0=down")
 	};
 
 	RUN_CASES(ctl_commands_recover, standby, NULL, cases);
@@ -720,14 +761,14 @@ test_data_from_before_the_setup_is_recovered(void **state)
 		CASE("a node without failover is refused, and not recovered",
 			 "refused: *is a witness", "configure pg_leader.failover = off"),
 		CASE("a plain primary needs no recovery, although pg_leader.failover is on",
-			 FIRST_NODE, "configure pg_leader.node_id = -1", "create data/global/6100"),
+			 FIRST_NODE, "configure pg_leader.node_id = -1"),
 
 		/* A recovery that the user has asked for comes first. */
 		CASE("a standby from before the setup stops at its target",
 			 "done: *standby to its target", "create data/standby.signal", STATE "shut down in recovery",
 			 "configure recovery_target = immediate", "no --dry-run", "--yes"),
 		CASE("a backup from before the setup is recovered as a backup",
-			 "done: *recovery has ended*<creation", "create data/recovery.signal", "no --dry-run",
+			 "done: *recovery has ended*<creation", "create data/recovery.signal", "no --dry-run", "--yes",
 			 "expect no output end of its WAL"),
 
 		/*
@@ -844,6 +885,7 @@ main(void)
 		TEST(test_node_is_forced_only_after_the_checks),
 		TEST(test_takeover_does_not_verify_less_in_silence),
 		TEST(test_backup_does_not_harm_its_cluster),
+		TEST(test_publication_needs_the_former_cluster_gone),
 		TEST(test_source_has_to_be_gone),
 		TEST(test_data_from_before_the_setup_is_recovered),
 		TEST(test_new_database),

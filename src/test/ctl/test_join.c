@@ -12,6 +12,7 @@
 
 #include "bin/join/lost_node.h"
 #include "bin/node/new_data.h"
+#include "bin/server/pinned_lines.h"
 #include "cluster_fixture.h"
 
 #define OWN_DATA		"done: *with its own data"
@@ -1149,6 +1150,34 @@ test_only_an_unfinished_clone_is_removed(void **state)
 	RUN_CASES(resume, interrupted, NULL, cases);
 }
 
+#define MARK			"data/" UNPUBLISHED_FILE
+#define GETS_MARK		"unpublished primary", "expect file " MARK " with text 77\nh9:5432\n"
+#define ABANDONED		"create " MARK " with text 5\n", "create " AUTO_FILE " with text a = 1\n" PINNED_LINES
+#define REPLAYS \
+	RUNNING, "--replace-data", "answer command_line_settings with name=work_mem,setting=1MB", \
+	"report command_line_settings as command line"
+
+static void
+test_node_is_published_only_with_its_cluster(void **state)
+{
+	static const Case cases[] = {
+		CASE("a standby that joins with its data gets the primary's mark", "done: ", GETS_MARK),
+		CASE("so does a clone", "done: ", "--replace-data", GETS_MARK),
+		CASE("an abandoned recovery leaves nothing on a standby that joins",
+			 "done: ", ABANDONED, "expect no file " MARK, "expect file " AUTO_FILE " with text a = 1\n")
+	};
+	static const Case of_member[] = {
+		CASE("a restored member gets the mark", "done: ", GETS_MARK),
+		CASE("a member whose data is replaced keeps its command line", "done: *<command line", REPLAYS),
+		CASE("not if that is the one of an abandoned recovery",
+			 "done: ", REPLAYS, ABANDONED, "create data/" RECOVERY_FILE, "expect no output <command line",
+			 "expect no file " MARK, "expect file " AUTO_FILE " with text a = 1\n")
+	};
+
+	RUN_CASES(ctl_commands_join, standby, NULL, cases);
+	RUN_CASES(ctl_commands_join, member, NULL, of_member);
+}
+
 static void
 test_only_the_former_slot_is_dropped(void **state)
 {
@@ -1329,6 +1358,7 @@ main(void)
 		TEST(test_order_of_a_replacement),
 		TEST(test_places_of_a_clone),
 		TEST(test_only_an_unfinished_clone_is_removed),
+		TEST(test_node_is_published_only_with_its_cluster),
 		TEST(test_only_the_former_slot_is_dropped),
 		TEST(test_each_volume_counts),
 		TEST(test_source_of_a_clone),

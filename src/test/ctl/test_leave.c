@@ -63,6 +63,8 @@ test_server_has_to_be_a_node(void **state)
 			 "refused: *not a data directory", "remove data/PG_VERSION"),
 		CASE("a server in the middle of a major upgrade is refused",
 			 "refused: *major upgrade", UPGRADING, "remove data/global"),
+		CASE("a node of a cluster that is not published is refused",
+			 "refused: *not published*pg_leaderctl publish", "create data/" UNPUBLISHED_FILE),
 		CASE("a node that runs without failover is refused",
 			 "refused: *failover is off", "configure pg_leader.failover = off"),
 		CASE("no second command works on the same node",

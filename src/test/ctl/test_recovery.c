@@ -3,7 +3,7 @@
  * test_recovery.c
  *		Unit tests of the guards around the recovery of a backup by "pg_leaderctl recover".
  *
- * If this broke, a recovery would pass its target, or harm the archive of a cluster that still runs.
+ * If this broke, a recovery would pass its target, or make a second primary beside a cluster that still runs.
  *
  *-------------------------------------------------------------------------
  */
@@ -27,14 +27,10 @@
 #define SERVICES	"create services with text [main]\nhost=h0\nport=6000\n"
 #define RESTORED	"segment=000000010000000000000007"
 #define SIX_PAUSES	"at pause: at pause: at pause: at pause: at pause: at pause: "
-#define CLEANS_AT_END	"configure recovery_end_command = 'pg_archivecleanup theirs %r'"
 #define ARCHIVES	"configure archive_mode = on", "configure archive_command = 'theirs'"
-#define AFTER_DRILL(record) \
-	"configure archive_mode = on", "configure archive_command = 'used'", "--set=archive_command=used", \
-	"create node/state/" STATE_OWN_SETTINGS_NAME " with text " record, \
-	"write state of cluster 6, node 1, roles removed voter"
+#define ASKED(server)	"done: *warning: *" server " of the former cluster is still running"
 
-static const char *const backup[] = {A_NODE, "create data/recovery.signal", "create data/pg_logical/", NULL};
+static const char *const backup[] = {A_NODE, "create data/recovery.signal", "create data/pg_logical/", "--yes", NULL};
 
 char *
 ctl_address_of_host(void)
@@ -106,16 +102,9 @@ check(Ctl *ctl)
 {
 	CtlSetup   *setup = begin(ctl);
 	const CtlRecovery *recovery = ctl_recovery_begin(setup, STANDBY_NOT_RECOVERED);
-	CtlEditor  *editor = ctl_local_editor(setup->local);
-	const char *command = ctl_setup_given(setup, "archive_command");
 
 	puts(recovery->keeps_state ? "member" : "new");
-	if (command)
-	{
-		ctl_editor_set(editor, "archive_command", command);
-		ctl_editor_save(editor);
-	}
-	ctl_recovery_check(setup, recovery);
+	ctl_force_confirm_backup(setup, ctl_former_servers_check(setup, &recovery->servers));
 	return CTL_YES;
 }
 
@@ -171,7 +160,9 @@ test_cluster_of_the_host_has_to_be_down(void **state)
 			 "done: ", "h3=running", "listed=h3:5432"),
 		CASE("a removed member may be running",
 			 "done: ", "h2=running", "write state of cluster 7, node 1, roles voter voter removed"),
-		CASE("a silent member needs --yes",
+		CASE("members that are down may have later commits, so the recovery needs --yes",
+			 "refused: *not confirmed*not archived", "no --yes"),
+		CASE("a silent member is named",
 			 "refused: *could not verify*no answer from h2", "h2=silent", "no --yes"),
 		CASE("all silent members are awaited together",
 			 "refused: *<silent: h0:5432 h2:5432>", "any server=silent", "trace pings", "no --yes",
@@ -192,11 +183,11 @@ test_cluster_of_the_host_has_to_be_down(void **state)
 }
 
 static void
-test_cluster_of_the_backup_is_not_harmed(void **state)
+test_cluster_of_the_backup_is_asked(void **state)
 {
 	static const char *const elsewhere[] = {"remove node/state", SERVERS, "h0=running", NULL};
 	static const Case cases[] = {
-		CASE("a backup that shares nothing may be recovered beside its cluster",
+		CASE("a backup may be recovered beside its cluster",
 			 "done: *warning: *h0:5432 of the former cluster is still running*separate copy"),
 		CASE("it needs no answer from that cluster",
 			 "done: ", "h0=silent", "--timeout=3", "expect no output warning"),
@@ -206,102 +197,44 @@ test_cluster_of_the_backup_is_not_harmed(void **state)
 			 "refused: *no answer from h0", AT_MEMBER, "h0=silent", "no --yes"),
 		CASE("it may replace a cluster that is down",
 			 "done: ", AT_MEMBER, "h0=down"),
-		CASE("the archive_command of a running cluster is refused",
-			 "refused: *write into its archive*add --set=archive_mode=off.", ARCHIVES),
-		CASE("the archive_library of a running cluster is refused",
-			 "refused: *write into its archive", "configure archive_mode = always",
-			 "configure archive_library = 'theirs'"),
-		CASE("an archive_command does no harm while archiving is off",
-			 "done: ", ARCHIVES, "configure archive_mode = off"),
-		CASE("an archive_command that the user gives is accepted",
-			 "done: ", ARCHIVES, "--set=archive_command=own"),
-		CASE("it is refused if it only repeats that of the backup",
-			 "refused: *write into its archive", ARCHIVES, "--set=archive_command=theirs"),
-		CASE("an interrupted run may have written it there",
-			 "done: ", ARCHIVES, "--set=archive_command=theirs", "create node/" CREATING_FILE " with text h1:5433"),
-		CASE("so may an earlier drill, if the configuration has outlasted the restore",
-			 "done: ", AFTER_DRILL("archive_command = 'used'\n")),
-		CASE("not if that has had another",
-			 "refused: *write into its archive", AFTER_DRILL("archive_command = 'other'\n")),
-		CASE("nor if it has not archived",
-			 "refused: *write into its archive", AFTER_DRILL("archive_command = 'used'\narchive_mode = 'off'\n")),
-		CASE("the user decides about it if no server can be asked",
-			 "done: ", ARCHIVES, "--set=archive_command=theirs", UNNAMED),
-		CASE("a given archive_command is refused if it is the cluster's shared one",
-			 "refused: *write into its archive", ARCHIVES, "--set=archive_command=theirs",
-			 "create node/" CREATING_FILE " with text h1:5433",
-			 "create data/" SHARED_CONFIG_FILE " with text archive_command = 'theirs'\n"),
-		CASE("the archive_cleanup_command of a running cluster is refused",
-			 "refused: *remove files from its archive", "configure archive_cleanup_command = 'theirs'"),
-		CASE("the hook of a running cluster is refused",
-			 "refused: *run its pg_leader.on_leader_change", "configure pg_leader.on_leader_change = 'theirs'"),
-		CASE("a recovery_end_command that cleans the archive is refused",
-			 "refused: *remove files from its archive*--set=recovery_end_command=.", CLEANS_AT_END),
-		CASE("that option turns it off", "done: ", CLEANS_AT_END, "--set=recovery_end_command="),
-		CASE("one without the oldest needed file is the restore's own",
-			 "done: ", "configure recovery_end_command = 'rm -r staged'"),
-		CASE("the archive of a cluster that is down may be used",
-			 "done: ", ARCHIVES, "h0=down"),
-		CASE("the archive of a silent cluster needs --yes",
-			 "refused: *no answer from h0", ARCHIVES, "h0=silent", "no --yes"),
-		CASE("a backup that archives, and names no servers, is refused despite --yes",
-			 "refused: *does not name the servers*--set=archive_mode=off", ARCHIVES, UNNAMED),
-		CASE("the user can decide that it is to archive",
-			 "done: ", ARCHIVES, UNNAMED, "--set=archive_mode=on"),
-		CASE("that decision does not count against a server that runs",
-			 "refused: *write into its archive", ARCHIVES, "--set=archive_mode=on"),
-		CASE("an interrupted run has made that check",
-			 "done: ", ARCHIVES, UNNAMED, "create node/" CREATING_FILE " with text h1:5433"),
-		CASE("a backup that shares nothing need not name its servers",
-			 "done: ", "remove data/" SERVER_LIST_FILE),
-		CASE("the host's member list of the same cluster makes up for the backup's",
-			 "done: ", ARCHIVES, "remove data/" SERVER_LIST_FILE, "h0=down",
-			 "write state of cluster 7, node 1, roles voter voter voter"),
-		CASE("the member list of another cluster does not make up for the backup's",
-			 "refused: *does not name the servers", ARCHIVES, "remove data/" SERVER_LIST_FILE, "h0=down",
-			 "write state of cluster 6, node 1, roles voter voter voter"),
+		CASE("a backup need not name its servers",
+			 "done: ", ARCHIVES, UNNAMED),
 
 		/* A plain server is known only by primary_conninfo. */
 		CASE("the source of a standby's backup is asked",
-			 "refused: *h0:5432 of the former*write into its archive", ARCHIVES, FROM("host=h0")),
+			 ASKED("h0:5432"), FROM("host=h0")),
 		CASE("so is one that the command line has named",
-			 "refused: *h0:5432 of the former*write into its archive", ARCHIVES, UNNAMED,
-			 "last option=--primary_conninfo=host=h0"),
-		CASE("the archive of a source that is down may be used",
-			 "done: ", ARCHIVES, FROM("host=h2")),
+			 ASKED("h0:5432"), UNNAMED, "last option=--primary_conninfo=host=h0"),
+		CASE("so is one that only an interrupted run has seen",
+			 ASKED("h0:5432"), UNNAMED, "create " RECORD, "create data/" UNPUBLISHED_FILE " with text 7\nh0:5432\n"),
 		CASE("each host of a list is asked at its port",
-			 "refused: *h0:6000 of the former", ARCHIVES, FROM("host=h2,h0 port=5432,6000")),
+			 ASKED("h0:6000"), FROM("host=h2,h0 port=5432,6000")),
 		CASE("a URI names hosts too",
-			 "refused: *h0:6000 of the former", ARCHIVES, FROM("postgresql://h2,h0:6000")),
+			 ASKED("h0:6000"), FROM("postgresql://h2,h0:6000")),
 		CASE("an address outranks the name",
-			 "refused: *h0:5432 of the former", ARCHIVES, FROM("host=h2 hostaddr=h0")),
+			 ASKED("h0:5432"), FROM("host=h2 hostaddr=h0")),
 		CASE("a service is looked up",
-			 "refused: *h0:6000 of the former", ARCHIVES, FROM("service=main"), SERVICES),
+			 ASKED("h0:6000"), FROM("service=main"), SERVICES),
 		CASE("an unknown service is no answer",
 			 "refused: *could not find the servers", FROM("service=other"), SERVICES),
 		CASE("a login without a server names none",
-			 "refused: *does not name the servers", ARCHIVES, FROM("user=pgleader")),
+			 "done: ", FROM("user=pgleader"), "any server=running", "expect no output warning"),
 		CASE("nor does the socket of this server",
-			 "refused: *does not name the servers", ARCHIVES, FROM("host=/run/postgresql")),
+			 "done: ", FROM("host=/run/postgresql"), "any server=running", "expect no output warning"),
 		CASE("another port of this host is another server",
-			 "refused: *localhost:6000 of the former", ARCHIVES, FROM("host=localhost port=6000"), "localhost=running"),
+			 ASKED("localhost:6000"), FROM("host=localhost port=6000"), "localhost=running"),
 		CASE("a port alone names a server of this host",
-			 "refused: *:6000 of the former", ARCHIVES, FROM("port=6000"), "any server=running"),
-		CASE("a standby's source on this host may be down",
-			 "done: ", ARCHIVES, FROM("host=localhost port=6000"), "localhost=down"),
-		CASE("but a backup may have been taken on another host",
-			 "refused: *does not name the servers", ARCHIVES, FROM("host=localhost port=6000"), "localhost=down",
-			 "create data/backup_label"),
+			 ASKED(":6000"), FROM("port=6000"), "any server=running"),
 
 		/* Each server counts, at its own port or at those that it may have. */
 		CASE("a server is asked at its recorded port",
-			 "refused: *h2:6000 of the former", ARCHIVES, "h0=down", "h2=running", SERVERS "h2 5433 6000"),
+			 ASKED("h2:6000"), "h0=down", "h2=running", SERVERS "h2 5433 6000"),
 		CASE("a server at another port of this host counts",
-			 "refused: *h1:6000 of the former", ARCHIVES, "h0=down", "h1=running", SERVERS "h1 6001 6000"),
+			 ASKED("h1:6000"), "h0=down", "h1=running", SERVERS "h1 6001 6000"),
 		CASE("a server without a recorded port is asked at both likely ones",
-			 "refused: *from h2:5432, h2:6000.", ARCHIVES, "h0=down", "h2=silent", SERVERS "h2 6001 0", "no --yes"),
+			 "done: *from h2:5432, h2:6000.", "h0=down", "h2=silent", AT_MEMBER "\nh2 6001 0"),
 		CASE("a running server is found behind a silent one",
-			 "refused: *h2:5432 of the former", ARCHIVES, "h0=silent", "h2=running", SERVERS "h2 5433 5432")
+			 "refused: *h2:5432 of the former", "h0=silent", "h2=running", AT_MEMBER "\nh2 5433 5432")
 	};
 
 	RUN_CASES(check, backup, elsewhere, cases);
@@ -361,6 +294,8 @@ test_replay(void **state)
 			 "expect file " HISTORY OVERSTATED),
 		CASE("the server replays in private, without pg_leader, subscriptions or archiving",
 			 "done: *node_id=-1*action=promote*standby=off*replication_workers=0*cleanup_command=\n*mode=off*private"),
+		CASE("recovery_end_command is not run, and the user is told",
+			 "done: *--recovery_end_command=\n*not run*: clean", "configure recovery_end_command = clean"),
 		CASE("--set cannot start subscriptions during the replay",
 			 "done: *workers=9*replication_workers=0", "--set=max_logical_replication_workers=9"),
 		CASE("a limit is raised to that of the control file, and the replay is not delayed",
@@ -405,14 +340,6 @@ test_replay(void **state)
 		CASE("a member that starts during the replay leaves the recovery unfinished",
 			 "failed: *still running", "at start: h0=running", "expect empty file " RECORD,
 			 "expect file data/" TIMELINE_FILE),
-		CASE("subscriptions that the running cluster also has are refused",
-			 "failed: *its subscriptions", "remove node/state", SERVERS, "h0=running",
-			 "answer enabled_subscriptions with a row"),
-		CASE("a member that falls silent during the replay needs --yes",
-			 "failed: *could not verify", "at start: h0=silent", "no --yes", "expect empty file " RECORD),
-		CASE("subscriptions do no harm without workers",
-			 "done: ", "remove node/state", SERVERS, "h0=running", "answer enabled_subscriptions with a row",
-			 "configure max_logical_replication_workers = 0"),
 		CASE("the wait for WAL ends at --timeout",
 			 "failed: *waited 3.0 s for the recovery to go on", "starting", "--timeout=3"),
 		CASE("a replay without progress fails, and its server is left running",
@@ -479,7 +406,7 @@ main(void)
 		TEST(test_stages),
 		TEST(test_state_is_kept_only_by_its_host),
 		TEST(test_cluster_of_the_host_has_to_be_down),
-		TEST(test_cluster_of_the_backup_is_not_harmed),
+		TEST(test_cluster_of_the_backup_is_asked),
 		TEST(test_replay),
 		TEST(test_commands_of_the_restore_do_not_last),
 	};

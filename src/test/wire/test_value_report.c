@@ -48,18 +48,21 @@ decode_values(const char *values, size_t size, ValueReport *report)
 static void
 test_golden_report(void **state)
 {
-	static const uint8_t golden[60 + WIRE_TAG_SIZE] = {
+	static const uint8_t golden[65 + WIRE_TAG_SIZE] = {
 		'P', 'G', 'L', 'R', 1, 0, 0, 0, 1, 0, 0, 0, 127, 0, 0, 0,
 		0x01, 0x02, 0x03, 0x04, 0x05, 0x06, 0x07, 0x08,
 		0x11, 0x12, 0x13, 0x14, 0x15, 0x16, 0x17, 0x18,
 		0x21, 0x22, 0x23, 0x24, 0x25, 0x26, 0x27, 0x28,
 		0x31, 0x32, 0x33, 0x34, 0x35, 0x36, 0x37, 0x38,
-		1, 0, 1, 2, 2, 0, 1, 1, 3, 0, 1, 1
+		1, 0, 1, 2, 2, 0, 1, 1, 3, 0, 1, 1, 4, 0, 2, 0x41, 0x42
 	};
 	WireConfig	config = {.node_id = 1,.name_fingerprint = UINT64_C(0x0807060504030201)};
 	const ValueReport report = {
 		1, 127, UINT64_C(0x1817161514131211), UINT64_C(0x2827262524232221), UINT64_C(0x3837363534333231),
-		{[VALUE_CLEAR_PASSWORD] = CLEAR_PASSWORD_NEVER,[VALUE_STALE_RESULT] = 1,[VALUE_HAS_ENDPOINT] = 1}
+		{
+			[VALUE_CLEAR_PASSWORD] = CLEAR_PASSWORD_NEVER,[VALUE_STALE_RESULT] = 1,[VALUE_HAS_ENDPOINT] = 1,
+			[VALUE_PUBLISHED] = 0x4241
+		}
 	};
 	uint8_t		d[VALUE_REPORT_MAX_SIZE];
 	WireHeader	header;

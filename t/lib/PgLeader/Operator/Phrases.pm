@@ -252,12 +252,6 @@ sub _may_want_or_cannot_stop
 	  || _none(\&_former_cluster, \&_is_running)->($case);
 }
 
-sub _may_want_or_must
-{
-	my ($case) = @_;
-	return _may_want($case) || !@{ $case->{branches} };
-}
-
 # The wanted data is on this host, which is no longer a node.
 sub _is_given_up
 {
@@ -695,7 +689,8 @@ my @conditions = (
 	qr/to let the hosts choose again|to keep the data as it is/          => \&_yes,
 	qr/to (?:give up|discard) (?:the|any) commits that only [\w ]*ha\w+/ => \&_yes,
 	qr/to restore (?:a single|only this) node/                           => \&_is_spare,
-	qr/to make a separate cluster beside it/                             => \&_may_want_or_must,
+	qr/if this cluster is to replace the former one/                     => \&_yes,
+	qr/if that server is no node/                                        => \&_no,
 	qr/for a drill beside it/                                            => \&_may_want_or_cannot_stop,
 	qr/to stop before a mistake|to change that(?:, and its data)?/       => \&_may_want,
 	qr/if this node has commits that are missing there, [\w ]*/          => \&_is_spare,
@@ -784,7 +779,6 @@ my @actions = (
 	  sub { [ 'hand over', _here(@_), (_subjects(@_))[0] ] },
 	qr/(?:accept that|end their sharing) with (--yes)/     => _do('add', \&_here),
 	qr/first let this standby stream, pause any failover, and begin with the primary/ => \&_move_from_cluster,
-	qr/add the same options with the values that .*/       => sub { [ 'add', _here(@_), '--set=archive_mode=on' ] },
 	qr/add that primary to --nodes, on all hosts/          => _do('list', \&_subjects, \&_leads),
 	qr/name (?:it|only servers of the intended cluster) with -h and -p/ => \&_name_keeper,
 	qr/name an address of this host with --address/        =>

@@ -146,6 +146,7 @@ sub _recover_cluster
 
 	return $plan->command($plan->pick('recover', ('recover --yes') x 2),
 		[$first]),
+	  $plan->command($plan->pick('publish', 'publish --yes'), [$first]),
 	  $plan->command('setup --secret-file=FILE --replace-data',
 		\@others, other => $first);
 }
