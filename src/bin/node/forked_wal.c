@@ -314,8 +314,16 @@ list_from_checkpoint(WalListing *listing, const CtlLocal *local, const CtlContro
 	{
 		uint64		position = listing->span.end;
 		bool		is_expected = goes_on(&files, position);
-		WalSpan		span = measure(files, position, false);
+		WalSpan		span;
 
+		/*
+		 * A recovery fetches the segment in which a timeline begins only
+		 * under the new name, and the former timeline's last record may reach
+		 * into it.
+		 */
+		if (is_expected && files.timeline > listing->span.timeline && !read_page(&files, position))
+			position = TYPEALIGN64(files.segment_bytes, position + 1);
+		span = measure(files, position, false);
 		if (span.end == 0 && span.output && is_expected)
 			fail_to_read(&span, span.output);
 

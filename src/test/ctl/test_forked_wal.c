@@ -344,6 +344,23 @@ test_only_the_last_record_is_the_end(void **state)
 }
 
 static void
+test_timeline_may_begin_with_the_next_segment(void **state)
+{
+	const CtlControl control = write_kinds("kc");
+	WalEnding	ending;
+
+	ctl_file_remove(ctl_local_data_file(&local, XLOGDIR "/000000020000000000000003"));
+	make_segment("c");
+	((XLogPageHeader) segment)->xlp_pageaddr += SEGMENT_BYTES;
+	write_segment(2, 4);
+	ending = ctl_forked_wal_ending(&local, &control);
+	ctl_file_remove(ctl_local_data_file(&local, XLOGDIR "/000000020000000000000004"));
+
+	assert_int_equal(ending.timeline, 2);
+	assert_int_equal(ending.last_record, AT(0) + SEGMENT_BYTES);
+}
+
+static void
 test_whether_any_record_is_left_to_replay(void **state)
 {
 	static const struct
@@ -418,6 +435,7 @@ main(void)
 		TABLE_TEST(test_only_whole_records_count),
 		TABLE_TEST(test_target_has_to_lie_ahead),
 		TABLE_TEST(test_only_the_last_record_is_the_end),
+		TABLE_TEST(test_timeline_may_begin_with_the_next_segment),
 		TABLE_TEST(test_whether_any_record_is_left_to_replay),
 		TABLE_TEST(test_error_is_no_end_of_wal)
 	};
