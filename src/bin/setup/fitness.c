@@ -30,6 +30,7 @@
 #include "bin/server/postmaster.h"
 #include "bin/server/superuser.h"
 #include "bin/server/tls.h"
+#include "bin/server/trial.h"
 #include "bin/setup/fitness.h"
 #include "pqexpbuffer.h"
 
@@ -121,6 +122,20 @@ ctl_fitness_describe_needs(const Run *run)
 	return text->data;
 }
 
+/*
+ * Fails if the others would not accept this server's certificate for its listed name.  The remedy may be another list,
+ * for which a pledge would not hold.  A certificate that an option names is tried only with the new configuration.
+ */
+static void
+try_own_certificate(const Run *run, const char *tls)
+{
+	if (!ctl_editor_get_boolean(ctl_local_editor(run->local), "ssl", false) ||
+		ctl_setup_given(run->setup, "ssl_cert_file"))
+		return;
+	ctl_trial_tls(run->local, run->self->host, tls);
+	ctl_trial_end();
+}
+
 /* Has all hosts check their needs again, now with those of the verification. */
 static void
 add_verification(Run *run, const char *tls)
@@ -156,8 +171,10 @@ ctl_fitness_adopt_tls(Run *run, CtlSetup *setup)
 	setup->tls_of_standbys = demanded;
 	ctl_setup_choose_tls(setup, NULL);
 	check_verifying_files(demanded, ctl_setup_tls(setup));
-	if (!strchr(run->needs.text, ';'))
-		add_verification(run, demanded);
+	if (strchr(run->needs.text, ';'))
+		return;
+	try_own_certificate(run, ctl_setup_tls(setup));
+	add_verification(run, demanded);
 }
 
 const char *

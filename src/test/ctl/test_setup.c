@@ -16,6 +16,7 @@
 #include "bin/roll_call/roll_call.h"
 #include "bin/server/access.h"
 #include "bin/server/node_secrets.h"
+#include "bin/server/trial.h"
 #include "bin/setup/commands.h"
 #include "cluster_fixture.h"
 
@@ -57,6 +58,13 @@ ctl_roll_call_ask(const Run *run)
 		if (holds("all hosts answer alike"))
 			node->answer = run->nodes[run->self == run->nodes].answer;
 	}
+}
+
+void
+ctl_trial_tls(const CtlLocal *local, const char *host, const char *tls)
+{
+	if (holds("certificate has another name"))
+		pg_fatal("other nodes would not accept the certificate at %s", host);
 }
 
 /* The fact "fitness" is what the other hosts tell of the needs: "shown", "lacking" or "unknown". */
@@ -507,6 +515,9 @@ test_takeover_keeps_verification(void **state)
 		CASE("it asks for no pledge if it lacks the authority",
 			 "refused: *cannot read file \"/nonexistent\"*--sslrootcert*<report of failure>",
 			 VERIFIES("sslrootcert=/nonexistent"), "expect no file " PLEDGE),
+		CASE("nor if its certificate is not for its listed name",
+			 "refused: *not accept the certificate at h1*<report of failure>", VERIFIES(""), "configure ssl = on",
+			 "certificate has another name", "expect no file " PLEDGE),
 		CASE("nor if it lacks the revocation list",
 			 "refused: *cannot read file \"/nonexistent\"", VERIFIES("sslcrl=/nonexistent")),
 		CASE("an option may name its own copy of the authority",
