@@ -502,7 +502,7 @@ choose_identity(Init *init, const CtlJoinFile *secrets)
 
 	/* A backup may demand less than the cluster of this host has done. */
 	ctl_setup_choose_tls(setup, setup->options->force ? setup->file->tls : NULL);
-	ctl_setup_warn_of_lost_service(setup);
+	ctl_setup_check_service(setup);
 	ctl_result_set_node_id("node_id", setup->node_id);
 	ctl_result_set_text("join_file", ctl_local_node_file(setup->local, NODE_JOIN_FILE));
 }

@@ -595,7 +595,7 @@ find_primary(Join *join)
 	const char *tried;
 
 	ctl_setup_choose_tls(setup, setup->file->tls);
-	ctl_setup_warn_of_lost_service(setup);
+	ctl_setup_check_service(setup);
 	tried = setup->file->tls;
 	join->primary = ask_for_primary(setup, setup->listed_primary);
 	of_primary = ctl_primary_get(join->primary, "setting", "primary_conninfo");

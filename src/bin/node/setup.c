@@ -215,7 +215,7 @@ ctl_setup_choose_tls(CtlSetup *setup, const char *of_cluster)
 }
 
 void
-ctl_setup_warn_of_lost_service(const CtlSetup *setup)
+ctl_setup_check_service(const CtlSetup *setup)
 {
 	const char *own = ctl_editor_get(ctl_local_editor(setup->local), "primary_conninfo", "");
 	const char *service = ctl_conninfo_get(own, "service");

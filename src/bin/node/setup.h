@@ -147,7 +147,7 @@ extern const char *ctl_setup_verification(const CtlSetup *setup);
  * A node uses no connection service.  Fails if a plain server has one that cannot be found, so that its demands are
  * not known, and no sslmode was chosen in its place.
  */
-extern void ctl_setup_warn_of_lost_service(const CtlSetup *setup);
+extern void ctl_setup_check_service(const CtlSetup *setup);
 
 /* Returns setup->file->tls with absolute paths, for the connections that this program makes. */
 extern const char *ctl_setup_tls(const CtlSetup *setup);

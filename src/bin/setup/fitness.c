@@ -304,7 +304,7 @@ describe_verification(const Run *run)
 {
 	const char *tls;
 
-	ctl_setup_warn_of_lost_service(run->setup);
+	ctl_setup_check_service(run->setup);
 	tls = ctl_setup_verification(run->setup);
 	if (strlen(tls) > ROLL_CALL_TLS_BYTES)
 		ctl_fail("the parameters for TLS in primary_conninfo are too long to be sent to the primary",
