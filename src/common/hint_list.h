@@ -470,6 +470,8 @@ HINT(HINT_RECOVER_BACKUP,
 HINT(HINT_CONFIRM_SERVERS_DOWN, "Make sure that its servers are down, then add --yes.")
 HINT(HINT_STOP_BEFORE_PUBLISHING,
 	 "To take the place of that cluster, stop all its servers, including any witness.[  " WITHOUT_TURN "|]")
+HINT(HINT_RECOVER_AGAIN,
+	 "Restore the backup, and run \"pg_leaderctl recover\" again, or give this cluster an archive of its own.")
 HINT(HINT_PUBLISH_ON_PRIMARY, "Run \"pg_leaderctl publish\" on the primary.")
 HINT(HINT_NAME_SOURCES, "Write their hosts and ports into primary_conninfo.")
 #define OR_DRILL	"For a drill, stop this standby first."

@@ -12,6 +12,7 @@
 #include "bin/init/recovery.h"
 #include "bin/lib/files.h"
 #include "bin/lib/steps.h"
+#include "bin/node/restore_command.h"
 #include "bin/node/unpublished.h"
 #include "bin/output/hint.h"
 #include "bin/output/result.h"
@@ -35,7 +36,7 @@ ctl_publish_withhold(const CtlSetup *setup, const CtlFormerServers *servers, boo
 
 	/* The data may be that of a cluster which is not published either. */
 	(void) ctl_unpublished_read(setup->local, &others);
-	ctl_unpublished_mark(setup->local, &others, is_obeyed);
+	ctl_unpublished_mark(setup->local, &others, servers->is_in_service, is_obeyed);
 }
 
 /* A node refuses to start with a recovery.signal, and "setup --replace-data" does away with that file. */
@@ -116,6 +117,7 @@ ctl_commands_publish(Ctl *ctl)
 		ctl_fail("this node is not the primary", NULL, ctl_hint(HINT_PUBLISH_ON_PRIMARY));
 	check_former_servers(setup, &servers, connection);
 	PQfinish(connection);
+	ctl_restore_command_check_unused(setup);
 	ctl_result_mark_changed();
 	if (ctl->dry_run)
 	{

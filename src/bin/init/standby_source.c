@@ -17,6 +17,7 @@
 #include "bin/lib/steps.h"
 #include "bin/lib/wait.h"
 #include "bin/node/forked_wal.h"
+#include "bin/node/unpublished.h"
 #include "bin/output/hint.h"
 #include "bin/output/say.h"
 #include "bin/server/postmaster.h"
@@ -63,8 +64,8 @@ ctl_standby_source_plan(const CtlSetup *setup, CtlFormerServers *servers, PGconn
 	LoginFailure ping;
 
 	/* After an interruption, a server that runs is the command's own. */
-	servers->is_in_service = ctl_postmaster_is_running(local) &&
-		!ctl_file_exists(ctl_local_data_file(local, RECOVERY_FILE));
+	servers->is_in_service = ctl_file_exists(ctl_local_data_file(local, RECOVERY_FILE)) ?
+		ctl_unpublished_was_in_service(local) : ctl_postmaster_is_running(local);
 	if (PQntuples(stream) == 0)
 		return;
 	servers->source = ctl_address_join(ctl_sql_text(stream, "host"), ctl_sql_integer(stream, "port"));

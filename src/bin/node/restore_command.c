@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "access/xlog_internal.h"
+#include "bin/lib/directory.h"
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
 #include "bin/lib/presence.h"
@@ -473,6 +474,31 @@ void
 ctl_restore_command_check_timeline(const CtlSetup *setup, uint32 timeline, uint64 end)
 {
 	(void) compare_archive(setup, timeline, end, true);
+}
+
+void
+ctl_restore_command_check_unused(const CtlSetup *setup)
+{
+	const Archive archive = {setup->local, ctl_restore_command_find(setup)};
+
+	if (!names_archive(archive.command))
+		return;
+	for (char **name = ctl_directory_list(ctl_local_data_file(setup->local, XLOGDIR "/archive_status")); *name; name++)
+	{
+		uint32		timeline = (uint32) strtoul(*name, NULL, 16);
+		const char *own = pg_str_endswith(*name, ".history.ready") ? read_own_history(&archive, timeline) : NULL;
+		const char *rest = own;
+		const char *archived;
+		HistoryLine line;
+
+		/* The many files of skipped timelines have no line. */
+		if (!own || !history_next_line(&rest, &line))
+			continue;
+		archived = fetch(&archive, history_name(timeline)).contents;
+		if (archived && strcmp(archived, own) != 0)
+			ctl_fail(psprintf("the archive has got another timeline %u since this cluster was recovered", timeline),
+					 "A restore could not tell the WAL of the two clusters apart.", ctl_hint(HINT_RECOVER_AGAIN));
+	}
 }
 
 /* The data whose recovery has to reach a segment, and that segment's name. */

@@ -46,4 +46,10 @@ extern bool ctl_restore_command_has_more(const CtlSetup *setup, uint32 timeline,
  */
 extern void ctl_restore_command_check_timeline(const CtlSetup *setup, uint32 timeline, uint64 end);
 
+/*
+ * Fails if a history file waits to be archived, and the archive has another of that name.  The former cluster has then
+ * changed its primary since the recovery, and taken the same timeline.
+ */
+extern void ctl_restore_command_check_unused(const CtlSetup *setup);
+
 #endif							/* CTL_RESTORE_COMMAND_H */

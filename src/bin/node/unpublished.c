@@ -17,6 +17,9 @@
 /* So many hexadecimal digits of a random text make the number of a recovery. */
 #define NUMBER_DIGITS	15
 
+/* This follows the number if the data is that of a standby which was running. */
+#define IN_SERVICE		" in service"
+
 /* Adds or removes the lines, and returns whether that has changed the file. */
 static bool
 set_pinned(const CtlLocal *local, bool is_wanted)
@@ -50,10 +53,11 @@ remove_mark(void *local)
 }
 
 void
-ctl_unpublished_mark(CtlLocal *local, const SimpleStringList *servers, bool is_node)
+ctl_unpublished_mark(CtlLocal *local, const SimpleStringList *servers, bool was_in_service, bool is_node)
 {
-	const char *text = psprintf(UINT64_FORMAT "\n",
-								(uint64) strtou64(pnstrdup(ctl_hex_random(), NUMBER_DIGITS), NULL, 16) + 1);
+	const char *text = psprintf(UINT64_FORMAT "%s\n",
+								(uint64) strtou64(pnstrdup(ctl_hex_random(), NUMBER_DIGITS), NULL, 16) + 1,
+								was_in_service ? IN_SERVICE : "");
 
 	for (const SimpleStringListCell *cell = servers->head; cell; cell = cell->next)
 		text = psprintf("%s%s\n", text, cell->val);
@@ -83,6 +87,14 @@ ctl_unpublished_read(const CtlLocal *local, SimpleStringList *servers)
 			simple_string_list_append(servers, server);
 	}
 	return has_mark;
+}
+
+bool
+ctl_unpublished_was_in_service(const CtlLocal *local)
+{
+	const char *text = ctl_file_read(ctl_local_data_file(local, UNPUBLISHED_FILE), NULL);
+
+	return text && strstr(text, IN_SERVICE "\n");
 }
 
 bool

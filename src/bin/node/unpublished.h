@@ -17,7 +17,10 @@
  * Marks the data, with a new number and the servers of the former cluster.  Unless its files make the server a node
  * already, it also gets the lines of server/pinned_lines.h.  Both are undone if the command fails.
  */
-extern void ctl_unpublished_mark(CtlLocal *local, const SimpleStringList *servers, bool is_node);
+extern void ctl_unpublished_mark(CtlLocal *local, const SimpleStringList *servers, bool was_in_service, bool is_node);
+
+/* Returns what the mark says of that: whether clients may know this server as a standby of the former cluster. */
+extern bool ctl_unpublished_was_in_service(const CtlLocal *local);
 
 /* Removes those lines, if there are any.  Call this between the last change of the settings and the node's start. */
 extern void ctl_unpublished_unpin(CtlLocal *local);

@@ -562,6 +562,9 @@ test_backup_does_not_harm_its_cluster(void **state)
 		CASE("nor those of an interrupted run",
 			 "done: ", FOR_REAL, "create " AUTO_FILE " with text " PINNED_LINES OWN_LINES,
 			 "expect file " AUTO_FILE " with text " OWN_LINES),
+		CASE("nor those that ALTER SYSTEM has rewritten since",
+			 "done: ", FOR_REAL, "create " AUTO_FILE " with text " PINNED_SETTINGS OWN_LINES,
+			 "expect file " AUTO_FILE " with text " OWN_LINES),
 		CASE("such a copy first starts without its archive and its subscriptions",
 			 "done: *<private --max_logical_replication_workers=0>*<sent create_extension", "no --dry-run", "--yes",
 			 "remove data/standby.signal", "trace options"),
@@ -584,6 +587,13 @@ test_backup_does_not_harm_its_cluster(void **state)
 	RUN_CASES(ctl_commands_init, backup, NULL, cases);
 	RUN_CASES(ctl_commands_init, copy, NULL, of_copy);
 	RUN_CASES(ctl_commands_recover, copy, NULL, of_recover);
+}
+
+void
+ctl_restore_command_check_unused(const CtlSetup *setup)
+{
+	if (holds("timeline is taken"))
+		pg_fatal("the archive has got another timeline");
 }
 
 #define PUBLISHED	"done: *the cluster is published"
@@ -610,6 +620,7 @@ test_publication_needs_the_former_cluster_gone(void **state)
 		CASE("which accepts it", PUBLISHED, RENAMED, "h0=silent", "--yes"),
 		CASE("so does a mark that names no server",
 			 "refused: *names none", "create " MARK " with text 7\n", "no --yes"),
+		CASE("the cluster's timelines must be free in the archive", "refused: *another timeline", "timeline is taken"),
 		CASE("a standby does not publish", "refused: *not the primary", "answer is_primary with is_primary=f"),
 		CASE("nor does a stopped node", "refused: *no node is running", STOPPED),
 		CASE("nor an unfinished recovery", "refused: *archive recovery", "create data/recovery.signal"),
@@ -692,7 +703,9 @@ test_source_has_to_be_gone(void **state)
 			 "refused: *" RUNS("h2"), AWAITED, SHUTS_DOWN, "at pause: h0=down", "at pause: h2=running"),
 		CASE("a source that returns during the replay prevents the cluster",
 			 "failed: *" RUNS("h0"), "h0=down", "at start: h0=running", "expect no output <creation",
-			 "expect file " MARK " with text 1\nh0:5432\nh2:5432\n"),
+			 "expect file " MARK " with text 1 in service\nh0:5432\nh2:5432\n"),
+		CASE("the repeated command still refuses beside that source",
+			 "refused: *" RUNS("h0"), BEGUN, "create " MARK " with text 7 in service\nh0:5432\n"),
 		CASE("the repeated command remembers the source that primary_conninfo no longer names",
 			 "done: *" RUNS("h0"), BEGUN, "create " MARK " with text 7\nh0:5432\n", "configure primary_conninfo = ''",
 			 "expect file " MARK " with text 1\nh0:5432\n"),

@@ -78,6 +78,32 @@ compare(Ctl *ctl)
 	return CTL_YES;
 }
 
+static CtlExit
+check_unused(Ctl *ctl)
+{
+	ctl_restore_command_check_unused(ctl_setup_begin(ctl, COMMAND_FORCE));
+	return CTL_YES;
+}
+
+static void
+test_timeline_must_be_unused(void **state)
+{
+	static const char *const recovered[] = {
+		COMMAND("fetch %f %p"), "create data/pg_wal/00000003.history with text 2 0/300100",
+		"create data/pg_wal/archive_status/00000003.history.ready", NULL
+	};
+	static const Case cases[] = {
+		CASE("a timeline that the archive lacks is unused", "done: "),
+		CASE("so is one that it has from this cluster", "done: ", HISTORY(3, "2 0/300100")),
+		CASE("another of that number is refused", "refused: *another timeline 3*again", HISTORY(3, "2 0/500100")),
+		CASE("so is one that the former cluster has skipped", "refused: *another timeline 3", HISTORY(3, "# skipped")),
+		CASE("a file that will not be archived does not matter",
+			 "done: ", HISTORY(3, "2 0/500100"), "remove data/pg_wal/archive_status/00000003.history.ready")
+	};
+
+	RUN_CASES(check_unused, node, recovered, cases);
+}
+
 #define MORE		"done: *more]"
 #define NOTHING		"done: *nothing]"
 
@@ -221,6 +247,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(test_archive_may_have_more),
+		TEST(test_timeline_must_be_unused),
 		TEST(test_archive_has_to_prove_itself),
 		TEST(test_error_is_no_answer),
 		TEST(test_recovery_has_to_reach_the_end),
