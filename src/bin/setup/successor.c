@@ -30,6 +30,18 @@ find_primary(const CtlNode *servers, int count)
 	return NULL;
 }
 
+static bool
+has_member_of(const Ctl *roster, uint64 cluster_id)
+{
+	for (const CtlNode *server = roster->nodes; server < roster->nodes + roster->count; server++)
+	{
+		if (server->state == CTL_ANSWERED && PQntuples(server->result) > 0 &&
+			strtou64(ctl_sql_text(server->result, "cluster_id"), NULL, 10) == cluster_id)
+			return true;
+	}
+	return false;
+}
+
 /* A CtlSettled. */
 static bool
 has_primary(const CtlNode *servers, int count, const void *about)
@@ -76,6 +88,10 @@ ctl_successor_answers(const CtlSetup *setup, const CtlJoinFile *own, const CtlJo
 		const Ctl  *with_given = try_login(setup, &own->servers, *given);
 
 		primary = find_primary(with_given->nodes, with_given->count);
+
+		/* The cluster has changed its password, and may need this vote. */
+		if (!primary && has_member_of(with_given, members.cluster_id))
+			return false;
 	}
 	if (primary)
 	{
