@@ -148,8 +148,11 @@ own_certificate_forces_tls(void)
 	if (!(guc_failover || guc_witness) || connstr_has(PrimaryConnInfo, "sslmode", "disable"))
 		return false;
 
-	/* The others go on demanding TLS, even if this node's login is wrong. */
-	return guc_witness || connstr_has(PrimaryConnInfo, "user", NODE_ROLE) ||
+	/*
+	 * A host that joins demands TLS, whichever login this node uses.  So do
+	 * the others, even if this node's login is wrong.
+	 */
+	return guc_witness || guc_cluster[0] == '\0' || connstr_has(PrimaryConnInfo, "user", NODE_ROLE) ||
 		access(psprintf("%s/" STATE_CERTIFICATE_NAME, guc_state_directory), F_OK) == 0;
 }
 

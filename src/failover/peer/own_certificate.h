@@ -3,10 +3,10 @@
  * own_certificate.h
  *		Gives each node TLS, with a certificate of its own if the administrator has provided none.
  *
- * The nodes' logins are bound to their TLS sessions (binding.h), which needs no authority.  So a node that
- * logs in as NODE_ROLE, or has done so, runs with "ssl" on, whatever its files say.  Without a certificate, it has a
- * self-signed one from its state directory.  That is made anew at each start, so it can be neither lost nor damaged,
- * and no copy of a node shares its key.
+ * The nodes' logins are bound to their TLS sessions (binding.h), which needs no authority.  So a node that has no
+ * fixed list, or that logs in as NODE_ROLE, or has done so, runs with "ssl" on, whatever its files say.  Without a
+ * certificate, it has a self-signed one from its state directory.  That is made anew at each start, so it can be
+ * neither lost nor damaged, and no copy of a node shares its key.
  *
  * None of this is written into the configuration files.  A backup, a clone and a server that has left therefore never
  * depend on a file that they lack.  A certificate that the administrator provides later takes over at a reload,
