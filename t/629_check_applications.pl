@@ -157,7 +157,7 @@ prepend($_, 'postgresql.auto.conf', $other_certificate)
 expect_only(
 	'... or on some, while others have a common name',
 	1,
-	qr/^warning certificate $other -: .* Debian's/,
+	qr/^warning certificate $other -: .* is a self-signed default/,
 	map { qr/^notice certificate $_ / } $primary,
 	$one,
 	$replica);

@@ -186,8 +186,9 @@ my $writer =
 my @move = qw(switchover --zone=b --yes);
 my $hba  = $cluster->node(4)->data_dir . '/pg_hba.conf';
 rename $hba, "$hba.kept" or die "could not rename $hba: $!";
-$cluster->node(4)
-  ->append_conf('pg_hba.conf', "local all all trust\nhost all all all trust");
+$cluster->node(4)->append_conf('pg_hba.conf',
+	"local all all trust\nhost all pgleader all scram-sha-256\nhost all all all trust"
+);
 $cluster->reload(4);
 says(
 	"@move",
