@@ -52,7 +52,9 @@ ctl_program_watch(const char *const *arguments, int64 interval_us, bool (*goes_o
 	if (sscanf(arguments[4], "fetch %s %s", name, path) != 2)
 		return !holds("hangs") && ctl_program_run(arguments, 0, NULL);
 	calls++;
+	read_faults_paused++;
 	output = fopen(psprintf("%s/" SCRATCH_PREFIX ".output", arguments[3]), "w");
+	read_faults_paused--;
 	fprintf(output, "\n%d", link(psprintf("%s/../archive/%s", arguments[3], name),
 								 psprintf("%s/%s", arguments[3], path)) != 0);
 	return fclose(output) == 0;
