@@ -152,7 +152,7 @@ ctl_force_check_alone(const CtlSetup *setup)
 
 /* Any "init" takes a plain primary, as nothing shows it to be a copy. */
 bool
-ctl_force_is_copy(const CtlSetup *setup, PGconn *connection)
+ctl_force_is_copy(const CtlSetup *setup, const PGconn *connection)
 {
 	return ctl_file_exists(ctl_local_data_file(setup->local, SERVER_LIST_FILE)) ||
 		ctl_file_exists(ctl_local_data_file(setup->local, "backup_label")) ||

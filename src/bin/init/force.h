@@ -41,7 +41,7 @@ extern void ctl_force_check_alone(const CtlSetup *setup);
  * Returns whether data that needs no recovery may be a copy, whose cluster has to begin unpublished.  "connection" is
  * NULL unless it runs as a primary.
  */
-extern bool ctl_force_is_copy(const CtlSetup *setup, PGconn *connection);
+extern bool ctl_force_is_copy(const CtlSetup *setup, const PGconn *connection);
 
 /*
  * These tell what a force may lose, and exit with CTL_USAGE unless --yes or --dry-run was given.  The second is for
