@@ -83,8 +83,8 @@ may_look_up(const FormData_pg_proc *function)
 }
 
 /* Of users' functions nothing is known, and their very bodies may have been replaced. */
-bool
-stored_objects_affect_function(Oid function)
+static bool
+judge_function(Oid function)
 {
 	HeapTuple	tuple = SearchSysCache1(PROCOID, ObjectIdGetDatum(function));
 	const FormData_pg_proc *form;
@@ -102,6 +102,23 @@ stored_objects_affect_function(Oid function)
 			strcmp(name, "current_setting") != 0 && strcmp(name, "current_database") != 0 && may_look_up(form);
 	ReleaseSysCache(tuple);
 	return result;
+}
+
+/* The signatures of built-in functions do not change, so each is judged only once. */
+bool
+stored_objects_affect_function(Oid function)
+{
+	static bool is_judged[FirstUnpinnedObjectId];
+	static bool verdicts[FirstUnpinnedObjectId];
+
+	if (function >= FirstUnpinnedObjectId)
+		return judge_function(function);
+	if (!is_judged[function])
+	{
+		verdicts[function] = judge_function(function);
+		is_judged[function] = true;
+	}
+	return verdicts[function];
 }
 
 /* ----------

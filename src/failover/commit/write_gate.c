@@ -125,8 +125,12 @@ is_own_client(void)
 static void
 refuse_stale_read(Reach reach)
 {
-	bool		must_be_current = expects_primary && (reach >= REACH_DATA || !is_own_client());
+	bool		must_be_current;
 
+	/* It takes a while to tell who the client is, and usually cannot matter. */
+	if (dismissal_is_enlisted() && lease_cell_valid_term(&shared_state->lease, NULL) != 0)
+		return;
+	must_be_current = expects_primary && (reach >= REACH_DATA || !is_own_client());
 	if (must_be_current)
 		dismissal_enlist();
 	else if (guc_stale_reads || reach < REACH_DATA)

@@ -259,6 +259,12 @@ dismissal_enlist(void)
 		pg_atomic_write_u32(&own->is_enlisted, 1);
 }
 
+bool
+dismissal_is_enlisted(void)
+{
+	return own != NULL && pg_atomic_read_u32(&own->is_enlisted) != 0;
+}
+
 void
 dismissal_end_session(void)
 {

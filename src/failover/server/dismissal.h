@@ -50,6 +50,9 @@ extern int	dismissal_count_other_clients(void);
  */
 extern void dismissal_enlist(void);
 
+/* Returns whether this session is enlisted. */
+extern bool dismissal_is_enlisted(void);
+
 /* Ends this session with FATAL, and tells its client to look for the primary. */
 extern void dismissal_end_session(void);
 
