@@ -404,6 +404,7 @@ HINT(HINT_DEMAND_TLS_EVERYWHERE,
 	 "First run \"pg_leaderctl setup {=OPTIONS}\" on each node, beginning with the primary.")
 HINT(HINT_NAME_SERVICE_OR_MODE,
 	 "Give its values with --sslmode and --sslrootcert, or give --sslmode=prefer if it verifies nothing.")
+HINT(HINT_SPELL_OUT_SERVICE, "Write that parameter into primary_conninfo, or remove it from the service.")
 HINT(HINT_COPY_FILE_OF_STANDBYS,
 	 "Copy that file from a standby, and run the command again on all hosts.  If this host has the authority "
 	 "elsewhere, name it with --sslrootcert.")

@@ -32,6 +32,7 @@
 #include "bin/server/tls.h"
 #include "bin/server/trial.h"
 #include "bin/server/unit.h"
+#include "common/certificate_digest.h"
 #include "common/cluster_name.h"
 #include "pqexpbuffer.h"
 
@@ -219,9 +220,14 @@ ctl_setup_check_service(const CtlSetup *setup)
 {
 	const char *own = ctl_editor_get(ctl_local_editor(setup->local), "primary_conninfo", "");
 	const char *service = ctl_conninfo_get(own, "service");
+	const char *lost = ctl_tls_only_in_service(own);
 
-	if (service[0] == '\0' || ctl_conninfo_get(setup->file->tls, "sslmode")[0] != '\0' ||
-		ctl_identity_node_id(setup->local) >= 0 || ctl_tls_of_service(service))
+	if (service[0] == '\0' || ctl_identity_node_id(setup->local) >= 0)
+		return;
+	if (lost && !connstr_value(ctl_setup_given_tls(setup), lost))
+		ctl_fail(psprintf("connection service \"%s\" of primary_conninfo sets %s", service, lost),
+				 "A node uses no service, and so would log in without that.", ctl_hint(HINT_SPELL_OUT_SERVICE));
+	if (ctl_conninfo_get(setup->file->tls, "sslmode")[0] != '\0' || ctl_tls_of_service(service))
 		return;
 	ctl_fail(psprintf("could not find connection service \"%s\" of primary_conninfo", service),
 			 "It may demand verified certificates, which the nodes would have to demand too.",
@@ -411,11 +417,9 @@ check_signature(const CtlLocal *local)
 {
 	const char *path = ctl_tls_path("ssl_cert_file", ctl_editor_get(ctl_local_editor(local), "ssl_cert_file", NULL),
 									local->data_directory);
-	const char *text = path && ctl_file_is_readable(path) ? ctl_file_read(path, NULL) : NULL;
 
-	if (text && ctl_tls_lacks_digest(text))
-		ctl_fail(psprintf("certificate \"%s\" cannot serve for channel binding", path),
-				 "Its authority has to sign with RSA or ECDSA, and not with Ed25519 or Ed448.",
+	if (path && certificate_lacks_digest(path))
+		ctl_fail(psprintf("certificate \"%s\" cannot serve for channel binding", path), CERTIFICATE_DIGEST_DETAIL,
 				 ctl_hint(HINT_GIVE_CERTIFICATE));
 }
 

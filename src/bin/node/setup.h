@@ -145,7 +145,7 @@ extern const char *ctl_setup_verification(const CtlSetup *setup);
 
 /*
  * A node uses no connection service.  Fails if a plain server has one that cannot be found, so that its demands are
- * not known, and no sslmode was chosen in its place.
+ * not known, and no sslmode was chosen in its place.  Also fails if the node would lose one of its protections.
  */
 extern void ctl_setup_check_service(const CtlSetup *setup);
 

@@ -7,11 +7,6 @@
  */
 #include "postgres_fe.h"
 
-#ifdef USE_OPENSSL
-#include <openssl/pem.h>
-#include <openssl/x509.h>
-#endif
-
 #include "bin/client/sql.h"
 #include "bin/lib/conninfo.h"
 #include "bin/lib/path.h"
@@ -184,6 +179,24 @@ ctl_tls_of_service(const char *service)
 	return strcmp(defaults, defaults_with(NULL)) != 0 ? defaults : NULL;
 }
 
+const char *
+ctl_tls_only_in_service(const char *conninfo)
+{
+	static const char *const keywords[] = {"sslcert", "require_auth", "gssencmode", NULL};
+	const char *service = connstr_value(conninfo, "service");
+	const char *of_service = service ? ctl_tls_of_service(service) : NULL;
+
+	for (const char *const *keyword = keywords; *keyword && of_service; keyword++)
+	{
+		const char *value = ctl_conninfo_get(of_service, *keyword);
+
+		if (!connstr_value(conninfo, *keyword) && strcmp(value, ctl_conninfo_get(defaults_with(NULL), *keyword)) != 0 &&
+			strcmp(value, "disable") != 0)
+			return *keyword;
+	}
+	return NULL;
+}
+
 /* Returns whether libpq would find the file of an authority, with which it verifies in mode "require" too. */
 static bool
 has_authority(const char *tls, const char *data_directory)
@@ -229,23 +242,6 @@ ctl_tls_settle_binding(const char *tls, bool is_wanted)
 	if (!connstr_declines_binding(tls))
 		return is_wanted ? ctl_tls_override(tls, "channel_binding=require") : tls;
 	return connstr_has(tls, "channel_binding", "require") ? ctl_conninfo_select(tls, binding, false) : tls;
-}
-
-bool
-ctl_tls_lacks_digest(const char *text)
-{
-	bool		lacks_digest = false;
-#ifdef USE_OPENSSL
-	BIO		   *buffer = BIO_new_mem_buf(text, -1);
-	X509	   *certificate = buffer ? PEM_read_bio_X509(buffer, NULL, NULL, "") : NULL;
-	int			digest;
-
-	lacks_digest = certificate && X509_get_signature_info(certificate, &digest, NULL, NULL, NULL) &&
-		digest == NID_undef;
-	X509_free(certificate);
-	BIO_free(buffer);
-#endif
-	return lacks_digest;
 }
 
 char *

@@ -74,6 +74,12 @@ extern bool ctl_tls_names_lax_mode(const char *tls);
 extern const char *ctl_tls_of_service(const char *service);
 
 /*
+ * Returns a parameter that protects a login, and that the string has only from its connection service, or NULL.  Those
+ * that ctl_tls_verification() takes from there do not count.
+ */
+extern const char *ctl_tls_only_in_service(const char *conninfo);
+
+/*
  * Returns the parameters by which a plain server with this primary_conninfo verifies the certificate of its primary,
  * including those of a service.  The result is empty if it does not, and otherwise has an sslmode of "verify-*".
  */
@@ -84,12 +90,6 @@ extern bool ctl_tls_is_supported(void);
 
 /* Returns the options without the demand for binding if they decline it, and otherwise with it if "is_wanted". */
 extern const char *ctl_tls_settle_binding(const char *tls, bool is_wanted);
-
-/*
- * Returns whether the first certificate in a PEM text is signed without a hash function, as with Ed25519.  Channel
- * binding cannot use such a one.
- */
-extern bool ctl_tls_lacks_digest(const char *text);
 
 /*
  * Returns the path of the file that one of ctl_tls_settings names with "value", or by default if "value" is

@@ -9,14 +9,10 @@
 
 #include <unistd.h>
 
-#ifdef USE_OPENSSL
-#include <openssl/err.h>
-#include <openssl/pem.h>
-#endif
-
 #include "access/xlogrecovery.h"
 #include "auth/self_signed.h"
 #include "common/atomic_file.h"
+#include "common/certificate_digest.h"
 #include "common/connstr.h"
 #include "common/server_files.h"
 #include "failover/peer/own_certificate.h"
@@ -60,30 +56,11 @@ own_certificate_choose(void)
 	SetConfigOption("ssl_key_file", is_provided ? USUAL_KEY : own_path, PGC_POSTMASTER, PGC_S_DYNAMIC_DEFAULT);
 }
 
-/* Returns whether the first certificate in a PEM file is signed without a hash function, as with Ed25519. */
-static bool
-lacks_digest(const char *path)
-{
-	bool		is_lacking = false;
-#ifdef USE_OPENSSL
-	BIO		   *file = BIO_new_file(path, "r");
-	X509	   *certificate = file != NULL ? PEM_read_bio_X509(file, NULL, NULL, "") : NULL;
-	int			digest;
-
-	is_lacking = certificate != NULL && X509_get_signature_info(certificate, &digest, NULL, NULL, NULL) &&
-		digest == NID_undef;
-	X509_free(certificate);
-	BIO_free(file);
-	ERR_clear_error();
-#endif
-	return is_lacking;
-}
-
 /* Returns whether the configured certificate would keep the other nodes from logging in. */
 static bool
 prevents_binding(void)
 {
-	return lacks_digest(GetConfigOption("ssl_cert_file", false, false)) &&
+	return certificate_lacks_digest(GetConfigOption("ssl_cert_file", false, false)) &&
 		connstr_is_bound(PrimaryConnInfo, guc_state_directory);
 }
 
@@ -97,7 +74,7 @@ prepare_loading(void)
 	ereport(LOG,
 			(errmsg("certificate \"%s\" cannot serve for channel binding",
 					GetConfigOption("ssl_cert_file", false, false)),
-			 errdetail("Its authority has to sign with RSA or ECDSA, and not with Ed25519 or Ed448.")));
+			 errdetail(CERTIFICATE_DIGEST_DETAIL)));
 	return false;
 }
 

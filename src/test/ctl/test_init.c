@@ -443,6 +443,12 @@ test_takeover_does_not_verify_less_in_silence(void **state)
 		CASE("a connection service passes its verification on",
 			 RECOVERED "*sslmode='verify-full' sslrootcert='/ca'",
 			 BY_SERVICE("sslmode=verify-full\nsslrootcert=/ca\n")),
+		CASE("one whose client certificate would be lost is refused",
+			 "refused: *service \"main\" of primary_conninfo sets sslcert", BY_SERVICE("sslcert=/crt\n")),
+		CASE("an option may name that certificate",
+			 RECOVERED, BY_SERVICE("sslcert=/crt\n"), "--tls=sslcert=/dev/null"),
+		CASE("one that demands GSSAPI is refused too",
+			 "refused: *sets gssencmode", BY_SERVICE("gssencmode=require\n")),
 		CASE("one that has none adds nothing",
 			 RECOVERED "*<channel_binding=require>", BY_SERVICE(""))
 	};
