@@ -573,6 +573,8 @@ HINT(HINT_KEEP_ONE_DATABASE,
 	 "A cluster has one database.  If a server refuses the superuser, name one with -U, and put any password in a "
 	 "password file.  Start the servers that have never been used.  On other hosts whose data is not needed, stop the "
 	 "server, and move the data away.")
+HINT(HINT_CREATE_WITHOUT_OPTION,
+	 "Correct the list.  To create a cluster, leave out {=--replace-data}, and run the command again on all hosts.")
 HINT(HINT_OMIT_ROLE, "Leave out --role here.")
 HINT(HINT_LIST_WITH_PORT, "Write its entry of --nodes as HOST:PORT, on all hosts.")
 HINT(HINT_LIST_SYNCHRONOUS_STANDBYS,

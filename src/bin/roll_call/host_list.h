@@ -80,6 +80,9 @@ typedef struct Run
 								 * standby; otherwise 0 */
 	bool		is_stray_standby;	/* a plain one that streams from no listed
 									 * host */
+	bool		needs_source;	/* it is to replace a node or its own data,
+								 * and so has to clone another host */
+	bool		has_source;		/* another host has a database for that */
 	const char *pledge;			/* the contents of the pledge file, or NULL */
 	bool		has_draft;		/* this node has a complete first database,
 								 * not yet published; "setup" needs none, and

@@ -129,14 +129,18 @@ follows_listed_host(const Run *run)
 	return false;
 }
 
-/* Records what this node's storage holds. */
-static void
-examine_volume(Run *run)
+void
+ctl_roll_call_examine(Run *run)
 {
 	HostLook	look = run->command == COMMAND_SETUP ? HOST_LOOK_INTO_DATABASE : HOST_LOOK_AROUND;
 	HostFacts	facts = ctl_host_facts_read(run->local, look);
 	RunAnswer	volume;
 
+	if (run->needs_source)
+	{
+		run->volume = ctl_roll_call_rules_replaced_volume(facts, run->has_source);
+		return;
+	}
 	run->is_stray_standby = facts.is_plain_standby && !follows_listed_host(run);
 	facts.is_plain_standby &= !run->is_stray_standby;
 	volume = ctl_roll_call_rules_volume(&facts);
@@ -154,7 +158,7 @@ void
 ctl_roll_call_open(Run *run)
 {
 	run->pledge = ctl_file_read(ctl_local_node_file(run->local, RUN_PLEDGE_FILE), NULL);
-	examine_volume(run);
+	ctl_roll_call_examine(run);
 
 	/* Whatever has the node's TCP port may be the server that was meant. */
 	if (run->volume == ANSWER_EMPTY && !ctl_postmaster_is_running(run->local))
@@ -183,7 +187,7 @@ ctl_roll_call_begin(Run *run)
 	 * command waits.
 	 */
 	if (run->command == COMMAND_SETUP && (run->volume == ANSWER_EMPTY || run->is_stray_standby))
-		examine_volume(run);
+		ctl_roll_call_examine(run);
 	pg_free(run->round);
 	run->round = ctl_hex_random();
 	for (int i = 0; i < run->count; i++)
@@ -404,7 +408,7 @@ describe_answer(const Run *run, const RunNode *node)
 {
 	if (run->command == COMMAND_SETUP)
 		return node->answer == ANSWER_HAS_DATA ? "has a standby of no listed host, a former node or other files" :
-			node->answer == ANSWER_BOUND ? "knows of a cluster, or has agreed to the creation of one" :
+			node->answer == ANSWER_BOUND ? "knows of a cluster, needs one, or has agreed to the creation of one" :
 			answers[node->answer].meaning;
 	return node == run->nodes && node->answer == ANSWER_NONE && run->self->answer >= ANSWER_EMPTY ?
 		"does not answer, or is busy with the creation" : answers[node->answer].meaning;

@@ -27,7 +27,10 @@
 /* The greatest length of RunNode.tls for which a datagram has room. */
 #define ROLL_CALL_TLS_BYTES	256
 
-/* Determines what this node's volume holds, and opens the socket for roll calls. */
+/* Determines what this node's volume holds. */
+extern void ctl_roll_call_examine(Run *run);
+
+/* Does that, and opens the socket for roll calls. */
 extern void ctl_roll_call_open(Run *run);
 
 /* Begins a new roll call, and forgets the answers to the previous one. */

@@ -24,6 +24,16 @@ ctl_roll_call_rules_volume(const HostFacts *facts)
 }
 
 RunAnswer
+ctl_roll_call_rules_replaced_volume(HostFacts facts, bool has_source)
+{
+	RunAnswer	volume;
+
+	facts.is_unused = true;
+	volume = ctl_roll_call_rules_volume(&facts);
+	return has_source ? volume : Min(volume, ANSWER_BOUND);
+}
+
+RunAnswer
 ctl_roll_call_rules_answer(RunAnswer volume, const char *pledge, const char *creation)
 {
 	RunAnswer	if_agreed = volume == ANSWER_EMPTY ? ANSWER_PLEDGED : volume;

@@ -55,6 +55,12 @@ typedef enum RunStep
 extern RunAnswer ctl_roll_call_rules_volume(const HostFacts *facts);
 
 /*
+ * The same for a host that is to clone another.  It gives a plain database up, but agrees to a new cluster only if
+ * "has_source" says that this will be made from another host's database.
+ */
+extern RunAnswer ctl_roll_call_rules_replaced_volume(HostFacts facts, bool has_source);
+
+/*
  * Returns what a node with that volume answers when asked about "creation", the ID of an attempt to create a
  * cluster.  "pledge" is the text of its pledge file, or NULL.
  */

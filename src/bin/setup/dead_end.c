@@ -82,6 +82,16 @@ ctl_dead_end_find(const Run *run, RunStep step)
 		return dead_end(NO_CLUSTER,
 						psprintf("Directory \"%s\" has the data of a former node, or files that are not a database.",
 								 local->data_directory), ctl_hint(HINT_RECOVER_OR_MOVE_AWAY));
+	if (run->needs_source && !run->has_source)
+	{
+		bool		replaces_node = run->options.replaced_id >= 0 || run->options.replaced_name;
+		const char *option = replaces_node ? "--replace" : "--replace-data";
+
+		return dead_end(NO_CLUSTER,
+						psprintf("Option %s needs a cluster%s.", option,
+								 replaces_node ? "" : ", or a database that is in use on another host"),
+						ctl_hint_with(HINT_CREATE_WITHOUT_OPTION, option));
+	}
 	if (run->self->answer == ANSWER_BOUND && ctl_file_exists(local->node_directory))
 		return dead_end(NO_CLUSTER,
 						psprintf("Node directory \"%s\" is left from a former cluster.", local->node_directory),

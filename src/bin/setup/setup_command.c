@@ -285,12 +285,28 @@ await_fitness(const Run *run, RunStep step, CtlWait *wait)
  * ----------
  */
 
-/* Does the host only join, because it knows of a cluster, or was told to replace a node or its own data? */
+/* Does the host only join, because it knows of a cluster? */
 static bool
 only_joins(const Run *run, const Sighting *seen)
 {
-	return run->is_addressed || seen->has_cluster || run->options.replace_data ||
-		run->options.replaced_id >= 0 || run->options.replaced_name;
+	return run->is_addressed || seen->has_cluster;
+}
+
+/*
+ * Records whether the last roll call has shown a database from which this host can replace its data.  Returns whether
+ * that is news, which changes this host's own answer.  A node can be replaced only in a cluster that exists.
+ */
+static bool
+observe_source(Run *run)
+{
+	bool		replaces_node = run->options.replaced_id >= 0 || run->options.replaced_name;
+	bool		has_source = run->needs_source && !replaces_node && list_used(run);
+
+	if (has_source == run->has_source)
+		return false;
+	run->has_source = has_source;
+	ctl_roll_call_examine(run);
+	return true;
 }
 
 /*
@@ -439,8 +455,11 @@ decide(Run *run, CtlSetup *setup)
 		else
 		{
 			step = call_roll(run);
+			if (observe_source(run))
+				step = STEP_WAIT;
+			else
+				end = ctl_dead_end_find(run, step);
 			awaited = describe_wait(run, step);
-			end = ctl_dead_end_find(run, step);
 			wait.detail = describe_obstacles(run, step, &seen);
 		}
 
@@ -612,6 +631,8 @@ choose_step(Run *run, CtlSetup *setup)
 	if (facts.has_database)
 		ctl_installation_find(local, local->version);
 	run->pledge = ctl_file_read(ctl_local_node_file(local, RUN_PLEDGE_FILE), NULL);
+	run->needs_source = run->options.replace_data || run->options.replaced_id >= 0 || run->options.replaced_name;
+	run->has_source = run->needs_source && find_pledge(run) == PLEDGE_OTHER;
 	if (run->is_member)
 	{
 		bool		starts = !run->options.replace_data;

@@ -703,6 +703,7 @@ my @conditions = (
 	qr/if it is the last node of that cluster/                           => sub { !!_last_outsiders(@_) },
 	qr/if that host does not belong in this cluster/                     => \&_are_unlisted,
 	qr/for an empty database|to clone without that check/                => \&_no,
+	qr/to create a cluster(?=, leave out)/                               => \&_yes,
 	qr/for a (?:drill[^,]*|planned move)/                                => \&_may_want,
 	qr/to (?:take out only one node|remove all shared settings and rules)/ => \&_may_want,
 
