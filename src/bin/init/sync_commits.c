@@ -80,7 +80,7 @@ count_awaited(const CtlSetup *setup, PGconn *connection)
 	int			count;
 
 	/* Only "setup" knows the other hosts. */
-	if (setup->command != COMMAND_SETUP)
+	if (setup->command != COMMAND_SETUP && setup->command != COMMAND_SETUP_ALONE)
 		return 0;
 	facts = read_facts(setup, connection, &outsider);
 	refusal = ctl_sync_rules_judge(&facts);

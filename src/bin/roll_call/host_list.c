@@ -20,6 +20,7 @@
 #include "common/secret_format.h"
 #include "common/string.h"
 
+#define SEPARATORS			", \t\n"
 #define HOST_CHARACTERS		"abcdefghijklmnopqrstuvwxyz0123456789_.:-"
 
 #define refuse(hint, ...) \
@@ -49,7 +50,7 @@ read_nodes(Run *run, const char *list)
 		*place = (char) pg_ascii_tolower(*place);
 	while (rest)
 	{
-		const char *entry = strsep(&rest, ", \t\n");
+		const char *entry = strsep(&rest, SEPARATORS);
 		RunNode    *node = &run->nodes[run->count];
 
 		if (entry[0] == '\0')
@@ -189,6 +190,12 @@ ctl_host_list_read(Run *run, Ctl *ctl, const char *nodes, const char *secret_fil
 	read_secret(run, secret_file);
 	read_nodes(run, nodes);
 	find_self(run, address);
+}
+
+bool
+ctl_host_list_is_lone(const CtlLocalOptions *options)
+{
+	return options->nodes && !options->secret_file && !strpbrk(options->nodes, SEPARATORS);
 }
 
 bool

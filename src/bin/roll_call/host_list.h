@@ -102,6 +102,12 @@ typedef struct Run
  */
 extern void ctl_host_list_read(Run *run, Ctl *ctl, const char *nodes, const char *secret_file, const char *address);
 
+/*
+ * Returns whether option --nodes lists just one host, which thus has nobody to ask.  A secret that is given shows that
+ * there are other hosts, so the list is then taken for an incomplete one.
+ */
+extern bool ctl_host_list_is_lone(const CtlLocalOptions *options);
+
 /* Returns whether "own", the secrets of a node, are not those of the file that was given. */
 extern bool ctl_host_list_has_other_secret(const Run *run, const CtlJoinFile *own);
 

@@ -667,7 +667,7 @@ ctl_commands_setup(Ctl *ctl)
 	CtlSetup   *setup;
 	RunStep		step;
 
-	if (!ctl->local->nodes)
+	if (!ctl->local->nodes || ctl_host_list_is_lone(ctl->local))
 		return ctl_without_list_set_up(ctl);
 	ctl_host_list_read(run, ctl, ctl->local->nodes, ctl->local->secret_file, ctl->local->address);
 	run->is_dry = ctl->dry_run;

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * without_list.c
- *		"pg_leaderctl setup" without --nodes, which acts on this host alone.
+ *		"pg_leaderctl setup" without a list of other hosts, which acts on this host alone.
  *
  *-------------------------------------------------------------------------
  */
@@ -103,9 +103,22 @@ take_port(CtlLocalOptions *options)
 	if (port == 0)
 		return;
 	if (options->pg_port != 0 && options->pg_port != port)
-		refuse("options --address and --pg-port name different ports", HINT_NAME_POSTGRES_PORT);
+		refuse("the options name different ports for PostgreSQL", HINT_NAME_POSTGRES_PORT);
 	options->address = host;
 	options->pg_port = port;
+}
+
+/* Makes the only entry of --nodes the node's address. */
+static void
+take_lone_entry(CtlLocalOptions *options)
+{
+	int			port;
+
+	if (options->address && pg_strcasecmp(options->address, ctl_address_split(options->nodes, &port)) != 0)
+		refuse(psprintf("option --nodes has no entry for \"%s\"", options->address), HINT_LIST_OWN_ENTRY);
+	options->address = options->nodes;
+	options->nodes = NULL;
+	take_port(options);
 }
 
 /*
@@ -154,16 +167,21 @@ is_beyond_init(const CtlLocal *local, const HostFacts *facts)
 		(!used->password && facts->has_join_file);
 }
 
-/* Returns the step for a host that has only its own files.  Exits if these do not suffice. */
+/*
+ * Returns the step for a host that has only its own files, which is DO_RESUME for any creation.  Exits if the files do
+ * not suffice.
+ */
 static HostStep
-choose_step(const CtlSetup *setup, const HostFacts *facts)
+choose_step(const CtlSetup *setup, const HostFacts *facts, bool may_create)
 {
 	bool		has_pledge = ctl_file_exists(ctl_local_node_file(setup->local, RUN_PLEDGE_FILE));
 
 	ctl_host_facts_check_loss(setup, facts);
 	if (has_pledge && (facts->is_creating || !facts->has_join_file))
-		refuse("the hosts have not finished creating their cluster, so the command needs option --nodes",
-			   HINT_RUN_ON_ALL_HOSTS);
+		refuse("the hosts have not finished creating their cluster, so the command needs option --nodes with all "
+			   "of them", HINT_RUN_ON_ALL_HOSTS);
+	if (may_create && !(facts->has_database && facts->is_configured))
+		return DO_RESUME;
 
 	/* What was begun may have been the recovery of data that is gone. */
 	if (facts->is_creating && !facts->has_files)
@@ -233,10 +251,10 @@ join_by_file(CtlSetup *setup, CtlLocalOptions *options, CtlJoinFile *file)
 
 /* Repairs the node from its own files: by "init", which needs no primary, or else by "join". */
 static void
-repair_node(CtlSetup *setup, CtlLocalOptions *options)
+repair_node(CtlSetup *setup, CtlLocalOptions *options, bool may_create)
 {
 	const HostFacts facts = ctl_host_facts_read(setup->local, HOST_LOOK_AT_FILES);
-	HostStep	step = choose_step(setup, &facts);
+	HostStep	step = choose_step(setup, &facts, may_create);
 	bool		needs_join = step == DO_JOIN || has_options_of_join(options) ||
 	(step != DO_RESUME && is_beyond_init(setup->local, &facts));
 
@@ -253,7 +271,7 @@ repair_node(CtlSetup *setup, CtlLocalOptions *options)
 		return;
 	}
 	ctl_commands_init_with(setup, NULL);
-	if (!setup->ctl->dry_run)
+	if (!setup->ctl->dry_run && facts.is_configured)
 		check_password(setup);
 }
 
@@ -264,11 +282,14 @@ ctl_without_list_set_up(Ctl *ctl)
 
 	/* The file is read before the program changes its user and its directory. */
 	CtlJoinFile *given = ctl->local->secret_file ? read_given_file(ctl->local->secret_file) : NULL;
+	bool		may_create = ctl->local->nodes != NULL;
 	CtlSetup   *setup;
 
 	options = *ctl->local;
 	options.join_file = options.secret_file;
 	take_port(&options);
+	if (may_create)
+		take_lone_entry(&options);
 	ctl->local = &options;
 	setup = ctl_setup_begin(ctl, COMMAND_SETUP_ALONE);
 	ctl_result_set_json("differences", "[]");
@@ -276,6 +297,6 @@ ctl_without_list_set_up(Ctl *ctl)
 	if (given)
 		join_by_file(setup, &options, given);
 	else
-		repair_node(setup, &options);
+		repair_node(setup, &options, may_create);
 	return CTL_YES;
 }

@@ -16,6 +16,7 @@
 #include "bin/node/http_address.h"
 #include "bin/output/hint.h"
 #include "bin/output/json_error.h"
+#include "bin/roll_call/host_list.h"
 #include "bin/server/tls.h"
 #include "bin/switchover/pgbouncer.h"
 #include "bin/usage/arguments.h"
@@ -470,7 +471,8 @@ takes_option(const char *name)
 	for (const CtlOption *option = ctl_syntax_options; option->name; option++)
 	{
 		if (strcmp(name, option->name) == 0)
-			return ctl_syntax_takes(parsed.command, option) && ctl_syntax_fits_list(option, parsed.local.nodes != NULL);
+			return ctl_syntax_takes(parsed.command, option) &&
+				(ctl_host_list_is_lone(&parsed.local) || ctl_syntax_fits_list(option, parsed.local.nodes != NULL));
 	}
 	return false;
 }

@@ -125,6 +125,7 @@ const CtlCommand ctl_syntax_commands[] = {
 		"create a cluster, or add, change or repair a node",
 		"With --nodes and --secret-file, the command is the same on each host.  It creates a cluster only when all "
 		"listed hosts have answered, from the database that is in use, if there is one.  "
+		"If --nodes lists only this host, and no secret is given, it creates a cluster of one node.  "
 		"Without --nodes, it makes this host a node of the cluster whose join file --secret-file names.  "
 		"Without both, it repairs the node of this host, applies the options, and renews its join file."
 	},

@@ -1007,6 +1007,7 @@ test_lost_majority(void **state)
 	"3031323334353637383961626364656630313233343536373839616263646566"
 #define JOIN_FILE		"create secret" JOIN_TEXT("h2:5432")
 #define OWN_JOIN_FILE	"create node/" NODE_JOIN_FILE JOIN_TEXT("h1:7432")
+#define LONE			"no no list", "no file", "--nodes=h1:5432"
 #define BY_INIT		"done: <init with its own secret>"
 #define BY_JOIN		"done: <join with its own secret>"
 
@@ -1051,11 +1052,33 @@ test_without_a_list(void **state)
 			 "create " PLEDGE " with text h1:5432/1", "expect no output <"),
 		CASE("a volume that may be missing is not cloned over",
 			 "refused: *data is missing", "no file", "create node/" NODE_JOIN_FILE,
-			 "create node/state/members.0", "expect no output <")
+			 "create node/state/members.0", "expect no output <"),
+
+		/* The list has only this host. */
+		CASE("a lone host creates a cluster without a roll call",
+			 BY_INIT "*\"step\":\"create\"", LONE),
+		CASE("also from a plain database",
+			 BY_INIT, LONE, UNUSED, USED),
+		CASE("it goes on after an interruption that has left no data",
+			 BY_INIT, LONE, "create node/" CREATING_FILE),
+		CASE("a given secret shows that the list is incomplete",
+			 "refused: *at least two", LONE, "no no file", "expect no output <"),
+		CASE("the entry has to be this host's address",
+			 "refused: *no entry for \"h2\"", LONE, "--address=h2", "expect no output <"),
+		CASE("and its port",
+			 "refused: *name different ports", LONE, "--pg-port=6432", "expect no output <"),
+		CASE("it makes no cluster if it has agreed to another host's",
+			 "refused: *needs option --nodes", LONE, "create " PLEDGE " with text h2:5432/1", "expect no output <"),
+		CASE("nor if its volume may be missing",
+			 "refused: *data is missing", LONE, "create node/state/members.0", "expect no output <"),
+		CASE("nor if it is to clone another host",
+			 "refused: *needs option --secret-file", LONE, "--replace-data", "expect no output <")
 	};
 	static const Case of_member[] = {
 		CASE("a node is repaired without asking for a primary",
 			 BY_INIT "*\"step\":\"join\""),
+		CASE("so is one that repeats the command which has created it alone",
+			 BY_INIT "*\"step\":\"join\"", LONE),
 		CASE("a witness asks the primary",
 			 BY_JOIN, "configure pg_leader.witness = on"),
 		CASE("it is started first, as there may be no primary without it",
