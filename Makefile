@@ -69,8 +69,8 @@
 #:   make check-upgrade   clusters of versions 0.1 to 0.8, or of RELEASES='0.2 0.3', made from
 #:                        this repository's history, are upgraded node by node while they run
 #:   make check-deb       the package's life in a Debian without a compiler, under systemd:
-#:                        installed, a cluster of three, upgraded, removed; and init,
-#:                        join and failovers on three hosts (root); PARTS=patroni for one part,
+#:                        installed, a cluster of three, upgraded, removed; and setup
+#:                        and failovers on three hosts (root); PARTS=patroni for one part,
 #:                        PARTS=ansible for the role, or only its SCENARIOS='rebuild upgrade';
 #:                        DEBIAN=13 for that release and its PostgreSQL (3 GiB),
 #:                        CHROOT=dir says where (build/chroot, 1 GiB)

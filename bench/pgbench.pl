@@ -1,7 +1,7 @@
 # pgbench.pl ROUNDS: does pg_leader slow a database down?
 #
 # Two clusters of three servers, in both of which a commit waits for one standby of
-# two.  One is made by "pg_leaderctl init" and "join", and has pg_leader.max_replay_lag set; the
+# two.  One is made by "pg_leaderctl setup", and has pg_leader.max_replay_lag set; the
 # other is plain PostgreSQL, with TLS too.  A machine's speed changes more within seconds than pg_leader
 # costs.  So they take short turns, and each turn is compared with the one next to it.
 #

@@ -70,7 +70,7 @@ sub start_run
 	my ($round, $name, $fault) = @_;
 	my $run = { name => $name, fault => $fault };
 
-	# Each system is made by "init" and "join" of the programs that come first in PATH.
+	# Each system is made by the programs that come first in PATH.
 	local $ENV{PATH} =
 	  $name eq 'base' ? "$ENV{BASE_BINDIR}:$ENV{PATH}" : $ENV{PATH};
 	delete local $ENV{BASE_BINDIR};

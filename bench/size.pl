@@ -11,7 +11,7 @@
 #				pg_auto_failover and pg_auto_failover_default
 #
 # pg_leader_bounded has max_replay_lag = 500ms.  pg_leader_nine, with nine nodes, and
-# pg_auto_failover run "empty" only.  Without a BASE, "pg_leaderctl init" and "join" make
+# pg_auto_failover run "empty" only.  Without a BASE, "pg_leaderctl setup" makes
 # pg_leader's clusters.
 #
 # A case can name its own faults, as in "dirty:stop,switchover", and a case or a system

@@ -113,7 +113,7 @@ sub unsigned
 	return PgLeader::Datagram::encode(undef, %forgery, @_);
 }
 
-# Only the first drop for a reason is logged in a minute, which must not be the test of "join".
+# Only the first drop for a reason is logged in a minute, which must not be the test of a host that joins.
 check_dropped('length', 'the test of the port', 'pg_leaderctl join');
 check_dropped('length', 'one byte',             'x');
 $cluster->wait_for_log(0, qr/It has \d+ bytes instead/);

@@ -32,7 +32,7 @@ is_now(
 	0,
 	'and pg_leader_check() tries no login there');
 
-# init and join make room for ten.
+# setup makes room for ten.
 $cluster->stop('fast', 1 - $primary, $primary);
 $cluster->node($_)->append_conf('postgresql.conf', 'max_wal_senders = 4')
   foreach 0, 1;

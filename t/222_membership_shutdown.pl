@@ -39,7 +39,7 @@ sub check_shutdown
 
 my $database = PgLeader::Cluster->new;
 $database->start_database;
-check_shutdown($database, 'after init and join');
+check_shutdown($database, 'after setup');
 
 # An upgrade from a fixed list, which has one node fewer than the cluster has in the end.
 my $upgraded = PgLeader::Cluster->new(fixed_list => 1);

@@ -127,7 +127,7 @@ sub passes_over_ok
 		"libpq passes it over with $option");
 }
 
-# As join has made it, the witness asks for a password.  libpq gives up if it has none.
+# As setup has made it, the witness asks for a password.  libpq gives up if it has none.
 passes_over_ok($_) foreach 'password=x', 'user=app password=x';
 
 $database->prepend_hba(

@@ -89,7 +89,7 @@ $database->wait_for_roles;
 unlike_now(
 	$database->log_of($originals[1]),
 	qr/"foreign data"|"marking"/,
-	'a new node becomes a voter with the data that join has given it');
+	'a new node becomes a voter with the data that setup has given it');
 ok(!-e $database->node($originals[1])->data_dir . '/pg_leader.join',
 	'... and the file that vouched for it is gone');
 goes_on('1 to 3 nodes');

@@ -18,11 +18,11 @@ BEGIN { allow_mounts() }
 my ($first, $second, $witness) = map { server($_) } qw(first second witness);
 my $disk = $witness->data_dir . '.pg_leader';
 
-set_up_ok($first, 'init');
-set_up_ok($second, 'join', join_file($first));
+set_up_ok($first,  to_create());
+set_up_ok($second, to_join(join_file($first)));
 mkdir $disk or die "could not create $disk: $!";
 system_or_bail(qw(mount -t tmpfs -o), 'size=1m,mode=700', 'none', $disk);
-set_up_ok($witness, 'join', join_file($first), '--role=witness');
+set_up_ok($witness, to_join(join_file($first)), '--role=witness');
 wait_until($_, 'SELECT copies = 2 AND note IS NULL FROM pg_leader_status')
   foreach $first, $second, $witness;
 

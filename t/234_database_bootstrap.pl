@@ -15,7 +15,7 @@ use PgLeader::EventLog;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-# Only a fixed list has this bootstrap: init and join make their own copies.
+# Only a fixed list has this bootstrap: setup makes its own copies.
 my $database;
 
 # Runs a node as an ordinary server.  Each step is SQL, or a function to call.

@@ -74,8 +74,8 @@ append_to_file(sprintf('%s/%s/%04X', $data, @$_), "\0" x (256 * 1024))
   foreach [ 'pg_xact', $xid / 2**20 ],
   [ 'pg_multixact/offsets', $multixact / 2**($is_wide ? 15 : 16) ];
 
-set_up_ok($primary, 'init');
-set_up_ok($_, 'join', join_file($primary)) foreach @servers[ 1, 2 ];
+set_up_ok($primary, to_create());
+set_up_ok($_,       to_join(join_file($primary))) foreach @servers[ 1, 2 ];
 
 my $takes_writes = 'SELECT takes_writes FROM pg_leader_status';
 finding_ok('wraparound_near', 'more transaction IDs');

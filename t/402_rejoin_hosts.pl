@@ -20,7 +20,7 @@ use Test::More;
 my ($tls, $conninfo) =
   PgLeader::Certificates::make(map { "DNS:db$_" } 0 .. 2);
 
-# The nodes log in as the role that "init" makes.
+# The nodes log in as the role that "setup" makes.
 $conninfo =~ s/^user=\w+ //;
 
 # Their key has a password.

@@ -1,4 +1,4 @@
-# The room, the rate, the source and the progress of a clone, in a rejoin, in "reinit" and in "join".
+# The room, the rate, the source and the progress of a clone, in a rejoin, in "reinit" and in "setup".
 #
 # If this broke, a clone would fill a disk again and again, load the primary or the link
 # between two zones, or keep its node from voting while there is no primary.
@@ -198,20 +198,21 @@ my $place = $database->value($primary,
 );
 my $free = PostgreSQL::Test::Utils::tempdir_short();
 
-# Runs "join" on a host, which puts the tablespace into $directory.  Returns what it has printed.
+# Runs "setup" on a host, which puts the tablespace into $directory.  Returns what it has printed.
 sub join_with
 {
 	my ($id, $directory, @options) = @_;
 
 	return join '',
-	  $database->try_set_up($id, 'join', $database->join_file($primary),
+	  $database->try_set_up($id, 'setup',
+		'--secret-file=' . $database->join_file($primary),
 		'--role=replica', "--tablespace-mapping=$place=$directory", @options);
 }
 
 my $new     = $database->add(role => 'replica', start => 0);
 my $refusal = qr/no room for a clone.*volume of "\Q$tiny\E\/new"/s;
 like(join_with($new, "$tiny/new"),
-	$refusal, 'join refuses if a tablespace does not fit');
+	$refusal, 'setup refuses if a tablespace does not fit');
 like(join_with($new, "$free/new", "--waldir=$tiny/new"),
 	$refusal, '... or the WAL');
 like(
@@ -248,7 +249,7 @@ my ($former_port, $standby_port, $primary_port) =
 like(
 	join_with($new, "$free/new", '--set=pg_leader.tags=zone=c'),
 	qr/cloning server \S+:$former_port .*cloning server \S+:$primary_port .*has joined/s,
-	'join clones the primary if the standby of its zone fails');
+	'setup clones the primary if the standby of its zone fails');
 
 my $last = $database->add(role => 'replica', start => 0);
 like(

@@ -169,10 +169,12 @@ like(
 	join(
 		' ',
 		$database->try_set_up(
-			$survivor, 'join',
-			$database->join_file($database->wait_for_primary))),
+			$survivor,
+			'setup',
+			'--secret-file='
+			  . $database->join_file($database->wait_for_primary))),
 	qr/^1 .*keeps its data so as not to lose commits.*allow_discard/s,
-	'... and "join" says so, although it cannot log in there as a node');
+	'... and "setup" says so, although it cannot log in there as a node');
 
 my $starts = $database->starts($survivor);
 like(
@@ -255,8 +257,9 @@ $database->ask($survivor, 'INSERT INTO written VALUES (4)');
 is(rows_of($survivor), '-1 3 4', '... with its own data');
 
 my ($status, undef, $errors) =
-  $database->try_set_up($majority[0], 'join', '--replace-data',
-	$database->join_file($survivor));
+  $database->try_set_up($majority[0], 'setup',
+	'--secret-file=' . $database->join_file($survivor),
+	'--replace-data');
 is($status, 0, 'another host joins it') or diag $errors;
 ok( $database->wait_for(
 		sub { rows_of($majority[0]) eq '-1 3 4' }, 'its rows'),

@@ -1,6 +1,6 @@
 # A plain standby that has more WAL than the one from which the cluster was made.
 #
-# If this broke, "pg_leaderctl join" or the rewind after it would discard the only copy of
+# If this broke, "pg_leaderctl setup" or the rewind after it would discard the only copy of
 # commits that the former primary has acknowledged.
 
 use strict;
@@ -44,11 +44,11 @@ $lost->safe_psql(
 	INSERT INTO kept VALUES (2)});
 $lost->wait_for_catchup($newer, 'flush');
 $lost->stop('immediate');
-set_up_ok($promoted, 'init');
+set_up_ok($promoted, to_create());
 
-my @join    = ('join', join_file($promoted));
+my @join    = to_join(join_file($promoted));
 my $refusal = qr/^1 .*has diverged.*at least 2 commits/s;
-set_up_fails($newer, \@join, $refusal, 'join counts what was only received');
+set_up_fails($newer, \@join, $refusal, 'setup counts what was only received');
 halt($newer);
 set_up_fails($newer, \@join, $refusal, '... also after a crash');
 
@@ -61,7 +61,7 @@ my $loss = qr/a rejoin would discard 2 commits from outside/;
 like(
 	"$status $output",
 	qr/^1 .*keeps its data.*$loss/s,
-	'the server refuses too, and join says so');
+	'the server refuses too, and setup says so');
 is($newer->safe_psql('postgres', 'SELECT count(*) FROM kept'),
 	2, '... the rows can be read');
 like((ctl('list', '-D', $newer->data_dir))[1] =~ s/\s+/ /gr,

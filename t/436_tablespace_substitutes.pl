@@ -1,4 +1,4 @@
-# The substitute directories of tablespaces, in "join" and in data that is set aside.
+# The substitute directories of tablespaces, in "setup" and in data that is set aside.
 #
 # If this broke, a node that joins, or one that replays WAL before its rewind, would put a
 # tablespace into the directory of another server; or a base backup would rule out rewinds.
@@ -51,9 +51,10 @@ append_to_file(
 	"$data/pg_leader.tablespaces/$early\n");
 
 my ($status, undef, $errors) =
-  $database->try_set_up($new, 'join', $database->join_file($first),
+  $database->try_set_up($new, 'setup',
+	'--secret-file=' . $database->join_file($first),
 	'--role=replica');
-die "join failed: $errors" if $status != 0;
+die "setup failed: $errors" if $status != 0;
 $database->wait_for_sql($new, 'SELECT count(*) = 1 FROM early');
 is( readlink "$data/pg_tblspc/$early_oid",
 	"$data/pg_leader.tablespaces/$early",

@@ -31,7 +31,7 @@ my $primary = $database->start_database;
 like(
 	slurp_file($database->node(1)->data_dir . '/backup_label.old'),
 	qr/^LABEL: pg_leader clone$/m,
-	'join takes no backup that would excuse a gap in the archive');
+	'setup takes no backup that would excuse a gap in the archive');
 
 sub await_note
 {
@@ -181,11 +181,11 @@ sub check_refusals
 		sub {
 			my (undef, undef, $errors) = $database->try_set_up(
 				$holder,
-				qw(join --replace-data --dry-run),
-				$database->join_file($holder));
+				qw(setup --replace-data --dry-run),
+				'--secret-file=' . $database->join_file($holder));
 			return $errors =~ $refusal;
 		},
-		'join to refuse');
+		'setup to refuse');
 	return;
 }
 

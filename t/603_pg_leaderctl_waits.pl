@@ -148,8 +148,10 @@ sub joining
 	my ($name) = @_;
 	my $port = PgLeader::Cluster::Servers::free_udp_port();
 
-	return ('join', $join_file, "--pgdata=$folder/$name",
-		'--address=127.0.0.1', "--pg-port=$port", "--udp-port=$port");
+	return (
+		'setup',                  "--secret-file=$join_file",
+		"--pgdata=$folder/$name", '--address=127.0.0.1',
+		"--pg-port=$port",        "--udp-port=$port");
 }
 
 my $hang = 'PERFORM pg_sleep(3600);';
@@ -292,7 +294,7 @@ waits_ok(
 	[ 'a datagram of the primary', joining('unheard') ],
 	[
 		'an answer from the server at .+',
-		qw(init --force --dry-run),
+		qw(recover --dry-run),
 		on_host($primary)
 	],
 	(   map { [ @$_, $patience, on_host($primary) ] } (
@@ -427,7 +429,7 @@ like(
 # --- Two hosts are silent
 
 # Returns whether a command connects to two silent servers while it is still waiting for the first.  The
-# servers are named by options, except that init finds them in the join file, and repair-login as the standbys.
+# servers are named by options, except that recover finds them in the join file, and repair-login as the standbys.
 sub asks_both_at_once
 {
 	my @arguments = @_;
@@ -437,7 +439,7 @@ sub asks_both_at_once
 	} 1, 2;
 	my @ports = map { $_->sockport } @listeners;
 
-	if ($arguments[0] eq 'init')
+	if ($arguments[0] eq 'recover')
 	{
 		append_to_file($database->join_file($standby),
 			join('', map { "server=127.0.0.1:$_\n" } @ports));
@@ -478,22 +480,23 @@ sub asks_both_at_once
 
 ok(asks_both_at_once(@$_), "$_->[0] asks two silent hosts at once")
   foreach ['list'], ['check'], ['switchover'], [qw(config show)], ['restart'],
-  [ qw(join --timeout=0),        $join_file, "--pgdata=$folder/new" ],
+  [
+	qw(setup --timeout=0), "--secret-file=$join_file",
+	"--pgdata=$folder/new"
+  ],
   [ qw(reinit --timeout=0),      on_host($third) ],
   [ qw(leave --yes --timeout=0), @here ],
-  [ qw(init --force --dry-run),  @here ];
+  [ qw(recover --dry-run),       @here ];
 
 # A force needs more silence than this timeout allows.
 append_to_file($database->join_file($standby),
 	'server=127.0.0.2:' . $dead_end->sockport . "\n");
-waits_ok(SHORT,
-	[ 'an answer from \S+:.+', qw(init --force --dry-run), @here ]);
+waits_ok(SHORT, [ 'an answer from \S+:.+', qw(recover --dry-run), @here ]);
 close $dead_end;
 
 # --- A forced node does not become the primary
 
-waits_ok(LONG,
-	[ 'the node to accept writes', qw(init --force --yes), @here ]);
+waits_ok(LONG, [ 'the node to accept writes', qw(recover --yes), @here ]);
 
 is_deeply(
 	[

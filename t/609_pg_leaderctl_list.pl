@@ -62,25 +62,25 @@ is( listed(2, 'name'),
 	: "$host $host-1 $host-2",
 	'the nodes of one host have names like it');
 like(on(2, qw(alter 0 --name=anna)), qr/^0:/, 'alter --name');
-is(($cluster->try_set_up(1, 'init', '--name=bert'))[0],
-	0, 'init --name, on a standby');
-my @join = (2, 'join', $cluster->join_file(0));
+is(($cluster->try_set_up(1, 'setup', '--name=bert'))[0],
+	0, 'setup --name, on a standby');
+my @join = (2, 'setup', '--secret-file=' . $cluster->join_file(0));
 like(
 	join(':', $cluster->try_set_up(@join, '--name=Anna', '--dry-run')),
 	qr/^1:.*node 0 is named "Anna" already/s,
-	'join checks the name first');
+	'setup checks the name first');
 like(
 	join(':', $cluster->try_set_up(@join, '--replace=carl')),
 	qr/^1:.*has no node "carl"/s,
 	'... and that of --replace');
-is(($cluster->try_set_up(@join, '--name=' . 'w' x 63))[0], 0, 'join --name');
+is(($cluster->try_set_up(@join, '--name=' . 'w' x 63))[0], 0, 'setup --name');
 like(
 	on(1, 'list'),
 	qr/\A0: (?:.{1,80}\n){3}(?=.{1,80}\n) 2  w+\.\.\.w+  127/,
 	'a long name is cut');
 is( ($cluster->try_set_up(@join, '--replace=' . 'w' x 63, '--name=carl'))[0],
 	0,
-	'join --replace takes a name');
+	'setup --replace takes a name');
 $cluster->try_set_up(@join);
 like(
 	on(1, qw(alter carl --name=BERT)),
@@ -262,7 +262,7 @@ like(
 	"@$_ is not disturbed")
   foreach [qw(alter bert --name=bob)], ['list'], ['history'], ['status'],
   [qw(reinit --dry-run --yes)];
-is(($cluster->try_set_up(0, 'init'))[0], 0, '... nor is init');
+is(($cluster->try_set_up(0, 'setup'))[0], 0, '... nor is setup');
 like(on(2, qw(switchover bob)), qr/^0:/, '... nor switchover');
 $cluster->wait_for(sub { on(0, qw(switchover anna --dry-run)) =~ /^0:/ },
 	'a successor');

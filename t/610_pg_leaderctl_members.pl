@@ -97,7 +97,7 @@ $cluster->wait_for_roles;
 answers(['nodes'], 0, qr/has version 1, and min_copies is 1/);
 $cluster->stop_all('immediate');
 
-# --- From here on, a cluster as init and join make it
+# --- From here on, a cluster as setup makes it
 
 $cluster = PgLeader::Cluster->new;
 $primary = $cluster->start_database;

@@ -1,6 +1,6 @@
 # "pg_leaderctl leave" with the standby first.
 #
-# A cluster of "init" and "join" returns to plain replication, and is then set up again.
+# A cluster of "setup" returns to plain replication, and is then set up again.
 
 use strict;
 use warnings;
@@ -24,10 +24,10 @@ sub replicates
 	return;
 }
 
-set_up_ok($first, 'init');
+set_up_ok($first, to_create());
 $first->safe_psql('postgres', 'CREATE TABLE t (id int)');
-set_up_ok($second, 'join', join_file($first));
-set_up_ok($witness, 'join', '--role=witness', join_file($first));
+set_up_ok($second, to_join(join_file($first)));
+set_up_ok($witness, to_join(join_file($first)), '--role=witness');
 wait_until($_,
 	'SELECT bool_and(role = wanted_role) AND bool_or(is_leader) FROM pg_leader_nodes'
 ) foreach $first, $second, $witness;
@@ -118,9 +118,9 @@ like(
 	qr/^2 .*is not running.*No server answers/,
 	'... but not of a server that is stopped');
 
-set_up_ok($first, 'init');
-unlike(set_up_ok($second, 'join', join_file($first)),
-	qr/cloning/, 'init and join work again, without a clone');
+set_up_ok($first, to_create());
+unlike(set_up_ok($second, to_join(join_file($first))),
+	qr/cloning/, 'setup works again, without a clone');
 replicates(4);
 
 done_testing();

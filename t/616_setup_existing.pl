@@ -1,6 +1,6 @@
-# "pg_leaderctl init" and "join" on an existing primary and its standbys.
+# "pg_leaderctl setup", host by host, on an existing primary and its standbys.
 #
-# If this broke, "pg_leaderctl init" and "join" would harm a database that is in use,
+# If this broke, the command would harm a database that is in use,
 # or leave it with a cluster that cannot fail over.
 
 use strict;
@@ -54,12 +54,23 @@ $primary->wait_for_catchup($standby);
 $primary->append_conf('postgresql.conf', "synchronous_standby_names = '*'");
 $primary->reload;
 
-# init
+# The first node
+wait_until($primary, "SELECT sync_state = 'sync' FROM pg_stat_replication");
+set_up_fails(
+	$primary,
+	[ to_create() ],
+	qr/^1 .*wait for more standbys than the cluster would have/s,
+	'a lone host does not end its synchronous commits');
+$primary->append_conf('postgresql.conf', "synchronous_standby_names = ''");
+$primary->reload;
+wait_until($primary, "SELECT sync_state = 'async' FROM pg_stat_replication");
+
 my $before = configuration($primary);
 set_up_fails(
-	$standby, ['init'],
+	$standby,
+	[ to_create() ],
 	qr/^1 .*this server is a standby/s,
-	'init needs a primary');
+	'setup needs a primary');
 
 my ($input, $output) = ("SELECT 'connected';\n", '');
 my $patroni = IPC::Run::start(
@@ -72,7 +83,8 @@ my $patroni = IPC::Run::start(
 	IPC::Run::timeout($PostgreSQL::Test::Utils::timeout_default));
 $patroni->pump until $output =~ /connected/;
 set_up_fails(
-	$primary, ['init'],
+	$primary,
+	[ to_create() ],
 	qr/^1 .*Patroni still manages/s,
 	'Patroni has to be gone');
 $patroni->finish;
@@ -81,7 +93,7 @@ wait_until($primary,
 );
 
 like(
-	set_up_ok($primary, qw(init --dry-run)),
+	set_up_ok($primary, to_create(), '--dry-run'),
 	qr/comment out shared_preload_libraries/,
 	'a dry run shows the changes');
 ok( configuration($primary) eq $before && !-e join_file($primary),
@@ -89,11 +101,11 @@ ok( configuration($primary) eq $before && !-e join_file($primary),
 
 my $of_alter_system = $primary->data_dir . '/postgresql.auto.conf.tmp';
 append_to_file($of_alter_system, '');
-set_up_ok($primary, 'init');
+set_up_ok($primary, to_create());
 is($primary->safe_psql('postgres', 'TABLE scratch'),
-	1, 'init keeps the rows of an unlogged table');
+	1, 'setup keeps the rows of an unlogged table');
 ok(unlink($of_alter_system),
-	'init leaves the temporary file of ALTER SYSTEM alone');
+	'setup leaves the temporary file of ALTER SYSTEM alone');
 is_now(
 	$primary->safe_psql(
 		'postgres', q{
@@ -102,7 +114,7 @@ is_now(
 		FROM pg_leader_status, pg_replication_slots WHERE NOT temporary GROUP BY takes_writes}
 	),
 	'pg_stat_statements,pg_leader|18|1GB|t|backup,standby',
-	'init keeps libraries, workers and the slots that are needed');
+	'setup keeps libraries, workers and the slots that are needed');
 unlike(
 	configuration($primary),
 	qr/^synchronous_standby_names/m,
@@ -117,25 +129,25 @@ unlike_now(server_log($primary), qr/$password|SCRAM-SHA-256\$/,
 
 my $started =
   $primary->safe_psql('postgres', 'SELECT pg_postmaster_start_time()');
-set_up_ok($primary, 'init');
+set_up_ok($primary, to_create());
 is( $primary->safe_psql('postgres', 'SELECT pg_postmaster_start_time()')
 	  . slurp_file($file),
 	$started . $text,
-	'a second init changes nothing');
+	'a second setup changes nothing');
 
-# What join names
+# What a host that joins is told
 foreach my $case (
-	[ 'password', qr/does not accept the password/ ],
-	[ 'secret',   qr/the secret in the join file is not that of server/ ],
-	[ 'format',   qr/is not a join file/ ])
+	[ 'password', 1, qr/does not accept the password/ ],
+	[ 'secret',   1, qr/the secret in the join file is not that of server/ ],
+	[ 'format',   3, qr/is not a join file/ ])
 {
-	my ($key, $message) = @$case;
+	my ($key, $status, $message) = @$case;
 
 	append_to_file("$folder/$key", $text =~ s/^$key=/$key=00/mr);
 	set_up_fails(
 		$clone,
-		[ 'join', "$folder/$key" ],
-		qr/^1 .*$message/s,
+		[ to_join("$folder/$key") ],
+		qr/^$status .*$message/s,
 		"a wrong $key is named");
 }
 
@@ -156,7 +168,7 @@ set_hba("local all all trust\nhost postgres pgleader all scram-sha-256",
 	'6MB');
 set_up_fails(
 	$clone,
-	[ 'join', $file ],
+	[ to_join($file) ],
 	qr/^1 .*pg_hba\.conf of server \S+ does not admit/s,
 	'a missing line for replication is named');
 set_hba($hba, '7MB');
@@ -164,7 +176,7 @@ set_hba($hba, '7MB');
 $stray->init_from_backup($primary, 'backup');
 set_up_fails(
 	$stray,
-	[ 'join', $file ],
+	[ to_join($file) ],
 	qr/^1 .*a copy of this database that is not a standby/s,
 	'a copy that may have commits of its own is kept');
 $stray->set_standby_mode;
@@ -176,7 +188,7 @@ $stray->set_standby_mode;
 $stray->start;
 set_up_fails(
 	$stray,
-	[ 'join', $file ],
+	[ to_join($file) ],
 	qr/^1 .*has diverged from the cluster/s,
 	'and so is a standby of another timeline');
 $stray->stop('immediate');
@@ -184,20 +196,20 @@ ok_now(
 	nodes() eq 'voter' && !-e $clone->data_dir,
 	'these joins have changed nothing');
 
-# An existing standby.  It has paused its replay, as init has raised max_worker_processes.
+# An existing standby.  It has paused its replay, as setup has raised max_worker_processes.
 wait_until($standby, 'SELECT pg_is_wal_replay_paused()');
 my $long = "$folder/" . 'x' x 110;
 mkdir $long or die "could not create $long: $!";
 set_up_fails(
 	$standby,
-	[ 'join', $file, "--set=unix_socket_directories=$long" ],
+	[ to_join($file), "--set=unix_socket_directories=$long" ],
 	qr/^1 .*could not start.*keeps the primary's limits.*were undone/s,
 	'a standby that does not start as a node runs as before');
 my $table = $standby->data_dir . '/'
   . $primary->safe_psql('postgres', "SELECT pg_relation_filepath('kept')");
 link $table, $standby->basedir . '/table' or die "could not link $table: $!";
 like(
-	set_up_ok($standby, 'join', $file),
+	set_up_ok($standby, to_join($file)),
 	qr/when a third node has joined/,
 	'the second node waits for a third');
 is((stat $table)[3], 2, 'the standby has kept its files');
@@ -213,7 +225,7 @@ append_to_file($unreadable, 'x');
 chmod 0, $unreadable;
 set_up_fails(
 	$clone,
-	[ 'join', $file ],
+	[ to_join($file) ],
 	qr/^1 .*could not clone.*changes of this run were undone/s,
 	'a join that fails is undone');
 ok_now(nodes() eq 'voter replica' && !-e $clone->data_dir,
@@ -222,7 +234,7 @@ unlink $unreadable;
 
 $output = '';
 my $join = IPC::Run::start(
-	[ 'pg_leaderctl', options_of($clone), 'join', $file ],
+	[ 'pg_leaderctl', options_of($clone), to_join($file) ],
 	'<', \undef, '>&', \$output,
 	init => sub { setpgrp },
 	IPC::Run::timeout($PostgreSQL::Test::Utils::timeout_default));
@@ -231,7 +243,7 @@ kill 'KILL', -$join->{KIDS}[0]{PID};
 $join->finish;
 
 like(
-	set_up_ok($clone, 'join', join_file($standby)),
+	set_up_ok($clone, to_join(join_file($standby))),
 	qr/node 2 has joined as a voter/,
 	'the next run completes it, with the file of any node');
 wait_until($primary,

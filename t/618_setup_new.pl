@@ -1,7 +1,7 @@
-# "pg_leaderctl init" and "join" on new hosts: witnesses, replicas, --replace and --force.
+# "pg_leaderctl setup" and "recover" on new hosts: witnesses, replicas, --replace and a lost majority.
 #
 # If this broke, a new cluster could not get a witness or a replica, replace a lost
-# host, or recover from the loss of its majority by "pg_leaderctl init" and "join".
+# host, or recover from the loss of its majority.
 
 use strict;
 use warnings;
@@ -33,37 +33,44 @@ sub roles_are
 }
 
 foreach my $arguments (
-	['join'],                    [qw(init --role=voter)],
-	[qw(join file --role=king)], [qw(init --udp-port=0)],
-	[qw(init --allow=10.0.0.1)], [qw(init -h db0)],
-	[qw(status --force)])
+	['setup'],
+	[ to_join('file'), '--role=king' ],
+	(   map { [ to_create(), $_ ] }
+		  qw(--role=witness --udp-port=0 --allow=10.0.0.1 --host=db0 --address=127.0.0.2)
+	),
+	[qw(status --replace-data)])
 {
 	is((ctl(@$arguments, '-D', $first->data_dir))[0],
 		3, "wrong usage: @$arguments");
 }
 
-my @init = qw(init --allow=127.0.0.0/8);
-is(set_up_changes($first, @init, '--dry-run'), 1, 'init would change a host');
-is(set_up_changes($first, @init),              1, 'and changes it');
-is(set_up_changes($first, @init, '--dry-run'), 0, 'it would not do so again');
+my @create = (to_create(), '--allow=127.0.0.0/8');
+is(set_up_changes($first, @create, '--dry-run'),
+	1, 'setup would change a host');
+is(set_up_changes($first, @create), 1, 'and changes it');
+is(set_up_changes($first, @create, '--dry-run'),
+	0, 'it would not do so again');
 is_deeply(
-	decode_json(set_up_ok($first, @init, '--json')),
+	decode_json(set_up_ok($first, @create, '--json')),
 	{
-		done      => JSON::PP::true,
-		changed   => JSON::PP::false,
-		node_id   => 0,
-		join_file => join_file($first)
+		done        => JSON::PP::true,
+		changed     => JSON::PP::false,
+		node_id     => 0,
+		step        => 'join',
+		differences => [],
+		join_file   => join_file($first)
 	},
 	'nor does it');
 foreach my $option (qw(--name=first --set=work_mem=5MB))
 {
 	is( join(' ',
-			map { set_up_changes($first, @init, $option, @$_) }['--dry-run'],
+			map { set_up_changes($first, @create, $option, @$_) }
+			  ['--dry-run'],
 			[],
 			['--dry-run'],
 			[]),
 		'1 1 0 0',
-		"init $option changes a node once");
+		"setup $option changes a node once");
 }
 copy(join_file($first), $file) or die "could not copy the join file: $!";
 mkdir "$folder/first";
@@ -82,7 +89,7 @@ sub refuses_other_data
 
 	return set_up_fails(
 		$second,
-		[ 'join', $file ],
+		[ to_join($file) ],
 		qr/^1 .*holds another database/, $name);
 }
 
@@ -111,27 +118,27 @@ refuses_other_data('nor is one that has crashed, and so cannot be asked');
 $second->start;
 set_up_fails(
 	$second,
-	[ 'join', $file ],
+	[ to_join($file) ],
 	qr/^1 .*tablespace directory \S+ is not empty/,
 	'nor is a tablespace');
 like(
 	set_up_ok(
-		$second, 'join',
-		$file,   "--tablespace-mapping=$folder/first=$folder/second"),
+		$second, to_join($file),
+		"--tablespace-mapping=$folder/first=$folder/second"),
 	qr/renamed the former data directory/,
 	'but an empty database is set aside');
 is(scalar(() = glob $second->data_dir . '.old.*/PG_VERSION'),
 	1, 'and still exists');
 
 like(
-	set_up_ok($witness, 'join', $file, '--role=witness'),
+	set_up_ok($witness, to_join($file), '--role=witness'),
 	qr/node 2 has joined as a witness/,
 	'a witness joins');
 like(
-	set_up_ok($witness, 'join', $file),
+	set_up_ok($witness, to_join($file)),
 	qr/nothing was changed; node 2 \S* ?is a witness\n\z/,
 	'a repetition claims no change');
-is(set_up_changes($witness, 'join', $file, '--dry-run'),
+is(set_up_changes($witness, to_join($file), '--dry-run'),
 	0, 'nor does its dry run');
 is( join(' ',
 		map { set_up_changes($witness, 'setup', '--set=work_mem=6MB') } 1, 2),
@@ -163,32 +170,32 @@ is(slurp_file($pgpass), $password, '... which another join file corrects');
 is( join(
 		' ',
 		map {
-			set_up_changes($second, 'join', $file, '--set=work_mem=6MB', @$_)
+			set_up_changes($second, to_join($file), '--set=work_mem=6MB', @$_)
 		}['--dry-run'],
 		[],
 		[]),
 	'1 1 0',
-	'join changes a member once');
+	'setup changes a member once');
 is($witness->safe_psql('postgres', "SELECT to_regclass('kept') IS NULL"),
 	't', 'it has no data');
 like(
 	slurp_file($witness->data_dir . '/pg_hba.conf'),
 	qr{pgleader +127\.0\.0\.0/8},
-	'and admits only the network that init was given');
+	'and admits only the network that the first node was given');
 
 set_up_fails(
 	$spare,
-	[ 'join', $file, '--replace=1' ],
+	[ to_join($file), '--replace=1' ],
 	qr/^1 .*node 1 at \S+ is still running/,
 	'a node that runs is not replaced');
 set_up_fails(
-	$second, [qw(init --force --yes)],
+	$second, [qw(recover --yes)],
 	qr/^1 .*the cluster has a leader/s,
 	'a cluster with a leader is not forced');
 
 roles_are($second, 'voter voter witness');
 halt($witness);
-like(set_up_ok($spare, 'join', $file, qw(--replace=2 --dry-run)),
+like(set_up_ok($spare, to_join($file), qw(--replace=2 --dry-run)),
 	qr/would join/, 'a node that has just stopped can be replaced');
 $witness->start;
 wait_until($witness, 'SELECT leader_id = 0 FROM pg_leader_status');
@@ -200,17 +207,17 @@ wait_until($second,
 	'SELECT NOT reachable FROM pg_leader_peers WHERE node_id = 0');
 set_up_fails(
 	$spare,
-	[ 'join', $file ],
+	[ to_join($file) ],
 	qr/^1 .*could not connect.*Option -h/s,
-	'join asks for another host');
+	'setup asks for another host');
 set_up_fails(
 	$witness,
-	[ 'join', $file, qw(--replace-data -h 127.0.0.1 -p), $second->port ],
+	[ to_join($file), qw(--replace-data -h 127.0.0.1 -p), $second->port ],
 	qr/^1 .*the primary needs this node/,
 	'a node that the majority needs does not give up its vote');
 like(
 	set_up_ok(
-		$spare, 'join', $file, '--replace=0',
+		$spare, to_join($file), '--replace=0',
 		"--tablespace-mapping=$folder/second=$folder/spare",
 		-h => '127.0.0.1',
 		-p => $second->port),
@@ -225,10 +232,10 @@ wait_until($spare,
 	'SELECT coalesce(leader_id, known_leader_id) IS NULL FROM pg_leader_status'
 );
 set_up_fails(
-	$spare, [qw(init --force)],
+	$spare, ['recover'],
 	qr/^3 .*even acknowledged ones.*add --yes/s,
 	'force says what may be lost');
-set_up_ok($spare, qw(init --force --yes));
+set_up_ok($spare, qw(recover --yes));
 is( $spare->safe_psql(
 		'postgres', 'INSERT INTO kept VALUES (3); SELECT count(*) FROM kept'),
 	3,
@@ -241,19 +248,19 @@ is_now(
 	'new cluster forced',
 	'... and its history tells why');
 
-# Only its secret tells it from a copy of the database that had its own "init".
+# Only its secret tells it from a copy of the database that has become a cluster by itself.
 my $secret = $second->data_dir . '.pg_leader/secret';
 my $length = -s $secret;
 append_to_file($secret, 'x');
 set_up_fails(
 	$second,
-	[ 'join', join_file($spare) ],
+	[ to_join(join_file($spare)) ],
 	qr/^1 .*may be from another cluster/,
 	'the data of another cluster is not discarded');
 rename $secret, "$secret.away" or die "could not rename $secret: $!";
 set_up_fails(
 	$second,
-	[ 'join', join_file($spare) ],
+	[ to_join(join_file($spare)) ],
 	qr/^1 .*may have commits that the cluster lacks/s,
 	'nor if its secret is gone');
 rename "$secret.away", $secret or die "could not restore $secret: $!";
@@ -263,7 +270,7 @@ my $table = $second->data_dir . '/'
   . $spare->safe_psql('postgres', "SELECT pg_relation_filepath('pg_am')");
 link $table, $second->basedir . '/table' or die "could not link $table: $!";
 like(
-	set_up_ok($second, 'join', join_file($spare), '--role=replica'),
+	set_up_ok($second, to_join(join_file($spare)), '--role=replica'),
 	qr/has joined as a replica/,
 	'a former primary joins again');
 wait_until($second, 'SELECT count(*) = 3 FROM kept');
@@ -273,30 +280,31 @@ is((stat $table)[3], 2, 'with its own files');
 halt($second);
 $spare->safe_psql('postgres', 'SELECT pg_leader_remove_node(1)');
 like(
-	set_up_ok($second, 'join', join_file($spare), '--dry-run'),
+	set_up_ok($second, to_join(join_file($spare)), '--dry-run'),
 	qr/with its own data/,
 	'a node that was removed from the forced cluster may keep its data');
 
 # Its join file does not name the new primary, so that it finds no leader.
-set_up_ok($first, qw(init --force --yes));
+set_up_ok($first, qw(recover --yes));
 set_up_fails(
 	$first,
-	[ 'join', join_file($spare) ],
+	[ to_join(join_file($spare)) ],
 	qr/^1 .*a node of another cluster.*only node.*stop it.*--replace-data/s,
 	'a second forced survivor does not join while it leads');
 halt($first);
 set_up_fails(
 	$first,
-	[ 'join', join_file($spare) ],
+	[ to_join(join_file($spare)) ],
 	qr/^1 .*may be from another forced cluster/,
 	'nor with its data');
 
 # A node that has lost its state must not found a second cluster.
 unlink glob $first->data_dir . '.pg_leader/state/*';
 set_up_fails(
-	$first, ['init'],
+	$first,
+	[ to_create() ],
 	qr/^1 .*has lost its state/,
-	'init needs force there');
+	'it takes a recovery there');
 
 # --- The files of a node meet data that is older than the cluster, and lacks the extension
 

@@ -1,4 +1,4 @@
-# When "pg_leaderctl init --force" is refused, and what becomes of the survivors.
+# When "pg_leaderctl recover" is refused, and what becomes of the survivors.
 
 use strict;
 use warnings;
@@ -20,7 +20,7 @@ sub force
 {
 	my ($id, @options) = @_;
 	my ($status, undef, $errors) =
-	  $database->try_set_up($id, qw(init --force --yes), @options);
+	  $database->try_set_up($id, qw(recover --yes), @options);
 
 	return "$status $errors";
 }
@@ -29,10 +29,10 @@ sub join_replica
 {
 	my ($id, @options) = @_;
 	my ($status, undef, $errors) =
-	  $database->try_set_up($id, 'join', $database->join_file($replica),
-		@options);
+	  $database->try_set_up($id, 'setup',
+		'--secret-file=' . $database->join_file($replica), @options);
 
-	die "join failed for node $id: $errors" if $status != 0;
+	die "setup failed for node $id: $errors" if $status != 0;
 	return;
 }
 

@@ -14,7 +14,7 @@ my $cluster =
   PgLeader::Cluster->new(roles => [qw(voter voter voter witness)]);
 my @voters    = $cluster->voters;
 my ($witness) = $cluster->witnesses;
-my @force     = qw(init --force --yes);
+my @force     = qw(recover --yes);
 my $rows      = 0;
 $cluster->start_database;
 $cluster->ask_primary('SELECT pg_leader_alter_cluster(min_copies => 2)');
@@ -112,11 +112,11 @@ foreach my $command (qw(list check))
 		"\"$command\" names the cause and the command");
 }
 like(
-	force($oldest, 'init'),
+	force($oldest, 'setup'),
 	qr/^1 .*lost its state file.*recover/s,
-	'"init" alone is refused');
+	'"setup" is refused');
 like(
-	force($oldest, qw(init --force)),
+	force($oldest, 'recover'),
 	qr/^3 .*not confirmed.*the WAL of node $newest /s,
 	'so is a force without --yes');
 like(

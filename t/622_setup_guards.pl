@@ -1,4 +1,4 @@
-# What init, join and a server's start refuse to do with a member of a cluster.
+# What setup, recover and a server's start refuse to do with a member of a cluster.
 
 use strict;
 use warnings;
@@ -10,7 +10,7 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $first = server('first');
-set_up_ok($first, 'init');
+set_up_ok($first, to_create());
 
 # --- Settings of a repair are not inherited
 
@@ -21,11 +21,11 @@ $first->append_conf('postgresql.conf',
 $first->safe_psql('postgres', 'SELECT pg_reload_conf()');
 
 my $second = server('second');
-my ($status, undef, $errors) = set_up($second, 'join', join_file($first));
+my ($status, undef, $errors) = set_up($second, to_join(join_file($first)));
 like(
 	"$status $errors",
 	qr/^0 .*commit_quorum = 'off' is not copied/s,
-	'join tells what it leaves out');
+	'setup tells what it leaves out');
 is( $second->safe_psql(
 		'postgres',
 		'SHOW pg_leader.commit_quorum; SHOW zero_damaged_pages; SHOW work_mem'
@@ -67,32 +67,41 @@ my $secret = slurp_file("$data.pg_leader/secret");
 rename $data, "$data.away" or die "could not rename $data: $!";
 mkdir $data, 0700 or die "could not create $data: $!";
 
-sub init_fails
+sub second_fails
 {
-	my ($options, $message, $name)   = @_;
-	my ($status,  undef,    $errors) = set_up($second, 'init', @$options);
+	my ($arguments, $message, $name)   = @_;
+	my ($status,    undef,    $errors) = set_up($second, @$arguments);
 
 	like("$status $errors", qr/^1 .*$message/s, $name);
 	return;
 }
 
-init_fails(
-	[],
+second_fails(
+	[ to_create() ],
 	'this host has been part of a cluster',
-	'init creates no second cluster on a member without data');
-init_fails([qw(--force --yes)], 'holds no database', 'nor with force');
+	'setup creates no second cluster on a member without data');
+second_fails(
+	[qw(recover --yes)],
+	'no database to recover',
+	'nor does recover');
 is_deeply([ glob "$data/*" ], [], '... and creates nothing');
 
 system_or_bail(qw(initdb --no-sync -A trust -D), $data);
-init_fails([], 'is not set up as one', 'nor with other data');
-init_fails(
-	[qw(--force --yes)],
+system_or_bail(
+	qw(pg_ctl start -D), $data,
+	'-l' => $second->logfile,
+	'-o' => '-h "" -k ' . $second->host . ' -p ' . $second->port);
+$second->safe_psql('postgres', 'CREATE TABLE used ()');
+system_or_bail(qw(pg_ctl stop -D), $data);
+second_fails([ to_create() ], 'is not set up as one', 'nor with other data');
+second_fails(
+	[qw(recover --yes)],
 	'runs, but this node cannot reach it',
-	'nor with force, while a server of its cluster runs');
+	'nor does recover, while a server of its cluster runs');
 $first->safe_psql('postgres',
 	q{UPDATE pg_authid SET rolcanlogin = false WHERE rolname = 'pgleader'});
-init_fails(
-	[qw(--force --yes)],
+second_fails(
+	[qw(recover --yes)],
 	'runs, but this node cannot reach it',
 	'... even if that refuses the login');
 $first->safe_psql('postgres', 'ALTER ROLE pgleader LOGIN');

@@ -40,7 +40,7 @@ END
 
 # As in a database from before PostgreSQL 15, where every role may create in "public".
 my ($first, $second) = my @servers = map { server($_) } qw(first second);
-set_up_ok($first, 'init');
+set_up_ok($first, to_create());
 $first->safe_psql(
 	'postgres',
 	"CREATE ROLE app; GRANT CREATE ON SCHEMA public TO app;
@@ -69,9 +69,9 @@ sub in_database
 	  . join(',', map { $_->port } @servers);
 }
 
-is_safe('init', 0, set_up($first, 'init'));
-is_safe('join', 0,
-	set_up($second, 'join', join_file($first), '--role=replica'));
+is_safe('setup', 0, set_up($first, 'setup'));
+is_safe('setup of a new node',
+	0, set_up($second, to_join(join_file($first)), '--role=replica'));
 is_safe("@$_", 0, ctl(@$_, in_database('postgres')))
   foreach ['status'], ['peers'], ['nodes'], ['history'], ['leader'],
   [ 'wait', '--for=writable' ], ['pause'], ['resume'], [ 'min-copies', 1 ],

@@ -201,11 +201,11 @@ foreach (
 		'recover', "$DEFAULTS CREATE TABLE used ()",
 		set_up_with(qw(recover --yes))
 	],
-	[ 'init', $DEFAULTS, set_up_with('init') ],
+	[ 'setup of one host', $DEFAULTS, set_up_with(to_create()) ],
 	[
-		'init, which updates',
+		'setup of one host, which updates',
 		create('0.2') . "; $DEFAULTS",
-		set_up_with('init')
+		set_up_with(to_create())
 	])
 {
 	my ($name, $before, $enter) = @$_;

@@ -288,8 +288,8 @@ ok($cluster->wait_for_log(0, qr/node 0 .*leader.* term \d/, $from),
 command_fails_like(
 	[
 		"$tree/src/bin/pg_leaderctl",
-		'init',
-		'--address=127.0.0.1',
+		'setup',
+		'--nodes=127.0.0.1',
 		'--http-address=' . $http->port(0),
 		'--dry-run',
 		"--pgdata=$tree/data",
@@ -297,7 +297,7 @@ command_fails_like(
 		'--udp-port=' . PgLeader::Cluster::free_udp_port()
 	],
 	qr/no HTTP endpoint.*without libmicrohttpd/s,
-	'init refuses the option');
+	'setup refuses the option');
 
 #
 # A note that quotes a path

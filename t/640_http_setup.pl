@@ -1,6 +1,6 @@
-# The option --http-address of "pg_leaderctl init" and "join", and the HTTP endpoint of a witness.
+# The option --http-address of "pg_leaderctl setup", and the HTTP endpoint of a witness.
 #
-# If this broke, nodes that "pg_leaderctl init" and "join" set up would lack their HTTP
+# If this broke, nodes that the command sets up would lack their HTTP
 # endpoint, or a witness would be taken for a database.
 
 use strict;
@@ -62,60 +62,61 @@ sub take_port
 }
 
 #
-# init
+# The first node
 #
 
-is((set_up($first, 'init', "--http-address=$_"))[0], 3, "wrong usage: $_")
+is((set_up($first, to_create(), "--http-address=$_"))[0],
+	3, "wrong usage: $_")
   foreach qw(0 65536 localhost *:port ::1);
 
 # Patroni allows any scope.
 like(
-	join(' ', set_up($first, 'init', "--set=pg_leader.cluster_name=$_")),
+	join(' ', set_up($first, to_create(), "--set=pg_leader.cluster_name=$_")),
 	qr/^1 .*invalid value "\Q$_\E" for pg_leader.cluster_name/s,
 	"an invalid cluster name is refused: $_") foreach "my'db", 'x' x 64, '';
 
 my $intruder = take_port($port);
 like(
-	join(' ', set_up($first, 'init', "--http-address=$port")),
+	join(' ', set_up($first, to_create(), "--http-address=$port")),
 	qr/^1 .*cannot use TCP port $port of 127.0.0.1 for HTTP: Address already in use/s,
 	'a taken port is named');
 ok(!-e $first->data_dir, 'before anything changes');
 close $intruder;
 like(
-	join(' ', set_up($first, 'init', '--http-address=' . $first->port)),
+	join(' ', set_up($first, to_create(), '--http-address=' . $first->port)),
 	qr/^1 .*cannot use TCP port/s,
 	"so is PostgreSQL's own");
 
-set_up_ok($first, 'init', "--http-address=$port");
+set_up_ok($first, to_create(), "--http-address=$port");
 is(address_of($first), "127.0.0.1:$port", 'a node on loopback listens there');
 ok(await($first, '/primary', 200), 'and is the primary');
 is($first->safe_psql('postgres', 'SHOW max_worker_processes'),
 	16, 'its worker has a slot');
-unlike(join(' ', set_up($first, 'init', "--http-address=$port")),
+unlike(join(' ', set_up($first, to_create(), "--http-address=$port")),
 	qr/^[^0]|restarted/, 'the command can be repeated');
 
 foreach
-  my $command ([ $first, 'init' ], [ $second, 'join', join_file($first) ])
+  my $command ([ $first, 'setup' ], [ $second, to_join(join_file($first)) ])
 {
 	like(
 		join(' ', set_up(@$command, '--set=pg_leader.cluster_name=scope')),
 		qr/^1 .*cannot change pg_leader.cluster_name from "pg_leader" to "scope"/s,
-		"$command->[1] does not give a node another cluster name");
+		$command->[0]->name . ' gets no other cluster name');
 }
-set_up_ok($first, 'init', '--set=pg_leader.cluster_name=pg_leader');
+set_up_ok($first, 'setup', '--set=pg_leader.cluster_name=pg_leader');
 
 #
-# join
+# Further nodes
 #
 
-set_up_ok($second, 'join', join_file($first));
+set_up_ok($second, to_join(join_file($first)));
 is( address_of($second),
 	'127.0.0.1:' . ($port + $distance),
 	'a second node on the host finds another port');
 ok(await($second, '/replica', 200), 'and is a replica');
 ok(await($second, '/async',   200), 'for which no commit waits');
 
-my @join = ('join', join_file($first), '--role=witness');
+my @join = (to_join(join_file($first)), '--role=witness');
 like(
 	join(' ', set_up($witness, @join, "--http-address=127.0.0.1:$port")),
 	qr/^1 .*cannot use TCP port $port/s,
@@ -175,7 +176,7 @@ unlike(
 	'check accepts an address for each node');
 like(
 	join(' ',
-		set_up($second, 'join', join_file($first), '--http-address=off')),
+		set_up($second, to_join(join_file($first)), '--http-address=off')),
 	qr/^0 .*turns off this node's HTTP endpoint.*lose the primary/s,
 	'a node is told what it costs to do without');
 system_or_bail(qw(pg_ctl restart -s -l),
@@ -221,7 +222,7 @@ like(
 	'a node that gets an address has to be restarted');
 
 my $third = server('third');
-set_up_ok($third, 'join', join_file($first));
+set_up_ok($third, to_join(join_file($first)));
 is(address_of($third), $shared,
 	'a new node has the shared address before the primary');
 is( $third->safe_psql(

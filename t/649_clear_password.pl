@@ -65,8 +65,8 @@ sub ask_for_password
 	return;
 }
 
-set_up_ok($first,  'init', '--sslmode=disable');
-set_up_ok($second, 'join', join_file($first));
+set_up_ok($first, to_create(), '--sslmode=disable');
+set_up_ok($second, to_join(join_file($first)));
 ok(await_refusal($_, 1), 'a node knows that none asks in clear')
   foreach $first, $second;
 
@@ -111,7 +111,7 @@ waitpid $impostor, 0;
 # --- A rule of the administrator's, on the other node only
 
 use_method($first, 'password');
-set_up_ok($second, 'join', join_file($first));
+set_up_ok($second, to_join(join_file($first)));
 ok(await_refusal($second, 0), 'a node learns that another asks in clear');
 $first->safe_psql('postgres', 'CREATE TABLE streamed ()');
 wait_until($second, "SELECT to_regclass('streamed') IS NOT NULL");

@@ -1,6 +1,6 @@
-# "pg_leaderctl init", and "leave" on a primary, are interrupted at each of their steps.
+# "pg_leaderctl setup" of a first node, and "leave" on a primary, are interrupted at each of their steps.
 #
-# If this broke, an "init" or a "leave" that fails or is killed would leave a primary
+# If this broke, a "setup" or a "leave" that fails or is killed would leave a primary
 # down or read-only, with no command to bring it back.
 
 use strict;
@@ -12,7 +12,7 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $server = server('first');
-my @init   = (options_of($server), 'init');
+my @create = (options_of($server), to_create());
 
 sub sql { return $server->safe_psql('postgres', shift) }
 
@@ -37,9 +37,9 @@ sub make_primary
 }
 
 check_interruptions(
-	'init of a running server',
+	'setup of a running server',
 	$server,
-	\@init,
+	\@create,
 	prepare   => \&make_primary,
 	no_return => qr/unlink founding/,
 	observe   => sub {
@@ -69,9 +69,10 @@ timeout 60 sh -c 'until [ -e $data/pg_leader.timeline ]; do sleep 0.1; done' && 
   kill -CONT \$startup) >/dev/null 2>&1 &
 END
 	like(
-		(ctl_interrupted("run sh $script", 'SQL pg_leader_init(', @init))[2],
+		(ctl_interrupted("run sh $script", 'SQL pg_leader_init(', @create))
+		[2],
 		qr/the data is accepted.*were undone/s,
-		'init is undone just before the promotion');
+		'setup is undone just before the promotion');
 	undef $server->{_pid};
 	is(sql('TABLE scratch'), 1, '... which keeps unlogged rows');
 	is_deeply([ glob "$data/{,base/*/}pgsql_tmp.*" ],
@@ -79,7 +80,7 @@ END
 }
 
 check_interruptions(
-	'init without data', $server, \@init,
+	'setup without data', $server, \@create,
 	prepare   => sub { wipe($server) },
 	no_return => qr/rename complete/,
 	observe   => sub { join ' ', glob $server->data_dir . '*' },
@@ -93,7 +94,7 @@ check_interruptions(
 	[ qw(leave --yes -D), $server->data_dir ],
 	prepare => sub {
 		make_primary();
-		set_up_ok($server, 'init');
+		set_up_ok($server, to_create());
 		sql(    "SELECT pg_leader_add_node('127.0.0.1:"
 			  . $other->port
 			  . "'); UPDATE kept SET id = 2");

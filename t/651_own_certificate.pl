@@ -76,7 +76,8 @@ my $rules = $first->data_dir . '/pg_hba.conf';
 my $usual = slurp_file($rules);
 append_to_file($rules, "host replication,postgres pgleader all trust\n");
 refuses_ok(
-	$first, ['init'],
+	$first,
+	[ to_create() ],
 	qr/none with method scram-sha-256.*channel_binding=disable/s,
 	'rules of the administrator that verify nobody');
 unlink $rules;
@@ -89,7 +90,7 @@ chmod 0600, $key;
 refuses_ok(
 	$first,
 	[
-		'init',                         '--set=ssl=on',
+		to_create(),                    '--set=ssl=on',
 		"--set=ssl_cert_file=$key.crt", "--set=ssl_key_file=$key"
 	],
 	qr/cannot serve for channel binding/,
@@ -97,8 +98,8 @@ refuses_ok(
 
 # --- A new cluster
 
-set_up_ok($first, 'init');
-set_up_ok($second, 'join', join_file($first), '--role=replica');
+set_up_ok($first, to_create());
+set_up_ok($second, to_join(join_file($first)), '--role=replica');
 wait_until($first, STREAM_HAS_TLS);
 wait_until($second,
 	"SELECT conninfo ~ 'channel_binding=require' FROM pg_stat_wal_receiver");

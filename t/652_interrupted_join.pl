@@ -1,6 +1,6 @@
-# "pg_leaderctl join", "reinit", and "leave" on a standby, are interrupted at each of their steps.
+# "pg_leaderctl setup" of a further node, "reinit", and "leave" on a standby, are interrupted at each of their steps.
 #
-# If this broke, a "join", "reinit" or "leave" that fails or is killed would leave a
+# If this broke, a "setup", "reinit" or "leave" that fails or is killed would leave a
 # standby down, or its data half replaced, with no command to bring it back.
 
 use strict;
@@ -29,9 +29,9 @@ sub has_all_rows
 	return 1;
 }
 
-set_up_ok(plain_server($primary), 'init');
+set_up_ok(plain_server($primary), to_create());
 sql('CREATE TABLE kept (id int)');
-my @join = (options_of($server), 'join', join_file($primary));
+my @join = (options_of($server), to_join(join_file($primary)));
 my $data = $server->data_dir;
 
 sub forget_server
@@ -81,9 +81,10 @@ check_interruptions(
 	'leave of a standby',
 	$server,
 	[ qw(leave --yes -D), $data ],
-	prepare =>
-	  sub { forget_server(); set_up_ok($server, 'join', join_file($primary)) }
-	,
+	prepare => sub {
+		forget_server();
+		set_up_ok($server, to_join(join_file($primary)));
+	},
 	no_return => qr/unlink/,
 	observe   => sub { has_all_rows() && members() },
 	is_done   => sub {
@@ -123,7 +124,7 @@ link "$data.pg_leader/state/state", "$data-state"
 foreach my $arguments ([ 'reinit', '-D', $data ], [ @join, '--replace-data' ])
 {
 	check_interruptions(
-		$arguments->[0] eq 'reinit' ? 'reinit' : 'join --replace-data',
+		$arguments->[0] eq 'reinit' ? 'reinit' : 'setup --replace-data',
 		$server,
 		$arguments,
 		prepare => sub {

@@ -1,6 +1,6 @@
-# "pg_leaderctl init", "join" and "leave" refuse wrong options and settings before they change anything.
+# "pg_leaderctl setup" and "leave" refuse wrong options and settings before they change anything.
 #
-# If this broke, a typo or an unusual host would make "init", "join" or "leave" stop a
+# If this broke, a typo or an unusual host would make "setup" or "leave" stop a
 # server that then does not start, or an option would silently do nothing.
 
 use strict;
@@ -42,7 +42,8 @@ foreach
 	system_or_bail('cp', '-r', "$data/$name", "$data/conf.d", $folder);
 	start_with("-c $setting=$folder/$name");
 	refuses_ok(
-		$first, ['init'],
+		$first,
+		[ to_create() ],
 		qr/was started with $setting/,
 		"another $setting is refused");
 }
@@ -81,23 +82,27 @@ foreach my $case (
 	[ '--auto-restart=on',                      qr/needs a systemd unit/ ])
 {
 	refuses_ok(
-		$first,     [ 'init', $case->[0] ],
-		$case->[1], "init refuses $case->[0]");
+		$first,     [ to_create(), $case->[0] ],
+		$case->[1], "setup refuses $case->[0]");
 }
 like(
-	(ctl('init', '-D', "$folder/\$data"))[2],
+	(ctl(to_create(), '-D', "$folder/\$data"))[2],
 	qr/pg_ctl cannot start/,
 	'a path that a shell would change is refused');
 
 my $length = -s "$data/pg_hba.conf";
 append_to_file("$data/pg_hba.conf", "host all all all trusty\n");
 refuses_ok(
-	$first, ['init'],
+	$first,
+	[ to_create() ],
 	qr/invalid authentication method "trusty"(?!.*shut down)/s,
 	'an error in pg_hba.conf is found');
 truncate "$data/pg_hba.conf", $length or die "could not truncate: $!";
 chmod 0400, "$data/pg_hba.conf";
-refuses_ok($first, ['init'], qr/cannot change file/,
+refuses_ok(
+	$first,
+	[ to_create() ],
+	qr/cannot change file/,
 	'so is a read-only file');
 chmod 0600, "$data/pg_hba.conf";
 
@@ -106,7 +111,7 @@ my $long = "$folder/" . 'x' x 110;
 mkdir $long or die "could not create $long: $!";
 my $before = files_of($first);
 like(
-	(set_up($first, 'init', "--set=unix_socket_directories=$long"))[2],
+	(set_up($first, to_create(), "--set=unix_socket_directories=$long"))[2],
 	qr/could not start.*were undone/s,
 	'a start that fails is undone');
 is_deeply(files_of($first), $before, '... with the former files');
@@ -114,7 +119,7 @@ is(sql('CREATE TABLE kept (); SHOW work_mem'),
 	'7MB', '... and the server accepts writes, with its former options');
 
 my @options = grep { !/timeout_max/ } options_of($first);
-my (undef, $output) = ctl(@options, 'init');
+my (undef, $output) = ctl(@options, to_create());
 eventually
 {
 	is(sql('SELECT election_timeout_max FROM pg_leader_status'),
@@ -123,7 +128,7 @@ eventually
 like(
 	$output,
 	qr/\A(?!.*wal_log_hints).*can log in with its password from any address/s,
-	'init says what it opens, but not each setting');
+	'setup says what it opens, but not each setting');
 
 # --- A node that is set up
 
@@ -140,7 +145,7 @@ foreach my $case (
 	[ "--node-directory=$folder/node", qr/cannot change the node directory/ ])
 {
 	refuses_ok(
-		$first,     [ 'init', $case->[0] ],
+		$first,     [ 'setup', $case->[0] ],
 		$case->[1], "a node refuses $case->[0]");
 }
 like(
@@ -148,7 +153,7 @@ like(
 		'',
 		set_up(
 			$first,
-			qw(init --verbose --allow=127.0.0.0/8 --s=shared_preload_libraries=pg_stat_statements)
+			qw(setup --verbose --allow=127.0.0.0/8 --s=shared_preload_libraries=pg_stat_statements)
 		)),
 	qr/^0.*'pg_stat_statements,pg_leader'.*shared_preload_libraries takes effect when the server is restarted/s,
 	'other options take effect, or say when');
@@ -161,7 +166,7 @@ is( sql("SELECT address FROM pg_hba_file_rules WHERE user_name = '{pgleader}'"
 
 append_to_file("$folder/large", '#' x (2 * 1024 * 1024));
 like((ctl(@$_))[2], qr/larger than 1 MB/, "$_->[0] reads no large file")
-  foreach [ 'join', "$folder/large" ],
+  foreach [ to_join("$folder/large") ],
   [ 'status', "--config=$folder/large" ];
 my $file = "$folder/edited";
 append_to_file($file,
@@ -169,13 +174,13 @@ append_to_file($file,
 	  s/\n/ \t\r\n/gr);
 refuses_ok(
 	$second,
-	[ 'join', $file, "--tablespace-mapping=/missing=$folder/space" ],
+	[ to_join($file), "--tablespace-mapping=/missing=$folder/space" ],
 	qr/has no tablespace/,
 	'a mapping has to match');
-set_up_ok($second, 'join', $file, '--set=max_connections=20');
+set_up_ok($second, to_join($file), '--set=max_connections=20');
 refuses_ok(
 	$second,
-	[ 'join', $file, "--waldir=$folder/wal" ],
+	[ to_join($file), "--waldir=$folder/wal" ],
 	qr/without a clone/,
 	'a node does not ignore --waldir');
 
@@ -202,7 +207,7 @@ chmod 0600, "$data/pg_leader.conf";
 # Another host has taken its place, of which nobody tells it.
 halt($second);
 my $third = server('third');
-set_up_ok($third, 'join', $file, '--replace=1');
+set_up_ok($third, to_join($file), '--replace=1');
 $second->start;
 undef $second->{_pid};
 my $hosts  = join ',', map { $_->host } $second, $first;
@@ -231,7 +236,7 @@ halt($_) foreach $second, $third, $first;
 system_or_bail('cp', '-p', "$data.pg_leader/secret", "$folder/secret");
 $first->append_conf('pg_leader.conf',
 	"pg_leader.secret_file = '$folder/secret'");
-set_up_ok($first, 'init');
+set_up_ok($first, 'setup');
 $length = -s "$folder/secret";
 ctl(qw(secret add), "$data.pg_leader/secret");
 cmp_ok(-s "$folder/secret",

@@ -1,6 +1,6 @@
-# "pg_leaderctl join" with servers that refuse in German, are silent or stall, and on a rebuilt host.
+# A host joins servers that refuse in German, are silent or stall; and a rebuilt host joins.
 #
-# If this broke, "join" would hang, blame the wrong cause or add a rebuilt host beside its own
+# If this broke, "setup" would hang, blame the wrong cause or add a rebuilt host beside its own
 # dead node, or commands would need a server that speaks English and has libxml.
 
 use strict;
@@ -28,7 +28,7 @@ END
 
 sub sql { return $first->safe_psql('postgres', shift) }
 
-set_up_ok($first, 'init', '--name=first');
+set_up_ok($first, to_create(), '--name=first');
 
 sub message { return $_[0] . pack('N', 4 + length $_[1]) . $_[1] }
 
@@ -84,8 +84,7 @@ sub begin_join
 	return IPC::Run::start(
 		[
 			'pg_leaderctl', options_of($server),
-			'join',         $file,
-			"--timeout=$timeout"
+			to_join($file), "--timeout=$timeout"
 		],
 		'>',
 		\my $output,
@@ -100,18 +99,18 @@ my ($file, $port) =
 	'Passwort-Authentifizierung fehlgeschlagen');
 set_up_fails(
 	$second,
-	[ 'join', $file ],
+	[ to_join($file) ],
 	qr/^1 .*does not accept the password.*FATAL:  Passwort[^\n]*\n[^\n]*hint/s,
-	'join names the password, and quotes the server without codes');
+	'setup names the password, and quotes the server without codes');
 like((ctl('check', '-h', '127.0.0.1', '-p', $port))[1],
 	qr/password\s+file/, '... and so does check');
 ($file) =
   refusing('28000', 'ClientAuthentication', 'kein pg_hba.conf-Eintrag');
 set_up_fails(
 	$second,
-	[ 'join', $file ],
+	[ to_join($file) ],
 	qr/^1 .*does not admit this host/s,
-	'join names pg_hba.conf');
+	'setup names pg_hba.conf');
 
 # --- A Debian cluster of another major version
 
@@ -126,13 +125,12 @@ set_up_fails(
 	  foreach qw(postgresql.conf PG_VERSION);
 	ctl_answers(
 		[
-			'join',              join_file($first),
-			'--cluster=14/main', '--address=127.0.0.1',
-			'--udp-port=' . $second->port
+			to_join(join_file($first)), '--cluster=14/main',
+			'--address=127.0.0.1',      '--udp-port=' . $second->port
 		],
 		1,
 		qr/hint: .*postgresql-$major-pg-leader.*pg_createcluster $major main.*--cluster=$major\/main/,
-		'join says how to get a cluster of the right version');
+		'setup says how to get a cluster of the right version');
 }
 
 # --- A server that admits the client and says no more, and a clone that stalls
@@ -167,7 +165,7 @@ $_->finish foreach $unanswered, $stalled;
 like(
 	$silence,
 	qr/does not answer.*no answer within [\d.]+ s.*MTU/s,
-	'join gives up on a silent server');
+	'setup gives up on a silent server');
 like(
 	$stall,
 	qr/could not clone.*has sent nothing for 10 s/s,
@@ -175,7 +173,7 @@ like(
 
 # --- A server without XML
 
-set_up_ok($second, 'join', join_file($first), '--name=second');
+set_up_ok($second, to_join(join_file($first)), '--name=second');
 sql(q{SELECT format('ALTER FUNCTION %s RENAME TO hidden_%s', oid::regprocedure, oid)}
 	  . q{ FROM pg_proc WHERE proname LIKE '%to\_xml%' \gexec});
 is((ctl('-D', $first->data_dir, @$_))[0], 0, "@$_ needs no XML")
@@ -188,11 +186,11 @@ rename $second->data_dir, $second->data_dir . '.kept'
   or die "could not rename: $!";
 refuses_ok(
 	$second,
-	[ 'join', join_file($first), '--address=localhost' ],
+	[ to_join(join_file($first)), '--address=localhost' ],
 	qr/node 1 \(second\) is down, and has the address of this host.*--replace=second/s,
 	'another spelling of a dead node\'s address');
 
-my @beside = ('join', join_file($first), '--dry-run');
+my @beside = (to_join(join_file($first)), '--dry-run');
 set_up_fails(
 	$third,
 	[ @beside, '--name=SECOND' ],
@@ -222,11 +220,11 @@ mkdir $second->data_dir, 0700 or die "could not create the directory: $!";
 append_to_file($second->data_dir . "/$_", "\n")
   foreach qw(standby.signal pg_leader.owner pg_leader.timeline notes.txt);
 my @replace =
-  ('join', join_file($first), '--address=localhost', '--replace=1');
+  (to_join(join_file($first)), '--address=localhost', '--replace=1');
 set_up_fails(
 	$second, \@replace,
 	qr/^1 .*neither empty.*notes\.txt.*hint: /s,
-	'join refuses a directory with other files, and says what to do');
+	'setup refuses a directory with other files, and says what to do');
 unlink $second->data_dir . '/notes.txt';
 like(
 	set_up_ok($second, @replace),

@@ -1,4 +1,4 @@
-# What a clone by "pg_leaderctl join" or "reinit" keeps of its host: volumes, TLS files and configuration files.
+# What a clone by "pg_leaderctl setup" or "reinit" keeps of its host: volumes, TLS files and configuration files.
 #
 # If this broke, a clone would lose the volumes, certificates or configuration files of its
 # host, or setting a node up would disclose a secret, or admit it without TLS.
@@ -64,14 +64,14 @@ move_wal($first, "$folder/wal0");
 
 my @tls = ('--sslmode=verify-full', "--sslrootcert=$keys/root.crt");
 like(
-	(set_up($first, 'init', @tls, '--dry-run'))[2],
+	(set_up($first, to_create(), @tls, '--dry-run'))[2],
 	qr/would not accept the certificate.*does not match host name/s,
-	'init checks that the certificate has the address');
+	'setup checks that the certificate has the address');
 like(
-	set_up_ok($first, 'init', '--dry-run'),
+	set_up_ok($first, to_create(), '--dry-run'),
 	qr/add hostssl .* pgleader/,
 	'the role needs TLS where other clients do');
-set_up_ok($first, 'init', @tls, @named);
+set_up_ok($first, to_create('localhost'), @tls, @named);
 my $oid = $first->safe_psql('postgres',
 	"CREATE TABLESPACE space LOCATION '$folder/space0'; CREATE TABLE kept TABLESPACE space AS SELECT 1;"
 	  . "SELECT oid FROM pg_tablespace WHERE spcname = 'space'");
@@ -89,15 +89,15 @@ like(
 sub join_as
 {
 	my ($number) = @_;
-	return ('join', join_file($first), @named,
-		"--tablespace-mapping=$folder/space0=$folder/space$number");
+	return (to_join(join_file($first)),
+		@named, "--tablespace-mapping=$folder/space0=$folder/space$number");
 }
 
 refuses_ok(
 	$empty,
 	[ join_as(2), "--sslrootcert=$keys/rep.crt" ],
 	qr/could not establish TLS/,
-	'join verifies the primary');
+	'setup verifies the primary');
 
 # --- A host with an unused database from the same image
 
@@ -163,7 +163,7 @@ my $recording = 'rename ' . ($data =~ s{.*/}{}r) . '.replacing';
 like(
 	with_start($recording, options_of($prepared), join_as(1)),
 	qr/\A1: .*the server was started while its data was being replaced/s,
-	'join leaves the data to a plain server that has started meanwhile');
+	'setup leaves the data to a plain server that has started meanwhile');
 set_up_ok($prepared, join_as(1));
 has_own_layout(750, 640, 'in its first clone');
 ok(-d ((glob "$data.old.*")[0] . '/pg_wal/archive_status'),
@@ -176,12 +176,12 @@ like(with_start('rename pg_leader.reinit', 'reinit', '-D', $data),
 	'reinit works with verify-full, and no node starts meanwhile');
 has_own_layout(700, 600, 'in reinit');
 
-my @replace = ('join', join_file($first), @named, '--replace-data');
+my @replace = (to_join(join_file($first)), @named, '--replace-data');
 append_to_file("$data/base/dump.sql", 'foreign');
 refuses_ok(
 	$prepared, \@replace,
 	qr/dump\.sql" is not part of the database/,
-	'join does not move a foreign file away with the former data');
+	'setup does not move a foreign file away with the former data');
 unlink "$data/base/dump.sql";
 ctl_interrupted('kill', 'rename complete', options_of($prepared), @replace);
 rename "$folder/wal1", "$folder/unmounted" or die "could not rename: $!";
@@ -193,7 +193,7 @@ rename "$folder/unmounted", "$folder/wal1" or die "could not rename: $!";
 set_up_ok($prepared, @replace);
 like(with_start($recording, options_of($prepared), @replace),
 	$is_refused, 'no node starts while join replaces its data');
-has_own_layout(700, 600, 'in join --replace-data');
+has_own_layout(700, 600, 'in setup --replace-data');
 
 # --- An empty host
 
@@ -251,7 +251,7 @@ like(
 			$split, join_as(3), '-D', $etc, '--role=replica', @certificate,
 			'--set=restore_command=KEY=hunter2 false')),
 	qr/^0.*pg_wal will be in the data directory/s,
-	"join says if it cannot have the primary's WAL directory");
+	"setup says if it cannot have the primary's WAL directory");
 is( $split->safe_psql(
 		'postgres',
 		"SELECT count(*) FROM pg_file_settings WHERE setting ~ 'hunter2'"),

@@ -85,11 +85,11 @@ plain_server($first, '');
 symlink $folder, "$data/linked" or die $!;
 refuses_ok(
 	$first,
-	[ 'init', "--node-directory=$folder/node" ],
+	[ to_create(), "--node-directory=$folder/node" ],
 	qr/through the symbolic link.*--node-directory/s,
 	'a node directory that the server could read is refused');
 unlink "$data/linked";
-set_up_ok($first, 'init');
+set_up_ok($first, to_create());
 is_now(finding(), '', 'a new node has no finding');
 my $secret   = slurp_file("$beside/secret");
 my $password = slurp_file("$beside/pgpass");
@@ -98,7 +98,7 @@ my $password = slurp_file("$beside/pgpass");
 
 move_inside($first);
 wait_until($first, 'SELECT takes_writes FROM pg_leader_status');
-set_up_ok($second, 'join', "$inner/cluster.join");
+set_up_ok($second, to_join("$inner/cluster.join"));
 ok(!-e $second->data_dir . '/pg_leader.node', 'a clone gets none of them');
 move_inside($second);
 my @starts =
@@ -113,12 +113,14 @@ is_now(
 	'they raise no alarm before the extension is updated');
 refuses_ok(
 	$first,
-	[ 'init', "--node-directory=$data/other" ],
+	[ 'setup', "--node-directory=$data/other" ],
 	qr/is within the data directory/,
 	'they are not moved to another such place');
-set_up_ok($second, 'join', "$inner/cluster.join",
+set_up_ok(
+	$second,
+	to_join("$inner/cluster.join"),
 	"--node-directory=$folder/second");
-ok(is_moved($second, "$folder/second"), 'join moves them where it is told');
+ok(is_moved($second, "$folder/second"), 'setup moves them where it is told');
 
 my $errors;
 remedy_ok(
@@ -126,12 +128,12 @@ remedy_ok(
 	[ '-D', $data ],
 	qr/pg_leaderctl setup/,
 	sub { $errors = (ctl(split(' ', $_[0] =~ s/^\S+//r), '-D', $data))[2] });
-ok(is_moved($first, $beside), 'init moves them beside the data');
+ok(is_moved($first, $beside), 'setup moves them beside the data');
 like(
 	$errors,
 	qr/earlier base backups may contain the secret.*pg_leaderctl secret/s,
 	'... and says how to change them');
-unlike((set_up($first, 'init'))[2], qr/secret/, '... once');
+unlike((set_up($first, 'setup'))[2], qr/secret/, '... once');
 
 # --- A kill at each step of the move
 
@@ -146,18 +148,18 @@ sub expose_again
 }
 
 expose_again();
-my (undef, $steps) = ctl_interrupted('kill', 0, 'init', '-D', $data);
+my (undef, $steps) = ctl_interrupted('kill', 0, 'setup', '-D', $data);
 my ($begin) = grep { $steps->[ $_ - 1 ] =~ /moved_from/ } 1 .. @$steps;
 foreach my $step ($begin - 1 .. @$steps)
 {
 	expose_again();
-	my ($killed) = ctl_interrupted('kill', $step, 'init', '-D', $data);
+	my ($killed) = ctl_interrupted('kill', $step, 'setup', '-D', $data);
 	my @named = slurp_file("$data/pg_leader.conf") =~
 	  m{^[^#\n]*?(/[^' ]+/(?:secret|pgpass))}mg;
 
 	ok($killed eq 'killed' && 2 == grep({ -s } @named),
 		"killed before \"$steps->[$step - 1]\", the node has its secrets");
-	ok((ctl('init', '-D', $data))[0] == 0 && is_moved($first, $beside),
+	ok((ctl('setup', '-D', $data))[0] == 0 && is_moved($first, $beside),
 		'... and the next run finishes');
 }
 
@@ -170,7 +172,7 @@ like_now(
 	sql("SELECT remedy FROM pg_leader_check() WHERE check_name = 'secret'"),
 	qr/name the copy in pg_leader.secret_file/,
 	'a secret file in the data directory is reported');
-set_up_ok($first, 'init');
+set_up_ok($first, 'setup');
 ok( is_moved($first, $beside) && !-l "$beside/secret" && !-e "$data/by_hand",
 	'... and moved');
 is_now(finding(), '', '... which ends the finding');
@@ -188,8 +190,8 @@ is_deeply(
 	\@starts,
 	'no server was restarted');
 halt($_) foreach $second, $first;
-set_up_ok($first, 'init');
-set_up_ok($second, 'join', "$beside/cluster.join");
+set_up_ok($first,  'setup');
+set_up_ok($second, to_join("$beside/cluster.join"));
 sql('CREATE TABLE afterwards ()');
 wait_until($second, "SELECT to_regclass('afterwards') IS NOT NULL");
 pass('both start with their former state, and replicate');

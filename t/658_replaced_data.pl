@@ -22,9 +22,10 @@ my ($cloned, $other) = $database->standbys($primary);
 my $data = $database->node($cloned)->data_dir;
 $database->stop('fast', $cloned);
 is( (   ctl_interrupted(
-			'kill',                     'unlink tablespaces',
-			qw(join --replace-data -D), $data,
-			$database->join_file($primary)))[0],
+			'kill',
+			'unlink tablespaces',
+			qw(setup --replace-data -D),
+			$data, '--secret-file=' . $database->join_file($primary)))[0],
 	'killed',
 	'the data of a member is replaced');
 $database->ask($primary, 'INSERT INTO written VALUES (1)');
@@ -85,8 +86,10 @@ $database->ask(0, 'SELECT pg_leader_alter_cluster(min_copies => 2)');
 $database->power_off(0);
 $database->wait_for_sql(1, 'SELECT NOT pg_is_in_recovery()');
 system_or_bail('rm', '-r', $database->node(0)->data_dir);
-is(($database->try_set_up(0, 'join', $database->join_file(1)))[0],
-	0, 'join clones a primary that cannot commit without it');
+is( (   $database->try_set_up(
+			0, 'setup', '--secret-file=' . $database->join_file(1)))[0],
+	0,
+	'setup clones a primary that cannot commit without it');
 $database->ask_primary('INSERT INTO written VALUES (1)');
 
 done_testing();

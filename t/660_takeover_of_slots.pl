@@ -1,6 +1,6 @@
-# "pg_leaderctl init", "join" and "leave" on servers that already have logical replication slots.
+# "pg_leaderctl setup", "recover" and "leave" on servers that already have logical replication slots.
 #
-# If this broke, "init" and "join" would stop the consumers of a primary's logical slots,
+# If this broke, "setup" would stop the consumers of a primary's logical slots,
 # or its vacuum, and "leave" would keep pg_upgrade from taking the slots along.
 
 use strict;
@@ -53,14 +53,15 @@ if ($has_sync)
 	sql("ALTER SYSTEM SET synchronized_standby_slots = 'standby'");
 }
 
-# "init" warns only of what its user would lose.
-sub dry_run { return join '', set_up($first, 'init', '--dry-run', @_) }
+# "recover" warns only of what its user would lose.
+sub dry_run { return join '', set_up($first, qw(recover --dry-run)) }
 
+sql('CREATE TABLE used ()');
 wait_until($first, 'SELECT replay_lsn IS NOT NULL FROM pg_stat_replication');
-unlike(
+like(
 	dry_run(),
-	qr/commits do not wait/,
-	'init does not warn of an asynchronous standby');
+	qr/^0(?!.*commits do not wait)/s,
+	'recover does not warn of an asynchronous standby');
 sql("ALTER SYSTEM SET synchronous_standby_names = '*'");
 $first->reload;
 wait_until($first, "SELECT sync_state = 'sync' FROM pg_stat_replication");
@@ -68,9 +69,12 @@ like(
 	dry_run(),
 	qr/warning: commits do not wait/,
 	'... but of a synchronous one');
+sql('ALTER SYSTEM RESET synchronous_standby_names');
+$first->reload;
+wait_until($first, "SELECT sync_state = 'async' FROM pg_stat_replication");
 
-set_up_ok($first, 'init');
-set_up_ok($second, 'join', join_file($first));
+set_up_ok($first,  to_create());
+set_up_ok($second, to_join(join_file($first)));
 cmp_ok(consume(), '>', 0, 'the consumer goes on');
 
 my $position = sql(

@@ -122,7 +122,7 @@ sub conclusions
 	} @{ $report->{findings} };
 }
 
-# Runs "join" as a remedy has it.
+# Runs "setup" as a remedy has it.
 sub join_on
 {
 	my ($id, $command) = @_;
@@ -293,7 +293,7 @@ my @incidents = (
 			unlike(
 				join('', ctl_on($victim, 'list')),
 				qr/setup --secret-file=FILE/,
-				'... but not after an unfinished init');
+				'... but not after an unfinished creation');
 			unlink $founding or die "could not remove $founding: $!";
 
 			delete @ENV{qw(PGHOST PGPORT PGDATA)};
@@ -325,8 +325,8 @@ my @incidents = (
 				$database->node_directory($victim),
 				qw(-mindepth 1 ! -name server.log -delete));
 			$hosts->unplug($victim);
-			is(($database->try_set_up($victim, 'init'))[0],
-				0, 'init works while the host is cut off');
+			is(($database->try_set_up($victim, 'setup', "--nodes=db$victim"))[0],
+				0, 'a cluster is created while the host is cut off');
 			$hosts->ip($victim, 'link set eth0 up');
 		},
 		first     => 'node_down wrong_password identify_stranger down',

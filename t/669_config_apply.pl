@@ -131,8 +131,7 @@ is_now(
 		q{SELECT setting FROM pg_file_settings WHERE name = 'shared_preload_libraries' ORDER BY seqno DESC LIMIT 1}
 	),
 	'pg_leader',
-	"node $_ replicates, and keeps what init or join has set"
-) foreach $cluster->ids;
+	"node $_ replicates, and keeps what setup has set") foreach $cluster->ids;
 
 # --- A value that no node takes
 

@@ -213,11 +213,11 @@ my $main = file_of(2, 'postgresql.conf');
 rename $main, "$main.kept" or die "could not rename: $!";
 append_to_file($main, slurp_file("$main.kept") =~ s/^.*pg_leader.*\n//mgr);
 like(
-	(   ctl('init', '-D',
+	(   ctl('setup', '-D',
 			$cluster->node(2)->data_dir,
 			'--node-directory=' . $cluster->node_directory(2)))[2],
 	qr/Put the line "include/,
-	'init names a line that is lost');
+	'setup names a line that is lost');
 rename "$main.kept", $main or die "could not rename: $!";
 
 # Nodes that miss a change
@@ -292,7 +292,7 @@ $cluster->wait_for_sql($_, q{SELECT current_setting('work_mem') = '7MB'})
 $cluster->node($primary)->backup('copy');
 my $copy = $cluster->node($primary)->backup_dir . '/copy';
 my (undef, undef, $errors) = ctl(
-	qw(init --force --address=127.0.0.1),
+	qw(recover --address=127.0.0.1),
 	'-D',
 	$copy,
 	'--node-directory',
@@ -302,7 +302,7 @@ my (undef, undef, $errors) = ctl(
 like(
 	$errors,
 	qr/keeps the shared configuration.*max_files_per_process = '900'.*not confirmed/s,
-	'init shows what a backup brings back, and asks');
+	'recover shows what a backup brings back, and asks');
 
 foreach my $id ($late, $primary)
 {

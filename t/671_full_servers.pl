@@ -93,12 +93,12 @@ typed_ok(
 	$database,
 	$standby,
 	[
-		'join', $database->node_directory($primary) . '/cluster.join',
+		'setup', '--secret-file=' . $database->join_file($primary),
 		'--dry-run'
 	],
 	0,
 	qr/nothing was changed/,
-	'join examines a full primary');
+	'setup examines a full primary');
 
 # A role without REPLICATION cannot be a walsender.
 $database->ask($primary, 'CREATE ROLE watcher LOGIN IN ROLE pg_monitor');

@@ -51,7 +51,7 @@ $cluster->ask(0,
 	'REVOKE EXECUTE ON FUNCTION pg_leader_step_down() FROM pgleader');
 typed_ok($cluster, 0, [ $_, qw(--dry-run --json) ],
 	0, qr/"changed":true/, "$_ would renew a privilege")
-  foreach qw(init repair-login);
+  foreach qw(setup repair-login);
 typed_ok($cluster, 0, [qw(repair-login --json)], 0, qr/"changed":true/,
 	'and that is a change');
 

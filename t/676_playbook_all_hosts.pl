@@ -111,7 +111,7 @@ $cluster->wait_until_healthy;
 play_ok(\@all, 0, $_) foreach qw(list check history nodes peers wait);
 play_ok(\@all, 0, @$_)
   foreach ['pause'], ['resume'], [qw(min-copies 2)], [qw(min-copies 1)],
-  [qw(alter 2 --name=third)], ['init'], ['store-membership'];
+  [qw(alter 2 --name=third)], ['setup'], ['store-membership'];
 
 play_ok(\@all, 0, qw(alter third --name=last));
 play_ok([0],   0, qw(alter third --name=last));
@@ -165,8 +165,9 @@ foreach my $id (3, 4)
 	$cluster->empty_data($id);
 }
 $play = PgLeader::Playbook->start($cluster, [ 3, 4 ],
-	'join', $join_file, sub { $cluster->setup_options(shift) });
-$cluster->wait_for(sub { $play->has_ended }, 'the end of "join"');
+	'setup', "--secret-file=$join_file",
+	sub { $cluster->setup_options(shift) });
+$cluster->wait_for(sub { $play->has_ended }, 'the end of "setup"');
 $cluster->note_whether_running($_) foreach 3, 4;
 is($play->statuses, '0 0', 'two hosts join at once') or diag $play->output;
 is_now(

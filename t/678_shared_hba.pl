@@ -261,11 +261,13 @@ $cluster->{given}[$late] = [];
 append_to_file(path_of($late), "host all backup 192.0.2.0/24 md5\n");
 like(
 	(   $cluster->try_set_up(
-			$late, 'join',
-			$cluster->join_file($cluster->wait_for_primary),
+			$late,
+			'setup',
+			'--secret-file='
+			  . $cluster->join_file($cluster->wait_for_primary),
 			qw(--role=replica --dry-run)))[2],
 	qr/loses line \d+, "host all backup/,
-	'join names the rules that it replaces');
+	'setup names the rules that it replaces');
 
 typed_ok(
 	$cluster, 1, [qw(config reset pg_hba.conf)],

@@ -71,8 +71,8 @@ append_to_file("$folder/data/postgresql.conf", '');
 append_to_file("$folder/postgres", "#!/bin/sh\nexec sleep infinity\n");
 chmod 0700, "$folder/data", "$folder/postgres";
 leaves_nothing(
-	'a program that is interrupted', SIGTERM,
-	'sleep',                         "PATH=$ENV{PATH}:$folder",
-	qw(pg_leaderctl init -D),        "$folder/data");
+	'a program that is interrupted',             SIGTERM,
+	'sleep',                                     "PATH=$ENV{PATH}:$folder",
+	qw(pg_leaderctl setup --nodes=127.0.0.1 -D), "$folder/data");
 
 done_testing();

@@ -69,7 +69,7 @@ SKIP:
 					@nameless,
 					"LD_LIBRARY_PATH=$folder:"
 					  . ($ENV{LD_LIBRARY_PATH} // ''),
-					qw(pg_leaderctl init --address=127.0.0.1 --dry-run -D),
+					qw(pg_leaderctl setup --nodes=127.0.0.1 --dry-run -D),
 					"$folder/new"
 				]))[1],
 		qr/user ID $id has no name.*Install nss_wrapper/s,

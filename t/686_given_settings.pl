@@ -105,7 +105,7 @@ $standby->append_conf('postgresql.auto.conf', 'effective_cache_size = 7MB');
 system_or_bail(qw(pg_ctl start -s -D),
 	$standby->data_dir, '-l', $standby->logfile);
 
-make_node($first, 'init');
+make_node($first, to_create());
 $first->safe_psql('postgres', 'CREATE ROLE guest');
 like(
 	(   $first->psql(
@@ -126,9 +126,9 @@ like(
 	'shared values replace inherited ones');
 unlike(join('', map { slurp_file($_) } glob "$etc/*.conf"),
 	qr/hunter2/, '... of which no secret becomes public');
-make_node($standby, 'join', join_file($first));
+make_node($standby, to_join(join_file($first)));
 separate_files($late, '');
-make_node($late, 'join', join_file($first));
+make_node($late, to_join(join_file($first)));
 values_are(
 	work_mem => '6MB 6MB 6MB',
 	'nodes that join have the shared value');

@@ -178,7 +178,7 @@ like(
 	as_root(
 		'sh',
 		'-c',
-		"pg_leaderctl init --cluster=$version/other --address=127.0.0.1 --stop-in-turn=60 2>&1 || true"
+		"pg_leaderctl setup --cluster=$version/other --nodes=127.0.0.1 --stop-in-turn=60 2>&1 || true"
 	),
 	qr{only one cluster on a host.*/etc/postgresql/$version/n0}s,
 	'a second cluster cannot have it');

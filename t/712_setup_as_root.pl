@@ -1,4 +1,4 @@
-# "pg_leaderctl init" and "leave" as root, with and without a systemd unit.
+# "pg_leaderctl setup" and "leave" as root, with and without a systemd unit.
 #
 # If this broke, a killed server would stay down under systemd, or "pg_leaderctl" would
 # pass the rights or the environment of root on to a server.
@@ -18,8 +18,8 @@ my $unit      = "postgresql\@$version-shop";
 my $drop_in   = "/etc/systemd/system/$unit.service.d/pg_leader.conf";
 my $of_all    = '/etc/systemd/system/postgresql.service.d';
 my @cluster   = ("--cluster=$version/shop");
-my @init =
-  qw(pg_leaderctl init --address=127.0.0.1 --set=shared_buffers=16MB);
+my @setup =
+  qw(pg_leaderctl setup --nodes=127.0.0.1 --set=shared_buffers=16MB);
 
 sub as_root  { return PgLeader::Systemd::as_root(@_) }
 sub property { return (PgLeader::Systemd::properties($unit, shift))[1] }
@@ -41,16 +41,16 @@ eval {
 like(
 	$@,
 	qr/Remedy: If this server is not a node yet/,
-	'root is not told to use sudo before init');
-eval { as_root(@init, @cluster, '--unit=missing') };
+	'root is not told to use sudo before setup');
+eval { as_root(@setup, @cluster, '--unit=missing') };
 like($@, qr/cannot use systemd unit/, 'an unknown unit is refused');
-eval { as_root(@init, @cluster, '--set=unix_socket_directories=/missing') };
+eval { as_root(@setup, @cluster, '--set=unix_socket_directories=/missing') };
 ok( $@ =~ /were undone/
 	  && !-e $drop_in
 	  && answers('SELECT NOT pg_is_in_recovery()'),
 	'a start that fails is undone, with the unit');
 
-as_root(@init, @cluster);
+as_root(@setup, @cluster);
 my $killed = property('MainPID') || die 'the unit does not run the server';
 kill 'KILL', $killed;
 ok( PgLeader::Process::poll(
@@ -125,10 +125,10 @@ is(stop_all_clusters(), "inactive\n", '... also if it was started alone');
 
 # Version 0.6 has written nothing for that unit.
 as_root(qw(systemctl start postgresql), $unit);
-as_root(@init,     @cluster, '--stop-in-turn=1');
+as_root(@setup,    @cluster, '--stop-in-turn=1');
 as_root(qw(rm -r), $of_all);
 as_root(qw(systemctl daemon-reload));
-like(as_root(@init, @cluster), qr/waits for the server/, 'init adds that');
+like(as_root(@setup, @cluster), qr/waits for the server/, 'setup adds that');
 is(stop_all_clusters(), "inactive\n", '... also for a stop in turn');
 unlike(as_root(qw(systemd-analyze verify --man=no postgresql.service)),
 	qr/cycle/, '... without a cycle in the order of the units');
@@ -137,7 +137,7 @@ as_root(qw(systemctl start postgresql), $unit);
 my $former = property('MainPID');
 as_root(qw(systemctl restart postgresql));
 unlike(property('MainPID'), qr/^(0|$former)$/, 'a restart remains a restart');
-as_root(@init, @cluster, '--stop-in-turn=0');
+as_root(@setup, @cluster, '--stop-in-turn=0');
 
 # --- The data directory under other names
 
@@ -148,7 +148,7 @@ as_root('sh', '-c',
 );
 as_root('systemctl', 'start', $unit);
 like(
-	as_root(@init, qw(--json -D), $_),
+	as_root(@setup, qw(--json -D), $_),
 	qr/"changed":false/,
 	"a moved node is recognized as $_") foreach $usual, '/mnt';
 
@@ -158,17 +158,17 @@ like(
 as_root(qw(sed -i -e /^ExecStartPre=/d -e s/RestartSec=1/RestartSec=2/),
 	$drop_in);
 as_root(qw(systemctl daemon-reload));
-as_root(@init, @cluster);
+as_root(@setup, @cluster);
 like(
 	slurp_file($drop_in),
 	qr/^RestartSec=2\nExecStartPre=.*\n\z/m,
-	'init completes an older drop-in, and keeps its other lines');
-unlike(as_root(@init, @cluster), qr/systemd now/, '... once');
+	'setup completes an older drop-in, and keeps its other lines');
+unlike(as_root(@setup, @cluster), qr/systemd now/, '... once');
 
-as_root(@init, @cluster, '--auto-restart=off');
-as_root(@init, @cluster);
+as_root(@setup, @cluster, '--auto-restart=off');
+as_root(@setup, @cluster);
 is(property('Restart'), 'no', 'an option declines that, also for later runs');
-as_root(@init, @cluster, '--auto-restart=on');
+as_root(@setup, @cluster, '--auto-restart=on');
 is(property('Restart'), 'on-abnormal', '... until it is asked for');
 as_root(qw(pg_leaderctl leave), @cluster);
 ok(property('Restart') eq 'no' && !-e $drop_in && !-e $of_all,
@@ -196,8 +196,8 @@ append_to_file("$plain/postgresql.conf", "port = 6000\n");
 as_root(qw(systemctl start plain));
 PgLeader::Process::poll(sub { answers('SELECT true') })
   or die 'the unit does not run the server';
-eval { as_root(@init, '--unit=plain', '-D', $plain) };
-is($@, '', 'init works with a unit for a plain directory');
+eval { as_root(@setup, '--unit=plain', '-D', $plain) };
+is($@, '', 'setup works with a unit for a plain directory');
 is((PgLeader::Systemd::properties('plain', 'Restart'))[1],
 	'on-abort', 'a unit keeps its own Restart=');
 starts_with_empty_files('plain', $plain, '... and');
@@ -205,7 +205,7 @@ as_root(qw(systemctl stop plain));
 
 # --- Without a unit
 
-as_root('env', 'TOKEN=private', @init, '--pg-port=6000', '-D',
+as_root('env', 'TOKEN=private', @setup, '--pg-port=6000', '-D',
 	"$folder/data");
 my ($pid) = slurp_file("$folder/data/postmaster.pid") =~ /(\d+)/;
 like(
@@ -217,7 +217,7 @@ system_or_bail(qw(pg_ctl stop -m immediate -D), "$folder/data");
 as_root(qw(install -d -o daemon), "$folder/other");
 append_to_file("$folder/postgresql.conf",
 	"data_directory = '$folder/other'\n");
-eval { as_root(@init, '-D', $folder) };
+eval { as_root(@setup, '-D', $folder) };
 like(
 	$@,
 	qr/owners of .* do not match/,

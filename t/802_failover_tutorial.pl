@@ -31,9 +31,8 @@ my $limit     = $PostgreSQL::Test::Utils::timeout_default;
 my $functions = "steady=(@steady) limit=$limit\n" . <<'END';
 pg_leaderctl()
 {
-	[[ $1 != setup ]] || set -- "$@" --timeout=$limit
-	[[ $1 != init && $1 != join && $1 != setup ]] ||
-		set -- "$@" "${steady[@]}" --set=unix_socket_directories=$PGHOST
+	[[ $1 != setup ]] ||
+		set -- --timeout=$limit "$@" "${steady[@]}" --set=unix_socket_directories=$PGHOST
 	command pg_leaderctl "$@"
 }
 scp() { cp "$1" "${HOME%?}${2:2:1}/${2#*:}" "$3"; }
@@ -102,10 +101,10 @@ sub follow
 }
 
 # A firewall is the usual mistake of those who take one host at a time.
-is(($hosts->run(0, $functions . 'pg_leaderctl init --address=db0'))[0],
+is(($hosts->run(0, $functions . 'pg_leaderctl setup --nodes=db0'))[0],
 	0, 'a first node');
 my $join = $functions
-  . 'pg_leaderctl join "${PGDATA/home1/home0}.pg_leader/cluster.join" --timeout=';
+  . 'pg_leaderctl setup --secret-file="${PGDATA/home1/home0}.pg_leader/cluster.join" --timeout=';
 $hosts->cut(1, 0, 'udp');
 like(
 	($hosts->run(1, $join . 1))[1],

@@ -20,7 +20,7 @@ my $site = PgLeader::Runbook->new('Debian');
 
 $site->create_archive;
 $site->create_database;
-$site->follow('variants.md', 'Create a cluster by init');
+$site->follow('variants.md', 'Create a cluster host by host');
 
 my $primary = $site->settle;
 my $moved   = ($primary + 1) % 3;

@@ -61,7 +61,7 @@ sub check_passes
 
 $site->create_archive;
 $site->create_database(3);
-$site->follow('variants.md', 'Create a cluster by init');
+$site->follow('variants.md', 'Create a cluster host by host');
 $site->settle;
 
 # The hosts share /tmp and /var/log.

@@ -304,8 +304,8 @@ $site->run([0],
 	  . q{ -c 'ALTER TABLE written ALTER pause SET DEFAULT pg_sleep(0.1)'});
 $site->follow(
 	'variants.md',
-	'Create a cluster by init',
-	replace => { 'pg_leaderctl init' => "pg_leaderctl init @ctl_options" });
+	'Create a cluster host by host',
+	replace => { 'setup --nodes' => "setup @ctl_options --nodes" });
 
 # The numbers of the workers of each application.  A row's millions are such a number.
 my (%workers_of, @names);

@@ -18,7 +18,7 @@ my $site    = PgLeader::Runbook->new('plain', hosts => 4);
 my $archive = '/mnt/archive';
 my $force   = 'pg_leaderctl recover --yes';
 my $join =
-  'ssh db0 cat $PGDATA.pg_leader/cluster.join | pg_leaderctl join --address=$(hostname)';
+  'ssh db0 cat $PGDATA.pg_leader/cluster.join | pg_leaderctl setup --secret-file=- --address=$(hostname)';
 
 sub attempt
 {
@@ -50,7 +50,7 @@ sub timelines_in_archive
 
 $site->create_archive;
 $site->create_database(3);
-$site->follow('variants.md', 'Create a cluster by init');
+$site->follow('variants.md', 'Create a cluster host by host');
 $site->settle;
 $site->follow('variants.md', 'Archiving');
 
@@ -110,7 +110,7 @@ $site->check_rows('the original cluster');
 is(timelines_in_archive(), $timelines, '... has its archive to itself');
 
 # The backup does not know of this node.
-$site->run([3], "$join --role=witness --replace-data -");
+$site->run([3], "$join --role=witness --replace-data");
 
 # No recovery below may ask for this silent host, which is no longer a member.
 my $removed = $site->value($site->primary,
@@ -133,8 +133,8 @@ like(
 	attempt(0, $_),
 	qr/^1 .*restored for an archive recovery.*recover/s,
 	"another command names the right one: $_")
-  foreach 'pg_leaderctl init',
-  'pg_leaderctl join $PGDATA.pg_leader/cluster.join';
+  foreach 'pg_leaderctl setup',
+  'pg_leaderctl setup --secret-file=$PGDATA.pg_leader/cluster.join';
 
 $site->run([ 1, 2 ], 'server stop');
 like(
@@ -213,11 +213,11 @@ $site->run([1], 'server stop');
 mkdir $held;
 append_to_file("$held/$_", '') foreach $early, $late;
 like(
-	attempt(1, "$join --replace-data -"),
+	attempt(1, "$join --replace-data"),
 	qr/^1 .*holds WAL segments/s,
 	'WAL from before the target is not abandoned');
 unlink "$held/$early" or die "could not remove \"$held/$early\": $!";
-unlike($site->run([ 1 .. 3 ], "$join --replace-data -"),
+unlike($site->run([ 1 .. 3 ], "$join --replace-data"),
 	qr/warning/, 'the hosts join, whether their servers run or not');
 $site->wait_for_value($_, 'TABLE orders', '42') foreach 1, 2;
 is_now($site->value(3, 'SELECT node_role FROM pg_leader_status'),

@@ -27,7 +27,7 @@ sub recover
 
 $site->create_archive;
 $site->create_database(3);
-$site->follow('variants.md', 'Create a cluster by init');
+$site->follow('variants.md', 'Create a cluster host by host');
 $site->settle;
 $site->follow('variants.md', 'Archiving');
 $site->run([ $site->settle ], <<'END');

@@ -38,7 +38,7 @@ sub note_commit_time
 PgLeader::Runbook::Link::start(0.04, 3 .. 5);
 $site->create_database;
 $site->run([0], q{psql -c 'CREATE TABLE timed ()'});
-$site->follow('variants.md', 'Create a cluster by init');
+$site->follow('variants.md', 'Create a cluster host by host');
 $site->follow('nodes.md',    'Tags');
 $site->primary;
 $site->follow('nodes.md', 'Add a second region', blocks => [0]);

@@ -52,7 +52,7 @@ sub joined_ok
 
 $site->create_database;
 $site->run([0], <<"END");
-pg_leaderctl init --set=pg_leader.tags=zone=a --set=archive_mode=on \\
+pg_leaderctl setup --nodes=10.9.0.10 --set=pg_leader.tags=zone=a --set=archive_mode=on \\
 	--set=archive_command='$backrest --stanza=main archive-push %p'
 pgbackrest --stanza=main stanza-create
 pgbackrest --stanza=main backup

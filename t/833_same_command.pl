@@ -194,7 +194,7 @@ like(
 	$site->run([0], "$_->[0] --set=work_mem=5MB"),
 	qr/$_->[1] setting work_mem\n.*$_->[1] file "\S+auto.conf"/s,
 	"a run that takes a change back says \"$_->[1]\"")
-  foreach [ 'pg_leaderctl init --dry-run', 'would change' ],
+  foreach [ 'pg_leaderctl setup --dry-run', 'would change' ],
   [ "$setup --nodes=$list", 'changing' ];
 is(steps_of([0], ''), 'join', 'a node repeats its join');
 is_deeply(starts(), $starts, 'no server was restarted');
@@ -230,9 +230,9 @@ foreach my $id (@all)
 	if ($id == 0)
 	{
 		like(
-			(attempt([$id], 'pg_leaderctl init --address=db0'))[0],
+			(attempt([$id], 'pg_leaderctl setup --nodes=db0'))[0],
 			qr/^1 .*a running cluster has a member at db0:5433.*join/s,
-			'init refuses a host that was rebuilt');
+			'a host that was rebuilt makes no cluster of its own');
 		is(hosts_with_node_directory(), '1 2', '... before any change');
 		like(
 			$site->run([$id], "$setup --nodes=$list --dry-run"),
@@ -279,8 +279,7 @@ like($site->run([0], "$_ --json"),
 	qr/"changed":false/, "another primary is no change for $_")
   foreach "$setup --nodes=$list",
   'pg_leaderctl setup',
-  'pg_leaderctl setup --secret-file="$PGDATA.pg_leader/cluster.join"',
-  'pg_leaderctl join "$PGDATA.pg_leader/cluster.join"';
+  'pg_leaderctl setup --secret-file="$PGDATA.pg_leader/cluster.join"';
 
 # --- Hints name only what the command has
 
@@ -328,7 +327,7 @@ $site->wait_for(
 like(
 	(attempt([3], "$of_empty --timeout=1"))[0],
 	qr/^1 (?!.*--udp-port).*cannot use UDP port.*another port in --nodes/s,
-	'a hint leaves out the options that only init and join have');
+	'a hint leaves out the options that do not go with a list');
 like(
 	$site->run([4], $of_empty),
 	qr/node 1 \(db4\) has joined/,

@@ -70,7 +70,7 @@ configure primary_conninfo service=source
 server start
 END
 like(
-	(attempt([4], 'pg_leaderctl init --force --yes --timeout=600'))[0],
+	(attempt([4], 'pg_leaderctl recover --yes --timeout=600'))[0],
 	qr/^1 .*server db0:5432 of the former cluster is still running/s,
 	'... or if the source of its service refuses the login');
 $site->run([4], "configure primary_conninfo host=db0\nserver reload");

@@ -21,7 +21,7 @@ my @first  = $ENV{WAY_BACK} ? (0 .. 2) : (0);
 my @second = (3 .. 5);
 
 $site->create_database;
-$site->run([0], 'pg_leaderctl init --address=db0');
+$site->run([0], 'pg_leaderctl setup --nodes=db0');
 $site->members(@first);
 $site->primary;
 $site->follow('nodes.md', 'Add a node', host => [ 1, 2 ]) if $ENV{WAY_BACK};

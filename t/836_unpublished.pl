@@ -70,7 +70,7 @@ configure archive_mode on
 configure archive_command 'test ! -f $archive/%f && cp %p $archive/%f'
 configure restore_command 'cp $archive/%f %p'
 configure pg_leader.on_leader_change 'touch /mnt/trace/hook.\$(hostname)'
-pg_leaderctl init --address=db0
+pg_leaderctl setup --nodes=db0
 psql -c "CREATE SUBSCRIPTION feed CONNECTION 'host=/nonexistent' PUBLICATION feed WITH (connect = false)"
 pg_basebackup --no-sync --checkpoint=fast -D /mnt/first
 END

@@ -116,7 +116,7 @@ foreach my $id (0, 1)
 
 	$hosts->ip($id, "address add $address/24 dev eth0");
 	run($id, <<"END");
-pg_leaderctl init -D lone --address=$address --pg-port=5442 @options
+pg_leaderctl setup -D lone --nodes=$address --pg-port=5442 @options
 psql -Xp 5442 -c 'CREATE $unlogged TABLE kept AS SELECT 1' postgres
 pg_ctl -D lone stop
 END

@@ -1,7 +1,7 @@
 # A node with a table of several segments loses its power during a major upgrade, and after it.
 #
 # If this broke, an upgrade would lose all but the first gigabyte of each table, or a power failure would leave
-# files that are empty or missing; or a plain pg_upgrade would fail on a database that "init" has made.
+# files that are empty or missing; or a plain pg_upgrade would fail on a database that "setup" has made.
 
 use strict;
 use warnings;
@@ -79,7 +79,7 @@ $cluster->stop('fast', 0);
 			'-P',        $node->port,
 			'-o',        "-c pg_leader.state_directory=$folder/node/state"
 		],
-		'a plain pg_upgrade accepts the database that "init" has made');
+		'a plain pg_upgrade accepts the database that "setup" has made');
 	remove_tree($folder);
 }
 

@@ -14,7 +14,7 @@ use Test::More;
 
 my ($from, $to) = ($PgLeader::Major::from, $PgLeader::Major::to);
 
-# "init" runs initdb, so this database has checksums.  The primary suspends a standby that is silent
+# "setup" runs initdb, so this database has checksums.  The primary suspends a standby that is silent
 # for the election timeout, so that is long enough for a busy machine.
 my $cluster = PgLeader::Cluster->new(
 	roles    => [qw(voter voter witness)],

@@ -96,7 +96,8 @@ certificate_ok($former, '... and so does a cloned one');
 my $id = $database->add(start => 0);
 $database->empty_data($id);
 my ($status, undef, $errors) =
-  $database->try_set_up($id, 'join', $database->join_file($primary));
+  $database->try_set_up($id, 'setup',
+	'--secret-file=' . $database->join_file($primary));
 is($status, 0, 'a host without the file joins') or diag $errors;
 like($errors, qr/setting ssl_sni = 'on' is not copied/, '... with a warning');
 ok( !-e $database->node($id)->data_dir . "/$_",
@@ -106,7 +107,8 @@ ok( !-e $database->node($id)->data_dir . "/$_",
 $id = $database->add(start => 0);
 give_certificate($id);
 ($status, undef, $errors) =
-  $database->try_set_up($id, 'join', $database->join_file($primary),
+  $database->try_set_up($id, 'setup',
+	'--secret-file=' . $database->join_file($primary),
 	'--replace-data');
 is($status, 0, 'a host with the file joins') or diag $errors;
 certificate_ok($id, '... and keeps its certificate');

@@ -582,7 +582,7 @@ END
 		'a database elsewhere in the volume counts');
 	stop('stop', $first);
 	delete $first->{service}{environment}{PGDATA};
-	start_from_data('pg_leaderctl init --address', 'an existing database');
+	start_from_data('pg_leaderctl setup --nodes', 'an existing database');
 
 	make_primary($second);
 	stop('kill', @nodes);

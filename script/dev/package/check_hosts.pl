@@ -210,21 +210,24 @@ sub judge_command
 	return $output;
 }
 
-# "options" are those of init.
+# "options" are those of the first host.
 sub set_up_cluster
 {
 	my ($options) = @_;
 	my ($first, @others) = @hosts;
 	my $address = $start eq 'tls' ? ' --address=$(hostname)' : '';
+	my $entry   = $start eq 'tls' ? '$(hostname)'            : '10.9.0.10';
 	my ($path) =
-	  type_command($first, "pg_leaderctl init$address" . ($options // '')) =~
+	  type_command($first,
+		"pg_leaderctl setup --nodes=$entry" . ($options // '')) =~
 	  m{(/\S+)\z};
 	my $text = $first->run("cat $path");
 
 	foreach my $host (@others)
 	{
 		$host->run('umask 077; cat >~/join', "$text\n");
-		type_command($host, "pg_leaderctl join$address ~/join");
+		type_command($host,
+			"pg_leaderctl setup$address --secret-file ~/join");
 	}
 
 	# The login is that of the application.
@@ -253,7 +256,7 @@ sub start_empty
 	);
 	start_client();
 
-	# init has repeated the second in postgresql.auto.conf.
+	# setup has repeated the second in postgresql.auto.conf.
 	type_command($hosts[2], "pg_leaderctl $_")
 	  foreach 'config set shared_buffers=64MB max_worker_processes=20',
 	  'restart', 'list', 'check';

@@ -121,9 +121,9 @@ END
 	my $options =
 	  '--address=$(hostname) --set=pg_leader.election_timeout_min=3s --set=pg_leader.election_timeout_max=4s';
 	$host == $hosts[0]
-	  ? $host->run("pg_leaderctl init $options")
+	  ? $host->run("pg_leaderctl setup --nodes=\$(hostname) $options")
 	  : $host->run(
-		"pg_leaderctl join $options -",
+		"pg_leaderctl setup $options --secret-file=-",
 		$hosts[0]
 		  ->run("cat /var/lib/postgresql/$from/main.pg_leader/cluster.join")
 		  . "\n");

@@ -144,7 +144,9 @@ chown postgres: /srv/shared
 ln -s /srv/shared /mnt/archive
 mkdir -p /etc/cron.d
 END
-	follow('t/lib/PgLeader/Runbook/variants.md', 'Create a cluster by init');
+	follow(
+		't/lib/PgLeader/Runbook/variants.md',
+		'Create a cluster host by host');
 
 	# As in the manual's cluster for production
 	type($_, 'sudo pg_leaderctl setup --stop-in-turn=900') foreach @hosts;

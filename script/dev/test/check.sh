@@ -27,7 +27,7 @@ further_tests=(
 	t/402_*.pl			# rejoins on differing hosts; t/400 and t/434
 	t/603_*.pl			# the waits of the commands; t/602
 	t/612_*.pl			# "reinit" and "leave"; t/614 and t/652
-	t/{618,654}_*.pl	# "init" and "join"; t/616, t/620 and t/655
+	t/{618,654}_*.pl	# "setup"; t/616, t/620 and t/655
 	t/621_*.pl			# "recover"; t/620 and t/817
 	t/{629,635}_*.pl	# the findings of "check"; t/626 and t/631
 	t/661_*.pl			# "restart"; t/674

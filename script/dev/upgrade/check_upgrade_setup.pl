@@ -395,7 +395,7 @@ is( value($_, $membership),
 	"node $_ has the membership") foreach 0 .. 2;
 
 # As the manual says.  On the witness, a command then has only the role of the nodes.
-on_host($primary, sub { set_up_ok(shift, 'init', '--name=upgraded') });
+on_host($primary, sub { set_up_ok(shift, 'setup', '--name=upgraded') });
 my @on_witness =
   ($program_of{$new_tree}, '-D', $nodes[2]->data_dir);
 command_like(

@@ -18,7 +18,7 @@ PgLeader::Cluster - PostgreSQL servers with pg_leader, for tests
 
 Nodes of PostgreSQL::Test::Cluster on the loopback address, numbered as pg_leader
 numbers them.  By default they are what users get: a replicated database with a stored
-membership, which C<pg_leaderctl init> and C<join> set up.
+membership, which C<pg_leaderctl setup> has made.
 
 A test says what it waits for, never for how long: wait_for() asks again and again, and
 when it gives up it dies with the status, the peers, the counters and the last lines of
@@ -151,7 +151,7 @@ the host in the nodes' addresses
 
 =item secret => 1
 
-whether datagrams are signed; C<init> always makes a secret
+whether datagrams are signed; C<setup> always makes a secret
 
 =item streaming => 0
 
@@ -167,7 +167,7 @@ a PostgreSQL of its own for each node, where one is named
 
 =item initdb => 0
 
-With 1, C<init> finds no data and runs initdb: there are data checksums, WAL segments of
+With 1, C<setup> finds no data and runs initdb: there are data checksums, WAL segments of
 16 MB, passwords over TCP, and none of PostgreSQL::Test's settings.
 
 =item sick_hosts => 0
@@ -215,7 +215,7 @@ sub new
 
 	$self->{number}                  = $clusters++;
 	$self->{is_new}                  = $self->{fixed_list};
-	$self->{uses_init}               = $has_failover && !$self->{fixed_list};
+	$self->{uses_setup}              = $has_failover && !$self->{fixed_list};
 	$self->{udp_ports}               = [ map { free_udp_port() } $self->ids ];
 	$self->{environment}{LD_PRELOAD} = PgLeader::Build::module('sick_host')
 	  if $self->{sick_hosts};
@@ -376,7 +376,7 @@ sub state_directory
 {
 	my ($self, $id) = @_;
 
-	return $self->{uses_init}
+	return $self->{uses_setup}
 	  ? $self->node_directory($id) . '/state'
 	  : $self->node($id)->data_dir . '/pg_leader';
 }

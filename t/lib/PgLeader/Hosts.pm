@@ -132,7 +132,7 @@ sub new
 		# Beside the data, which may be replaced.
 		append_to_file($cluster->node($id)->basedir . '/host', "host$id\n");
 
-		# For pg_leaderctl init and join.
+		# For pg_leaderctl setup.
 		$cluster->{addresses}[$id] = "db$id:$port";
 		$cluster->{launchers}[$id] = [
 			qw(ip netns exec),

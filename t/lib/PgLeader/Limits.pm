@@ -34,7 +34,7 @@ The settings, without their prefix, with which a busy machine causes no election
 
 =item PgLeader::Limits::election_options()
 
-Returns the same as options of C<init>, C<join> and C<run>.
+Returns the same as options of C<setup>, C<recover> and C<run>.
 
 =back
 

@@ -5,7 +5,7 @@ PgLeader::Names - takes this host's name out of what nodes and commands say
 
 =head1 DESCRIPTION
 
-C<init> and C<join> call a node after its host, so a message says "node 2 (myhost-2)".  As tests
+C<setup> calls a node after its host, so a message says "node 2 (myhost-2)".  As tests
 cannot know that name, the library removes it from logs, results, errors and the output of
 pg_leaderctl.  A name that a test has chosen stays.
 

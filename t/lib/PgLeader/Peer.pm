@@ -27,7 +27,7 @@ use PgLeader::Datagram;
 =item PgLeader::Peer->new(cluster => $cluster, id => $id, to => $to)
 
 Takes the port of node C<$id>, which must be stopped, until C<close>; C<$to>
-is the node that is spoken to, which must run.  C<secret> is needed if C<init> has made one.
+is the node that is spoken to, which must run.  C<secret> is needed if C<setup> has made one.
 
 =cut
 

@@ -1,15 +1,15 @@
 
 =head1 NAME
 
-PgLeader::Setup - single servers, for tests of pg_leaderctl's init and join
+PgLeader::Setup - single servers, for tests of pg_leaderctl's setup
 
 =head1 SYNOPSIS
 
   use PgLeader::Setup;
 
   my ($first, $second) = map { server($_) } qw(first second);
-  set_up_ok($first, 'init');
-  set_up_ok($second, 'join', join_file($first));
+  set_up_ok($first, to_create());
+  set_up_ok($second, to_join(join_file($first)));
 
 =head1 DESCRIPTION
 
@@ -35,7 +35,7 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 our @EXPORT =
-  qw(server server_with_next_port options_of set_up set_up_ok set_up_changes set_up_fails join_file
+  qw(server server_with_next_port options_of set_up set_up_ok set_up_changes set_up_fails to_create to_join join_file
   server_log halt wait_until plain_server wipe is_running files_of refuses_ok
   check_interruptions);
 
@@ -160,6 +160,24 @@ sub set_up_fails
 	local $Test::Builder::Level = $Test::Builder::Level + 1;
 
 	return like("$status $errors", $pattern, $name);
+}
+
+=item to_create($host), to_join($file)
+
+The arguments that make a cluster of one node, by default at 127.0.0.1, and those that join one.
+
+=cut
+
+sub to_create
+{
+	my ($host) = @_;
+	return 'setup', '--nodes=' . ($host // '127.0.0.1');
+}
+
+sub to_join
+{
+	my ($file) = @_;
+	return 'setup', "--secret-file=$file";
 }
 
 =item join_file($server)
@@ -292,7 +310,7 @@ sub refuses_ok
 	};
 	my $before = $state->();
 	my @options =
-	  $arguments->[0] =~ /^(init|join)$/
+	  $arguments->[0] eq 'setup'
 	  ? options_of($server)
 	  : ('-D', $server->data_dir);
 	local $Test::Builder::Level = $Test::Builder::Level + 1;

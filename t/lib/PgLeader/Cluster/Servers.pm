@@ -70,7 +70,7 @@ sub start_database
 	}
 	else
 	{
-		_run_ctl($cluster, $first, 'init');
+		_create($cluster, $first);
 		$cluster->set_up($_) foreach @others;
 		$cluster->wait_for_roles if @others > 1;
 	}
@@ -90,8 +90,8 @@ sub start_database
 
 =item $cluster->set_up($id)
 
-Runs C<pg_leaderctl join> for a server that has never run, which clones the primary and
-starts it.  Where C<init> has not made a join file, this is done by hand.
+Runs C<pg_leaderctl setup> for a server that has never run, which clones the primary and
+starts it.  Where the cluster has no join file, this is done by hand.
 
 =cut
 
@@ -99,12 +99,16 @@ sub set_up
 {
 	my ($cluster, $id) = @_;
 
-	if ($cluster->{uses_init})
+	if ($cluster->{uses_setup})
 	{
-		_run_ctl(
-			$cluster, $id, 'join',
-			$cluster->join_file($cluster->wait_for_primary),
-			'--role=' . $cluster->wanted_role($id));
+		my $file = $cluster->join_file($cluster->wait_for_primary);
+		my $role = '--role=' . $cluster->wanted_role($id);
+
+		$cluster->empty_data($id);
+		_run_setup(
+			$cluster, $id,
+			[ "--secret-file=$file", $role ],
+			[ 'join', $file, $role ]);
 	}
 	elsif (!$cluster->{failover} || $cluster->is_witness($id))
 	{
@@ -120,24 +124,39 @@ sub set_up
 	return;
 }
 
-sub _run_ctl
+# The first node keeps its data, which saves an initdb.
+sub _create
 {
-	my ($cluster, $id, $command, @arguments) = @_;
+	my ($cluster, $id) = @_;
+	my ($host) = split /:/, $cluster->address($id);
 
-	# init adopts the data, which saves an initdb.
 	$cluster->{given}[$id] = [ _appended_settings($cluster, $id) ];
-	$cluster->empty_data($id) if $command eq 'join' || $cluster->{initdb};
+	$cluster->empty_data($id) if $cluster->{initdb};
+	_run_setup($cluster, $id, ["--nodes=$host"], ['init']);
+	return;
+}
 
+# A benchmark may run an earlier release, which takes the options for wrong usage, and has another command.
+sub _run_setup
+{
+	my ($cluster, $id, $options, $former_command) = @_;
 	my ($status, undef, $errors) =
-	  $cluster->try_set_up($id, $command, @arguments);
+	  $cluster->try_set_up($id, 'setup', @$options);
+
+	if ($status == 3)
+	{
+		($status, undef, my $more) =
+		  $cluster->try_set_up($id, @$former_command);
+		$errors .= $more;
+	}
 	return if $status == 0;
 	$cluster->dump_all($errors);
-	die "pg_leaderctl $command failed for node $id\n";
+	die "pg_leaderctl setup failed for node $id\n";
 }
 
 =item $cluster->try_set_up($id, @arguments)
 
-Runs C<pg_leaderctl init> or C<join> with these arguments, and with the node's address and
+Runs pg_leaderctl with these arguments, and with the node's address and
 first settings, on whatever its data directory holds.  Returns exit status, output and error
 messages.
 
@@ -147,7 +166,7 @@ The options that try_set_up() adds, for a caller that runs the command itself.
 
 =item $cluster->empty_data($id)
 
-Empties the data directory of a node that has never run, as C<join> expects it.
+Empties the data directory of a node that has never run, so that it can join.
 
 =item $cluster->join_file($id)
 
@@ -379,8 +398,8 @@ sub _settings
 
 	return (
 		%default_settings,
-		$cluster->{steady}    ? %steady_settings : (),
-		$cluster->{uses_init} ? ()               : _identity($cluster, $id),
+		$cluster->{steady}     ? %steady_settings : (),
+		$cluster->{uses_setup} ? ()               : _identity($cluster, $id),
 		%{ $cluster->{settings} },
 		%{ $cluster->{node_settings}{$id} // {} });
 }
@@ -470,7 +489,7 @@ sub write_secret
 =item $cluster->prepend_hba($id, @lines)
 
 Puts these lines at the beginning of a running node's F<pg_hba.conf>, and reloads the node.
-A witness that C<join> has made demands passwords over TCP until a test changes that.
+A witness that C<setup> has made demands passwords over TCP until a test changes that.
 
 =cut
 

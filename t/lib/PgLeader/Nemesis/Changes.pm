@@ -371,7 +371,7 @@ sub _clone
 	return $self->_clone_as_new($id, $case->{primary});
 }
 
-# A base backup and no state, as "pg_leaderctl join" leaves them.
+# A base backup and no state, as "pg_leaderctl setup" leaves them.
 sub _clone_as_new
 {
 	my ($self, $id, $source) = @_;

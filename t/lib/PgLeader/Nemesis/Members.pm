@@ -10,7 +10,7 @@ PgLeader::Nemesis::Members - a nemesis for clusters with a stored membership
 
 =head1 DESCRIPTION
 
-A L<PgLeader::Nemesis> on a cluster that C<init> and C<join> have made, in one of three layouts:
+A L<PgLeader::Nemesis> on a cluster that C<setup> has made, in one of three layouts:
 
 =over
 

@@ -161,7 +161,8 @@ sub run
 	}
 	else
 	{
-		$site->follow('variants.md', 'Create a cluster by init, with TLS');
+		$site->follow('variants.md',
+			'Create a cluster host by host, with TLS');
 	}
 	$site->check_rows('a new cluster with TLS');
 	$site->follow('variants.md', 'Archiving');

@@ -21,7 +21,7 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 # Of the hosts that join, db2 is empty, and db1 is a standby that has not received the
-# role which init creates.
+# role which setup creates.
 sub _set_up
 {
 	my ($site) = @_;
@@ -30,8 +30,11 @@ sub _set_up
 	$site->create_database;
 	$site->create_standbys(1);
 	$site->run([1], 'pg_ctl -D "$CONF" stop');
+	$site->run([0],
+		q{psql -c 'ALTER SYSTEM RESET synchronous_standby_names' -c 'SELECT pg_reload_conf()'}
+	);
 	my $inode = (stat $control)[1];
-	$site->follow('variants.md', 'Create a cluster by init');
+	$site->follow('variants.md', 'Create a cluster host by host');
 	$site->check_rows('setup');
 	is((stat $control)[1], $inode, '... a standby keeps its data');
 	is( $site->value($_, 'SHOW shared_preload_libraries'),
