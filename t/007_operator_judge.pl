@@ -251,11 +251,6 @@ allows(
 	$moved,
 	both_commit());
 allows(
-	'... or the older command was used',
-	[ plain(), $standby ],
-	recovery(1, 'done', command => 'init --force --yes'),
-	both_commit());
-allows(
 	'... or a boot has promoted it after a refusal',
 	[ plain(), $standby ],
 	recovery(1, 'unknown'),

@@ -92,7 +92,7 @@ my $two_clusters = error(
 my $wrong_volume =
   error('other data', 'If the wrong volume is mounted, mount the right one.');
 my $join_new =
-  'Run "pg_leaderctl join FILE" with the new cluster\'s join file.';
+  'Run "pg_leaderctl setup --secret-file=FILE" with the new cluster\'s join file.';
 my $no_primary = error(
 	'gave up waiting for a primary',
 	'Start the other nodes; "pg_leaderctl list" on a node shows what they lack.'
@@ -180,12 +180,12 @@ my @rows = (
 	[ '... unless it has the wanted data', $wrong_volume, 'primary *covered', '' ],
 	[ 'the join file of a new cluster is that of the node which has made it',
 		finding('db2 forced a new one', $join_new),
-		'standby *standby leads', 'run 1 pg_leaderctl join FILE2' ],
+		'standby *standby leads', 'run 1 pg_leaderctl setup --secret-file=FILE2' ],
 	[ '... even if that is not named', error('given up', $join_new), 'standby *standby leads',
-		'run 1 pg_leaderctl join FILE2' ],
+		'run 1 pg_leaderctl setup --secret-file=FILE2' ],
 	[ '... and it is used on the host that was given up',
 		finding('db2: it belongs to another cluster, which was given up', $join_new),
-		'standby *leads foreign', 'run 2 pg_leaderctl join FILE1' ],
+		'standby *leads foreign', 'run 2 pg_leaderctl setup --secret-file=FILE1' ],
 	[ 'the nodes that a command has awaited are started', $no_primary, '*leads standby stopped', 'start 2' ],
 	[ '... except one that has lost its secret', $no_primary, '*standby hollow stopped', 'start 2' ],
 	[ '... and it is repeated if they have come up since', $no_primary, '*leads standby standby', 'repeat 1' ],

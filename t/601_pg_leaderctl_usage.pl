@@ -16,7 +16,7 @@ my (undef, $help) = ctl('--help=all');
 my @groups   = $help             =~ /^Commands .*:\n((?:  .*\n)+)/mg;
 my @commands = join('', @groups) =~ /^  ([\w-]+)/mg;
 is( join(' ', map { /^  ([\w-]+)/ } @groups),
-	'list switchover init nodes status store-membership',
+	'list switchover setup nodes status store-membership',
 	'the help groups the commands');
 is($commands[0], 'list', 'the help begins with list');
 
@@ -35,9 +35,9 @@ foreach my $command (@commands)
 is_deeply(
 	[ grep { !$is_taken{$_} } $help =~ /^  (?:-.,|   ) (--[\w-]+=?)/mg ],
 	[], 'each option belongs to a command');
-is( join(' ', grep { /force|replace|json/ } @{ $options{init} }),
-	'--force --json',
-	'the help of init has no options of others');
+is( join(' ', grep { /unlogged|replace|json/ } @{ $options{recover} }),
+	'--discard-unlogged --json',
+	'the help of recover has no options of others');
 
 # "run" has no result, and the others only show something.
 is( join(' ',
@@ -105,7 +105,7 @@ my @of_0_1 =
   qw(config dbname for help host json limit node node-timeout port quiet timeout username version watch yes);
 my @of_0_3 = (
 	@of_0_1,
-	qw(address allow cluster discard-unlogged dry-run force http-address node-directory
+	qw(address allow cluster discard-unlogged dry-run http-address node-directory
 	  pause-timeout pg-port pgbouncer pgbouncer-command pgbouncer-file pgdata replace
 	  replace-data role set tablespace-mapping udp-port unit));
 
@@ -149,6 +149,9 @@ is_deeply(
 my $nobody = '--host=' . PostgreSQL::Test::Utils::tempdir_short();
 foreach my $case (
 	[ 3, qr/no command "lst"/,     qw(lst --json) ],
+	[ 3, qr/no command "init"/,    qw(init --json) ],
+	[ 3, qr/no command "init"/,    qw(init --force --yes --json) ],
+	[ 3, qr/no command "join"/,    qw(join file --json) ],
 	[ 3, qr/"--wrong" is unknown/, qw(list --wrong --json) ],
 	[ 3, qr/"-x" is unknown/,      qw(list -xq --json) ],
 	[ 3, qr/invalid value "\\"/,   'pause', '--timeout=\\', '--js' ],
@@ -198,9 +201,10 @@ is(completions(''),         "@commands help", 'bash completes the commands');
 is(completions('help', ''), "@commands",      '... also after help');
 is(completions('--dry'),    '--dry-run', '... any option before a command');
 is(completions('-q', $_, '--'), "@{ $options{$_} }", "... the options of $_")
-  foreach qw(list join);
-is(completions(qw(join --role = w)), 'witness', '... the value of an option');
-is(completions(qw(config e)), 'edit export',    '... the actions of config');
+  foreach qw(list setup);
+is(completions(qw(setup --role = w)), 'witness',
+	'... the value of an option');
+is(completions(qw(config e)), 'edit export', '... the actions of config');
 is(completions('secret', ''),
 	'add use drop', '... and the words of a command');
 

@@ -36,7 +36,7 @@ is_deeply(
 	[], 'each code has an anchor in the manual');
 
 my $discards =
-  qr/--force|ctl recover|force a new|new cluster from|--replace-data|allow_discard|reinit|pg_drop_|rebuild the/;
+  qr/ctl recover|force a new|new cluster from|--replace-data|allow_discard|reinit|pg_drop_|rebuild the/;
 is_deeply(
 	[
 		map    { /\A\w+, "(\w+)"/ }

@@ -325,8 +325,10 @@ my @incidents = (
 				$database->node_directory($victim),
 				qw(-mindepth 1 ! -name server.log -delete));
 			$hosts->unplug($victim);
-			is(($database->try_set_up($victim, 'setup', "--nodes=db$victim"))[0],
-				0, 'a cluster is created while the host is cut off');
+			is( (   $database->try_set_up(
+						$victim, 'setup', "--nodes=db$victim"))[0],
+				0,
+				'a cluster is created while the host is cut off');
 			$hosts->ip($victim, 'link set eth0 up');
 		},
 		first     => 'node_down wrong_password identify_stranger down',
@@ -374,7 +376,7 @@ foreach my $incident (@incidents)
 			"$name, on host $id: $wanted") or die explain $report;
 		unlike(
 			$first->{remedy},
-			qr/--force|(?<!cluster with )"pg_leaderctl recover/,
+			qr/(?<!cluster with )"pg_leaderctl recover/,
 			'... and the cluster is not to be given up');
 		$remedies{ join "\n", sort $first->{remedy} =~ /"(.*?)"/g } = 1
 		  if $wanted eq $incident->{first}

@@ -32,7 +32,7 @@ typedef enum CtlGoal
 	CTL_GOAL_NODE				/* the node in Ctl.node_id leads */
 } CtlGoal;
 
-/* The options of init, join, reinit and leave.  Other commands accept a few of them too. */
+/* The options of setup, recover, reinit and leave.  Other commands accept a few of them too. */
 typedef struct CtlLocalOptions
 {
 	/* Options that select the local server; NULL if not given. */
@@ -45,7 +45,7 @@ typedef struct CtlLocalOptions
 	const char *hosts;
 	const char *ports;
 
-	/* Options of init and join; NULL or 0 if not given. */
+	/* Options of setup and recover; NULL or 0 if not given. */
 	const char *name;
 	const char *address;
 	int			pg_port;
@@ -59,11 +59,11 @@ typedef struct CtlLocalOptions
 	const char *auto_restart;	/* "on" or "off" */
 	const char *stop_in_turn;	/* a number of seconds */
 
-	/* Options of init only. */
+	/* Options of recover only. */
 	bool		force;
 	bool		discard_unlogged;
 
-	/* Options of join only. */
+	/* Options of setup only. */
 	const char *join_file;
 	const char *role;
 	int			replaced_id;	/* the node to replace; -1 if not given */
@@ -71,8 +71,6 @@ typedef struct CtlLocalOptions
 	bool		replace_data;
 	const char *wal_directory;
 	SimpleStringList tablespace_mappings;
-
-	/* Options of setup only. */
 	const char *nodes;
 	const char *secret_file;
 

@@ -3,7 +3,7 @@
  * clone_command.h
  *		Decides whether a clone may begin, and how pg_basebackup is run for it.
  *
- * Every clone is decided here: that of a rejoin or of "reinit", which the server takes, and those of "join",
+ * Every clone is decided here: that of a rejoin or of "reinit", which the server takes, and those of "setup",
  * "run" and "upgrade", which pg_leaderctl takes.  The caller describes source, places and settings in a
  * CloneRequest, has clone_room_assess() measure the places, and runs the command that it gets.  The functions
  * depend on their arguments alone.

@@ -4,7 +4,7 @@
  *		The rules of a clone: whether it has room, when a failed one is repeated, and how long it will take.
  *
  * A clone is a base backup that becomes a node's data.  The server takes one in a rejoin
- * (failover/rejoin/rejoin.h), and pg_leaderctl in "join", "run" and "upgrade".  The functions depend on their
+ * (failover/rejoin/rejoin.h), and pg_leaderctl in "setup", "run" and "upgrade".  The functions depend on their
  * arguments alone; clone_room.h measures the volumes.
  *
  *-------------------------------------------------------------------------

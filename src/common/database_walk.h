@@ -37,8 +37,8 @@ typedef enum DatabaseOddity
 
 /*
  * What each way to replace a database cannot handle.  A clone in place works around foreign files, but has to write
- * in the directories that stay.  "join" and "upgrade" move whole directories, and "upgrade" also makes hard links.
- * "join" also moves the data directory itself.  pg_rewind removes whatever its source lacks, and fails halfway if that
+ * in the directories that stay.  "setup" and "upgrade" move whole directories, and "upgrade" also makes hard links.
+ * "setup" also moves the data directory itself.  pg_rewind removes whatever its source lacks, and fails halfway if that
  * is a mount point.  A failed read does not rule a rewind out, since a clone would then delete more.
  */
 #define ODD_FOR_CLONE		(ODD_MOUNT | ODD_READ_ONLY | ODD_FALSE_TABLESPACE)

@@ -399,7 +399,7 @@ place_new_rule(HbaRules rules, const Place *places, int index, HbaRules shared)
 /*
  * Returns the text of the lines of pg_hba.conf that go to "place", one part of the file, without duplicate
  * rules.  The rules for the nodes' login role get back the comment that heads them, and the spelling that they
- * have in "known", which is that part as pg_leader last wrote it.  "pg_leaderctl init" recognizes its lines by
+ * have in "known", which is that part as pg_leader last wrote it.  "pg_leaderctl setup" recognizes its lines by
  * both.
  */
 static char *
@@ -491,7 +491,7 @@ hba_sharing_compose(const HbaNode *node, const char *shared)
 /*
  * Returns a node's pg_hba.conf for when the cluster stops sharing rules.  That is "saved", the file from
  * before the sharing, but with the present lines for the logins of the nodes at each other, since
- * "pg_leaderctl init" may have changed these meanwhile.  Without a saved file, or if the present one has no
+ * "pg_leaderctl setup" may have changed these meanwhile.  Without a saved file, or if the present one has no
  * comments that enclose shared rules, the present rules simply become the node's own.
  */
 char *

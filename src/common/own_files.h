@@ -26,7 +26,7 @@ typedef enum OwnPlace
 /* A rewind or a clone replaces it along with the database. */
 #define CLONE_REPLACES		0x01
 
-/* It belongs to the server that is cloned, so "join" removes it from the copy. */
+/* It belongs to the server that is cloned, so "setup" removes it from the copy. */
 #define CLONE_OMITS			0x02
 
 /* A running server writes it again in an emptied data directory.  It does not count as data, and is removed. */
@@ -41,10 +41,10 @@ typedef enum OwnPlace
 /* A major upgrade copies it into the new database. */
 #define UPGRADE_COPIES		0x20
 
-/* A failed "init" or "join" removes it, if the server's first start as a node has created it. */
+/* A failed "setup" removes it, if the server's first start as a node has created it. */
 #define UNDO_REMOVES		0x40
 
-/* A failed "init" or "join" removes it, unless the data has been a node's before. */
+/* A failed "setup" removes it, unless the data has been a node's before. */
 #define UNDO_FORGETS		0x80
 
 #define LEAVE_REMOVES		0x100

@@ -111,7 +111,7 @@
  */
 #define KEPT_DATA_SENTINEL		"It keeps its data because "
 
-/* This file shows that "pg_leaderctl join" has verified the data.  The server removes it when it starts. */
+/* This file shows that "pg_leaderctl setup" has verified the data.  The server removes it when it starts. */
 #define JOIN_VERIFIED_FILE		"pg_leader.join"
 
 /*
@@ -147,12 +147,12 @@
 #define NODE_STATE				"state"
 
 /*
- * A file in the node directory that exists from when "init" configures the server until the cluster exists.
+ * A file in the node directory that exists from when "setup" configures the server until the cluster exists.
  * Without this file, a node that knows no cluster has lost its state, and must not create a second cluster.
  */
 #define CREATING_FILE	"founding"
 
-/* A file in the node directory that exists from the first change of "join" until the server runs as a node. */
+/* A file in the node directory that exists from the first change of a join until the server runs as a node. */
 #define JOINING_FILE		"joining"
 
 /*

@@ -32,7 +32,7 @@
 #define SHARED_HBA_NAME			"pg_hba.conf"
 
 /*
- * Comment lines of pg_hba.conf: the heading that "init" and "join" write above the rules for the nodes' own
+ * Comment lines of pg_hba.conf: the heading that "setup" writes above the rules for the nodes' own
  * logins, and the sentinels around the shared rules.
  */
 #define NODE_RULES_HEADING		"# The nodes of pg_leader log in at each other.\n"
@@ -96,7 +96,7 @@
  */
 #define SHARED_WINNERS_VARIABLE	"PG_LEADER_SHARED_WINNERS"
 
-/* The settings that describe a single node.  They cannot be shared, and "join" does not copy them. */
+/* The settings that describe a single node.  They cannot be shared, and "setup" does not copy them. */
 #define PER_NODE_SETTINGS \
 	"data_directory", "config_file", "hba_file", "ident_file", "hosts_file", "external_pid_file", "cluster_name", \
 	"port", "listen_addresses", "primary_slot_name", "recovery_target*", "recovery_min_apply_delay", \

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * udp_probe.h
- *		The datagram with which "pg_leaderctl join" tests the primary's UDP port, and what pg_leaderctl knows
+ *		The datagram with which "pg_leaderctl setup" tests the primary's UDP port, and what pg_leaderctl knows
  *		of the datagrams of nodes.
  *
  *-------------------------------------------------------------------------
@@ -11,7 +11,7 @@
 
 /*
  * The whole datagram, which is sent without a terminating zero.  It is no valid message, so the primary drops
- * it, and "join" sees its arrival in the count of drops.
+ * it, and "setup" sees its arrival in the count of drops.
  */
 #define UDP_PROBE	"pg_leaderctl join"
 

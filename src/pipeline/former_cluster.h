@@ -8,7 +8,7 @@
  * then.  A region that was cut off may have a majority, and go on accepting
  * writes.
  *
- * So each node that gives up a cluster notes that in a file, which outlasts a "join".  The former
+ * So each node that gives up a cluster notes that in a file, which outlasts a join.  The former
  * cluster keeps offering its member list to that node, as to any silent member.  The node turns
  * the list into a last membership, and sends it back.  From there on, the usual rules apply:
  * it is signed, stored, and passed on to all members.  The ticker writes the file, and the

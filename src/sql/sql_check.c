@@ -370,7 +370,7 @@ check_files(Findings *findings)
 
 /*
  * Adds findings for what would keep this server itself from being rewound.  A file that a clone would keep is only
- * worth a notice, since it may be there on purpose, as the former data is after "pg_leaderctl join".
+ * worth a notice, since it may be there on purpose, as the former data is after "pg_leaderctl setup".
  */
 static void
 check_own_rewind(Findings *findings)

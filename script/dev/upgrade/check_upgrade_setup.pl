@@ -387,9 +387,13 @@ value($_, 'ALTER EXTENSION pg_leader UPDATE') foreach $primary, 2;
 wait_until($_,
 	"SELECT extversion = '$new_version' FROM pg_extension WHERE extname = 'pg_leader'"
 ) foreach @nodes;
-is_deeply(
-	[ PgLeaderPromises::broken($released, promises($primary, $new_tree)) ],
-	[], 'all ' . @$released . " names of $old_version are kept");
+
+# CHANGELOG.md names the successors of these.
+my @withdrawn = ('command init', 'command join', 'option --force');
+my $present   = [ @withdrawn, @{ promises($primary, $new_tree) } ];
+is_deeply([ PgLeaderPromises::broken($released, $present) ],
+	[],
+	'all ' . @$released . " names of $old_version are kept, or withdrawn");
 is( value($_, $membership),
 	'0 voter, 1 voter, 2 witness',
 	"node $_ has the membership") foreach 0 .. 2;

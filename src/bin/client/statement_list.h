@@ -96,7 +96,7 @@ GUARDED_CHANGE(require_two_copies,
  * ----------
  */
 
-/* Returns a row if the session may rename nodes.  An older "init" has not granted that privilege. */
+/* Returns a row if the session may rename nodes.  An older version has not granted that privilege. */
 GUARD(may_rename, "SELECT WHERE " CTL_MAY_CALL("pg_leader_rename_node(integer, text)"))
 
 GUARD(is_unnamed, "SELECT FROM pg_leader_get_servers() WHERE node_id = $1::integer AND name IS NULL")
@@ -127,7 +127,7 @@ GUARD(cluster_id, "SELECT " CTL_STORED_CLUSTER_ID " AS cluster_id")
 GUARD(status_for_join,
 	  "SELECT " CTL_STORED_CLUSTER_ID " AS cluster_id, s.*, " CTL_IS_PROMOTED " FROM pg_leader_status AS s")
 
-/* This has no row until "init" has given the nodes' role its last privileges. */
+/* This has no row until "setup" has given the nodes' role its last privileges. */
 GUARD(status_for_setup,
 	  "SELECT is_leader, note, quorum,"
 	  " (SELECT string_agg(address, ' ' ORDER BY node_id) FROM pg_leader_nodes WHERE role <> 'replica') AS voters,"
@@ -175,7 +175,7 @@ GUARD(synchronous_standbys,
 GUARD(replaying_standbys, "SELECT FROM pg_stat_replication WHERE replay_lsn IS NOT NULL")
 
 /* ----------
- * "init"
+ * The first node
  * ----------
  */
 
@@ -260,7 +260,7 @@ GUARD(streaming_source,
 	  "SELECT sender_host AS host, sender_port AS port FROM pg_stat_wal_receiver WHERE status = 'streaming'")
 
 /* ----------
- * "join"
+ * A further node
  * ----------
  */
 

@@ -168,7 +168,7 @@ number_in(const PGresult *rows, int row, int column)
  * Guesses a node's PostgreSQL port from its UDP port and the two ports of
  * another node, or returns 0.  Either both nodes have the same UDP port, and
  * so probably the same PostgreSQL port, or they follow the default of
- * "pg_leaderctl init", by which the UDP port is the PostgreSQL port plus one.
+ * "pg_leaderctl setup", by which the UDP port is the PostgreSQL port plus one.
  */
 int
 ctl_members_infer_port(int udp_port, int other_udp_port, int other_port)

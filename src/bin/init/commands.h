@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * commands.h
- *		The commands "init" and "recover", which make the first node, and "publish".
+ *		The commands "setup" and "recover", which make the first node, and "publish".
  *
  * It goes through the stages of node/setup.h.  The host's stage decides how it begins (node/host_rules.h).
  *
@@ -26,9 +26,6 @@
 #include "bin/node/setup.h"
 #include "bin/server/join_file.h"
 
-extern CtlExit ctl_commands_init(Ctl *ctl);
-
-/* Does what "init --force" does, but refuses a host without data, and takes a stopped plain primary for a copy. */
 extern CtlExit ctl_commands_recover(Ctl *ctl);
 
 /* Lets a cluster that "recover" has made from a copy act outside its own hosts (process/publication.h). */

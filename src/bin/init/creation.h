@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * creation.h
- *		The steps by which "init" and "recover" make a server a node, and create its cluster.
+ *		The steps by which "setup" and "recover" make a server a node, and create its cluster.
  *
  *-------------------------------------------------------------------------
  */

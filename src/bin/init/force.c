@@ -150,13 +150,12 @@ ctl_force_check_alone(const CtlSetup *setup)
 	ctl_force_fail_if(check_all_are_reached(setup, &servers, NULL));
 }
 
-/* Any "init" takes a plain primary, as nothing shows it to be a copy. */
+/* A plain primary that runs is in service, but a stopped one may have been restored. */
 bool
 ctl_force_is_copy(const CtlSetup *setup, const PGconn *connection)
 {
 	return ctl_file_exists(ctl_local_data_file(setup->local, SERVER_LIST_FILE)) ||
-		ctl_file_exists(ctl_local_data_file(setup->local, "backup_label")) ||
-		(!connection && setup->command == COMMAND_RECOVER);
+		ctl_file_exists(ctl_local_data_file(setup->local, "backup_label")) || !connection;
 }
 
 const char *

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * force.h
- *		The checks and steps that "recover" adds to "init".
+ *		The checks and steps that "recover" adds to the making of a first node.
  *
  * A force makes a new cluster from one node's data, without the consent of a majority of the old
  * cluster.

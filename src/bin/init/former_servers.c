@@ -45,7 +45,7 @@ add_server(SimpleStringList *servers, const char *host, int port)
 
 /*
  * Adds a node whose TCP port is "port".  If that is 0, the port is guessed: most nodes have the same as this
- * server, or the one just below their UDP port, which is the default of "init".
+ * server, or the one just below their UDP port, which is the default of "setup".
  */
 static void
 add_node(const CtlSetup *setup, SimpleStringList *servers, const char *host, int udp_port, int port)

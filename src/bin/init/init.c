@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * init.c
- *		"pg_leaderctl init" and "recover": make a server the first node of a cluster.
+ *		"pg_leaderctl setup" and "recover": make a server the first node of a cluster.
  *
  * commands.h describes the steps of the command.
  *
@@ -546,13 +546,6 @@ ctl_commands_init_with(CtlSetup *setup, const CtlJoinFile *secrets)
 		make_first_node(&init);
 	if (setup->options->force && !setup->ctl->dry_run)
 		ctl_publish_advise(local);
-}
-
-CtlExit
-ctl_commands_init(Ctl *ctl)
-{
-	ctl_commands_init_with(ctl_setup_begin(ctl, ctl->local->force ? COMMAND_FORCE : COMMAND_INIT), NULL);
-	return CTL_YES;
 }
 
 CtlExit

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * plain_server.h
- *		The checks and steps of "init" for a server that has a user's data and does not run pg_leader.
+ *		The checks and steps for a server that has a user's data and does not run pg_leader.
  *
  *-------------------------------------------------------------------------
  */
@@ -10,7 +10,7 @@
 
 #include "bin/node/setup.h"
 
-/* Makes the checks of "init", and plans the changes, for which a connection to the running server is needed. */
+/* Makes the checks, and plans the changes, for which a connection to the running server is needed. */
 extern void ctl_plain_server_examine(const CtlSetup *setup, PGconn *connection);
 
 /*

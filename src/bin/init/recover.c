@@ -245,7 +245,7 @@ is_unused(const CtlLocal *local)
 		ctl_forked_wal_ending(local, &control).last_transaction_us == 0;
 }
 
-/* Is the data that of a plain primary, and not the new database of an interrupted "init"? */
+/* Is the data that of a plain primary, and not the new database of an interrupted "setup"? */
 static bool
 is_found_database(const CtlLocal *local)
 {
@@ -320,7 +320,7 @@ ctl_recover_choose_replay(const CtlSetup *setup, CtlRecoveryStage stage)
 	}
 	is_of_node = is_plain_data_of_node(local);
 	if ((is_of_node && is_unused(local)) ||
-		(setup->command == COMMAND_RECOVER && (is_of_node || is_found_database(local)) && ctl_found_is_unused(local)))
+		((is_of_node || is_found_database(local)) && ctl_found_is_unused(local)))
 		ctl_fail(psprintf("the database in \"%s\" has never been used", local->data_directory), NULL,
 				 ctl_hint(HINT_MOUNT_OR_RESTORE));
 	return is_of_node ? STANDBY_TO_END : how;

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * commands.h
- *		The command "join", which makes any further node.
+ *		Makes any further node, for "setup" and "run".
  *
  * It goes through the stages of node/setup.h.  The first change is at the beginning of apply_join(); the first that
  * the cluster sees is enter_membership().
@@ -26,8 +26,6 @@
 #include "bin/ctl.h"
 #include "bin/node/setup.h"
 #include "bin/server/join_file.h"
-
-extern CtlExit ctl_commands_join(Ctl *ctl);
 
 /*
  * The variant for "run".  It stops before the restart in step 6, and calls "found" as soon as it has logged in at

@@ -1,9 +1,9 @@
 /*-------------------------------------------------------------------------
  *
  * join.c
- *		"pg_leaderctl join": makes a server a node of an existing cluster.
+ *		Makes a server a node of an existing cluster.
  *
- * commands.h describes the steps of the command.  plan_join() changes nothing, and the first change is in
+ * commands.h describes the steps.  plan_join() changes nothing, and the first change is in
  * apply_join().
  *
  *-------------------------------------------------------------------------
@@ -267,7 +267,7 @@ plan_join(Join *join, const PGresult *self)
 
 /*
  * Returns the lines that tell the user of a node which a failed or interrupted command leaves in the membership.  Its
- * removal is mentioned only if "join" has just added it, since any other node is one that the cluster is meant to have.
+ * removal is mentioned only if it has just been added, since any other node is one that the cluster is meant to have.
  */
 static char *
 describe_membership(const Join *join)
@@ -415,8 +415,8 @@ release_port(void *argument)
 }
 
 /*
- * Called when "join" fails and undoes its changes.  If the standby has been stopped, raises its limits, such
- * as max_connections, to the primary's values in its control file, so that it can start again.  "init" has
+ * Called when a join fails and undoes its changes.  If the standby has been stopped, raises its limits, such
+ * as max_connections, to the primary's values in its control file, so that it can start again.  "setup" has
  * raised max_worker_processes on the primary.  With a lower value, a running standby only pauses its replay,
  * but a stopped one does not start.
  */
@@ -716,8 +716,7 @@ ctl_commands_join_with(CtlSetup *setup, CtlJoinFile *file)
 		ctl_result_mark_changed();
 	setup->role = join.role;
 	takes_place = !self && PQntuples(join.node) > 0;
-	if (setup->command != COMMAND_JOIN)
-		ctl_result_set_node_id("replaces", takes_place ? setup->node_id : -1);
+	ctl_result_set_node_id("replaces", takes_place ? setup->node_id : -1);
 	if (ctl->dry_run)
 	{
 		ctl_result_set_node_id("node_id", self ? setup->node_id : -1);
@@ -772,19 +771,6 @@ ctl_commands_join_with(CtlSetup *setup, CtlJoinFile *file)
 		ctl_say("node %d is a %s, and its setup has been updated", setup->node_id, join.role);
 	else
 		ctl_say("node %d has joined as a %s", setup->node_id, join.role);
-}
-
-CtlExit
-ctl_commands_join(Ctl *ctl)
-{
-	/*
-	 * Read the file with the cluster's secrets and addresses first, before
-	 * the program changes its user and its working directory.
-	 */
-	CtlJoinFile *file = ctl_join_file_read(ctl->local->join_file);
-
-	ctl_commands_join_with(ctl_setup_begin(ctl, COMMAND_JOIN), file);
-	return CTL_YES;
 }
 
 /*

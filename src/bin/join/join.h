@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * join.h
- *		What the files of "pg_leaderctl join" share.  commands.h describes the steps of the command.
+ *		What the files of this folder share.  commands.h describes the steps of a join.
  *
  *-------------------------------------------------------------------------
  */
@@ -81,7 +81,7 @@ extern void ctl_join_check_data(Join *join, bool is_member);
 /* Returns whether the configuration in the old data directory is this server's own, and so is worth keeping. */
 extern bool ctl_join_has_own_configuration(const Join *join);
 
-/* Returns whether an earlier "join" was interrupted before the server ran as a node. */
+/* Returns whether an earlier join was interrupted before the server ran as a node. */
 extern bool ctl_join_is_unfinished(const Join *join);
 
 /* Returns whether the server, which is the member "self", only needs its options applied and its secrets renewed. */

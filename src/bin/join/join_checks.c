@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * join_checks.c
- *		Collects the facts by which "join" decides, and refuses what join_rules.c does not allow.
+ *		Collects the facts by which "setup" decides, and refuses what join_rules.c does not allow.
  *
  * Nothing here changes a file or the cluster.
  *

@@ -173,7 +173,7 @@ plan_configuration(const Leave *leave, bool is_node)
 		/*
 		 * Remove the old line for shared_preload_libraries only if the node
 		 * was set up by hand.  Otherwise that line is the user's own, which
-		 * "init" has merely overridden.
+		 * "setup" has merely overridden.
 		 */
 		if (is_set_up_by_hand)
 			ctl_editor_unset(editor, "shared_preload_libraries");

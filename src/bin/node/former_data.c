@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * former_data.c
- *		Sets aside the old data that "join" replaces, and puts it back if no new data arrives.
+ *		Sets aside the old data that "setup" replaces, and puts it back if no new data arrives.
  *
  *-------------------------------------------------------------------------
  */

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * former_data.h
- *		Sets aside the old data that "join" replaces, and puts it back if no new data arrives.
+ *		Sets aside the old data that "setup" replaces, and puts it back if no new data arrives.
  *
  * The data directory is renamed.  WAL and tablespaces that lie elsewhere stay on their volumes, but
  * are moved out of the way there, so that the clone can have the same locations.  A file beside the

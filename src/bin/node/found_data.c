@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * found_data.c
- *		Judges the data and the state that "join" or "leave" finds on its host.
+ *		Judges the data and the state that "setup" or "leave" finds on its host.
  *
  *-------------------------------------------------------------------------
  */
@@ -62,7 +62,7 @@ ctl_found_describe_stopped(const CtlLocal *local)
  * one.  A server in recovery never counts as unused, as it may have yet to replay such objects.
  *
  * ANALYZE takes OIDs too, for the long values in pg_statistic, and only a running server can tell these from a user's.
- * So an interrupted "join" goes by what it had found before it stopped the server.
+ * So an interrupted "setup" goes by what it had found before it stopped the server.
  */
 bool
 ctl_found_is_unused(const CtlLocal *local)

@@ -4,7 +4,7 @@
  *		Finds out which cluster the data and the state on a host belong to, and whether a joining
  *		node may keep them.
  *
- * These functions only read, so "join" calls them before its first change.
+ * These functions only read, so a join calls them before its first change.
  *
  *-------------------------------------------------------------------------
  */

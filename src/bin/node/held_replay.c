@@ -42,7 +42,7 @@ static const char *const targets[] = {
 
 /*
  * Returns whether the server has lower limits than its WAL needs.  PostgreSQL then pauses replay by itself, as it does
- * on most standbys once "init" has run on their primary.
+ * on most standbys once "setup" has run on their primary.
  */
 static bool
 lacks_resources(const CtlLocal *local, const PGresult *server)

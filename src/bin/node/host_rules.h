@@ -18,7 +18,7 @@ typedef struct HostFacts
 	bool		has_database;
 	bool		is_fresh;		/* an unfinished command has made it */
 	bool		is_standby;
-	bool		is_unstarted;	/* accepted by "join", but by no node yet */
+	bool		is_unstarted;	/* accepted by "setup", but by no node yet */
 	bool		is_recovered;	/* a recovery has made a cluster from it */
 	bool		is_half_replaced;
 	bool		is_plain;		/* the files are a database that is no
@@ -37,8 +37,8 @@ typedef struct HostFacts
 	bool		has_join_file;
 	bool		has_state;
 	bool		has_member_list;
-	bool		is_creating;	/* an "init" or a "recover" is unfinished */
-	bool		is_joining;		/* a "join" is unfinished */
+	bool		is_creating;	/* a creation or a recovery is unfinished */
+	bool		is_joining;		/* a join is unfinished */
 } HostFacts;
 
 typedef enum HostStage
@@ -49,12 +49,12 @@ typedef enum HostStage
 	HOST_FOREIGN,				/* files that are no database */
 	HOST_PLAIN,					/* a user's database */
 	HOST_FORMER,				/* plain, but it has been part of a cluster */
-	HOST_INITIALIZED,			/* the new database of an interrupted "init" */
+	HOST_INITIALIZED,			/* the new database of an interrupted "setup" */
 
 	/* The node is incomplete. */
 	HOST_CONFIGURED,			/* no secret in the node directory */
-	HOST_CLONED,				/* "join" has not started its new data */
-	HOST_JOINING,				/* "join" is unfinished in another way */
+	HOST_CLONED,				/* "setup" has not started its new data */
+	HOST_JOINING,				/* "setup" is unfinished in another way */
 	HOST_PREPARING,				/* creating, and joining or without secret */
 
 	/* It can be started. */
@@ -72,7 +72,6 @@ extern HostStage ctl_host_rules_stage(const HostFacts *facts);
 typedef enum HostCommand
 {
 	COMMAND_INIT,
-	COMMAND_FORCE,				/* "init --force" */
 	COMMAND_RECOVER,
 	COMMAND_JOIN,
 	COMMAND_SETUP,				/* with a list of hosts */
@@ -101,7 +100,7 @@ typedef enum HostStep
 } HostStep;
 
 /*
- * "setup" and "run" leave their work to "init" and "join", which then take their own step.  So does COMMAND_SETUP_ALONE
+ * "setup" and "run" leave their work to "setup", which then take their own step.  So does COMMAND_SETUP_ALONE
  * at once if it is given a join file.
  */
 extern HostStep ctl_host_rules_step(HostCommand command, HostStage stage);

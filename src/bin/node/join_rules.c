@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * join_rules.c
- *		The decisions of "join": which data it keeps, replaces or refuses, and which member a server becomes.
+ *		The decisions of a join: which data it keeps, replaces or refuses, and which member a server becomes.
  *
  *-------------------------------------------------------------------------
  */

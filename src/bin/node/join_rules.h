@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * join_rules.h
- *		The decisions of "join": which data it keeps, replaces or refuses, and which member a server becomes.
+ *		The decisions of a join: which data it keeps, replaces or refuses, and which member a server becomes.
  *
  * The functions are pure.  found_data.c and join_checks.c collect the facts, and word the refusals.
  *
@@ -10,7 +10,7 @@
 #ifndef CTL_JOIN_RULES_H
 #define CTL_JOIN_RULES_H
 
-/* What "join" has found in the data directory. */
+/* What a join has found in the data directory. */
 typedef enum FoundData
 {
 	DATA_NONE,

@@ -4,7 +4,7 @@
  *		Creates the extension again on a node from whose database it was dropped.
  *
  * An application that resets the schema "public" of the database "postgres" drops the extension along with it.  The
- * servers go on without it, but the commands can ask them nothing.  So this precedes the plan of "init" and "setup".
+ * servers go on without it, but the commands can ask them nothing.  So this precedes the plan of "setup".
  *
  *-------------------------------------------------------------------------
  */

@@ -11,7 +11,7 @@
 #define CTL_SETUP_RULES_H
 
 /* ----------
- * The former data of "join"
+ * The former data of a join
  * ----------
  */
 
@@ -121,7 +121,7 @@ typedef enum HeldReplay
 	REPLAY_TARGET_NOT_IN_FILES
 } HeldReplay;
 
-/* Decide how far "join" and "recover" may replay the WAL of a standby. */
+/* Decide how far a join and "recover" may replay the WAL of a standby. */
 extern HeldReplay ctl_rules_join_replay(const HeldReplayFacts *facts);
 extern HeldReplay ctl_rules_force_replay(const HeldReplayFacts *facts);
 

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * secret_move.c
- *		Keeps a node's secrets out of the reach of base backups and of the nodes' role, for "init" and "join".
+ *		Keeps a node's secrets out of the reach of base backups and of the nodes' role, for "setup".
  *
  *-------------------------------------------------------------------------
  */

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * secret_move.h
- *		Keeps a node's secrets out of the reach of base backups and of the nodes' role, for "init" and "join".
+ *		Keeps a node's secrets out of the reach of base backups and of the nodes' role, for "setup".
  *
  * A new node is refused a node directory that the server would give away (common/exposure.h).  A node that has its
  * secrets in such a place already works with them there, and they are moved when the command has otherwise

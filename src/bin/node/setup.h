@@ -1,9 +1,9 @@
 /*-------------------------------------------------------------------------
  *
  * setup.h
- *		Sets a server up as a node, for "init" and "join", and waits until it runs.
+ *		Sets a server up as a node, and waits until it runs.
  *
- * The commands "init", "join", "reinit" and "leave" work on a server of this host.  They run as the
+ * The commands "setup", "recover", "reinit" and "leave" work on a server of this host.  They run as the
  * server's owner, and use its files, its programs, and blocking connections.  The commands.h of each
  * lists its steps.
  *
@@ -21,10 +21,10 @@
  *			which is ctl_steps_keep().  After that point, the way out is to repeat the command.
  *
  * Two things can precede the plan.  If an interrupted run has left the data directory half replaced,
- * the replacement is finished or undone.  And init and leave start a member that is down, to ask it
+ * the replacement is finished or undone.  And setup, recover and leave start a member that is down, to ask it
  * for its role.
  *
- * The commands are built on setup.c and setup_settings.c (what init and join write), setup_start.c and
+ * The commands are built on setup.c and setup_settings.c (what is written), setup_start.c and
  * setup_await.c (how they start the node, and wait for it), and the modules of server/, which handle the server's
  * files and process.
  *
@@ -50,7 +50,7 @@ typedef struct CtlListedNode
 	const char *role;
 } CtlListedNode;
 
-/* What "init" and "join" have found out and chosen about the node that they set up. */
+/* What a command has found out and chosen about the node that it sets up. */
 typedef struct CtlSetup
 {
 	const Ctl  *ctl;
@@ -64,7 +64,7 @@ typedef struct CtlSetup
 	const char *http_address;	/* empty if there is no HTTP endpoint */
 	int			node_id;
 	bool		is_witness;
-	const char *role;			/* the role that "join" has found or chosen */
+	const char *role;			/* the role that "setup" has found or chosen */
 	const char *state_directory;	/* the value of pg_leader.state_directory */
 	const char *admission;		/* the sentence from ctl_access_plan(), or
 								 * NULL */
@@ -80,7 +80,7 @@ typedef struct CtlSetup
 	int			other_count;
 	const char *tls_of_standbys;	/* how its plain standbys verify it, or
 									 * NULL */
-	const char *primary_host;	/* of the server that "join" has found, or
+	const char *primary_host;	/* of the server that "setup" has found, or
 								 * NULL */
 	const char *primary_listening;	/* its listen_addresses, or NULL */
 
@@ -97,7 +97,7 @@ typedef struct CtlSetup
  */
 extern CtlSetup *ctl_setup_begin(const Ctl *ctl, HostCommand command);
 
-/* Returns the command that the user has to repeat after an interruption of "step", which is "init" or "join". */
+/* Returns the command that the user has to repeat after an interruption of "step", which is "setup". */
 static inline const char *
 ctl_setup_command(const CtlSetup *setup, const char *step)
 {

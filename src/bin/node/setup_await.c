@@ -131,7 +131,7 @@ observe(Progress *progress, const PGresult *status)
 /*
  * Returns whether the node refuses to be rewound or cloned because that would discard acknowledged commits.
  * This uses the node's coded list of problems, its findings, if they can be read, and otherwise "note", their
- * summary in one line.  An extension older than 0.4 has no findings, and a role that an older "init" has made
+ * summary in one line.  An extension older than 0.4 has no findings, and a role that an older version has made
  * may not read them.
  */
 static bool

@@ -325,7 +325,7 @@ ctl_setup_configure(const CtlSetup *setup, CtlEditor *editor)
 	int			workers = ctl_editor_get_integer(editor, "max_worker_processes", DEFAULT_WORKERS);
 
 	/*
-	 * Count the background worker for HTTP only in "init", not in "join".  A
+	 * Count the background worker for HTTP only on the first node.  A
 	 * node that joins has to arrive at the primary's max_worker_processes.
 	 */
 	int			own_workers = OWN_WORKERS + (setup->http_address[0] != '\0' && !setup->options->join_file);

@@ -1,8 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * udp_check.c
- *		Checks for "join" that datagrams pass between this host and the primary, in both directions, and
- *		for "init" that none come from a cluster.
+ *		Checks for a join that datagrams pass between this host and the primary, in both directions, and
+ *		for a new cluster that none come from a cluster.
  *
  *-------------------------------------------------------------------------
  */
@@ -27,8 +27,8 @@
 #define DATAGRAM_LIMIT_US	INT64CONST(15000000)
 
 /*
- * How long "init" listens.  Even a single surviving node is noticed if one of its messages is lost, and the next is
- * late by half an interval.  A leader sends far more often.
+ * How long a first node listens.  Even a single surviving node is noticed if one of its messages is lost, and the next
+ * is late by half an interval.  A leader sends far more often.
  */
 #define LISTENING_US		(2 * UDP_SILENCE_MAX_US + UDP_SILENCE_MAX_US / 2)
 

@@ -1,8 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * udp_check.h
- *		Checks for "join" that datagrams pass between this host and the primary, in both directions, and
- *		for "init" that none come from a cluster.
+ *		Checks for a join that datagrams pass between this host and the primary, in both directions, and
+ *		for a new cluster that none come from a cluster.
  *
  *-------------------------------------------------------------------------
  */

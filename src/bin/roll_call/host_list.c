@@ -150,7 +150,7 @@ check_settings(const Run *run)
 
 /*
  * Reads the file at "path", which is a one-line secret or a join file (the
- * secret and the password that "init" writes for new nodes), into run->file.
+ * secret and the password that "setup" writes for new nodes), into run->file.
  * Derives run->key, which signs the datagrams between starting nodes.
  */
 static void

@@ -138,7 +138,7 @@ make_database(const CtlLocal *local)
 /*
  * Starts the server of the newly created database, runs the user's
  * initialization scripts, stops the server, and syncs the files.  This
- * precedes "pg_leaderctl init", which makes the server a node, and verifies
+ * precedes the step that makes the server a node, and verifies
  * and completes whatever the scripts have done to the configuration.
  */
 static void

@@ -4,14 +4,14 @@
  *		"pg_leaderctl run": the one command of a container, for every node and every start.
  *
  * A node that is set up starts postgres without contacting another node.  Any other node goes
- * through a loop (run.c).  If a server runs on a listed node, it tries "join".  If none does, it
+ * through a loop (run.c).  If a server runs on a listed node, it tries to join.  If none does, it
  * takes part in a roll call (roll_call/roll_call.h), in which the nodes report what their volumes hold.
  *
  * Only the first node of the list creates the cluster (draft.c), in these steps:
  *
  * 1. Every other node answers, within one roll call, that it is empty.  A node that does not
  *    answer does not count as empty.
- * 2. The first node makes a *draft* of the database: initdb, the user's scripts, and "init".  The
+ * 2. The first node makes a *draft* of the database: initdb, the user's scripts, and its setup.  The
  *    server has no TCP socket meanwhile, so no client can rely on the draft, and after an
  *    interruption it is thrown away.
  * 3. Every other node makes a pledge to this creation.
@@ -25,7 +25,7 @@
  *
  * "run" stays as the parent of the server (process.c), and has the volume to itself (volume.c).
  * It leaves all long work to children, so that it can always reap orphans and handle a request to
- * stop.  That also lets it outlive a "join" that fails.
+ * stop.  That also lets it outlive a join that fails.
  *
  *-------------------------------------------------------------------------
  */

@@ -15,7 +15,7 @@
  *
  * No dump contains the members, the shared configuration or the secret of its
  * cluster.  A dump of pg_dumpall does contain passwords, so the superuser's
- * password is set again here, and "init" sets that of the nodes' role.
+ * password is set again here, and that of the nodes' role is set later.
  *
  *-------------------------------------------------------------------------
  */

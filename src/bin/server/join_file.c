@@ -127,7 +127,7 @@ ctl_join_file_format(const CtlJoinFile *file)
 	PQExpBuffer text = createPQExpBuffer();
 
 	appendPQExpBuffer(text,
-					  "# For \"pg_leaderctl join\".  Anyone who has this file can read the whole database.\n"
+					  "# For \"pg_leaderctl setup\".  Anyone who has this file can read the whole database.\n"
 					  "format=1\ncluster_name=%s\nsecret=%s\npassword=%s\n",
 					  file->cluster_name, ctl_hex_encode(file->secret, file->secret_length), file->password);
 	for (const SimpleStringListCell *cell = file->networks.head; cell; cell = cell->next)

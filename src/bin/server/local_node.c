@@ -141,7 +141,7 @@ make_start_command(const CtlLocal *local, bool is_root)
 }
 
 /*
- * Returns whether the node directory is a member's, but the data directory holds no database.  "init" writes the join
+ * Returns whether the node directory is a member's, but the data directory holds no database.  "setup" writes the join
  * file before it makes the database, and "upgrade" moves the database's files.
  */
 static bool
@@ -198,7 +198,7 @@ find_state(const CtlLocal *local, const CtlJoinFile *file, bool is_running)
 
 /*
  * Fills in *node from the files of the server that "options" selects.  This runs in the child process, which
- * becomes the server's owner, and exits with an error if "init" or "join" has not set up the server.  If the
+ * becomes the server's owner, and exits with an error if "setup" has not set up the server.  If the
  * user has not named the server, and it does not load pg_leader or "recover" has yet to make it a node, its node ID is
  * -1, and only its port, its data directory, its state, is_recovering, is_plain and, if that is true, its host are set.
  */

@@ -5,8 +5,8 @@
  *
  * That is the node which -D or --cluster names.  Otherwise it is the server at the socket that libpq
  * would use.  If there is none, it is the server of PGDATA, or else the only node among Debian's
- * clusters and the servers with a socket in libpq's directory.  The node must have been made by "init"
- * or "join", and the caller must be its owner or root.  If not, the command connects as any client
+ * clusters and the servers with a socket in libpq's directory.  The node must have been made by "setup"
+ * or "recover", and the caller must be its owner or root.  If not, the command connects as any client
  * does.
  *
  * The local server is asked through its socket, as its owner.  The other servers are asked as the

@@ -121,7 +121,7 @@ add_from_file(Search *search, const CtlJoinFile *file)
 /*
  * Adds the node with the given UDP address to the servers that the search for the primary will ask, by
  * guessing its TCP port.  Most nodes have the same port as this server, or the one just below their UDP port,
- * which is the default of "init".
+ * which is the default of "setup".
  */
 static void
 add_node(Search *search, const char *address, int own_port)
@@ -638,7 +638,7 @@ search_for_standby(const Search *search, const CtlWait *wait, PQExpBuffer proble
 
 /*
  * Reads the server's configuration and layout, and returns whether that has worked.  pg_leader_get_layout()
- * may fail, if the extension is older or an older "init" has not granted it.
+ * may fail, if the extension is older or an older version has not granted it.
  */
 static bool
 read_configuration(CtlPrimary *server)

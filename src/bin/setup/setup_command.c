@@ -3,8 +3,8 @@
  * setup_command.c
  *		"pg_leaderctl setup": the one command of a host, for every node and at any time.
  *
- * The command only decides between "init" and "join", which do all the work.  A node that is set up
- * repeats its "join".  Any other host looks for a primary at which the secret lets it log in, and
+ * The command only decides whether to create a cluster (init/commands.h) or to join one (join/commands.h).  A node that
+ * is set up repeats its join.  Any other host looks for a primary at which the secret lets it log in, and
  * joins that.  A server that merely runs is no sign of a cluster, as it is for "run", because most
  * hosts have a plain one.
  *
@@ -15,7 +15,7 @@
  *    stream from a listed host, and be of that database.  If it is in use, each other host then shows that it could
  *    clone it (fitness.h).
  * 2. The creator makes a pledge to its own creation, and each other host makes one when it is asked.
- * 3. The creator runs "init".
+ * 3. The creator makes its server the first node.
  *
  * Unlike "run", it makes no draft, since a database that is in use cannot be thrown away.  So the
  * pledges come first.  From step 3 on, every host knows of the cluster, and a second one can only be
@@ -372,7 +372,7 @@ has_other_data(const Run *run, const CtlSetup *setup, const Sighting *seen)
 	if (run->is_member)
 		return ctl_recovery_has_other_owner(setup);
 
-	/* If there were a primary, "join" would judge the data. */
+	/* If there were a primary, the join would judge the data. */
 	return is_leaderless(seen) && is_only_configured(local) &&
 		!ctl_editor_get_boolean(ctl_local_editor(local), "pg_leader.witness", false) &&
 		ctl_file_exists(ctl_local_data_file(local, "PG_VERSION"));
@@ -417,7 +417,7 @@ decide(Run *run, CtlSetup *setup)
 			return STEP_WAIT;
 		}
 
-		/* If a cluster refuses the login, "join" explains that. */
+		/* If a cluster refuses the login, the join explains that. */
 		seen = ctl_sighting_look(run, setup, &wait);
 		setup->listed_primary = seen.primary;
 		if (seen.primary || (run->is_addressed && seen.refusal && !seen.has_cluster && !seen.has_busy_server))
@@ -561,7 +561,7 @@ compare_secret(const Run *run, const CtlSetup *setup)
 						  ctl_hint_with(HINT_NAME_JOIN_FILE, ctl_local_node_file(run->local, NODE_JOIN_FILE)));
 }
 
-/* Reports where the node that "join" has found or made is not as declared.  "role" is NULL if none was given. */
+/* Reports where the node that the join has found or made is not as declared.  "role" is NULL if none was given. */
 static void
 compare_identity(const Run *run, const CtlSetup *setup, const char *role)
 {
@@ -651,7 +651,7 @@ choose_step(Run *run, CtlSetup *setup)
 		if (find_pledge(run) == PLEDGE_OWN)
 			return STEP_CREATE;
 		if (step == DO_RESUME)
-			ctl_fail("an earlier \"pg_leaderctl init\" is unfinished", NULL, ctl_hint(HINT_FINISH_SETUP));
+			ctl_fail("an earlier command has not finished making a cluster here", NULL, ctl_hint(HINT_FINISH_SETUP));
 		if (starts)
 			ctl_own_settings_start_member(local, run->is_dry);
 	}

@@ -93,7 +93,7 @@ read_own_file(const CtlLocal *local)
 	return file;
 }
 
-/* Makes the port of --address that of PostgreSQL, as it is in a list.  For "init" and "join", it is the UDP port. */
+/* Makes the port of --address that of PostgreSQL, as it is in a list.  Otherwise it would be the UDP port. */
 static void
 take_port(CtlLocalOptions *options)
 {
@@ -146,7 +146,7 @@ recall_address(const CtlSetup *setup, CtlLocalOptions *options)
 		options->address = host;
 }
 
-/* Do the options concern the node's data, its role or its primary, with which only "join" deals? */
+/* Do the options concern the node's data, its role or its primary, with which only a join deals? */
 static bool
 has_options_of_join(const CtlLocalOptions *options)
 {
@@ -155,7 +155,7 @@ has_options_of_join(const CtlLocalOptions *options)
 }
 
 /*
- * Is the node one that "init" cannot repair?  That takes no witness, and would make up a password that is missing,
+ * Is the node one that cannot be updated alone?  That takes no witness, and would make up a password that is missing,
  * which is right only for a node that was set up by hand.
  */
 static bool
@@ -228,7 +228,7 @@ resume_node(const CtlSetup *setup)
 	PQfinish(connection);
 }
 
-/* Fails if the node's own server refuses its password, which "init" leaves as it is while other nodes may use it. */
+/* Fails if the node's own server refuses its password, which an update leaves as it is while other nodes may use it. */
 static void
 check_password(const CtlSetup *setup)
 {
@@ -249,7 +249,7 @@ join_by_file(CtlSetup *setup, CtlLocalOptions *options, CtlJoinFile *file)
 	ctl_commands_join_with(setup, file);
 }
 
-/* Repairs the node from its own files: by "init", which needs no primary, or else by "join". */
+/* Repairs the node from its own files: by an update, which needs no primary, or else by a join. */
 static void
 repair_node(CtlSetup *setup, CtlLocalOptions *options, bool may_create)
 {

@@ -3,7 +3,7 @@
  * without_list.h
  *		"pg_leaderctl setup" without a list of other hosts, which acts on this host alone.
  *
- * With a join file, it makes or repairs a node of that file's cluster, by "join".  With no file either, it repairs the
+ * With a join file, it makes or repairs a node of that file's cluster.  With no file either, it repairs the
  * node of this host, and applies the options to it.  It holds no roll call, and so begins a cluster only if option
  * --nodes says that this host is the only one.
  *

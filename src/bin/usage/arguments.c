@@ -348,9 +348,6 @@ take_option(int code, const char *value, const char *next_word, CtlArguments *ar
 		case OPTION_UNDO:
 			arguments->local.undo = true;
 			break;
-		case OPTION_FORCE:
-			arguments->local.force = true;
-			break;
 		case OPTION_DISCARD_UNLOGGED:
 			arguments->local.discard_unlogged = true;
 			break;
@@ -416,13 +413,46 @@ asks_for_json(int argc, char **argv, const struct option *long_options)
 	return code == OPTION_JSON;
 }
 
+/* Returns the first word that belongs to no option, or NULL.  An invalid option ends the search. */
+static const char *
+find_first_word(int argc, char **argv, const struct option *long_options)
+{
+	int			code;
+
+	opterr = 0;
+	while ((code = getopt_long(argc, argv, "-" SHORT_OPTIONS, long_options, NULL)) > 1 && code != '?')
+		;
+	opterr = 1;
+	optind = 0;
+	return code == 1 ? optarg : NULL;
+}
+
+/* Exits because no command has this name, which is NULL if none was given. */
+static void
+refuse_command(const char *name)
+{
+	const char *pointer = name ? ctl_syntax_find_pointer(name) : NULL;
+
+	if (name)
+		pg_log_error("there is no command \"%s\"", name);
+	else
+		pg_log_error("no command given");
+	if (!pointer)
+		ctl_arguments_refuse();
+	pg_log_error_hint("%s", pointer);
+	exit(CTL_USAGE);
+}
+
 /*
  * Exits after an invalid option.  getopt_long() has printed the error on the
  * standard error only, so this also records it for the output of --json.
+ * If an unknown command precedes the option, that is the cause.
  */
 static void
-refuse_option(const char *word)
+refuse_option(const char *word, const char *first_word)
 {
+	if (first_word && strcmp(first_word, "help") != 0 && !ctl_syntax_find_command(first_word))
+		refuse_command(first_word);
 	ctl_json_error_observe(PG_LOG_ERROR, PG_LOG_PRIMARY,
 						   psprintf("option \"%s\" is unknown or ambiguous, or has a missing or unexpected value",
 									optopt > 0 && optopt <= CHAR_MAX && !ctl_syntax_find_option(optopt) ?
@@ -435,6 +465,7 @@ static SimpleStringList
 read_options(int argc, char **argv, CtlArguments *arguments)
 {
 	const struct option *long_options = ctl_syntax_long_options();
+	const char *first_word;
 	SimpleStringList given = {0};
 	int			code;
 
@@ -449,13 +480,14 @@ read_options(int argc, char **argv, CtlArguments *arguments)
 	}
 	if (asks_for_json(argc, argv, long_options))
 		ctl_json_error_enable();
+	first_word = find_first_word(argc, argv, long_options);
 	while ((code = getopt_long(argc, argv, SHORT_OPTIONS, long_options, NULL)) != -1)
 	{
 		const CtlOption *option = ctl_syntax_find_option(code);
 		const char *expected;
 
 		if (!option)
-			refuse_option(argv[optind - 1]);
+			refuse_option(argv[optind - 1], first_word);
 		simple_string_list_append(&given, option->name);
 		expected = take_option(code, optarg, argv[optind], arguments);
 		if (expected)
@@ -562,11 +594,6 @@ take_operand(char ***words, CtlArguments *arguments)
 			if (!word || !read_number(word, &ctl->min_copies) || ctl->min_copies == 0)
 				return "a number of at least 1";
 			break;
-		case CTL_OPERAND_JOIN_FILE:
-			if (!word)
-				return "the join file of a node";
-			arguments->local.join_file = word;
-			break;
 		case CTL_OPERAND_WORDS:
 			for (ctl->words = *words; **words; (*words)++)
 				ctl->word_count++;
@@ -598,22 +625,6 @@ read_words(char **words, CtlArguments *arguments)
 		pg_log_error("too many command-line arguments (first is \"%s\")", *words);
 		ctl_arguments_refuse();
 	}
-}
-
-/* Exits because no command has this name, which is NULL if none was given. */
-static void
-refuse_command(const char *name)
-{
-	const char *pointer = name ? ctl_syntax_find_pointer(name) : NULL;
-
-	if (name)
-		pg_log_error("there is no command \"%s\"", name);
-	else
-		pg_log_error("no command given");
-	if (!pointer)
-		ctl_arguments_refuse();
-	pg_log_error_hint("%s", pointer);
-	exit(CTL_USAGE);
 }
 
 /* Prints the help on a command, or on the program if that is NULL, and exits. */

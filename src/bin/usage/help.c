@@ -25,7 +25,7 @@ static const struct
 
 	{"list", "Commands that show the cluster"},
 	{"switchover", "Commands that operate the cluster"},
-	{"init", "Commands that set up a server"},
+	{"setup", "Commands that set up a server"},
 	{"nodes", "Commands for the membership"},
 	{"status", "Commands for the election"},
 	{"store-membership", "Commands for a fixed list of nodes"},

@@ -11,7 +11,6 @@
 #include "bin/check/commands.h"
 #include "bin/config/commands.h"
 #include "bin/init/commands.h"
-#include "bin/join/commands.h"
 #include "bin/leave/commands.h"
 #include "bin/output/hint.h"
 #include "bin/reinit/commands.h"
@@ -30,7 +29,6 @@
 #define OF_SWITCHOVERS	OF_CHANGES " pgbouncer pgbouncer-file pgbouncer-command pause-timeout"
 #define OF_NODES \
 "name address http-address node-directory set allow sslmode sslrootcert sslcert sslkey auto-restart stop-in-turn"
-#define OF_SETUP		OF_NODES " pg-port udp-port"
 
 /* The options of "setup" for what its list of nodes would say. */
 #define OF_UNLISTED		"pg-port udp-port host port"
@@ -108,18 +106,6 @@ const CtlCommand ctl_syntax_commands[] = {
 		"Take each step on all nodes before the next.  FILE is a file of secrets, by default that of this host's node."
 	},
 	{
-		"init", ctl_commands_init, CTL_SCOPE_HOST, CTL_OPERAND_NONE, "", OF_SETUP " discard-unlogged force yes",
-		"make a server of this host the first node of a cluster",
-		"On a node that is set up already, it applies the options and renews the join file."
-	},
-	{
-		"join", ctl_commands_join, CTL_SCOPE_HOST, CTL_OPERAND_JOIN_FILE, "FILE",
-		OF_SETUP " role replace replace-data tablespace-mapping waldir host port",
-		"make a server of this host a further node",
-		"FILE is the join file of a node.  "
-		"If its servers do not answer, name another node with -h and -p."
-	},
-	{
 		"setup", ctl_commands_setup, CTL_SCOPE_HOST, CTL_OPERAND_NONE, "",
 		OF_NODES " nodes secret-file role replace replace-data tablespace-mapping waldir " OF_UNLISTED,
 		"create a cluster, or add, change or repair a node",
@@ -130,7 +116,8 @@ const CtlCommand ctl_syntax_commands[] = {
 		"Without both, it repairs the node of this host, applies the options, and renews its join file."
 	},
 	{
-		"recover", ctl_commands_recover, CTL_SCOPE_HOST, CTL_OPERAND_NONE, "", OF_SETUP " discard-unlogged yes",
+		"recover", ctl_commands_recover, CTL_SCOPE_HOST, CTL_OPERAND_NONE, "",
+		OF_NODES " pg-port udp-port discard-unlogged yes",
 		"make a new cluster from a survivor, a standby or a backup",
 		"This is for a cluster whose majority, or whose primary without pg_leader, is permanently lost, "
 		"and for point-in-time recovery.  It says what may be lost, and then needs --yes.  "
@@ -275,7 +262,6 @@ const CtlOption ctl_syntax_options[] = {
 	{"stop-in-turn", OPTION_STOP_IN_TURN, "=SECS",
 	"let a stop by systemd wait this long for its turn (default: 0, which is off)"},
 	{"discard-unlogged", OPTION_DISCARD_UNLOGGED, "", "accept that a recovery empties unlogged tables"},
-	{"force", OPTION_FORCE, "", "do what \"recover\" does"},
 	{"replace", OPTION_REPLACE, "=NODE", "take the place of a lost node"},
 	{"replace-data", OPTION_REPLACE_DATA, "", "rename the data directory, and clone the primary"},
 	{"tablespace-mapping", OPTION_TABLESPACE_MAPPING, "=OLDDIR=NEWDIR", "clone a tablespace to another directory"},
@@ -312,8 +298,7 @@ static const struct
 	const char *name;
 	int			code;
 }			abbreviations[] = {
-	{"c", OPTION_CONFIG}, {"d", 'd'}, {"f", OPTION_FOR}, {"fo", OPTION_FOR}, {"node-", 't'}, {"p", 'p'},
-	{"s", OPTION_SET}, {"se", OPTION_SET},
+	{"c", OPTION_CONFIG}, {"d", 'd'}, {"node-", 't'}, {"p", 'p'}, {"s", OPTION_SET}, {"se", OPTION_SET},
 	{"t", OPTION_TIMEOUT}, {"u", 'U'}, {"un", OPTION_UNIT}, {"v", 'V'}, {"ve", 'V'}, {"ver", 'V'},
 	{"w", OPTION_WATCH}, {"wa", OPTION_WATCH}
 };

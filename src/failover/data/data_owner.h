@@ -9,7 +9,7 @@
  * a forced new cluster nor a crash between the two writes makes the data look like another node's.
  *
  * The marker in the data directory continues with the IDs of the clusters that the data has belonged to
- * before, the latest first.  By these, "pg_leaderctl join" recognizes a node of the earlier cluster after a
+ * before, the latest first.  By these, "pg_leaderctl setup" recognizes a node of the earlier cluster after a
  * new one was forced.
  *
  *-------------------------------------------------------------------------

@@ -286,9 +286,9 @@ origin_begin(void)
 	publish(record.origin);
 
 	/*
-	 * The file by which "pg_leaderctl join" vouches for the data is valid for
-	 * this start only.  Remove it, now that the verdict on who has written
-	 * the data is recorded.
+	 * The file by which "pg_leaderctl setup" vouches for the data is valid
+	 * for this start only.  Remove it, now that the verdict on who has
+	 * written the data is recorded.
 	 */
 	if (access(JOIN_VERIFIED_FILE, F_OK) == 0)
 		(void) durable_unlink(JOIN_VERIFIED_FILE, ERROR);

@@ -189,9 +189,9 @@ origin_rules_judge(const OriginRecord *record, const OriginEvidence *found)
 		return record->origin;
 
 	/*
-	 * "pg_leaderctl join" has verified that the data was that of a standby of
-	 * the cluster.  That counts only while the data is still a backup or in
-	 * recovery, as it may have been promoted since.
+	 * "pg_leaderctl setup" has verified that the data was that of a standby
+	 * of the cluster.  That counts only while the data is still a backup or
+	 * in recovery, as it may have been promoted since.
 	 */
 	if (found->has_join_file && !found->is_wal_minimal &&
 		(found->has_backup_label || found->state == ORIGIN_DB_IN_ARCHIVE_RECOVERY ||

@@ -137,7 +137,7 @@ typedef struct OriginEvidence
 								 * it */
 	bool		has_backup_label;
 	bool		has_standby_signal;
-	bool		has_join_file;	/* "pg_leaderctl join" has verified the data */
+	bool		has_join_file;	/* "pg_leaderctl setup" has verified the data */
 	bool		is_copy;		/* the record's file is a copy of the one that
 								 * was written */
 	struct timespec options_written;
@@ -173,7 +173,7 @@ origin_rules_is_foreign(Origin origin)
 /* Stores the verdict on data of that timeline, along with what is known of where foreign WAL begins. */
 extern void origin_rules_set_verdict(OriginRecord *record, Origin origin, uint32_t timeline);
 
-/* Returns whether "pg_leaderctl join" brings data whose WAL may have come from a server outside the cluster. */
+/* Returns whether "pg_leaderctl setup" brings data whose WAL may have come from a server outside the cluster. */
 extern bool origin_rules_is_adopted(const OriginRecord *record, const OriginEvidence *found);
 
 /* Updates the record for data that becomes the node's own, and whose WAL ends at that position. */

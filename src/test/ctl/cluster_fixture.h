@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * cluster_fixture.h
- *		Stand-ins for the cluster of a host, and for the parts of "join", "reinit" and "leave" that only configure.
+ *		Stand-ins for the cluster of a host, and for the parts of "setup", "reinit" and "leave" that only configure.
  *
  * The primary is node 0 on host "h0".  It is on timeline 3 of cluster 7, which has replaced cluster 6.  Its
  * tablespace with OID 9 is in "$HOST/far9", and so on.
@@ -121,6 +121,18 @@ ctl_join_file_read(const char *path)
 	static CtlJoinFile file = {.cluster_name = "test",.secret = "hush",.secret_length = 4,.password = "word"};
 
 	return &file;
+}
+
+/* The part of "setup --secret-file" that follows its reading of the options. */
+static inline CtlExit
+ctl_commands_join(Ctl *ctl)
+{
+	CtlLocalOptions options = *ctl->local;
+
+	options.secret_file = "given";
+	ctl->local = &options;
+	ctl_commands_join_with(ctl_setup_begin(ctl, COMMAND_SETUP_ALONE), ctl_join_file_read(NULL));
+	return CTL_YES;
 }
 
 char *

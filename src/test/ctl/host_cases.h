@@ -71,7 +71,7 @@ run_in_child(CtlExit (*command) (Ctl *ctl), int output)
 		.hosts = fact("--host", NULL),
 		.unit = fact("--unit", NULL),
 		.undo = holds("--undo"),
-		.force = holds("--force"),
+		.force = holds("forced"),
 		.discard_unlogged = holds("--discard-unlogged"),
 		.wal_directory = holds("--waldir") ? on_host(fact("--waldir", NULL)) : NULL
 	};

@@ -3,7 +3,7 @@
  * test_address.c
  *		Unit tests of what the commands find out about addresses, with this host's own resolver and sockets.
  *
- * If this broke, "recover" would take a running primary for itself, or "join" another member's place for its own.
+ * If this broke, "recover" would take a running primary for itself, or "setup" another member's place for its own.
  * Nothing is sent, and the only name that is looked up is "localhost".
  *
  *-------------------------------------------------------------------------

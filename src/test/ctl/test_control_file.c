@@ -3,7 +3,7 @@
  * test_control_file.c
  *		Unit test of how the commands read a control file, by PostgreSQL's own pg_controldata.
  *
- * If this broke, "recover" would misjudge whether a backup has passed its target, or "join" how far a standby is.
+ * If this broke, "recover" would misjudge whether a backup has passed its target, or "setup" how far a standby is.
  *
  *-------------------------------------------------------------------------
  */

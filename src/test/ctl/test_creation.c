@@ -43,7 +43,7 @@ typedef enum Activity
 {
 	DOWN,
 	CALLING,
-	CREATING,					/* in "init", or about to publish the draft */
+	CREATING,					/* in "setup", or about to publish the draft */
 	SERVING
 } Activity;
 

@@ -1,9 +1,9 @@
 /*-------------------------------------------------------------------------
  *
  * test_forked_wal.c
- *		Unit tests of how "join" and "recover" read a standby's WAL, with PostgreSQL's own pg_waldump.
+ *		Unit tests of how "setup" and "recover" read a standby's WAL, with PostgreSQL's own pg_waldump.
  *
- * If this broke, "join" would overlook commits, or refuse a standby for what an old or a torn record has left, and
+ * If this broke, "setup" would overlook commits, or refuse a standby for what an old or a torn record has left, and
  * "recover" would promise after a crash that no commit is lost.
  *
  *-------------------------------------------------------------------------

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * test_held_replay.c
- *		Unit tests of what "join" and "recover" do with a standby that holds WAL back.
+ *		Unit tests of what "setup" and "recover" do with a standby that holds WAL back.
  *
  * If this broke, a command would replay the mistake that a standby was kept for.
  *
@@ -66,7 +66,7 @@ static CtlExit
 force(Ctl *ctl)
 {
 	static const char *const ways[] = {"as usual", "to the end", "to the target"};
-	CtlSetup   *setup = ctl_setup_begin(ctl, COMMAND_FORCE);
+	CtlSetup   *setup = ctl_setup_begin(ctl, COMMAND_RECOVER);
 	CtlLocal   *local = setup->local;
 
 	if (holds("server option"))

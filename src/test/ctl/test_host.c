@@ -209,7 +209,7 @@ check_loss(Ctl *ctl)
 	CtlLocalOptions options = *ctl->local;
 	const CtlSetup setup = {
 		.options = &options,.local = ctl_local_find(ctl->local),
-		.command = holds("join") ? COMMAND_JOIN : holds("listed") ? COMMAND_SETUP : COMMAND_SETUP_ALONE
+		.command = holds("listed") ? COMMAND_SETUP : COMMAND_SETUP_ALONE
 	};
 	const HostFacts facts = ctl_host_facts_read(setup.local, HOST_LOOK_AT_FILES);
 
@@ -228,9 +228,7 @@ test_missing_data_is_replaced_only_on_request(void **state)
 		CASE("with a join file, it only says that the data is missing",
 			 "done: *data is missing", "join file=given"),
 		CASE("with a list of nodes, it refuses despite that file",
-			 "refused: *data is missing", "join file=given", "listed"),
-		CASE("join only says that the data is missing",
-			 "done: *data is missing", "join")
+			 "refused: *data is missing", "join file=given", "listed")
 	};
 
 	RUN_CASES(check_loss, emptied, NULL, cases);

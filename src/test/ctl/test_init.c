@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * test_init.c
- *		Unit tests of when "pg_leaderctl init" makes a new cluster, with and without --force.
+ *		Unit tests of when "pg_leaderctl setup" and "recover" make a new cluster.
  *
  * If this broke, there could be two primaries, or a new cluster would lack commits that a running node has.
  *
@@ -142,7 +142,18 @@ ctl_start_options_check_config_file(const CtlLocal *local, const char *path)
 {
 }
 
-#define COLD_COPY	STATE "shut down", "create data/standby.signal", "--force"
+/* The part of "setup" that makes or updates a first node, or with the fact "recover", that command. */
+static CtlExit
+ctl_commands_init(Ctl *ctl)
+{
+	if (holds("recover"))
+		return ctl_commands_recover(ctl);
+	ctl_commands_init_with(ctl_setup_begin(ctl, COMMAND_SETUP_ALONE), NULL);
+	return CTL_YES;
+}
+
+#define IN_USE		RUNNING, "answer user_objects with a row"
+#define COLD_COPY	STATE "shut down", "create data/standby.signal", "recover"
 
 static void
 test_server_has_to_be_new_to_clusters(void **state)
@@ -162,38 +173,37 @@ test_server_has_to_be_new_to_clusters(void **state)
 			 "refused: *unfinished clone", "create data/pg_leader.copy/complete/", "create data/standby.signal"),
 		CASE("a standby is refused",
 			 "refused: *is a standby", "create data/standby.signal"),
-		CASE("a standby is accepted with --force",
-			 RECOVERED, "create data/standby.signal", "--force"),
+		CASE("a standby can be recovered",
+			 RECOVERED, "create data/standby.signal", "recover"),
 		CASE("data that has been a node's is refused",
 			 "refused: *this data has been part", "create data/" TIMELINE_FILE),
-		CASE("data that has been a node's is accepted with --force",
-			 FIRST_NODE, "create data/" TIMELINE_FILE, "--force"),
+		CASE("data that has been a node's can be recovered",
+			 FIRST_NODE, "create data/" TIMELINE_FILE, "recover"),
 		CASE("forcing a former node's data needs --yes",
-			 "refused: *not confirmed", "create data/" TIMELINE_FILE, "--force", "no --dry-run", "no --yes"),
+			 "refused: *not confirmed", "create data/" TIMELINE_FILE, "recover", "no --dry-run", "no --yes"),
 		CASE("a host with the first file of a member list is refused",
 			 "refused: *this host has been part", "create node/state/members.0"),
 		CASE("a host with the second file of a member list is refused",
 			 "refused: *this host has been part", "create node/state/members.1"),
 		CASE("a host with a join file is refused",
 			 "refused: *this host has been part", "create node/" NODE_JOIN_FILE),
-		CASE("the join file of an interrupted init is no obstacle",
+		CASE("the join file of an interrupted setup is no obstacle",
 			 FIRST_NODE, "create node/" NODE_JOIN_FILE, "create node/" CREATING_FILE),
 		CASE("a former member without a database cannot be forced",
-			 "refused: *this host has been part*holds no database", "create node/state/members.0", "remove data",
-			 "--force"),
+			 "refused: *no database to recover", "create node/state/members.0", "remove data", "recover"),
 		CASE("a former member can be forced if the other servers are down",
-			 FIRST_NODE, "create node/state/members.0", "--force", "listed=h0:5432"),
+			 FIRST_NODE, "create node/state/members.0", "recover", "listed=h0:5432"),
 		CASE("a former member cannot be forced while another server runs",
-			 UNREACHED("h0"), "create node/state/members.0", "--force", "listed=h0:5432", "h0=refusing"),
-		CASE("an interrupted init does not excuse a member list",
+			 UNREACHED("h0"), "create node/state/members.0", "recover", "listed=h0:5432", "h0=refusing"),
+		CASE("an interrupted setup does not excuse a member list",
 			 "refused: *this host has been part", "create node/state/members.0", "create node/" CREATING_FILE),
 		CASE("a host with only the configuration of a node creates no empty cluster",
 			 "refused: *The configuration in*holds no database", "remove data", "configuration directory=etc",
 			 "create etc/postgresql.conf with text pg_leader.node_id = 1\n"),
 		CASE("a host with a join file and no database creates no empty cluster",
 			 "refused: *this host has been part*holds no database", "create node/" NODE_JOIN_FILE, "remove data"),
-		CASE("a server that Patroni manages is refused despite --force",
-			 "refused: *Patroni still manages", RUNNING, "answer patroni_sessions with a row", "--force"),
+		CASE("a server that Patroni manages is not recovered either",
+			 "refused: *Patroni still manages", IN_USE, "answer patroni_sessions with a row", "recover"),
 		CASE("a server that Patroni manages is refused",
 			 "refused: *Patroni still manages", RUNNING, "answer patroni_sessions with a row"),
 
@@ -205,17 +215,17 @@ test_server_has_to_be_new_to_clusters(void **state)
 		CASE("a node's message is found behind other datagrams",
 			 "refused: *a running cluster", "datagrams=" DATAGRAM(0, "") "," DATAGRAM(17, UDP_PROBE) "," NODE_MESSAGE,
 			 "no --dry-run"),
-		CASE("a dry run with --force does not override a cluster that sends",
-			 "refused: *a running cluster", "datagrams=" NODE_MESSAGE, "--force"),
-		CASE("a cluster that sends is reported before --force asks for confirmation",
-			 "refused: *a running cluster", "datagrams=" NODE_MESSAGE, "--force", "no --dry-run", "no --yes"),
+		CASE("a dry run of recover does not override a cluster that sends",
+			 "refused: *a running cluster", "datagrams=" NODE_MESSAGE, "recover"),
+		CASE("a cluster that sends is reported before recover asks for confirmation",
+			 "refused: *a running cluster", "datagrams=" NODE_MESSAGE, "recover", "no --dry-run", "no --yes"),
 		CASE("a former node's data can be forced although nodes send to it",
-			 FIRST_NODE, "datagrams=" NODE_MESSAGE, "--force", "create data/" TIMELINE_FILE),
+			 FIRST_NODE, "datagrams=" NODE_MESSAGE, "recover", "create data/" TIMELINE_FILE),
 		CASE("a message in the last moment of listening counts",
 			 "refused: *a running cluster", "datagrams=" DATAGRAM(0, ""), "at pause: at pause: at pause: a node sends"),
 		CASE("the command listens only for a limited time",
 			 FIRST_NODE, "datagrams=" DATAGRAM(0, ""), "at pause: at pause: at pause: at pause: a node sends"),
-		CASE("an interrupted init goes on although nodes send to it",
+		CASE("an interrupted setup goes on although nodes send to it",
 			 FIRST_NODE, "datagrams=" NODE_MESSAGE, "create node/" CREATING_FILE, CONFIGURED),
 		CASE("datagrams of the wrong size or contents do not count",
 			 FIRST_NODE,
@@ -230,11 +240,11 @@ test_server_has_to_be_new_to_clusters(void **state)
 		CASE("the unlogged tables of a primary are no obstacle",
 			 FIRST_NODE, STATE "shut down", "create data/base/5/16400_init"),
 		CASE("a standby has no unlogged rows to lose",
-			 RECOVERED, "create data/standby.signal", "--force", "create data/base/5/16400_init"),
+			 RECOVERED, "create data/standby.signal", "recover", "create data/base/5/16400_init"),
 		CASE("a recovery does not empty the unlogged tables of a cleanly stopped primary",
 			 "refused: *unlogged relations", COLD_COPY, "create data/base/5/16400_init"),
 		CASE("a recovery does not empty the unlogged tables that a node keeps",
-			 "refused: *unlogged relations", "create data/standby.signal", "--force", "create data/base/5/16400_init",
+			 "refused: *unlogged relations", "create data/standby.signal", "recover", "create data/base/5/16400_init",
 			 "create data/" KEPT_UNLOGGED_FILE),
 		CASE("an unlogged table is found in a tablespace",
 			 "refused: *unlogged relations", COLD_COPY, "create space/PG_15_1/5/16400_init",
@@ -256,11 +266,11 @@ test_server_has_to_be_new_to_clusters(void **state)
 		CASE("a relative state directory is not looked for in the working directory",
 			 FIRST_NODE, "create state/members.0", "configure pg_leader.state_directory = state",
 			 "working directory=."),
-		CASE("a new database that an interrupted init has left is accepted",
+		CASE("a new database that an interrupted setup has left is accepted",
 			 FIRST_NODE, "create data/pg_leader.copy/complete/"),
-		CASE("a new database that an interrupted init has configured is accepted",
+		CASE("a new database that an interrupted setup has configured is accepted",
 			 FIRST_NODE, "create data/pg_leader.copy/complete/", "create node/" CREATING_FILE, CONFIGURED),
-		CASE("a new copy with a node's settings, and no record of init, is an unfinished clone",
+		CASE("a new copy with a node's settings, and no record of a creation, is an unfinished clone",
 			 "refused: *unfinished clone", "create data/pg_leader.copy/complete/", CONFIGURED)
 	};
 
@@ -286,7 +296,7 @@ static void
 test_first_node_begins_without_an_old_vote(void **state)
 {
 	static const char *const plain[] = {
-		A_STANDBY, "remove data/standby.signal", RUNNING, "report create_cluster as creation",
+		A_STANDBY, "remove data/standby.signal", IN_USE, "report create_cluster as creation",
 		"report drop_inactive_slots as drop", NULL
 	};
 	static const Case cases[] = {
@@ -295,17 +305,17 @@ test_first_node_begins_without_an_old_vote(void **state)
 		CASE("the record of the creation lasts from before the start until the cluster exists",
 			 "done: *to node/" CREATING_FILE ">*<start*<creation*<remove node/" CREATING_FILE ">", "trace"),
 		CASE("a force removes the old state",
-			 "done: ", "write state of cluster 7, node 1, roles voter voter voter", "--force", "--yes",
+			 "done: ", "write state of cluster 7, node 1, roles voter voter voter", "recover", "--yes",
 			 "expect no file node/state/state", "expect no file node/state/forgotten"),
 		CASE("a failed start puts the old state back",
-			 "refused: *could not start", "write state of cluster 7, node 1, roles voter voter voter", "--force",
+			 "refused: *could not start", "write state of cluster 7, node 1, roles voter voter voter", "recover",
 			 "--yes", "start fails"),
 		CASE("a server that would not start is not stopped",
 			 "refused: *would not start", "trial fails", "expect no output <stop"),
-		CASE("without --force, the server is not asked to force",
+		CASE("setup does not ask the server to force",
 			 "done: *<plain>", "report create_cluster(*, f) as plain"),
 		CASE("a primary that has never been a node needs no force, which would wait for its promises",
-			 "done: *<plain>", "--force", "--yes", "report create_cluster(*, f) as plain"),
+			 "done: *<plain>", "recover", "--yes", "report create_cluster(*, f) as plain"),
 		CASE("an earlier cluster's shared settings are dropped, but not its extension",
 			 "done: *<sent drop_shared_config*<stop", "answer has_extension with a row",
 			 "expect no output <sent drop_extension"),
@@ -315,7 +325,7 @@ test_first_node_begins_without_an_old_vote(void **state)
 		CASE("a failed start drops the new extension, and leaves the server running",
 			 "refused: *could not start*<sent drop_extension", "start fails", "expect file data/postmaster.pid"),
 		CASE("a force keeps the shared settings",
-			 "done: ", "answer has_extension with a row", "--force", "--yes", "expect no output <sent drop_"),
+			 "done: ", "answer has_extension with a row", "recover", "--yes", "expect no output <sent drop_"),
 		CASE("no extension is created on a server in recovery",
 			 "done: ", "answer is_standby with is_standby=t", "report create_extension as extension",
 			 "expect no output <extension"),
@@ -348,9 +358,9 @@ test_node_is_forced_only_after_the_checks(void **state)
 		"report create_cluster(*, t) as force", "report create_cluster as creation", NULL
 	};
 	static const Case cases[] = {
-		CASE("a repeated init creates nothing, and keeps the state",
+		CASE("a repeated setup creates nothing, and keeps the state",
 			 "done: ", "expect no output <creation", "expect file node/state/state"),
-		CASE("a repeated init keeps the password that other nodes use",
+		CASE("a repeated setup keeps the password that other nodes use",
 			 "done: *<role>", "answer is_primary with is_primary=t", ROLE("3", "f")),
 		CASE("a missing role is created with its password",
 			 "done: *<password>", "answer is_primary with is_primary=t", ROLE("3", "t")),
@@ -360,8 +370,8 @@ test_node_is_forced_only_after_the_checks(void **state)
 			 "done: *<role>", "answer is_primary with is_primary=t", ROLE("1", "f"), "password works"),
 		CASE("an interrupted major upgrade is refused",
 			 "refused: *major upgrade*upgrade --undo", UPGRADING, "remove data/global", STOPPED),
-		CASE("an interrupted major upgrade is refused despite --force",
-			 "refused: *major upgrade*upgrade --undo", UPGRADING, "remove data/global", STOPPED, "--force"),
+		CASE("an interrupted major upgrade is not recovered either",
+			 "refused: *major upgrade*upgrade --undo", UPGRADING, "remove data/global", STOPPED, "recover"),
 		CASE("an interrupted major upgrade is recognized without PG_VERSION",
 			 "refused: *major upgrade*upgrade --undo", UPGRADING, "remove data/global", STOPPED,
 			 "remove data/PG_VERSION"),
@@ -385,26 +395,26 @@ test_node_is_forced_only_after_the_checks(void **state)
 			 "refused: *has lost its state", SELF("", "f", "f")),
 		CASE("a node that reports the loss of its state is refused",
 			 "refused: *has lost its state", SELF("h1:5433", "t", "f")),
-		CASE("a repeated init cannot change the address",
+		CASE("a repeated setup cannot change the address",
 			 "refused: *is set up with address", "--udp-port=6433"),
 		CASE("a standby among other nodes needs its join file",
 			 "refused: *has no join file", "no password"),
 		CASE("a forced node keeps its state file",
-			 "done: *<force", "--force", "--yes", "expect file node/state/state"),
+			 "done: *<force", "recover", "--yes", "expect file node/state/state"),
 		CASE("a node that is forced from another's backup does not take its tags",
-			 "done: *does not take over*pg_leader.tags*<start", "--force", "--yes", STOPPED,
+			 "done: *does not take over*pg_leader.tags*<start", "recover", "--yes", STOPPED,
 			 "trace start of member", "expect no output <start*does not take over",
 			 "create data/backup_label", "create data/postgresql.auto.conf with text pg_leader.tags = theirs\n"),
 		CASE("forcing a node needs --yes",
-			 "refused: *not confirmed", "--force", "no --yes"),
+			 "refused: *not confirmed", "recover", "no --yes"),
 		CASE("a node is not forced while another runs unheard",
-			 UNREACHED("h0"), "--force", "--yes", "h0=running"),
+			 UNREACHED("h0"), "recover", "--yes", "h0=running"),
 		CASE("a node that is alone already is not forced again",
-			 "done: ", "--force", SELF("h1:5433", "f", "t"), "expect no output <creation"),
+			 "done: ", "recover", SELF("h1:5433", "f", "t"), "expect no output <creation"),
 		CASE("a node that has no secret of pg_leaderctl's is refused",
 			 "refused: *runs pg_leader in another way", "no secret"),
 		CASE("a node that has lost its state can be forced",
-			 "done: *<force", SELF("h1:5433", "t", "f"), "--force", "--yes"),
+			 "done: *<force", SELF("h1:5433", "t", "f"), "recover", "--yes"),
 		CASE("the only node can do without its join file",
 			 "done: ", "no password", SELF("h1:5433", "f", "t")),
 		CASE("the primary can do without its join file",
@@ -431,7 +441,7 @@ static void
 test_takeover_does_not_verify_less_in_silence(void **state)
 {
 	static const char *const standby[] = {
-		A_STANDBY, "--force", "--dry-run", "create data/pg_wal/", "Bytes per WAL segment=1048576", NULL
+		A_STANDBY, "recover", "--dry-run", "create data/pg_wal/", "Bytes per WAL segment=1048576", NULL
 	};
 	static const Case cases[] = {
 		CASE("the host's join file outranks a weaker mode of the data",
@@ -485,11 +495,11 @@ static void
 test_backup_does_not_harm_its_cluster(void **state)
 {
 	static const char *const backup[] = {
-		A_NODE, "--force", "--yes", "create data/recovery.signal", "create data/pg_logical/",
+		A_NODE, "recover", "--yes", "create data/recovery.signal", "create data/pg_logical/",
 		"report create_cluster as creation", NULL
 	};
 	static const char *const copy[] = {
-		A_STANDBY, "--force", "--dry-run", "create data/" SERVER_LIST_FILE " with text h0 5433 5432\n",
+		A_STANDBY, "recover", "--dry-run", "create data/" SERVER_LIST_FILE " with text h0 5433 5432\n",
 		"configure archive_mode = on", "configure archive_command = 'theirs'", "Bytes per WAL segment=1048576", NULL
 	};
 	static const Case cases[] = {
@@ -536,8 +546,8 @@ test_backup_does_not_harm_its_cluster(void **state)
 			 "refused: *former cluster is still running", "any server=running"),
 		CASE("a backup that would not start is not recovered",
 			 "refused: *would not start", "trial fails", "expect no output <start"),
-		CASE("a backup is recovered only with --force",
-			 "refused: *restored for an archive recovery", "no --force"),
+		CASE("a backup is not recovered by setup",
+			 "refused: *restored for an archive recovery", "no recover"),
 		CASE("a backup is not recovered in a container's server",
 			 "refused: *server of a container", "in a container"),
 		CASE("a recovery that has ended is not repeated",
@@ -578,21 +588,16 @@ test_backup_does_not_harm_its_cluster(void **state)
 			 "*take the place", "remove data/standby.signal", FOR_REAL,
 			 "create data/" SERVER_LIST_FILE " with text h0 5433 5432\nh1 5433 5432",
 			 "at start: any server=running", "expect no output <creation"),
-		CASE("a plain primary keeps its archive, as with any init",
-			 "done: ", FOR_REAL, "remove data/standby.signal", "remove data/" SERVER_LIST_FILE, "expect no file " MARK)
-	};
-	static const Case of_recover[] = {
-		CASE("recover needs no --force",
-			 RECOVERED, "no --force"),
-		CASE("it makes no empty database",
-			 "refused: *no database to recover", "remove data"),
-		CASE("it takes a plain primary that is stopped for a copy",
-			 UNPUBLISHED, MARKED, FOR_REAL, "remove data/standby.signal", "remove data/" SERVER_LIST_FILE)
+		CASE("a plain primary that runs keeps its archive",
+			 "done: ", FOR_REAL, IN_USE, "remove data/standby.signal", "remove data/" SERVER_LIST_FILE, "expect no file " MARK),
+		CASE("one that is stopped is taken for a copy",
+			 UNPUBLISHED, MARKED, FOR_REAL, "remove data/standby.signal", "remove data/" SERVER_LIST_FILE),
+		CASE("no empty database is made",
+			 "refused: *no database to recover", "remove data")
 	};
 
 	RUN_CASES(ctl_commands_init, backup, NULL, cases);
 	RUN_CASES(ctl_commands_init, copy, NULL, of_copy);
-	RUN_CASES(ctl_commands_recover, copy, NULL, of_recover);
 }
 
 void
@@ -656,7 +661,7 @@ static void
 test_source_has_to_be_gone(void **state)
 {
 	static const char *const standby[] = {
-		A_STANDBY, RUNNING, "--force", "--yes", "create data/pg_logical/", "Bytes per WAL segment=1048576",
+		A_STANDBY, RUNNING, "--yes", "create data/pg_logical/", "Bytes per WAL segment=1048576",
 		"configure primary_conninfo = 'host=h0,h2'", "create data/" TIMELINE_FILE, "h0=running",
 		"report create_cluster as creation", NULL
 	};
@@ -725,7 +730,6 @@ test_source_has_to_be_gone(void **state)
 	};
 
 	RUN_CASES(ctl_commands_recover, standby, NULL, cases);
-	RUN_CASES(ctl_commands_init, standby, NULL, cases);
 }
 
 void
@@ -809,7 +813,7 @@ test_data_from_before_the_setup_is_recovered(void **state)
 			 RECOVERED, AS_INITDB_LEFT, STATE "in production"),
 		CASE("so may one that has been started as a standby since",
 			 RECOVERED, AS_INITDB_LEFT, STATE "shut down in recovery", "commit in the WAL"),
-		CASE("the new database of an interrupted init is accepted, although it is unused",
+		CASE("the new database of an interrupted setup is accepted, although it is unused",
 			 FIRST_NODE, AS_INITDB_LEFT, "create data/pg_leader.copy/complete/", "create node/" CREATING_FILE),
 
 		/* The node has accepted such a copy at its start. */

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * test_join.c
- *		Unit tests of what "pg_leaderctl join" keeps, replaces and refuses.
+ *		Unit tests of what "pg_leaderctl setup" keeps, replaces and refuses.
  *
  * If this broke, the command would set aside a database that is in use, let a server with other commits into the
  * cluster, or take the vote from a member that still runs.
@@ -894,7 +894,7 @@ test_rebuilt_host_does_not_join_twice(void **state)
 static CtlExit
 join_for_setup(Ctl *ctl)
 {
-	CtlSetup   *setup = ctl_setup_begin(ctl, holds("join") ? COMMAND_JOIN : COMMAND_SETUP);
+	CtlSetup   *setup = ctl_setup_begin(ctl, holds("no list") ? COMMAND_SETUP_ALONE : COMMAND_SETUP);
 	CtlJoinFile *file = ctl_join_file_read(NULL);
 
 	if (holds("listed"))
@@ -917,8 +917,8 @@ test_setup_takes_another_spelling_of_its_address(void **state)
 			 CLONE "*<node 2>", MEMBERS MEMBER(2, "a", "db"), "loopback=db"),
 		CASE("setup under a name that leads to loopback replaces the member at its interface",
 			 CLONE "*<node 2>", MEMBERS MEMBER(2, "a", "h1"), "own host=db", "loopback=db"),
-		CASE("join does not replace a lost member at its numeric address unasked",
-			 LOST_BY("address"), MEMBERS MEMBER(2, "a", "10.0.0.1"), "10.0.0.1 is h1", "join"),
+		CASE("without a list, it does not replace a lost member at its numeric address unasked",
+			 LOST_BY("address"), MEMBERS MEMBER(2, "a", "10.0.0.1"), "10.0.0.1 is h1", "no list"),
 		CASE("setup does not replace a member at another interface",
 			 LOST_BY("address"), MEMBERS MEMBER(2, "a", "h1"), "own host=h3"),
 		CASE("setup does not replace a member at another port",
@@ -975,12 +975,12 @@ test_removal_is_suggested_only_for_a_new_node(void **state)
 {
 	static const char *const failing[] = {"remove data", "start fails", NULL};
 	static const Case cases[] = {
-		CASE("join suggests removing the node that it has added",
-			 "failed: *same command again*pg_leaderctl remove 5", "join"),
-		CASE("setup does not suggest a removal",
+		CASE("without a list, setup suggests removing the node that it has added",
+			 "failed: *same command again*pg_leaderctl remove 5", "no list"),
+		CASE("with a list, it does not",
 			 "failed: *same command again", "expect no output pg_leaderctl remove"),
-		CASE("join does not suggest removing a member that it replaces",
-			 "failed: *same command again", "join", "answer member_at_address with " NODE_ROW(1) IS_DOWN,
+		CASE("nor for a member that it replaces",
+			 "failed: *same command again", "no list", "answer member_at_address with " NODE_ROW(1) IS_DOWN,
 			 "expect no output pg_leaderctl remove")
 	};
 

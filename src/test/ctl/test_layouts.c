@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * test_layouts.c
- *		Runs the table of layouts against "pg_leaderctl join", "reinit" and "upgrade".
+ *		Runs the table of layouts against "pg_leaderctl setup", "reinit" and "upgrade".
  *
  * If this broke, a command would delete a file that is not the database's, or begin a clone that cannot fit.  The
  * WAL and the tablespaces lie outside the data directory here.

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * test_options.c
- *		Unit tests of the options and the join files that "init" and "join" refuse before they change anything.
+ *		Unit tests of the options and the join files that "setup" refuse before they change anything.
  *
  * If this broke, a server would be stopped for a configuration with which it cannot be a node of its cluster.
  *
@@ -122,7 +122,7 @@ ctl_trial_settings(const CtlLocal *local, const SimpleStringList *settings)
 	event("settings");
 }
 
-/* Takes the steps of "init" that check the options, for a node that is set up if the fact "update" holds. */
+/* Takes the steps of "setup" that check the options, for a node that is set up if the fact "update" holds. */
 static CtlExit
 check(Ctl *ctl)
 {
@@ -275,7 +275,7 @@ test_names(void **state)
 		CASE("another node's name is refused",
 			 "refused: *node 2 is named \"a\" already", "--name=a", MAY_NAME, NAMED(2)),
 		CASE("a force may take another node's name",
-			 ALLOWED, "--name=a", MAY_NAME, NAMED(2), "--force"),
+			 ALLOWED, "--name=a", MAY_NAME, NAMED(2), "forced"),
 		CASE("a node may repeat its own name",
 			 ALLOWED, "--name=a", MAY_NAME, NAMED(1))
 	};

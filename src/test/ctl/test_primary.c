@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * test_primary.c
- *		Unit tests of which server "join", "reinit" and "leave" take for the primary.
+ *		Unit tests of which server "setup", "reinit" and "leave" take for the primary.
  *
  * If this broke, a node would replace its data by that of a standby, a deposed primary or another database.
  *

@@ -144,7 +144,7 @@ test_each_quoted_command_exists_with_its_options(void **state)
 			const char *line = quote + strlen(opening);
 			const CtlCommand *command = ctl_syntax_find_command(pnstrdup(line, strcspn(line, " \"")));
 
-			if (command && strcmp(command->name, "init") != 0 && strcmp(command->name, "join") != 0)
+			if (command)
 				assert_options(pnstrdup(line, strcspn(line, "\"")), command, words);
 			else if (strncmp(line, "--version", strlen("--version")) != 0)
 				fail_msg("no such command should be taught: %s", words);
@@ -164,7 +164,7 @@ test_a_hint_suits_the_command(void **state)
 	}			rows[] = {
 
 		{HINT_OPEN_UDP_PORTS_OR_READDRESS, "run", "Open the UDP ports"},
-		{HINT_OPEN_UDP_PORTS_OR_READDRESS, "join", "with --address."},
+		{HINT_OPEN_UDP_PORTS_OR_READDRESS, "setup", "with --address."},
 		{HINT_OPEN_UDP_PORTS_OR_READDRESS, "setup", "in --nodes too"},
 		{HINT_MATCH_CERTIFICATE, "run", "--sslrootcert"},
 		{HINT_REPLACE_DATA, "run", "empty volume"},

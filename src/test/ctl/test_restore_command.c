@@ -72,7 +72,7 @@ ctl_forked_wal_ending(const CtlLocal *local, const CtlControl *control)
 static CtlExit
 compare(Ctl *ctl)
 {
-	const CtlSetup *setup = ctl_setup_begin(ctl, COMMAND_FORCE);
+	const CtlSetup *setup = ctl_setup_begin(ctl, COMMAND_RECOVER);
 
 	if (holds("plain standby"))
 		ctl_restore_command_check_timeline(setup, 2, END);
@@ -83,7 +83,7 @@ compare(Ctl *ctl)
 static CtlExit
 check_unused(Ctl *ctl)
 {
-	ctl_restore_command_check_unused(ctl_setup_begin(ctl, COMMAND_FORCE));
+	ctl_restore_command_check_unused(ctl_setup_begin(ctl, COMMAND_RECOVER));
 	return CTL_YES;
 }
 
@@ -195,7 +195,7 @@ test_error_is_no_answer(void **state)
 static CtlExit
 prepare(Ctl *ctl)
 {
-	const CtlSetup *setup = ctl_setup_begin(ctl, COMMAND_FORCE);
+	const CtlSetup *setup = ctl_setup_begin(ctl, COMMAND_RECOVER);
 	ReplayAim	aim = {holds("target"), fact("timeline", "latest")};
 	const char *command;
 

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * test_rules.c
- *		Unit tests of those facts for the rules of "join" and a recovery that the other tests cannot bring about.
+ *		Unit tests of those facts for the rules of "setup" and a recovery that the other tests cannot bring about.
  *
  * If this broke, a command would begin a move that it cannot finish, or a witness would lose its configuration.
  *

@@ -302,7 +302,7 @@ test_only_the_effect_of_an_option_is_taken_back(void **state)
 }
 
 /* ----------
- * The settings that "init" and "join" write
+ * The settings that "setup" write
  * ----------
  */
 
@@ -405,9 +405,9 @@ test_settings_of_a_node(void **state)
 		CASE("a repeated option does not take back a shared value",
 			 "done: *stays in force*<on>", ARCHIVES_SINCE),
 		CASE("the option of a drill does, even if the backup's own file has it",
-			 "done: *overrides the shared*<off>", ARCHIVES_SINCE, "--force"),
+			 "done: *overrides the shared*<off>", ARCHIVES_SINCE, "forced"),
 		CASE("so does a forced copy's own archive_command",
-			 "done: *overrides the shared*<own>", "name=archive_command", "--set=archive_command=own", "--force",
+			 "done: *overrides the shared*<own>", "name=archive_command", "--set=archive_command=own", "forced",
 			 "configure include '" OWN_CONFIG_FILE "'",
 			 "create data/" OWN_CONFIG_FILE " with text archive_command = own\ninclude '" SHARED_CONFIG_FILE "'",
 			 "create data/" SHARED_CONFIG_FILE " with text archive_command = theirs"),

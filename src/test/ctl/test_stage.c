@@ -16,7 +16,7 @@
 #define NODE		DATABASE,.is_configured = true,.has_secret = true,.has_join_file = true
 
 static const char *const commands[COMMAND_COUNT] = {
-	"init", "init --force", "recover", "join", "setup --nodes", "setup", "run"
+	"create", "recover", "join", "setup --nodes", "setup", "run"
 };
 
 /* A refusal begins with "no:". */
@@ -34,19 +34,19 @@ test_each_command_in_each_stage(void **state)
 		const char *title;
 		const char *steps;		/* in the order of "commands" */
 	}			rows[HOST_STAGE_COUNT] = {
-		[HOST_EMPTY] = {"an empty host", "initdb initdb no:data join seek join seek"},
-		[HOST_LOST] = {"a member's host without data", "no:member no:member no:data join seek join seek"},
-		[HOST_FOREIGN] = {"files that are no database", "no:files no:files no:files join seek join seek"},
-		[HOST_PLAIN] = {"a plain database", "convert convert convert join seek join seek"},
-		[HOST_FORMER] = {"a plain database on a member's host", "no:member convert convert join seek join seek"},
-		[HOST_INITIALIZED] = {"the new database of init", "resume resume resume join seek join seek"},
-		[HOST_CONFIGURED] = {"a node's settings without the secret", "update force force update seek update seek"},
-		[HOST_CLONED] = {"an unfinished clone", "no:clone no:clone no:clone finish seek join seek"},
-		[HOST_JOINING] = {"an unfinished join", "update force force finish seek join seek"},
-		[HOST_PREPARING] = {"half a first node", "resume resume resume finish seek resume seek"},
-		[HOST_CREATING] = {"a first node without its cluster", "resume resume resume update resume resume start"},
-		[HOST_RECOVERED] = {"an unfinished recovery with its cluster", "update force force update resume resume start"},
-		[HOST_MEMBER] = {"a whole member", "update force force update start start start"}
+		[HOST_EMPTY] = {"an empty host", "initdb no:data join seek join seek"},
+		[HOST_LOST] = {"a member's host without data", "no:member no:data join seek join seek"},
+		[HOST_FOREIGN] = {"files that are no database", "no:files no:files join seek join seek"},
+		[HOST_PLAIN] = {"a plain database", "convert convert join seek join seek"},
+		[HOST_FORMER] = {"a plain database on a member's host", "no:member convert join seek join seek"},
+		[HOST_INITIALIZED] = {"the new database of a creation", "resume resume join seek join seek"},
+		[HOST_CONFIGURED] = {"a node's settings without the secret", "update force update seek update seek"},
+		[HOST_CLONED] = {"an unfinished clone", "no:clone no:clone finish seek join seek"},
+		[HOST_JOINING] = {"an unfinished join", "update force finish seek join seek"},
+		[HOST_PREPARING] = {"half a first node", "resume resume finish seek resume seek"},
+		[HOST_CREATING] = {"a first node without its cluster", "resume resume update resume resume start"},
+		[HOST_RECOVERED] = {"an unfinished recovery with its cluster", "update force update resume resume start"},
+		[HOST_MEMBER] = {"a whole member", "update force update start start start"}
 	};
 
 	for (HostStage stage = 0; BEGIN_ROW(rows, stage); stage++)
@@ -73,7 +73,7 @@ test_stage_follows_from_the_markers(void **state)
 		HostFacts	facts;
 	}			rows[] = {
 		{"a host without any sign is empty", HOST_EMPTY, {0}},
-		{"the files of an unfinished init show no cluster", HOST_EMPTY, {.has_join_file = true,.is_creating = true}},
+		{"the files of an unfinished creation show no cluster", HOST_EMPTY, {.has_join_file = true,.is_creating = true}},
 		{"a member list does", HOST_LOST, {.has_member_list = true,.is_creating = true}},
 		{"so does a join file", HOST_LOST, {.has_join_file = true}},
 		{"so does a configuration", HOST_LOST, {.is_configured = true}},
@@ -85,7 +85,7 @@ test_stage_follows_from_the_markers(void **state)
 		{"nor is it a member's data", HOST_LOST, {DATABASE,.is_fresh = true,.has_member_list = true}},
 		{"a new standby is a clone", HOST_CLONED, {DATABASE,.is_fresh = true,.is_standby = true}},
 		{"so is new data with a node's settings", HOST_CLONED, {NODE,.is_fresh = true}},
-		{"unless init has made it", HOST_CREATING, {NODE,.is_fresh = true,.is_creating = true}},
+		{"unless a creation has made it", HOST_CREATING, {NODE,.is_fresh = true,.is_creating = true}},
 		{"a node needs its secret", HOST_CONFIGURED, {DATABASE,.is_configured = true}},
 		{"so does the first node", HOST_PREPARING, {DATABASE,.is_configured = true,.is_creating = true}},
 		{"a join may be unfinished", HOST_JOINING, {NODE,.is_joining = true}},

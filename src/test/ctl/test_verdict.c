@@ -3,7 +3,7 @@
  * test_verdict.c
  *		Whether the cluster can do without a node, by the answer of one server.
  *
- * If this broke, "reinit" or "join" would stop a node that the primary needs.
+ * If this broke, "reinit" or "setup" would stop a node that the primary needs.
  *
  *-------------------------------------------------------------------------
  */

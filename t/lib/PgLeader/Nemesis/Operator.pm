@@ -396,9 +396,9 @@ sub meaning
 
 	return (
 		command  => $command,
-		forces   => scalar($command =~ /^recover|--force/),
+		forces   => scalar($command =~ /^recover/),
 		replaces => scalar($command =~ /^reinit|--replace-data/),
-		$command =~ /^(init$|recover)/ ? (founds => []) : (),
+		$command =~ /^recover|--nodes=HERE/ ? (founds => []) : (),
 		$command =~ /^(leave|remove)|--replace=/
 		? (parts => [ $self->{site}->ids ])
 		: ());
@@ -421,13 +421,12 @@ sub _spell_out
 		  . $self->{site}->private_file('secret', sprintf "%064d\n", $secret);
 		$meaning{founds} = $meaning{told} = $list;
 	}
-	if ($command =~ /^join|--secret-file=FILE/)
+	if ($command =~ /--secret-file=FILE/)
 	{
 		my $text = $self->_fetch_join_file($step->{other});
 		my $file = $self->{site}->private_file('cluster.join', $text);
 
 		s/=FILE$/=$file/ foreach @arguments;
-		push @arguments, $file if $command =~ /^join/;
 		$meaning{told} = [ $text =~ /10\.9\.0\.1(\d)/g ];
 	}
 	PgLeader::Operator::Topics::gather('spell_out', $self, $step,
@@ -443,7 +442,8 @@ sub _command_line
 		$self->{site}->options($host, $arguments[0]));
 
 	push @words, "--address=10.9.0.1$host"
-	  if "@arguments" =~ /^(init|recover|setup --secret-file)/;
+	  if "@arguments" =~ /^(recover|setup --secret-file)/;
+	s/=HERE$/=10.9.0.1$host/ foreach @words;
 	PgLeader::Operator::Topics::gather('command_line', $self->{site}, $host,
 		\@words);
 	return @words;
@@ -536,7 +536,7 @@ sub give_command
 	my @dry_runs =
 	  $how eq 'after a dry run' ? $run->(is_dry => 1, parts => []) : ();
 
-	$self->accept_drop(@{ $step->{hosts} }) if $command =~ /^(join|setup)/;
+	$self->accept_drop(@{ $step->{hosts} }) if $command =~ /^setup(?!.*HERE)/;
 	my @runs =
 	  $run->(dry_runs => \@dry_runs, interruption => $interruptions{$how});
 
@@ -604,7 +604,7 @@ sub _make_cluster
 	$self->insist_on_command(
 		@hosts > 1
 		? { command => 'setup', list => \@hosts }
-		: { command => 'init' },
+		: { command => 'setup --nodes=HERE' },
 		@hosts);
 	$self->_share_archive(@hosts)
 	  if $hosts[0] == 0 && $self->{site}->layout->{has_archive} eq 'shared';

@@ -177,10 +177,10 @@ sub _meaning
 
 		$own{told} = [ ($list // slurp_file($file)) =~ /10\.9\.0\.1(\d)/g ]
 		  if $file;
-		$own{founds} = $own{told} if $list;
+		$own{founds} = $own{told} // [] if $list;
 		$meaning{$_} ||= $own{$_} foreach keys %own;
 		$self->{operator}->accept_drop($run->{host})
-		  if $run->{words}[1] =~ /^(join|setup)$/;
+		  if $run->{words}[1] eq 'setup';
 	}
 	return %meaning;
 }

@@ -32,16 +32,18 @@ my @hosts = 0 .. 4;
 my @production = (0, 1, 2);
 my @staging    = (3, 4);
 
+my $join = 'setup --secret-file=FILE';
+
 my @commands = (
 	'setup'                     => 12,
 	'setup --replace-data'      => 3,
-	'init'                      => 4,
-	'init --force'              => 1,
-	'init --force --yes'        => 4,
-	'join'                      => 6,
-	'join --role=witness'       => 1,
-	'join --replace=NODE'       => 1,
-	'join --replace-data'       => 2,
+	'setup --nodes=HERE'        => 4,
+	'recover'                   => 1,
+	'recover --yes'             => 4,
+	$join                       => 6,
+	"$join --role=witness"      => 1,
+	"$join --replace=NODE"      => 1,
+	"$join --replace-data"      => 2,
 	'reinit'                    => 1,
 	'reinit --yes'              => 1,
 	'leave'                     => 1,
@@ -101,7 +103,7 @@ my %situations = (
 		my @members = 0 .. $self->weighted(2 => 1, 3 => 3);
 		my ($one, $other, @left) = $self->shuffled(@members);
 
-		$self->intend(\@left, 'init --force --yes', 'recover --yes');
+		$self->intend(\@left, 'recover --yes');
 		return cluster(@members),
 		  step($self->pick('power cut', 'rebuilt host'), [ $one, $other ]);
 	},
@@ -110,7 +112,7 @@ my %situations = (
 		my $host = $self->pick(1, 2);
 
 		$self->{has_staging} = 1;
-		$self->intend([$host], 'setup --replace-data', 'setup', 'join');
+		$self->intend([$host], 'setup --replace-data', 'setup', $join);
 		return cluster(@production), cluster(@staging),
 		  $self->chance(0.7) ? step('retirement', [$host]) : ();
 	},
@@ -124,9 +126,9 @@ my %situations = (
 		my ($first, $second) = $self->shuffled(1, 2);
 
 		$self->{layout}{has_archive} = '';
-		$self->intend(\@production, 'init', 'join', 'setup');
+		$self->intend(\@production, 'setup --nodes=HERE', $join, 'setup');
 		return @steps if $self->chance(0.25);
-		$self->intend([$second], 'join');
+		$self->intend([$second], $join);
 		$self->{founder} = $first;
 		return @steps,
 		  step($self->weighted('rebuilt host' => 3, 'power cut' => 1), [0]),
@@ -295,7 +297,7 @@ sub command
 		$step->{at}     = 1 + int(25 * $self->{draw}->()**3);
 	}
 	$self->{founder} = $step->{hosts}[0]
-	  if $command =~ /^(init|recover)/ && $self->chance(0.5);
+	  if $command =~ /^recover|HERE/ && $self->chance(0.5);
 	PgLeader::Operator::Topics::gather('complete', $self, $step);
 	return $step;
 }
@@ -313,9 +315,9 @@ sub _draw_command
 	my @where       = sort @{ $self->draw_hosts($is_playbook ? 20 : 1) };
 
 	return $self->command($command, \@where,
-		$command =~ /^join|--secret-file=FILE/
+		$command =~ /--secret-file=FILE/
 		? (other => $is_staging ? $staging[0] : $self->{founder})
-		: $command =~ /^setup/
+		: $command =~ /^setup(?!.*HERE)/
 		? (list => [ uniq $is_staging ? @staging : @production, @where ])
 		: ());
 }

@@ -773,7 +773,7 @@ sub options
 	my ($self, $id, $command) = @_;
 
 	return (
-		$command =~ /^(init|join|setup)$/ ? $self->missing_settings($id) : (),
+		$command eq 'setup' ? $self->missing_settings($id) : (),
 		PgLeader::Operator::Topics::gather('options', $self, $id, $command));
 }
 

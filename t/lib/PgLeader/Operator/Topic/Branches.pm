@@ -28,7 +28,7 @@ sub complete
 
 	return unless $step->{command};
 	$step->{follows_hint} =
-	  $plan->chance($step->{command} =~ /^recover|--force/ ? 0.8 : 0.25);
+	  $plan->chance($step->{command} =~ /^recover/ ? 0.8 : 0.25);
 	return;
 }
 

@@ -77,7 +77,7 @@ sub _delayed_standby
 	  $delay eq '1h' && $held !~ /target/ && $plan->chance(0.6);
 
 	$plan->{delayed} = $host;
-	$plan->intend([$host], @recoveries, 'init --force --yes');
+	$plan->intend([$host], @recoveries, 'recover --yes');
 	$plan->intend_procedure('undo a mistake') if $follows_recipe;
 	return cluster(@members), step('restore point', \@members),
 	  step('rows', \@members),
@@ -418,14 +418,13 @@ sub _is_held
 		|| any { /\.signal$/ } keys %{ $facts->{files} // {} });
 }
 
-# A drill is not at the address of a member.  A standby has to be stopped for it, except with the older command.
+# A drill is not at the address of a member.  A standby has to be stopped for it.
 sub _is_drill
 {
-	my ($step, $host, $copy, $other) = @_;
+	my ($host, $copy, $other) = @_;
 
 	return !($other->{members}{$host} && has($copy->{names}, $host))
-	  && !(($copy->{state} // '') eq 'plain'
-		&& $step->{command} =~ /^recover/);
+	  && ($copy->{state} // '') ne 'plain';
 }
 
 # Returns a hash for each forced copy and each server of its database that it names, and that has run all the while.
@@ -449,7 +448,7 @@ sub _rivals
 			  {
 				hosts    => [ $host, $other ],
 				sent     => $copy->{sent} // 0,
-				is_drill => _is_drill($step, $host, $copy, $before->[$other])
+				is_drill => _is_drill($host, $copy, $before->[$other])
 			  }
 			  if $before->[$other]{state}
 			  && $after->[$other]{state}

@@ -110,7 +110,7 @@ sub options
 	my $layout = $site->layout;
 
 	return
-		 if $command !~ /^(init|join|setup|recover)$/
+		 if $command !~ /^(setup|recover)$/
 	  || $layout->{tls} eq 'never'
 	  || $layout->{tls} eq 'later' && !$layout->{is_tls_due};
 	return qw(--allow=10.9.0.0/24 --http-address=8008),
