@@ -58,20 +58,21 @@ typedef struct CtlLocalOptions
 								 * string; never NULL */
 	const char *auto_restart;	/* "on" or "off" */
 	const char *stop_in_turn;	/* a number of seconds */
+	bool		is_new_node_directory;	/* that of --node-directory is used at
+										 * once, and no secrets are moved
+										 * there */
 
 	/* Options of recover only. */
-	bool		force;
 	bool		discard_unlogged;
 
 	/* Options of setup only. */
-	const char *join_file;
 	const char *role;
 	int			replaced_id;	/* the node to replace; -1 if not given */
 	const char *replaced_name;	/* the same by name, or NULL */
 	bool		replace_data;
 	const char *wal_directory;
 	SimpleStringList tablespace_mappings;
-	const char *nodes;
+	const char *nodes;			/* once read, NULL unless it has other hosts */
 	const char *secret_file;
 
 	/* Options of upgrade only. */

@@ -203,6 +203,7 @@ run_on_host(const CtlCommand *command, Ctl *ctl)
 {
 	CtlExit		status;
 
+	ctl->command = command->name;
 	ctl_answer_set_timeout(ctl->timeout_us);
 	ctl_say_set_output(ctl->quiet || ctl->json, ctl->verbose || ctl->dry_run);
 	if (ctl->local->stop_in_turn)

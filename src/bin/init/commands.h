@@ -1,9 +1,9 @@
 /*-------------------------------------------------------------------------
  *
  * commands.h
- *		The commands "setup" and "recover", which make the first node, and "publish".
+ *		Makes the first node, for "setup" and "run"; and the commands "recover" and "publish".
  *
- * It goes through the stages of node/setup.h.  The host's stage decides how it begins (node/host_rules.h).
+ * Each goes through the stages of node/setup.h.  The host's stage decides how it begins (node/host_rules.h).
  *
  * 1. Check that host and data have not been part of a cluster, that none sends to the UDP port,
  *    and that Patroni is gone.
@@ -15,7 +15,7 @@
  * 4. Call pg_leader_init(): now the cluster exists, which is the point of no return.
  * 5. Wait until the node accepts writes, and create the nodes' role.
  *
- * On a node that is set up already, it only renews the secrets, applies the options, and reloads.
+ * On a node that is set up already, "setup" only renews the secrets, applies the options, and reloads.
  *
  *-------------------------------------------------------------------------
  */
@@ -31,13 +31,10 @@ extern CtlExit ctl_commands_recover(Ctl *ctl);
 /* Lets a cluster that "recover" has made from a copy act outside its own hosts (process/publication.h). */
 extern CtlExit ctl_commands_publish(Ctl *ctl);
 
-/*
- * The variant for "run".  It takes the secret and the password from "secrets", and leaves the server running
- * privately, without TCP (server/local.h).
- */
-extern void ctl_commands_init_privately(const Ctl *ctl, const CtlJoinFile *secrets);
+/* Creates a cluster, or updates a node that has one.  If setup->file is NULL, the secrets are the node's own or new. */
+extern void ctl_commands_init_with(CtlSetup *setup);
 
-/* The variant for "setup", which has called ctl_setup_begin(), and supplies the secrets unless that is NULL. */
-extern void ctl_commands_init_with(CtlSetup *setup, const CtlJoinFile *secrets);
+/* The variant for "run", which leaves the server running privately, without TCP (server/local.h). */
+extern void ctl_commands_init_privately(const Ctl *ctl, const CtlJoinFile *secrets);
 
 #endif							/* CTL_INIT_COMMANDS_H */

@@ -54,14 +54,6 @@ choose_secrets(CtlSetup *setup, const CtlEditor *editor, bool keeps_secret)
 void
 ctl_creation_plan_files(CtlSetup *setup, CtlEditor *editor, bool keeps_secret)
 {
-	ctl_setup_configure(setup, editor);
-
-	/*
-	 * The values of restored data may name another archive than its
-	 * original's, and so have to override the shared ones.
-	 */
-	if (!setup->options->force)
-		ctl_editor_mark_inherited(editor, &setup->options->settings);
 	choose_secrets(setup, editor, keeps_secret);
 	ctl_plan_write(ctl_local_node_file(setup->local, CREATING_FILE), ctl_address_join(setup->host, setup->udp_port));
 	ctl_setup_plan_secrets(setup);
@@ -82,7 +74,7 @@ ctl_creation_make_node(const CtlSetup *setup, CtlNewData *new_data, bool keeps_s
 	if (new_data)
 		ctl_new_data_initdb(new_data, statements);
 	ctl_steps_set_unfinished(psprintf("The server may be down, or refuse writes, until \"pg_leaderctl %s\" has been "
-									  "run again.\n", ctl_setup_command(setup, "init")));
+									  "run again.\n", setup->ctl->command));
 	ctl_setup_restart(setup);
 }
 
@@ -92,7 +84,6 @@ ctl_creation_create_cluster(const CtlSetup *setup, PGconn *connection, bool forc
 	const char *address = ctl_address_join(setup->host, setup->udp_port);
 	const PGresult *created;
 
-	Assert(setup->options->force || !force);
 	ctl_say(CREATING_MESSAGE, setup->node_id, address);
 	created = ctl_sql_try(connection, CTL_SQL(create_cluster), address, force ? "t" : "f", NULL);
 	if (!created && PQstatus(connection) == CONNECTION_OK)
@@ -167,8 +158,12 @@ ctl_creation_finish(const CtlSetup *setup, PGconn *connection, bool has_new_pass
 	ctl_patroni_drop_slots(connection, ctl_file_read(unused, NULL));
 	ctl_file_remove(unused);
 	ctl_setup_end(setup, connection);
-	if (setup->command == COMMAND_RUN)
+
+	/* A server that nobody can reach may yet be thrown away. */
+	if (local->is_private)
 		return;
+	if (setup->admission)
+		ctl_say("%s", setup->admission);
 	ctl_name_store(setup, connection, NULL, !keeps_name);
 	ctl_sync_commits_finish(setup, connection);
 
@@ -182,7 +177,7 @@ ctl_creation_finish(const CtlSetup *setup, PGconn *connection, bool has_new_pass
 			ctl_sql_is(status, "is_primary") ? "is the primary" : "belongs to a cluster");
 	ctl_secret_move(setup->local, setup->safe_directory, connection);
 	ctl_result_set_text("join_file", ctl_local_node_file(local, NODE_JOIN_FILE));
-	if (setup->command == COMMAND_SETUP)
+	if (setup->options->nodes)
 		return;
 	ctl_say("\nTo add a node, copy this secret file to its host, and run \"pg_leaderctl setup --secret-file=FILE "
 			"--address=HOST\" there:\n    %s", ctl_local_node_file(local, NODE_JOIN_FILE));

@@ -11,7 +11,7 @@
 #include "bin/node/new_data.h"
 #include "bin/node/setup.h"
 
-/* Plans the settings and the secrets of the first node, and the file that shows its cluster to be unfinished. */
+/* Plans the edited settings, the secrets of the first node, and the file that shows its cluster to be unfinished. */
 extern void ctl_creation_plan_files(CtlSetup *setup, CtlEditor *editor, bool keeps_secret);
 
 /*

@@ -1,9 +1,9 @@
 /*-------------------------------------------------------------------------
  *
  * init.c
- *		"pg_leaderctl setup" and "recover": make a server the first node of a cluster.
+ *		Makes a server the first node of a cluster, or updates a node.
  *
- * commands.h describes the steps of the command.
+ * commands.h describes the steps.
  *
  *-------------------------------------------------------------------------
  */
@@ -13,25 +13,20 @@
 
 #include "bin/init/commands.h"
 #include "bin/init/creation.h"
-#include "bin/init/force.h"
+#include "bin/init/init.h"
 #include "bin/init/plain_server.h"
-#include "bin/init/publish.h"
-#include "bin/init/recover.h"
 #include "bin/init/recovery.h"
 #include "bin/init/sync_commits.h"
 #include "bin/lib/address.h"
 #include "bin/lib/files.h"
 #include "bin/lib/hex.h"
 #include "bin/lib/steps.h"
-#include "bin/node/held_replay.h"
 #include "bin/node/host_facts.h"
 #include "bin/node/http_address.h"
 #include "bin/node/lost_extension.h"
 #include "bin/node/name.h"
-#include "bin/node/new_data.h"
 #include "bin/node/own_settings.h"
 #include "bin/node/patroni.h"
-#include "bin/node/setup.h"
 #include "bin/node/udp_check.h"
 #include "bin/output/hint.h"
 #include "bin/output/result.h"
@@ -44,30 +39,47 @@
 #include "bin/server/plan.h"
 #include "bin/server/postmaster.h"
 #include "bin/server/superuser.h"
-#include "common/shared_config.h"
 
-typedef struct Init
+Init
+ctl_init_begin(CtlSetup *setup, HostStep (*rule) (HostStage))
 {
-	CtlSetup   *setup;
-	HostFacts	host;			/* before the first change */
-	HostStage	stage;
-	HostStep	step;
-	bool		is_configured;	/* there is a database, with a node's settings */
-	bool		has_new_password;
-	bool		is_copy;		/* the data may be another server's */
-	PGconn	   *connection;		/* a superuser's, to the local server; or NULL */
-} Init;
+	CtlLocal   *local = setup->local;
+	Init		init = {.setup = setup,.udp_socket = -1};
 
-static void
-report_dry_run(const char *action)
+	ctl_changes_refuse_upgrade(local);
+	init.host = ctl_host_facts_read(local, HOST_LOOK_AT_FILES);
+	init.is_configured = init.host.has_database && init.host.is_configured;
+	init.stage = ctl_host_rules_stage(&init.host);
+	init.step = rule(init.stage);
+	if (init.step == REFUSE_FILES)
+		pg_fatal("directory \"%s\" is neither empty nor a data directory", local->data_directory);
+	if (init.step == REFUSE_NO_DATA)
+		ctl_fail(psprintf("there is no database to recover in \"%s\"", local->data_directory), NULL,
+				 ctl_hint(HINT_MOUNT_OR_RESTORE));
+	if (init.step == REFUSE_CLONE)
+		ctl_fail("this server is an unfinished clone", NULL, ctl_hint(HINT_FINISH_SETUP));
+	ctl_installation_find(local, local->version);
+
+	setup->node_id = init.is_configured ? ctl_identity_node_id(local) : setup->listed_id;
+	if (!setup->file)
+		setup->file = ctl_node_secrets_read(local);
+	init.has_new_password = !setup->file->password;
+	if (setup->options->networks.head)
+		setup->file->networks = setup->options->networks;
+	ctl_result_set_node_id("node_id", setup->node_id);
+	ctl_result_set_text("join_file", ctl_local_node_file(local, NODE_JOIN_FILE));
+	return init;
+}
+
+void
+ctl_init_report_dry_run(const char *action)
 {
 	ctl_say("nothing was changed%s; without --dry-run, the command would %s",
 			ctl_result_has_changed() ? "" : ", and nothing needs to be", action);
 }
 
-/* Passes the point of no return, and waits until a node that has to be the primary is. */
-static void
-await_cluster(Init *init, bool is_new)
+void
+ctl_init_await_cluster(Init *init, bool is_new)
 {
 	ctl_steps_keep();
 	ctl_creation_end(init->setup->local);
@@ -80,19 +92,40 @@ await_cluster(Init *init, bool is_new)
  * ----------
  */
 
-/*
- * Returns whether to listen for a cluster that sends to this host, which has no file that shows it to be a member if it
- * was rebuilt.  A force has its own checks for data that has been a node's, which the remains of its cluster may well
- * address.  "run" has asked all nodes.
- */
-static bool
-must_listen(const Init *init)
+void
+ctl_init_choose_addresses(Init *init)
 {
-	const CtlSetup *setup = init->setup;
+	CtlSetup   *setup = init->setup;
+	const char *former_address = init->is_configured ?
+	ctl_file_read(ctl_local_node_file(setup->local, CREATING_FILE), NULL) : NULL;
 
-	if (init->is_configured || setup->command == COMMAND_RUN)
-		return false;
-	return !setup->options->force || !ctl_file_exists(ctl_local_data_file(setup->local, TIMELINE_FILE));
+	init->is_resumed = former_address != NULL;
+	ctl_setup_choose_address(setup, former_address ? former_address : ctl_address_of_host());
+	if (!init->is_configured || !ctl_postmaster_is_running(setup->local))
+		init->udp_socket = ctl_address_bind(setup->host, setup->udp_port, true);
+	init->listening = ctl_udp_check_begin_listening();
+	ctl_http_choose_address(setup, NULL);
+}
+
+CtlEditor *
+ctl_init_edit(const Init *init)
+{
+	const CtlLocal *local = init->setup->local;
+	CtlEditor  *editor = ctl_local_editor(local);
+
+	if (init->connection)
+		ctl_setup_keep_command_line(local, editor, init->connection);
+	ctl_patroni_configure(local, editor);
+	return editor;
+}
+
+void
+ctl_init_verify(const Init *init, const char *control)
+{
+	if (init->connection)
+		ctl_plain_server_examine(init->setup, init->connection);
+	ctl_patroni_start_at_boot(init->setup->local);
+	ctl_setup_verify(init->setup, control);
 }
 
 static void
@@ -109,148 +142,83 @@ refuse_member(const Init *init)
 			 ctl_hint(has_data ? HINT_JOIN_OR_RECOVER : HINT_MOUNT_JOIN_OR_START_OVER));
 }
 
-/*
- * Plans and verifies all changes, and connects to a user's server if it is running.  "new_data" is NULL if there is a
- * database.  For a copy, it sets *servers.
- */
+/* Fails unless a user's database is a primary that belongs to no cluster. */
 static void
-plan_server(Init *init, const CtlNewData *new_data, CtlFormerServers *servers)
+check_database(const CtlLocal *local)
 {
-	CtlSetup   *setup = init->setup;
-	const CtlLocal *local = setup->local;
-	const char *former_address = init->is_configured ?
-	ctl_file_read(ctl_local_node_file(local, CREATING_FILE), NULL) : NULL;
-	bool		is_force = setup->options->force;
-	bool		listens = must_listen(init);
-	const char *control;
-	const char *shared;
-	CtlEditor  *editor;
-	int			udp_socket = -1;
-	CtlWait		listening;
-
-	ctl_setup_choose_address(setup, former_address ? former_address : ctl_address_of_host());
-	if (!init->is_configured || !ctl_postmaster_is_running(local))
-		udp_socket = ctl_address_bind(setup->host, setup->udp_port, true);
-	listening = ctl_udp_check_begin_listening();
-	ctl_http_choose_address(setup, NULL);
-	if (init->step == REFUSE_MEMBER)
-		refuse_member(init);
-	if (init->stage == HOST_FORMER)
-		ctl_force_check_alone(setup);
-
-	/*
-	 * Nobody is to be asked to stop the other nodes for a force that is
-	 * refused anyway.
-	 */
-	if (listens && is_force)
-		ctl_udp_check_unaddressed(setup, udp_socket, &listening);
-	if (is_force)
-		ctl_force_confirm(setup);
-	if (init->step == DO_CONVERT)
-	{
-		init->connection = ctl_plain_server_check(setup);
-		ctl_sync_commits_plan(setup, init->connection);
-	}
-	init->is_copy = is_force && ctl_force_is_copy(setup, init->connection);
-	if (init->is_copy)
-		*servers = ctl_former_servers_find(setup);
-
-	control = new_data ? ctl_new_data_plan_initdb(new_data) : NULL;
-	editor = ctl_local_editor(local);
-	if (init->connection)
-		ctl_setup_keep_command_line(local, editor, init->connection);
-	ctl_patroni_configure(local, editor);
-	shared = is_force ? ctl_force_shared_settings(local) : NULL;
-	if (shared)
-	{
-		ctl_plan_write(ctl_local_data_file(local, SHARED_CONFIG_FILE), shared);
-		ctl_editor_share(editor, shared);
-	}
-	ctl_creation_plan_files(setup, editor, former_address != NULL || ctl_setup_has_list(setup));
-	if (is_force)
-		(void) ctl_former_servers_check(setup, servers);
-	if (init->connection)
-		ctl_plain_server_examine(setup, init->connection);
-	ctl_patroni_start_at_boot(local);
-	ctl_setup_verify(setup, control);
-	if (listens && !is_force)
-		ctl_udp_check_unaddressed(setup, udp_socket, &listening);
-	if (udp_socket >= 0)
-		close(udp_socket);
+	if (ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)))
+		ctl_fail("this data has been part of a cluster", NULL, ctl_hint(HINT_JOIN_OR_RECOVER));
+	if (ctl_local_is_standby(local))
+		ctl_fail("this server is a standby", NULL, ctl_hint(HINT_SET_UP_WITH_PRIMARY));
 }
 
-/*
- * Has neither this host nor its plain primary been part of a cluster?  It has then promised no vote, and need not wait
- * for that as a forced node does.
- */
-static bool
-is_new_to_clusters(const Init *init)
-{
-	const CtlLocal *local = init->setup->local;
-
-	return init->stage == HOST_PLAIN && !ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)) &&
-		!init->host.is_standby;
-}
-
-/* Returns whether the node that has just started needs a new cluster.  An interrupted run may have made that. */
-static bool
-needs_cluster(const Init *init)
-{
-	if (PQntuples(ctl_sql(init->connection, CTL_SQL(any_member), NULL)) == 0)
-		return true;
-	if (!init->setup->options->force)
-		return false;
-	return init->step != DO_RESUME || !ctl_sql_is(ctl_sql(init->connection, CTL_SQL(own_standing), NULL), "is_alone");
-}
-
+/* A private server has had no clients, whose commits could have waited, and its caller has asked all other nodes. */
 static void
-make_first_node(Init *init)
+create_cluster(Init *init)
 {
 	CtlSetup   *setup = init->setup;
 	CtlLocal   *local = setup->local;
 	CtlNewData	empty = {.local = local,.is_for_users = true};
 	CtlNewData *new_data = init->step == DO_INITDB ? &empty : NULL;
-	bool		is_forced = setup->options->force && !is_new_to_clusters(init);
-	bool		is_node = ctl_publish_is_obeyed(local);
-	CtlFormerServers servers = {0};
+	const char *control;
+	CtlEditor  *editor;
 	bool		creates;
 
+	/* Check the host and its data. */
 	ctl_setup_check_cluster_name(setup, NULL);
-	plan_server(init, new_data, &servers);
+	ctl_init_choose_addresses(init);
+	if (init->step == REFUSE_MEMBER)
+		refuse_member(init);
+	if (init->step == DO_CONVERT)
+	{
+		check_database(local);
+		init->connection = ctl_plain_server_check(setup);
+		if (!local->is_private)
+			ctl_sync_commits_plan(setup, init->connection);
+	}
+
+	/* Plan the files, and verify them. */
+	control = new_data ? ctl_new_data_plan_initdb(new_data) : NULL;
+	editor = ctl_init_edit(init);
+	ctl_setup_configure(setup, editor);
+	ctl_editor_mark_inherited(editor, &setup->options->settings);
+	ctl_creation_plan_files(setup, editor, init->is_resumed || setup->options->nodes);
+	ctl_init_verify(init, control);
+
+	/* A member's host that was rebuilt has no file that would show it. */
+	if (!init->is_configured && !local->is_private)
+		ctl_udp_check_unaddressed(setup, init->udp_socket, &init->listening);
+	if (init->udp_socket >= 0)
+		close(init->udp_socket);
 	ctl_result_mark_changed();
 	if (setup->ctl->dry_run)
 	{
-		report_dry_run(!new_data ? "restart the server as the first node of a cluster" :
-					   psprintf("create a database in \"%s\", as the first node of a cluster", local->data_directory));
+		ctl_init_report_dry_run(!new_data ? "restart the server as the first node of a cluster" :
+								psprintf("create a database in \"%s\", as the first node of a cluster",
+										 local->data_directory));
 		return;
 	}
 
-	Assert(init->step != REFUSE_MEMBER);
-	ctl_changes_begin(local, ctl_setup_command(setup, "init"));
-	if (init->is_copy)
-		ctl_publish_withhold(setup, &servers, is_node);
+	/* Create the extension while the server still accepts writes. */
+	ctl_changes_begin(local, setup->ctl->command);
 	if (init->step == DO_CONVERT)
 	{
-		PGconn	   *plain = init->connection ? init->connection : ctl_plain_server_start(setup);
+		PGconn	   *plain = init->connection ? init->connection : ctl_plain_server_start(setup, false);
 
-		if (!init->connection)
+		if (!init->connection && !local->is_private)
 			ctl_sync_commits_check(setup, plain);
-		ctl_plain_server_create_extension(setup, plain);
+		ctl_plain_server_create_extension(setup, plain, false);
 		PQfinish(plain);
 	}
+
+	/* Restart it as a node.  An interrupted run may have made its cluster. */
 	ctl_creation_make_node(setup, new_data, init->is_configured);
 	init->connection = ctl_setup_await_node(setup);
-	creates = needs_cluster(init);
-
-	/* The start may have replayed much WAL. */
-	if (creates && setup->options->force)
-		(void) ctl_former_servers_check(setup, &servers);
+	creates = PQntuples(ctl_sql(init->connection, CTL_SQL(any_member), NULL)) == 0;
 	if (creates)
-		ctl_creation_create_cluster(setup, init->connection, is_forced);
-	await_cluster(init, creates);
+		ctl_creation_create_cluster(setup, init->connection, false);
+	ctl_init_await_cluster(init, creates);
 	ctl_creation_finish(setup, init->connection, init->has_new_password, false);
-	if (init->is_copy)
-		ctl_publish_name_former_servers(setup, &servers);
 }
 
 /* ----------
@@ -312,12 +280,8 @@ check_login(const CtlSetup *setup, const PGresult *self)
 	PQfinish(connection);
 }
 
-/*
- * Starts the node if it is down, connects to it, and chooses its address.  Returns its row of the query
- * "own_standing".
- */
-static const PGresult *
-examine_node(Init *init)
+const PGresult *
+ctl_init_examine_node(Init *init)
 {
 	CtlSetup   *setup = init->setup;
 	const CtlEditor *editor = ctl_local_editor(setup->local);
@@ -364,9 +328,8 @@ check_update(const Init *init, const PGresult *self)
 	ctl_setup_check_networks(setup, init->connection);
 }
 
-/* Applies the options, and renews the secrets.  With "creates", then makes a new cluster from the node. */
-static void
-change_node(Init *init, const PGresult *self, bool creates)
+void
+ctl_init_change_node(Init *init, const PGresult *self, bool creates)
 {
 	CtlSetup   *setup = init->setup;
 
@@ -381,16 +344,16 @@ change_node(Init *init, const PGresult *self, bool creates)
 	check_login(setup, self);
 	if (setup->ctl->dry_run && ctl_sql_is(self, "is_primary") && !ctl_result_has_changed())
 		ctl_creation_prepare_for_joins(setup, init->connection, false);
-	ctl_name_check(setup, init->connection);
+	ctl_name_check(setup, init->connection, init->step != DO_FORCE);
 	if (creates)
 		ctl_result_mark_changed();
 	if (setup->ctl->dry_run)
 	{
-		report_dry_run(creates ? "make a new cluster from this node" : "only renew the join file, and reload");
+		ctl_init_report_dry_run(creates ? "make a new cluster from this node" : "only renew the join file, and reload");
 		return;
 	}
 
-	ctl_changes_begin(setup->local, ctl_setup_command(setup, "init"));
+	ctl_changes_begin(setup->local, setup->ctl->command);
 	ctl_setup_apply_update(setup);
 
 	/*
@@ -401,9 +364,12 @@ change_node(Init *init, const PGresult *self, bool creates)
 	PQfinish(ctl_superuser_connect(setup->local));
 	if (creates)
 		ctl_creation_create_cluster(setup, init->connection, true);
-	await_cluster(init, creates);
+	ctl_init_await_cluster(init, creates);
 	if (init->step == DO_FORCE)
+	{
 		forget_former_servers(setup);
+		ctl_sync_commits_forget(setup);
+	}
 	ctl_creation_finish(setup, init->connection, init->has_new_password, true);
 }
 
@@ -411,160 +377,39 @@ static void
 update_node(Init *init)
 {
 	CtlSetup   *setup = init->setup;
-	bool		can_go_on = true;
 
 	ctl_setup_check_cluster_name(setup, setup->file->cluster_name);
-	if (setup->file->secret)
-		can_go_on = ctl_lost_extension_restore(setup);
-	if (can_go_on)
-		change_node(init, examine_node(init), false);
-}
-
-/* Makes a new cluster from a node, or from the newest of several that were restored. */
-static void
-force_node(Init *init)
-{
-	CtlSetup   *setup = init->setup;
-	const PGresult *self;
-	bool		is_done;
-
-	ctl_setup_check_cluster_name(setup, setup->file->cluster_name);
-	if (init->host.has_failover)
-	{
-		ctl_own_settings_start_member(setup->local, setup->ctl->dry_run);
-		ctl_recovery_await(setup->local);
-	}
-	is_done = ctl_force_restored(setup);
-	if (is_done)
-		return;
-	if (init->host.has_failover && ctl_recover_is_standby_without_extension(setup))
-	{
-		ctl_recover_by_replay(setup, STANDBY_TO_END, init->has_new_password);
-		return;
-	}
-
-	/*
-	 * The only member needs no new cluster.  An interrupted run may have made
-	 * it.
-	 */
-	self = examine_node(init);
-	if (ctl_sql_is(self, "is_alone"))
-	{
-		change_node(init, self, false);
-		return;
-	}
-	ctl_force_fail_if(ctl_force_check(setup, init->connection));
-	if (ctl_recover_is_behind_archive(setup, init->connection))
-	{
-		PQfinish(init->connection);
-		ctl_recover_by_replay(setup, STANDBY_TO_END, init->has_new_password);
-		return;
-	}
-	ctl_force_confirm(setup);
-	change_node(init, self, true);
+	if (!setup->file->secret || ctl_lost_extension_restore(setup))
+		ctl_init_change_node(init, ctl_init_examine_node(init), false);
 }
 
 /* ----------
- * The command
+ * Either of them
  * ----------
  */
 
-/* Fails if the step refuses the data directory, or if that awaits a recovery which this command does not make. */
-static void
-check_data(const Init *init)
-{
-	const CtlLocal *local = init->setup->local;
-
-	if (init->step == REFUSE_FILES)
-		pg_fatal("directory \"%s\" is neither empty nor a data directory", local->data_directory);
-	if (init->step == REFUSE_NO_DATA)
-		ctl_fail(psprintf("there is no database to recover in \"%s\"", local->data_directory), NULL,
-				 ctl_hint(HINT_MOUNT_OR_RESTORE));
-	if (!init->setup->options->force)
-		ctl_recovery_refuse(local);
-	if (init->step == REFUSE_CLONE)
-		ctl_fail("this server is an unfinished clone", NULL, ctl_hint(HINT_FINISH_SETUP));
-}
-
-/* Chooses the node's ID, its secrets and its options for TLS, as far as the host or the command has them. */
-static void
-choose_identity(Init *init, const CtlJoinFile *secrets)
-{
-	CtlSetup   *setup = init->setup;
-
-	setup->node_id = init->is_configured ? ctl_identity_node_id(setup->local) : setup->listed_id;
-	setup->file = ctl_node_secrets_read(setup->local);
-	if (secrets)
-		*setup->file = *secrets;
-	init->has_new_password = !setup->file->password;
-	if (setup->options->networks.head)
-		setup->file->networks = setup->options->networks;
-
-	/* A backup may demand less than the cluster of this host has done. */
-	ctl_setup_choose_tls(setup, setup->options->force ? setup->file->tls : NULL);
-	ctl_setup_check_service(setup);
-	ctl_result_set_node_id("node_id", setup->node_id);
-	ctl_result_set_text("join_file", ctl_local_node_file(setup->local, NODE_JOIN_FILE));
-}
-
 void
-ctl_commands_init_with(CtlSetup *setup, const CtlJoinFile *secrets)
+ctl_commands_init_with(CtlSetup *setup)
 {
-	CtlLocal   *local = setup->local;
-	Init		init = {.setup = setup};
-	StandbyRecovery of_standby = STANDBY_NOT_RECOVERED;
-	CtlRecoveryStage recovery = ctl_host_facts_recovery(local);
-	bool		is_in_recovery;
+	Init		init = ctl_init_begin(setup, ctl_host_rules_creation);
 
-	ctl_changes_refuse_upgrade(local);
-	init.host = ctl_host_facts_read(local, HOST_LOOK_AT_FILES);
-	init.is_configured = init.host.has_database && init.host.is_configured;
-	init.stage = ctl_host_rules_stage(&init.host);
-	init.step = ctl_host_rules_step(setup->options->force ? setup->command : COMMAND_INIT, init.stage);
-	check_data(&init);
-	ctl_installation_find(local, local->version);
-	choose_identity(&init, secrets);
-
-	/*
-	 * Data that has to replay its WAL first takes another course, in any
-	 * stage.  A node's settings without the cluster's secret are what a
-	 * restored backup has, so a force sets such a server up anew.
-	 */
-	is_in_recovery = init.host.has_database && (recovery == RECOVERY_REPLAYING || recovery == RECOVERY_REPLAYED);
-	if (setup->options->force && init.host.has_database && recovery != RECOVERY_REPLAYED)
-		of_standby = ctl_recover_choose_replay(setup, recovery);
-	if (of_standby != STANDBY_NOT_RECOVERED || is_in_recovery)
-	{
-		ctl_setup_check_cluster_name(setup, NULL);
-		ctl_recover_by_replay(setup, of_standby, init.has_new_password);
-	}
-	else if (init.step == DO_UPDATE)
+	ctl_recovery_refuse(setup->local);
+	ctl_setup_choose_tls(setup, NULL);
+	ctl_setup_check_service(setup);
+	if (init.step == DO_UPDATE)
 		update_node(&init);
-	else if (init.step == DO_FORCE && setup->file->secret)
-		force_node(&init);
 	else
-		make_first_node(&init);
-	if (setup->options->force && !setup->ctl->dry_run)
-		ctl_publish_advise(local);
-}
-
-CtlExit
-ctl_commands_recover(Ctl *ctl)
-{
-	static CtlLocalOptions options;
-
-	options = *ctl->local;
-	options.force = true;
-	ctl->local = &options;
-	ctl_commands_init_with(ctl_setup_begin(ctl, COMMAND_RECOVER), NULL);
-	return CTL_YES;
+		create_cluster(&init);
 }
 
 void
 ctl_commands_init_privately(const Ctl *ctl, const CtlJoinFile *secrets)
 {
-	CtlSetup   *setup = ctl_setup_begin(ctl, COMMAND_RUN);
+	CtlSetup   *setup = ctl_setup_begin(ctl);
+	CtlJoinFile file = *secrets;
 
 	setup->local->is_private = true;
-	ctl_commands_init_with(setup, secrets);
+	setup->has_transient_host = true;
+	setup->file = &file;
+	ctl_commands_init_with(setup);
 }

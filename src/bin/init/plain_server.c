@@ -8,11 +8,9 @@
 #include "postgres_fe.h"
 
 #include "bin/init/plain_server.h"
-#include "bin/lib/presence.h"
 #include "bin/lib/steps.h"
 #include "bin/node/patroni.h"
 #include "bin/node/setup.h"
-#include "bin/output/hint.h"
 #include "bin/output/say.h"
 #include "bin/server/plan.h"
 #include "bin/server/postmaster.h"
@@ -36,7 +34,7 @@ ctl_plain_server_examine(const CtlSetup *setup, PGconn *connection)
 										ctl_sql_text(ctl_sql(connection, CTL_SQL(config_file), NULL), "config_file"));
 	ctl_patroni_check_gone(setup->local, connection);
 	plan_slots(setup, connection);
-	if (setup->command != COMMAND_SETUP && PQntuples(ctl_sql(connection, CTL_SQL(synchronous_standbys), NULL)) > 0)
+	if (setup->other_count == 0 && PQntuples(ctl_sql(connection, CTL_SQL(synchronous_standbys), NULL)) > 0)
 		pg_log_warning("commits do not wait for the standbys of this server until they have joined");
 	if (PQntuples(ctl_sql(connection, CTL_SQL(replaying_standbys), NULL)) > 0)
 		ctl_say("until it has joined, a standby with a lower max_worker_processes pauses its replay");
@@ -47,10 +45,6 @@ ctl_plain_server_check(const CtlSetup *setup)
 {
 	const CtlLocal *local = setup->local;
 
-	if (!setup->options->force && ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)))
-		ctl_fail("this data has been part of a cluster", NULL, ctl_hint(HINT_JOIN_OR_RECOVER));
-	if (!setup->options->force && ctl_local_is_standby(local))
-		ctl_fail("this server is a standby", NULL, ctl_hint(HINT_SET_UP_WITH_PRIMARY));
 	ctl_patroni_check_gone(local, NULL);
 	if (ctl_postmaster_is_running(local))
 		return ctl_superuser_connect(local);
@@ -60,7 +54,7 @@ ctl_plain_server_check(const CtlSetup *setup)
 }
 
 PGconn *
-ctl_plain_server_start(const CtlSetup *setup)
+ctl_plain_server_start(const CtlSetup *setup, bool may_be_copy)
 {
 	CtlLocal   *local = setup->local;
 	const char *sockets = ctl_editor_get(ctl_local_editor(local), "unix_socket_directories", DEFAULT_PGSOCKET_DIR);
@@ -80,7 +74,7 @@ ctl_plain_server_start(const CtlSetup *setup)
 	 * archive nor its subscriptions.  A systemd unit takes no options.
 	 */
 	started = *local;
-	if (setup->options->force)
+	if (may_be_copy)
 	{
 		simple_string_list_append(&started.start_options, "--max_logical_replication_workers=0");
 		started.is_private = true;
@@ -103,7 +97,7 @@ drop_extension(void *local)
 }
 
 void
-ctl_plain_server_create_extension(const CtlSetup *setup, PGconn *connection)
+ctl_plain_server_create_extension(const CtlSetup *setup, PGconn *connection, bool keeps_shared)
 {
 	if (ctl_sql_is(ctl_sql(connection, CTL_SQL(is_standby), NULL), "is_standby"))
 		return;
@@ -114,12 +108,11 @@ ctl_plain_server_create_extension(const CtlSetup *setup, PGconn *connection)
 
 		/*
 		 * Drop the settings that an earlier cluster has stored in this
-		 * database for all its nodes, except in "recover".  "pg_leaderctl
-		 * leave" has copied them into the configuration files, which may have
-		 * been edited since.
+		 * database for all its nodes.  "pg_leaderctl leave" has copied them
+		 * into the configuration files, which may have been edited since.
 		 */
 		ctl_sql(connection, CTL_SQL(hide_notices), NULL);
-		if (!setup->options->force)
+		if (!keeps_shared)
 			ctl_sql(connection, CTL_SQL(drop_shared_config), NULL);
 	}
 	else

@@ -99,7 +99,7 @@ check_former_servers(CtlSetup *setup, CtlFormerServers *servers, PGconn *connect
 CtlExit
 ctl_commands_publish(Ctl *ctl)
 {
-	CtlSetup   *setup = ctl_setup_begin(ctl, COMMAND_RECOVER);
+	CtlSetup   *setup = ctl_setup_begin(ctl);
 	const CtlLocal *local = setup->local;
 	CtlFormerServers servers = {.is_of_node = true};
 	PGconn	   *connection;

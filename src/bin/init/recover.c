@@ -17,6 +17,7 @@
 #include "bin/init/recover.h"
 #include "bin/init/recovery.h"
 #include "bin/init/standby_source.h"
+#include "bin/init/sync_commits.h"
 #include "bin/lib/address.h"
 #include "bin/lib/directory.h"
 #include "bin/lib/path.h"
@@ -76,7 +77,7 @@ check_unlogged(const CtlSetup *setup)
 	refuse_unlogged_files(ctl_local_data_file(local, "pg_tblspc"), 3);
 }
 
-/* Does for a standby that is to be recovered what plan_server() does for one that is forced as it is. */
+/* Does for a standby that is to be recovered what force_server() does for one that is forced as it is. */
 static void
 plan_standby(const CtlSetup *setup, StandbyRecovery how, CtlFormerServers *servers)
 {
@@ -151,9 +152,9 @@ ctl_recover_by_replay(CtlSetup *setup, StandbyRecovery of_standby, bool has_new_
 	bool		is_node = ctl_publish_is_obeyed(local);
 	bool		is_move;
 	const char *silent;
+	CtlEditor  *editor;
 	PGconn	   *connection;
 
-	Assert(setup->options->force);
 	if (!ctl_postmaster_is_running(local))
 		close(ctl_address_bind(setup->host, setup->udp_port, true));
 	if (ctl_container_ends_with_server(local->node_directory, ctl_postmaster_pid(local)))
@@ -166,7 +167,9 @@ ctl_recover_by_replay(CtlSetup *setup, StandbyRecovery of_standby, bool has_new_
 
 	/* The join file must not lead a new node to the former cluster. */
 	setup->file->servers.head = setup->file->servers.tail = NULL;
-	ctl_creation_plan_files(setup, ctl_local_editor(local), recovery->keeps_state);
+	editor = ctl_local_editor(local);
+	ctl_setup_configure(setup, editor);
+	ctl_creation_plan_files(setup, editor, recovery->keeps_state);
 	silent = ctl_former_servers_check(setup, &recovery->servers);
 	if (of_standby != STANDBY_NOT_RECOVERED)
 	{
@@ -199,7 +202,7 @@ ctl_recover_by_replay(CtlSetup *setup, StandbyRecovery of_standby, bool has_new_
 	if (recovery->stage == RECOVERY_REPLAYING)
 	{
 		connection = ctl_recovery_replay(setup, recovery);
-		ctl_plain_server_create_extension(setup, connection);
+		ctl_plain_server_create_extension(setup, connection, true);
 		ctl_recovery_end(setup, recovery, connection);
 	}
 	ctl_postmaster_keep_stopped(local);
@@ -218,6 +221,7 @@ ctl_recover_by_replay(CtlSetup *setup, StandbyRecovery of_standby, bool has_new_
 	}
 	connection = ctl_setup_await(setup, false, "accept writes", ctl_setup_is_primary, NULL);
 	ctl_creation_end(local);
+	ctl_sync_commits_forget(setup);
 	ctl_creation_finish(setup, connection, has_new_password, true);
 	if (!recovery->keeps_state)
 		ctl_publish_name_former_servers(setup, &recovery->servers);
@@ -245,7 +249,7 @@ is_unused(const CtlLocal *local)
 		ctl_forked_wal_ending(local, &control).last_transaction_us == 0;
 }
 
-/* Is the data that of a plain primary, and not the new database of an interrupted "setup"? */
+/* Is the data that of a plain primary, and not the new database of an interrupted creation? */
 static bool
 is_found_database(const CtlLocal *local)
 {

@@ -75,16 +75,10 @@ static int
 count_awaited(const CtlSetup *setup, PGconn *connection)
 {
 	const char *outsider = "";
-	SyncFacts	facts;
-	SyncRefusal refusal;
-	int			count;
+	const SyncFacts facts = read_facts(setup, connection, &outsider);
+	SyncRefusal refusal = ctl_sync_rules_judge(&facts);
+	int			count = ctl_sync_rules_count(facts.names);
 
-	/* Only "setup" knows the other hosts. */
-	if (setup->command != COMMAND_SETUP && setup->command != COMMAND_SETUP_ALONE)
-		return 0;
-	facts = read_facts(setup, connection, &outsider);
-	refusal = ctl_sync_rules_judge(&facts);
-	count = ctl_sync_rules_count(facts.names);
 	if (refusal == SYNC_LACKS_VOTERS)
 		ctl_fail("commits of this server wait for more standbys than the cluster would have",
 				 psprintf("synchronous_standby_names asks for %d, but the number of other listed voters is %d.", count,
@@ -124,7 +118,6 @@ ctl_sync_commits_plan(const CtlSetup *setup, PGconn *connection)
 			count + 1);
 }
 
-/* "recover" accepts a single copy, and the hosts of the file are not those of its cluster. */
 void
 ctl_sync_commits_resume(const CtlSetup *setup, PGconn *connection)
 {
@@ -133,8 +126,19 @@ ctl_sync_commits_resume(const CtlSetup *setup, PGconn *connection)
 	if (!ctl_file_exists(path))
 		return;
 	ctl_result_mark_changed();
-	if (setup->options->force || ctl_sql_integer(ctl_sql(connection, CTL_SQL(member_roles), NULL), "min_copies") > 1)
+	if (ctl_sql_integer(ctl_sql(connection, CTL_SQL(member_roles), NULL), "min_copies") > 1)
 		ctl_file_remove(path);
+}
+
+void
+ctl_sync_commits_forget(const CtlSetup *setup)
+{
+	const char *path = ctl_local_data_file(setup->local, COPIES_FILE);
+
+	if (!ctl_file_exists(path))
+		return;
+	ctl_result_mark_changed();
+	ctl_file_remove(path);
 }
 
 void

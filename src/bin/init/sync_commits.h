@@ -27,6 +27,9 @@ extern void ctl_sync_commits_plan(const CtlSetup *setup, PGconn *connection);
 /* Admits the clients if an interrupted run has set min_copies.  A commit would otherwise wait for ever. */
 extern void ctl_sync_commits_resume(const CtlSetup *setup, PGconn *connection);
 
+/* Admits the clients of a recovered cluster, which accepts a single copy, and has other hosts than the file. */
+extern void ctl_sync_commits_forget(const CtlSetup *setup);
+
 /* Does what COPIES_FILE says, if it exists, and admits the clients.  Commits then wait for other nodes. */
 extern void ctl_sync_commits_finish(const CtlSetup *setup, PGconn *connection);
 

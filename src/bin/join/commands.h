@@ -27,14 +27,14 @@
 #include "bin/node/setup.h"
 #include "bin/server/join_file.h"
 
+/* Does all that with the secrets and the servers of "file". */
+extern void ctl_commands_join_with(CtlSetup *setup, CtlJoinFile *file);
+
 /*
  * The variant for "run".  It stops before the restart in step 6, and calls "found" as soon as it has logged in at
  * the primary.
  */
 extern void ctl_commands_join_without_start(const Ctl *ctl, CtlJoinFile *file, void (*found) (void *), void *argument);
-
-/* The variant for "setup", which has called ctl_setup_begin(), and supplies the secrets. */
-extern void ctl_commands_join_with(CtlSetup *setup, CtlJoinFile *file);
 
 /* Fails if the local server is one of Debian's clusters, and is not of the primary's major version. */
 extern void ctl_join_check_version(const CtlLocal *local, int version);

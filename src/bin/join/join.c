@@ -179,18 +179,22 @@ plan_adoption(const Join *join)
 		ctl_plan_write(ctl_local_node_file(local, FORMER_SLOT_FILE), slot);
 }
 
-/*
- * Fails if a member's data may only be out of sight.  Also tells if the command takes back a removal or a change of the
- * member, as a repeated one may.
- */
+/* Chooses the member that the server becomes, and judges its data.  "self" is as for plan_join(). */
 static void
-check_host(const Join *join, const PGresult *self)
+examine_host(Join *join, const PGresult *self)
+{
+	ctl_join_choose_node(join, self);
+	ctl_http_choose_address(join->setup, join->primary);
+	ctl_join_check_data(join, self != NULL);
+	join->host.is_unused = join->data == DATA_UNUSED;
+}
+
+/* Tells if the command takes back a removal or a change of the member, as a repeated one may. */
+static void
+say_reversal(const Join *join, const PGresult *self)
 {
 	const CtlSetup *setup = join->setup;
-	HostFacts	facts = join->host;
 
-	facts.is_unused = join->data == DATA_UNUSED;
-	ctl_host_facts_check_loss(setup, &facts);
 	if (self && !ctl_join_is_entered(join))
 		ctl_setup_say_change(setup, psprintf("node %d, which is a %s at %s", setup->node_id,
 											 ctl_sql_text(self, "wanted_role"), ctl_sql_text(self, "address")));
@@ -210,10 +214,7 @@ plan_join(Join *join, const PGresult *self)
 	bool		holds_port = ctl_postmaster_is_running(local) && ctl_identity_udp_port(local) == setup->udp_port;
 	const char *control = NULL;
 
-	ctl_join_choose_node(join, self);
-	ctl_http_choose_address(setup, join->primary);
-	ctl_join_check_data(join, self != NULL);
-	check_host(join, self);
+	say_reversal(join, self);
 	ctl_join_check_state(join);
 	join->udp_socket = holds_port ? -1 : ctl_address_bind(setup->host, setup->udp_port, true);
 	if (!holds_port)
@@ -276,7 +277,7 @@ describe_membership(const Join *join)
 
 	return psprintf("Node %d stays in the membership, and the primary keeps WAL for it.\n"
 					"Run the same command again to finish.\n%s", node_id,
-					PQntuples(join->node) > 0 || join->setup->command == COMMAND_SETUP ? "" :
+					PQntuples(join->node) > 0 || join->setup->options->nodes ? "" :
 					psprintf("Only if this host is not to join after all, run \"pg_leaderctl remove %d\" on the "
 							 "primary.\n", node_id));
 }
@@ -306,8 +307,7 @@ leave_membership(void *argument)
 							 NULL);
 	if (!undone)
 		fputs(describe_membership(join), stderr);
-	ctl_steps_set_unfinished(psprintf("Run \"pg_leaderctl %s\" again to finish.\n",
-									  ctl_setup_command(join->setup, "join")));
+	ctl_steps_set_unfinished(psprintf("Run \"pg_leaderctl %s\" again to finish.\n", join->setup->ctl->command));
 }
 
 /*
@@ -350,7 +350,7 @@ enter_membership(Join *join)
 	if (!ctl_join_is_entered(join))
 		ctl_steps_on_failure(leave_membership, join);
 	ctl_steps_set_unfinished(describe_membership(join));
-	if (PQntuples(join->node) == 0 && setup->command != COMMAND_RUN)
+	if (PQntuples(join->node) == 0 && !setup->has_transient_host)
 		ctl_name_replace_stale(setup, join->primary->connection);
 	ctl_say("this server is node %d, at %s", setup->node_id, address);
 }
@@ -450,7 +450,7 @@ apply_join(Join *join)
 	CtlLocal   *local = setup->local;
 
 	Assert(!setup->ctl->dry_run && !setup->is_update);
-	ctl_changes_begin(local, ctl_setup_command(setup, "join"));
+	ctl_changes_begin(local, setup->ctl->command);
 	ctl_postmaster_restore_on_failure(local);
 	if (join->data == DATA_STANDBY && ctl_postmaster_is_running(local))
 		ctl_steps_on_failure(keep_standby_startable, local);
@@ -606,12 +606,13 @@ find_primary(Join *join)
 		join->primary = ask_for_primary(setup, join->primary->name);
 	}
 	ctl_say("the primary is %s", join->primary->name);
+	setup->primary_host = join->primary->host;
 	check_verification(setup, of_primary ? of_primary : "");
 }
 
 /*
  * Makes a member keep the servers of its own join file.  Those of the given file depend on which node it is from, so
- * they would count as a change after a failover.  "setup" adds the hosts of its list.
+ * they would count as a change after a failover.  The hosts of a list are added.
  */
 static void
 keep_servers(const CtlSetup *setup)
@@ -621,7 +622,7 @@ keep_servers(const CtlSetup *setup)
 
 	if (!text || !ctl_join_file_parse(text, &own))
 		return;
-	if (setup->command == COMMAND_SETUP)
+	if (setup->options->nodes)
 	{
 		for (const SimpleStringListCell *cell = setup->file->servers.head; cell; cell = cell->next)
 		{
@@ -687,7 +688,6 @@ ctl_commands_join_with(CtlSetup *setup, CtlJoinFile *file)
 		file->networks = setup->options->networks;
 	ctl_setup_check_cluster_name(setup, file->cluster_name);
 	find_primary(&join);
-	setup->primary_host = join.primary->host;
 	setup->primary_listening = ctl_primary_get(join.primary, "setting", "listen_addresses");
 	if (ctl->local->replaced_name)
 		join.replaced_id = ctl_name_lookup(join.primary->connection, ctl->local->replaced_name);
@@ -706,10 +706,12 @@ ctl_commands_join_with(CtlSetup *setup, CtlJoinFile *file)
 	else
 	{
 		ctl_postmaster_check_stop(local);
+		examine_host(&join, self);
+		ctl_host_facts_check_loss(setup, &join.host);
 		plan_join(&join, self);
 	}
 	ctl_setup_check_networks(setup, join.primary->connection);
-	ctl_name_check(setup, join.primary->connection);
+	ctl_name_check(setup, join.primary->connection, true);
 	PQfinish(join.superuser);
 	is_unfinished = join.host.is_joining || ctl_file_exists(ctl_local_node_file(local, FORMER_SLOT_FILE));
 	if (is_unfinished)
@@ -732,7 +734,7 @@ ctl_commands_join_with(CtlSetup *setup, CtlJoinFile *file)
 
 	if (setup->is_update)
 	{
-		ctl_changes_begin(local, ctl_setup_command(setup, "join"));
+		ctl_changes_begin(local, setup->ctl->command);
 		ctl_setup_apply_update(setup);
 		ctl_postmaster_start(local);
 	}
@@ -757,6 +759,8 @@ ctl_commands_join_with(CtlSetup *setup, CtlJoinFile *file)
 	if (!join.awaits_third)
 		ctl_setup_await_peers(connection);
 	ctl_setup_end(setup, connection);
+	if (setup->admission)
+		ctl_say("%s", setup->admission);
 	ctl_name_store(setup, connection, join.primary->connection,
 				   !setup->is_update && !self && !ctl_join_is_entered(&join));
 	ctl_secret_move(setup->local, setup->safe_directory, connection);
@@ -781,9 +785,11 @@ ctl_commands_join_with(CtlSetup *setup, CtlJoinFile *file)
 void
 ctl_commands_join_without_start(const Ctl *ctl, CtlJoinFile *file, void (*found) (void *), void *argument)
 {
-	CtlSetup   *setup = ctl_setup_begin(ctl, COMMAND_RUN);
+	CtlSetup   *setup = ctl_setup_begin(ctl);
 	Join		join = {.setup = setup,.replaced_id = -1,.new_data.is_unattended = true};
+	const PGresult *self;
 
+	setup->has_transient_host = true;
 	ctl_changes_refuse_upgrade(setup->local);
 	setup->file = file;
 	ctl_setup_check_cluster_name(setup, file->cluster_name);
@@ -791,7 +797,9 @@ ctl_commands_join_without_start(const Ctl *ctl, CtlJoinFile *file, void (*found)
 	found(argument);
 	ctl_setup_choose_address(setup, ctl->local->address);
 	join.host = ctl_host_facts_read(setup->local, HOST_LOOK_AT_FILES);
-	plan_join(&join, ctl_join_find_self(&join));
+	self = ctl_join_find_self(&join);
+	examine_host(&join, self);
+	plan_join(&join, self);
 	apply_join(&join);
 	if (!join.is_unpublished)
 		ctl_unpublished_forget(setup->local);

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * join_checks.c
- *		Collects the facts by which "setup" decides, and refuses what join_rules.c does not allow.
+ *		Collects the facts by which a join decides, and refuses what join_rules.c does not allow.
  *
  * Nothing here changes a file or the cluster.
  *
@@ -107,8 +107,9 @@ ctl_join_find_self(const Join *join)
 }
 
 /*
- * Returns the row of the member at this node's address, if any.  "setup" also takes another spelling of the address,
- * since its list need not be written as the members were added, and since no person is there to confirm the choice.
+ * Returns the row of the member at this node's address, if any.  With a list, another spelling of the address counts
+ * too, since that need not be written as the members were added, and since no person is there to confirm the choice.
+ * But an IP address that changes may have been any member's.
  */
 static const PGresult *
 find_node_at_address(const Join *join)
@@ -117,7 +118,7 @@ find_node_at_address(const Join *join)
 	const PGresult *node = ctl_sql(join->primary->connection, CTL_SQL(member_at_address),
 								   ctl_address_join(setup->host, setup->udp_port), NULL);
 
-	if (PQntuples(node) > 0 || setup->command != COMMAND_SETUP)
+	if (PQntuples(node) > 0 || !setup->options->nodes || setup->has_transient_host)
 		return node;
 	return find_node(join, ctl_lost_node_find(setup, join->primary->connection, node_runs, join));
 }
@@ -165,7 +166,7 @@ ctl_join_choose_node(Join *join, const PGresult *self)
 	 * A command that is repeated on all hosts must not take back a change of
 	 * the role.
 	 */
-	if (ctl_setup_has_list(setup) && PQntuples(node) > 0)
+	if (setup->options->nodes && PQntuples(node) > 0)
 		join->role = ctl_sql_text(node, "wanted_role");
 	setup->is_witness = strcmp(join->role, "witness") == 0;
 }
@@ -268,11 +269,11 @@ ctl_join_has_own_configuration(const Join *join)
 bool
 ctl_join_is_unfinished(const Join *join)
 {
-	HostStep	step = ctl_host_rules_step(COMMAND_JOIN, ctl_host_rules_stage(&join->host));
+	HostStage	stage = ctl_host_rules_stage(&join->host);
 
 	/* Only a server with a node's settings can be a member. */
-	Assert(step != DO_JOIN);
-	return step == DO_FINISH || join->host.is_fresh || join->host.is_unstarted;
+	Assert(stage >= HOST_CONFIGURED);
+	return (HOST_MAY_RUN_AS_NODE(stage) && !HOST_CAN_START(stage)) || join->host.is_fresh || join->host.is_unstarted;
 }
 
 bool

@@ -206,7 +206,7 @@ ctl_host_facts_read(const CtlLocal *local, HostLook look)
 
 /*
  * To empty the data directory and name a join file is a usual repair.  The other forms of "setup" are repeated without
- * anybody looking.  A container does not start without its volume.
+ * anybody looking.
  */
 void
 ctl_host_facts_check_loss(const CtlSetup *setup, const HostFacts *facts)
@@ -215,10 +215,9 @@ ctl_host_facts_check_loss(const CtlSetup *setup, const HostFacts *facts)
 	const CtlLocal *local = setup->local;
 	HostLoss	loss = ctl_host_rules_loss(facts);
 	bool		is_known_lost = options->replace_data || options->replaced_id >= 0 || options->replaced_name;
-	bool		is_routine = setup->command == COMMAND_SETUP ||
-	(setup->command == COMMAND_SETUP_ALONE && !options->secret_file);
+	bool		is_routine = options->nodes || !options->secret_file;
 
-	if (loss == HOST_LACKS_NOTHING || is_known_lost || setup->command == COMMAND_RUN)
+	if (loss == HOST_LACKS_NOTHING || is_known_lost)
 		return;
 	if (loss == HOST_LACKS_VOLUME || is_routine)
 		ctl_fail(psprintf("this host has been part of a cluster, but its data is missing from \"%s\"",

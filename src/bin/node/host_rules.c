@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * host_rules.c
- *		Decides how far a host is a node, and what each command that makes a node does with it.
+ *		Decides how far a host is a node, and how it can become the first node of a cluster.
  *
  *-------------------------------------------------------------------------
  */
@@ -15,28 +15,37 @@
 /* Their names and that of PG_VERSION have this length together. */
 #define DATABASE_NAME_BYTES		168
 
-/* The columns are in the order of HostCommand: the first node, recover, a further node, setup, setup without a list, run. */
-static const HostStep steps[HOST_STAGE_COUNT][COMMAND_COUNT] = {
-	[HOST_EMPTY] = {DO_INITDB, REFUSE_NO_DATA, DO_JOIN, DO_SEEK, DO_JOIN, DO_SEEK},
-	[HOST_LOST] = {REFUSE_MEMBER, REFUSE_NO_DATA, DO_JOIN, DO_SEEK, DO_JOIN, DO_SEEK},
-	[HOST_FOREIGN] = {REFUSE_FILES, REFUSE_FILES, DO_JOIN, DO_SEEK, DO_JOIN, DO_SEEK},
-	[HOST_PLAIN] = {DO_CONVERT, DO_CONVERT, DO_JOIN, DO_SEEK, DO_JOIN, DO_SEEK},
-	[HOST_FORMER] = {REFUSE_MEMBER, DO_CONVERT, DO_JOIN, DO_SEEK, DO_JOIN, DO_SEEK},
-	[HOST_INITIALIZED] = {DO_RESUME, DO_RESUME, DO_JOIN, DO_SEEK, DO_JOIN, DO_SEEK},
-	[HOST_CONFIGURED] = {DO_UPDATE, DO_FORCE, DO_UPDATE, DO_SEEK, DO_UPDATE, DO_SEEK},
-	[HOST_CLONED] = {REFUSE_CLONE, REFUSE_CLONE, DO_FINISH, DO_SEEK, DO_JOIN, DO_SEEK},
-	[HOST_JOINING] = {DO_UPDATE, DO_FORCE, DO_FINISH, DO_SEEK, DO_JOIN, DO_SEEK},
-	[HOST_PREPARING] = {DO_RESUME, DO_RESUME, DO_FINISH, DO_SEEK, DO_RESUME, DO_SEEK},
-	[HOST_CREATING] = {DO_RESUME, DO_RESUME, DO_UPDATE, DO_RESUME, DO_RESUME, DO_START},
-	[HOST_RECOVERED] = {DO_UPDATE, DO_FORCE, DO_UPDATE, DO_RESUME, DO_RESUME, DO_START},
-	[HOST_MEMBER] = {DO_UPDATE, DO_FORCE, DO_UPDATE, DO_START, DO_START, DO_START}
+static const struct
+{
+	HostStep	creation;
+	HostStep	recovery;
+}			steps[HOST_STAGE_COUNT] = {
+
+	[HOST_EMPTY] = {DO_INITDB, REFUSE_NO_DATA},
+	[HOST_LOST] = {REFUSE_MEMBER, REFUSE_NO_DATA},
+	[HOST_FOREIGN] = {REFUSE_FILES, REFUSE_FILES},
+	[HOST_PLAIN] = {DO_CONVERT, DO_CONVERT},
+	[HOST_FORMER] = {REFUSE_MEMBER, DO_CONVERT},
+	[HOST_INITIALIZED] = {DO_RESUME, DO_RESUME},
+	[HOST_CONFIGURED] = {DO_UPDATE, DO_FORCE},
+	[HOST_CLONED] = {REFUSE_CLONE, REFUSE_CLONE},
+	[HOST_JOINING] = {DO_UPDATE, DO_FORCE},
+	[HOST_PREPARING] = {DO_RESUME, DO_RESUME},
+	[HOST_CREATING] = {DO_RESUME, DO_RESUME},
+	[HOST_RECOVERED] = {DO_UPDATE, DO_FORCE},
+	[HOST_MEMBER] = {DO_UPDATE, DO_FORCE}
 };
 
 HostStep
-ctl_host_rules_step(HostCommand command, HostStage stage)
+ctl_host_rules_creation(HostStage stage)
 {
-	Assert(command < COMMAND_COUNT && stage < HOST_STAGE_COUNT);
-	return steps[stage][command];
+	return steps[stage].creation;
+}
+
+HostStep
+ctl_host_rules_recovery(HostStage stage)
+{
+	return steps[stage].recovery;
 }
 
 /* An unfinished creation has written a join file and settings, but has made no cluster. */

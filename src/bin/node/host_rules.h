@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * host_rules.h
- *		Decides how far a host is a node, and what each command that makes a node does with it.
+ *		Decides how far a host is a node, and how it can become the first node of a cluster.
  *
  * An empty data directory proves little, since its volume may not be mounted, or another directory may be meant.  So a
  * host is new only if nothing on it says otherwise.  The functions are pure; host_facts.h collects the facts.
@@ -18,7 +18,7 @@ typedef struct HostFacts
 	bool		has_database;
 	bool		is_fresh;		/* an unfinished command has made it */
 	bool		is_standby;
-	bool		is_unstarted;	/* accepted by "setup", but by no node yet */
+	bool		is_unstarted;	/* accepted by a join, but by no node yet */
 	bool		is_recovered;	/* a recovery has made a cluster from it */
 	bool		is_half_replaced;
 	bool		is_plain;		/* the files are a database that is no
@@ -49,12 +49,12 @@ typedef enum HostStage
 	HOST_FOREIGN,				/* files that are no database */
 	HOST_PLAIN,					/* a user's database */
 	HOST_FORMER,				/* plain, but it has been part of a cluster */
-	HOST_INITIALIZED,			/* the new database of an interrupted "setup" */
+	HOST_INITIALIZED,			/* the new database of an interrupted creation */
 
 	/* The node is incomplete. */
 	HOST_CONFIGURED,			/* no secret in the node directory */
-	HOST_CLONED,				/* "setup" has not started its new data */
-	HOST_JOINING,				/* "setup" is unfinished in another way */
+	HOST_CLONED,				/* a join has not started its new data */
+	HOST_JOINING,				/* a join is unfinished in another way */
 	HOST_PREPARING,				/* creating, and joining or without secret */
 
 	/* It can be started. */
@@ -64,23 +64,13 @@ typedef enum HostStage
 	HOST_STAGE_COUNT
 } HostStage;
 
-/* A node whose join was interrupted may have been started since, and even elected.  This relies on the order above. */
+/* A node whose join was interrupted may have been started since, and even elected.  These rely on the order above. */
 #define HOST_MAY_RUN_AS_NODE(stage)	((stage) > HOST_CONFIGURED)
+#define HOST_CAN_START(stage)		((stage) >= HOST_CREATING)
 
 extern HostStage ctl_host_rules_stage(const HostFacts *facts);
 
-typedef enum HostCommand
-{
-	COMMAND_INIT,
-	COMMAND_RECOVER,
-	COMMAND_JOIN,
-	COMMAND_SETUP,				/* with a list of hosts */
-	COMMAND_SETUP_ALONE,		/* without one */
-	COMMAND_RUN,
-	COMMAND_COUNT
-} HostCommand;
-
-/* How a command begins.  The step makes further checks, of the data and of the cluster, and may still refuse. */
+/* How the making of a first node begins.  The step makes further checks, and may still refuse. */
 typedef enum HostStep
 {
 	DO_INITDB,					/* make a database, and a cluster from it */
@@ -88,10 +78,6 @@ typedef enum HostStep
 	DO_RESUME,					/* go on with an interrupted creation */
 	DO_FORCE,					/* make a new cluster from a node */
 	DO_UPDATE,					/* apply the options, and renew the secrets */
-	DO_JOIN,
-	DO_FINISH,					/* join, unless it runs as the member */
-	DO_SEEK,					/* wait until it can join or create a cluster */
-	DO_START,					/* start the node, and update it */
 
 	REFUSE_FILES,
 	REFUSE_NO_DATA,
@@ -99,11 +85,9 @@ typedef enum HostStep
 	REFUSE_MEMBER
 } HostStep;
 
-/*
- * "setup" and "run" leave their work to "setup", which then take their own step.  So does COMMAND_SETUP_ALONE
- * at once if it is given a join file.
- */
-extern HostStep ctl_host_rules_step(HostCommand command, HostStage stage);
+/* A creation keeps any cluster that the host has, whereas a recovery gives that up. */
+extern HostStep ctl_host_rules_creation(HostStage stage);
+extern HostStep ctl_host_rules_recovery(HostStage stage);
 
 /* What a member's host lacks. */
 typedef enum HostLoss

@@ -133,7 +133,7 @@ find_needed(const CtlSetup *setup, const CtlEditor *editor, const char *listenin
 	SimpleStringList found = {0};
 	int			port;
 
-	if (!ctl_address_is_loopback(setup->host) && (setup->command == COMMAND_RUN || ctl_user_is_in_container()))
+	if (!ctl_address_is_loopback(setup->host) && (setup->has_transient_host || ctl_user_is_in_container()))
 		add_once(&found, ANY_HOST);
 	else if (ctl_address_is_loopback(setup->host) || (is_reached && !ctl_address_is_ambiguous(setup->host)))
 		add_once(&found, setup->host);

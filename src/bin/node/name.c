@@ -69,7 +69,7 @@ is_new_name(const CtlSetup *setup, PGconn *connection, const char *name)
 }
 
 void
-ctl_name_check(const CtlSetup *setup, PGconn *connection)
+ctl_name_check(const CtlSetup *setup, PGconn *connection, bool keeps_members)
 {
 	const char *name = setup->options->name;
 	int			holder;
@@ -84,7 +84,7 @@ ctl_name_check(const CtlSetup *setup, PGconn *connection)
 	if (PQntuples(ctl_sql(connection, CTL_SQL(may_rename), NULL)) == 0)
 		ctl_fail("option --name needs version 0.4 of the extension", NULL, ctl_hint(HINT_UPDATE_AND_SET_UP));
 	holder = ctl_name_lookup(connection, name);
-	if (holder >= 0 && holder != setup->node_id && !setup->options->force)
+	if (holder >= 0 && holder != setup->node_id && keeps_members)
 		pg_fatal("node %d is named \"%s\" already", holder, name);
 }
 

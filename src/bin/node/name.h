@@ -13,8 +13,8 @@
 /* Returns the ID of the node with the given name, or -1.  The connection must be to a node with data. */
 extern int	ctl_name_lookup(PGconn *connection, const char *name);
 
-/* Fails if the name of --name cannot be given to this node, because it is taken or the extension is too old. */
-extern void ctl_name_check(const CtlSetup *setup, PGconn *connection);
+/* Fails if the extension is too old for option --name, or with "keeps_members", if another member has that name. */
+extern void ctl_name_check(const CtlSetup *setup, PGconn *connection, bool keeps_members);
 
 /*
  * Tries to name a node that has just been added, if its ID still has the name of a former member.  During the clone,

@@ -58,13 +58,12 @@ check_lost_inclusion(const CtlLocal *local)
 }
 
 CtlSetup *
-ctl_setup_begin(const Ctl *ctl, HostCommand command)
+ctl_setup_begin(const Ctl *ctl)
 {
 	CtlSetup   *setup = pg_malloc0(sizeof(CtlSetup));
 	CtlLocal   *local = ctl_local_find(ctl->local);
 
 	setup->ctl = ctl;
-	setup->command = command;
 	setup->options = ctl->local;
 	setup->local = local;
 	if (ctl_new_data_is_interrupted(local))

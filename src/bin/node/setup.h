@@ -54,7 +54,6 @@ typedef struct CtlListedNode
 typedef struct CtlSetup
 {
 	const Ctl  *ctl;
-	HostCommand command;		/* the one that the user has given */
 	const CtlLocalOptions *options;
 	CtlLocal   *local;
 	CtlJoinFile *file;
@@ -64,7 +63,11 @@ typedef struct CtlSetup
 	const char *http_address;	/* empty if there is no HTTP endpoint */
 	int			node_id;
 	bool		is_witness;
-	const char *role;			/* the role that "setup" has found or chosen */
+	bool		has_transient_host; /* the host's name and IP address may
+									 * change at each start */
+	bool		has_foreign_shared; /* the shared settings in the data may be
+									 * those of a cluster that still runs */
+	const char *role;			/* the role that a join has found or chosen */
 	const char *state_directory;	/* the value of pg_leader.state_directory */
 	const char *admission;		/* the sentence from ctl_access_plan(), or
 								 * NULL */
@@ -80,7 +83,7 @@ typedef struct CtlSetup
 	int			other_count;
 	const char *tls_of_standbys;	/* how its plain standbys verify it, or
 									 * NULL */
-	const char *primary_host;	/* of the server that "setup" has found, or
+	const char *primary_host;	/* of the server that a join has found, or
 								 * NULL */
 	const char *primary_listening;	/* its listen_addresses, or NULL */
 
@@ -95,23 +98,7 @@ typedef struct CtlSetup
  * Finds the server, checks that the caller can change it, and returns a new CtlSetup.  If an interrupted run
  * has left the data directory half replaced, the replacement is first finished or undone.
  */
-extern CtlSetup *ctl_setup_begin(const Ctl *ctl, HostCommand command);
-
-/* Returns the command that the user has to repeat after an interruption of "step", which is "setup". */
-static inline const char *
-ctl_setup_command(const CtlSetup *setup, const char *step)
-{
-	if (setup->command == COMMAND_SETUP || setup->command == COMMAND_SETUP_ALONE)
-		return "setup";
-	return setup->options->force ? "recover" : step;
-}
-
-/* Returns whether the command is given alike on all hosts of a list, with the same secret. */
-static inline bool
-ctl_setup_has_list(const CtlSetup *setup)
-{
-	return setup->command == COMMAND_SETUP || setup->command == COMMAND_RUN;
-}
+extern CtlSetup *ctl_setup_begin(const Ctl *ctl);
 
 /* Returns the value that option --set gives to a setting, or NULL. */
 extern const char *ctl_setup_given(const CtlSetup *setup, const char *name);
@@ -225,10 +212,7 @@ extern void ctl_setup_say_update(const CtlSetup *setup);
 extern void ctl_setup_apply_update(const CtlSetup *setup);
 extern void ctl_setup_restart(const CtlSetup *setup);
 
-/*
- * Ends a command that has succeeded.  Warns of the settings that need a restart, and prints from where the
- * nodes' role can now log in.
- */
+/* Ends a command that has succeeded.  Warns of the settings that need a restart. */
 extern void ctl_setup_end(const CtlSetup *setup, PGconn *connection);
 
 /*

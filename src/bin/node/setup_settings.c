@@ -230,7 +230,7 @@ set_given(const CtlSetup *setup, CtlEditor *editor, const char *name, const char
 	if (shared && strcmp(shared, value) != 0 && pg_strcasecmp(name, "shared_preload_libraries") != 0)
 	{
 		bool		is_replaced = own && strcmp(own, value) == 0 && strcmp(in_force, shared) == 0;
-		bool		stays = is_replaced && !(setup->options->force && ctl_word_list_contains(name, commands));
+		bool		stays = is_replaced && !(setup->has_foreign_shared && ctl_word_list_contains(name, commands));
 
 		if (stays)
 			pg_log_warning("the shared value of %s stays in force, although an option gives another", name);
@@ -325,10 +325,10 @@ ctl_setup_configure(const CtlSetup *setup, CtlEditor *editor)
 	int			workers = ctl_editor_get_integer(editor, "max_worker_processes", DEFAULT_WORKERS);
 
 	/*
-	 * Count the background worker for HTTP only on the first node.  A
-	 * node that joins has to arrive at the primary's max_worker_processes.
+	 * Count the background worker for HTTP only on the first node.  A node
+	 * that joins has to arrive at the primary's max_worker_processes.
 	 */
-	int			own_workers = OWN_WORKERS + (setup->http_address[0] != '\0' && !setup->options->join_file);
+	int			own_workers = OWN_WORKERS + (setup->http_address[0] != '\0' && !setup->primary_host);
 
 	for (const SimpleStringListCell *cell = setup->options->settings.head; cell; cell = cell->next)
 		set_given(setup, editor, name_of(cell), strchr(cell->val, '=') + 1);

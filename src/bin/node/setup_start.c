@@ -235,6 +235,4 @@ ctl_setup_end(const CtlSetup *setup, PGconn *connection)
 						   PQntuples(row) == 0 ? "may take effect only" : "takes effect",
 						   ctl_sql_is(row, "is_overridden") ? " without it on the command line" : "");
 	}
-	if (setup->admission && setup->command != COMMAND_RUN)
-		ctl_say("%s", setup->admission);
 }

@@ -30,10 +30,6 @@
 		exit(CTL_USAGE); \
 	} while (0)
 
-/* What messages call the list of nodes and the file with the secret. */
-#define LIST_NAME(run)		((run)->command == COMMAND_RUN ? "PG_LEADER_NODES" : "option --nodes")
-#define SECRET_NAME(run)	((run)->command == COMMAND_RUN ? "PG_LEADER_SECRET_FILE" : "option --secret-file")
-
 /*
  * Parses the list of nodes into run->nodes, and mixes the list into run->key,
  * the key that signs the datagrams between starting nodes.  Exits if the list
@@ -64,7 +60,7 @@ read_nodes(Run *run, const char *list)
 			strlen(node->host) > HOST_MAX_BYTES ||
 			node->host[strspn(node->host, HOST_CHARACTERS)] != '\0' ||
 			simple_string_list_member(&run->file->servers, node->name))
-			refuse(hint, "entry \"%s\" of %s is invalid or repeated", entry, LIST_NAME(run));
+			refuse(hint, "entry \"%s\" of %s is invalid or repeated", entry, run->list_name);
 		simple_string_list_append(&run->file->servers, node->name);
 		run->key = ctl_hex_sign(run->key, strlen(run->key), node->name);
 		run->count++;
@@ -75,7 +71,7 @@ read_nodes(Run *run, const char *list)
 	 * first start from the loss of its data volume.
 	 */
 	if (run->count < 2)
-		refuse(hint, "%s must list at least two nodes", LIST_NAME(run));
+		refuse(hint, "%s must list at least two nodes", run->list_name);
 }
 
 /* Sets run->self to an entry that leads to this host, and returns the number of such entries. */
@@ -121,15 +117,15 @@ find_self(Run *run, const char *address)
 			matches++;
 		}
 	}
-	if (matches == 0 && run->command == COMMAND_SETUP && !address)
+	if (matches == 0 && run->has_fixed_address && !address)
 		matches = find_self_by_address(run);
 	if (matches != 1)
 		refuse(ctl_hint(HINT_LIST_OWN_ENTRY),
-			   "%s has %s entry for \"%s\"", LIST_NAME(run), matches == 0 ? "no" : "more than one", name);
+			   "%s has %s entry for \"%s\"", run->list_name, matches == 0 ? "no" : "more than one", name);
 	run->self->token = ctl_hex_random();
 	run->self->role = pg_strdup(run->options.role ? run->options.role : "voter");
 	if (run->self == run->nodes && strcmp(run->self->role, "voter") != 0)
-		refuse(ctl_hint(HINT_LIST_VOTER_FIRST), "the first node of %s must be a voter", LIST_NAME(run));
+		refuse(ctl_hint(HINT_LIST_VOTER_FIRST), "the first node of %s must be a voter", run->list_name);
 	run->options.address = run->self->host;
 	run->options.pg_port = run->self->port;
 }
@@ -163,9 +159,9 @@ read_secret(Run *run, const char *path)
 	CtlJoinFile *file = run->file = pg_malloc0(sizeof(CtlJoinFile));
 
 	if (!path)
-		refuse(hint, "%s must name a file that exists", SECRET_NAME(run));
+		refuse(hint, "%s must name a file that exists", run->secret_name);
 	if (!text)
-		refuse(hint, "file \"%s\" of %s does not exist", path, SECRET_NAME(run));
+		refuse(hint, "file \"%s\" of %s does not exist", path, run->secret_name);
 	if (secret_is_line(text, pg_strip_crlf(text)))
 	{
 		file->cluster_name = name ? name : "pg_leader";
@@ -185,6 +181,7 @@ ctl_host_list_read(Run *run, Ctl *ctl, const char *nodes, const char *secret_fil
 {
 	run->ctl = ctl;
 	run->options = *ctl->local;
+	run->options.nodes = nodes;
 	ctl->local = &run->options;
 	check_settings(run);
 	read_secret(run, secret_file);

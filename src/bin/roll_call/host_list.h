@@ -57,7 +57,12 @@ typedef struct RunNeeds
 typedef struct Run
 {
 	Ctl		   *ctl;
-	HostCommand command;
+	const char *list_name;		/* what messages call the list of nodes */
+	const char *secret_name;	/* and the file with the secret */
+	bool		takes_databases;	/* a plain database may become the
+									 * cluster's */
+	bool		has_fixed_address;	/* its IP address may show which entry of
+									 * the list this host is */
 	HostStage	stage;			/* at the beginning of the command */
 	bool		is_member;		/* for "setup": the node can be started */
 	CtlLocalOptions options;

@@ -132,7 +132,7 @@ follows_listed_host(const Run *run)
 void
 ctl_roll_call_examine(Run *run)
 {
-	HostLook	look = run->command == COMMAND_SETUP ? HOST_LOOK_INTO_DATABASE : HOST_LOOK_AROUND;
+	HostLook	look = run->takes_databases ? HOST_LOOK_INTO_DATABASE : HOST_LOOK_AROUND;
 	HostFacts	facts = ctl_host_facts_read(run->local, look);
 	RunAnswer	volume;
 
@@ -186,7 +186,7 @@ ctl_roll_call_begin(Run *run)
 	 * On a host, the database may be filled, or a standby connect, while the
 	 * command waits.
 	 */
-	if (run->command == COMMAND_SETUP && (run->volume == ANSWER_EMPTY || run->is_stray_standby))
+	if (run->takes_databases && (run->volume == ANSWER_EMPTY || run->is_stray_standby))
 		ctl_roll_call_examine(run);
 	pg_free(run->round);
 	run->round = ctl_hex_random();
@@ -406,7 +406,7 @@ ctl_roll_call_receive(Run *run)
 static const char *
 describe_answer(const Run *run, const RunNode *node)
 {
-	if (run->command == COMMAND_SETUP)
+	if (run->takes_databases)
 		return node->answer == ANSWER_HAS_DATA ? "has a standby of no listed host, a former node or other files" :
 			node->answer == ANSWER_BOUND ? "knows of a cluster, needs one, or has agreed to the creation of one" :
 			answers[node->answer].meaning;
@@ -423,7 +423,7 @@ ctl_roll_call_obstacles(const Run *run)
 	for (const RunNode *node = run->nodes; node < run->nodes + run->count; node++)
 	{
 		if (ctl_roll_call_rules_is_obstacle(node->answer, run->has_draft) &&
-			!(run->command == COMMAND_SETUP && node->answer == ANSWER_IN_USE))
+			!(run->takes_databases && node->answer == ANSWER_IN_USE))
 			appendPQExpBuffer(&text, "%s%s %s", text.len > 0 ? "; " : "", node == run->self ? "this node" : node->name,
 							  describe_answer(run, node));
 	}

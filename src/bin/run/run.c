@@ -149,7 +149,6 @@ observe_login(void *run)
 static void
 join(Run *run)
 {
-	run->options.join_file = getenv("PG_LEADER_SECRET_FILE");
 	ctl_commands_join_without_start(run->ctl, run->file, observe_login, run);
 }
 
@@ -276,7 +275,7 @@ check_identity(const Run *run)
 CtlExit
 ctl_commands_run(Ctl *ctl)
 {
-	static Run	run = {.command = COMMAND_RUN,.socket = -1};
+	static Run	run = {.list_name = "PG_LEADER_NODES",.secret_name = "PG_LEADER_SECRET_FILE",.socket = -1};
 	HostFacts	facts;
 	char	   *password = getenv("POSTGRES_PASSWORD");
 
@@ -293,7 +292,7 @@ ctl_commands_run(Ctl *ctl)
 	require(&run, ctl_draft_discard);
 	facts = ctl_host_facts_read(run.local, HOST_LOOK_AT_FILES);
 	run.stage = ctl_host_rules_stage(&facts);
-	if (ctl_host_rules_step(COMMAND_RUN, run.stage) == DO_SEEK)
+	if (!HOST_CAN_START(run.stage))
 	{
 		set_up(&run);
 		ctl_run_volume_clear_data(&run);

@@ -235,8 +235,9 @@ ctl_run_volume_take(Run *run)
 CtlSetup *
 ctl_run_volume_begin_update(const Run *run)
 {
-	CtlSetup   *setup = ctl_setup_begin(run->ctl, COMMAND_RUN);
+	CtlSetup   *setup = ctl_setup_begin(run->ctl);
 
+	setup->has_transient_host = true;
 	setup->file = ctl_node_secrets_read(setup->local);
 	if (!setup->file->secret || !setup->file->password)
 		pg_fatal("node directory \"%s\" lacks the secret or the password", setup->local->node_directory);

@@ -128,7 +128,7 @@ find_existing(CtlNodeSite site)
 static bool
 names_destination(CtlNodeSite site, const CtlLocalOptions *options, const char *present)
 {
-	return has_file(present, NODE_SECRET_FILE) && !options->force && !options->replace_data &&
+	return has_file(present, NODE_SECRET_FILE) && !options->is_new_node_directory && !options->replace_data &&
 		!site.has_copied_configuration && !has_file(site.data_directory, "backup_label") &&
 		(site.configured_node_directory || !has_file(options->node_directory, NODE_PASSWORD_FILE)) &&
 		ctl_node_directory_exposure(site, present) != NULL;

@@ -78,7 +78,10 @@
 
 #define ANSWER_INTERVAL_US	10000
 
-static Run	this_run = {.command = COMMAND_SETUP,.socket = -1};
+static Run	this_run = {
+	.list_name = "option --nodes",.secret_name = "option --secret-file",
+	.takes_databases = true,.has_fixed_address = true,.socket = -1
+};
 
 /* The ID of this process while its exit would mean that the creation has failed, and otherwise 0. */
 static pid_t creator = 0;
@@ -603,7 +606,6 @@ keep_identity(Run *run, CtlSetup *setup)
 	CtlLocalOptions *given = pg_malloc(sizeof(CtlLocalOptions));
 
 	*given = run->options;
-	given->join_file = given->secret_file;
 	setup->options_if_removed = given;
 	run->options.address = run->options.role = NULL;
 	run->options.pg_port = 0;
@@ -620,11 +622,9 @@ choose_step(Run *run, CtlSetup *setup)
 {
 	CtlLocal   *local = run->local;
 	const HostFacts facts = ctl_host_facts_read(local, HOST_LOOK_AT_FILES);
-	HostStep	step;
 
 	run->stage = ctl_host_rules_stage(&facts);
-	step = ctl_host_rules_step(COMMAND_SETUP, run->stage);
-	run->is_member = step != DO_SEEK;
+	run->is_member = HOST_CAN_START(run->stage);
 
 	/* A wait would keep the UDP port from the server when its data is back. */
 	ctl_host_facts_check_loss(setup, &facts);
@@ -638,7 +638,7 @@ choose_step(Run *run, CtlSetup *setup)
 		bool		starts = !run->options.replace_data;
 
 		keep_identity(run, setup);
-		if (starts && step == DO_START && !ctl_postmaster_is_running(local))
+		if (starts && run->stage == HOST_MEMBER && !ctl_postmaster_is_running(local))
 			starts = !ctl_successor_answers(setup, setup->file, run->file);
 		if (starts && run->is_dry && !ctl_postmaster_is_running(local))
 		{
@@ -650,7 +650,7 @@ choose_step(Run *run, CtlSetup *setup)
 		/* An interrupted creator goes on.  It began only with all pledges. */
 		if (find_pledge(run) == PLEDGE_OWN)
 			return STEP_CREATE;
-		if (step == DO_RESUME)
+		if (run->stage != HOST_MEMBER)
 			ctl_fail("an earlier command has not finished making a cluster here", NULL, ctl_hint(HINT_FINISH_SETUP));
 		if (starts)
 			ctl_own_settings_start_member(local, run->is_dry);
@@ -659,52 +659,84 @@ choose_step(Run *run, CtlSetup *setup)
 	return decide(run, setup);
 }
 
+/* Does for a list what ctl_without_list_decide() does without one. */
+static SetupStep
+decide_by_list(Run *run, CtlSetup *setup)
+{
+	RunStep		step = choose_step(run, setup);
+
+	if (run->socket >= 0)
+		close(run->socket);
+	if (step == STEP_WAIT)
+		return SETUP_WAIT;
+	compare_secret(run, setup);
+
+	/* The hosts that create a cluster together get their IDs by the list. */
+	if (step == STEP_CREATE || (run->pledge && strchr(run->pledge, '/')))
+		setup->listed_id = (int) (run->self - run->nodes);
+	return step == STEP_CREATE ? SETUP_CREATE : SETUP_JOIN;
+}
+
 CtlExit
 ctl_commands_setup(Ctl *ctl)
 {
 	Run		   *run = &this_run;
 	const char *role = ctl->local->role;
+	bool		is_lone = ctl_host_list_is_lone(ctl->local);
+	bool		has_list = ctl->local->nodes && !is_lone;
 	CtlSetup   *setup;
-	RunStep		step;
+	SetupStep	step;
 
-	if (!ctl->local->nodes || ctl_host_list_is_lone(ctl->local))
-		return ctl_without_list_set_up(ctl);
-	ctl_host_list_read(run, ctl, ctl->local->nodes, ctl->local->secret_file, ctl->local->address);
-	run->is_dry = ctl->dry_run;
-	setup = ctl_setup_begin(ctl, COMMAND_SETUP);
-	setup->file = run->file;
+	/* Read the secrets before the program changes its user and directory. */
+	if (has_list)
+		ctl_host_list_read(run, ctl, ctl->local->nodes, ctl->local->secret_file, ctl->local->address);
+	else
+	{
+		run->options = *ctl->local;
+		run->file = ctl_without_list_read(&run->options);
+		ctl->local = &run->options;
+	}
+
+	/* Find the server, and leave data alone that awaits another command. */
+	run->setup = setup = ctl_setup_begin(ctl);
 	run->local = setup->local;
-	run->setup = setup;
+	run->is_dry = ctl->dry_run;
+	setup->file = run->file;
 	ctl_changes_refuse_upgrade(run->local);
 	if (!run->options.replace_data)
 		ctl_recovery_refuse(run->local);
 
+	/* Decide what this host is to do.  With a list, that may take a wait. */
 	ctl_result_set_json("differences", "[]");
 	atexit(report_failed_creation);
-	step = choose_step(run, setup);
-	if (step != STEP_WAIT)
-		compare_secret(run, setup);
-	if (run->socket >= 0)
-		close(run->socket);
-	if (step != STEP_WAIT)
-		ctl_result_set_text("step", step == STEP_CREATE ? "create" : "join");
+	step = has_list ? decide_by_list(run, setup) : ctl_without_list_decide(setup, &run->options, is_lone);
+	if (step != SETUP_WAIT)
+		ctl_result_set_text("step", step == SETUP_CREATE ? "create" : "join");
 
-	/* The hosts that create a cluster together get their IDs by the list. */
-	if (step == STEP_CREATE || (run->pledge && strchr(run->pledge, '/')))
-		setup->listed_id = (int) (run->self - run->nodes);
-	if (step == STEP_CREATE)
+	switch (step)
 	{
-		creator = getpid();
-		ctl_commands_init_with(setup, setup->file);
-		creator = 0;
+		case SETUP_WAIT:
+			ctl_result_mark_changed();
+			break;
+		case SETUP_CREATE:
+			creator = has_list ? getpid() : 0;
+			ctl_commands_init_with(setup);
+			creator = 0;
+			break;
+		case SETUP_UPDATE:
+			ctl_commands_init_with(setup);
+			if (!ctl->dry_run)
+				ctl_without_list_check_password(setup);
+			break;
+		case SETUP_JOIN:
+			ctl_commands_join_with(setup, setup->file);
+			if (has_list)
+				compare_identity(run, setup, role);
+			break;
 	}
-	if (step == STEP_FOLLOW)
-	{
-		run->options.join_file = run->options.secret_file;
-		ctl_commands_join_with(setup, setup->file);
-		compare_identity(run, setup, role);
-	}
-	if (step == STEP_WAIT || run->pledge)
+
+	/* The node's own files now show its cluster, as the pledge has done. */
+	if (run->pledge)
 		ctl_result_mark_changed();
 	if (run->pledge && !run->is_dry)
 		ctl_file_remove(ctl_local_node_file(run->local, RUN_PLEDGE_FILE));

@@ -8,18 +8,13 @@
 #include "postgres_fe.h"
 
 #include "bin/cluster/members.h"
-#include "bin/init/commands.h"
-#include "bin/init/recovery.h"
-#include "bin/join/commands.h"
 #include "bin/lib/address.h"
 #include "bin/lib/files.h"
 #include "bin/lib/steps.h"
 #include "bin/node/host_facts.h"
 #include "bin/node/own_settings.h"
 #include "bin/output/hint.h"
-#include "bin/output/result.h"
 #include "bin/roll_call/roll_call.h"
-#include "bin/server/changes.h"
 #include "bin/server/identity.h"
 #include "bin/server/installation.h"
 #include "bin/server/node_secrets.h"
@@ -159,7 +154,7 @@ has_options_of_join(const CtlLocalOptions *options)
  * which is right only for a node that was set up by hand.
  */
 static bool
-is_beyond_init(const CtlLocal *local, const HostFacts *facts)
+needs_primary(const CtlLocal *local, const HostFacts *facts)
 {
 	const CtlJoinFile *used = ctl_node_secrets_read(local);
 
@@ -167,28 +162,30 @@ is_beyond_init(const CtlLocal *local, const HostFacts *facts)
 		(!used->password && facts->has_join_file);
 }
 
-/*
- * Returns the step for a host that has only its own files, which is DO_RESUME for any creation.  Exits if the files do
- * not suffice.
- */
-static HostStep
+/* Returns the step that the host's own files call for.  Exits if they do not suffice. */
+static SetupStep
 choose_step(const CtlSetup *setup, const HostFacts *facts, bool may_create)
 {
 	bool		has_pledge = ctl_file_exists(ctl_local_node_file(setup->local, RUN_PLEDGE_FILE));
+	HostStage	stage = ctl_host_rules_stage(facts);
 
 	ctl_host_facts_check_loss(setup, facts);
 	if (has_pledge && (facts->is_creating || !facts->has_join_file))
 		refuse("the hosts have not finished creating their cluster, so the command needs option --nodes with all "
 			   "of them", HINT_RUN_ON_ALL_HOSTS);
 	if (may_create && !(facts->has_database && facts->is_configured))
-		return DO_RESUME;
+		return SETUP_CREATE;
 
 	/* What was begun may have been the recovery of data that is gone. */
 	if (facts->is_creating && !facts->has_files)
 		refuse(NO_NODE, HINT_CREATE_OR_JOIN);
 
 	/* A creation may be interrupted before it has changed the stage. */
-	return facts->is_creating ? DO_RESUME : ctl_host_rules_step(COMMAND_SETUP_ALONE, ctl_host_rules_stage(facts));
+	if (facts->is_creating)
+		return SETUP_CREATE;
+	if ((stage == HOST_MEMBER || stage == HOST_CONFIGURED) && !needs_primary(setup->local, facts))
+		return SETUP_UPDATE;
+	return SETUP_JOIN;
 }
 
 static void
@@ -208,8 +205,6 @@ resume_node(const CtlSetup *setup)
 	char	   *error;
 	PGconn	   *connection;
 
-	ctl_changes_refuse_upgrade(local);
-	ctl_recovery_refuse(local);
 	ctl_installation_find(local, local->version);
 	if (!ctl_postmaster_is_running(local))
 	{
@@ -228,9 +223,8 @@ resume_node(const CtlSetup *setup)
 	PQfinish(connection);
 }
 
-/* Fails if the node's own server refuses its password, which an update leaves as it is while other nodes may use it. */
-static void
-check_password(const CtlSetup *setup)
+void
+ctl_without_list_check_password(const CtlSetup *setup)
 {
 	char	   *error;
 	PGconn	   *connection = ctl_sql_connect(setup->host, setup->pg_port, NULL, NODE_ROLE, setup->file->password,
@@ -242,61 +236,32 @@ check_password(const CtlSetup *setup)
 	PQfinish(connection);
 }
 
-static void
-join_by_file(CtlSetup *setup, CtlLocalOptions *options, CtlJoinFile *file)
+CtlJoinFile *
+ctl_without_list_read(CtlLocalOptions *options)
 {
-	recall_address(setup, options);
-	ctl_commands_join_with(setup, file);
+	take_port(options);
+	if (options->nodes)
+		take_lone_entry(options);
+	return options->secret_file ? read_given_file(options->secret_file) : NULL;
 }
 
-/* Repairs the node from its own files: by an update, which needs no primary, or else by a join. */
-static void
-repair_node(CtlSetup *setup, CtlLocalOptions *options, bool may_create)
+SetupStep
+ctl_without_list_decide(CtlSetup *setup, CtlLocalOptions *options, bool may_create)
 {
-	const HostFacts facts = ctl_host_facts_read(setup->local, HOST_LOOK_AT_FILES);
-	HostStep	step = choose_step(setup, &facts, may_create);
-	bool		needs_join = step == DO_JOIN || has_options_of_join(options) ||
-	(step != DO_RESUME && is_beyond_init(setup->local, &facts));
-
-	if (needs_join && !facts.has_join_file)
-		refuse(NO_NODE, HINT_CREATE_OR_JOIN);
-	if (step == DO_START && !options->replace_data)
-		resume_node(setup);
-	if (step == DO_RESUME)
-		ctl_result_set_text("step", "create");
-	if (needs_join)
+	if (!setup->file)
 	{
-		options->join_file = ctl_local_node_file(setup->local, NODE_JOIN_FILE);
-		join_by_file(setup, options, read_own_file(setup->local));
-		return;
+		const HostFacts facts = ctl_host_facts_read(setup->local, HOST_LOOK_AT_FILES);
+		SetupStep	step = choose_step(setup, &facts, may_create);
+		bool		joins = step == SETUP_JOIN || has_options_of_join(options);
+
+		if (joins && !facts.has_join_file)
+			refuse(NO_NODE, HINT_CREATE_OR_JOIN);
+		if (ctl_host_rules_stage(&facts) == HOST_MEMBER && !options->replace_data)
+			resume_node(setup);
+		if (!joins)
+			return step;
+		setup->file = read_own_file(setup->local);
 	}
-	ctl_commands_init_with(setup, NULL);
-	if (!setup->ctl->dry_run && facts.is_configured)
-		check_password(setup);
-}
-
-CtlExit
-ctl_without_list_set_up(Ctl *ctl)
-{
-	static CtlLocalOptions options;
-
-	/* The file is read before the program changes its user and its directory. */
-	CtlJoinFile *given = ctl->local->secret_file ? read_given_file(ctl->local->secret_file) : NULL;
-	bool		may_create = ctl->local->nodes != NULL;
-	CtlSetup   *setup;
-
-	options = *ctl->local;
-	options.join_file = options.secret_file;
-	take_port(&options);
-	if (may_create)
-		take_lone_entry(&options);
-	ctl->local = &options;
-	setup = ctl_setup_begin(ctl, COMMAND_SETUP_ALONE);
-	ctl_result_set_json("differences", "[]");
-	ctl_result_set_text("step", "join");
-	if (given)
-		join_by_file(setup, &options, given);
-	else
-		repair_node(setup, &options, may_create);
-	return CTL_YES;
+	recall_address(setup, options);
+	return SETUP_JOIN;
 }

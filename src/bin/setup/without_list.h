@@ -12,8 +12,27 @@
 #ifndef CTL_WITHOUT_LIST_H
 #define CTL_WITHOUT_LIST_H
 
-#include "bin/ctl.h"
+#include "bin/node/setup.h"
 
-extern CtlExit ctl_without_list_set_up(Ctl *ctl);
+/* What any form of the command does with its host. */
+typedef enum SetupStep
+{
+	SETUP_WAIT,					/* nothing, as a dry run has explained */
+	SETUP_CREATE,
+	SETUP_UPDATE,				/* a node, by its own files */
+	SETUP_JOIN
+} SetupStep;
+
+/* Checks the options, and completes them.  Returns the join file that they name, or NULL. */
+extern CtlJoinFile *ctl_without_list_read(CtlLocalOptions *options);
+
+/*
+ * Returns the step for this host, and sets setup->file for a join.  Starts a node that is stopped.  "may_create" says
+ * that the host was listed alone.
+ */
+extern SetupStep ctl_without_list_decide(CtlSetup *setup, CtlLocalOptions *options, bool may_create);
+
+/* Fails if the node's own server refuses its password, which an update leaves as it is while other nodes may use it. */
+extern void ctl_without_list_check_password(const CtlSetup *setup);
 
 #endif							/* CTL_WITHOUT_LIST_H */

@@ -131,7 +131,7 @@ ctl_commands_join(Ctl *ctl)
 
 	options.secret_file = "given";
 	ctl->local = &options;
-	ctl_commands_join_with(ctl_setup_begin(ctl, COMMAND_SETUP_ALONE), ctl_join_file_read(NULL));
+	ctl_commands_join_with(ctl_setup_begin(ctl), ctl_join_file_read(NULL));
 	return CTL_YES;
 }
 
@@ -236,7 +236,7 @@ ctl_setup_await_peers(PGconn *connection)
 }
 
 void
-ctl_name_check(const CtlSetup *setup, PGconn *connection)
+ctl_name_check(const CtlSetup *setup, PGconn *connection, bool keeps_members)
 {
 }
 

@@ -55,7 +55,7 @@ ctl_restore_command_has_more(const CtlSetup *setup, uint32 timeline, uint64 end)
 static CtlSetup *
 begin(Ctl *ctl)
 {
-	CtlSetup   *setup = ctl_setup_begin(ctl, COMMAND_RECOVER);
+	CtlSetup   *setup = ctl_setup_begin(ctl);
 
 	setup->file = ctl_node_secrets_read(setup->local);
 	setup->node_id = 1;

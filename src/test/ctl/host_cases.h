@@ -71,11 +71,12 @@ run_in_child(CtlExit (*command) (Ctl *ctl), int output)
 		.hosts = fact("--host", NULL),
 		.unit = fact("--unit", NULL),
 		.undo = holds("--undo"),
-		.force = holds("forced"),
 		.discard_unlogged = holds("--discard-unlogged"),
 		.wal_directory = holds("--waldir") ? on_host(fact("--waldir", NULL)) : NULL
 	};
-	Ctl			ctl = {.local = &options,.is_confirmed = holds("--yes"),.dry_run = holds("--dry-run")};
+	Ctl			ctl = {
+		.command = "setup",.local = &options,.is_confirmed = holds("--yes"),.dry_run = holds("--dry-run")
+	};
 
 	if (holds("--timeout"))
 		ctl_wait_set_timeout(strtol(fact("--timeout", NULL), NULL, 10) * US_PER_S);

@@ -66,7 +66,7 @@ static CtlExit
 force(Ctl *ctl)
 {
 	static const char *const ways[] = {"as usual", "to the end", "to the target"};
-	CtlSetup   *setup = ctl_setup_begin(ctl, COMMAND_RECOVER);
+	CtlSetup   *setup = ctl_setup_begin(ctl);
 	CtlLocal   *local = setup->local;
 
 	if (holds("server option"))

@@ -207,13 +207,11 @@ static CtlExit
 check_loss(Ctl *ctl)
 {
 	CtlLocalOptions options = *ctl->local;
-	const CtlSetup setup = {
-		.options = &options,.local = ctl_local_find(ctl->local),
-		.command = holds("listed") ? COMMAND_SETUP : COMMAND_SETUP_ALONE
-	};
+	const CtlSetup setup = {.options = &options,.local = ctl_local_find(ctl->local)};
 	const HostFacts facts = ctl_host_facts_read(setup.local, HOST_LOOK_AT_FILES);
 
 	options.secret_file = fact("join file", NULL);
+	options.nodes = fact("listed", NULL);
 	ctl_host_facts_check_loss(&setup, &facts);
 	return CTL_YES;
 }

@@ -148,7 +148,7 @@ ctl_commands_init(Ctl *ctl)
 {
 	if (holds("recover"))
 		return ctl_commands_recover(ctl);
-	ctl_commands_init_with(ctl_setup_begin(ctl, COMMAND_SETUP_ALONE), NULL);
+	ctl_commands_init_with(ctl_setup_begin(ctl));
 	return CTL_YES;
 }
 
@@ -589,7 +589,8 @@ test_backup_does_not_harm_its_cluster(void **state)
 			 "create data/" SERVER_LIST_FILE " with text h0 5433 5432\nh1 5433 5432",
 			 "at start: any server=running", "expect no output <creation"),
 		CASE("a plain primary that runs keeps its archive",
-			 "done: ", FOR_REAL, IN_USE, "remove data/standby.signal", "remove data/" SERVER_LIST_FILE, "expect no file " MARK),
+			 "done: ", FOR_REAL, IN_USE, "remove data/standby.signal", "remove data/" SERVER_LIST_FILE,
+			 "expect no file " MARK),
 		CASE("one that is stopped is taken for a copy",
 			 UNPUBLISHED, MARKED, FOR_REAL, "remove data/standby.signal", "remove data/" SERVER_LIST_FILE),
 		CASE("no empty database is made",

@@ -716,6 +716,11 @@ observe_login(void *argument)
 static CtlExit
 join_for_run(Ctl *ctl)
 {
+	static CtlLocalOptions options;
+
+	options = *ctl->local;
+	options.nodes = "h0,h1";
+	ctl->local = &options;
 	ctl_commands_join_without_start(ctl, ctl_join_file_read(NULL), observe_login, NULL);
 	read_faults_paused++;
 	return start_lock_is_taken(on_host("data")) ? CTL_NO : CTL_YES;
@@ -894,9 +899,13 @@ test_rebuilt_host_does_not_join_twice(void **state)
 static CtlExit
 join_for_setup(Ctl *ctl)
 {
-	CtlSetup   *setup = ctl_setup_begin(ctl, holds("no list") ? COMMAND_SETUP_ALONE : COMMAND_SETUP);
+	CtlLocalOptions options = *ctl->local;
+	CtlSetup   *setup = ctl_setup_begin(ctl);
 	CtlJoinFile *file = ctl_join_file_read(NULL);
 
+	options.nodes = holds("no list") ? NULL : "h0,h1";
+	options.secret_file = "given";
+	setup->options = &options;
 	if (holds("listed"))
 		simple_string_list_append(&file->servers, fact("listed", NULL));
 	ctl_commands_join_with(setup, file);

@@ -146,7 +146,7 @@ configure(void)
 	CtlJoinFile file = {0};
 	CtlListedNode other = {.host = row->peer};
 	CtlSetup	setup = {
-		.command = COMMAND_SETUP,.options = &options,.file = &file,.host = row->host,.is_witness = row->is_witness,
+		.options = &options,.file = &file,.host = row->host,.is_witness = row->is_witness,
 		.others = &other,.other_count = row->peer != NULL,
 		.primary_host = row->of_primary ? "db1" : NULL,.primary_listening = row->of_primary
 	};

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * test_options.c
- *		Unit tests of the options and the join files that "setup" refuse before they change anything.
+ *		Unit tests of the options and the join files that "setup" refuses before it changes anything.
  *
  * If this broke, a server would be stopped for a configuration with which it cannot be a node of its cluster.
  *
@@ -127,7 +127,7 @@ static CtlExit
 check(Ctl *ctl)
 {
 	static CtlJoinFile file = {.cluster_name = "pg_leader",.secret = "hush",.secret_length = 4};
-	CtlSetup   *setup = ctl_setup_begin(ctl, COMMAND_INIT);
+	CtlSetup   *setup = ctl_setup_begin(ctl);
 
 	setup->file = &file;
 	setup->node_id = 1;
@@ -141,7 +141,7 @@ check(Ctl *ctl)
 	ctl_setup_choose_address(setup, fact("present address", "h1"));
 	ctl_http_choose_address(setup, NULL);
 	ctl_setup_check_networks(setup, TO_OWN);
-	ctl_name_check(setup, TO_OWN);
+	ctl_name_check(setup, TO_OWN, !holds("forced"));
 	if (holds("update"))
 		ctl_setup_update(setup);
 	else
@@ -380,7 +380,7 @@ test_node_that_is_set_up_keeps_its_identity(void **state)
 static CtlExit
 begin(Ctl *ctl)
 {
-	(void) ctl_setup_begin(ctl, COMMAND_INIT);
+	(void) ctl_setup_begin(ctl);
 	return CTL_YES;
 }
 
@@ -535,7 +535,7 @@ static CtlExit
 configure_with_shared_address(Ctl *ctl)
 {
 	static CtlJoinFile file = {.cluster_name = "pg_leader"};
-	CtlSetup   *setup = ctl_setup_begin(ctl, COMMAND_INIT);
+	CtlSetup   *setup = ctl_setup_begin(ctl);
 	CtlEditor  *editor = ctl_local_editor(setup->local);
 
 	setup->file = &file;
@@ -606,7 +606,7 @@ static CtlExit
 check_settings_early(Ctl *ctl)
 {
 	static CtlJoinFile file = {.tls = ""};
-	CtlSetup   *setup = ctl_setup_begin(ctl, COMMAND_INIT);
+	CtlSetup   *setup = ctl_setup_begin(ctl);
 
 	setup->file = &file;
 	ctl_setup_check_settings(setup, "h1", holds("witness"));

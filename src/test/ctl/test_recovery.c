@@ -52,7 +52,7 @@ ctl_force_shared_settings(const CtlLocal *local)
 static CtlSetup *
 begin(Ctl *ctl)
 {
-	CtlSetup   *setup = ctl_setup_begin(ctl, COMMAND_RECOVER);
+	CtlSetup   *setup = ctl_setup_begin(ctl);
 
 	setenv("PGSERVICEFILE", on_host("services"), 1);
 	unsetenv("PGPORT");

@@ -72,7 +72,7 @@ ctl_forked_wal_ending(const CtlLocal *local, const CtlControl *control)
 static CtlExit
 compare(Ctl *ctl)
 {
-	const CtlSetup *setup = ctl_setup_begin(ctl, COMMAND_RECOVER);
+	const CtlSetup *setup = ctl_setup_begin(ctl);
 
 	if (holds("plain standby"))
 		ctl_restore_command_check_timeline(setup, 2, END);
@@ -83,7 +83,7 @@ compare(Ctl *ctl)
 static CtlExit
 check_unused(Ctl *ctl)
 {
-	ctl_restore_command_check_unused(ctl_setup_begin(ctl, COMMAND_RECOVER));
+	ctl_restore_command_check_unused(ctl_setup_begin(ctl));
 	return CTL_YES;
 }
 
@@ -195,7 +195,7 @@ test_error_is_no_answer(void **state)
 static CtlExit
 prepare(Ctl *ctl)
 {
-	const CtlSetup *setup = ctl_setup_begin(ctl, COMMAND_RECOVER);
+	const CtlSetup *setup = ctl_setup_begin(ctl);
 	ReplayAim	aim = {holds("target"), fact("timeline", "latest")};
 	const char *command;
 

@@ -209,7 +209,7 @@ tell_whether_set_up(Ctl *ctl)
 {
 	const HostFacts facts = ctl_host_facts_read(begin(ctl)->local, HOST_LOOK_AT_FILES);
 
-	return ctl_host_rules_step(COMMAND_RUN, ctl_host_rules_stage(&facts)) == DO_START ? CTL_YES : CTL_NO;
+	return HOST_CAN_START(ctl_host_rules_stage(&facts)) ? CTL_YES : CTL_NO;
 }
 
 static void

@@ -302,7 +302,7 @@ test_only_the_effect_of_an_option_is_taken_back(void **state)
 }
 
 /* ----------
- * The settings that "setup" write
+ * The settings that "setup" writes
  * ----------
  */
 
@@ -331,7 +331,8 @@ configure(Ctl *ctl)
 	CtlPrimary	primary = {0};
 	CtlSetup	setup = {
 		.options = ctl->local,.local = ctl_local_find(ctl->local),.file = &file,.host = "h1",.http_address = "",
-		.node_id = 2,.pg_port = 5432,.state_directory = "own",.is_witness = holds("witness")
+		.node_id = 2,.pg_port = 5432,.state_directory = "own",.is_witness = holds("witness"),
+		.has_foreign_shared = holds("forced")
 	};
 	CtlEditor  *editor = ctl_local_editor(setup.local);
 

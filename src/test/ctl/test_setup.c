@@ -203,15 +203,15 @@ whose(const CtlJoinFile *file)
 }
 
 void
-ctl_commands_init_with(CtlSetup *setup, const CtlJoinFile *secrets)
+ctl_commands_init_with(CtlSetup *setup)
 {
-	event(psprintf("init with %s secret", whose(secrets)));
+	event(psprintf("init with %s secret", whose(setup->file)));
 	if (holds("trace TLS"))
 	{
 		ctl_setup_choose_tls(setup, NULL);
 		printf("<TLS %s>", setup->file->tls);
 	}
-	if (!secrets)
+	if (!setup->file)
 		setup->file = ctl_node_secrets_read(setup->local);
 	setup->file->tls = "";
 	if (holds("init fails"))
@@ -350,7 +350,10 @@ test_creation(void **state)
 		CASE("other datagrams do not prevent the creation",
 			 CREATES, "datagrams=" DATAGRAM(288, "noise")),
 
-		/* A host that is to replace a node or its data never creates a cluster. */
+		/*
+		 * A host that is to replace a node or its data never creates a
+		 * cluster.
+		 */
 		CASE("a host that replaces a node by ID fails at once if no host has a cluster",
 			 STUCK "--replace needs a cluster*<report of failure>", "--replace=0"),
 		CASE("so does one that replaces a node by name, even beside a used database",

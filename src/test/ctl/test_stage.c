@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * test_stage.c
- *		Unit tests of a host's stage, and of the step that each command takes in each stage.  All pairs are printed.
+ *		Unit tests of a host's stage, and of the step that a creation and a recovery take in each stage.
  *
  * If this broke, a command could make a new cluster on a member's host, or start a node that is only half made.
  *
@@ -15,14 +15,10 @@
 #define DATABASE	.has_files = true,.has_database = true
 #define NODE		DATABASE,.is_configured = true,.has_secret = true,.has_join_file = true
 
-static const char *const commands[COMMAND_COUNT] = {
-	"create", "recover", "join", "setup --nodes", "setup", "run"
-};
-
 /* A refusal begins with "no:". */
 static const char *const steps[] = {
 	[DO_INITDB] = "initdb",[DO_CONVERT] = "convert",[DO_RESUME] = "resume",[DO_FORCE] = "force",
-	[DO_UPDATE] = "update",[DO_JOIN] = "join",[DO_FINISH] = "finish",[DO_SEEK] = "seek",[DO_START] = "start",
+	[DO_UPDATE] = "update",
 	[REFUSE_FILES] = "no:files",[REFUSE_NO_DATA] = "no:data",[REFUSE_CLONE] = "no:clone",[REFUSE_MEMBER] = "no:member"
 };
 
@@ -32,34 +28,30 @@ test_each_command_in_each_stage(void **state)
 	static const struct
 	{
 		const char *title;
-		const char *steps;		/* in the order of "commands" */
+		const char *creation;
+		const char *recovery;
+		bool		can_start;
 	}			rows[HOST_STAGE_COUNT] = {
-		[HOST_EMPTY] = {"an empty host", "initdb no:data join seek join seek"},
-		[HOST_LOST] = {"a member's host without data", "no:member no:data join seek join seek"},
-		[HOST_FOREIGN] = {"files that are no database", "no:files no:files join seek join seek"},
-		[HOST_PLAIN] = {"a plain database", "convert convert join seek join seek"},
-		[HOST_FORMER] = {"a plain database on a member's host", "no:member convert join seek join seek"},
-		[HOST_INITIALIZED] = {"the new database of a creation", "resume resume join seek join seek"},
-		[HOST_CONFIGURED] = {"a node's settings without the secret", "update force update seek update seek"},
-		[HOST_CLONED] = {"an unfinished clone", "no:clone no:clone finish seek join seek"},
-		[HOST_JOINING] = {"an unfinished join", "update force finish seek join seek"},
-		[HOST_PREPARING] = {"half a first node", "resume resume finish seek resume seek"},
-		[HOST_CREATING] = {"a first node without its cluster", "resume resume update resume resume start"},
-		[HOST_RECOVERED] = {"an unfinished recovery with its cluster", "update force update resume resume start"},
-		[HOST_MEMBER] = {"a whole member", "update force update start start start"}
+		[HOST_EMPTY] = {"an empty host", "initdb", "no:data"},
+		[HOST_LOST] = {"a member's host without data", "no:member", "no:data"},
+		[HOST_FOREIGN] = {"files that are no database", "no:files", "no:files"},
+		[HOST_PLAIN] = {"a plain database", "convert", "convert"},
+		[HOST_FORMER] = {"a plain database on a member's host", "no:member", "convert"},
+		[HOST_INITIALIZED] = {"the new database of a creation", "resume", "resume"},
+		[HOST_CONFIGURED] = {"a node's settings without the secret", "update", "force"},
+		[HOST_CLONED] = {"an unfinished clone", "no:clone", "no:clone"},
+		[HOST_JOINING] = {"an unfinished join", "update", "force"},
+		[HOST_PREPARING] = {"half a first node", "resume", "resume"},
+		[HOST_CREATING] = {"a first node without its cluster", "resume", "resume", true},
+		[HOST_RECOVERED] = {"an unfinished recovery with its cluster", "update", "force", true},
+		[HOST_MEMBER] = {"a whole member", "update", "force", true}
 	};
 
 	for (HostStage stage = 0; BEGIN_ROW(rows, stage); stage++)
 	{
-		char	   *expected = pg_strdup(rows[stage].steps);
-
-		for (HostCommand command = 0; command < COMMAND_COUNT; command++)
-		{
-			const char *step = steps[ctl_host_rules_step(command, stage)];
-
-			printf("# %-40s %-14s %s\n", rows[stage].title, commands[command], step);
-			assert_string_equal(step, strsep(&expected, " "));
-		}
+		assert_string_equal(steps[ctl_host_rules_creation(stage)], rows[stage].creation);
+		assert_string_equal(steps[ctl_host_rules_recovery(stage)], rows[stage].recovery);
+		assert_int_equal(HOST_CAN_START(stage), rows[stage].can_start);
 	}
 }
 
@@ -73,7 +65,7 @@ test_stage_follows_from_the_markers(void **state)
 		HostFacts	facts;
 	}			rows[] = {
 		{"a host without any sign is empty", HOST_EMPTY, {0}},
-		{"the files of an unfinished creation show no cluster", HOST_EMPTY, {.has_join_file = true,.is_creating = true}},
+		{"an unfinished creation shows no cluster", HOST_EMPTY, {.has_join_file = true,.is_creating = true}},
 		{"a member list does", HOST_LOST, {.has_member_list = true,.is_creating = true}},
 		{"so does a join file", HOST_LOST, {.has_join_file = true}},
 		{"so does a configuration", HOST_LOST, {.is_configured = true}},
