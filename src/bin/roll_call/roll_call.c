@@ -293,6 +293,9 @@ answer_question(Run *run, char *const *fields)
 	RunAnswer	answer = ctl_roll_call_rules_answer(run->volume, run->pledge,
 													run->creation ? run->creation : fields[FIELD_ABOUT]);
 
+	/* A creator shows its database also to hosts that have yet to pledge. */
+	if (run->volume == ANSWER_IN_USE && run->pledge && strcmp(run->pledge, ctl_roll_call_choose_creation(run)) == 0)
+		return ANSWER_IN_USE;
 	if (answer != ANSWER_EMPTY || strcmp(fields[FIELD_TOKEN], run->self->token) != 0 || run->is_dry)
 		return answer;
 	ctl_roll_call_pledge(run, fields[FIELD_ABOUT]);

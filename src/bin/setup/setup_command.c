@@ -296,14 +296,21 @@ only_joins(const Run *run, const Sighting *seen)
 }
 
 /*
- * Records whether the last roll call has shown a database from which this host can replace its data.  Returns whether
- * that is news, which changes this host's own answer.  A node can be replaced only in a cluster that exists.
+ * Returns whether this host knows of a database from which it can replace its data: from the last roll call, or since
+ * it has agreed to a creation.  A node can be replaced only in a cluster that exists.
  */
+static bool
+knows_source(const Run *run)
+{
+	return run->options.replace_data && run->options.replaced_id < 0 && !run->options.replaced_name &&
+		(find_pledge(run) == PLEDGE_OTHER || list_used(run));
+}
+
+/* Records that after a roll call.  Returns whether it is news, which changes this host's own answer. */
 static bool
 observe_source(Run *run)
 {
-	bool		replaces_node = run->options.replaced_id >= 0 || run->options.replaced_name;
-	bool		has_source = run->needs_source && !replaces_node && list_used(run);
+	bool		has_source = knows_source(run);
 
 	if (has_source == run->has_source)
 		return false;
@@ -632,7 +639,7 @@ choose_step(Run *run, CtlSetup *setup)
 		ctl_installation_find(local, local->version);
 	run->pledge = ctl_file_read(ctl_local_node_file(local, RUN_PLEDGE_FILE), NULL);
 	run->needs_source = run->options.replace_data || run->options.replaced_id >= 0 || run->options.replaced_name;
-	run->has_source = run->needs_source && find_pledge(run) == PLEDGE_OTHER;
+	run->has_source = knows_source(run);
 	if (run->is_member)
 	{
 		bool		starts = !run->options.replace_data;
