@@ -108,8 +108,11 @@ static void
 take_lone_entry(CtlLocalOptions *options)
 {
 	int			port;
+	const char *host = ctl_address_split(options->nodes, &port);
 
-	if (options->address && pg_strcasecmp(options->address, ctl_address_split(options->nodes, &port)) != 0)
+	if (port == 0 && strchr(strstr(options->nodes, host) + strlen(host), ':'))
+		refuse(psprintf("entry \"%s\" of option --nodes has an invalid port", options->nodes), HINT_NAME_POSTGRES_PORT);
+	if (options->address && pg_strcasecmp(options->address, host) != 0)
 		refuse(psprintf("option --nodes has no entry for \"%s\"", options->address), HINT_LIST_OWN_ENTRY);
 	options->address = options->nodes;
 	options->nodes = NULL;

@@ -1070,6 +1070,8 @@ test_without_a_list(void **state)
 			 "refused: *no entry for \"h2\"", LONE, "--address=h2", "expect no output <"),
 		CASE("and its port",
 			 "refused: *name different ports", LONE, "--pg-port=6432", "expect no output <"),
+		CASE("a mistyped port is not taken for none",
+			 "refused: *invalid port", LONE, "--nodes=h1:543x", "expect no output <"),
 		CASE("it makes no cluster if it has agreed to another host's",
 			 "refused: *needs option --nodes", LONE, "create " PLEDGE " with text h2:5432/1", "expect no output <"),
 		CASE("nor if its volume may be missing",
