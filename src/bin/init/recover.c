@@ -299,7 +299,7 @@ ctl_recover_is_behind_archive(const CtlSetup *setup, PGconn *connection)
 }
 
 StandbyRecovery
-ctl_recover_choose_replay(const CtlSetup *setup, CtlRecoveryStage stage)
+ctl_recover_choose_replay(const CtlSetup *setup, CtlRecoveryStage stage, bool is_set_up)
 {
 	const CtlLocal *local = setup->local;
 	StandbyRecovery how = ctl_held_replay_check_force(setup);
@@ -310,9 +310,9 @@ ctl_recover_choose_replay(const CtlSetup *setup, CtlRecoveryStage stage)
 
 	/*
 	 * A node's recovery does not read the archive, and would wait forever for
-	 * the WAL of a backup.  A node that is set up is asked when it runs.
+	 * the WAL of a backup.  One that is set up would also archive at once.
 	 */
-	if (is_restored_backup(setup) && lacks_wal(setup))
+	if (is_restored_backup(setup) && (lacks_wal(setup) || is_set_up))
 	{
 		ctl_held_replay_check_again(local);
 		return ctl_held_replay_has_target(local) ? STANDBY_TO_TARGET : STANDBY_TO_END;

@@ -14,9 +14,9 @@
 
 /*
  * Returns whether the data is to be recovered like a standby that is no node, and how far.  Fails if it is what
- * initdb has left in the place of a node's data.
+ * initdb has left in the place of a node's data.  "is_set_up" says that the server could start as a node as it is.
  */
-extern StandbyRecovery ctl_recover_choose_replay(const CtlSetup *setup, CtlRecoveryStage stage);
+extern StandbyRecovery ctl_recover_choose_replay(const CtlSetup *setup, CtlRecoveryStage stage, bool is_set_up);
 
 /*
  * Does the work of "recover" for a backup that was restored for an archive recovery, or for a standby that is

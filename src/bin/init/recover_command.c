@@ -20,11 +20,11 @@
 #include "bin/init/sync_commits.h"
 #include "bin/lib/presence.h"
 #include "bin/node/host_facts.h"
-#include "bin/node/own_settings.h"
 #include "bin/node/udp_check.h"
 #include "bin/output/result.h"
 #include "bin/server/changes.h"
 #include "bin/server/plan.h"
+#include "bin/server/postmaster.h"
 #include "common/shared_config.h"
 
 /*
@@ -144,7 +144,7 @@ force_node(Init *init)
 	ctl_setup_check_cluster_name(setup, setup->file->cluster_name);
 	if (init->host.has_failover)
 	{
-		ctl_own_settings_start_member(setup->local, setup->ctl->dry_run);
+		ctl_postmaster_start_member(setup->local, setup->ctl->dry_run);
 		ctl_recovery_await(setup->local);
 	}
 	is_done = ctl_force_restored(setup);
@@ -185,6 +185,7 @@ ctl_commands_recover(Ctl *ctl)
 	CtlRecoveryStage recovery;
 	CtlSetup   *setup;
 	Init		init;
+	bool		is_set_up;
 
 	/* The data may be a copy, and name the directory of its original. */
 	options = *ctl->local;
@@ -203,15 +204,16 @@ ctl_commands_recover(Ctl *ctl)
 	 * stage.  A node's settings without the cluster's secret are what a
 	 * restored backup has, so such a server is set up anew.
 	 */
+	is_set_up = init.step == DO_FORCE && setup->file->secret;
 	recovery = ctl_host_facts_recovery(setup->local);
 	if (recovery != RECOVERY_REPLAYED)
-		of_standby = ctl_recover_choose_replay(setup, recovery);
+		of_standby = ctl_recover_choose_replay(setup, recovery, is_set_up);
 	if (of_standby != STANDBY_NOT_RECOVERED || recovery == RECOVERY_REPLAYING || recovery == RECOVERY_REPLAYED)
 	{
 		ctl_setup_check_cluster_name(setup, NULL);
 		ctl_recover_by_replay(setup, of_standby, init.has_new_password);
 	}
-	else if (init.step == DO_FORCE && setup->file->secret)
+	else if (is_set_up)
 		force_node(&init);
 	else
 		force_server(&init);
