@@ -314,14 +314,131 @@ breaks('target', '... not before it', restored(\@target, [1]));
 breaks('target', '... nor after it',  restored(\@target, [ 1, 2, 3 ]));
 {
 	local $moved->{runs}[0]{output} = 'The backup began in the same second.';
-	allows(
-		'... unless it warns that the backup may have such rows',
-		restored([ @target, copies => [ 1, 2, 3 ] ], [ 1, 2, 3 ]));
 	breaks(
 		'target',
-		'... which excuses no others',
-		restored([ @target, copies => [1] ], [ 1, 2, 3 ]));
+		'... whatever it has warned of',
+		restored([ @target, copies => [ 1, 2, 3 ] ], [ 1, 2, 3 ]));
 }
+
+my $forgoes =
+  recovery(1, 'unknown', command => 'recover --yes --set=restore_command=');
+my $stays = [ {}, stopped_copy(), {} ];
+allows(
+	'the rows of the archive can be given up',
+	restored([], [1], $stays, $forgoes));
+breaks(
+	'archived rows',
+	'... but only for one restore',
+	restored([], [1], $stays, $forgoes, $stays, { destroys => [1] }));
+
+# Hosts 0 and 1 both have a backup, and both run "recover".
+sub at_once
+{
+	my (%second) = @_;
+	my @backup = (names => [ 0, 1 ]);
+
+	return [ stopped_copy(@backup), stopped_copy(@backup, %second) ],
+	  recovery(0, 'done',
+		runs => [ map { { host => $_, outcome => 'done' } } 0, 1 ]),
+	  [ map { primary(members => undef, commits => $_) }[ 2, 4 ], [ 3, 5 ] ];
+}
+
+my @tcp_wall  = (firewall => 'the TCP port');
+my @full_wall = (firewall => 'both ports');
+breaks('one copy', 'copies that are forced at once make one primary',
+	at_once());
+allows('... unless one does not name the other', at_once(names  => [2]));
+allows('... or they have different databases',   at_once(copies => [7]));
+allows('... or a firewall is between them',      at_once(@tcp_wall));
+allows(
+	'a firewall hides the source of a standby',
+	[ plain(@tcp_wall), $standby ],
+	$moved, both_commit());
+allows(
+	'... and the fellows of a node',
+	[ primary(), member(@full_wall) ],
+	command(1, 'done', forces => 1), $split);
+breaks(
+	'one primary',
+	'... unless it lets their datagrams pass',
+	[ primary(), member(@tcp_wall) ],
+	command(1, 'done', forces => 1), $split);
+
+sub publication
+{
+	my ($outcome, %meaning) = @_;
+	return command(1, $outcome, command => 'publish', %meaning);
+}
+
+my @drill = ([ plain(), stopped_copy() ], $moved, both_commit());
+my $alone = [ {}, both_commit()->[1] ];
+breaks('own archive', 'a drill is not published beside its original',
+	@drill, publication('done'), both_commit(sent => 1));
+allows('... but may be while that is down',
+	@drill, {}, $alone, publication('done'), both_commit(sent => 1));
+
+# Host 1 has recovered a backup of host 0, which is down.
+sub recovered
+{
+	return primary(members => { 1 => 'voter' }, @_);
+}
+
+my $backup  = [ {}, stopped_copy(files => {}, is_backup => 1), {} ];
+my $silent  = [ {}, recovered(), {} ];
+my $sends   = [ {}, recovered(sent => 1), {} ];
+my $tries   = recovery(1, 'done',    tries => 1);
+my $killed  = recovery(1, 'unknown', tries => 1);
+my @attempt = ($backup, $tries, $silent);
+my $booted  = [ {}, plain(sent => 1), {} ];
+my @two     = (members => { 1 => 'voter', 2 => 'voter' });
+my @former  = (members => { 0 => 'voter', 1 => 'voter' });
+
+# The former primary of host 0 is back.
+sub beside
+{
+	my ($sent, @facts) = @_;
+	return [ plain(commits => [2], @facts), recovered(sent => $sent), {} ];
+}
+
+#<<<
+my @publications = (
+	[ 'published', 'a recovered backup does not archive', $backup, $tries, $sends ],
+	[ 'published', '... nor does a plain standby', [ {}, $standby, {} ], $tries, $sends ],
+	[ 'published', '... nor a copy that is set to recover',
+		[ {}, member(state => undef, files => { 'recovery.signal' => '' }), {} ], $tries, $sends ],
+	[ 'published', '... nor one behind a firewall', [ plain(), stopped_copy(@full_wall), {} ], $tries, $sends ],
+	[ 'published', '... nor later', @attempt, {}, $sends ],
+	[ 'published', '... nor when it has left its cluster', @attempt, { parts => [1] }, $booted ],
+	[ 'published', '... nor after a boot in the middle of the replay',
+		$backup, $killed, [ {}, stopped_copy(is_recovering => 1), {} ], {}, $booted ],
+	[ 'published', '... or when it has just become a node',
+		$backup, $killed, [ {}, stopped_copy(is_node => 1), {} ], {}, $sends ],
+	[ '', '... but it may if the command has not begun', $backup, $killed, $backup, {}, $booted ],
+	[ '', '... or if it is meant to stay, and cannot be published', $backup, $moved, $sends ],
+	[ '', 'a survivor archives at once', [ {}, member(files => { 'standby.signal' => '' }), {} ], $tries, $sends ],
+	[ 'published', 'a clone that fails does not end an attempt',
+		@attempt, command(1, 'unknown', replaces => 1), $sends ],
+	[ 'published', 'a node that joins an attempt does not archive',
+		@attempt, {}, [ {}, recovered(@two), member(@two) ], {}, [ {}, {}, primary(@two, sent => 1) ] ],
+	[ '', 'the host of a discarded attempt may archive', @attempt, { destroys => [1] }, $backup, {}, $booted ],
+	[ '', '... also after a clone', @attempt, command(1, 'done', replaces => 1), [ {}, {}, {} ], {}, $sends ],
+	[ '', '... or when it has followed the former cluster',
+		@attempt, {}, [ primary(@former), member(@former), {} ], {}, $sends ],
+	[ '', 'a published cluster archives', @attempt, publication('done'), $sends ],
+	[ '', '... on all its nodes', @attempt, {}, [ {}, recovered(@two), member(@two) ],
+		publication('done'), [ {}, {}, primary(@two, sent => 1) ] ],
+	[ '', '... even if the command was killed', @attempt, publication('unknown', interruption => 'kill'), $sends ],
+	[ 'published', '... but not if it has failed', @attempt, publication('unknown'), $sends ],
+	[ 'published', '... or was a dry run', @attempt, publication('done', is_dry => 1), $silent, {}, $sends ],
+	[ 'published', '... or the former cluster commits', @attempt, {}, beside(0), publication('done'), beside(1) ],
+	[ '', '... unless a firewall hides that',
+		@attempt, {}, beside(0, @tcp_wall), publication('done'), beside(1, @tcp_wall) ],
+	[ '', '... on either host',
+		@attempt, {}, [ beside(0)->[0], recovered(@tcp_wall), {} ], publication('done'), beside(1) ],
+	[ 'confirmation', 'a copy is not recovered without --yes',
+		$backup, recovery(1, 'done', command => 'recover'), $silent ]);
+#>>>
+breaks(@$_) foreach @publications;
 
 sub plans
 {
@@ -342,6 +459,9 @@ ok(index($steps, $_) >= 0, "some step has \"$_\"")
   'recover, ',                       'without --timeout',
   'meanwhile its source is stopped', 'meanwhile its source is restarted',
   'wrong login of a standby',
-  'up to the first restore point', 'former disk';
+  'up to the first restore point', 'former disk', 'unmounted archive',
+  'gap in the archive', 'firewall, the TCP port', 'firewall, both ports',
+  'as a trial',
+  'host 0 1 2: restored backup', 'host 0 1 2: pg_leaderctl publish';
 
 done_testing();

@@ -44,10 +44,11 @@ my %hosts = (
 	},
 	rival =>
 	  { is_node => 1, has_data => 1, is_stranger => 1, is_primary => 1 },
-	plain   => { has_data   => 1, is_running => 1, is_primary => 1 },
-	follows => { has_data   => 1, is_running => 1 },
-	moved   => { is_node    => 1, is_running => 1, node_id => 2 },
-	missing => { is_missing => 1, rows       => [1] },
+	plain   => { has_data   => 1, is_running    => 1, is_primary => 1 },
+	follows => { has_data   => 1, is_running    => 1 },
+	moved   => { is_node    => 1, is_running    => 1, node_id => 2 },
+	missing => { is_missing => 1, rows          => [1] },
+	bereft  => { has_data   => 1, lacks_archive => 1 },
 	empty   => {});
 
 sub error { return "pg_leaderctl: error: $_[0]\npg_leaderctl: hint: $_[1]\n" }
@@ -120,6 +121,25 @@ my $refused = error(
 	'The server at 10.9.0.10:5432, which may be a plain one, refuses the login.',
 	'If the server that refuses the login is a node of the right cluster, give --secret-file a copy of its join file.'
 );
+my $no_archive = error(
+	'the archive has none of the WAL of this data',
+	'Repair the archive or restore_command, and make sure that any volume is mounted.  '
+	  . 'To give up the commits that only the archive has, add --set=restore_command=.'
+);
+my $gap = error(
+	'the recovery has stopped at a gap in the archive',
+	'Repair the archive, and run the command again.  '
+	  . 'To give up the commits after the gap, set recovery_target_lsn to "0/3A0" in postgresql.auto.conf.'
+);
+my $timeline_taken = error(
+	'the archive has got another timeline 3 since this cluster was recovered',
+	'Restore the backup, and run "pg_leaderctl recover" again, or give this cluster an archive of its own.'
+);
+my $former_sends = finding(
+	'db1: a server of the former cluster on 10.9.0.12 sends',
+	'Stop the server on 10.9.0.12.  To discard what only that server has, run '
+	  . q{"pg_leaderctl setup --replace-data" there, with this cluster's join file.}
+);
 my $no_start = 'Correct the cause, and run the command again.';
 
 # Host 1 prints the output.  A row has a title, the output, the hosts with a star at the keeper, and the result,
@@ -176,6 +196,21 @@ my @rows = (
 	[ '... and not otherwise', $pledged, 'empty *plain', '' ],
 	[ 'a target in the future is corrected', $no_target, 'plain *mistyped', 'set a target 1' ],
 	[ '... and one that is out of reach is removed', $no_target, 'empty *follows', 'unset 1 recovery_target' ],
+	[ 'an archive is mounted or given up', $no_archive, 'empty *bereft',
+		'repair archive 1 | add 1 --set=restore_command=' ],
+	[ '... but not repaired if it is in order', $no_archive, 'empty *plain', 'add 1 --set=restore_command=' ],
+	[ 'a gap is closed, or the recovery ends there', $gap, 'empty *bereft',
+		'repair archive 1; repeat 1 | end at 1 0/3A0' ],
+	[ 'a cluster whose timeline is taken gets its own archive', $timeline_taken, 'empty *leads',
+		'use archive 1 separate_settings' ],
+	[ '... or is recovered again, if its rows may go', $timeline_taken, '?empty *leads',
+		'restore 1; run 1 pg_leaderctl recover | use archive 1 separate_settings' ],
+	[ 'held WAL gets the archive that its finding names',
+		finding('db2: it holds 1 WAL segment: turn on archive_mode', 'If this lasts, repair the archive.'),
+		'*primary standby standby', 'use archive 0 settings' ],
+	[ 'a server of the former cluster is stopped or cloned', $former_sends, 'empty *leads foreign',
+		'stop 2 | run 2 pg_leaderctl setup --replace-data' ],
+	[ '... unless its data is wanted', $former_sends, 'empty leads *foreign', '' ],
 	[ 'a volume that covers the data of the node is wrong', $wrong_volume, '*primary covered', 'mount 1' ],
 	[ '... unless it has the wanted data', $wrong_volume, 'primary *covered', '' ],
 	[ 'the join file of a new cluster is that of the node which has made it',

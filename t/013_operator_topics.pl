@@ -145,6 +145,8 @@ my @rows = (
 	[ 'own settings', '... however late', $own, $setup, [ primary(), member(state => 'cloning') ], {}, $pair ],
 	[ '', '... unless its data is replaced', $own, command('setup --replace-data', '', replaces => 1), $pair ],
 	[ '', '... or deleted', $own, $destroys, $pair ],
+	[ '', '... or moved without a trace, although its server goes on there',
+		$own, { parts => [1] }, [ primary(), { %{ $own->[1] }, is_missing => 1 } ], $setup, $pair ],
 	[ 'own settings', 'a restored node does not take the tags of another',
 		$own, $destroys, [ primary(), { stored_owner => 0, is_backup => 1 } ], $setup, $foreign ],
 	[ '', '... unless its files were copied by hand',

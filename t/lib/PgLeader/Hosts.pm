@@ -264,6 +264,33 @@ sub drop
 	return;
 }
 
+=item $hosts->reject($id, @ports)
+
+Refuses whatever node $id sends to these ports of other hosts, or gets from them at its own, as if nobody
+listened there.  A port is written like C<tcp dport 5432>.  Without any, nothing is refused any more.
+
+=cut
+
+sub reject
+{
+	my ($self, $id, @ports) = @_;
+	my @commands = map { "$_ table inet wall" } qw(add delete add);
+
+	foreach my $way ([qw(input iifname)], [qw(output oifname)])
+	{
+		my ($hook, $interface) = @$way;
+
+		push @commands,
+		  "add chain inet wall $hook { type filter hook $hook priority 0; }",
+		  map {
+			"add rule inet wall $hook $interface eth0 $_ reject"
+			  . (/^tcp/ ? ' with tcp reset' : '')
+		  } @ports;
+	}
+	_run("ip netns exec host$id nft '" . join('; ', @commands) . "'");
+	return;
+}
+
 =item $hosts->enter
 
 Gives this process the address C<10.9.0.1> in the hosts' network.

@@ -169,6 +169,14 @@ How often each promise has applied, as a hash; and lines about all episodes.
 
 =cut
 
+# The programs may be those of a commit from before that command.
+sub _can_publish
+{
+	return
+	  scalar(
+		(run_command([qw(pg_leaderctl --help=all)]))[0] =~ /^  publish\b/m);
+}
+
 sub new
 {
 	my ($class) = @_;
@@ -176,6 +184,7 @@ sub new
 	return bless {
 		site        => PgLeader::Operator::Site->new,
 		interrupter => PgLeader::Build::module('interrupter'),
+		can_publish => _can_publish(),
 		began       => clock_gettime(CLOCK_MONOTONIC),
 		map { $_ => {} } qw(made outcomes checks)
 	}, $class;
@@ -390,12 +399,14 @@ sub _fetch_join_file
 	  // $self->{join_files}[$host] // '';
 }
 
+# Without "publish", an operator cannot help that a recovery which is meant to stay archives at once.
 sub meaning
 {
 	my ($self, $command) = @_;
 
 	return (
 		command  => $command,
+		tries    => $self->{can_publish} || $self->{is_trial},
 		forces   => scalar($command =~ /^recover/),
 		replaces => scalar($command =~ /^reinit|--replace-data/),
 		$command =~ /^recover|--nodes=HERE/ ? (founds => []) : (),
@@ -523,8 +534,9 @@ sub _run_command
 
 sub give_command
 {
-	my ($self, $step)         = @_;
-	my ($command, $how)       = @$step{qw(command how)};
+	my ($self, $step)   = @_;
+	my ($command, $how) = @$step{qw(command how)};
+	local $self->{is_trial} = $step->{is_trial};
 	my ($arguments, $meaning) = $self->_spell_out($step);
 	my $run = sub { $self->_run_command($step, $arguments, %$meaning, @_) };
 	my %interruptions = (

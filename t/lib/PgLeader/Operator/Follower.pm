@@ -11,8 +11,8 @@ PgLeader::Operator::Follower - follows the printed hints until the cluster is wh
 
 This DBA comes after the careless operator, and knows only the playbook, which runs
 C<pg_leaderctl setup> on all hosts, C<pg_leaderctl list> and C<pg_leaderctl check>.  Every other
-step is one that L<PgLeader::Operator::Hints> has read in their output, except that a volume of which
-no host has a trace is mounted first.  L<PgLeader::Operator::Deeds> carries the steps out.
+step is one that L<PgLeader::Operator::Hints> has read in their output, except that firewalls are
+opened first, and a volume of which no host has a trace is mounted.  L<PgLeader::Operator::Deeds> carries the steps out.
 
 L<PgLeader::Operator::Topic::Branches> follows the branches that are for other aims, such as a drill.
 
@@ -79,7 +79,12 @@ sub follow
 		  || ($self->{observer}->answer($_)->{state} // 'plain') !~
 		  /^(plain|primary|streaming)$/
 	  } $self->{site}->ids;
-	$self->{deeds}->take([ [ 'unblock', $self->{truth}->keeper ] ]);
+	$self->{deeds}->take(
+		[
+			[ 'unblock', $self->{truth}->keeper ],
+			map    { [ 'open', $_ ] }
+			  grep { $self->{site}->firewall($_) } $self->{site}->ids
+		]);
 	$self->_mount_unknown_volume;
 	return if eval { $self->_follow; 1 } || $self->{operator}->findings;
 	return "hints: $@" =~ s/\n\z//r;

@@ -27,6 +27,7 @@ C<$before> and C<$after> have a hash for each host, with these keys.  A row is k
   commits     the rows that it has acknowledged since the step, in turn with the other hosts
   attempts    the rows that it was asked to commit since the step
   files       a digest of each file that only commands change, by name
+  firewall    what is rejected between it and the others: "the TCP port", "both ports", or nothing
 
 A step has these keys:
 
@@ -38,6 +39,7 @@ A step has these keys:
   founds      it may create a cluster, but not if one of these hosts has data
   told        it may only join a cluster of one of these hosts
   forces      it gives up the rows that its hosts lack
+  tries       the cluster that it makes of a backup or a plain standby is not meant to archive yet
   replaces    it gives up the data of its hosts
   gives_up    pairs of a row and a host, whose copy the operator no longer wants
   destroys    the hosts whose data the operator has deleted by hand
@@ -202,7 +204,10 @@ sub _note_fellows
 	# A plain database that is mounted over a node's data has never been in its cluster.
 	push @parted, grep { !$after->[$_]{is_node} } @{ $step->{mounts} // [] };
 	push @parted, actors($step) if $step->{replaces};
-	push @parted, grep { !$before->[$_]{state} } keys @$before
+	push @parted, grep {
+		!$before->[$_]{state}
+		  || ($before->[$_]{firewall} // '') eq 'both ports'
+	  } keys @$before
 	  if $step->{forces} && actors($step);
 	foreach my $pair (keys %{ $self->{fellows} })
 	{

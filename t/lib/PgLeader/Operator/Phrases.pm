@@ -173,6 +173,7 @@ sub _waits_without_volume { return $_->{has_waited} && _is_missing() }
 sub _waits_with_volume    { return $_->{has_waited} && !_has_cluster() }
 sub _may_have_data        { return $_->{has_data} || _hides_rows() }
 sub _has_future_target    { return $_->{has_future_target} }
+sub _lacks_archive        { return $_->{lacks_archive} }
 
 sub _is_missing  { return $_->{is_missing} }
 sub _is_locked   { return $_->{is_unreadable} }
@@ -600,6 +601,16 @@ sub _renew_join_file
 	return [ 'run', $host, $command ], [ 'secret', $host ];
 }
 
+# A finding may be about another node, and say that archiving is off there.
+sub _repair_archive
+{
+	my ($case) = @_;
+
+	return [ 'use archive', $case->{keeper}, 'settings' ]
+	  if $case->{message} =~ /turn on archive_mode/;
+	return _do('repair archive', \&_subjects, \&_lacks_archive)->($case);
+}
+
 # The message may end with the server's log, which has a hint of its own.
 sub _correct_cause
 {
@@ -664,6 +675,7 @@ my @conditions = (
 	qr/if this host is a member of that cluster/         => \&_is_spare,
 	qr/if that server does not support SSL yet/          => sub { $_[0]{message} =~ /not support SSL/ ? 1 : 0 },
 	qr/if no other node can lead/                        => \&_is_only_voter,
+	qr/if this lasts(?=, repair the archive)/            => \&_yes,
 	qr/if rights are missing/                            => sub { $_[0]{message} =~ /permission denied/ ? 1 : 0 },
 
 	# What is wanted
@@ -671,6 +683,8 @@ my @conditions = (
 	qr/if (?:it is|its contents are) not needed/                         => \&_is_spare,
 	qr/on other hosts whose data is not needed/                          => \&_is_spare,
 	qr/to discard what only this node has(?=, set )/                     => \&_are_spare,
+	qr/to discard what only that server has/                             => \&_are_spare,
+	qr/to give up the commits after the gap/                             => \&_yes,
 	qr/to discard the primary's later commits instead/                   => \&_no,
 	qr/to discard what only this (?:server|node) has/                    => \&_is_spare,
 	qr/this server is the only node .*? nobody needs its data/           => \&_is_spare,
@@ -762,6 +776,7 @@ my @actions = (
 	qr/$run there if it is a standby too/                    => _do('run', \&_subjects, \&_is_standby),
 	qr/(?:correct its password file: )?$run (?:here|on db(\d)|on its host), with another node's join file/ =>
 	  sub { _run_with_other_file($_[0], $_[2] // (_subjects($_[0]))[0], $_[1]) },
+	qr/$run there, with this cluster's join file/            => _do('run', \&_subjects),
 	qr/$run with the new cluster's join file/                => \&_join_new_cluster,
 	qr/$run there, to find out .*/                           => \&_nothing,
 	qr/$run on db(\d)/                                       => sub { [ 'run', $_[2], $_[1] ] },
@@ -827,6 +842,7 @@ my @actions = (
 	qr/stop (?:that server|its server permanently)/                  => _do('stop', \&_subjects, \&_is_running),
 	qr/(?:you can also )?stop this (?:standby|server)(?: first)?/    => _do('stop', \&_here, \&_is_running),
 	qr/stop (?:it first|the program that has it|whatever has started it)/ => _do('stop', \&_here, \&_is_running),
+	qr/stop the server on [^ ,]+/                                    => _if(\&_are_spare, _do('stop', \&_subjects)),
 	qr/stop all its nodes/                                           => _do('stop', \&_other_nodes, \&_is_stranger),
 	qr/stop it(?!, and run)|stop its server(?=, and $run there)/     => sub { _do('stop', \&_subjects)->($_[0]) },
 	qr/stop (?:its server|the server|it|any server that uses it)/    => _do('stop', \&_here),
@@ -840,6 +856,14 @@ my @actions = (
 
 	# Backups, standbys and drills
 	qr/restore it as a standby/                              => _if(\&_is_spare, _do('restore as a standby', \&_here)),
+	qr/restore the backup, and $run again/                   =>
+	  _if(\&_may_want, sub { [ 'restore', _here(@_) ] }, _do('run', \&_here)),
+	qr/give this cluster an archive of its own/              =>
+	  sub { [ 'use archive', _here(@_), 'separate_settings' ] },
+	qr/repair the archive(?: or restore_command, .*)?/       => \&_repair_archive,
+	qr/fix archive_command or archive_library, .*|see the server log, and the archive notes .*/ =>
+	  _do('repair archive', \&_all, \&_lacks_archive),
+	qr/set recovery_target_lsn to "(\S+)" in postgresql\.auto\.conf/ => _do('end at', \&_here),
 	qr/set a recovery target, such as recovery_target_time/  => _do('set a target', \&_here),
 	qr/set recovery_target to "(immediate)" instead/         => _do('set a target', \&_here),
 	qr/make sure that the target is written correctly/       => _do('set a target', \&_here, \&_has_future_target),
@@ -951,7 +975,7 @@ my @actions = (
 		qr/decide whose data to keep, .*|remove the nodes that are gone with .*|make it a replica with .*/,
 		qr/check the TLS parameters\b.*|check this client's .*|check DNS, .*/,
 		qr/give all nodes the same (?:value, and restart them|options for TLS)|raise pg_leader\.priority.*/,
-		qr/stop the named node if it cannot write its state file|fix archive_command or archive_library, .*/,
+		qr/stop the named node if it cannot write its state file/,
 		qr/move them out of that directory, and then archive them .*/),
 
 	# What a busy machine causes, and ends by itself
@@ -962,7 +986,7 @@ my @actions = (
 		qr/no leader is known|the request was withdrawn|check pg_leader_status (?:for the reason|to see whether .*)/,
 		qr/call the function again at once, in the same session|find their cause in the logs of the former .*/),
 
-	# Alternatives for faults that no episode has.  The hosts are up, and have no firewall.
+	# Alternatives for faults that no episode has.  The hosts are up, and the DBA has opened their firewalls.
 	map({ $_ => \&_nothing }
 		qr/(?:its server runs, so )?open (?:its |the |PostgreSQL's )?(?:UDP|TCP) ports? .*|have it listen on .*/,
 		qr/start its host|repair the network(?: to it| to those nodes)?|start their hosts|do so for each other node.*/,
@@ -972,7 +996,7 @@ my @actions = (
 		qr/name it with -D or --cluster|name another directory with -D|name its data directory with -D, .*/,
 		qr/remove the link|move it (?:out of the volume|away from the database)|create or mount it on this host/,
 		qr/give --allow the networks of all nodes/,
-		qr/repair the archive(?: or restore_command, .*)?|free space on it|correct its pg_leader\.node_id/));
+		qr/free space on it|correct its pg_leader\.node_id/));
 #>>>
 
 =over

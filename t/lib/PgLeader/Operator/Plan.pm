@@ -152,7 +152,8 @@ Says that the operator will begin with one of these procedures.
 
 =item $plan->command($command, $hosts, %details)
 
-Returns the step of a command, and draws how it is run.
+Returns the step of a command, and draws how it is run.  Now and then, it runs on all of production as well.
+With C<is_trial>, the operator means the cluster that it makes as a drill, or will discard it.
 
 =item $plan->draw_target
 
@@ -284,6 +285,9 @@ sub _draw_event
 sub command
 {
 	my ($self, $command, $hosts, %details) = @_;
+
+	$hosts = [ uniq @$hosts, @production ]
+	  if !$details{list} && $self->chance(0.07);
 	my $step = {
 		command => $command =~ s/NODE/$self->pick(@production)/er,
 		hosts   => [ sort @$hosts ],
@@ -425,8 +429,9 @@ sub words
 	  $step->{list}          ? "listing @{ $step->{list} }" : (),
 	  defined $step->{other} ? "from host $step->{other}"   : (),
 	  $step->{how} // (), $step->{note} // (),
-	  $step->{target} ? "up to $step->{target}"                       : (),
-	  $step->{at}     ? "at step $step->{at} on host $step->{victim}" : ();
+	  $step->{is_trial} ? 'as a trial'                                  : (),
+	  $step->{target}   ? "up to $step->{target}"                       : (),
+	  $step->{at}       ? "at step $step->{at} on host $step->{victim}" : ();
 }
 
 sub title

@@ -8,6 +8,7 @@ PgLeader::Operator::Site - the hosts of the careless operator, with their disks 
 These are hosts of L<PgLeader::Hosts>, all of which use the same paths and ports.  Each sees its own
 disk, which is in memory, as F</run/host>:
 
+  archive     the mount point of the WAL archive
   etc         the configuration, if it is apart from the data, as on Debian
   srv/data    the data directory, with the node directory beside it
   srv/moved   the data directory after a move
@@ -45,6 +46,10 @@ my %settings = (
 	autovacuum              => 'off',
 	map { ("pg_leader.$_" => $PgLeader::Limits::election{$_}) }
 	  keys %PgLeader::Limits::election);
+
+my %firewalls = (
+	'the TCP port' => ['tcp dport 5432'],
+	'both ports'   => [ 'tcp dport 5432', 'udp dport 5433' ]);
 
 my @configuration = qw(postgresql.conf pg_hba.conf pg_ident.conf);
 
@@ -192,8 +197,10 @@ sub renew
 	my ($self, %layout) = @_;
 
 	$self->switch_off($self->ids);
-	$self->{layout}  = \%layout;
-	$self->{archive} = PgLeader::Operator::Archive->new(TOP . '/archive');
+	$self->set_firewall($_) foreach $self->ids;
+	$self->{layout} = \%layout;
+	$self->{archive} =
+	  PgLeader::Operator::Archive->new(TOP . '/archive', HOME . '/archive');
 	system_or_bail('rm', '-rf', map { TOP . "/former$_" } $self->ids);
 	$self->rebuild($_, !$layout{is_packaged}) foreach $self->ids;
 	return;
@@ -211,7 +218,9 @@ sub rebuild
 	  or die "could not create \"$_\": $!"
 	  foreach dirname($disk), $disk,
 	  map { "$disk/$_" } qw(etc srv srv/data sockets tmp);
+	$self->archive->mount("$disk/archive");
 	$self->_unpack_image($id) unless $is_bare;
+
 	if ($self->{layout}{is_apart})
 	{
 		system_or_bail('cp', map({ TOP . "/image/$_" } @configuration),
@@ -547,6 +556,29 @@ sub has_wrong_volume
 	  && $of_state ne $in_sight
 	  && $of_state ne ''
 	  && $of_state eq $covered;
+}
+
+=item $site->set_firewall($id, $ports), $site->firewall($id)
+
+Rejects C<the TCP port> or C<both ports> between a host and all others, or without that argument none; and
+returns what is rejected.  A firewall outlasts the disk of its host.
+
+=cut
+
+sub set_firewall
+{
+	my ($self, $id, $ports) = @_;
+
+	$self->hosts->reject($id, $ports ? @{ $firewalls{$ports} } : ())
+	  if $ports || $self->firewall($id);
+	$self->{firewalls}{$id} = $ports;
+	return;
+}
+
+sub firewall
+{
+	my ($self, $id) = @_;
+	return $self->{firewalls}{$id} // '';
 }
 
 =item $site->move_away($id, $what)

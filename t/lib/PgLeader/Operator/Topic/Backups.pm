@@ -9,7 +9,9 @@ This topic has the procedures of F<docs/guide/backup.md>, and promises that a re
 up to its target, and none after it.  It adds these facts of a host:
 
   sent      a number that grows whenever it sends a file to the archive
-  archived  the acknowledged rows that it could get from the archive, except for dropped ones
+  archived  the acknowledged rows that it could get from the repaired archive, except for dropped ones
+  lacks_archive
+            whether the archive needs a repair, as it has a gap or is not mounted on this host
   target    the restore point that is its recovery target, with "rows" and "last_row"
   has_future_target
             whether its recovery target is a time that has not come
@@ -28,6 +30,8 @@ use PgLeader::Operator::Plan  qw(cluster step);
 use PgLeader::Process;
 
 my @production = (0, 1, 2);
+
+my $clone = 'setup --secret-file=FILE --replace-data';
 
 #
 # The plan
@@ -77,24 +81,40 @@ sub situations
 				('lose all hosts') x 2,
 				'restore a copy',
 				'keep a survivor');
+		},
+		'a cluster whose backup is tried out' => sub {
+			$_[0]{layout}{has_archive} ||= $_[0]->pick('own', 'shared');
+			_prepare(
+				$_[0],
+				'try again',
+				'go back',
+				'recover on all hosts',
+				('recover from a faulty archive') x 2,
+				'drill behind a firewall',
+				'publish a drill');
 		});
 }
 
 sub favorites
 {
 	return 'a cluster with a backup',
-	  ('a cluster with a backup and an archive') x 2;
+	  ('a cluster with a backup and an archive') x 2,
+	  ('a cluster whose backup is tried out') x 4;
 }
 
 sub events
 {
 	my ($plan) = @_;
+	my $has_archive = $plan->{layout}{has_archive} ? 1 : 0;
 
 	return (
-		'base backup'     => 1,
-		'archived rows'   => $plan->{layout}{has_archive} ? 2 : 0,
-		'dropped table'   => 1,
-		'restored backup' => $plan->{has_backup} ? 6 : 0);
+		'base backup'        => 1,
+		'archived rows'      => 2 * $has_archive,
+		'unmounted archive'  => 2 * $has_archive,
+		'repaired archive'   => $has_archive,
+		'gap in the archive' => $has_archive,
+		'dropped table'      => 1,
+		'restored backup'    => $plan->{has_backup} ? 6 : 0);
 }
 
 sub complete
@@ -117,7 +137,8 @@ sub complete
 		  : \@production;
 	}
 	return if $event ne 'restored backup';
-	$step->{hosts} = [ $plan->pick(@{ $step->{hosts} }) ];
+	$step->{hosts} = [ $plan->pick(@{ $step->{hosts} }) ]
+	  unless $step->{is_on_all};
 	$step->{how} //= $plan->weighted(
 		'for a recovery'    => 3,
 		'as a standby'      => 3,
@@ -147,8 +168,39 @@ sub _recover_cluster
 	return $plan->command($plan->pick('recover', ('recover --yes') x 2),
 		[$first]),
 	  $plan->command($plan->pick('publish', 'publish --yes'), [$first]),
-	  $plan->command('setup --secret-file=FILE --replace-data',
-		\@others, other => $first);
+	  $plan->command($clone, \@others, other => $first);
+}
+
+# The steps that stop production, and make an attempt on one of its hosts which the operator does not like.
+sub _discard_attempt
+{
+	my ($plan, $host, $other) = @_;
+	my $is_joined = $plan->chance(0.25);
+
+	return _backup($plan), step('shutdown', \@production),
+	  _restore_in_place($plan, $host, target => $plan->draw_target),
+	  $plan->command('recover --yes', [$host], is_trial => 1),
+	  $is_joined ? $plan->command($clone, [$other], other => $host) : (),
+	  step('shutdown', [ $host, $is_joined ? $other : () ]);
+}
+
+sub _restore_in_place
+{
+	my ($plan, $host, %details) = @_;
+
+	return step(
+		'restored backup', [$host],
+		how  => 'for a recovery',
+		note => 'in place',
+		%details);
+}
+
+sub _drill
+{
+	my ($plan) = @_;
+
+	return step('restored backup', [3], how => 'for a recovery'),
+	  $plan->command('recover --yes', [3], is_trial => 1);
 }
 
 sub procedures
@@ -173,15 +225,55 @@ sub procedures
 				$plan->pick(
 					'recover --yes',
 					'recover --yes --set=archive_mode=off'),
+				[3],
+				is_trial => 1);
+		},
+		'drill behind a firewall' => sub {
+			_backup($plan), step('firewall', [3]), _drill($plan),
+			  step('archived rows', \@production),
+			  $plan->command($plan->pick('restart', 'leave --yes', 'publish'),
 				[3]);
+		},
+		'publish a drill' => sub {
+			_backup($plan), _drill($plan),
+			  $plan->command($plan->pick('switchover', 'publish --yes'),
+				[ $host, 3 ]),
+			  step('archived rows', \@production),
+			  step('shutdown',      \@production),
+			  $plan->command('publish', [3]);
+		},
+		'try again' => sub {
+			_discard_attempt($plan, $host, @others),
+			  _restore_in_place($plan, $host),
+			  _recover_cluster($plan, $host, @others);
+		},
+		'go back' => sub {
+			_discard_attempt($plan, $host, @others),
+			  step('repair and boot', \@others),
+			  $plan->command($clone, [$host], other => $others[1]),
+			  step('archived rows', \@production),
+			  step('power cut',     \@production),
+			  _restore_in_place($plan, $others[0]),
+			  $plan->command('recover --yes', [ $others[0] ]);
+		},
+		'recover on all hosts' => sub {
+			_backup($plan), step('power cut', \@production),
+			  step(
+				'restored backup', \@production,
+				how       => $signal,
+				is_on_all => 1),
+			  $plan->command('recover --yes', \@production);
+		},
+		'recover from a faulty archive' => sub {
+			_backup($plan), step('power cut', \@production),
+			  step('restored backup', [$host], how => $signal),
+			  step($plan->pick('unmounted archive', 'gap in the archive'),
+				[$host]),
+			  $plan->command('recover --yes', [$host]);
 		},
 		'go back in time' => sub {
 			_backup($plan), step('shutdown', \@production),
-			  step(
-				'restored backup', [$host],
-				how    => 'for a recovery',
-				note   => 'in place',
-				target => $plan->draw_target),
+			  _restore_in_place($plan, $host, target => $plan->draw_target),
 			  _recover_cluster($plan, $host, @others);
 		},
 		'lose all hosts' => sub {
@@ -235,9 +327,6 @@ sub _take_backup
 	return
 	  if $how ne 'of any server' && !$operator->observer->has_clients($host);
 
-	# "recover" only warns of a target in the second in which a backup began, and the judge sees no message.
-	my $second = time;
-	PgLeader::Process::poll(sub { time > $second });
 	$site->shell($host,
 		"rm -rf $backup.new; mkdir $backup.new; cp -a etc $backup.new");
 	my ($run) = $site->run(
@@ -254,9 +343,27 @@ sub _take_backup
 	return;
 }
 
+sub _mount_point
+{
+	my ($site, $host) = @_;
+	return $site->disk($host) . '/archive';
+}
+
+sub _repair_archive
+{
+	my ($site, $host) = @_;
+
+	$site->archive->mount(_mount_point($site, $host));
+	$site->archive->close_gap;
+	return;
+}
+
 sub _archive_rows
 {
 	my ($operator, undef, $host) = @_;
+	my $site       = $operator->site;
+	my $is_in_vain = $site->data_file($host, 'pg_leader.unpublished')
+	  || !$site->archive->is_mounted(_mount_point($site, $host));
 
 	# A survivor is to lack more than the segment that it was receiving.
 	foreach (1 .. 2)
@@ -267,7 +374,7 @@ sub _archive_rows
 		) or return;
 
 		PgLeader::Process::within(10,
-			sub { $operator->site->archive->has($file) });
+			sub { $is_in_vain || $site->archive->has($file) });
 	}
 	return;
 }
@@ -331,11 +438,69 @@ sub _restore
 sub actions
 {
 	return (
-		'base backup'     => \&_take_backup,
-		'archived rows'   => _on_primary(\&_archive_rows),
-		'restore point'   => _on_primary(\&_make_restore_point),
-		'dropped table'   => _on_primary(\&_drop_table),
-		'restored backup' => \&_restore);
+		'base backup'       => \&_take_backup,
+		'archived rows'     => _on_primary(\&_archive_rows),
+		'restore point'     => _on_primary(\&_make_restore_point),
+		'dropped table'     => _on_primary(\&_drop_table),
+		'restored backup'   => \&_restore,
+		'unmounted archive' => sub {
+			my ($operator, undef, $host) = @_;
+			my $site = $operator->site;
+
+			return $site->archive->unmount(_mount_point($site, $host));
+		},
+		'gap in the archive' => sub { return $_[0]->site->archive->open_gap },
+		'repaired archive'   =>
+		  sub { return _repair_archive($_[0]->site, $_[2]) });
+}
+
+sub _end_at_gap
+{
+	my ($operator, $host, $lsn) = @_;
+	my $site = $operator->site;
+
+	$site->archive->end_at_gap($lsn);
+	$site->configure($host, "recovery_target_lsn = '$lsn'");
+	return;
+}
+
+# Gives a cluster the settings that this method of the archive returns.
+sub _use_archive
+{
+	my ($operator, $host, $method) = @_;
+	my $site     = $operator->site;
+	my %settings = $site->archive->$method;
+
+	# The reload comes with the shared values.
+	foreach my $member (
+		keys %{ $operator->observer->answer($host)->{members} // {} })
+	{
+		$site->unconfigure($member, $_)
+		  foreach $site->data_file($member, 'postgresql.auto.conf')
+		  ? keys %settings
+		  : ();
+	}
+	$site->run(
+		$PgLeader::Limits::answer_seconds,
+		[
+			$host,
+			qw(pg_leaderctl config set),
+			map { "$_=$settings{$_}" } sort keys %settings
+		]);
+	return;
+}
+
+sub deeds
+{
+	return (
+		'repair archive' =>
+		  sub { return _repair_archive($_[0]->site, $_[1]) },
+		'end at'      => \&_end_at_gap,
+		'use archive' => \&_use_archive,
+		'restore'     => sub {
+			return _restore($_[0],
+				{ how => 'for a recovery', note => 'in place' }, $_[1]);
+		});
 }
 
 #
@@ -348,17 +513,22 @@ sub examine
 	my $own = $site->data_file($id, 'postgresql.auto.conf');
 	my $shared =
 	  $facts->{is_node} ? $site->data_file($id, 'pg_leader.shared.conf') : '';
-	my $command = ('', "$shared\n$own" =~ /^restore_command = '(.*)'/mg)[-1];
-	my %is_kept = map { $_ => 1 } $observer->acknowledged;
+	my $command  = ('', "$shared\n$own" =~ /^restore_command = '(.*)'/mg)[-1];
+	my %is_kept  = map { $_ => 1 } $observer->acknowledged;
+	my $archive  = $site->archive;
+	my %separate = $archive->separate_settings;
 
+	$command = '' if $command eq $separate{restore_command};
 	delete @is_kept{ $observer->dropped };
-	$facts->{sent} = $site->archive->sent_by($id);
+	$facts->{sent} = $archive->sent_by($id);
 	$facts->{archived} =
-	  [ $command ? grep { $is_kept{$_} } $site->archive->rows : () ];
+	  [ $command ? grep { $is_kept{$_} } $archive->rows($own) : () ];
+	$facts->{lacks_archive} =
+	  $archive->has_gap || !$archive->is_mounted(_mount_point($site, $id));
 
 	# This target lies before all that only the archive has.
 	$facts->{archived} = [] if $own =~ /^recovery_target = 'immediate'/m;
-	($facts->{target}) = $site->archive->point_of($own);
+	($facts->{target}) = $archive->point_of($own);
 	$facts->{has_future_target} = $own =~ /^recovery_target_time = '2100-/m;
 
 	# Nobody can count on a recovery whose target has yet to be reached.
@@ -395,7 +565,8 @@ sub _note_history
 	  if $step->{forces};
 	delete @$production{ map { @{ $step->{$_} // [] } }
 		  qw(destroys parts mounts) };
-	delete @{ $notes->{has_led} }{ @{ $step->{destroys} // [] } };
+	delete @{ $notes->{$_} }{ @{ $step->{destroys} // [] } }
+	  foreach qw(has_led forgoes);
 	_note_production($production, $after);
 	while (my ($host, $facts) = each @$after)
 	{
@@ -434,6 +605,7 @@ sub _judge_recovery
 	return
 		 if $notes->{has_forked}
 	  || $notes->{has_led}{$host}
+	  || $notes->{forgoes}{$host} && !$target
 	  || !$judge->has_original($old->{copies})
 	  || !$judge->has_original($wanted)
 	  || any { $notes->{is_foreign}{$_} } @$wanted, @{ $old->{copies} };
@@ -444,9 +616,6 @@ sub _judge_recovery
 		$target && $_ > $target->{last_row} && !has($new->{attempts}, $_)
 	} @{ $new->{tables} };
 
-	# The data does not show what it has of the second in which its backup began, so a warning has to do.
-	@later = grep { !has($old->{copies}, $_) } @later
-	  if ($run->{output} // '') =~ /began in the same second/;
 	$judge->count($promise);
 	return @lacking
 	  ? "$promise: host $host has recovered without rows @lacking"
@@ -460,6 +629,12 @@ sub promises
 {
 	my ($judge, $before, $step, $after) = @_;
 	my $notes = $judge->{ +__PACKAGE__ } //= _first_notes($judge, $before);
+
+	# This gives up the archive's rows, also if a later command finishes the recovery.
+	if (($step->{command} // '') =~ /^recover.* --set=restore_command=( |$)/)
+	{
+		$notes->{forgoes}{$_} = 1 foreach actors($step);
+	}
 	my @broken =
 	  map {
 		_judge_recovery(

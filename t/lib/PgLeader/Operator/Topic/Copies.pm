@@ -8,6 +8,7 @@ PgLeader::Operator::Topic::Copies - the careless operator makes clusters from st
 This topic has C<recover>, a second site and a delayed standby, with their procedures from
 F<docs/guide/migration.md> and F<docs/guide/nodes.md>.  It promises that a copy which is forced does not commit
 beside a server that it could have asked, unless it is a drill, and that no drill writes to that server's archive.
+Of copies that are forced at the same time and name each other, only one may commit.
 It adds this fact of a host:
 
   names  the hosts that its data names, as members or in primary_conninfo
@@ -197,7 +198,8 @@ sub procedures
 				$plan->pick(
 					('recover --yes') x 2,
 					'recover --yes --set=archive_mode=off'),
-				[3]);
+				[3],
+				is_trial => 1);
 		},
 		'undo a mistake' => sub {
 			my $hosts = [ $plan->{delayed} // 3 ];
@@ -427,17 +429,48 @@ sub _is_drill
 	  && ($copy->{state} // '') ne 'plain';
 }
 
+sub _is_open
+{
+	my (@hosts) = @_;
+	return !any { $_->{firewall} } @hosts;
+}
+
+# Returns a hash for each two copies of a database that name each other, and were forced at the same time.
+sub _twins
+{
+	my ($before, @forced) = @_;
+	my @twins;
+
+	while (defined(my $host = shift @forced))
+	{
+		my $copy = $before->[$host];
+
+		push @twins,
+		  map { +{ hosts => [ $host, $_ ], sent => $copy->{sent} // 0 } }
+		  grep {
+			my $other = $before->[$_];
+
+				 has($copy->{names}, $_)
+			  && has($other->{names}, $host)
+			  && _is_open($copy, $other)
+			  && any { has($copy->{copies}, $_) } @{ $other->{copies} };
+		  } @forced;
+	}
+	return @twins;
+}
+
 # Returns a hash for each forced copy and each server of its database that it names, and that has run all the while.
 sub _rivals
 {
 	my ($before, $step, $after) = @_;
 	my @forced = actors($step);
-	my @rivals;
 
 	# If the command has made no node of a backup, a boot may still make a primary of it.
-	foreach
-	  my $host (grep { _is_held($before->[$_]) && $after->[$_]{is_node} }
-		@forced)
+	my @nodes =
+	  grep { _is_held($before->[$_]) && $after->[$_]{is_node} } @forced;
+	my @rivals = _twins($before, @nodes);
+
+	foreach my $host (@nodes)
 	{
 		my $copy = $before->[$host];
 
@@ -452,11 +485,25 @@ sub _rivals
 			  }
 			  if $before->[$other]{state}
 			  && $after->[$other]{state}
+			  && _is_open($copy, $before->[$other])
 			  && any { has($copy->{copies}, $_) }
 			  @{ $before->[$other]{tables} // [] };
 		}
 	}
 	return @rivals;
+}
+
+# Whether the operator has made a drill the successor of a server that could not be asked.
+sub _has_succeeded
+{
+	my ($rival, $before, $step) = @_;
+	my ($host, $other) = @{ $rival->{hosts} };
+
+	return
+		 $rival->{is_drill}
+	  && ($step->{command} // '') =~ /^publish/
+	  && has([ actors($step) ], $host)
+	  && !($before->[$other]{state} && _is_open(@$before[ $host, $other ]));
 }
 
 # Rivals stay so, because the other server may be elected many steps later.
@@ -473,7 +520,8 @@ sub promises
 	  if $step->{forces} && actors($step);
 	@$rivals = grep {
 		my $hosts = $_->{hosts};
-		!any { has($hosts, $_) } @parted
+		!_has_succeeded($_, $before, $step) && !any { has($hosts, $_) }
+		  @parted
 	} @$rivals;
 	foreach my $rival (@$rivals)
 	{

@@ -12,6 +12,7 @@ by C<ALTER SYSTEM>, as in the guide.  Their values tell whose they are.  The fac
   stored_owner  the host whose zone is in its postgresql.auto.conf
   overrides     the names of the shared settings that its postgresql.auto.conf has too
   is_backup     whether its data is a base backup that has not been started
+  is_missing    whether its data is not where the commands look for it
   is_shared     whether the work_mem of its server is that of the shared configuration
 
 =cut
@@ -121,7 +122,8 @@ sub examine
 	my $own   = $site->data_file($id, 'postgresql.auto.conf');
 	my @names = sort keys %values;
 
-	$facts->{is_backup} = $site->data_file($id, 'backup_label') ne '';
+	$facts->{is_backup}  = $site->data_file($id, 'backup_label') ne '';
+	$facts->{is_missing} = $site->is_missing($id);
 	($facts->{stored_owner}) = $own =~ /^[^#\n]*zone=zone(\d)/m;
 	$facts->{overrides}{$_} = 1
 	  foreach grep { $own =~ /^\Q$_\E\b/m }
@@ -174,7 +176,7 @@ sub promises
 		my $note = $notes->[$host] //= {};
 
 		$note->{has}{$_} = 1
-		  foreach grep { $old->{owners}{$_} == $host }
+		  foreach grep { $old->{owners}{$_} == $host && !$old->{is_missing} }
 		  keys %{ $old->{owners} // {} };
 		delete $note->{has}
 		  if any { $_ == $host } @replaced,
