@@ -140,6 +140,10 @@ my $former_sends = finding(
 	'Stop the server on 10.9.0.12.  To discard what only that server has, run '
 	  . q{"pg_leaderctl setup --replace-data" there, with this cluster's join file.}
 );
+my $unpublished = error(
+	'this cluster is not published',
+	'If this cluster is to replace the former one, run "pg_leaderctl publish" on the primary.  '
+	  . 'If it is not needed, run "pg_leaderctl setup --replace-data".');
 my $no_start = 'Correct the cause, and run the command again.';
 
 # Host 1 prints the output.  A row has a title, the output, the hosts with a star at the keeper, and the result,
@@ -205,6 +209,8 @@ my @rows = (
 		'use archive 1 separate_settings' ],
 	[ '... or is recovered again, if its rows may go', $timeline_taken, '?empty *leads',
 		'restore 1; run 1 pg_leaderctl recover | use archive 1 separate_settings' ],
+	[ 'a recovered cluster is published if it is wanted', $unpublished, 'empty *leads', 'run 1 pg_leaderctl publish' ],
+	[ '... and otherwise discarded', $unpublished, '*primary lonely', 'run 1 pg_leaderctl setup --replace-data' ],
 	[ 'held WAL gets the archive that its finding names',
 		finding('db2: it holds 1 WAL segment: turn on archive_mode', 'If this lasts, repair the archive.'),
 		'*primary standby standby', 'use archive 0 settings' ],

@@ -473,6 +473,9 @@ HINT(HINT_STOP_BEFORE_PUBLISHING,
 	 "To take the place of that cluster, stop all its servers, including any witness.[  " WITHOUT_TURN "|]")
 HINT(HINT_RECOVER_AGAIN,
 	 "Restore the backup, and run \"pg_leaderctl recover\" again, or give this cluster an archive of its own.")
+HINT(HINT_PUBLISH_OR_DISCARD,
+	 "If this cluster is to replace the former one, run \"pg_leaderctl publish\" on the primary.  If it is not needed, "
+	 "stop this server, and run \"pg_leaderctl setup --secret-file=FILE --replace-data\" with a node's join file.")
 HINT(HINT_PUBLISH_ON_PRIMARY, "Run \"pg_leaderctl publish\" on the primary.")
 HINT(HINT_NAME_SOURCES, "Write their hosts and ports into primary_conninfo.")
 #define OR_DRILL	"For a drill, stop this standby first."

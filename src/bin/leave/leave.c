@@ -449,7 +449,7 @@ ctl_commands_leave(Ctl *ctl)
 	}
 	if (ctl_unpublished_read(local, NULL))
 		ctl_fail("this cluster is not published", "Without pg_leader, its servers would archive and subscribe.",
-				 ctl_hint(ACTION_OF(FINDING_UNPUBLISHED)));
+				 ctl_hint(HINT_PUBLISH_OR_DISCARD));
 	ctl_installation_find(local, local->version);
 	if (!is_node)
 	{

@@ -703,7 +703,8 @@ my @conditions = (
 	qr/to let the hosts choose again|to keep the data as it is/          => \&_yes,
 	qr/to (?:give up|discard) (?:the|any) commits that only [\w ]*ha\w+/ => \&_yes,
 	qr/to restore (?:a single|only this) node/                           => \&_is_spare,
-	qr/if this cluster is to replace the former one/                     => \&_yes,
+	qr/if this cluster is to replace the former one/                     =>
+	  sub { _may_want(@_) || _none(\&_here, \&_is_stranger)->(@_) ? 1 : 0 },
 	qr/if that server is no node/                                        => \&_no,
 	qr/for a drill beside it/                                            => \&_may_want_or_cannot_stop,
 	qr/to stop before a mistake|to change that(?:, and its data)?/       => \&_may_want,
