@@ -562,6 +562,7 @@ sub has_wrong_volume
 
 Rejects C<the TCP port> or C<both ports> between a host and all others, or without that argument none; and
 returns what is rejected.  A firewall outlasts the disk of its host.
+L<PgLeader::Operator::Topic::Firewalls> draws the steps that call this.
 
 =cut
 
