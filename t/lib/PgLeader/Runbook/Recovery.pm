@@ -158,6 +158,8 @@ sub run
 			'setup.md',
 			'Create the cluster',
 			replace => { '--stop-in-turn=900' => '' });
+		$site->follow('clients.md',  'Use the certificates');
+		$site->follow('variants.md', 'Verify the certificates of the nodes');
 	}
 	else
 	{
